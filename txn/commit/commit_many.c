@@ -184,6 +184,10 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
                                                .writes = g->writes,
                                                .n_writes = g->n_writes};
     }
+    if (m->phase == COMMIT || m->phase == PREPARE) {
+        op->pass = &t->pass;
+        op->may_yield = commit_may_yield(t);
+    }
     if (m->phase == REVOKE)
         op->rq.commit.firm_until = BOUND_IN_THE_PAST;
     if (m->phase == VOTE && m->revoked)

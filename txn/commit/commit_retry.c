@@ -32,6 +32,12 @@ bool commit_may_retry(const struct txn *t, const struct err *why)
     return was_overtaken(why) && t->n_ahead == 0 && !(t->named && says(why, "before it committed"));
 }
 
+/* Half of the retries are kept, so that a series of schema changes cannot fail a commit. */
+bool commit_may_yield(const struct txn *t)
+{
+    return !t->own_id && t->n_ahead == 0 && t->n_retries_left > COMMIT_RETRIES_MAX / 2;
+}
+
 enum status commit_lock_writes(struct txn *t, struct err *err)
 {
     struct mvcc_item items[TXN_GETS_MAX];

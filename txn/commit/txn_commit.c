@@ -14,8 +14,7 @@
 
 enum {
     LEAVE_BYTES = 64 * 1024,
-    RENEWALS_MAX = 8, /* of the schema at one commit attempt */
-    RETRIES_MAX = 32  /* of one commit */
+    RENEWALS_MAX = 8 /* of the schema at one commit attempt */
 };
 
 void txn_let_go(struct txn *t)
@@ -140,6 +139,7 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     c->guarded = t->name_guarded;
     c->versioned = is_versioned(t, group);
     t->op.pass = &t->pass;
+    t->op.may_yield = commit_may_yield(t);
     c->blind = t->op.at == 0;
     if (t->has_writes && t->n_ahead == 0)
         c->writes = wbuf_writes(&t->writes, &c->n_writes);
@@ -167,13 +167,12 @@ static bool rests_on_reads(const struct txn *t)
 
 void txn_unbound(struct txn *t, enum status st, tstamp s, bool left)
 {
+    bool failed = (st == ST_ABORT || st == ST_REJECT || st == ST_RETRY) && !left;
+
     if (t->pass.until == 0)
         return;
     /* In doubt, or with a copy of the message on its way, it may still come to any time below its bound. */
-    space_commit_ended(t->s, &t->pass,
-                       st == ST_OK               ? s
-                       : st == ST_ABORT && !left ? 0
-                                                 : t->pass.until - 1);
+    space_commit_ended(t->s, &t->pass, st == ST_OK ? s : failed ? 0 : t->pass.until - 1);
     t->pass.until = 0;
 }
 
@@ -264,6 +263,7 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
 {
     bool several;
 
+    t->n_retries_left = COMMIT_RETRIES_MAX; /* txn_commit_wait follows */
     /* What was only read must have passed before anybody hears of it: that takes a thread. And the writes stay in memory until
      * txn_commit_wait, which may be long. */
     if (t->local != NULL || t->privates != NULL || writes_nothing(t) ||
@@ -427,7 +427,7 @@ static enum status run_commit(struct txn *t, tstamp *out_ts, struct err *err)
     struct err why;
     enum status st;
 
-    t->n_retries_left = RETRIES_MAX;
+    t->n_retries_left = COMMIT_RETRIES_MAX;
     for (;;) {
         if (t->state != TXN_COMMITTING)
             TRY(prepare_anew(t, &several, &why));

@@ -165,6 +165,11 @@ bool gate_commit(struct schema_gate *g, const struct txn_schema_lease *lease, ts
     return is_surely_leased(g, lease, TSTAMP_MAX); /* T9: after it was counted */
 }
 
+bool gate_recalled_since(const struct schema_gate *g, const struct gate_pass *pass)
+{
+    return atomic_load(&g->commits) >> 32 != pass->recalls;
+}
+
 /* Under the mutex. Readers that were let in since are below it: they have raised `taken` first. */
 static tstamp bound_now(struct schema_gate *g, tstamp least)
 {

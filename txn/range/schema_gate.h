@@ -75,6 +75,8 @@ struct gate_pass {
 };
 bool gate_commit(struct schema_gate *g, const struct txn_schema_lease *lease, tstamp latest,
                  struct gate_pass *out);
+/* Tells whether a schema change may be waiting for the commit that holds this pass. */
+bool gate_recalled_since(const struct schema_gate *g, const struct gate_pass *pass);
 
 /* What a leader is told that has called the leases back. */
 struct gate_return {

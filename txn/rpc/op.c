@@ -26,6 +26,7 @@ enum {
     DESERTED_MS =
         2000, /* what the replica here says of its leader has led nowhere: others are asked */
     CANCEL_POLL_MS = 20,
+    YIELD_MS = 100,         /* a commit that has waited this long gives way to a schema change */
     LEADER_LOOK_MS = 100,   /* does the node that was called still lead? */
     WAITS_MS = 10,          /* nearly all waits for locks are shorter */
     HOPS_MAX = 4,           /* from one who knows better to the next, at once */
@@ -654,6 +655,21 @@ static enum status check_wanted(const struct op *op, int64_t now, struct err *er
     return ST_OK;
 }
 
+static bool can_yield(const struct op *op)
+{
+    return op->may_yield && op->pass->until != 0 && !is_in_flight(op) &&
+           (op->rq.kind == REQUEST_COMMIT || op->rq.kind == REQUEST_PREPARE);
+}
+
+/* T8: a schema change waits for this commit, and blocks the users of its tables meanwhile. One of
+ * them may hold the lock that the commit waits for. */
+static bool delays_schema_change(const struct op *op, int64_t now)
+{
+    return can_yield(op) && op->phase != OP_CALLED && op->waits_since != 0 &&
+           now - op->waits_since >= YIELD_MS * (int64_t)NS_PER_MS &&
+           gate_recalled_since(&op->s->gate, op->pass);
+}
+
 /* Waiting has an end: ST_OK, or why it is over. */
 static enum status patience(struct op *op, int64_t now, struct err *err)
 {
@@ -662,6 +678,8 @@ static enum status patience(struct op *op, int64_t now, struct err *err)
 
     if (!is_in_flight(op))
         TRY(check_wanted(op, now, err));
+    if (delays_schema_change(op, now))
+        return leader_say_late(err);
     if (is_alone(op, now))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "no leader answered within %lld ms",
@@ -821,6 +839,8 @@ static int64_t next_look(const struct op *op)
     if (op->lock_timeout_ns != 0 && op->phase == OP_PARKED &&
         op->waits_since + op->lock_timeout_ns < at)
         at = op->waits_since + op->lock_timeout_ns;
+    if (op->phase == OP_PARKED && can_yield(op) && at - now > YIELD_MS * (int64_t)NS_PER_MS)
+        at = now + YIELD_MS * (int64_t)NS_PER_MS;
     if (op->cancel != NULL && at - now > (int64_t)CANCEL_POLL_MS * NS_PER_MS)
         at = now + (int64_t)CANCEL_POLL_MS * NS_PER_MS;
     if (at == INT64_MAX)
@@ -850,6 +870,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->finished = NULL;
     op->told = (struct txn_told){0};
     op->pass = NULL;
+    op->may_yield = false;
     op->phase = OP_TRY;
     op->in_doubt = op->moved = op->repeated = op->follows = op->asks_around = false;
     op->leader = NULL;

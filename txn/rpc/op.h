@@ -44,6 +44,7 @@ struct op {
      * the catalog's tablet. After op_leave, if the commit succeeds while its owner is away, the
      * pass is ended for it and pass->until is 0 after op_run. */
     struct gate_pass *pass;
+    bool may_yield; /* a commit that can be retried: it gives way to a schema change (T8) */
     /* The operation's own, as what follows. */
     enum op_phase phase;
     bool in_doubt; /* a commit left, and its answer was lost */

@@ -174,6 +174,116 @@ static void rerouted_commit_does_not_delay_the_next_change(void **state)
     assert_true(change_after_split_under_commit("q", true) < limit);
 }
 
+static enum status renew_lease(void *arg, struct err *err)
+{
+    struct txn *t = arg;
+    struct txn_schema_lease lease;
+    enum status st = txn_schema_lease(t->s, NULL, NULL, &lease, err);
+
+    if (st == ST_OK)
+        txn_set_schema(t, &lease);
+    return st;
+}
+
+/* Begins a transaction that follows schema changes, as those of the SQL layer do. */
+static struct txn *begin_leased(size_t node)
+{
+    struct txn *t = begin_rw(world_space(&w, node));
+    struct err err;
+
+    must(renew_lease(t, &err), &err);
+    txn_on_schema(t, renew_lease, t);
+    return t;
+}
+
+/* Gives "row" a tablet of its own, and "u" and "x" another. */
+static void split_twice(size_t node)
+{
+    struct err err;
+
+    must(txn_split(world_space(&w, node), bytes_str("p"), false, NULL, &err), &err);
+    must(txn_split(world_space(&w, node), bytes_str("t"), false, NULL, &err), &err);
+}
+
+static struct txn *lock_x(size_t node)
+{
+    struct txn *holder = begin_rw(world_space(&w, node));
+    char got[16];
+
+    assert_true(get_str(holder, "x", TXN_LOCK_EXCLUSIVE, got, sizeof got) != ST_ABORT);
+    return holder;
+}
+
+struct committer {
+    struct txn *txn;
+    enum status st;
+    struct err err;
+};
+
+static void *run_committer(void *arg)
+{
+    struct committer *c = arg;
+
+    c->st = commit(c->txn, NULL, &c->err);
+    return NULL;
+}
+
+/* The holder of the lock may be waiting for the change, so the change must not wait for the commit.
+ * The commit is local or remote, in one tablet or in two, and succeeds afterwards. */
+static void commit_that_waits_for_a_lock_does_not_delay_a_change(void **state)
+{
+    const int64_t limit = GATE_COMMIT_MS / 2 * (int64_t)NS_PER_MS; /* of virtual time */
+    size_t leader = world_leader(&w);
+
+    (void)state;
+    split_twice(leader);
+    for (int i = 0; i < 4; i++) {
+        struct txn *holder = lock_x(leader);
+        struct committer c = {.txn = begin_leased((leader + (size_t)i % 2) % WORLD_NODES)};
+        const char value[] = {(char)('0' + i), '\0'};
+        pthread_t thread;
+        int64_t took;
+
+        assert_int_equal(put_str(c.txn, i < 2 ? "u" : "row", value), ST_OK);
+        assert_int_equal(put_str(c.txn, "x", value), ST_OK);
+        assert_int_equal(pthread_create(&thread, NULL, run_committer, &c), 0);
+        mono_sleep_until(mono_now() + 20 * NS_PER_MS); /* virtual time: the commit waits */
+        (void)change_schema(world_space(&w, leader), "y", &took);
+        txn_free(holder);
+        assert_int_equal(pthread_join(thread, NULL), 0);
+        must(c.st, &c.err);
+        assert_true(took < limit);
+        holder = begin_ro(world_space(&w, leader), 0);
+        assert_reads(holder, "x", TXN_LOCK_NONE, value);
+        txn_free(holder);
+    }
+}
+
+/* Only a commit in doubt can still take effect below its bound. */
+static void commit_that_timed_out_does_not_delay_the_next_change(void **state)
+{
+    const int64_t limit = GATE_COMMIT_MS / 2 * (int64_t)NS_PER_MS; /* of virtual time */
+    size_t leader = world_leader(&w);
+    struct txn *holder;
+
+    (void)state;
+    split_twice(leader);
+    holder = lock_x(leader);
+    for (int i = 0; i < 4; i++) {
+        struct txn *t = begin_leased((leader + (size_t)i % 2) % WORLD_NODES);
+        struct err err;
+        int64_t took;
+
+        txn_set_lock_timeout(t, 10 * (int64_t)NS_PER_MS);
+        assert_int_equal(put_str(t, i < 2 ? "u" : "row", "1"), ST_OK);
+        assert_int_equal(put_str(t, "x", "1"), ST_OK);
+        assert_int_equal(commit(t, NULL, &err), ST_REJECT);
+        (void)change_schema(world_space(&w, leader), "y", &took);
+        assert_true(took < limit);
+    }
+    txn_free(holder);
+}
+
 /* A change that waits for a gateway's lease has proposed nothing: it ends in time, and lets the others go on. */
 static void change_given_up_holds_nobody_up(void **state)
 {
@@ -674,6 +784,8 @@ int main(void)
         WORLD_TEST(old_version_is_refused),
         WORLD_TEST(commit_meant_for_the_catalog_is_turned_back_elsewhere),
         WORLD_TEST(rerouted_commit_does_not_delay_the_next_change),
+        WORLD_TEST(commit_that_waits_for_a_lock_does_not_delay_a_change),
+        WORLD_TEST(commit_that_timed_out_does_not_delay_the_next_change),
         WORLD_TEST(change_given_up_holds_nobody_up),
         WORLD_TEST(changes_under_traffic_take_milliseconds),
         WORLD_TEST(changes_at_once_all_happen),
