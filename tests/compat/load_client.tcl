@@ -24,9 +24,10 @@ proc insert {c n} {
     $c run {INSERT INTO journal (client, n) VALUES ($1, $2)} $::id $n
 }
 
-# A filter and an aggregate that other nodes evaluate.
+# A filter and an aggregate that other nodes evaluate. It is not in a READ ONLY block, because in
+# release 0.1.0 that can take locks and block a schema change for 1 s, with or without an upgrade.
 proc audit {c n} {
-    $c read {set sum [$c rows {SELECT sum(balance) FROM account WHERE balance > -1000000}]}
+    set sum [$c rows {SELECT sum(balance) FROM account WHERE balance > -1000000}]
     if {$sum != 0} {
         error "the balances add up to $sum"
     }
