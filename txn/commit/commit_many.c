@@ -623,6 +623,8 @@ static void next_phase(struct many *m)
             continue;
         if (m->t != NULL && m->phase > WHERE && m->phase <= PREPARE)
             txn_take_part(m->t, &m->legs[i]->op); /* it may have locked something */
+        if (m->phase == COMMIT || m->phase == PREPARE)
+            commit_count_wait(m->t, &m->legs[i]->op);
         op_fini(&m->legs[i]->op);
     }
     switch (m->phase) {

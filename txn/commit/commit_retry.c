@@ -38,6 +38,12 @@ bool commit_may_yield(const struct txn *t)
     return !t->own_id && t->n_ahead == 0 && t->n_retries_left > COMMIT_RETRIES_MAX / 2;
 }
 
+void commit_count_wait(struct txn *t, const struct op *op)
+{
+    if (op->waited_ns != 0 && op_lock_timeout_left(op) < t->lock_timeout_ns)
+        t->lock_timeout_ns = op_lock_timeout_left(op);
+}
+
 enum status commit_lock_writes(struct txn *t, struct err *err)
 {
     struct mvcc_item items[TXN_GETS_MAX];

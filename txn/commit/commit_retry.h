@@ -10,6 +10,7 @@
 
 #include "base/status.h"
 
+struct op;
 struct txn;
 
 enum { COMMIT_RETRIES_MAX = 32 };
@@ -22,6 +23,8 @@ enum status commit_lock_writes(struct txn *t, struct err *err) MRD_CHECKED;
 bool commit_may_retry(const struct txn *t, const struct err *why);
 /* Tells whether the next attempt may be aborted to let a schema change through (T8). */
 bool commit_may_yield(const struct txn *t);
+/* Deducts the wait of an attempt's operation from the lock timeout of later attempts. */
+void commit_count_wait(struct txn *t, const struct op *op);
 /* Removes the cause of the abort, which is in *io_err; the transaction is open again. On anything
  * but ST_OK the transaction has ended, and *io_err says why. */
 enum status commit_prepare_retry(struct txn *t, struct err *io_err) MRD_CHECKED;

@@ -417,6 +417,7 @@ static enum status attempt_single(struct txn *t, tstamp *out_ts, struct err *err
     if (t->lost_locks)
         return conclude(t, st);
     txn_unbound(t, st, 0, t->op.may_arrive);
+    commit_count_wait(t, &t->op);
     op_fini(&t->op);
     return st;
 }

@@ -107,9 +107,16 @@ static void ask_outcome(struct op *op)
     op->phase = OP_TRY;
 }
 
+static void end_wait(struct op *op)
+{
+    if (op->waits_since != 0 && op->lock_timeout_ns != 0)
+        op->waited_ns += space_mono(op->s) - op->waits_since;
+    op->waits_since = 0;
+}
+
 static void settle(struct op *op, enum status st)
 {
-    op->waits_since = 0;
+    end_wait(op);
     if (op->once && (st == ST_RETRY || st == ST_UNKNOWN)) {
         end(op, ST_RETRY);
         return;
@@ -725,6 +732,7 @@ static void give_up(struct op *op, enum status st, const struct err *why)
     if (st == ST_RETRY && says_in_doubt(&op->err)) /* of a lost call; no commit is in doubt */
         memcpy(op->err.sqlstate, SQLSTATE_CANNOT_CONNECT_NOW, sizeof op->err.sqlstate);
     op->err.st = st;
+    end_wait(op);
     end(op, st);
 }
 
@@ -863,7 +871,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->once = false;
     op->n_calls = 0;
     op->deadline_mono_ns = op->lock_timeout_ns = 0;
-    op->waits_since = op->alone_since = op->long_at = 0;
+    op->waits_since = op->waited_ns = op->alone_since = op->long_at = 0;
     op->waits_long = NULL;
     atomic_store_explicit(&op->interrupted, false, memory_order_relaxed);
     op->cancel = NULL;
@@ -892,9 +900,18 @@ void op_limit(struct op *op, const struct txn_patience *how)
     op->cancel = how->cancel;
 }
 
+int64_t op_lock_timeout_left(const struct op *op)
+{
+    int64_t left = op->lock_timeout_ns - op->waited_ns;
+
+    return op->waited_ns == 0 || left > (int64_t)NS_PER_MS ? left : (int64_t)NS_PER_MS;
+}
+
 void op_again(struct op *op)
 {
     ASSERT(op->phase == OP_OVER && op->reply == NULL);
+    op->lock_timeout_ns = op_lock_timeout_left(op);
+    op->waited_ns = 0;
     pause_op(op); /* where the tablet is now may not be known yet */
     op->left.n = 0;
     op->may_arrive = false;

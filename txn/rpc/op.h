@@ -59,6 +59,7 @@ struct op {
     node_id better;           /* whoever was asked last says that this one leads; 0: not that */
     int64_t alone_since;      /* no leader has answered since */
     int64_t waits_since;      /* a leader keeps it waiting since then; 0: none does */
+    int64_t waited_ns;        /* in earlier waits; counted only under a lock timeout */
     int64_t long_at;          /* when waits_long is due; 0: it does not wait */
     _Atomic bool interrupted; /* ... at once */
     int64_t due, pause_ns;    /* PAUSED */
@@ -83,6 +84,8 @@ struct op {
 /* mem: of what the answer holds. */
 void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct arena *mem);
 void op_again(struct op *op); /* it has ended, and will be run once more */
+/* After it has ended: the lock timeout for a repetition, which goes on with the same wait. */
+int64_t op_lock_timeout_left(const struct op *op);
 void op_limit(struct op *op, const struct txn_patience *how); /* how NULL: as long as op_timeout */
 void op_fini(struct op *op);
 enum status op_run(struct op *op, struct err *err) MRD_CHECKED;

@@ -284,6 +284,67 @@ static void commit_that_timed_out_does_not_delay_the_next_change(void **state)
     txn_free(holder);
 }
 
+static void *change_repeatedly(void *arg)
+{
+    _Atomic bool *stop = arg;
+    int64_t took;
+
+    for (int i = 0; i < 20 && !atomic_load(stop); i++) {
+        mono_sleep_until(mono_now() + 250 * NS_PER_MS); /* virtual time */
+        (void)change_schema(world_space(&w, 0), "y", &took);
+    }
+    return NULL;
+}
+
+/* Waits for "x" with a lock timeout: in a read, or in a commit that also writes `other`. */
+static void assert_timeout_on_time(size_t node, const char *other)
+{
+    const int64_t timeout = 800 * (int64_t)NS_PER_MS;
+    struct txn *t = begin_leased(node);
+    int64_t began = mono_now(), took;
+    _Atomic bool stop = false;
+    pthread_t thread;
+    struct err err;
+    char got[300];
+    enum status st;
+
+    txn_set_lock_timeout(t, timeout);
+    assert_int_equal(pthread_create(&thread, NULL, change_repeatedly, &stop), 0);
+    if (other != NULL) {
+        assert_int_equal(put_str(t, other, "1"), ST_OK);
+        assert_int_equal(put_str(t, "x", "1"), ST_OK);
+    }
+    st = other != NULL ? txn_commit_wait(t, NULL, &err)
+                       : get_str(t, "x", TXN_LOCK_EXCLUSIVE, got, sizeof got);
+    took = mono_now() - began;
+    txn_free(t);
+    atomic_store(&stop, true);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(st, ST_REJECT);
+    assert_in_range(took, timeout, timeout + 200 * NS_PER_MS); /* of virtual time */
+}
+
+/* A change makes a waiting request start again: in the catalog's tablet, and a commit in any. */
+static void changes_do_not_restart_a_lock_timeout(void **state)
+{
+    size_t leader = world_leader(&w);
+    struct txn *holder = lock_x(leader);
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        assert_timeout_on_time((leader + i) % WORLD_NODES, NULL);
+        assert_timeout_on_time((leader + i) % WORLD_NODES, "u");
+    }
+    txn_free(holder);
+    split_twice(leader);
+    holder = lock_x(leader);
+    for (size_t i = 0; i < 2; i++) {
+        assert_timeout_on_time((leader + i) % WORLD_NODES, "u");
+        assert_timeout_on_time((leader + i) % WORLD_NODES, "row");
+    }
+    txn_free(holder);
+}
+
 /* A change that waits for a gateway's lease has proposed nothing: it ends in time, and lets the others go on. */
 static void change_given_up_holds_nobody_up(void **state)
 {
@@ -786,6 +847,7 @@ int main(void)
         WORLD_TEST(rerouted_commit_does_not_delay_the_next_change),
         WORLD_TEST(commit_that_waits_for_a_lock_does_not_delay_a_change),
         WORLD_TEST(commit_that_timed_out_does_not_delay_the_next_change),
+        WORLD_TEST(changes_do_not_restart_a_lock_timeout),
         WORLD_TEST(change_given_up_holds_nobody_up),
         WORLD_TEST(changes_under_traffic_take_milliseconds),
         WORLD_TEST(changes_at_once_all_happen),
