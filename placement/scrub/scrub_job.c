@@ -7,6 +7,7 @@
 #include "placement/scrub/scrub_int.h"
 #include "storage/group/members.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/dropped_spans.h"
 
 enum {
     SCRUB_CHECKPOINT_FORMAT = 1,
@@ -111,27 +112,14 @@ static enum status find_live_keys(struct run *r, struct comparison *c, bool *out
                                   struct err *err)
 {
     const struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = r->stop};
-    struct bytes start = buf_bytes(&r->next);
-    struct txn_note *dead = NULL;
-    size_t n = 16, n_max = n;
+    struct dropped_spans dropped;
     struct txn *t = NULL;
     enum status st;
 
     TRY(txn_begin(r->scrub->o.space, &opts, &t, err));
     c->ts = txn_read_ts(t);
-    while (n == n_max) {
-        n_max *= 4;
-        TRY(txn_forgotten(t, TXN_LOCK_NONE, n_max, &r->mem, &dead, &n, err));
-    }
-    *out_live = true;
-    for (size_t i = 0; i < n; i++) {
-        if (bytes_cmp(dead[i].start, start) > 0) {
-            end_span_at(c, dead[i].start);
-        } else if (bytes_cmp(dead[i].end, start) > 0) {
-            end_span_at(c, dead[i].end);
-            *out_live = false;
-        }
-    }
+    TRY(dropped_spans_read(t, &r->mem, &dropped, err));
+    *out_live = dropped_spans_next(&dropped, buf_bytes(&r->next), &c->end);
 out:
     txn_free(t);
     return st;

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "storage/group/members.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/dropped_spans.h"
 
 enum { MEMBERS_WAIT_S = 10, LINK_WAIT_S = 5, LINK_POLL_MS = 20 };
 
@@ -21,8 +22,7 @@ struct node_sum {
 struct comparison {
     const struct cluster_info *info;
     tstamp ts;
-    struct txn_note *dropped; /* the spans that are dropped at `ts` */
-    size_t n_dropped;
+    struct dropped_spans dropped; /* at `ts` */
     struct node_sum *nodes;
     size_t n_nodes;
 };
@@ -80,36 +80,13 @@ static enum status list_dropped(struct comparison *c, struct arena *mem, struct 
 {
     const struct txn_options opts = {.mode = TXN_READ_ONLY, .read_ts = c->ts};
     struct txn *t = NULL;
-    size_t n_max = 16;
     enum status st;
 
     TRY(txn_begin(c->info->space, &opts, &t, err));
-    do {
-        n_max *= 4;
-        TRY(txn_forgotten(t, TXN_LOCK_NONE, n_max, mem, &c->dropped, &c->n_dropped, err));
-    } while (c->n_dropped == n_max);
+    TRY(dropped_spans_read(t, mem, &c->dropped, err));
 out:
     txn_free(t);
     return st;
-}
-
-/* Lowers *io_end to where keys turn from live to dropped or back. Returns whether they are live. */
-static bool next_span(const struct comparison *c, struct bytes start, struct bytes *io_end)
-{
-    bool is_live = true;
-
-    for (size_t i = 0; i < c->n_dropped; i++) {
-        const struct txn_note *d = &c->dropped[i];
-        bool has_begun = bytes_cmp(d->start, start) <= 0;
-        struct bytes border = has_begun ? d->end : d->start;
-
-        if (bytes_cmp(border, start) <= 0)
-            continue;
-        is_live &= !has_begun;
-        if (bytes_cmp(border, *io_end) < 0)
-            *io_end = border;
-    }
-    return is_live;
 }
 
 /* A node without the catalog does not know which spans are dropped, so it is not asked for them. */
@@ -122,7 +99,7 @@ static enum status digest_live_keys(const struct comparison *c, struct bytes sta
         struct bytes span_end = end;
         struct mvcc_digest part;
 
-        if (next_span(c, start, &span_end)) {
+        if (dropped_spans_next(&c->dropped, start, &span_end)) {
             TRY(txn_digest(c->info->space, io->node, start, span_end, c->ts, &part, err));
             mvcc_digest_add(&io->digest, &part);
         }
