@@ -14,6 +14,8 @@
 
 enum {
     LEAVE_BYTES = 64 * 1024,
+    MERGE_WAIT_MS = 300, /* for a frozen tablet to be merged or thawed, plus a round trip */
+    MERGE_POLL_MS = 2,
     RENEWALS_MAX = 8 /* of the schema at one commit attempt */
 };
 
@@ -383,6 +385,37 @@ out:
     return st;
 }
 
+static bool writes_to_frozen_tablet(struct txn *t)
+{
+    const struct record_write *writes = NULL;
+    size_t n = 0;
+
+    if (t->has_writes && t->n_ahead == 0)
+        writes = wbuf_writes(&t->writes, &n);
+    for (size_t i = 0; i < n; i++)
+        if (routes_find(&t->s->routes, writes[i].key, false, NULL).range.frozen != 0)
+            return true;
+    return false;
+}
+
+/* T18: the tablet may have been merged already, and this node's replica not have applied that yet.
+ * Two participants in one tablet would then wait for each other's locks until their bound. The wait
+ * is limited, because the replica may be far behind. Returns whether it has waited. */
+static bool await_merge(struct txn *t)
+{
+    struct waker nobody = {0};
+    int64_t until;
+
+    if (!writes_to_frozen_tablet(t))
+        return false;
+    until =
+        space_mono(t->s) + MERGE_WAIT_MS * (int64_t)NS_PER_MS + atomic_load(&t->s->farthest_rtt_ns);
+    do
+        space_sleep(t->s, &nobody, MERGE_POLL_MS * (int64_t)NS_PER_MS);
+    while (space_mono(t->s) < until && writes_to_frozen_tablet(t));
+    return true;
+}
+
 /* The lease of the schema may lapse, or go to a change of something else, until the last moment: then the transaction goes on under what is in force. */
 static enum status prepare_anew(struct txn *t, bool *out_several, struct err *err)
 {
@@ -431,6 +464,8 @@ static enum status run_commit(struct txn *t, tstamp *out_ts, struct err *err)
     t->n_retries_left = COMMIT_RETRIES_MAX;
     for (;;) {
         if (t->state != TXN_COMMITTING)
+            TRY(prepare_anew(t, &several, &why));
+        if (several && await_merge(t))
             TRY(prepare_anew(t, &several, &why));
         t->state = TXN_COMMITTING;
         st = several ? txn_commit_join(t, start_with(many_commit, t), out_ts, &why)

@@ -9,6 +9,8 @@ enum { MERGED_GROUP = 99 };
 
 /* On this thread, so many more look-ups of "x" name a tablet that no longer exists. */
 static _Thread_local int stale_routes;
+/* On this thread, until then, "x" is in a frozen tablet that has already been merged. */
+static _Thread_local int64_t frozen_until_mono;
 /* Participants that claimed to hold locks, but named no lock epoch. */
 static atomic_int n_false_claims;
 
@@ -22,6 +24,10 @@ struct route __wrap_routes_find(struct routes *r, struct bytes key, bool below, 
     if (stale_routes > 0 && bytes_eq(key, bytes_str("x"))) {
         stale_routes--;
         route.group = MERGED_GROUP;
+    }
+    if (mono_now() < frozen_until_mono && bytes_eq(key, bytes_str("x"))) {
+        route.group = MERGED_GROUP;
+        route.range.frozen = 1;
     }
     return route;
 }
@@ -348,12 +354,36 @@ static void retried_participant_of_a_merged_tablet_is_refused(void **state)
         t->part.more = xmalloc(sizeof *t->part.more);
         *t->part.more = (struct txn_part){
             .txn = t, .group = MERGED_GROUP, .at = t->part.at, .released_by_attempt = true};
-        stale_routes = 1;
+        stale_routes = 2; /* the check for frozen tablets, and the plan */
         atomic_store(&n_false_claims, 0);
         must_commit(t);
         assert_int_equal(atomic_load(&n_false_claims), 0);
         assert_int_equal(metric_get(retries), before + 1);
     }
+}
+
+/* The merged tablet has granted the lock on "x", and the gateway's replica applies the merge a
+ * little later. A commit that is planned for two tablets would wait for its own locks. */
+static void commit_waits_for_the_merge_at_its_gateway(void **state)
+{
+    (void)state;
+    for (size_t node = 0; node < WORLD_NODES; node++) {
+        struct txn *t = begin_weak(node);
+        struct metric *retries = t->s->m_commit_retries;
+        int64_t before = metric_get(retries), began;
+
+        world_wait(knows_the_first_tablet, t->s, "a route");
+        lock(t, "a");
+        lock(t, "x");
+        assert_int_equal(put_str(t, "a", "1"), ST_OK);
+        assert_int_equal(put_str(t, "x", "1"), ST_OK);
+        began = mono_now();
+        frozen_until_mono = began + 20 * NS_PER_MS;
+        must_commit(t);
+        assert_true(mono_now() - began < 100 * (int64_t)NS_PER_MS); /* of virtual time */
+        assert_int_equal(metric_get(retries), before);
+    }
+    frozen_until_mono = 0;
 }
 
 /* The gateway took the key for another tablet's, and its request was sent on to the one of "a". */
@@ -518,6 +548,7 @@ int main(void)
         WORLD_TEST(own_query_for_the_outcome_keeps_the_locks),
         WORLD_TEST(participant_of_a_merged_tablet_leaves_the_locks_alone),
         WORLD_TEST(retried_participant_of_a_merged_tablet_is_refused),
+        WORLD_TEST(commit_waits_for_the_merge_at_its_gateway),
         WORLD_TEST(misrouted_request_leaves_the_locks_alone),
         WORLD_TEST(retry_can_lock_where_a_participant_without_locks_was_aborted),
         WORLD_TEST(transfer_waits_for_a_participant_that_may_be_retried),
