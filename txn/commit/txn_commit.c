@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/admin/admin.h"
 #include "txn/commit/commit_hook.h"
 #include "txn/commit/commit_many.h"
 #include "txn/commit/commit_retry.h"
@@ -14,9 +15,8 @@
 
 enum {
     LEAVE_BYTES = 64 * 1024,
-    MERGE_WAIT_MS = 300, /* for a frozen tablet to be merged or thawed, plus a round trip */
-    MERGE_POLL_MS = 2,
-    RENEWALS_MAX = 8 /* of the schema at one commit attempt */
+    MERGE_WAIT_MS = 300, /* for a frozen tablet to be merged or thawed, plus two round trips */
+    RENEWALS_MAX = 8     /* of the schema at one commit attempt */
 };
 
 void txn_let_go(struct txn *t)
@@ -385,35 +385,49 @@ out:
     return st;
 }
 
-static bool writes_to_frozen_tablet(struct txn *t)
+/* Asks the leader which tablet holds the key, and remembers it. A frozen tablet does not answer. */
+static enum status refresh_route(struct txn *t, struct bytes key, int64_t deadline_mono_ns,
+                                 struct arena *mem, struct txn_tablet *out)
+{
+    const struct txn_patience how = {.deadline_mono_ns = deadline_mono_ns, .cancel = t->cancel};
+    enum status st = txn_tablet_at(t->s, key, &how, mem, out, NULL);
+
+    if (st == ST_OK)
+        routes_learn(&t->s->routes, &(struct route){.range = {.start = out->start,
+                                                              .end = out->end,
+                                                              .generation = out->generation},
+                                                    .group = out->group,
+                                                    .leader = out->leader});
+    return st;
+}
+
+/* T18: a tablet that is frozen on this node may have been merged already. Two participants in one
+ * tablet would then wait for each other's locks until their bound. Returns whether a route may have
+ * changed. */
+static bool refresh_frozen_routes(struct txn *t)
 {
     const struct record_write *writes = NULL;
+    struct txn_tablet tablet = {0};
+    int64_t deadline = 0;
+    struct arena mem;
     size_t n = 0;
 
     if (t->has_writes && t->n_ahead == 0)
         writes = wbuf_writes(&t->writes, &n);
-    for (size_t i = 0; i < n; i++)
-        if (routes_find(&t->s->routes, writes[i].key, false, NULL).range.frozen != 0)
-            return true;
-    return false;
-}
-
-/* T18: the tablet may have been merged already, and this node's replica not have applied that yet.
- * Two participants in one tablet would then wait for each other's locks until their bound. The wait
- * is limited, because the replica may be far behind. Returns whether it has waited. */
-static bool await_merge(struct txn *t)
-{
-    struct waker nobody = {0};
-    int64_t until;
-
-    if (!writes_to_frozen_tablet(t))
-        return false;
-    until =
-        space_mono(t->s) + MERGE_WAIT_MS * (int64_t)NS_PER_MS + atomic_load(&t->s->farthest_rtt_ns);
-    do
-        space_sleep(t->s, &nobody, MERGE_POLL_MS * (int64_t)NS_PER_MS);
-    while (space_mono(t->s) < until && writes_to_frozen_tablet(t));
-    return true;
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < n; i++) {
+        if (bytes_cmp(writes[i].key, tablet.end) < 0 ||
+            routes_find(&t->s->routes, writes[i].key, false, NULL).range.frozen == 0)
+            continue;
+        if (deadline == 0)
+            deadline = space_mono(t->s) + MERGE_WAIT_MS * (int64_t)NS_PER_MS +
+                       2 * atomic_load(&t->s->farthest_rtt_ns);
+        if (refresh_route(t, writes[i].key, deadline, &mem, &tablet) != ST_OK ||
+            tablet.end.len == 0)
+            break;
+    }
+    arena_fini(&mem);
+    return deadline != 0;
 }
 
 /* The lease of the schema may lapse, or go to a change of something else, until the last moment: then the transaction goes on under what is in force. */
@@ -465,7 +479,7 @@ static enum status run_commit(struct txn *t, tstamp *out_ts, struct err *err)
     for (;;) {
         if (t->state != TXN_COMMITTING)
             TRY(prepare_anew(t, &several, &why));
-        if (several && await_merge(t))
+        if (several && refresh_frozen_routes(t))
             TRY(prepare_anew(t, &several, &why));
         t->state = TXN_COMMITTING;
         st = several ? txn_commit_join(t, start_with(many_commit, t), out_ts, &why)

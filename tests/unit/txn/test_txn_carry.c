@@ -9,8 +9,8 @@ enum { MERGED_GROUP = 99 };
 
 /* On this thread, so many more look-ups of "x" name a tablet that no longer exists. */
 static _Thread_local int stale_routes;
-/* On this thread, until then, "x" is in a frozen tablet that has already been merged. */
-static _Thread_local int64_t frozen_until_mono;
+/* On this thread, until it learns a route, "x" is in a frozen tablet that has been merged. */
+static _Thread_local bool frozen_route;
 /* Participants that claimed to hold locks, but named no lock epoch. */
 static atomic_int n_false_claims;
 
@@ -25,11 +25,19 @@ struct route __wrap_routes_find(struct routes *r, struct bytes key, bool below, 
         stale_routes--;
         route.group = MERGED_GROUP;
     }
-    if (mono_now() < frozen_until_mono && bytes_eq(key, bytes_str("x"))) {
+    if (frozen_route && bytes_eq(key, bytes_str("x"))) {
         route.group = MERGED_GROUP;
         route.range.frozen = 1;
     }
     return route;
+}
+
+__typeof__(routes_learn) __real_routes_learn, __wrap_routes_learn;
+
+void __wrap_routes_learn(struct routes *r, const struct route *hint)
+{
+    frozen_route = false;
+    __real_routes_learn(r, hint);
 }
 
 __typeof__(leader_prepare) __real_leader_prepare, __wrap_leader_prepare;
@@ -362,9 +370,9 @@ static void retried_participant_of_a_merged_tablet_is_refused(void **state)
     }
 }
 
-/* The merged tablet has granted the lock on "x", and the gateway's replica applies the merge a
- * little later. A commit that is planned for two tablets would wait for its own locks. */
-static void commit_waits_for_the_merge_at_its_gateway(void **state)
+/* The merged tablet has granted the lock on "x", and the gateway's replica has not applied the
+ * merge. A commit that is planned for two tablets would wait for its own locks. */
+static void commit_asks_for_the_route_of_a_frozen_tablet(void **state)
 {
     (void)state;
     for (size_t node = 0; node < WORLD_NODES; node++) {
@@ -378,12 +386,11 @@ static void commit_waits_for_the_merge_at_its_gateway(void **state)
         assert_int_equal(put_str(t, "a", "1"), ST_OK);
         assert_int_equal(put_str(t, "x", "1"), ST_OK);
         began = mono_now();
-        frozen_until_mono = began + 20 * NS_PER_MS;
+        frozen_route = true;
         must_commit(t);
         assert_true(mono_now() - began < 100 * (int64_t)NS_PER_MS); /* of virtual time */
         assert_int_equal(metric_get(retries), before);
     }
-    frozen_until_mono = 0;
 }
 
 /* The gateway took the key for another tablet's, and its request was sent on to the one of "a". */
@@ -548,7 +555,7 @@ int main(void)
         WORLD_TEST(own_query_for_the_outcome_keeps_the_locks),
         WORLD_TEST(participant_of_a_merged_tablet_leaves_the_locks_alone),
         WORLD_TEST(retried_participant_of_a_merged_tablet_is_refused),
-        WORLD_TEST(commit_waits_for_the_merge_at_its_gateway),
+        WORLD_TEST(commit_asks_for_the_route_of_a_frozen_tablet),
         WORLD_TEST(misrouted_request_leaves_the_locks_alone),
         WORLD_TEST(retry_can_lock_where_a_participant_without_locks_was_aborted),
         WORLD_TEST(transfer_waits_for_a_participant_that_may_be_retried),
