@@ -41,6 +41,7 @@ endfunction()
 # A test intercepts the calls of a function NAME by defining __wrap_NAME.
 function(mrd_link_wrappers target source)
   file(STRINGS ${source} wrappers REGEX "^[a-z].* __wrap_[a-z_]+\\(")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
   foreach(wrapper ${wrappers})
     string(REGEX MATCH "__wrap_([a-z_]+)" unused "${wrapper}")
     target_link_options(${target} PRIVATE LINKER:--wrap=${CMAKE_MATCH_1})
