@@ -8,8 +8,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "placement/driver_int.h"
-#include "placement/jobs/jobs_int.h"
 #include "txn/admin/admin.h"
+#include "txn/jobs/jobs_int.h"
 
 enum {
     HOLD_MS = 3000,    /* a job is this node's for so long after its runner has said so */

@@ -17,8 +17,8 @@
 #include "placement/core/progress.h"
 #include "placement/core/topology.h"
 #include "placement/core/wanted.h"
-#include "placement/jobs/jobs.h"
 #include "storage/store.h"
+#include "txn/jobs/jobs.h"
 
 struct driver;
 

@@ -5,9 +5,9 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "placement/driver_int.h"
-#include "placement/jobs/jobs_int.h"
 #include "placement/pins.h"
 #include "txn/admin/admin.h"
+#include "txn/jobs/jobs_int.h"
 
 enum { TRIES_MAX = 100, LOOKS_MAX = 15 /* for a tablet that is between two leaders */ };
 enum { LOCALITY_WAIT_S = 5 }; /* a node repeats its announcement at least every 2 s */

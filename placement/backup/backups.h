@@ -11,7 +11,7 @@
 
 #include "placement/backup/verify.h"
 #include "placement/core/wanted.h"
-#include "placement/jobs/jobs.h"
+#include "txn/jobs/jobs.h"
 
 enum {
     BACKUP_RATE_DEFAULT = 32 << 20,      /* bytes per second that a node exports */

@@ -8,8 +8,8 @@
 
 #include "placement/backup/backup_rpc.h"
 #include "placement/backup/backups.h"
-#include "placement/jobs/job_task.h"
 #include "storage/tablet/changed_keys.h"
+#include "txn/jobs/job_task.h"
 
 /* The first byte of a request. These numbers are sent between nodes. */
 enum backup_request {

@@ -12,7 +12,7 @@
 
 #include "base/metrics.h"
 #include "base/rpc.h"
-#include "placement/jobs/jobs.h"
+#include "txn/jobs/jobs.h"
 
 enum {
     SCRUB_SPAN_BYTES = 16 << 20,  /* of keys and values that are compared at one timestamp */

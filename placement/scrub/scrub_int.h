@@ -4,9 +4,9 @@
 
 #include <limits.h>
 
-#include "placement/jobs/job_task.h"
 #include "placement/scrub/scrub.h"
 #include "storage/store.h"
+#include "txn/jobs/job_task.h"
 
 struct scrub_service;
 

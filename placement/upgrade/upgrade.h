@@ -9,7 +9,7 @@
 
 #include "base/fault.h"
 #include "base/version.h"
-#include "placement/jobs/jobs.h"
+#include "txn/jobs/jobs.h"
 
 struct store;
 struct upgrade;

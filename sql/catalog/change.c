@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "placement/counter.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/snapshot.h"
+#include "txn/jobs/counter.h"
 
 /*
  * The version's row: u8 format; varint, the first id that is free unless the counter's row says otherwise. From format 2 on the journal: u64 since

@@ -1,11 +1,11 @@
 #include "sql/catalog/new_ids.h"
 
 #include "base/check.h"
-#include "placement/counter.h"
 #include "sql/catalog/row.h"
+#include "txn/jobs/counter.h"
 
 /*
- * A counter: table id -> as placement/counter.h has it. A note: the transaction's id, table id, index id -> format, and optionally a residency. What its key has before the table
+ * A counter: table id -> as txn/jobs/counter.h has it. A note: the transaction's id, table id, index id -> format, and optionally a residency. What its key has before the table
  * id is the guard, under which nothing is ever written.
  */
 enum { NOTE_FORMAT = 1 };

@@ -14,8 +14,8 @@
 #include "base/fault.h"
 #include "placement/backup/folder.h"
 #include "placement/core/topology.h"
-#include "placement/jobs/jobs.h"
 #include "sql/catalog/cluster_mode.h"
+#include "txn/jobs/jobs.h"
 
 struct cluster_restore;
 struct upgrade;

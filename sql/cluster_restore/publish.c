@@ -1,10 +1,10 @@
 /* The schema changes that show a complete state to sessions, for reading or also for writing. */
 #include "base/check.h"
 #include "base/clock.h"
-#include "placement/jobs/job_import.h"
 #include "sql/catalog/sequence.h"
 #include "sql/cluster_restore/restore_int.h"
 #include "txn/admin/protection.h"
+#include "txn/jobs/job_import.h"
 
 enum { RENEW_S = 60 };
 

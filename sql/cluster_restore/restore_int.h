@@ -7,9 +7,9 @@
 #include <pthread.h>
 
 #include "placement/backup/reader.h"
-#include "placement/jobs/job_task.h"
 #include "sql/cluster_restore/cluster_restore.h"
 #include "sql/cluster_restore/state.h"
+#include "txn/jobs/job_task.h"
 
 #define RESTORE_JOB_KIND "cluster restore"
 #define STANDBY_JOB_KIND "standby"

@@ -2,9 +2,9 @@
 
 #include "base/system_tables.h"
 #include "placement/core/survive.h"
-#include "placement/jobs/job_import.h"
 #include "sql/catalog/cluster_mode.h"
 #include "storage/mvcc/mvcc_export.h"
+#include "txn/jobs/job_import.h"
 
 static const unsigned system_tables[] = {
 #define SYSTEM_TABLE(constant, id, backup, contents) constant,

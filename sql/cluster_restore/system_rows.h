@@ -7,8 +7,8 @@
 #define MRD_SQL_CLUSTER_RESTORE_SYSTEM_ROWS_H
 
 #include "placement/core/topology.h"
-#include "placement/jobs/jobs.h"
 #include "sql/cluster_restore/row_source.h"
+#include "txn/jobs/jobs.h"
 
 struct system_copy {
     struct txn *txn;

@@ -3,7 +3,7 @@
  *
  * A change locks the objects that it writes or relies on (ddl_claim.c), and its timestamp is above all that was done
  * with them as they were before (sql/catalog/change.h). An index on an existing table is made online: the change
- * makes it write-only, and a job (placement/jobs/jobs.h) that fills it in chunks and makes it public; the session waits
+ * makes it write-only, and a job (txn/jobs/jobs.h) that fills it in chunks and makes it public; the session waits
  * for that. Dropped data is not deleted here: its ids are never used again, and its rows go when no read
  * may ask for them any more; a job looks after that. In a block all that data can refuse is done in its transaction, and
  * a job begins when that is committed.
@@ -12,10 +12,10 @@
 #ifndef MRD_SQL_DDL_H
 #define MRD_SQL_DDL_H
 
-#include "placement/jobs/jobs.h"
 #include "sql/bind/bind.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/session/session.h"
+#include "txn/jobs/jobs.h"
 
 /* What a query gave: CREATE TABLE AS. */
 struct ddl_rows {

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "base/units.h"
-#include "placement/jobs/jobs.h"
 #include "sql/parse/parse.h"
 #include "sql/session/session_cluster_restore.h"
 #include "sql/session/session_scrub.h"
 #include "sql/session/session_take_backup.h"
 #include "sql/session/table_restore.h"
+#include "txn/jobs/jobs.h"
 
 enum { OPTIONS_MAX = 8 };
 

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "placement/backup/backups.h"
-#include "placement/jobs/job_task.h"
+#include "txn/jobs/job_task.h"
 
 enum { SECONDS_PER_DAY = 24 * 3600, EVERY_DEFAULT_S = 10, KEEP_DEFAULT_DAYS = 14 };
 

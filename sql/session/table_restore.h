@@ -9,10 +9,10 @@
 #ifndef MRD_SQL_TABLE_RESTORE_H
 #define MRD_SQL_TABLE_RESTORE_H
 
-#include "placement/jobs/job_task.h"
 #include "sql/restore/source.h"
 #include "sql/restore/spec.h"
 #include "sql/session/session_backup.h"
+#include "txn/jobs/job_task.h"
 
 #define TABLE_RESTORE_JOB_KIND "table restore"
 

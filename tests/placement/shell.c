@@ -1,4 +1,4 @@
-/* A node: the runner of jobs, as placement/jobs/jobs.c has it, and the driver's thread, which does what placement/core/course.h says. */
+/* A node: the runner of jobs, as txn/jobs/jobs.c has it, and the driver's thread, which does what placement/core/course.h says. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 #include <pthread.h>
 
 #include "base/rpc.h"
-#include "placement/jobs/jobs.h"
 #include "placement/splits.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
@@ -14,6 +13,7 @@
 #include "storage/store.h"
 #include "tests/harness/steady.h"
 #include "tests/sqlsim/world.h"
+#include "txn/jobs/jobs.h"
 
 enum { LEASE_MS = 600, OP_TIMEOUT_MS = 3000, HISTORY_ROUND_MS = 500, END_POLL_MS = 50 };
 

@@ -22,7 +22,6 @@
 #include "placement/core/wanted.h"
 #include "placement/driver.h"
 #include "placement/health.h"
-#include "placement/jobs/jobs.h"
 #include "placement/leaders.h"
 #include "placement/scrub/scrub.h"
 #include "placement/splits.h"
@@ -58,6 +57,7 @@
 #include "txn/admin/idle_close.h"
 #include "txn/admin/lock_memory.h"
 #include "txn/admin/space_admission.h"
+#include "txn/jobs/jobs.h"
 #include "txn/txn.h"
 
 enum { HAND_OVER_S = 1, HISTORY_ROUND_S = 5 };

@@ -11,12 +11,12 @@
 #include "base/keycodec.h"
 #include "placement/backup/backups.h"
 #include "placement/backup/reader.h"
-#include "placement/jobs/job_task.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "storage/protected_history.h"
 #include "tests/unit/txn/txn_fixture.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/protection.h"
+#include "txn/jobs/job_task.h"
 
 enum { USER_DATABASE = 1, JOB_LEASE_MS = 1500, JOB_LOOK_MS = 300, HISTORY_ROUND_MS = 250 };
 

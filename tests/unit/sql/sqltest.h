@@ -9,9 +9,9 @@
 #define MRD_TESTS_SQLTEST_H
 
 #include "placement/core/topology.h"
-#include "placement/jobs/jobs.h"
 #include "sql/session/session.h"
 #include "tests/unit/sql/memspace.h"
+#include "txn/jobs/jobs.h"
 
 struct sqltest {
     struct txn_space *space;

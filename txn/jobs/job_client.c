@@ -3,8 +3,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "placement/jobs/jobs_int.h"
 #include "txn/admin/distance.h"
+#include "txn/jobs/jobs_int.h"
 
 enum {
     READ_MS = 500,        /* how often a job that another node runs is looked at */

@@ -1,7 +1,7 @@
 /* Jobs on three nodes in one process. The work of a job is to count up a key: each slice adds one, so that a slice that
  * counted twice, or not at all, is seen at the end. */
-#include "placement/jobs/jobs.h"
 #include "tests/unit/txn/txn_fixture.h"
+#include "txn/jobs/jobs.h"
 
 enum { LEASE_MS = 400, LOOK_MS = 50 };
 

@@ -6,7 +6,7 @@
 #ifndef MRD_PLACEMENT_JOB_IMPORT_H
 #define MRD_PLACEMENT_JOB_IMPORT_H
 
-#include "placement/jobs/jobs.h"
+#include "txn/jobs/jobs.h"
 
 /* True if the row of the jobs table is a job that has not ended, of a kind that is `restored`. */
 bool job_is_importable(const struct jobs *j, struct bytes key, struct bytes row);

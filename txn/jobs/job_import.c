@@ -1,6 +1,6 @@
-#include "placement/jobs/job_import.h"
+#include "txn/jobs/job_import.h"
 
-#include "placement/jobs/jobs_int.h"
+#include "txn/jobs/jobs_int.h"
 
 /* The table also holds the counter of ids, and the rows of tasks. */
 static bool is_job_key(struct bytes key)

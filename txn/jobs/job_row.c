@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
-#include "placement/counter.h"
-#include "placement/jobs/jobs_int.h"
+#include "txn/jobs/counter.h"
+#include "txn/jobs/jobs_int.h"
 
 enum {
     ROW_FORMAT = 3 /* 1 had no names of a violated constraint, 2 no lock_timeout */

@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "placement/jobs/jobs_int.h"
 #include "txn/admin/distance.h"
+#include "txn/jobs/jobs_int.h"
 
 enum {
     BACKOFF_MS = 2, /* doubled with each failure in a row */

@@ -1,4 +1,4 @@
-#include "placement/counter.h"
+#include "txn/jobs/counter.h"
 
 #include "base/check.h"
 

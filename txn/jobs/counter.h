@@ -6,8 +6,8 @@
  *
  * Threads: any.
  */
-#ifndef MRD_PLACEMENT_COUNTER_H
-#define MRD_PLACEMENT_COUNTER_H
+#ifndef MRD_TXN_JOBS_COUNTER_H
+#define MRD_TXN_JOBS_COUNTER_H
 
 #include "txn/txn.h"
 

@@ -15,7 +15,7 @@
 #ifndef MRD_PLACEMENT_JOB_TASK_H
 #define MRD_PLACEMENT_JOB_TASK_H
 
-#include "placement/jobs/jobs.h"
+#include "txn/jobs/jobs.h"
 
 struct job_task;
 

@@ -3,7 +3,7 @@
  * and its checkpoint. They are separate so that fences conflict with neither lease renewals nor
  * checkpoints.
  */
-#include "placement/jobs/job_task.h"
+#include "txn/jobs/job_task.h"
 
 #include <stddef.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
-#include "placement/jobs/jobs_int.h"
+#include "txn/jobs/jobs_int.h"
 
 /* Index ids; 1 is the job's own row. The last is there only after job_task_finish(). */
 enum task_row { ROW_ATTEMPT = 2, ROW_CHECKPOINT = 3, ROW_RESULT = 4 };

@@ -6,7 +6,7 @@
 
 #include <pthread.h>
 
-#include "placement/jobs/job_task.h"
+#include "txn/jobs/job_task.h"
 
 /* A job that this node runs. The runner's. */
 struct held {
