@@ -34,7 +34,7 @@ find_library(STEMMER_LIB stemmer REQUIRED)
 find_library(CRYPT_LIB crypt REQUIRED)
 find_library(ZSTD_LIB zstd REQUIRED)
 find_library(JANSSON_LIB jansson REQUIRED)
-find_package(CURL REQUIRED) # only its header: placement/backup/http.c loads it on demand
+find_package(CURL REQUIRED) # only its header: recovery/destination/http.c loads it on demand
 
 # The floors, lowest first. A floor links only what stands below it.
 mrd_floor(base USES Threads::Threads nng::nng ${XXHASH_LIB} OpenSSL::Crypto OpenSSL::SSL)
@@ -46,13 +46,14 @@ mrd_floor(storage BELOW timesvc USES ${WIREDTIGER_LIB} ${ZSTD_LIB})
 target_link_options(mrd_storage PUBLIC LINKER:--undefined=engine_wt_files_init
   LINKER:--export-dynamic-symbol=engine_wt_files_init)
 mrd_floor(txn BELOW storage)
-mrd_floor(placement BELOW txn USES m ${ZSTD_LIB} ${JANSSON_LIB} ${CMAKE_DL_LIBS})
+mrd_floor(placement BELOW txn USES m)
 # Its rules need no server: programs that link nothing of one can have them.
 file(GLOB placement_core CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/placement/core/*.c)
 add_library(mrd_placement_core STATIC ${placement_core})
 target_compile_options(mrd_placement_core PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_placement_core PUBLIC mrd_base m)
-mrd_floor(sql BELOW placement USES ${GMP_LIB} ${PCRE2_LIB} ${UNISTRING_LIB} ${STEMMER_LIB}
+mrd_floor(recovery BELOW placement USES ${ZSTD_LIB} ${JANSSON_LIB} ${CMAKE_DL_LIBS})
+mrd_floor(sql BELOW recovery USES ${GMP_LIB} ${PCRE2_LIB} ${UNISTRING_LIB} ${STEMMER_LIB}
   ${CRYPT_LIB} m)
 
 add_subdirectory(tools)

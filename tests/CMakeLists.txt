@@ -27,7 +27,7 @@ set(one_thread base/base base/keycodec base/lineage base/scram
   storage/ask storage/horizons storage/intents storage/lag storage/mvcc storage/mvcc_dead storage/mvcc_export storage/paxos storage/paxos_change storage/paxos_lend
   storage/paxos_one storage/plog storage/record storage/sizing storage/snapshot storage/support storage/tablet storage/timers
   txn/keytree txn/load txn/lock txn/proof txn/readset txn/tsalloc txn/wants txn/wbuf
-  placement/backup_damage placement/backup_folder placement/backup_reader
+  recovery/backup_damage recovery/backup_folder recovery/backup_reader
   placement/drill placement/gray placement/plan placement/policy placement/predict placement/survive placement/topology placement/view)
 function(mrd_is_for_tsan out floor module source)
   file(STRINGS ${source} made REGEX "pthread_create")
@@ -51,7 +51,7 @@ endfunction()
 # Optimizing the unit tests' own code would take much longer than it saves when they run.
 set(unit_options -Og -g1 -Wno-format-truncation)
 
-foreach(floor base timesvc storage txn placement sql)
+foreach(floor base timesvc storage txn placement recovery sql)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${floor}/test_*.c)
   file(GLOB shared CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${floor}/*.c)
   list(REMOVE_ITEM shared ${sources} "")

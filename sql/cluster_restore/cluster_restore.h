@@ -12,8 +12,8 @@
 #define MRD_SQL_CLUSTER_RESTORE_H
 
 #include "base/fault.h"
-#include "placement/backup/folder.h"
 #include "placement/core/topology.h"
+#include "recovery/format/folder.h"
 #include "sql/catalog/cluster_mode.h"
 #include "txn/jobs/jobs.h"
 

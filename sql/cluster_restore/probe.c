@@ -1,6 +1,6 @@
 /* Finds within seconds whether a destination answers. Its own retries may take minutes. */
 #include "base/clock.h"
-#include "placement/backup/fence.h"
+#include "recovery/format/fence.h"
 #include "sql/cluster_restore/restore_int.h"
 
 enum { PROBE_S = 10, TIMER_POLL_MS = 10 };

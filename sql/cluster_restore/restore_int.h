@@ -6,7 +6,7 @@
 
 #include <pthread.h>
 
-#include "placement/backup/reader.h"
+#include "recovery/format/reader.h"
 #include "sql/cluster_restore/cluster_restore.h"
 #include "sql/cluster_restore/state.h"
 #include "txn/jobs/job_task.h"

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "placement/backup/fence.h"
+#include "recovery/format/fence.h"
 #include "sql/cluster_restore/restore_int.h"
 #include "txn/admin/shown.h"
 

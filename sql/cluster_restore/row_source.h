@@ -6,7 +6,7 @@
 #ifndef MRD_SQL_CLUSTER_RESTORE_ROW_SOURCE_H
 #define MRD_SQL_CLUSTER_RESTORE_ROW_SOURCE_H
 
-#include "placement/backup/reader.h"
+#include "recovery/format/reader.h"
 #include "sql/cluster_restore/state.h"
 
 /* Which rows of this cluster to read. Everything is borrowed. */

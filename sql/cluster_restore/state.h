@@ -9,7 +9,7 @@
 #define MRD_SQL_CLUSTER_RESTORE_STATE_H
 
 #include "base/array.h"
-#include "placement/backup/folder.h"
+#include "recovery/format/folder.h"
 #include "txn/txn.h"
 
 /* The numbers of all enums in this file are stored. */

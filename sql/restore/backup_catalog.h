@@ -6,7 +6,7 @@
 #ifndef MRD_SQL_RESTORE_BACKUP_CATALOG_H
 #define MRD_SQL_RESTORE_BACKUP_CATALOG_H
 
-#include "placement/backup/reader.h"
+#include "recovery/format/reader.h"
 #include "sql/catalog/catalog.h"
 
 /* Returns a reference to the catalog of all databases at the reader's timestamp. */

@@ -8,7 +8,7 @@
 #ifndef MRD_SQL_RESTORE_SOURCE_H
 #define MRD_SQL_RESTORE_SOURCE_H
 
-#include "placement/backup/salvaged.h"
+#include "recovery/format/salvaged.h"
 #include "sql/catalog/catalog.h"
 
 struct restore_source;

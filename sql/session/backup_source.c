@@ -1,6 +1,6 @@
 /* Gives a backup job what it needs from the catalog at the backup's timestamp. */
 #include "base/keycodec.h"
-#include "placement/backup/backups.h"
+#include "recovery/backup/backups.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/wanted.h"

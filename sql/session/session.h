@@ -47,7 +47,7 @@ struct sql_database_options {
     struct txn_space *space; /* borrowed */
     struct jobs
         *jobs; /* borrowed; gets the kinds of sql: none may run yet. NULL: no CREATE INDEX */
-    struct backups *backups; /* borrowed: placement/backup/backups.h. NULL: BACKUP is refused */
+    struct backups *backups; /* borrowed: recovery/backup/backups.h. NULL: BACKUP is refused */
     struct logger *log;
     const char
         *audit; /* role whose rights say which statements the log tells of; borrowed; NULL: none */

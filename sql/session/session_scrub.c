@@ -1,6 +1,6 @@
 #include "sql/session/session_scrub.h"
 
-#include "placement/scrub/scrub.h"
+#include "recovery/scrub/scrub.h"
 
 const struct backup_column session_scrub_columns[] = {
     {"job", TYPE_INT8},   {"tablets", TYPE_INT8},           {"rows", TYPE_INT8},

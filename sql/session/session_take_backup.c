@@ -1,7 +1,7 @@
 #include "sql/session/session_take_backup.h"
 
 #include "base/clock.h"
-#include "placement/backup/backups.h"
+#include "recovery/backup/backups.h"
 #include "txn/jobs/job_task.h"
 
 enum { SECONDS_PER_DAY = 24 * 3600, EVERY_DEFAULT_S = 10, KEEP_DEFAULT_DAYS = 14 };

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "placement/backup/backups.h"
+#include "recovery/backup/backups.h"
 #include "sql/restore/regions.h"
 #include "sql/restore/staging.h"
 #include "sql/session/table_restore.h"

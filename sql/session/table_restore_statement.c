@@ -1,6 +1,6 @@
 /* RESTORE TABLE and RESTORE DATABASE: from the statement to a checked request, and its job. */
-#include "placement/backup/backups.h"
-#include "placement/backup/listing.h"
+#include "recovery/backup/backups.h"
+#include "recovery/format/listing.h"
 #include "sql/catalog/names.h"
 #include "sql/restore/check.h"
 #include "sql/restore/regions.h"

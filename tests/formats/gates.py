@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-LAYERS = ["base", "timesvc", "storage", "txn", "placement", "sql", "tools/meridiand"]
+LAYERS = ["base", "timesvc", "storage", "txn", "placement", "recovery", "sql", "tools/meridiand"]
 FORMAT_NAME = re.compile(r"(^|_)FORMAT(_|$)|(^|_)VERSION(_|$)|^RPC_WIRE_")
 # Enums whose values are stored or sent, by the file that defines them.
 ENCODED_ENUMS = {

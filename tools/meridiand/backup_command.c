@@ -7,8 +7,8 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "placement/backup/keyring.h"
-#include "placement/backup/verify.h"
+#include "recovery/destination/keyring.h"
+#include "recovery/format/verify.h"
 #include "tools/meridiand/config_file.h"
 
 enum { EXIT_DAMAGED = 1, EXIT_USAGE = 64, EXIT_FAILED = 70 };

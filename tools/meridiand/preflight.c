@@ -1,5 +1,5 @@
 #include "tools/meridiand/preflight.h"
-#include "placement/backup/destination.h"
+#include "recovery/destination/destination.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -9,7 +9,7 @@
 #define MRD_TOOLS_MERIDIAND_MONITOR_JOB_WATCH_H
 
 #include "base/array.h"
-#include "placement/backup/backups.h"
+#include "recovery/backup/backups.h"
 #include "tools/meridiand/status/cluster_info.h"
 
 struct watched_job {

@@ -2,7 +2,7 @@
 #ifndef MRD_TOOLS_MERIDIAND_CATALOG_REPORT_H
 #define MRD_TOOLS_MERIDIAND_CATALOG_REPORT_H
 
-#include "placement/recover/report.h"
+#include "recovery/salvage/report.h"
 
 /* Completes a report after recover_report_describe(). Without a catalog it adds nothing. */
 enum status catalog_report_add(struct recover_report *r, struct survivor *s,

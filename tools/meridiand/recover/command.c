@@ -5,8 +5,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "placement/backup/verify.h"
-#include "placement/recover/export.h"
+#include "recovery/format/verify.h"
+#include "recovery/salvage/export.h"
 #include "tools/meridiand/recover/arguments.h"
 #include "tools/meridiand/recover/display.h"
 

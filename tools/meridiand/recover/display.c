@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "placement/recover/export.h"
+#include "recovery/salvage/export.h"
 
 enum { MEMBERS_TEXT = PAXOS_MEMBERS_MAX * 12, FAR_BEHIND_S = 120, BACKUP_BEHIND_S = 10 };
 

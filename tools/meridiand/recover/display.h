@@ -2,7 +2,7 @@
 #ifndef MRD_TOOLS_MERIDIAND_RECOVER_DISPLAY_H
 #define MRD_TOOLS_MERIDIAND_RECOVER_DISPLAY_H
 
-#include "placement/recover/plan.h"
+#include "recovery/salvage/plan.h"
 #include "tools/meridiand/recover/survivors.h"
 
 void display_report(const struct recover_report *r);

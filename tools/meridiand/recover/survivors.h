@@ -4,7 +4,7 @@
 
 #include <sys/stat.h>
 
-#include "placement/recover/report.h"
+#include "recovery/salvage/report.h"
 
 enum { REPORT_FILE_BYTES_MAX = 1 << 30 };
 

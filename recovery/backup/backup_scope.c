@@ -1,0 +1,198 @@
+#include "recovery/backup/backup_scope.h"
+
+#include "placement/upgrade/cluster_rows.h"
+#include "recovery/backup/backups_int.h"
+#include "txn/admin/erase.h"
+
+/* Residency */
+
+const char *backup_entry_inside(const struct destination *d, const struct policy *policy)
+{
+    const struct policy_list *lists[] = {&policy->voters, &policy->residency};
+
+    for (size_t k = 0; k < sizeof lists / sizeof lists[0]; k++) {
+        for (size_t i = 0; i < lists[k]->n; i++) {
+            const char *region = lists[k]->at[i].name;
+
+            if (policy_find(&policy->residency, region) != NULL &&
+                destination_has_region(d, region))
+                return region;
+        }
+    }
+    return NULL;
+}
+
+enum status backup_scope_refuse(const struct backup_scope *scope, const struct destination *d,
+                                const struct work_span *work, struct err *err)
+{
+    bool dropped = false;
+
+    for (size_t i = 0; i < scope->dead.n; i++)
+        dropped |= backup_span_holds(scope->dead.items[i].span, work->span.start);
+    (void)err_set(err, ST_REJECT,
+                  dropped ? SQLSTATE_SNAPSHOT_TOO_OLD : SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "destination \"%s\" has no entry inside the residency of %s", destination_name(d),
+                  work->object);
+    return err_hint(err, "Add an entry with region=%s to the destination, on every node.",
+                    work->missing_region);
+}
+
+enum status backup_scope_require_entries(const struct backup_scope *scope,
+                                         const struct destination *d, tstamp at, struct err *err)
+{
+    struct work_spans live = backup_scope_remaining(scope, at, &(struct backup_spans){0});
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < live.n; i++) {
+        if (live.items[i].missing_region != NULL)
+            st = backup_scope_refuse(scope, d, &live.items[i], err);
+    }
+    ARRAY_FINI(&live);
+    return st;
+}
+
+static void add_unrestricted(struct work_spans *all, struct bytes start, struct bytes end)
+{
+    *ARRAY_PUSH(all) = (struct work_span){.span = {start, end}, .region = ""};
+}
+
+static struct work_span resident_span(const struct destination *d, const struct wanted_range *range)
+{
+    struct work_span work = {.span = {range->start, range->end},
+                             .region = backup_entry_inside(d, range->policy),
+                             .object = range->object};
+
+    if (work.region != NULL) {
+        work.readers = &range->policy->residency;
+    } else { /* any replica can tell that it has no versions */
+        work.region = BACKUP_NO_ENTRY;
+        work.missing_region = range->policy->residency.at[0].name;
+    }
+    return work;
+}
+
+static void cut_by_residency(const struct destination *d, struct backup_scope *scope)
+{
+    struct bytes next = {0};
+
+    for (size_t i = 0; i < scope->catalog.n_ranges; i++) {
+        const struct wanted_range *range = &scope->catalog.ranges[i];
+
+        if (range->policy == NULL || range->policy->residency.n == 0)
+            continue;
+        if (bytes_cmp(next, range->start) < 0)
+            add_unrestricted(&scope->all, next, range->start);
+        *ARRAY_PUSH(&scope->all) = resident_span(d, range);
+        if (range->end.len == 0)
+            return;
+        next = range->end;
+    }
+    add_unrestricted(&scope->all, next, bytes_of(NULL, 0));
+}
+
+/* Dropped spans */
+
+/* Adds the spans that have a record at `at` and were dropped after `after`. */
+static enum status read_dropped(struct txn *t, tstamp after, struct arena *mem,
+                                struct backup_scope *scope, struct err *err)
+{
+    struct txn_erasure *dropped;
+    size_t n;
+    enum status st;
+
+    TRY(txn_dropped_spans(t, mem, &dropped, &n, err));
+    for (size_t i = 0; i < n; i++) {
+        if (dropped[i].died > after)
+            *ARRAY_PUSH(&scope->dead) =
+                (struct backup_dead_span){{dropped[i].start, dropped[i].end}, dropped[i].died};
+    }
+out:
+    return st;
+}
+
+enum status backup_scope_read(struct backups *b, const struct backup_folder *folder, tstamp from,
+                              tstamp to, struct arena *mem, struct backup_scope *out,
+                              struct err *err)
+{
+    struct txn_options opts = {.mode = TXN_READ_ONLY, .read_ts = from, .cancel = folder->cancel};
+    const struct backup_catalog_query query = {to, from == 0, folder->cancel};
+    struct txn *at_from = NULL, *at_to = NULL;
+    enum status st;
+
+    *out = (struct backup_scope){0};
+    if (from != 0) {
+        TRY(txn_begin(b->o.space, &opts, &at_from, err));
+        TRY(read_dropped(at_from, 0, mem, out, err));
+    }
+    opts.read_ts = to;
+    TRY(txn_begin(b->o.space, &opts, &at_to, err));
+    TRY(read_dropped(at_to, from, mem, out, err));
+    TRY(cluster_version_read(at_to, TXN_LOCK_NONE, &out->cluster_version, err));
+    if (b->catalog.read != NULL)
+        TRY(b->catalog.read(b->catalog.arg, &query, mem, &out->catalog, err));
+    cut_by_residency(folder->destination, out);
+out:
+    txn_free(at_from);
+    txn_free(at_to);
+    return st;
+}
+
+void backup_scope_fini(struct backup_scope *scope)
+{
+    ARRAY_FINI(&scope->all);
+    ARRAY_FINI(&scope->dead);
+}
+
+/* What remains */
+
+static int by_start(const void *a, const void *b)
+{
+    const struct backup_span *x = a, *y = b;
+
+    return bytes_cmp(x->start, y->start);
+}
+
+/* Appends what the holes leave of `work`. *io_first is the first hole that may still matter. */
+static void add_around_holes(struct work_spans *out, struct work_span work,
+                             const struct backup_spans *holes, size_t *io_first)
+{
+    for (; *io_first < holes->n; ++*io_first) {
+        struct backup_span hole = holes->items[*io_first];
+
+        if (!backup_before_end(hole.start, work.span.end))
+            break;
+        if (!backup_before_end(work.span.start, hole.end))
+            continue;
+        if (bytes_cmp(work.span.start, hole.start) < 0) {
+            struct work_span *before = ARRAY_PUSH(out);
+
+            *before = work;
+            before->span.end = hole.start;
+        }
+        if (hole.end.len == 0 || !backup_before_end(hole.end, work.span.end))
+            return;
+        work.span.start = hole.end;
+    }
+    *ARRAY_PUSH(out) = work;
+}
+
+struct work_spans backup_scope_remaining(const struct backup_scope *scope, tstamp live_at,
+                                         const struct backup_spans *done)
+{
+    struct backup_spans holes = {0};
+    struct work_spans left = {0};
+    size_t first = 0;
+
+    for (size_t i = 0; i < done->n; i++)
+        *ARRAY_PUSH(&holes) = done->items[i];
+    for (size_t i = 0; i < scope->dead.n; i++) {
+        if (scope->dead.items[i].ts <= live_at)
+            *ARRAY_PUSH(&holes) = scope->dead.items[i].span;
+    }
+    if (holes.n > 0)
+        qsort(holes.items, holes.n, sizeof *holes.items, by_start);
+    for (size_t i = 0; i < scope->all.n; i++)
+        add_around_holes(&left, scope->all.items[i], &holes, &first);
+    ARRAY_FINI(&holes);
+    return left;
+}

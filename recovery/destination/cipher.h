@@ -1,0 +1,27 @@
+/*
+ * cipher.h - the cryptography of backup files, from OpenSSL: HKDF-SHA256 and AES-256-GCM.
+ *
+ * Each file has its own key, derived from a master key and a random salt, so a counter is a safe
+ * nonce. Thread: any.
+ */
+#ifndef MRD_RECOVERY_DESTINATION_CIPHER_H
+#define MRD_RECOVERY_DESTINATION_CIPHER_H
+
+#include "base/bytes.h"
+
+enum { CIPHER_KEY = 32, CIPHER_TAG = 16 };
+
+/* Fills `out` with unpredictable bytes. */
+void cipher_random(uint8_t *out, size_t len);
+/* Derives `len` bytes from a master key. `purpose` keeps different uses of one key apart. */
+void cipher_derive(const uint8_t master[static CIPHER_KEY], struct bytes salt, const char *purpose,
+                   uint8_t *out, size_t len);
+
+/* Encrypts `len` bytes in place and writes the tag after them. */
+void cipher_seal(const uint8_t key[static CIPHER_KEY], uint64_t nonce, struct bytes associated,
+                 uint8_t *data, size_t len);
+/* Replaces the contents of `out` with the plain text. False if the tag does not match. */
+bool cipher_open(const uint8_t key[static CIPHER_KEY], uint64_t nonce, struct bytes associated,
+                 struct bytes sealed, struct buf *out);
+
+#endif

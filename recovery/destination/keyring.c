@@ -1,0 +1,87 @@
+#include "recovery/destination/keyring.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "recovery/destination/durable_file.h"
+#include "recovery/destination/hex.h"
+#include "recovery/destination/secret_file.h"
+
+static void derive_id(struct keyring_key *key)
+{
+    cipher_derive(key->secret, bytes_of(NULL, 0), "meridian backup key id", key->id, KEYRING_ID);
+}
+
+static const char *add_line(void *arg, char *line)
+{
+    struct keyring *ring = arg;
+
+    if (strcasecmp(line, "unencrypted") == 0) {
+        ring->admits_unencrypted = true;
+        return NULL;
+    }
+    if (ring->n_keys == KEYRING_KEYS_MAX)
+        return "there are more than 64 keys";
+    if (!hex_decode(line, ring->keys[ring->n_keys].secret, CIPHER_KEY))
+        return "a key must be 64 hexadecimal digits";
+    derive_id(&ring->keys[ring->n_keys++]);
+    return NULL;
+}
+
+enum status keyring_load(const char *path, struct keyring *out, struct err *err)
+{
+    enum status st;
+
+    *out = (struct keyring){.path = path, .admits_unencrypted = path == NULL};
+    if (path == NULL)
+        return ST_OK;
+    st = secret_file_read("key file", path, add_line, out, err);
+    if (st == ST_OK && out->n_keys == 0) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "key file \"%s\" holds no key",
+                      path);
+        st = err_hint(err, "Create a key file with \"meridian backup keygen FILE\".");
+    }
+    if (st != ST_OK)
+        keyring_fini(out);
+    return st;
+}
+
+void keyring_fini(struct keyring *ring)
+{
+    explicit_bzero(ring, sizeof *ring);
+}
+
+const struct keyring_key *keyring_find(const struct keyring *ring, const uint8_t *id)
+{
+    for (size_t i = 0; i < ring->n_keys; i++)
+        if (memcmp(ring->keys[i].id, id, KEYRING_ID) == 0)
+            return &ring->keys[i];
+    return NULL;
+}
+
+enum status keyring_create(const char *path, char out_id[static KEYRING_ID_TEXT], struct err *err)
+{
+    struct keyring_key key;
+    char digits[2 * CIPHER_KEY + 1], text[256];
+    int error;
+
+    cipher_random(key.secret, sizeof key.secret);
+    derive_id(&key);
+    (void)snprintf(text, sizeof text, "# Meridian backup key %s\n%s\n",
+                   hex_encode(bytes_of(key.id, sizeof key.id), out_id),
+                   hex_encode(bytes_of(key.secret, sizeof key.secret), digits));
+    error = durable_file_create(path, 0600, bytes_str(text));
+    if (error == 0)
+        error = durable_file_sync_parent(path);
+    explicit_bzero(&key, sizeof key);
+    explicit_bzero(digits, sizeof digits);
+    explicit_bzero(text, sizeof text);
+    if (error == 0)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_IO_ERROR, "cannot create key file \"%s\": %s", path,
+                  strerror(error));
+    if (error == EEXIST)
+        (void)err_hint(err, "A key file is never replaced, because backups may depend on it.");
+    return ST_REJECT;
+}

@@ -1,0 +1,40 @@
+/*
+ * keyring.h - the key file of a destination.
+ *
+ * Each line holds a key of 64 hexadecimal digits. The first key encrypts new files; all of them
+ * decrypt. A line "unencrypted" also admits files that were written without a key, which are
+ * otherwise refused because anyone who can write to the destination could have forged them.
+ *
+ * Thread: any.
+ */
+#ifndef MRD_RECOVERY_DESTINATION_KEYRING_H
+#define MRD_RECOVERY_DESTINATION_KEYRING_H
+
+#include "recovery/destination/cipher.h"
+
+enum { KEYRING_KEYS_MAX = 64, KEYRING_ID = 8, KEYRING_ID_TEXT = 2 * KEYRING_ID + 1 };
+
+struct keyring_key {
+    uint8_t id[KEYRING_ID]; /* derived from the key; reveals nothing about it */
+    uint8_t secret[CIPHER_KEY];
+};
+
+struct keyring {
+    const char *path; /* borrowed; NULL if the destination has no key file */
+    struct keyring_key keys[KEYRING_KEYS_MAX];
+    size_t n_keys;
+    bool admits_unencrypted;
+};
+
+/* Reads a key file (F0000 if it is unusable). A NULL path gives a ring without keys. */
+enum status keyring_load(const char *path, struct keyring *out, struct err *err) MRD_CHECKED;
+/* Erases the keys from memory. */
+void keyring_fini(struct keyring *ring);
+/* The key with this id, or NULL. */
+const struct keyring_key *keyring_find(const struct keyring *ring, const uint8_t *id);
+
+/* Creates a key file with one new key, readable only by its owner. Never replaces a file. */
+enum status keyring_create(const char *path, char out_id[static KEYRING_ID_TEXT],
+                           struct err *err) MRD_CHECKED;
+
+#endif
