@@ -22,7 +22,7 @@
 struct sql_database; /* catalog cache and plan environment of one node: shared by its sessions */
 struct session;
 struct alter_cluster_stmt; /* sql/parse/ast.h */
-struct cluster_restore;    /* sql/cluster_restore/cluster_restore.h, as the next */
+struct cluster_restore;    /* sql/recovery/cluster_restore/cluster_restore.h, as the next */
 struct cluster_restore_options;
 struct func_env;       /* sql/func/func.h */
 struct activity_peers; /* sql/activity/activity.h */

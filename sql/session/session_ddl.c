@@ -10,12 +10,12 @@
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
+#include "sql/recovery/session_take_backup.h"
 #include "sql/session/routine_frame.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_matview.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
-#include "sql/session/session_take_backup.h"
 
 /* The rows of CREATE TABLE AS, read before the schema changes. One part in so many of the statement's memory is for them, the rest go to a file. */
 enum { GATHERED_PART = 4 };

@@ -8,7 +8,7 @@
 
 #include "base/system_tables.h"
 #include "sql/catalog/catalog.h"
-#include "sql/cluster_restore/system_rows.h"
+#include "sql/recovery/cluster_restore/system_rows.h"
 #include "tests/unit/sql/memspace.h"
 
 enum { UNDECLARED_TABLE = 200 };

@@ -1,6 +1,6 @@
 /* SHOW CLUSTER mode: whether the cluster accepts writes, and what it was restored from. */
 #include "base/clock.h"
-#include "sql/cluster_restore/cluster_restore.h"
+#include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "tools/meridiand/status/cluster_info.h"
 
 static const char *text_or_null(const char *text)

@@ -1,0 +1,90 @@
+/* Gives a backup job what it needs from the catalog at the backup's timestamp. */
+#include "base/keycodec.h"
+#include "recovery/backup/backups.h"
+#include "sql/catalog/names.h"
+#include "sql/catalog/row.h"
+#include "sql/catalog/wanted.h"
+#include "sql/recovery/cluster_restore/cluster_restore.h"
+#include "sql/recovery/session_backup.h"
+#include "sql/recovery/session_dump.h"
+
+static struct backup_span span_of_table(uint32_t id, struct arena *mem)
+{
+    struct backup_span span;
+    struct buf key = {0};
+
+    row_put_table(&key, id);
+    span.start = arena_copy(mem, buf_bytes(&key));
+    (void)key_prefix_end(&key); /* the prefix is not all 0xff */
+    span.end = arena_copy(mem, buf_bytes(&key));
+    buf_fini(&key);
+    return span;
+}
+
+static void name_tables(const struct catalog *c, struct arena *mem, struct backup_catalog *out)
+{
+    struct backup_object *objects = arena_alloc(mem, (c->n_objects + 1) * sizeof *objects);
+
+    out->objects = objects;
+    for (size_t i = 0; i < c->n_objects; i++) {
+        const struct object *o = &c->objects[i];
+
+        if (o->table != NULL)
+            objects[out->n_objects++] =
+                (struct backup_object){span_of_table(o->id, mem),
+                                       arena_printf(mem, "table %s", names_show_full(c, o, mem))};
+    }
+}
+
+/* No restore depends on this text, so a schema that cannot be printed does not fail the backup. */
+static const char *schema_as_sql(struct sql_database *db, struct catalog *c, struct arena *mem)
+{
+    struct buf sql = {0};
+    const char *text;
+    struct err err;
+
+    if (sql_database_dump_schema(db, c, &sql, &err) != ST_OK) {
+        log_err(db->opts.log, LOG_WARN, "backup.schema_omitted", &err);
+        buf_reset(&sql);
+    }
+    text = sql.len == 0 ? "" : arena_strndup(mem, (const char *)sql.ptr, sql.len);
+    buf_fini(&sql);
+    return text;
+}
+
+static enum status read_catalog(void *arg, const struct backup_catalog_query *query,
+                                struct arena *mem, struct backup_catalog *out, struct err *err)
+{
+    struct sql_database *db = arg;
+    const struct txn_options opts = {
+        .mode = TXN_READ_ONLY, .read_ts = query->at, .cancel = query->cancel};
+    struct catalog *c = NULL;
+    struct txn *t = NULL;
+    enum status st;
+
+    *out = (struct backup_catalog){0};
+    TRY(catalog_cache_as_of(db->cache, query->at, &(struct txn_patience){.cancel = query->cancel},
+                            &c, err));
+    TRY(txn_begin(db->opts.space, &opts, &t, err));
+    TRY(catalog_ranges(c, t, mem, &out->ranges, &out->n_ranges, err));
+    if (query->full) {
+        name_tables(c, mem, out);
+        out->schema_sql = schema_as_sql(db, c, mem);
+    }
+out:
+    txn_free(t);
+    catalog_unref(c);
+    return st;
+}
+
+static enum status admit(void *arg, const struct backup_folder *folder, struct err *err)
+{
+    const struct sql_database *db = arg;
+
+    return db->restore != NULL ? cluster_restore_admit_backup(db->restore, folder, err) : ST_OK;
+}
+
+void session_serve_backups(struct sql_database *db)
+{
+    backups_set_catalog(db->opts.backups, (struct backup_catalog_source){db, read_catalog, admit});
+}

@@ -1,0 +1,48 @@
+/* Finds within seconds whether a destination answers. Its own retries may take minutes. */
+#include "base/clock.h"
+#include "recovery/format/fence.h"
+#include "sql/recovery/cluster_restore/restore_int.h"
+
+enum { PROBE_S = 10, TIMER_POLL_MS = 10 };
+
+struct timer {
+    const bool *cancel; /* the caller's; may be NULL */
+    int64_t until_mono;
+    bool over; /* atomic; set by either thread */
+};
+
+static void *run_timer(void *arg)
+{
+    struct timer *timer = arg;
+
+    while (!__atomic_load_n(&timer->over, __ATOMIC_RELAXED) && mono_now() < timer->until_mono &&
+           (timer->cancel == NULL || !__atomic_load_n(timer->cancel, __ATOMIC_RELAXED)))
+        mono_sleep_until(mono_now() + TIMER_POLL_MS * (int64_t)NS_PER_MS);
+    __atomic_store_n(&timer->over, true, __ATOMIC_RELAXED);
+    return NULL;
+}
+
+enum status fence_probe(struct backup_folder folder, struct err *err)
+{
+    struct timer timer = {folder.cancel, mono_now() + PROBE_S * (int64_t)NS_PER_S, false};
+    struct backup_fence fence;
+    struct arena mem;
+    pthread_t thread;
+    bool timed = pthread_create(&thread, NULL, run_timer, &timer) == 0;
+    enum status st;
+
+    if (timed)
+        folder.cancel = &timer.over;
+    arena_init(&mem, 0);
+    st = backup_fence_read(&folder, &mem, &fence, err);
+    arena_fini(&mem);
+    __atomic_store_n(&timer.over, true, __ATOMIC_RELAXED);
+    if (timed)
+        pthread_join(thread, NULL);
+    if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0 &&
+        mono_now() >= timer.until_mono)
+        return err_set(err, ST_RETRY, SQLSTATE_IO_ERROR,
+                       "destination \"%s\" did not respond within %d s",
+                       destination_name(folder.destination), PROBE_S);
+    return st;
+}

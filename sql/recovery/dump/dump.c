@@ -1,0 +1,395 @@
+/* The order of a script: objects after what they need, then the parts that can form cycles. */
+#include "sql/recovery/dump/dump.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/extension.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
+#include "sql/catalog/rights.h"
+#include "sql/catalog/trigger.h"
+#include "sql/parse/deparse.h"
+#include "sql/recovery/dump/dump_int.h"
+#include "sql/types/type_name.h"
+
+static const char *take_text(struct buf *text_take, struct arena *mem)
+{
+    const char *copy = arena_strndup(mem, (const char *)text_take->ptr, text_take->len);
+
+    buf_fini(text_take);
+    return copy;
+}
+
+const char *dump_ident(const char *name, struct arena *mem)
+{
+    struct buf out = {0};
+
+    deparse_ident(&out, name);
+    return take_text(&out, mem);
+}
+
+const char *dump_literal(const char *text, struct arena *mem)
+{
+    struct buf out = {0};
+
+    deparse_literal(&out, &(struct datum){.type = TYPE_UNKNOWN, .s = bytes_str(text)});
+    return take_text(&out, mem);
+}
+
+void dump_emit(const struct dumper *d, enum dump_part part, const char *fmt, ...)
+{
+    va_list args;
+    size_t size;
+    char *sql;
+
+    va_start(args, fmt);
+    size = (size_t)vsnprintf(NULL, 0, fmt, args) + 1;
+    va_end(args);
+    sql = arena_alloc(d->mem, size);
+    va_start(args, fmt);
+    (void)vsnprintf(sql, size, fmt, args);
+    va_end(args);
+    d->o->emit(d->o->arg, &(struct dump_statement){.sql = sql, .part = part, .of = *d->current});
+}
+
+void dump_emit_buf(const struct dumper *d, struct buf *sql_take)
+{
+    d->o->emit(d->o->arg,
+               &(struct dump_statement){.sql = take_text(sql_take, d->mem), .of = *d->current});
+}
+
+bool dump_is_printed(const struct dumper *d, uint32_t id)
+{
+    const struct object *o = catalog_object_by_id(d->catalog, id);
+
+    return o != NULL && d->states[dump_index_of(d, o)] != DUMP_OUTSIDE;
+}
+
+const char *dump_name(const struct dumper *d, const struct object *o)
+{
+    if (o->kind == OBJECT_SCHEMA || o->extension != NULL)
+        return dump_ident(o->name, d->mem);
+    if (o->function == NULL)
+        return names_show_full(d->catalog, o, d->mem);
+    return arena_printf(d->mem, "%s(%s)", names_show_full(d->catalog, o, d->mem),
+                        pg_function_text(&d->text, FACT_IDENTITY, pg_oid(o->id)));
+}
+
+const char *dump_keyword(const struct object *o)
+{
+    if (object_is_matview(o))
+        return "MATERIALIZED VIEW";
+    if (o->function != NULL && o->function->aggregate != NULL)
+        return "AGGREGATE";
+    return o->table != NULL       ? "TABLE"
+           : o->view != NULL      ? "VIEW"
+           : o->sequence != NULL  ? "SEQUENCE"
+           : o->domain != NULL    ? "DOMAIN"
+           : object_is_type(o)    ? "TYPE"
+           : o->extension != NULL ? "EXTENSION"
+           : o->function != NULL  ? (o->function->procedure ? "PROCEDURE" : "FUNCTION")
+                                  : "SCHEMA";
+}
+
+const char *dump_type(const struct dumper *d, const struct column *c)
+{
+    enum sql_type type = column_declared_type(c);
+    enum sql_type item = type_is_array(type) ? type_item_of(type) : type;
+    int32_t typmod = c->domain != 0 ? -1 : c->typmod;
+
+    /* Without a length, "character" and "bit" would mean a length of 1. */
+    if (typmod < 0 && (item == TYPE_BPCHAR || item == TYPE_BIT))
+        return arena_printf(d->mem, "%s%s", item == TYPE_BIT ? "\"bit\"" : "bpchar",
+                            item == type ? "" : "[]");
+    return names_show_types(d->catalog, d->o->env->path, type_name_format(type, typmod, d->mem),
+                            d->mem);
+}
+
+const char *dump_comment(const struct dumper *d, uint32_t id, const char *key)
+{
+    const struct object *o = catalog_object(d->catalog, id, key);
+
+    return o == NULL || o->kind != OBJECT_COMMENT ? NULL : dump_literal(o->comment, d->mem);
+}
+
+static struct dumper dumper_of(const struct dump_options *o)
+{
+    size_t n = o->catalog->n_objects + 1;
+
+    return (struct dumper){.o = o,
+                           .catalog = o->catalog,
+                           .mem = o->mem,
+                           .text = {.catalog = o->catalog, .env = o->env, .mem = o->mem},
+                           .states = arena_zalloc(o->mem, n * sizeof(enum dump_state)),
+                           .current = arena_zalloc(o->mem, sizeof(struct object *)),
+                           .postponed = arena_zalloc(o->mem, n * sizeof(bool *))};
+}
+
+/* Creation, depth first. The stack is explicit because views can be nested to any depth. */
+
+struct pending {
+    const struct object *object;
+    struct pending *below;
+};
+
+struct walk {
+    const struct dumper *d;
+    struct pending *top;
+};
+
+static void push(void *arg, const struct object *o)
+{
+    struct walk *w = arg;
+    struct pending *p;
+
+    if (o->sequence != NULL && o->sequence->identity) /* its table creates it */
+        o = catalog_object_by_id(w->d->catalog, o->sequence->owner);
+    if (w->d->states[dump_index_of(w->d, o)] != DUMP_WAITING)
+        return;
+    p = arena_alloc(w->d->mem, sizeof *p);
+    *p = (struct pending){o, w->top};
+    w->top = p;
+}
+
+static void create_with_needs(const struct dumper *d, const struct object *first)
+{
+    struct walk w = {.d = d};
+
+    push(&w, first);
+    while (w.top != NULL) {
+        const struct object *o = w.top->object;
+        enum dump_state *state = &d->states[dump_index_of(d, o)];
+
+        if (*state == DUMP_WAITING) {
+            *state = DUMP_VISITING;
+            dump_each_early_need(d->o, o, push, &w);
+            continue;
+        }
+        w.top = w.top->below;
+        if (*state == DUMP_CREATED)
+            continue;
+        *d->current = o;
+        if (o->table != NULL)
+            dump_create_table(d, o);
+        else if (o->extension != NULL)
+            dump_emit(d, DUMP_DEFINITION, "CREATE EXTENSION %s WITH SCHEMA %s", dump_name(d, o),
+                      dump_ident(extension_schema_name(d->catalog, o), d->mem));
+        else
+            dump_create_object(d, o);
+        *state = DUMP_CREATED;
+    }
+}
+
+/* Functions come early, since those with a string as their body record no dependencies. */
+static void create_all(const struct dumper *d)
+{
+    static const enum object_kind order[] = {OBJECT_SCHEMA,    OBJECT_EXTENSION, OBJECT_ENUM,
+                                             OBJECT_SEQUENCE,  OBJECT_FUNCTION,  OBJECT_DOMAIN,
+                                             OBJECT_COMPOSITE, OBJECT_TABLE,     OBJECT_VIEW};
+
+    for (size_t k = 0; k < sizeof order / sizeof order[0]; k++) {
+        for (size_t i = 0; i < d->catalog->n_objects; i++) {
+            const struct object *o = &d->catalog->objects[i];
+
+            if (o->kind == order[k] && d->states[i] == DUMP_WAITING &&
+                (o->sequence == NULL || !o->sequence->identity))
+                create_with_needs(d, o);
+        }
+    }
+}
+
+static void complete(const struct dumper *d, const struct object *o)
+{
+    if (o->table != NULL)
+        dump_complete_table(d, o);
+    else
+        dump_complete_object(d, o);
+}
+
+static void put_comments(const struct dumper *d, const struct object *o)
+{
+    const char *text = dump_is_public_schema(o) ? NULL : dump_comment(d, o->id, "");
+    size_t n;
+    const struct column *columns = object_columns(o, &n);
+
+    if (text != NULL)
+        dump_emit(d, DUMP_DEFINITION, "COMMENT ON %s %s IS %s", dump_keyword(o), dump_name(d, o),
+                  text);
+    for (const struct column *c = columns; n > 0; c++, n--) {
+        char key[16];
+
+        (void)snprintf(key, sizeof key, "%u", c->id);
+        text = c->hidden ? NULL : dump_comment(d, o->id, key);
+        if (text != NULL)
+            dump_emit(d, DUMP_DEFINITION, "COMMENT ON COLUMN %s.%s IS %s", dump_name(d, o),
+                      dump_ident(c->name, d->mem), text);
+    }
+}
+
+static void put_triggers(const struct dumper *d, const struct object *o)
+{
+    struct trigger_list all = triggers_of(d->catalog, o->id);
+
+    for (size_t i = 0; i < all.n; i++) {
+        if (!all.items[i]->trigger->inherited || !dump_is_attached(d, o->table))
+            dump_emit(d, DUMP_DEFINITION, "%s", pg_trigger_text(&d->text, all.items[i]));
+    }
+}
+
+/* A later pass, because a partition gets its triggers when its parent does. */
+static void complete_triggers(const struct dumper *d, const struct object *o)
+{
+    static const char *const states[] = {[TRIGGER_DISABLED] = "DISABLE",
+                                         [TRIGGER_ON_REPLICA] = "ENABLE REPLICA",
+                                         [TRIGGER_ALWAYS] = "ENABLE ALWAYS"};
+    struct trigger_list all = triggers_of(d->catalog, o->id);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *t = all.items[i];
+        const char *name = dump_ident(trigger_name(t), d->mem), *text = dump_comment(d, t->id, "");
+
+        if (t->trigger->state != TRIGGER_ON_ORIGIN)
+            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s%s %s TRIGGER %s",
+                      o->table != NULL && o->table->partitioning != NULL ? "ONLY " : "",
+                      dump_name(d, o), states[t->trigger->state], name);
+        if (text != NULL)
+            dump_emit(d, DUMP_DEFINITION, "COMMENT ON TRIGGER %s ON %s IS %s", name,
+                      dump_name(d, o), text);
+    }
+}
+
+static void put_row_security(const struct dumper *d, const struct object *o)
+{
+    struct row_policies all = row_policies_of(d->catalog, o->id);
+
+    if (o->table != NULL && o->table->row_security)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ENABLE ROW LEVEL SECURITY", dump_name(d, o));
+    if (o->table != NULL && o->table->force_row_security)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s FORCE ROW LEVEL SECURITY", dump_name(d, o));
+    for (size_t i = 0; i < all.n; i++) {
+        const char *text = dump_comment(d, all.items[i]->id, "");
+
+        dump_emit(d, DUMP_DEFINITION, "%s", pg_policy_text(&d->text, all.items[i]));
+        if (text != NULL)
+            dump_emit(d, DUMP_DEFINITION, "COMMENT ON POLICY %s ON %s IS %s",
+                      dump_ident(row_policy_name(all.items[i]), d->mem), dump_name(d, o), text);
+    }
+}
+
+static void print_selected(const struct dumper *d)
+{
+    static void (*const passes[])(const struct dumper *, const struct object *) = {
+        complete,         dump_attach, dump_foreign_keys, put_triggers, complete_triggers,
+        put_row_security, dump_expiry, put_comments,      dump_owner,   dump_privileges};
+    const struct catalog *c = d->catalog;
+
+    for (size_t i = 0; i < c->n_objects; i++) {
+        const struct sequence *s = c->objects[i].sequence;
+
+        if (s != NULL && s->owner != 0 && dump_is_printed(d, s->owner))
+            d->states[i] = DUMP_WAITING;
+    }
+    create_all(d);
+    for (size_t k = 0; k < sizeof passes / sizeof passes[0]; k++) {
+        for (size_t i = 0; i < c->n_objects; i++) {
+            *d->current = &c->objects[i];
+            if (d->states[i] != DUMP_OUTSIDE &&
+                (c->objects[i].extension == NULL || passes[k] == put_comments))
+                passes[k](d, &c->objects[i]);
+        }
+    }
+    *d->current = NULL;
+}
+
+void dump_objects(const struct dump_options *o, const struct object *const *objects, size_t n)
+{
+    const struct dumper d = dumper_of(o);
+
+    for (size_t i = 0; i < n; i++)
+        d.states[dump_index_of(&d, objects[i])] = DUMP_WAITING;
+    print_selected(&d);
+}
+
+/* Databases */
+
+void dump_create_database(const struct dump_options *o, const char *name)
+{
+    const struct dumper d = dumper_of(o);
+
+    dump_emit(&d, DUMP_DEFINITION, "CREATE DATABASE %s OWNER %s", dump_ident(name, o->mem),
+              dump_role(&d, rights_database(o->catalog).owner));
+}
+
+static void put_setting(const struct dumper *d, const char *database, const struct object *o)
+{
+    const char *name = o->name + strlen(SETTING_PLAIN), *value = dump_literal(o->comment, d->mem);
+
+    if (strcasecmp(name, "search_path") == 0) /* stored as a list of quoted names */
+        value = strcmp(o->comment, "\"\"") == 0 ? "''" : o->comment;
+    dump_emit(d, DUMP_DATABASE, "ALTER DATABASE %s SET %s = %s", database, dump_ident(name, d->mem),
+              value);
+}
+
+void dump_database_properties(const struct dump_options *o, uint32_t id, const char *name)
+{
+    const struct dumper d = dumper_of(o);
+    const char *database = dump_ident(name, o->mem);
+
+    dump_database_privileges(&d, database);
+    for (size_t i = 0; i < o->catalog->n_objects; i++) {
+        const struct object *setting = &o->catalog->objects[i];
+
+        if (setting->kind == OBJECT_SETTING && setting->schema == id &&
+            strncmp(setting->name, SETTING_PLAIN, strlen(SETTING_PLAIN)) == 0)
+            put_setting(&d, database, setting);
+    }
+}
+
+bool dump_is_content(const struct catalog *c, const struct object *o)
+{
+    if (catalog_is_temp(o->id))
+        return false;
+    if (o->extension != NULL)
+        return true;
+    if (o->kind == OBJECT_SCHEMA) /* without a name it marks that "public" was dropped */
+        return o->name[0] != '\0' && !is_staging_name(o->name);
+    return (o->table != NULL || o->view != NULL || o->sequence != NULL || o->function != NULL ||
+            object_is_type(o)) &&
+           !is_staging_name(catalog_schema_name(c, o->schema));
+}
+
+/* The first database's "public" has no descriptor until it is altered. */
+static void put_public_schema(const struct dumper *d)
+{
+    static const char standard[] = "'standard public schema'";
+    uint32_t id = catalog_schema(d->catalog, CATALOG_SCHEMA);
+    const char *comment = id == 0 ? NULL : dump_comment(d, id, "");
+
+    if (id == 0)
+        dump_emit(d, DUMP_DEFINITION, "DROP SCHEMA " CATALOG_SCHEMA);
+    else if (comment != NULL ? strcmp(comment, standard) != 0 : id != CATALOG_PUBLIC)
+        dump_emit(d, DUMP_DEFINITION, "COMMENT ON SCHEMA " CATALOG_SCHEMA " IS %s",
+                  comment != NULL ? comment : "NULL");
+}
+
+void dump_database_contents(const struct dump_options *o)
+{
+    const struct dumper d = dumper_of(o);
+    const struct catalog *c = o->catalog;
+
+    put_public_schema(&d);
+    for (size_t i = 0; i < c->n_objects; i++) {
+        if (dump_is_content(c, &c->objects[i]))
+            d.states[i] = DUMP_WAITING;
+    }
+    print_selected(&d);
+    dump_publications(&d);
+    for (size_t i = 0; i < c->n_objects; i++) { /* last, or they would apply to the above */
+        if (c->objects[i].kind == OBJECT_DEFAULTS)
+            dump_default_privileges(&d, &c->objects[i]);
+    }
+}

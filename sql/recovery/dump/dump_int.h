@@ -1,0 +1,82 @@
+/*
+ * dump_int.h - what the files of sql/recovery/dump share.
+ */
+#ifndef MRD_SQL_DUMP_INT_H
+#define MRD_SQL_DUMP_INT_H
+
+#include "sql/recovery/dump/dump.h"
+#include "sql/sysviews/virtual_pg.h"
+
+enum dump_state {
+    DUMP_OUTSIDE, /* not printed: it is expected to exist */
+    DUMP_WAITING,
+    DUMP_VISITING, /* its needs are being printed */
+    DUMP_CREATED
+};
+
+struct dumper {
+    const struct object **current; /* the object whose statements are being printed, or NULL */
+    const struct dump_options *o;
+    const struct catalog *catalog;
+    struct arena *mem;
+    struct pg_text_source text;
+    /* These two have an item for each object of the catalog. */
+    enum dump_state *states;
+    /* For a table or domain: its defaults, then its checks. True for those that need an object
+     * which is created later, and so take a statement of their own. */
+    bool **postponed;
+};
+
+static inline size_t dump_index_of(const struct dumper *d, const struct object *o)
+{
+    return (size_t)(o - d->catalog->objects);
+}
+
+/* dump.c */
+void dump_emit(const struct dumper *d, enum dump_part part, const char *fmt, ...) MRD_PRINTF(3, 4);
+/* Emits the buffer as a definition, and frees it. */
+void dump_emit_buf(const struct dumper *d, struct buf *sql_take);
+bool dump_is_printed(const struct dumper *d, uint32_t id);
+/* The qualified name; for a function with its arguments. */
+const char *dump_name(const struct dumper *d, const struct object *o);
+/* "TABLE", "DOMAIN" ... */
+const char *dump_keyword(const struct object *o);
+const char *dump_type(const struct dumper *d, const struct column *c);
+/* The comment that is stored in object `id` under `key`, as a literal; NULL if there is none. */
+const char *dump_comment(const struct dumper *d, uint32_t id, const char *key);
+
+/* dump_needs.c */
+/* Reports what must exist before the object's CREATE statement, whatever is postponed. */
+void dump_each_early_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,
+                          void *arg);
+/* Does everything exist by now that a stored expression of the table or domain names? */
+bool dump_is_ready(const struct dumper *d, const struct object *of, const char *sql);
+
+/* dump_table.c, in the order of the script */
+void dump_create_table(const struct dumper *d, const struct object *o);
+void dump_complete_table(const struct dumper *d, const struct object *o);
+void dump_attach(const struct dumper *d, const struct object *o);
+void dump_foreign_keys(const struct dumper *d, const struct object *o);
+void dump_expiry(const struct dumper *d, const struct object *o);
+/* Does the script attach the table? It then inherits its parent's foreign keys and triggers. */
+bool dump_is_attached(const struct dumper *d, const struct table *t);
+
+/* dump_object.c: all other kinds */
+void dump_create_object(const struct dumper *d, const struct object *o);
+void dump_complete_object(const struct dumper *d, const struct object *o);
+/* Appends the options that differ from those of a new sequence of type `implied`. */
+void dump_sequence_options(struct buf *out, const struct sequence *s, enum sql_type implied);
+
+/* dump_publication.c */
+void dump_publications(const struct dumper *d);
+
+/* dump_privileges.c */
+const char *dump_role(const struct dumper *d, uint32_t id);
+void dump_owner(const struct dumper *d, const struct object *o);
+void dump_privileges(const struct dumper *d, const struct object *o);
+void dump_default_privileges(const struct dumper *d, const struct object *defaults);
+void dump_database_privileges(const struct dumper *d, const char *name);
+/* The schema that every new database has. */
+bool dump_is_public_schema(const struct object *o);
+
+#endif

@@ -1,0 +1,172 @@
+/* Schemas, sequences, enums, domains, functions and views. */
+#include <inttypes.h>
+
+#include "sql/catalog/sequence.h"
+#include "sql/recovery/dump/dump_int.h"
+
+void dump_sequence_options(struct buf *out, const struct sequence *s, enum sql_type implied)
+{
+    int64_t type_max = s->type == TYPE_INT2   ? INT16_MAX
+                       : s->type == TYPE_INT4 ? INT32_MAX
+                                              : INT64_MAX;
+    bool ascends = s->increment > 0;
+
+    if (s->type != implied)
+        buf_printf(out, " AS %s", type_info(s->type)->name);
+    if (s->start != (ascends ? s->min : s->max))
+        buf_printf(out, " START WITH %" PRId64, s->start);
+    if (s->increment != 1)
+        buf_printf(out, " INCREMENT BY %" PRId64, s->increment);
+    if (s->min != (ascends ? 1 : -type_max - 1))
+        buf_printf(out, " MINVALUE %" PRId64, s->min);
+    if (s->max != (ascends ? type_max : -1))
+        buf_printf(out, " MAXVALUE %" PRId64, s->max);
+    if (s->cache != 1)
+        buf_printf(out, " CACHE %" PRId64, s->cache);
+    buf_printf(out, "%s%s", s->cycle ? " CYCLE" : "", s->reversed ? " BIT_REVERSED_POSITIVE" : "");
+}
+
+static void put_labels(const struct dumper *d, struct buf *out, const struct enum_def *e)
+{
+    buf_printf(out, " AS ENUM (");
+    for (size_t i = 0; i < e->n_labels; i++)
+        buf_printf(out, "%s%s", i > 0 ? ", " : "", dump_literal(e->labels[i].name, d->mem));
+    buf_printf(out, ")");
+}
+
+static void put_attributes(const struct dumper *d, struct buf *out, const struct composite *t)
+{
+    buf_printf(out, " AS (");
+    for (size_t i = 0; i < t->n_columns; i++)
+        buf_printf(out, "%s%s %s", i > 0 ? ", " : "", dump_ident(t->columns[i].name, d->mem),
+                   dump_type(d, &t->columns[i]));
+    buf_printf(out, ")");
+}
+
+static const char *domain_check_text(const struct dumper *d, const struct domain *domain, size_t i)
+{
+    return arena_printf(d->mem, "CONSTRAINT %s %s", dump_ident(domain->checks[i].name, d->mem),
+                        pg_domain_check_text(&d->text, domain, i));
+}
+
+static void put_domain(const struct dumper *d, struct buf *out, const struct object *o)
+{
+    const struct domain *domain = o->domain;
+    const struct column base = {
+        .type = domain->base, .typmod = domain->typmod, .domain = domain->over};
+    bool *postponed = arena_zalloc(d->mem, (domain->n_checks + 1) * sizeof *postponed);
+
+    d->postponed[dump_index_of(d, o)] = postponed;
+    buf_printf(out, " AS %s", dump_type(d, &base));
+    postponed[0] = !dump_is_ready(d, o, domain->default_sql);
+    if (domain->default_sql != NULL && !postponed[0])
+        buf_printf(out, " DEFAULT %s", pg_domain_default_text(&d->text, domain));
+    if (domain->not_null)
+        buf_printf(out, " NOT NULL");
+    for (size_t i = 0; i < domain->n_checks; i++) {
+        postponed[i + 1] =
+            domain->checks[i].not_valid || !dump_is_ready(d, o, domain->checks[i].sql);
+        if (!postponed[i + 1])
+            buf_printf(out, "\n    %s", domain_check_text(d, domain, i));
+    }
+}
+
+static void put_view(const struct dumper *d, struct buf *out, const struct view_def *v)
+{
+    const char *query = pg_view_text(&d->text, v), *options[3];
+    size_t n = 0;
+
+    if (v->barrier)
+        options[n++] = "security_barrier = true";
+    if (v->invoker)
+        options[n++] = "security_invoker = true";
+    if (v->check != VIEW_CHECK_NONE)
+        options[n++] =
+            v->check == VIEW_CHECK_LOCAL ? "check_option = 'local'" : "check_option = 'cascaded'";
+    for (size_t i = 0; i < n; i++)
+        buf_printf(out, "%s%s%s", i == 0 ? " WITH (" : ", ", options[i], i + 1 == n ? ")" : "");
+    buf_printf(out, " AS\n%.*s", (int)(strlen(query) - strlen(";")), query);
+}
+
+static void create_function(const struct dumper *d, const struct object *o)
+{
+    const char *text = pg_function_text(&d->text, FACT_FUNCTION, pg_oid(o->id));
+
+    text += strlen("CREATE OR REPLACE ");
+    dump_emit(d, DUMP_DEFINITION, "CREATE %.*s", (int)(strlen(text) - strlen("\n")), text);
+}
+
+void dump_create_object(const struct dumper *d, const struct object *o)
+{
+    struct buf sql = {0};
+
+    if (dump_is_public_schema(o))
+        return;
+    if (o->function != NULL) {
+        create_function(d, o);
+        return;
+    }
+    buf_printf(&sql, "CREATE %s %s", dump_keyword(o), dump_name(d, o));
+    if (o->sequence != NULL)
+        dump_sequence_options(&sql, o->sequence, TYPE_INT8);
+    else if (o->labels != NULL)
+        put_labels(d, &sql, o->labels);
+    else if (o->composite != NULL)
+        put_attributes(d, &sql, o->composite);
+    else if (o->domain != NULL)
+        put_domain(d, &sql, o);
+    else if (o->view != NULL)
+        put_view(d, &sql, o->view);
+    dump_emit_buf(d, &sql);
+}
+
+static void complete_sequence(const struct dumper *d, const struct object *o)
+{
+    const struct sequence *s = o->sequence;
+
+    if (s->owner != 0 && !s->identity && dump_is_printed(d, s->owner)) {
+        const struct object *owner = catalog_object_by_id(d->catalog, s->owner);
+        const struct table *t = owner->table;
+
+        dump_emit(d, DUMP_DEFINITION, "ALTER SEQUENCE %s OWNED BY %s.%s", dump_name(d, o),
+                  dump_name(d, owner),
+                  dump_ident(t->columns[table_column_of_id(t, s->owner_column)].name, d->mem));
+    }
+}
+
+static void complete_domain(const struct dumper *d, const struct object *o)
+{
+    const bool *postponed = d->postponed[dump_index_of(d, o)];
+
+    if (postponed[0])
+        dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s SET DEFAULT %s", dump_name(d, o),
+                  pg_domain_default_text(&d->text, o->domain));
+    for (size_t i = 0; i < o->domain->n_checks; i++) {
+        if (postponed[i + 1])
+            dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s ADD %s", dump_name(d, o),
+                      domain_check_text(d, o->domain, i));
+    }
+}
+
+static void complete_view(const struct dumper *d, const struct object *o)
+{
+    const struct view_def *v = o->view;
+    const struct table row = {.name = o->name, .columns = v->columns, .n_columns = v->n_columns};
+
+    for (const struct column *c = v->columns; c < v->columns + v->n_columns; c++) {
+        if (c->default_sql != NULL)
+            dump_emit(d, DUMP_DEFINITION, "ALTER VIEW %s ALTER COLUMN %s SET DEFAULT %s",
+                      dump_name(d, o), dump_ident(c->name, d->mem),
+                      pg_default_text(&d->text, &row, c));
+    }
+}
+
+void dump_complete_object(const struct dumper *d, const struct object *o)
+{
+    if (o->sequence != NULL)
+        complete_sequence(d, o);
+    else if (o->domain != NULL)
+        complete_domain(d, o);
+    else if (o->view != NULL)
+        complete_view(d, o);
+}

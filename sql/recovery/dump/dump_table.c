@@ -1,0 +1,407 @@
+/* A table: its columns, keys, indexes, constraints, policies and options. */
+#include "placement/core/policy.h"
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/names.h"
+#include "sql/catalog/placement.h"
+#include "sql/catalog/publication.h"
+#include "sql/catalog/term_class.h"
+#include "sql/parse/deparse.h"
+#include "sql/recovery/dump/dump_int.h"
+#include "sql/sysviews/pg_partition.h"
+#include "sql/types/interval.h"
+
+static const char *duration(const struct dumper *d, int64_t us)
+{
+    struct interval span = {.days = (int32_t)(us / US_PER_DAY), .us = us % US_PER_DAY};
+    char text[INTERVAL_TEXT_MAX];
+
+    (void)interval_text(&span, text);
+    return dump_literal(text, d->mem);
+}
+
+/* A stored policy has one clause per line. */
+static const char *on_one_line(const struct dumper *d, const char *policy)
+{
+    char *copy = arena_strdup(d->mem, policy);
+
+    for (char *at = copy; (at = strchr(at, '\n')) != NULL;)
+        *at = ' ';
+    return copy;
+}
+
+static bool is_omitted(const struct dumper *d, const struct foreign_key *key)
+{
+    return d->o->omit_outside_parents && !dump_is_printed(d, key->parent);
+}
+
+/* Returns the constraint that interleaves the table as it is printed, or NULL. */
+static const struct constraint *interleaving(const struct dumper *d, const struct table *t)
+{
+    for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
+        if (k->kind == CONSTRAINT_FOREIGN_KEY && k->foreign->interleaved)
+            return is_omitted(d, k->foreign) ? NULL : k;
+    }
+    return NULL;
+}
+
+static bool is_key(const struct table *t, const struct index *ix)
+{
+    return ix->constraint || ix == table_primary_key(t);
+}
+
+/* CREATE TABLE */
+
+static const struct object *identity_sequence(const struct dumper *d, const struct table *t,
+                                              const struct column *c)
+{
+    const struct object *o = d->catalog->objects;
+
+    while (o->sequence == NULL || !o->sequence->identity || o->sequence->owner != t->id ||
+           o->sequence->owner_column != c->id)
+        o++;
+    return o;
+}
+
+static void put_identity(const struct dumper *d, struct buf *out, const struct table *t,
+                         const struct column *c)
+{
+    const struct object *sequence = identity_sequence(d, t, c);
+
+    buf_printf(out, " GENERATED %s AS IDENTITY (SEQUENCE NAME %s",
+               c->identity == IDENTITY_ALWAYS ? "ALWAYS" : "BY DEFAULT", dump_name(d, sequence));
+    dump_sequence_options(out, sequence->sequence, c->type);
+    buf_printf(out, ")");
+}
+
+static void put_column(const struct dumper *d, struct buf *out, const struct object *o, size_t i)
+{
+    const struct table *t = o->table;
+    const struct column *c = &t->columns[i];
+    bool *postponed = &d->postponed[dump_index_of(d, o)][i];
+
+    deparse_ident(out, c->name);
+    buf_printf(out, " %s", dump_type(d, c));
+    if (c->identity != IDENTITY_NONE) {
+        put_identity(d, out, t, c);
+        return;
+    }
+    if (c->generated_sql != NULL) {
+        buf_printf(out, " GENERATED ALWAYS AS (%s) STORED", pg_default_text(&d->text, t, c));
+    } else if (c->default_sql != NULL) {
+        *postponed = !dump_is_ready(d, o, c->default_sql);
+        if (!*postponed)
+            buf_printf(out, " DEFAULT %s", pg_default_text(&d->text, t, c));
+    }
+    if (c->not_null)
+        buf_printf(out, " NOT NULL");
+}
+
+static void begin_element(struct buf *out)
+{
+    buf_printf(out, "%s\n    ", out->ptr[out->len - 1] == '(' ? "" : ",");
+}
+
+static void put_constraints(const struct dumper *d, struct buf *out, const struct object *o)
+{
+    const struct table *t = o->table;
+    bool *postponed = d->postponed[dump_index_of(d, o)] + t->n_columns;
+
+    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
+        const struct index *ix = &t->indexes[i];
+
+        if (ix->state != INDEX_PUBLIC || !is_key(t, ix))
+            continue;
+        begin_element(out);
+        buf_printf(out, "CONSTRAINT %s %s", dump_ident(ix->name, d->mem),
+                   pg_key_text(&d->text, t, ix));
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const struct constraint *k = &t->constraints[i];
+
+        if (k->kind != CONSTRAINT_CHECK)
+            continue;
+        /* CREATE TABLE ignores NOT VALID. */
+        postponed[i] = k->not_valid || !dump_is_ready(d, o, k->check_sql);
+        if (postponed[i])
+            continue;
+        begin_element(out);
+        buf_printf(out, "CONSTRAINT %s %s", dump_ident(k->name, d->mem),
+                   pg_constraint_text(&d->text, t, k));
+    }
+}
+
+/* Returns the cluster's policy if the table has it and it includes a residency, else NULL. */
+static const char *inherited_residency(const struct dumper *d, const struct table *t)
+{
+    struct place whose;
+    struct policy policy;
+    const char *text = place_policy(d->catalog, &(struct place){.table = t}, &whose);
+
+    if (text == NULL || whose.table != NULL ||
+        policy_parse(bytes_str(text), &policy, NULL) != ST_OK || policy.residency.n == 0)
+        return NULL;
+    return text;
+}
+
+/* Would INTERLEAVE IN PARENT alone accept the key, and give the constraint this name? */
+static bool is_plain_interleaving(const struct dumper *d, const struct table *t,
+                                  const struct constraint *k)
+{
+    const struct foreign_key *key = k->foreign;
+    const struct table *parent = catalog_table_by_id(d->catalog, key->parent);
+    const char *name = t->name;
+
+    for (size_t i = 0; i < key->n; i++) {
+        const struct column *own = &t->columns[table_column_of_id(t, key->columns[i])];
+        const struct column *above =
+            &parent->columns[table_column_of_id(parent, key->parent_columns[i])];
+
+        if (own->type != above->type || strcmp(own->name, above->name) != 0)
+            return false;
+        name = arena_printf(d->mem, "%s_%s", name, own->name);
+    }
+    return strcmp(k->name, arena_printf(d->mem, "%s_fkey", name)) == 0;
+}
+
+static void put_options(const struct dumper *d, struct buf *out, const struct table *t)
+{
+    const struct constraint *parent_key = interleaving(d, t);
+    const char *inherited = d->o->carry_residency && !d->o->omit_placement && parent_key == NULL &&
+                                    t->partitioning == NULL
+                                ? inherited_residency(d, t)
+                                : NULL;
+    const char *options[6];
+    size_t n = 0;
+
+    if (t->query != NULL && !t->unpopulated && d->o->rows_follow)
+        options[n++] = OPTION_ROWS_FOLLOW;
+    if (table_declares_history(t))
+        options[n++] = arena_printf(d->mem, "history = %s", duration(d, t->history_ns / 1000));
+    if (t->cache_lease_ns != 0)
+        options[n++] =
+            arena_printf(d->mem, "cache_lease = %s", duration(d, t->cache_lease_ns / 1000));
+    if (t->changes && !t->changes_implied)
+        options[n++] = "changes = on";
+    if (inherited != NULL)
+        options[n++] = arena_printf(d->mem, OPTION_INHERITED_PLACEMENT " = %s",
+                                    dump_literal(on_one_line(d, inherited), d->mem));
+    if (parent_key != NULL && !is_plain_interleaving(d, t, parent_key))
+        options[n++] = arena_printf(d->mem, OPTION_INTERLEAVE_CONSTRAINT " = %s",
+                                    dump_literal(parent_key->name, d->mem));
+    for (size_t i = 0; i < n; i++)
+        buf_printf(out, "%s%s%s", i == 0 ? " WITH (" : ", ", options[i], i + 1 == n ? ")" : "");
+    if (parent_key != NULL)
+        buf_printf(out, " INTERLEAVE IN PARENT %s%s",
+                   dump_name(d, catalog_object_by_id(d->catalog, parent_key->foreign->parent)),
+                   parent_key->foreign->on_delete == FK_CASCADE ? " ON DELETE CASCADE" : "");
+}
+
+static void create_matview(const struct dumper *d, const struct object *o)
+{
+    const char *query = pg_view_text(&d->text, o->table->query);
+    struct buf sql = {0};
+
+    buf_printf(&sql, "CREATE MATERIALIZED VIEW %s", dump_name(d, o));
+    put_options(d, &sql, o->table);
+    buf_printf(&sql, " AS\n%.*s\n  WITH NO DATA", (int)(strlen(query) - strlen(";")), query);
+    dump_emit_buf(d, &sql);
+}
+
+void dump_create_table(const struct dumper *d, const struct object *o)
+{
+    const struct table *t = o->table;
+    struct buf sql = {0};
+
+    d->postponed[dump_index_of(d, o)] =
+        arena_zalloc(d->mem, (t->n_columns + t->n_constraints) * sizeof(bool));
+    if (t->query != NULL) {
+        create_matview(d, o);
+        return;
+    }
+    buf_printf(&sql, "CREATE TABLE %s (", dump_name(d, o));
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].hidden)
+            continue;
+        begin_element(&sql);
+        put_column(d, &sql, o, i);
+    }
+    put_constraints(d, &sql, o);
+    buf_printf(&sql, "\n)");
+    if (t->partitioning != NULL)
+        buf_printf(&sql, " PARTITION BY %s", pg_partition_key_text(&d->text, t));
+    put_options(d, &sql, t);
+    dump_emit_buf(d, &sql);
+}
+
+/* What follows CREATE TABLE */
+
+static void put_constraint_comment(const struct dumper *d, const struct object *o, uint32_t id,
+                                   const char *name, struct dump_statement statement)
+{
+    const char *text = dump_comment(d, o->id, arena_printf(d->mem, COMMENT_OF_CONSTRAINT, id));
+
+    if (text == NULL)
+        return;
+    statement.sql = arena_printf(d->mem, "COMMENT ON CONSTRAINT %s ON %s IS %s",
+                                 dump_ident(name, d->mem), dump_name(d, o), text);
+    d->o->emit(d->o->arg, &statement);
+}
+
+static void add_constraint(const struct dumper *d, const struct object *o,
+                           const struct constraint *k, struct dump_statement statement)
+{
+    statement.sql =
+        arena_printf(d->mem, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
+                     dump_ident(k->name, d->mem), pg_constraint_text(&d->text, o->table, k));
+    d->o->emit(d->o->arg, &statement);
+}
+
+/* Unlike pg_index_text(), it carries no option for pg_dump. */
+static void put_index(const struct dumper *d, const struct object *o, const struct index *ix)
+{
+    const struct table *t = o->table;
+    struct buf sql = {0};
+
+    buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
+               dump_ident(ix->name, d->mem), dump_name(d, o),
+               index_is_inverted(ix) ? arena_printf(d->mem, "USING %s ", index_method_name(ix))
+                                     : "");
+    for (size_t i = 0; i < ix->n_parts; i++)
+        buf_printf(&sql, "%s%s%s", i > 0 ? ", " : "",
+                   pg_column_text(&d->text, t, ix->parts[i].column),
+                   index_is_inverted(ix) ? term_class_text(d->catalog, NULL, ix->classes[i], d->mem)
+                                         : index_order_text(ix->parts[i].dir));
+    for (size_t i = 0; i < ix->n_included; i++)
+        buf_printf(&sql, "%s%s", i > 0 ? ", " : ") INCLUDE (",
+                   pg_column_text(&d->text, t, ix->included[i]));
+    buf_printf(&sql, ")%s", ix->nulls_same ? " NULLS NOT DISTINCT" : "");
+    if (ix->partial)
+        buf_printf(&sql, " WHERE %s", pg_condition_text(&d->text, t, ix));
+    dump_emit_buf(d, &sql);
+}
+
+static void put_indexes(const struct dumper *d, const struct object *o)
+{
+    const struct table *t = o->table;
+
+    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
+        const struct index *ix = &t->indexes[i];
+        const char *text = dump_comment(d, t->id, arena_printf(d->mem, COMMENT_OF_INDEX, ix->id));
+
+        if (ix->state != INDEX_PUBLIC)
+            continue;
+        if (is_key(t, ix))
+            put_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
+        else
+            put_index(d, o, ix);
+        if (text != NULL)
+            dump_emit(d, DUMP_DEFINITION, "COMMENT ON INDEX %s IS %s",
+                      names_show_index(t, ix, d->mem), text);
+    }
+}
+
+/* A table that is printed without its interleaving takes the policies of its outermost parent. */
+static void put_placement(const struct dumper *d, const struct object *o)
+{
+    const struct table *t = o->table;
+    bool follows_parent = interleaving(d, t) != NULL;
+    const struct placed_rows *rows = follows_parent ? NULL : place_rows(d->catalog, t);
+    const char *own = place_own(d->catalog, &(struct place){.table = place_root(d->catalog, t)});
+
+    if (own != NULL && !follows_parent)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s SET PLACEMENT (%s)", dump_name(d, o),
+                  on_one_line(d, own));
+    for (const struct index *ix = t->indexes + 1; ix < t->indexes + t->n_indexes; ix++) {
+        const struct place place = {.table = t, .index = ix};
+
+        own = place_own(d->catalog, &place);
+        if (own != NULL && ix->state == INDEX_PUBLIC &&
+            !place_drops_residency(d->catalog, &place, own))
+            dump_emit(d, DUMP_DEFINITION, "ALTER INDEX %s SET PLACEMENT (%s)",
+                      names_show_index(t, ix, d->mem), on_one_line(d, own));
+    }
+    for (size_t i = 0; rows != NULL && i < rows->n; i++)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s SET PLACEMENT (%s) WHERE %s", dump_name(d, o),
+                  on_one_line(d, rows->values[i].policy),
+                  place_rows_text(t, &rows->values[i], d->o->env, d->mem));
+}
+
+static void put_replica_identity(const struct dumper *d, const struct object *o)
+{
+    const struct table *t = o->table;
+    const struct index *ix = table_identity_index(t);
+
+    if (t->replica_identity == REPLICA_INDEX && ix != NULL)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY USING INDEX %s",
+                  dump_name(d, o), dump_ident(ix->name, d->mem));
+    else if (t->replica_identity != REPLICA_DEFAULT)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY %s", dump_name(d, o),
+                  t->replica_identity == REPLICA_FULL ? "FULL" : "NOTHING");
+}
+
+void dump_complete_table(const struct dumper *d, const struct object *o)
+{
+    const struct table *t = o->table;
+    const bool *postponed = d->postponed[dump_index_of(d, o)];
+
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (postponed[i])
+            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ALTER COLUMN %s SET DEFAULT %s",
+                      dump_name(d, o), dump_ident(t->columns[i].name, d->mem),
+                      pg_default_text(&d->text, t, &t->columns[i]));
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const struct constraint *k = &t->constraints[i];
+
+        if (postponed[t->n_columns + i])
+            add_constraint(d, o, k, (struct dump_statement){0});
+        if (k->kind == CONSTRAINT_CHECK || k == interleaving(d, t))
+            put_constraint_comment(d, o, k->id, k->name, (struct dump_statement){0});
+    }
+    put_indexes(d, o);
+    put_replica_identity(d, o);
+    if (!d->o->omit_placement)
+        put_placement(d, o);
+}
+
+bool dump_is_attached(const struct dumper *d, const struct table *t)
+{
+    return t->partition_of != 0 &&
+           (!d->o->detach_partitions || dump_is_printed(d, t->partition_of));
+}
+
+/* The partition has its indexes and checks by now, so they keep their names. */
+void dump_attach(const struct dumper *d, const struct object *o)
+{
+    if (o->table != NULL && dump_is_attached(d, o->table))
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s",
+                  dump_name(d, catalog_object_by_id(d->catalog, o->table->partition_of)),
+                  dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
+}
+
+void dump_foreign_keys(const struct dumper *d, const struct object *o)
+{
+    const struct table *t = o->table;
+
+    for (size_t i = 0; t != NULL && i < t->n_constraints; i++) {
+        const struct constraint *k = &t->constraints[i];
+        const struct dump_statement about = {.part = DUMP_FOREIGN_KEY, .table = t, .constraint = k};
+
+        if (k->kind != CONSTRAINT_FOREIGN_KEY || k->foreign->interleaved ||
+            is_omitted(d, k->foreign) || (k->parent_id != 0 && dump_is_attached(d, t)))
+            continue;
+        add_constraint(d, o, k, about);
+        put_constraint_comment(d, o, k->id, k->name, about);
+    }
+}
+
+void dump_expiry(const struct dumper *d, const struct object *o)
+{
+    const struct table *t = o->table;
+
+    if (t != NULL && t->ttl_column != 0)
+        dump_emit(d, DUMP_EXPIRY, "ALTER TABLE %s SET (ttl = %s, ttl_column = %s)", dump_name(d, o),
+                  duration(d, t->ttl_us),
+                  dump_literal(t->columns[table_column_of_id(t, t->ttl_column)].name, d->mem));
+}

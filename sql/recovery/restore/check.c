@@ -1,0 +1,444 @@
+#include "sql/recovery/restore/check.h"
+
+#include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
+#include "sql/catalog/placement.h"
+#include "sql/catalog/rights.h"
+#include "sql/catalog/row_type.h"
+#include "sql/recovery/restore/check_int.h"
+#include "sql/recovery/restore/sequences.h"
+#include "sql/types/type_name.h"
+
+/* One restored object, and the first error that its needs have raised. */
+struct subject {
+    const struct restore_check *c;
+    const struct object *object;
+    enum status st;
+    struct err *err;
+};
+
+struct qual_name restore_new_name(const struct restore_spec *r, const struct table *t)
+{
+    return (struct qual_name){.schema = r->new_schema[0] != '\0' ? r->new_schema : t->schema_name,
+                              .name = r->new_name[0] != '\0' ? r->new_name : t->name};
+}
+
+const char *check_shown(const struct restore_check *c, const struct object *o)
+{
+    return names_show_full(c->then->catalog, o, c->then->mem);
+}
+
+static void require_role(void *arg, const struct object *role)
+{
+    struct subject *s = arg;
+
+    if (s->st != ST_OK || roles_find(s->c->now, NULL, role->name) != NULL)
+        return;
+    s->st = err_set(s->err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "role \"%s\" does not exist",
+                    role->name);
+    if (s->object->kind == OBJECT_DEFAULTS)
+        (void)err_detail(s->err, "It is named in default privileges.");
+    else
+        (void)err_detail(s->err, "It owns %s \"%s\", or has privileges on it.",
+                         object_kind_name(s->object->kind), s->object->name);
+    (void)err_hint(s->err,
+                   "Create the role first. Roles are not restored with a database or table.");
+}
+
+static enum status check_roles(const struct restore_check *c, const struct object *o,
+                               struct err *err)
+{
+    struct subject s = {c, o, ST_OK, err};
+
+    dump_each_role(c->then->catalog, o, require_role, &s);
+    return s.st;
+}
+
+const struct object *check_counterpart(const struct restore_check *c, const struct object *o)
+{
+    uint32_t schema = catalog_schema(c->now, catalog_schema_name(c->then->catalog, o->schema));
+    const struct object *found, *const *functions;
+    size_t n;
+
+    if (schema == 0)
+        return NULL;
+    if (o->function != NULL) {
+        functions = catalog_functions(c->now, schema, o->name, &n);
+        return n == 0 ? NULL : functions[0];
+    }
+    found = catalog_object(c->now, schema, o->name);
+    return found != NULL && found->kind == o->kind ? found : NULL;
+}
+
+static enum status check_labels(const struct restore_check *c, const struct object *then,
+                                const struct object *now, struct err *err)
+{
+    if (c->request->same_cluster && then->id == now->id) /* a label keeps its code for good */
+        return ST_OK;
+    for (size_t i = 0; i < then->labels->n_labels; i++) {
+        const char *label = then->labels->labels[i].name;
+
+        if (enum_label(now->labels, bytes_str(label)) != NULL)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                      "type %s has no label \"%s\", which it has at the source",
+                      check_shown(c, then), label);
+        return err_hint(err, "Add it with ALTER TYPE ... ADD VALUE.");
+    }
+    return ST_OK;
+}
+
+static bool is_integer(enum sql_type t)
+{
+    return t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8;
+}
+
+static bool is_string(enum sql_type t)
+{
+    return t == TYPE_TEXT || t == TYPE_VARCHAR;
+}
+
+/* Does every value either stay what it is, or raise an error? Enums are matched by label. */
+static bool keeps_values(enum sql_type from, int32_t from_typmod, enum sql_type to,
+                         int32_t to_typmod)
+{
+    if ((is_integer(from) && is_integer(to)) || (is_string(from) && is_string(to)))
+        return true;
+    return type_kind(from) == type_kind(to) && (from_typmod == to_typmod || to_typmod < 0);
+}
+
+static enum status check_base_type(const struct restore_check *c, const struct object *then,
+                                   const struct object *now, struct err *err)
+{
+    const struct domain *from = then->domain, *to = now->domain;
+    /* A shorter varchar cuts trailing blanks off without an error. */
+    bool shorter =
+        is_string(to->base) && to->typmod >= 0 && (from->typmod < 0 || to->typmod < from->typmod);
+
+    if (!shorter && keeps_values(from->base, from->typmod, to->base, to->typmod))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                  "domain %s has base type %s, but had %s at the source", check_shown(c, then),
+                  type_name_format(to->base, to->typmod, c->then->mem),
+                  type_name_format(from->base, from->typmod, c->then->mem));
+    return err_hint(err, "Create the domain with its former base type, or restore the whole "
+                         "database under another name.");
+}
+
+/* A stored value carries the names and types of its fields. */
+static enum status check_attributes(const struct restore_check *c, const struct object *then,
+                                    const struct object *now, struct err *err)
+{
+    size_t n, n_now;
+    const struct record_field *was = row_type_fields(then, c->then->mem, &n);
+    const struct record_field *is = row_type_fields(now, c->then->mem, &n_now);
+    bool same = n == n_now;
+
+    for (size_t i = 0; same && i < n; i++)
+        same = bytes_eq(was[i].name, is[i].name) && was[i].typmod == is[i].typmod &&
+               type_kind(was[i].value.type) == type_kind(is[i].value.type);
+    if (same)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                  "type %s had other attributes at the source", check_shown(c, then));
+    return err_hint(err, "Restore the whole database under another name.");
+}
+
+static void require_object(void *arg, const struct object *needed)
+{
+    struct subject *s = arg;
+    const struct restore_check *c = s->c;
+    const struct object *found;
+
+    if (s->st != ST_OK ||
+        restore_spec_has(c->request,
+                         needed->sequence != NULL ? needed->sequence->owner : needed->id))
+        return;
+    found = check_counterpart(c, needed);
+    if (found != NULL) {
+        if (needed->labels != NULL)
+            s->st = check_labels(c, needed, found, s->err);
+        else if (object_column_of_type(s->object, needed->id) != NULL && needed->domain == NULL)
+            s->st = check_attributes(c, needed, found, s->err);
+        else if (needed->domain != NULL && found->domain != NULL)
+            s->st = check_base_type(c, needed, found, s->err);
+        return;
+    }
+    s->st = err_set(s->err, ST_REJECT,
+                    needed->function != NULL ? SQLSTATE_UNDEFINED_FUNCTION
+                    : object_is_type(needed) ? SQLSTATE_UNDEFINED_OBJECT
+                                             : SQLSTATE_UNDEFINED_TABLE,
+                    "%s %s does not exist", object_kind_name(needed->kind), check_shown(c, needed));
+    (void)err_detail(s->err, "Table %s needs it.", check_shown(c, s->object));
+    (void)err_hint(s->err, "Create it first, or restore the whole database under another name.");
+}
+
+static bool has_referenced_key(const struct table *now, const struct table *then,
+                               const struct foreign_key *key)
+{
+    uint32_t ids[CATALOG_KEY_PARTS_MAX];
+
+    for (size_t i = 0; i < key->n; i++) {
+        int column =
+            table_column(now, then->columns[table_column_of_id(then, key->parent_columns[i])].name);
+
+        if (column < 0)
+            return false;
+        ids[i] = now->columns[column].id;
+    }
+    return table_key_of(now, ids, key->n) != NULL;
+}
+
+static enum status check_parents(const struct restore_check *c, const struct object *o,
+                                 struct err *err)
+{
+    const struct table *t = o->table;
+
+    for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
+        const struct object *parent, *now;
+
+        if (k->kind != CONSTRAINT_FOREIGN_KEY || c->request->drop_foreign_keys ||
+            restore_spec_has(c->request, k->foreign->parent))
+            continue;
+        parent = catalog_object_by_id(c->then->catalog, k->foreign->parent);
+        now = check_counterpart(c, parent);
+        if (now != NULL && has_referenced_key(now->table, parent->table, k->foreign))
+            continue;
+        (void)err_set(err, ST_REJECT,
+                      now == NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_INVALID_FOREIGN_KEY,
+                      now == NULL ? "table %s does not exist"
+                                  : "table %s has no unique key on the columns of that time",
+                      check_shown(c, parent));
+        (void)err_detail(err, "Table %s %s.", check_shown(c, o),
+                         k->foreign->interleaved ? "is interleaved in it" : "references it");
+        return err_hint(err, "Restore it first or in the same statement, or add WITH "
+                             "(foreign_keys = 'drop').");
+    }
+    return ST_OK;
+}
+
+static enum status check_name(const struct restore_check *c, size_t i, struct err *err)
+{
+    const struct restore_spec *r = c->request;
+    const struct qual_name name =
+        restore_new_name(r, catalog_table_by_id(c->then->catalog, r->tables[i].source));
+    uint32_t schema = catalog_schema(c->now, name.schema);
+    const struct index *ix;
+
+    if (schema == 0 || schema == CATALOG_TEMP) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
+                      name.schema);
+        return err_hint(err, "Create the schema first, or restore the table AS schema.name.");
+    }
+    if (catalog_object(c->now, schema, name.name) == NULL &&
+        catalog_index(c->now, schema, name.name, &ix) == NULL)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
+                  name.name);
+    return err_hint(err, "Restore the table AS another name, or overwrite its rows with WITH "
+                         "(replace).");
+}
+
+static bool same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+static bool same_policies(const struct catalog *a, const struct table *of_a,
+                          const struct catalog *b, const struct table *of_b)
+{
+    const struct placed_rows *rows_a = place_rows(a, of_a), *rows_b = place_rows(b, of_b);
+    size_t n = rows_a == NULL ? 0 : rows_a->n;
+    struct place whose;
+    bool same = same_text(place_policy(a, &(struct place){.table = of_a}, &whose),
+                          place_policy(b, &(struct place){.table = of_b}, &whose)) &&
+                n == (rows_b == NULL ? 0 : rows_b->n);
+
+    for (size_t i = 0; same && i < n; i++)
+        same = bytes_eq(rows_a->values[i].value, rows_b->values[i].value) &&
+               same_text(rows_a->values[i].policy, rows_b->values[i].policy);
+    return same;
+}
+
+/* A copy gets the policies of then, which must not take rows out of a residency of today. */
+static enum status check_residency(const struct restore_check *c, const struct table *then,
+                                   struct err *err)
+{
+    struct catalog *all = catalog_of_database((struct catalog *)(uintptr_t)c->now, 0);
+    const struct table *now = c->request->same_cluster ? catalog_table_by_id(all, then->id) : NULL;
+    struct place whose = {0};
+    enum status st = ST_OK;
+
+    if (now != NULL)
+        (void)place_policy(all, &(struct place){.table = now}, &whose);
+    if (now != NULL && !c->request->drop_placement && place_has_residency(all, now) &&
+        (whose.table != NULL || place_rows(all, now) != NULL) &&
+        !same_policies(all, now, c->then->catalog, then)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "table \"%s\" has a residency, and had another placement at the source",
+                      now->name);
+        (void)err_detail(err, "The restored copy could leave today's residency.");
+        st = err_hint(err, "Use WITH (replace), which keeps today's placement, or WITH (placement "
+                           "= 'drop') for a copy without any.");
+    }
+    catalog_unref(all);
+    return st;
+}
+
+/* Fails with the source's error if the rows cannot be read, as when they are too old. */
+static enum status probe_rows(const struct restore_check *c, const struct table *t, struct err *err)
+{
+    struct bytes key, value;
+    enum status st = restore_rows_seek(c->source, t, (struct bytes){0}, err);
+
+    if (st == ST_OK)
+        st = c->source->ops->next(c->source, &key, &value, err);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status probe_sequences(const struct restore_check *c, struct err *err)
+{
+    const struct catalog *then = c->then->catalog;
+    struct sequence_state state;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        enum status st;
+
+        if (o->sequence == NULL || !restore_includes(c->request, then, o))
+            continue;
+        st = restore_sequence_read(c->source, o, &state, err);
+        if (st != ST_REJECT || strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) != 0)
+            return st; /* all sequences have the same history */
+        c->warn(c->arg, "the positions of sequences at that time are no longer retained, so each "
+                        "continues after the furthest value in the columns that use it");
+        break;
+    }
+    return ST_OK;
+}
+
+void check_map_columns(const struct restore_check *c, size_t i, struct row_mapping *out)
+{
+    const struct restore_table *ids = &c->request->tables[i];
+    const struct mapping_options o = {
+        c->then->catalog, c->now, catalog_table_by_id(c->then->catalog, ids->source),
+        catalog_table_by_id(c->now, ids->current), c->request->same_cluster};
+
+    row_mapping_init(out, &o, c->then->mem);
+}
+
+/* The catalog only counts the USING clauses of ALTER COLUMN TYPE, so none can be applied again. */
+static enum status check_types(const struct restore_check *c, size_t table, struct err *err)
+{
+    struct row_mapping m;
+
+    check_map_columns(c, table, &m);
+    for (size_t i = 0; i < m.to->n_columns; i++) {
+        const struct column *to = &m.to->columns[i], *from;
+        bool same_values;
+
+        if (m.sources[i] < 0 || to->generated_sql != NULL)
+            continue;
+        from = &m.from->columns[m.sources[i]];
+        same_values = keeps_values(from->type, from->typmod, to->type, to->typmod);
+        if (same_values && to->n_conversions <= from->n_conversions)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                      "column \"%s\" of table \"%s\" %s", to->name, m.to->name,
+                      same_values ? "was converted by ALTER COLUMN TYPE ... USING after that time"
+                                  : "had another type at that time");
+        return err_hint(err, "Restore the table AS another name, and convert the values as you "
+                             "copy them back.");
+    }
+    return ST_OK;
+}
+
+/* A partitioned table has no rows of its own, so alone it would come back empty. */
+static enum status check_partitions(const struct restore_check *c, size_t i, struct err *err)
+{
+    const struct restore_spec *r = c->request;
+    const struct table *t = catalog_table_by_id(c->then->catalog, r->tables[i].source);
+
+    if (r->kind == RESTORE_REPLACE)
+        return partitioned_refuse(t, "RESTORE TABLE ... WITH (replace)", err);
+    for (size_t k = 0; t->partitioning != NULL && k < t->partitioning->n; k++) {
+        uint32_t id = t->partitioning->items[k].table;
+
+        if (restore_spec_has(r, id))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "partitioned table \"%s\" cannot be restored without its partition %s",
+                      t->name, check_shown(c, catalog_object_by_id(c->then->catalog, id)));
+        return err_hint(err, "List all its partitions in the same statement, or restore the whole "
+                             "database under another name.");
+    }
+    return ST_OK;
+}
+
+static enum status check_table(const struct restore_check *c, size_t i, struct err *err)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct object *o = catalog_object_by_id(then, c->request->tables[i].source);
+    struct subject s = {c, o, ST_OK, err};
+    enum status st;
+
+    TRY(check_name(c, i, err));
+    TRY(check_roles(c, o, err));
+    for (const struct object *q = then->objects; q < then->objects + then->n_objects; q++) {
+        if (q->sequence != NULL && q->sequence->owner == o->id)
+            TRY(check_roles(c, q, err));
+    }
+    dump_each_need(c->then, o, require_object, &s);
+    TRY(s.st);
+    TRY(check_parents(c, o, err));
+    TRY(check_residency(c, o->table, err));
+out:
+    return st;
+}
+
+static enum status check_database(const struct restore_check *c, struct err *err)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct object database = rights_database(then);
+    const char *name = c->request->new_name;
+    enum status st;
+
+    if (catalog_database(c->now, name) != 0 || strcmp(name, "postgres") == 0 ||
+        strcmp(name, "template0") == 0 || strcmp(name, "template1") == 0) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_DATABASE, "database \"%s\" already exists",
+                      name);
+        return err_hint(err, "Restore the database AS another name.");
+    }
+    TRY(check_roles(c, &database, err));
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->kind == OBJECT_DEFAULTS || o->kind == OBJECT_PUBLICATION || dump_is_content(then, o))
+            TRY(check_roles(c, o, err));
+        if (o->table != NULL && dump_is_content(then, o))
+            TRY(check_residency(c, o->table, err));
+    }
+out:
+    return st;
+}
+
+enum status restore_check(const struct restore_check *c, struct err *err)
+{
+    const struct restore_spec *r = c->request;
+    const struct catalog *then = c->then->catalog;
+    enum status st = ST_OK;
+
+    if (r->kind == RESTORE_DATABASE)
+        TRY(check_database(c, err));
+    for (size_t i = 0; r->kind != RESTORE_DATABASE && i < r->n_tables; i++)
+        TRY(check_partitions(c, i, err));
+    for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
+        TRY(check_table(c, i, err));
+    for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
+        TRY(check_types(c, i, err));
+    for (size_t i = 0; r->destination[0] == '\0' && c->may_read_rows && i < then->n_tables; i++) {
+        if (restore_includes(r, then, catalog_object_by_id(then, then->tables[i]->id)))
+            TRY(probe_rows(c, then->tables[i], err));
+    }
+    TRY(probe_sequences(c, err));
+    check_warn(c);
+out:
+    return st;
+}

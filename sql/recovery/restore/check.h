@@ -1,0 +1,32 @@
+/*
+ * check.h - finds what would make a restore fail, before anything is created or loaded.
+ *
+ * Thread: the source's.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_CHECK_H
+#define MRD_SQL_RECOVERY_RESTORE_CHECK_H
+
+#include "sql/recovery/dump/dump.h"
+#include "sql/recovery/restore/source.h"
+#include "sql/recovery/restore/spec.h"
+
+struct restore_check {
+    const struct restore_spec *request;
+    struct restore_source *source;
+    const struct dump_options *then; /* the catalog of the source's database; it emits nothing */
+    const struct catalog *now;       /* the catalog of the database that receives tables */
+    struct txn_space *space;
+    /* Gets what the restore will leave out, or has found changed. */
+    void (*warn)(void *arg, const char *text);
+    void *arg;
+    bool may_read_rows; /* this node is inside their residencies */
+};
+
+/* Requires that the new names are free; that roles, schemas, types, functions, sequences and
+ * parents exist; that no residency is lost; and that the source still has the rows. */
+enum status restore_check(const struct restore_check *c, struct err *err) MRD_CHECKED;
+
+/* The schema and the name that a restored table gets. `t` is the source's. */
+struct qual_name restore_new_name(const struct restore_spec *r, const struct table *t);
+
+#endif

@@ -1,0 +1,19 @@
+/*
+ * check_int.h - what check.c and warnings.c share.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_CHECK_INT_H
+#define MRD_SQL_RECOVERY_RESTORE_CHECK_INT_H
+
+#include "sql/recovery/restore/check.h"
+#include "sql/recovery/restore/rows.h"
+
+/* The qualified name of an object of the source. */
+const char *check_shown(const struct restore_check *c, const struct object *o);
+/* Returns today's object with the name and the kind of one at the source, or NULL. */
+const struct object *check_counterpart(const struct restore_check *c, const struct object *o);
+/* Matches the columns of replaced table number i with those of its source. */
+void check_map_columns(const struct restore_check *c, size_t i, struct row_mapping *out);
+
+void check_warn(const struct restore_check *c);
+
+#endif

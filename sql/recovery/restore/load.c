@@ -1,0 +1,366 @@
+#include "sql/recovery/restore/load.h"
+
+#include "base/array.h"
+#include "base/clock.h"
+#include "base/fault.h"
+#include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/placement.h"
+#include "sql/catalog/roles.h"
+#include "sql/ddl/ddl_ask.h"
+#include "sql/exec/exec_write.h"
+#include "sql/recovery/restore/rows.h"
+
+enum {
+    /* Other commits of a node wait while a batch is applied there. A batch also stays below the
+     * size at which a transaction's writes go to the disk of a node that may be outside a
+     * residency. */
+    BATCH_KEYS = 4000,
+    BATCH_BYTES = 512 * 1024,
+    BATCH_INVERTED_BYTES = 16 * 1024, /* nearly every byte of a row can be a term */
+    BATCH_TRIES = 20,
+    RETRY_MS = 10
+};
+
+struct record {
+    struct bytes key, value;
+};
+
+struct loader {
+    const struct restore_load_options *o;
+    const bool *stop; /* o->stop, except after a stall */
+    struct {
+        ARRAY_OF(struct record)
+    } batch;
+    struct arena batch_mem; /* of the records */
+    struct arena rows_mem;  /* of one attempt at the batch */
+    struct run_pool pool;   /* only its buffers */
+    uint64_t n_rows;        /* before the batch */
+    bool at_end;
+
+    /* These follow the catalog. */
+    struct catalog *catalog; /* a reference, or NULL */
+    struct arena table_mem;
+    const struct table *to;
+    struct row_mapping mapping;
+    struct func_user owner;
+    struct func_env env;
+    struct table_rules rules;
+    struct table checked; /* `to`, with only the constraints and domains that are checked */
+    bool checks_rows, checks_keys;
+};
+
+bool restore_must_validate(const struct restore_spec *r, const struct catalog *c,
+                           const struct foreign_key *key)
+{
+    const struct table *parent = catalog_table_by_id(c, key->parent);
+
+    if (r->latest || !restore_spec_has(r, parent->id))
+        return true;
+    /* Deletes in a table that is in use cascade to the staged tables that are interleaved in it. */
+    for (size_t i = 0; !r->drop_foreign_keys && i < parent->n_levels; i++) {
+        if (!restore_spec_has(r, parent->levels[i].table))
+            return true;
+    }
+    return false;
+}
+
+static const struct constraint *interleaving_of(const struct table *t)
+{
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (t->constraints[i].foreign != NULL && t->constraints[i].foreign->interleaved)
+            return &t->constraints[i];
+    }
+    return NULL;
+}
+
+static bool has_computed_part(const struct table *t, const struct index *ix)
+{
+    bool computed = ix->partial;
+
+    for (size_t i = 0; i < ix->n_parts; i++)
+        computed |= t->columns[ix->parts[i].column].computed_sql != NULL;
+    return computed;
+}
+
+/* Does the source's domain, or one below it, have a valid check with this text? */
+static bool source_has_check(const struct catalog *c, uint32_t domain, const char *sql)
+{
+    for (const struct domain *d = domain_of(c, domain); d != NULL; d = domain_of(c, d->over)) {
+        for (size_t i = 0; i < d->n_checks; i++) {
+            if (!d->checks[i].not_valid && strcmp(d->checks[i].sql, sql) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool refuses_null(const struct catalog *c, uint32_t domain)
+{
+    const struct domain *d = domain_of(c, domain);
+
+    while (d != NULL && !d->not_null)
+        d = domain_of(c, d->over);
+    return d != NULL;
+}
+
+/* Could the column's domain refuse a value that it accepted at the source? */
+static bool has_stricter_domain(const struct loader *l, size_t column)
+{
+    const struct catalog *then = l->o->source->all, *now = l->catalog;
+    int source = l->mapping.sources[column];
+    uint32_t is = l->to->columns[column].domain;
+    uint32_t was = source < 0 ? 0 : l->o->from->columns[source].domain;
+
+    for (const struct domain *d = domain_of(now, is); d != NULL; d = domain_of(now, d->over)) {
+        for (size_t i = 0; i < d->n_checks; i++) {
+            if (!d->checks[i].not_valid && !source_has_check(then, was, d->checks[i].sql))
+                return true;
+        }
+    }
+    return refuses_null(now, is) && !refuses_null(then, was);
+}
+
+/* Restored tables use the domains, functions and parents of today. */
+static void choose_checks(struct loader *l)
+{
+    const struct restore_load_options *o = l->o;
+    const struct table *t = l->to;
+    const struct constraint *parent_key = interleaving_of(t), *was = interleaving_of(o->from);
+    struct column *columns = arena_alloc(&l->table_mem, t->n_columns * sizeof *columns);
+
+    l->checked = *t;
+    l->checked.constraints = parent_key;
+    l->checked.n_constraints = parent_key != NULL && was != NULL &&
+                               restore_must_validate(o->request, o->source->all, was->foreign);
+    l->checks_rows = l->checked.n_constraints > 0;
+    l->checked.columns = memcpy(columns, t->columns, t->n_columns * sizeof *columns);
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (o->request->kind == RESTORE_DATABASE || !has_stricter_domain(l, i))
+            columns[i].domain = 0;
+        l->checks_rows |= columns[i].domain != 0;
+    }
+    l->checks_keys = o->request->latest; /* its tablets may be from different times */
+    if (o->request->kind == RESTORE_DATABASE)
+        return;
+    for (size_t i = 0; i < t->n_indexes; i++)
+        l->checks_keys |= t->indexes[i].unique && has_computed_part(t, &t->indexes[i]);
+}
+
+static enum status use_catalog(struct loader *l, struct catalog *c_take, struct err *err)
+{
+    const struct restore_load_options *o = l->o;
+    struct catalog *c = catalog_of_database(
+        c_take, catalog_table_by_id(c_take, o->to) == NULL
+                    ? 0
+                    : catalog_home(c_take, catalog_object_by_id(c_take, o->to)));
+    const struct bind_options opts = {.catalog = c, .env = &l->env, .mem = &l->table_mem};
+
+    catalog_unref(c_take);
+    catalog_unref(l->catalog);
+    arena_reset(&l->table_mem);
+    l->catalog = c;
+    l->to = catalog_table_by_id(c, o->to);
+    if (l->to == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
+                       "table \"%s\" was dropped while it was being restored", o->from->name);
+    l->owner = roles_owner_of(c, l->to, NULL);
+    l->env = (struct func_env){.enums = &c->enums, .user = &l->owner, .cancel = l->stop};
+    row_mapping_init(
+        &l->mapping,
+        &(struct mapping_options){o->source->all, c, o->from, l->to, o->request->same_cluster},
+        &l->table_mem);
+    choose_checks(l);
+    l->rules = (struct table_rules){0};
+    return bind_computed(&opts, l->to, 0, &l->rules.computed, &l->rules.n_computed, err);
+}
+
+static enum status follow_catalog(struct loader *l, struct txn_schema_lease *out_lease,
+                                  struct err *err)
+{
+    const struct txn_patience how = {.cancel = l->stop};
+    struct catalog *c;
+    enum status st = catalog_cache_current(l->o->cache, &how, out_lease, &c, err);
+
+    if (st != ST_OK)
+        return st;
+    if (catalog_mode(c).kind != CLUSTER_MODE_READ_WRITE)
+        st = err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                     "cannot restore rows into a cluster that accepts no writes");
+    else if (l->catalog == NULL || l->catalog->from != c->from)
+        return use_catalog(l, c, err);
+    catalog_unref(c);
+    return st;
+}
+
+static enum status read_batch(struct loader *l, struct err *err)
+{
+    const struct table *from = l->o->from;
+    struct bytes key, value;
+    size_t bytes_max = BATCH_BYTES;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < from->n_indexes; i++)
+        bytes_max = index_is_inverted(&from->indexes[i]) ? BATCH_INVERTED_BYTES : bytes_max;
+    arena_reset(&l->batch_mem);
+    l->batch.n = 0;
+    /* A decoded row takes a datum for each column, even if most of them are NULL. */
+    while (l->batch.n * from->n_indexes < BATCH_KEYS && l->batch_mem.used < bytes_max &&
+           l->batch.n * from->n_columns < BATCH_BYTES) {
+        TRY(restore_rows_next(l->o->source, from, &key, &value, err));
+        *ARRAY_PUSH(&l->batch) =
+            (struct record){arena_copy(&l->batch_mem, key), arena_copy(&l->batch_mem, value)};
+    }
+out:
+    l->at_end = st == ST_NOTFOUND;
+    return l->at_end ? ST_OK : st;
+}
+
+static enum status make_row(struct loader *l, struct txn *t, size_t i, struct datum **out,
+                            struct err *err)
+{
+    const struct rules_env rules = {l->to, &l->rules, &l->env, &l->rows_mem};
+    struct datum *row = arena_alloc(&l->rows_mem, l->to->n_columns * sizeof *row);
+    int row_id = table_row_id(l->to);
+    enum status st;
+
+    TRY(row_mapping_decode(&l->mapping, l->batch.items[i].key, l->batch.items[i].value,
+                           &l->rows_mem, err));
+    for (size_t c = 0; c < l->to->n_columns; c++)
+        TRY(row_mapping_value(&l->mapping, c, &l->rows_mem, &row[c], err));
+    if (row_id >= 0 && row[row_id].null)
+        row[row_id] = write_row_id(t, i, &l->rows_mem);
+    TRY(rules_compute(&rules, row, err));
+    *out = row;
+out:
+    return st;
+}
+
+static enum status insert_rows(struct loader *l, struct txn *t, struct datum *const *rows,
+                               struct err *err)
+{
+    struct write_env w = {
+        .txn = t, .pool = &l->pool, .mem = &l->rows_mem, .table = l->to, .env = &l->env};
+    struct write_conflict conflict = {0};
+    struct known_keys known;
+    enum status st = ST_OK;
+
+    if (l->checks_keys) {
+        TRY(write_look_ahead(&w, rows, l->batch.n, 0, &l->rows_mem, &known, err));
+        w.known = &known;
+    }
+    for (size_t i = 0; i < l->batch.n; i++) {
+        if (l->checks_keys)
+            TRY(write_find_conflict(&w, rows[i], 0, false, &conflict, err));
+        if (conflict.index != NULL)
+            return write_duplicate(&w, conflict.index, rows[i], err);
+        TRY(write_insert(&w, rows[i], err));
+    }
+out:
+    return st;
+}
+
+static enum status check_rows(struct loader *l, struct txn *t, struct datum *const *rows,
+                              struct err *err)
+{
+    const struct ask_options o = {.catalog = l->catalog,
+                                  .env = &l->env,
+                                  .txn = t,
+                                  .lock = TXN_LOCK_SHARED,
+                                  .table = &l->checked};
+    struct ask ask;
+    enum status st;
+
+    TRY(ask_init(&ask, &o, err));
+    for (size_t i = 0; i < l->batch.n; i++)
+        TRY(ask_row(&ask, rows[i], err));
+    TRY(ask_end(&ask, err));
+out:
+    ask_fini(&ask);
+    return st;
+}
+
+static enum status try_batch(struct loader *l, tstamp *io_age, struct err *err)
+{
+    const struct restore_load_options *o = l->o;
+    const struct txn_options opts = {.mode = TXN_READ_WRITE, .age = *io_age, .cancel = l->stop};
+    struct txn_schema_lease lease;
+    struct txn *t = NULL;
+    struct datum **rows;
+    enum status st;
+
+    arena_reset(&l->rows_mem);
+    rows = arena_alloc(&l->rows_mem, l->batch.n * sizeof *rows);
+    TRY(follow_catalog(l, &lease, err));
+    TRY(txn_begin(o->space, &opts, &t, err));
+    *io_age = *io_age != 0 ? *io_age : txn_id_of(t).start;
+    (void)txn_set_schema(t, &lease); /* it refuses only read-only transactions */
+    txn_in_background(t);
+    l->env.txn_us = l->env.stmt_us = txn_id_of(t).start / NS_PER_US;
+    for (size_t i = 0; i < l->batch.n; i++)
+        TRY(make_row(l, t, i, &rows[i], err));
+    TRY(insert_rows(l, t, rows, err));
+    if (l->checks_rows)
+        TRY(check_rows(l, t, rows, err));
+    TRY(o->save(o->arg, t, l->batch.items[l->batch.n - 1].key, l->n_rows + l->batch.n, err));
+    TRY(txn_commit_wait(t, NULL, err));
+out:
+    txn_free(t);
+    return st;
+}
+
+static enum status write_batch(struct loader *l, struct err *err)
+{
+    tstamp age = 0;
+    enum status st = try_batch(l, &age, err);
+
+    for (int i = 1; st == ST_ABORT && i < BATCH_TRIES; i++) {
+        mono_sleep_until(mono_now() + RETRY_MS * (int64_t)NS_PER_MS);
+        st = try_batch(l, &age, err);
+    }
+    if (st == ST_OK)
+        l->n_rows += l->batch.n;
+    else if (l->catalog != NULL)
+        place_hide_values(l->catalog, l->o->to, st, err);
+    return st;
+}
+
+/* The fault point restore.stall pauses for ARG ms. The batch then misses the order to stop, as it
+ * may on a node that was stalled, and only the fence keeps it from committing. */
+static void stall_if_armed(struct loader *l)
+{
+    int64_t ms;
+
+    if (!faults_hit(l->o->faults, "restore.stall", &ms))
+        return;
+    mono_sleep_until(mono_now() + ms * NS_PER_MS);
+    l->stop = NULL;
+}
+
+enum status restore_load(const struct restore_load_options *o, uint64_t *out_n_rows,
+                         struct err *err)
+{
+    struct loader l = {.o = o, .stop = o->stop};
+    enum status st;
+
+    arena_init(&l.batch_mem, 0);
+    arena_init(&l.rows_mem, 0);
+    arena_init(&l.table_mem, 0);
+    TRY(restore_rows_seek(o->source, o->from, o->after, err));
+    while (!l.at_end) {
+        TRY(read_batch(&l, err));
+        stall_if_armed(&l);
+        if (l.batch.n > 0)
+            TRY(write_batch(&l, err));
+    }
+    *out_n_rows = l.n_rows;
+out:
+    catalog_unref(l.catalog);
+    ARRAY_FINI(&l.batch);
+    buf_fini(&l.pool.key);
+    buf_fini(&l.pool.key2);
+    buf_fini(&l.pool.value);
+    arena_fini(&l.table_mem);
+    arena_fini(&l.rows_mem);
+    arena_fini(&l.batch_mem);
+    return st;
+}

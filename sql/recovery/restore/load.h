@@ -1,0 +1,41 @@
+/*
+ * load.h - copies the rows of a source table into its staged table, in batches.
+ *
+ * Each batch is an ordinary transaction that writes rows and their index entries (RT1). It checks
+ * only what the source does not guarantee: see docs/internals/table-restore.md.
+ *
+ * Thread: the source's.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_LOAD_H
+#define MRD_SQL_RECOVERY_RESTORE_LOAD_H
+
+#include "sql/recovery/restore/source.h"
+#include "sql/recovery/restore/spec.h"
+
+struct restore_load_options {
+    struct txn_space *space;
+    struct catalog_cache *cache;
+    struct faults *faults; /* may be NULL */
+    const bool *stop;
+    const struct restore_spec *request;
+    struct restore_source *source;
+    const struct table *from; /* of source->all */
+    uint32_t to;              /* the id of the staged table */
+    struct bytes after;       /* the source's last key that is loaded already; empty: none is */
+    /* Fences a batch's transaction and stores the position in it. It is called again if the
+     * transaction is repeated. n_rows counts from the start of restore_load(). */
+    enum status (*save)(void *arg, struct txn *t, struct bytes last_key, uint64_t n_rows,
+                        struct err *err);
+    void *arg;
+};
+
+/* After an error, the last position that was committed tells where to continue. */
+enum status restore_load(const struct restore_load_options *o, uint64_t *out_n_rows,
+                         struct err *err) MRD_CHECKED;
+
+/* Can the rows that a foreign key refers to differ from those at the source? `c` is the source's
+ * catalog. */
+bool restore_must_validate(const struct restore_spec *r, const struct catalog *c,
+                           const struct foreign_key *key);
+
+#endif

@@ -1,0 +1,113 @@
+#include "sql/recovery/restore/rows.h"
+
+#include "sql/catalog/row.h"
+#include "sql/types/cast.h"
+
+enum status restore_rows_seek(struct restore_source *s, const struct table *t, struct bytes after,
+                              struct err *err)
+{
+    struct buf start = {0}, end = {0};
+    enum status st;
+
+    row_put_range(&start, &end, t, &t->indexes[0]);
+    if (after.len > 0) {
+        buf_assign(&start, after);
+        buf_put_u8(&start, 1); /* behind all versions of that key, and before any other key */
+    }
+    st = s->ops->seek(s, t, buf_bytes(&start), buf_bytes(&end), err);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+enum status restore_rows_next(struct restore_source *s, const struct table *t,
+                              struct bytes *out_key, struct bytes *out_value, struct err *err)
+{
+    bool mixed = row_is_mixed(t, &t->indexes[0]);
+    enum status st;
+
+    do
+        st = s->ops->next(s, out_key, out_value, err);
+    while (st == ST_OK && mixed && !row_is_of(t, *out_key));
+    return st;
+}
+
+static int position_of_id(const struct table *t, uint32_t id)
+{
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].id == id && !t->columns[i].hidden)
+            return (int)i;
+    }
+    return -1;
+}
+
+static int source_of(const struct mapping_options *o, size_t column)
+{
+    const struct column *c = &o->to->columns[column];
+
+    if (c->hidden)
+        return (int)column == table_row_id(o->to) ? table_row_id(o->from) : -1;
+    if (o->same_cluster && o->from->id == o->to->id)
+        return position_of_id(o->from, c->id);
+    return table_column(o->from, c->name);
+}
+
+void row_mapping_init(struct row_mapping *m, const struct mapping_options *o, struct arena *mem)
+{
+    *m = (struct row_mapping){.from = o->from,
+                              .to = o->to,
+                              .same_ids = o->same_cluster,
+                              .from_env = {.enums = &o->from_catalog->enums},
+                              .to_env = {.enums = &o->to_catalog->enums},
+                              .sources = arena_alloc(mem, o->to->n_columns * sizeof(int)),
+                              .wanted = arena_zalloc(mem, o->from->n_columns * sizeof(bool)),
+                              .decoded =
+                                  arena_zalloc(mem, o->from->n_columns * sizeof(struct datum))};
+    for (size_t i = 0; i < o->to->n_columns; i++) {
+        m->sources[i] = source_of(o, i);
+        if (m->sources[i] >= 0)
+            m->wanted[m->sources[i]] = true;
+    }
+}
+
+enum status row_mapping_decode(struct row_mapping *m, struct bytes key, struct bytes value,
+                               struct arena *mem, struct err *err)
+{
+    return row_decode(m->from, &m->from->indexes[0], key, value, m->wanted, m->decoded, mem, err);
+}
+
+/* By the cast that an INSERT would use, else through text, which is how enums keep their labels. */
+static enum status convert(const struct row_mapping *m, const struct datum *in, enum sql_type type,
+                           struct arena *mem, struct datum *out, struct err *err)
+{
+    const struct cast *cast = type_user_id(in->type) == 0 && type_user_id(type) == 0
+                                  ? cast_find(in->type, type, CAST_ASSIGNMENT)
+                                  : NULL;
+
+    if (cast != NULL)
+        return cast_run_to(type, cast, &m->to_env, in, mem, out, err);
+    return datum_input(type, datum_output(in, &m->from_env, mem), &m->to_env, mem, out, err);
+}
+
+enum status row_mapping_value(const struct row_mapping *m, size_t column, struct arena *mem,
+                              struct datum *out, struct err *err)
+{
+    const struct column *to = &m->to->columns[column], *from;
+    int source = m->sources[column];
+    enum status st = ST_OK;
+
+    if (source < 0 || m->decoded[source].null) {
+        datum_set_null(out, to->type);
+        return ST_OK;
+    }
+    from = &m->from->columns[source];
+    if (from->type == to->type &&
+        (type_user_id(to->type) == 0 || (m->same_ids && !type_is_record(to->type))))
+        *out = m->decoded[source];
+    else
+        TRY(convert(m, &m->decoded[source], to->type, mem, out, err));
+    if (from->type != to->type || from->typmod != to->typmod)
+        TRY(typmod_apply(to->type, to->typmod, CAST_ASSIGNMENT, mem, out, err));
+out:
+    return st;
+}

@@ -1,0 +1,48 @@
+/*
+ * rows.h - reads a source table's rows, and converts them for the table that receives them.
+ *
+ * Rows are decoded with the descriptor of their own time. No key or value is copied as bytes, so no
+ * id of the source reaches the restored table. Thread: the source's.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_ROWS_H
+#define MRD_SQL_RECOVERY_RESTORE_ROWS_H
+
+#include "sql/func/func.h"
+#include "sql/recovery/restore/source.h"
+
+/* Puts the source's cursor on the table's rows: behind the key `after`, or if that is empty before
+ * the first. */
+enum status restore_rows_seek(struct restore_source *s, const struct table *t, struct bytes after,
+                              struct err *err) MRD_CHECKED;
+/* Returns the table's next row, valid until the source moves. ST_NOTFOUND at the end. */
+enum status restore_rows_next(struct restore_source *s, const struct table *t,
+                              struct bytes *out_key, struct bytes *out_value,
+                              struct err *err) MRD_CHECKED;
+
+struct row_mapping {
+    const struct table *from, *to;
+    bool same_ids; /* types with equal ids are the same type */
+    struct func_env from_env, to_env;
+    int *sources; /* for each column of `to`, its position in `from`; -1 if it has none */
+    bool *wanted; /* for each column of `from` */
+    struct datum *decoded;
+};
+
+/* Matches columns by id if both descriptors are of the same table, else by name. Hidden row ids
+ * match each other. Everything is borrowed; the arrays are in mem. */
+struct mapping_options {
+    const struct catalog *from_catalog, *to_catalog;
+    const struct table *from, *to;
+    bool same_cluster;
+};
+void row_mapping_init(struct row_mapping *m, const struct mapping_options *o, struct arena *mem);
+
+/* Decodes a row of `from`. Its values may point into key, value and mem. */
+enum status row_mapping_decode(struct row_mapping *m, struct bytes key, struct bytes value,
+                               struct arena *mem, struct err *err) MRD_CHECKED;
+/* Returns the decoded row's value for a column of `to`, in that column's type; NULL if it has no
+ * source. Another enum is matched by label. */
+enum status row_mapping_value(const struct row_mapping *m, size_t column, struct arena *mem,
+                              struct datum *out, struct err *err) MRD_CHECKED;
+
+#endif

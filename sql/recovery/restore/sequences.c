@@ -1,0 +1,111 @@
+#include "sql/recovery/restore/sequences.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "sql/bind/kept.h"
+#include "sql/catalog/row.h"
+#include "sql/recovery/restore/rows.h"
+
+enum status restore_sequence_read(struct restore_source *s, const struct object *sequence,
+                                  struct sequence_state *out, struct err *err)
+{
+    struct buf start = {0}, end = {0};
+    struct bytes key, value;
+    enum status st;
+
+    sequence_key(&start, sequence->id);
+    sequence_key(&end, sequence->id + 1);
+    TRY(s->ops->seek(s, NULL, buf_bytes(&start), buf_bytes(&end), err));
+    st = s->ops->next(s, &key, &value, err);
+    if (st == ST_NOTFOUND)
+        st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                     "sequence \"%s\" has no position at the source", sequence->name);
+    TRY(st);
+    TRY(sequence_decode(value, out, err));
+out:
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+bool restore_sequence_is_ahead(const struct sequence *s, const struct sequence_state *a,
+                               const struct sequence_state *b)
+{
+    if (a->last == b->last)
+        return a->called && !b->called;
+    return (a->last > b->last) == (s->increment > 0);
+}
+
+static void advance_to_value(const struct sequence *s, int64_t value, struct sequence_state *io)
+{
+    /* Reversing the bits of a value gives its counter back. */
+    const struct sequence_state used = {.last = sequence_value(s, value), .called = true};
+
+    if (used.last >= s->min && used.last <= s->max && restore_sequence_is_ahead(s, &used, io))
+        *io = used;
+}
+
+static enum status advance_past_column(struct restore_source *s, const struct table *t,
+                                       size_t column, const struct sequence *sequence,
+                                       struct sequence_state *io, struct err *err)
+{
+    bool *wanted = xcalloc(t->n_columns, sizeof *wanted);
+    struct datum *row = xcalloc(t->n_columns, sizeof *row);
+    struct bytes key, value;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    wanted[column] = true;
+    TRY(restore_rows_seek(s, t, (struct bytes){0}, err));
+    while ((st = restore_rows_next(s, t, &key, &value, err)) == ST_OK) {
+        arena_reset(&mem);
+        TRY(row_decode(t, &t->indexes[0], key, value, wanted, row, &mem, err));
+        if (!row[column].null)
+            advance_to_value(sequence, row[column].i, io);
+    }
+out:
+    arena_fini(&mem);
+    free(row);
+    free(wanted);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static bool is_too_old(enum status st, const struct err *err)
+{
+    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
+}
+
+static enum status advance_past_table(struct restore_source *s, const struct catalog *c,
+                                      const struct table *t, const struct object *sequence,
+                                      struct sequence_state *io, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < t->n_columns; i++) {
+        enum sql_type type = t->columns[i].type;
+
+        if ((type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8) &&
+            kept_value_needs(c, column_default_sql(c, &t->columns[i]), sequence->id))
+            TRY(advance_past_column(s, t, i, sequence->sequence, io, err));
+    }
+out:
+    return is_too_old(st, err) ? ST_OK : st; /* then the table cannot be among the restored */
+}
+
+enum status restore_sequence_position(struct restore_source *s, const struct catalog *c,
+                                      const struct object *sequence, struct sequence_state *out,
+                                      struct err *err)
+{
+    enum status st = restore_sequence_read(s, sequence, out, err);
+
+    if (!is_too_old(st, err))
+        return st;
+    st = ST_OK;
+    *out = (struct sequence_state){.last = sequence->sequence->start};
+    for (size_t i = 0; i < c->n_tables; i++)
+        TRY(advance_past_table(s, c, c->tables[i], sequence, out, err));
+out:
+    return st;
+}

@@ -1,0 +1,26 @@
+/*
+ * sequences.h - the positions of restored sequences.
+ *
+ * Thread: the source's.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_SEQUENCES_H
+#define MRD_SQL_RECOVERY_RESTORE_SEQUENCES_H
+
+#include "sql/catalog/sequence.h"
+#include "sql/recovery/restore/source.h"
+
+/* Reads the sequence's position at the source. 72000 if it is no longer retained: positions have
+ * the cluster's default history, which may be shorter than that of a table. */
+enum status restore_sequence_read(struct restore_source *s, const struct object *sequence,
+                                  struct sequence_state *out, struct err *err) MRD_CHECKED;
+/* The same, but a position that is no longer retained is derived from the source's rows: it is the
+ * furthest value in any column whose default uses the sequence. `c` is its database's catalog. */
+enum status restore_sequence_position(struct restore_source *s, const struct catalog *c,
+                                      const struct object *sequence, struct sequence_state *out,
+                                      struct err *err) MRD_CHECKED;
+
+/* Would nextval() at position `a` return a later value than at `b`? */
+bool restore_sequence_is_ahead(const struct sequence *s, const struct sequence_state *a,
+                               const struct sequence_state *b);
+
+#endif

@@ -1,0 +1,64 @@
+/*
+ * source.h - where a restore reads from: the cluster's own history, or a chain of backups.
+ *
+ * Both show the whole key space at one timestamp. A source has one cursor.
+ *
+ * Thread: one at a time. All calls may block.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_SOURCE_H
+#define MRD_SQL_RECOVERY_RESTORE_SOURCE_H
+
+#include "recovery/format/salvaged.h"
+#include "sql/catalog/catalog.h"
+
+struct restore_source;
+
+struct restore_source_ops {
+    /* Puts the cursor before the keys in [start, end). They are rows of t, unless that is NULL. */
+    enum status (*seek)(struct restore_source *s, const struct table *t, struct bytes start,
+                        struct bytes end, struct err *err);
+    /* Returns the next key and value, valid until the next call. ST_NOTFOUND at the end. */
+    enum status (*next)(struct restore_source *s, struct bytes *out_key, struct bytes *out_value,
+                        struct err *err);
+    void (*close)(struct restore_source *s);
+};
+
+struct restore_source {
+    const struct restore_source_ops *ops;
+    tstamp ts;
+    struct catalog *all; /* the catalog of all databases at ts; a reference */
+};
+
+/* The history at ts. This call and the cursor fail with 72000 if it is no longer retained; the hint
+ * names the oldest time that is. `how` is copied; its cancel flag must outlive the source. */
+enum status restore_source_history(struct txn_space *space, tstamp ts,
+                                   const struct txn_patience *how, struct restore_source **out,
+                                   struct err *err) MRD_CHECKED;
+
+/* Finds the newest timestamp of the retained history whose catalog `matches`, looking only at the
+ * moments just before schema changes. ST_NOTFOUND, with no error set, if there is none. */
+enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,
+                                   bool (*matches)(void *arg, struct catalog *all), void *arg,
+                                   tstamp *out_ts, struct err *err) MRD_CHECKED;
+
+/* The backups at ts, or at BACKUP_NEWEST. The folder is copied; what it points to is borrowed. */
+enum status restore_source_backup(const struct backup_folder *folder, tstamp ts,
+                                  struct restore_source **out, struct err *err) MRD_CHECKED;
+/* The newest backups, with the later rows that `meridian recover export` has salvaged. */
+enum salvaged_rows {
+    SALVAGED_CONSISTENT, /* each table at the newest time that all of its tablets have */
+    SALVAGED_ALL         /* each tablet at its own */
+};
+enum status restore_source_latest(const struct backup_folder *folder, enum salvaged_rows rows,
+                                  struct restore_source **out, struct err *err) MRD_CHECKED;
+/* For such a source: how far it reaches for the table. */
+struct salvaged_table restore_source_salvaged(const struct restore_source *s,
+                                              const struct table *t);
+
+static inline void restore_source_close(struct restore_source *s)
+{
+    if (s != NULL)
+        s->ops->close(s);
+}
+
+#endif

@@ -1,0 +1,134 @@
+/* FROM HISTORY: a read-only transaction at the restore's timestamp. */
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "sql/catalog/change.h"
+#include "sql/recovery/restore/source.h"
+#include "txn/core/conflict.h"
+
+struct history {
+    struct restore_source source;
+    struct txn *txn;
+    struct txn_scan *scan;
+};
+
+static bool is_too_old(enum status st, const struct err *err)
+{
+    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
+}
+
+static enum status explain(tstamp ts, enum status st, struct err *err)
+{
+    char text[BACKUP_TIME_TEXT];
+    struct conflict c = {0};
+
+    if (!is_too_old(st, err))
+        return st;
+    (void)conflict_read(err->detail, &c); /* without a horizon the interval stays unnamed */
+    (void)err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
+                  "the history at %s is no longer retained", backup_time_text(ts, text));
+    if (c.horizon != 0)
+        (void)err_detail(err, "Restorable from history: %s to now.",
+                         backup_time_text((c.horizon / 1000 + 1) * 1000, text));
+    return err_hint(err, "Restore from a backup. To retain more history, use ALTER TABLE ... SET "
+                         "(history = '7 days').");
+}
+
+static enum status history_seek(struct restore_source *s, const struct table *t, struct bytes start,
+                                struct bytes end, struct err *err)
+{
+    struct history *h = (struct history *)s;
+    const struct txn_scan_options o = {.start = start, .end = end, .lock = TXN_LOCK_NONE};
+
+    (void)t;
+    txn_scan_close(h->scan);
+    h->scan = NULL;
+    return explain(s->ts, txn_scan_open(h->txn, &o, &h->scan, err), err);
+}
+
+static enum status history_next(struct restore_source *s, struct bytes *out_key,
+                                struct bytes *out_value, struct err *err)
+{
+    struct history *h = (struct history *)s;
+
+    return explain(s->ts, txn_scan_next(h->scan, out_key, out_value, err), err);
+}
+
+static void history_close(struct restore_source *s)
+{
+    struct history *h = (struct history *)s;
+
+    txn_scan_close(h->scan);
+    txn_free(h->txn);
+    catalog_unref(s->all);
+    free(h);
+}
+
+static enum status begin_at(struct txn_space *space, tstamp ts, const struct txn_patience *how,
+                            struct txn **out, struct err *err)
+{
+    const struct txn_options o = {.mode = TXN_READ_ONLY,
+                                  .read_ts = ts,
+                                  .deadline_mono_ns = how->deadline_mono_ns,
+                                  .cancel = how->cancel};
+
+    return txn_begin(space, &o, out, err);
+}
+
+enum status restore_source_history(struct txn_space *space, tstamp ts,
+                                   const struct txn_patience *how, struct restore_source **out,
+                                   struct err *err)
+{
+    static const struct restore_source_ops ops = {history_seek, history_next, history_close};
+    struct history *h = xcalloc(1, sizeof *h);
+    enum status st;
+
+    h->source = (struct restore_source){.ops = &ops, .ts = ts};
+    TRY(begin_at(space, ts, how, &h->txn, err));
+    txn_in_background(h->txn);
+    TRY(explain(ts, catalog_read(h->txn, NULL, &h->source.all, err), err));
+    *out = &h->source;
+    return ST_OK;
+out:
+    history_close(&h->source);
+    return st;
+}
+
+/* Replaces *io with the catalog at ts; 0 is the present. */
+static enum status load_catalog(struct txn_space *space, tstamp ts, const struct txn_patience *how,
+                                struct catalog **io, struct err *err)
+{
+    struct txn *t = NULL;
+    enum status st;
+
+    catalog_unref(*io);
+    *io = NULL;
+    TRY(begin_at(space, ts, how, &t, err));
+    TRY(catalog_read(t, NULL, io, err));
+out:
+    txn_free(t);
+    return st;
+}
+
+enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,
+                                   bool (*matches)(void *arg, struct catalog *all), void *arg,
+                                   tstamp *out_ts, struct err *err)
+{
+    struct catalog *c = NULL;
+    enum status st;
+
+    TRY(load_catalog(space, 0, how, &c, err));
+    while (c->version > 1) {
+        tstamp before = c->version - 1;
+
+        TRY(load_catalog(space, before, how, &c, err));
+        if (matches(arg, c)) {
+            *out_ts = before;
+            goto out;
+        }
+    }
+    st = ST_NOTFOUND;
+out:
+    catalog_unref(c);
+    return is_too_old(st, err) ? ST_NOTFOUND : st;
+}

@@ -1,0 +1,97 @@
+#include "sql/recovery/restore/spec.h"
+
+#include "sql/recovery/dump/dump.h"
+
+enum { REQUEST_FORMAT = 1 };
+enum {
+    FLAG_SAME_CLUSTER = 1,
+    FLAG_LATEST = 2,
+    FLAG_DROP_PLACEMENT = 4,
+    FLAG_DROP_FOREIGN_KEYS = 8,
+    FLAG_PARTIAL = 16,
+    FLAGS_ALL = 31
+};
+
+void restore_spec_encode(struct buf *out, const struct restore_spec *r)
+{
+    buf_put_u8(out, REQUEST_FORMAT);
+    buf_put_u8(out, (uint8_t)r->kind);
+    buf_put_varint(out, (r->same_cluster ? FLAG_SAME_CLUSTER : 0) | (r->latest ? FLAG_LATEST : 0) |
+                            (r->partial ? FLAG_PARTIAL : 0) |
+                            (r->drop_placement ? FLAG_DROP_PLACEMENT : 0) |
+                            (r->drop_foreign_keys ? FLAG_DROP_FOREIGN_KEYS : 0));
+    buf_put_bytes(out, bytes_str(r->destination));
+    buf_put_bytes(out, bytes_str(r->cluster_id));
+    buf_put_u64(out, (uint64_t)r->ts);
+    buf_put_varint(out, r->source_database);
+    buf_put_varint(out, r->database);
+    buf_put_bytes(out, bytes_str(r->new_schema));
+    buf_put_bytes(out, bytes_str(r->new_name));
+    buf_put_bytes(out, bytes_str(r->regions));
+    buf_put_varint(out, r->n_tables);
+    for (size_t i = 0; i < r->n_tables; i++) {
+        buf_put_varint(out, r->tables[i].source);
+        buf_put_varint(out, r->tables[i].current);
+    }
+}
+
+static const char *get_text(struct rd *in, struct arena *mem)
+{
+    struct bytes text = rd_bytes(in);
+
+    return text.len == 0 ? "" : arena_strndup(mem, (const char *)text.ptr, text.len);
+}
+
+enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
+                                struct err *err)
+{
+    struct rd rd = rd_of(in);
+    uint8_t format = rd_u8(&rd);
+    struct restore_spec r = {.kind = (enum restore_kind)rd_u8(&rd)};
+    uint64_t flags = rd_varint(&rd);
+
+    r.same_cluster = (flags & FLAG_SAME_CLUSTER) != 0;
+    r.latest = (flags & FLAG_LATEST) != 0;
+    r.partial = (flags & FLAG_PARTIAL) != 0;
+    r.drop_placement = (flags & FLAG_DROP_PLACEMENT) != 0;
+    r.drop_foreign_keys = (flags & FLAG_DROP_FOREIGN_KEYS) != 0;
+    r.destination = get_text(&rd, mem);
+    r.cluster_id = get_text(&rd, mem);
+    r.ts = (tstamp)rd_u64(&rd);
+    r.source_database = (uint32_t)rd_varint(&rd);
+    r.database = (uint32_t)rd_varint(&rd);
+    r.new_schema = get_text(&rd, mem);
+    r.new_name = get_text(&rd, mem);
+    r.regions = get_text(&rd, mem);
+    r.n_tables = (size_t)rd_varint(&rd);
+    rd.bad |= r.n_tables > rd_left(&rd);
+    r.tables = arena_alloc(mem, (rd.bad ? 1 : r.n_tables + 1) * sizeof *r.tables);
+    for (size_t i = 0; !rd.bad && i < r.n_tables; i++) {
+        r.tables[i].source = (uint32_t)rd_varint(&rd);
+        r.tables[i].current = (uint32_t)rd_varint(&rd);
+    }
+    if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || r.kind < RESTORE_DATABASE ||
+        r.kind > RESTORE_REPLACE)
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                       "the description of a restore job is damaged or has an unknown format");
+    *out = r;
+    return ST_OK;
+}
+
+bool restore_spec_has(const struct restore_spec *r, uint32_t table)
+{
+    for (size_t i = 0; i < r->n_tables; i++) {
+        if (r->tables[i].source == table)
+            return true;
+    }
+    return r->kind == RESTORE_DATABASE;
+}
+
+bool restore_includes(const struct restore_spec *r, const struct catalog *c, const struct object *o)
+{
+    if (o->table == NULL && o->sequence == NULL)
+        return false;
+    if (r->kind == RESTORE_DATABASE)
+        return dump_is_content(c, o);
+    return restore_spec_has(r, o->table != NULL ? o->id : o->sequence->owner);
+}

@@ -1,0 +1,53 @@
+/*
+ * spec.h - what a RESTORE TABLE or RESTORE DATABASE is to do, with all names resolved.
+ *
+ * It is stored as the arguments of the restore's job. Thread: plain values.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_SPEC_H
+#define MRD_SQL_RECOVERY_RESTORE_SPEC_H
+
+#include "sql/catalog/catalog.h"
+
+enum restore_kind {
+    RESTORE_DATABASE = 1,
+    RESTORE_TABLES, /* as new tables */
+    RESTORE_REPLACE /* the rows of existing tables */
+};
+
+struct restore_table {
+    uint32_t source;  /* its id at the source */
+    uint32_t current; /* for RESTORE_REPLACE, the id of the table that gets the rows */
+};
+
+/* Strings are "" where they do not apply. */
+struct restore_spec {
+    enum restore_kind kind;
+    const char *destination; /* "" means HISTORY */
+    const char *cluster_id;  /* whose backups are read */
+    tstamp ts;
+    bool same_cluster; /* equal ids at the source and here mean the same object */
+    bool latest;       /* WITH (latest) */
+    bool partial;      /* WITH (latest, partial) */
+    bool drop_placement;
+    bool drop_foreign_keys;
+    uint32_t source_database;
+    uint32_t database;      /* the one that receives the tables */
+    const char *new_schema; /* of AS schema.name */
+    const char *new_name;   /* of AS name; always set for a database */
+    const char *regions;    /* where the job may run, as " eu us "; empty: anywhere */
+    struct restore_table *tables;
+    size_t n_tables;
+};
+
+void restore_spec_encode(struct buf *out, const struct restore_spec *r);
+/* The result lives in mem. */
+enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
+                                struct err *err) MRD_CHECKED;
+
+/* Is the source's table with this id restored? */
+bool restore_spec_has(const struct restore_spec *r, uint32_t table);
+/* Is this table or sequence of the source's catalog `c` restored? */
+bool restore_includes(const struct restore_spec *r, const struct catalog *c,
+                      const struct object *o);
+
+#endif

@@ -1,0 +1,217 @@
+#include "sql/recovery/restore/staging.h"
+
+#include <inttypes.h>
+
+#include "base/array.h"
+#include "sql/catalog/change.h"
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/rights.h"
+#include "sql/catalog/snapshot.h"
+#include "sql/parse/parse.h"
+#include "sql/recovery/dump/dump.h"
+
+const char *staging_database(uint64_t job, struct arena *mem)
+{
+    return arena_printf(mem, RESTORE_STAGING_PREFIX "%" PRIu64, job);
+}
+
+const char *staging_schema(uint64_t job, uint32_t schema, struct arena *mem)
+{
+    return arena_printf(mem, "%s_%u", staging_database(job, mem), schema);
+}
+
+/* The source's catalog */
+
+struct ids {
+    ARRAY_OF(uint32_t)
+};
+
+struct edits {
+    ARRAY_OF(struct catalog_edit)
+};
+
+/* Returns the position of the id, which is appended if it is new. */
+static size_t add_id(struct ids *ids, uint32_t id)
+{
+    size_t i = 0;
+
+    while (i < ids->n && ids->items[i] != id)
+        i++;
+    if (i == ids->n)
+        *ARRAY_PUSH(ids) = id;
+    return i;
+}
+
+static void add_edit(struct edits *edits, const struct object *o, struct arena *mem)
+{
+    struct buf row = {0};
+
+    object_encode(&row, o);
+    *ARRAY_PUSH(edits) =
+        (struct catalog_edit){.id = o->id, .row = arena_copy(mem, buf_bytes(&row))};
+    buf_fini(&row);
+}
+
+enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
+                            struct catalog **out, struct err *err)
+{
+    uint32_t first_id = source_all->objects[source_all->n_objects - 1].id + 1;
+    struct catalog *edited = NULL;
+    struct edits edits = {0};
+    struct ids schemas = {0};
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < source_all->n_objects; i++) {
+        struct object o = source_all->objects[i];
+
+        if (!restore_includes(r, source_all, &o))
+            continue;
+        o.schema = first_id + (uint32_t)add_id(&schemas, o.schema);
+        add_edit(&edits, &o, &mem);
+    }
+    for (size_t i = 0; i < schemas.n; i++) {
+        const struct object schema = {
+            .kind = OBJECT_SCHEMA,
+            .id = first_id + (uint32_t)i,
+            .version = 1,
+            .schema = r->source_database == CATALOG_THE_DATABASE ? 0 : r->source_database,
+            .name = staging_schema(job, schemas.items[i], &mem)};
+
+        add_edit(&edits, &schema, &mem);
+    }
+    TRY(catalog_edited(source_all, edits.items, edits.n, NULL, &edited, err));
+    *out = catalog_of_database(edited, r->source_database);
+out:
+    catalog_unref(edited);
+    ARRAY_FINI(&edits);
+    ARRAY_FINI(&schemas);
+    arena_fini(&mem);
+    return st;
+}
+
+/* Schema changes */
+
+struct change_script {
+    struct ddl_env env;
+    struct buf sql;
+    struct arena mem;
+};
+
+static void script_init(struct change_script *s, const struct ddl_env *env, struct txn *t,
+                        const struct restore_spec *r)
+{
+    static const struct func_user superuser = {.role = CATALOG_SUPERUSER,
+                                               .superuser = true,
+                                               .current = ROLES_SUPERUSER,
+                                               .session = ROLES_SUPERUSER};
+    static const struct func_env as_superuser = {.user = &superuser};
+
+    *s = (struct change_script){.env = *env};
+    s->env.env = &as_superuser;
+    s->env.txn = t;
+    s->env.database = r->kind == RESTORE_DATABASE ? CATALOG_THE_DATABASE : r->database;
+    arena_init(&s->mem, 0);
+}
+
+/* Runs the script if st is ST_OK, and frees it. */
+static enum status script_finish(struct change_script *s, enum status st, struct err *err)
+{
+    const struct txn_patience how = {.cancel = s->env.cancel};
+    struct stmt_list list;
+    tstamp ts;
+
+    if (st != ST_OK || s->sql.len == 0)
+        goto out;
+    TRY(sql_parse(buf_bytes(&s->sql), &s->mem, &list, err));
+    for (size_t i = 0; i < list.n; i++)
+        TRY(ddl_run(&s->env, list.items[i], &ts, err));
+    TRY(catalog_seal(s->env.cache, s->env.space, s->env.txn, &how, err));
+out:
+    buf_fini(&s->sql);
+    arena_fini(&s->mem);
+    return st;
+}
+
+static enum status put_drops(struct change_script *s, const struct restore_spec *r, uint64_t job,
+                             struct err *err)
+{
+    const struct txn_patience how = {.cancel = s->env.cancel};
+    const char *database = staging_database(job, &s->mem);
+    const char *prefix = arena_printf(&s->mem, "%s_", database);
+    struct txn_schema_lease lease;
+    struct catalog *all = NULL;
+    enum status st;
+
+    TRY(txn_schema_latest(s->env.space, &how, &lease, err));
+    TRY(catalog_cache_current(s->env.cache, &how, &lease, &all, err));
+    if (r->kind == RESTORE_DATABASE && catalog_database(all, database) != 0)
+        buf_printf(&s->sql, "DROP DATABASE %s;", database);
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        if (o->kind == OBJECT_SCHEMA && strncmp(o->name, prefix, strlen(prefix)) == 0 &&
+            catalog_home(all, o) == s->env.database)
+            buf_printf(&s->sql, "DROP SCHEMA %s CASCADE;", o->name);
+    }
+out:
+    catalog_unref(all);
+    return st;
+}
+
+enum status staging_drop(const struct ddl_env *env, struct txn *t, const struct restore_spec *r,
+                         uint64_t job, struct err *err)
+{
+    struct change_script s;
+
+    script_init(&s, env, t, r);
+    return script_finish(&s, put_drops(&s, r, job, err), err);
+}
+
+static void put_database(struct change_script *s, struct catalog *source_all,
+                         const struct restore_spec *r, uint64_t job)
+{
+    struct catalog *c = catalog_of_database(source_all, r->source_database);
+    const char *owner = dump_ident(roles_name(c, NULL, rights_database(c).owner), &s->mem);
+    const char *name = staging_database(job, &s->mem);
+
+    buf_printf(&s->sql, "CREATE DATABASE %s OWNER %s;", name, owner);
+    catalog_unref(c);
+}
+
+static void put_schemas(struct change_script *s, const struct catalog *source_all,
+                        const struct restore_spec *r, uint64_t job)
+{
+    struct ids schemas = {0};
+
+    for (size_t i = 0; i < r->n_tables; i++)
+        (void)add_id(&schemas, catalog_table_by_id(source_all, r->tables[i].source)->schema);
+    for (size_t i = 0; i < schemas.n; i++)
+        buf_printf(&s->sql, "CREATE SCHEMA %s;", staging_schema(job, schemas.items[i], &s->mem));
+    ARRAY_FINI(&schemas);
+}
+
+enum status staging_create(const struct ddl_env *env, struct txn *t, struct catalog *source_all,
+                           const struct restore_spec *r, uint64_t job, struct err *err)
+{
+    struct change_script s;
+    enum status st;
+
+    script_init(&s, env, t, r);
+    st = put_drops(&s, r, job, err);
+    if (r->kind == RESTORE_DATABASE)
+        put_database(&s, source_all, r, job);
+    else
+        put_schemas(&s, source_all, r, job);
+    return script_finish(&s, st, err);
+}
+
+enum status staging_publish_database(const struct ddl_env *env, struct txn *t,
+                                     const struct restore_spec *r, uint64_t job, struct err *err)
+{
+    struct change_script s;
+
+    script_init(&s, env, t, r);
+    buf_printf(&s.sql, "ALTER DATABASE %s RENAME TO %s", staging_database(job, &s.mem),
+               dump_ident(r->new_name, &s.mem));
+    return script_finish(&s, ST_OK, err);
+}

@@ -1,0 +1,38 @@
+/*
+ * staging.h - where restored objects are built before they get their names.
+ *
+ * Tables are built in schemas named pg_restore_JOB_SCHEMA, and a database under the name
+ * pg_restore_JOB. Only superusers can use them. Whatever is there when the job ends is dropped.
+ *
+ * Thread: any.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_STAGING_H
+#define MRD_SQL_RECOVERY_RESTORE_STAGING_H
+
+#include "sql/ddl/ddl.h"
+#include "sql/recovery/restore/spec.h"
+
+const char *staging_database(uint64_t job, struct arena *mem);
+/* `schema` is the id of a schema at the source. */
+const char *staging_schema(uint64_t job, uint32_t schema, struct arena *mem);
+
+/* Returns a reference to the source's catalog of the request's database, in which the restored
+ * tables and their sequences have moved to the staging schemas. */
+enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
+                            struct catalog **out, struct err *err) MRD_CHECKED;
+
+/* The following are schema changes of the server's own in `t`, whose commit must follow. `env` is
+ * that of jobs. */
+
+/* Drops what an earlier attempt has left, and creates the empty staging schemas or database. */
+enum status staging_create(const struct ddl_env *env, struct txn *t, struct catalog *source_all,
+                           const struct restore_spec *r, uint64_t job, struct err *err) MRD_CHECKED;
+/* Drops them with their contents. Does nothing if there are none. */
+enum status staging_drop(const struct ddl_env *env, struct txn *t, const struct restore_spec *r,
+                         uint64_t job, struct err *err) MRD_CHECKED;
+/* Gives the staged database its name. */
+enum status staging_publish_database(const struct ddl_env *env, struct txn *t,
+                                     const struct restore_spec *r, uint64_t job,
+                                     struct err *err) MRD_CHECKED;
+
+#endif

@@ -1,0 +1,149 @@
+/* What a restore of tables leaves out, or finds changed, without having to refuse. */
+#include "sql/catalog/later_builtins.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/names.h"
+#include "sql/recovery/restore/check_int.h"
+#include "sql/recovery/restore/rows.h"
+#include "sql/recovery/restore/sequences.h"
+
+static bool view_reads(const struct object *view, uint32_t table)
+{
+    for (size_t i = 0; object_query(view) != NULL && i < object_query(view)->n_needs; i++) {
+        if (object_query(view)->needs[i].object == table)
+            return true;
+    }
+    return false;
+}
+
+/* DROP TABLE ... CASCADE took them along, and they belong to other objects. */
+static void warn_of_dependents(const struct restore_check *c, const struct table *t)
+{
+    const struct catalog *then = c->then->catalog;
+
+    for (size_t i = 0; i < t->n_references; i++) {
+        const struct object *child = catalog_object_by_id(then, t->references[i].child);
+        const struct constraint *k =
+            table_constraint_by_id(child->table, t->references[i].constraint);
+
+        if (!restore_spec_has(c->request, child->id) && check_counterpart(c, child) != NULL)
+            c->warn(c->arg, arena_printf(c->then->mem, "foreign key %s of table %s is not restored",
+                                         k->name, check_shown(c, child)));
+    }
+    for (const struct object *v = then->objects; v < then->objects + then->n_objects; v++) {
+        if (view_reads(v, t->id) && check_counterpart(c, v) == NULL)
+            c->warn(c->arg, arena_printf(c->then->mem, "%s %s is not restored", object_noun(v),
+                                         check_shown(c, v)));
+    }
+}
+
+static void warn_of_columns(const struct restore_check *c, const struct row_mapping *m)
+{
+    for (size_t i = 0; i < m->from->n_columns; i++) {
+        if (!m->from->columns[i].hidden && !m->wanted[i])
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "column \"%s\" of table \"%s\" was dropped and is not "
+                                         "restored; restore a copy to get its values",
+                                         m->from->columns[i].name, m->to->name));
+    }
+    for (size_t i = 0; i < m->to->n_columns; i++) {
+        const struct column *column = &m->to->columns[i];
+
+        if (!column->hidden && column->generated_sql == NULL && m->sources[i] < 0)
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "column \"%s\" of table \"%s\" is newer than the restored "
+                                         "rows and gets its default",
+                                         column->name, m->to->name));
+    }
+}
+
+static void warn_of_function(const struct restore_check *c, const struct object *then,
+                             const struct object *now)
+{
+    size_t n;
+    const struct object *const *overloads = catalog_functions(c->now, now->schema, now->name, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(overloads[i]->function->body.sql, then->function->body.sql) == 0)
+            return;
+    }
+    c->warn(c->arg, arena_printf(c->then->mem,
+                                 "function %s has changed; restored rows keep their generated "
+                                 "values and are not checked again, so run CHECK TABLE",
+                                 check_shown(c, then)));
+}
+
+/* Only advice: a position that cannot be read gives no warning. */
+static void warn_of_sequence(const struct restore_check *c, const struct object *then,
+                             const struct object *now)
+{
+    struct sequence_state was, is;
+    struct txn *t = NULL;
+    struct err why;
+
+    if (restore_sequence_read(c->source, then, &was, &why) == ST_OK &&
+        txn_begin(c->space, &(struct txn_options){.mode = TXN_READ_ONLY}, &t, &why) == ST_OK &&
+        sequence_get(t, now->id, TXN_LOCK_NONE, &is, &why) == ST_OK &&
+        restore_sequence_is_ahead(now->sequence, &was, &is))
+        c->warn(c->arg, arena_printf(c->then->mem,
+                                     "sequence %s is behind its position at the source, %lld; "
+                                     "advance it with setval()",
+                                     check_shown(c, then), (long long)was.last));
+    txn_free(t);
+}
+
+struct needs {
+    const struct restore_check *c;
+    bool *seen; /* for each object of the source's catalog */
+};
+
+static void warn_of_need(void *arg, const struct object *needed)
+{
+    const struct needs *n = arg;
+    const struct restore_check *c = n->c;
+    bool *seen = &n->seen[needed - c->then->catalog->objects];
+    const struct object *now = *seen ? NULL : check_counterpart(c, needed);
+
+    *seen = true;
+    if (now == NULL || restore_includes(c->request, c->then->catalog, needed))
+        return;
+    if (needed->sequence != NULL)
+        warn_of_sequence(c, needed, now);
+    else if (needed->function != NULL && c->request->kind == RESTORE_TABLES)
+        warn_of_function(c, needed, now);
+}
+
+/* The restore creates them anew, so they come after the built-in objects. */
+static void warn_of_builtin_names(const struct restore_check *c)
+{
+    const struct catalog *then = c->then->catalog;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (precedes_builtin(o))
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "%s %s is hidden by a built-in one after the restore; "
+                                         "qualify its name in function bodies and statements",
+                                         object_noun(o), check_shown(c, o)));
+    }
+}
+
+void check_warn(const struct restore_check *c)
+{
+    const struct restore_spec *r = c->request;
+    const struct catalog *then = c->then->catalog;
+    struct needs needs = {c, arena_zalloc(c->then->mem, (then->n_objects + 1) * sizeof(bool))};
+
+    if (r->kind == RESTORE_DATABASE)
+        warn_of_builtin_names(c);
+    for (size_t i = 0; i < r->n_tables; i++) {
+        const struct object *o = catalog_object_by_id(then, r->tables[i].source);
+        struct row_mapping m;
+
+        dump_each_need(c->then, o, warn_of_need, &needs);
+        if (r->kind == RESTORE_REPLACE) {
+            check_map_columns(c, i, &m);
+            warn_of_columns(c, &m);
+        } else if (r->new_name[0] == '\0') {
+            warn_of_dependents(c, o->table);
+        }
+    }
+}

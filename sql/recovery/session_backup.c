@@ -1,0 +1,209 @@
+#include "sql/recovery/session_backup.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/units.h"
+#include "sql/parse/parse.h"
+#include "sql/recovery/session_cluster_restore.h"
+#include "sql/recovery/session_scrub.h"
+#include "sql/recovery/session_take_backup.h"
+#include "sql/recovery/table_restore.h"
+#include "txn/jobs/jobs.h"
+
+enum { OPTIONS_MAX = 8 };
+
+struct handler {
+    const char *tag;
+    enum status (*run)(struct session *s, const struct backup_stmt *t, const struct row_out *out,
+                       struct err *err);
+    const char *options[OPTIONS_MAX + 1]; /* the names that WITH accepts */
+    const struct backup_column *columns;  /* NULL: it returns no rows */
+    bool read_only;                       /* it may run in a transaction block */
+};
+
+static const struct handler handlers[] = {
+    [BACKUP_STMT_BACKUP] = {.tag = "BACKUP",
+                            .run = session_take_backup,
+                            .options = {"detached", "digests"},
+                            .columns = take_backup_columns},
+    [BACKUP_STMT_CREATE_SCHEDULE] = {.tag = "CREATE BACKUP SCHEDULE",
+                                     .run = session_create_schedule,
+                                     .options = {"every", "full_every", "keep"}},
+    [BACKUP_STMT_DROP_SCHEDULE] = {.tag = "DROP BACKUP SCHEDULE", .run = session_drop_schedule},
+    [BACKUP_STMT_SHOW_BACKUPS] = {.tag = "SHOW",
+                                  .run = session_show_backups,
+                                  .options = {"cluster"},
+                                  .columns = show_backups_columns,
+                                  .read_only = true},
+    [BACKUP_STMT_SHOW_SCHEDULES] = {.tag = "SHOW",
+                                    .run = session_show_schedules,
+                                    .columns = show_schedules_columns,
+                                    .read_only = true},
+    [BACKUP_STMT_VERIFY] = {.tag = "VERIFY BACKUP",
+                            .run = session_verify_backup,
+                            .options = {"cluster", "detached"},
+                            .columns = verify_backup_columns},
+
+    [BACKUP_STMT_RESTORE_DATABASE] = {.tag = "RESTORE",
+                                      .run = table_restore_statement,
+                                      .options = {"cluster", "placement", "latest", "partial",
+                                                  "allow_transit"},
+                                      .columns = table_restore_columns},
+    [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE",
+                                   .run = table_restore_statement,
+                                   .options = {"replace", "foreign_keys", "cluster", "placement",
+                                               "latest", "partial", "allow_transit"},
+                                   .columns = table_restore_columns},
+
+    [BACKUP_STMT_RESTORE_CLUSTER] = {.tag = "RESTORE",
+                                     .run = session_restore_cluster,
+                                     .options = {"cluster", "placement", "skip_sequences",
+                                                 "standby"},
+                                     .columns = session_restored_columns},
+    [BACKUP_STMT_PROMOTE] = {.tag = "ALTER CLUSTER",
+                             .run = session_promote,
+                             .columns = session_restored_columns},
+    [BACKUP_STMT_READ_ONLY] = {.tag = "ALTER CLUSTER", .run = session_set_cluster_mode},
+    [BACKUP_STMT_READ_WRITE] = {.tag = "ALTER CLUSTER", .run = session_set_cluster_mode},
+
+    [BACKUP_STMT_SCRUB] = {.tag = "ALTER CLUSTER",
+                           .run = session_scrub,
+                           .columns = session_scrub_columns},
+};
+
+static enum status check_option(const struct handler *h, const struct backup_option *option,
+                                struct err *err)
+{
+    char known[sizeof err->hint] = "";
+    size_t len = 0;
+
+    for (const char *const *name = h->options; *name != NULL; name++) {
+        if (strcmp(*name, option->name) == 0)
+            return ST_OK;
+        if (len < sizeof known)
+            len += (size_t)snprintf(known + len, sizeof known - len, "%s%s", len > 0 ? ", " : "",
+                                    *name);
+    }
+    (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "option \"%s\" not recognized",
+                  option->name);
+    (void)err_position(err, option->pos);
+    return len == 0 ? err_hint(err, "This statement takes no options.")
+                    : err_hint(err, "The options of this statement are: %s.", known);
+}
+
+static void audit(const struct session *s, const struct handler *h)
+{
+    char fields[64];
+
+    (void)snprintf(fields, sizeof fields, "change=\"%s\" object=\"\"", h->tag);
+    session_audit(s, fields);
+}
+
+enum status session_backup_stmt(struct session *s, const struct backup_stmt *t,
+                                const struct row_out *out, char *tag, size_t tag_size,
+                                struct err *err)
+{
+    const struct handler *h = &handlers[t->verb];
+    enum status st = ST_OK;
+
+    (void)snprintf(tag, tag_size, "%s", h->tag);
+    if (!h->read_only)
+        TRY(session_check_alone(s, h->tag, err));
+    for (size_t i = 0; i < t->n_options; i++)
+        TRY(check_option(h, &t->options[i], err));
+    if (h->run == NULL || s->db->opts.jobs == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "this server does not support this statement");
+    if (!h->read_only && s->db->opts.audit != NULL)
+        audit(s, h);
+    st = h->run(s, t, out, err);
+out:
+    return st;
+}
+
+bool session_backup_returns_rows(const struct backup_stmt *t)
+{
+    return handlers[t->verb].columns != NULL;
+}
+
+void session_backup_columns(const struct backup_stmt *t, struct arena *mem,
+                            struct column_desc **out, size_t *out_n)
+{
+    const struct backup_column *columns = handlers[t->verb].columns;
+    size_t n = 0;
+
+    while (columns != NULL && columns[n].name != NULL)
+        n++;
+    *out = n == 0 ? NULL : arena_zalloc(mem, n * sizeof **out);
+    *out_n = n;
+    for (size_t i = 0; i < n; i++)
+        (*out)[i] =
+            (struct column_desc){.name = columns[i].name, .type = columns[i].type, .typmod = -1};
+}
+
+const struct backup_option *backup_stmt_option(const struct backup_stmt *t, const char *name)
+{
+    for (size_t i = 0; i < t->n_options; i++) {
+        if (strcmp(t->options[i].name, name) == 0)
+            return &t->options[i];
+    }
+    return NULL;
+}
+
+enum status backup_stmt_boolean(const struct backup_stmt *t, const char *name, bool *io,
+                                struct err *err)
+{
+    const struct backup_option *o = backup_stmt_option(t, name);
+
+    if (o != NULL && units_boolean(name, o->value == NULL ? "true" : o->value, io, err) != ST_OK)
+        return err_position(err, o->pos);
+    return ST_OK;
+}
+
+enum status backup_stmt_text(const struct backup_stmt *t, const char *name, const char **io,
+                             struct err *err)
+{
+    const struct backup_option *o = backup_stmt_option(t, name);
+
+    if (o == NULL)
+        return ST_OK;
+    if (o->value == NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "option \"%s\" requires a value", name);
+        return err_position(err, o->pos);
+    }
+    *io = o->value;
+    return ST_OK;
+}
+
+enum status backup_stmt_duration(const struct backup_stmt *t, const char *name, int64_t *io_ns,
+                                 struct err *err)
+{
+    const char *text = NULL;
+    enum status st = backup_stmt_text(t, name, &text, err);
+
+    if (st == ST_OK && text != NULL && units_duration(text, 0, io_ns, err) != ST_OK)
+        return err_position(err, backup_stmt_option(t, name)->pos);
+    return st;
+}
+
+enum status backup_stmt_as_of(struct session *s, const struct backup_stmt *t, tstamp *out,
+                              struct err *err)
+{
+    *out = 0;
+    if (t->as_of == NULL)
+        return ST_OK;
+    if (as_of_is_bound(t->as_of))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "this statement requires an exact time, not a staleness bound");
+    return session_as_of(s, t->as_of, NULL, out, err);
+}
+
+enum status backup_stmt_wait(struct session *s, uint64_t job, struct err *err)
+{
+    const struct job_wait how = {
+        .cancel = &s->cancel, .leave = &s->left, .deadline_mono_ns = session_deadline(s)};
+
+    return job_wait(s->db->opts.jobs, job, &how, err);
+}

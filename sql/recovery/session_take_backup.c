@@ -1,0 +1,407 @@
+#include "sql/recovery/session_take_backup.h"
+
+#include "base/clock.h"
+#include "recovery/backup/backups.h"
+#include "txn/jobs/job_task.h"
+
+enum { SECONDS_PER_DAY = 24 * 3600, EVERY_DEFAULT_S = 10, KEEP_DEFAULT_DAYS = 14 };
+
+const struct backup_column take_backup_columns[] = {
+    {"job_id", TYPE_INT8},
+    {"kind", TYPE_TEXT},
+    {"start_time", TYPE_TIMESTAMPTZ},
+    {"end_time", TYPE_TIMESTAMPTZ},
+    {"timestamp", TYPE_INT8},
+    {"versions", TYPE_INT8},
+    {"bytes", TYPE_INT8},
+    {0},
+};
+
+const struct backup_column verify_backup_columns[] = {
+    {"job_id", TYPE_INT8},  {"end_time", TYPE_TIMESTAMPTZ},
+    {"backups", TYPE_INT8}, {"files", TYPE_INT8},
+    {"bytes", TYPE_INT8},   {"digests", TYPE_INT8},
+    {"rows", TYPE_INT8},    {0},
+};
+
+const struct backup_column show_backups_columns[] = {
+    {"cluster_id", TYPE_TEXT},
+    {"kind", TYPE_TEXT},
+    {"start_time", TYPE_TIMESTAMPTZ},
+    {"end_time", TYPE_TIMESTAMPTZ},
+    {"timestamp", TYPE_INT8},
+    {"bytes", TYPE_INT8},
+    {"status", TYPE_TEXT},
+    {"checked_at", TYPE_TIMESTAMPTZ},
+    {"restorable_from", TYPE_TIMESTAMPTZ},
+    {"restorable_to", TYPE_TIMESTAMPTZ},
+    {0},
+};
+
+const struct backup_column show_schedules_columns[] = {
+    {"destination", TYPE_TEXT},
+    {"job_id", TYPE_INT8},
+    {"state", TYPE_TEXT},
+    {"every", TYPE_INTERVAL},
+    {"full_every", TYPE_INTERVAL},
+    {"keep", TYPE_INTERVAL},
+    {"backed_up_to", TYPE_TIMESTAMPTZ},
+    {"lag", TYPE_INTERVAL},
+    {"last_error", TYPE_TEXT},
+    {0},
+};
+
+#define N_COLUMNS(columns) (sizeof(columns) / sizeof *(columns)-1)
+
+/* Values */
+
+static struct datum text(const char *s)
+{
+    return s[0] == '\0' ? datum_null(TYPE_TEXT)
+                        : (struct datum){.type = TYPE_TEXT, .s = bytes_str(s)};
+}
+
+static struct datum number(uint64_t n)
+{
+    return (struct datum){.type = TYPE_INT8, .i = (int64_t)n};
+}
+
+static struct datum moment(tstamp ts)
+{
+    return ts == 0 ? datum_null(TYPE_TIMESTAMPTZ)
+                   : (struct datum){.type = TYPE_TIMESTAMPTZ, .i = ts / NS_PER_US};
+}
+
+static struct datum duration(int64_t ns)
+{
+    const int64_t day = SECONDS_PER_DAY * (int64_t)NS_PER_S;
+
+    return (struct datum){.type = TYPE_INTERVAL,
+                          .span = {.us = ns % day / NS_PER_US, .days = (int32_t)(ns / day)}};
+}
+
+static enum status backups_of(const struct session *s, struct backups **out, struct err *err)
+{
+    *out = s->db->opts.backups;
+    if (*out == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "this server takes no backups");
+    return ST_OK;
+}
+
+/* The statement is not run again because a destination or a node did not answer. */
+static enum status final(enum status st, struct err *err)
+{
+    if (st == ST_RETRY)
+        return err->st = ST_REJECT;
+    return st;
+}
+
+/* Returns the job's id, and NULL in the other columns. */
+static void send_detached(const struct row_out *out, uint64_t job,
+                          const struct backup_column *columns)
+{
+    struct datum row[N_COLUMNS(take_backup_columns) + N_COLUMNS(verify_backup_columns)];
+    size_t n = 1;
+
+    row[0] = number(job);
+    for (; columns[n].name != NULL; n++)
+        row[n] = datum_null(columns[n].type);
+    (void)out->row(out->arg, row, n); /* nothing follows, whether the client is there or not */
+}
+
+static enum status await_job(struct session *s, uint64_t id, struct arena *mem, struct job *out,
+                             struct err *err)
+{
+    enum status st;
+
+    TRY(backup_stmt_wait(s, id, err));
+    st = job_get(s->db->opts.jobs, id, &s->cancel, mem, out, err);
+    if (st == ST_NOTFOUND)
+        st = err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                     "job %llu is done, but its result is no longer kept", (unsigned long long)id);
+out:
+    return st;
+}
+
+/* BACKUP */
+
+static void send_backup(const struct row_out *out, const struct job *job)
+{
+    const struct backup_result r = backup_result_of(job);
+    const struct datum row[N_COLUMNS(take_backup_columns)] = {
+        number(job->id), text(backup_kind_name(r.kind)), moment(r.from),       moment(r.to),
+        number(r.to),    number(r.totals.n_records),     number(r.totals.size)};
+
+    (void)out->row(out->arg, row, N_COLUMNS(take_backup_columns)); /* nothing follows */
+}
+
+enum status session_take_backup(struct session *s, const struct backup_stmt *t,
+                                const struct row_out *out, struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+    struct backup_order order = {.destination = t->destination.name, .full = t->full};
+    bool detached = false, digests = false;
+    struct backups *b;
+    struct arena mem;
+    struct job job;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(backups_of(s, &b, err));
+    TRY(backup_stmt_boolean(t, "detached", &detached, err));
+    TRY(backup_stmt_boolean(t, "digests", &digests, err));
+    if (backup_stmt_option(t, "digests") != NULL)
+        order.digests = digests ? BACKUP_DIGESTS_ALWAYS : BACKUP_DIGESTS_NEVER;
+    TRY(backup_stmt_as_of(s, t, &order.as_of, err));
+    TRY(backup_start(b, &order, &how, &job.id, err));
+    if (detached) {
+        send_detached(out, job.id, take_backup_columns);
+        goto out;
+    }
+    TRY(await_job(s, job.id, &mem, &job, err));
+    send_backup(out, &job);
+out:
+    arena_fini(&mem);
+    return final(st, err);
+}
+
+/* VERIFY BACKUP */
+
+/* The folder that a restore of tables would read. */
+static enum status choose_folder(struct session *s, struct backups *b, const struct backup_stmt *t,
+                                 struct arena *mem, struct backup_folder *out, struct err *err)
+{
+    const char *wanted = NULL, *own;
+    enum status st;
+
+    TRY(backup_stmt_text(t, "cluster", &wanted, err));
+    TRY(backups_own_folder(b, t->destination.name, &s->cancel, mem, out, err));
+    own = out->cluster_id;
+    TRY(backup_choose_source(out, wanted, mem, err));
+    if (wanted == NULL && strcmp(out->cluster_id, own) != 0)
+        session_notice(s, SQLSTATE_OK, "NOTICE",
+                       "this cluster has no backups there; verifying those of cluster %s",
+                       out->cluster_id);
+out:
+    return st;
+}
+
+static void send_verification(const struct row_out *out, const struct job *job)
+{
+    const struct backup_verification v = backup_verification_of(job);
+    const struct datum row[N_COLUMNS(verify_backup_columns)] = {
+        number(job->id), moment(v.t),         number(v.n_backups), number(v.n_files),
+        number(v.size),  number(v.n_digests), number(v.n_rows)};
+
+    (void)out->row(out->arg, row, N_COLUMNS(verify_backup_columns)); /* nothing follows */
+}
+
+enum status session_verify_backup(struct session *s, const struct backup_stmt *t,
+                                  const struct row_out *out, struct err *err)
+{
+    struct backup_folder folder;
+    bool detached = false;
+    struct backups *b;
+    struct arena mem;
+    struct job job;
+    tstamp at;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(backups_of(s, &b, err));
+    TRY(backup_stmt_boolean(t, "detached", &detached, err));
+    TRY(backup_stmt_as_of(s, t, &at, err));
+    TRY(choose_folder(s, b, t, &mem, &folder, err));
+    TRY(backup_verify_start(b, &folder, at != 0 ? at : BACKUP_NEWEST, &job.id, err));
+    if (detached) {
+        send_detached(out, job.id, verify_backup_columns);
+        goto out;
+    }
+    TRY(await_job(s, job.id, &mem, &job, err));
+    send_verification(out, &job);
+out:
+    arena_fini(&mem);
+    return final(st, err);
+}
+
+/* SHOW BACKUPS */
+
+/* The restorable interval in which the backup ends; zeros if it continues no full backup. */
+static struct backup_interval interval_of(const struct backup_listing *listing,
+                                          const struct backup_entry *entry)
+{
+    for (size_t i = 0; entry->kind != BACKUP_LATEST && i < listing->n_intervals; i++) {
+        if (listing->intervals[i].from <= entry->to && entry->to <= listing->intervals[i].to)
+            return listing->intervals[i];
+    }
+    return (struct backup_interval){0};
+}
+
+static bool send_entry(const struct row_out *out, const struct backup_listing *listing,
+                       const struct backup_entry *e)
+{
+    const struct backup_interval restorable = interval_of(listing, e);
+    const char *verdict = e->verified != 0 ? "verified" : "unverified";
+    const struct datum row[N_COLUMNS(show_backups_columns)] = {
+        text(listing->cluster_id),
+        text(backup_kind_name(e->kind)),
+        moment(e->from),
+        moment(e->to),
+        number(e->to),
+        number(e->size),
+        text(e->failed != 0 ? "damaged" : verdict),
+        moment(e->failed != 0 ? e->failed : e->verified),
+        moment(restorable.from),
+        moment(restorable.to)};
+
+    return out->row(out->arg, row, N_COLUMNS(show_backups_columns));
+}
+
+enum status session_show_backups(struct session *s, const struct backup_stmt *t,
+                                 const struct row_out *out, struct err *err)
+{
+    struct backup_folder folder = {.cancel = &s->cancel};
+    const char *wanted = NULL, *chosen, **ids = &chosen;
+    struct backup_listing listing, sound;
+    bool connected = true;
+    struct backups *b;
+    struct arena mem;
+    size_t n = 1;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(backups_of(s, &b, err));
+    TRY(backup_stmt_text(t, "cluster", &wanted, err));
+    TRY(destinations_find(backups_destinations(b), t->destination.name, &folder.destination, err));
+    if (wanted != NULL)
+        TRY(backup_choose_cluster(folder.destination, wanted, NULL, &s->cancel, &mem, &chosen,
+                                  err));
+    else
+        TRY(backup_list_clusters(folder.destination, &s->cancel, &mem, &ids, &n, err));
+    for (size_t i = 0; i < n && connected; i++) {
+        folder.cluster_id = ids[i];
+        TRY(backup_list(&folder, &mem, &listing, err));
+        sound = backup_listing_sound(&listing, &mem);
+        for (size_t k = 0; k < listing.n_entries && connected; k++)
+            connected =
+                listing.entries[k].superseded || send_entry(out, &sound, &listing.entries[k]);
+    }
+out:
+    arena_fini(&mem);
+    return final(st, err);
+}
+
+/* Schedules */
+
+/* With IF [NOT] EXISTS, turns the error `sqlstate` into a notice. */
+static enum status skip_if_allowed(struct session *s, const struct backup_stmt *t, enum status st,
+                                   const char *sqlstate, struct err *err)
+{
+    if (st != ST_REJECT || !t->if_exists || strcmp(err->sqlstate, sqlstate) != 0)
+        return final(st, err);
+    session_notice(s, SQLSTATE_OK, "NOTICE", "%s, skipping", err->msg);
+    return ST_OK;
+}
+
+enum status session_create_schedule(struct session *s, const struct backup_stmt *t,
+                                    const struct row_out *out, struct err *err)
+{
+    const int64_t day = SECONDS_PER_DAY * (int64_t)NS_PER_S;
+    const struct txn_patience how = session_patience(s);
+    struct backup_schedule schedule = {.destination = t->destination.name,
+                                       .every_ns = EVERY_DEFAULT_S * (int64_t)NS_PER_S,
+                                       .keep_ns = KEEP_DEFAULT_DAYS * day};
+    struct backups *b;
+    enum status st;
+
+    (void)out;
+    TRY(backups_of(s, &b, err));
+    TRY(backup_stmt_duration(t, "every", &schedule.every_ns, err));
+    schedule.full_every_ns = schedule.every_ns > day ? schedule.every_ns : day;
+    TRY(backup_stmt_duration(t, "full_every", &schedule.full_every_ns, err));
+    TRY(backup_stmt_duration(t, "keep", &schedule.keep_ns, err));
+    st = backup_schedule_create(b, &schedule, &how, err);
+out:
+    return skip_if_allowed(s, t, st, SQLSTATE_DUPLICATE_OBJECT, err);
+}
+
+enum status session_drop_schedule(struct session *s, const struct backup_stmt *t,
+                                  const struct row_out *out, struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+    struct backups *b;
+    enum status st;
+
+    (void)out;
+    TRY(backups_of(s, &b, err));
+    st = backup_schedule_drop(b, t->destination.name, &how, err);
+out:
+    return skip_if_allowed(s, t, st, SQLSTATE_UNDEFINED_OBJECT, err);
+}
+
+static bool send_schedule(const struct row_out *out, const struct backup_schedule_status *status)
+{
+    const struct backup_schedule *schedule = &status->schedule;
+    const struct datum row[N_COLUMNS(show_schedules_columns)] = {
+        text(schedule->destination),
+        number(status->job),
+        text(job_state_name(status->state)),
+        duration(schedule->every_ns),
+        duration(schedule->full_every_ns),
+        duration(schedule->keep_ns),
+        moment(status->backed_up_to),
+        duration(status->lag_ns / NS_PER_MS * NS_PER_MS),
+        text(status->last_error)};
+
+    return out->row(out->arg, row, N_COLUMNS(show_schedules_columns));
+}
+
+enum status session_show_schedules(struct session *s, const struct backup_stmt *t,
+                                   const struct row_out *out, struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+    struct backup_schedule_status *all;
+    struct backups *b;
+    struct arena mem;
+    size_t n;
+    enum status st;
+
+    (void)t;
+    arena_init(&mem, 0);
+    TRY(backups_of(s, &b, err));
+    TRY(backup_schedules_list(b, &how, &mem, &all, &n, err));
+    for (size_t i = 0; i < n && send_schedule(out, &all[i]);)
+        i++;
+out:
+    arena_fini(&mem);
+    return final(st, err);
+}
+
+void session_warn_of_schedules(struct session *s, const struct policy *policy)
+{
+    const struct txn_patience how = session_patience(s);
+    struct backups *b = s->db->opts.backups;
+    struct backup_schedule_status *all;
+    struct destination *d;
+    struct arena mem;
+    struct err ignored; /* it is only advice */
+    size_t n = 0;
+
+    if (b == NULL || policy == NULL || policy->residency.n == 0)
+        return;
+    arena_init(&mem, 0);
+    if (backup_schedules_list(b, &how, &mem, &all, &n, &ignored) != ST_OK)
+        n = 0;
+    for (size_t i = 0; i < n; i++) {
+        const char *name = all[i].schedule.destination;
+
+        if (destinations_find(backups_destinations(b), name, &d, &ignored) == ST_OK &&
+            backup_entry_inside(d, policy) == NULL)
+            session_notice(s, SQLSTATE_WARNING, "WARNING",
+                           "backup destination \"%s\" has no entry inside this residency, so its "
+                           "schedule stops at the first such row",
+                           name);
+    }
+    arena_fini(&mem);
+}

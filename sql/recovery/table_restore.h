@@ -1,0 +1,78 @@
+/*
+ * table_restore.h - RESTORE TABLE and RESTORE DATABASE: the statement and its job.
+ *
+ * The statement resolves names, checks what it can, and waits for the job. The job runs SQL in a
+ * session of its own. docs/internals/table-restore.md has the phases and the invariants RT1 to RT7.
+ *
+ * Thread: the statement runs on its session's, and the rest on the job's (job_task.h).
+ */
+#ifndef MRD_SQL_TABLE_RESTORE_H
+#define MRD_SQL_TABLE_RESTORE_H
+
+#include "sql/recovery/restore/source.h"
+#include "sql/recovery/restore/spec.h"
+#include "sql/recovery/session_backup.h"
+#include "txn/jobs/job_task.h"
+
+#define TABLE_RESTORE_JOB_KIND "table restore"
+
+/* table_restore_statement.c */
+extern const struct backup_column table_restore_columns[];
+enum status table_restore_statement(struct session *s, const struct backup_stmt *t,
+                                    const struct row_out *out, struct err *err) MRD_CHECKED;
+
+/* table_restore_job.c */
+void table_restore_register(struct sql_database *db);
+/* Opens what the request reads from. The request must outlive the source. */
+enum status table_restore_open_source(struct sql_database *db, const struct restore_spec *r,
+                                      const struct txn_patience *how, struct restore_source **out,
+                                      struct err *err) MRD_CHECKED;
+/* Creates the job, and protects the history that it reads. */
+enum status table_restore_create_job(struct sql_database *db, struct txn *t,
+                                     const struct restore_spec *r, const char *description,
+                                     uint64_t *out_job, struct err *err) MRD_CHECKED;
+
+enum restore_phase { PHASE_CREATE, PHASE_LOAD, PHASE_FOREIGN_KEYS, PHASE_DONE };
+
+/* One attempt of the job. */
+struct restore_run {
+    struct sql_database *db;
+    struct job_task *task;
+    uint64_t job;
+    struct arena mem;
+    struct restore_spec request;
+    struct restore_source *source;
+    struct catalog *then;    /* the source's catalog of the request's database; a reference */
+    struct session *session; /* of the first superuser, in the database that is written */
+
+    /* The checkpoint. */
+    enum restore_phase phase;
+    uint32_t table;        /* the source's table that is being loaded */
+    struct bytes after;    /* its last key that is loaded; empty: none is */
+    uint64_t n_rows;       /* loaded so far, of all tables */
+    struct bytes warnings; /* for the client, one a line */
+};
+
+/* table_restore_session.c: the job's session */
+enum status restore_open_session(struct restore_run *run, struct err *err) MRD_CHECKED;
+void restore_close_session(struct restore_run *run);
+enum status restore_sql(struct restore_run *run, const char *sql, struct err *err) MRD_CHECKED;
+/* Runs fn in a transaction block, which commits only if this attempt is still the current one
+ * (RT2). It is repeated after a conflict. */
+enum status restore_in_transaction(struct restore_run *run,
+                                   enum status (*fn)(struct restore_run *run, void *arg,
+                                                     struct err *err),
+                                   void *arg, struct err *err) MRD_CHECKED;
+/* Stores the checkpoint in a fenced transaction; with PHASE_DONE, also the job's result. */
+enum status restore_save(struct restore_run *run, struct txn *t, enum restore_phase phase,
+                         struct err *err) MRD_CHECKED;
+enum status restore_read_checkpoint(struct restore_run *run, struct err *err) MRD_CHECKED;
+
+/* table_restore_staged.c: new tables, or a new database. Continues from the checkpoint. */
+enum status restore_staged(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* table_restore_publish.c: moves staged tables to their names, in the session's transaction. */
+enum status restore_publish_tables(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* table_restore_replace.c: WITH (replace). */
+enum status restore_replace(struct restore_run *run, struct err *err) MRD_CHECKED;
+
+#endif

@@ -1,0 +1,154 @@
+/* The job of RESTORE TABLE and RESTORE DATABASE: its creation, an attempt, and its end. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "recovery/backup/backups.h"
+#include "sql/recovery/restore/regions.h"
+#include "sql/recovery/restore/staging.h"
+#include "sql/recovery/table_restore.h"
+#include "txn/admin/protection.h"
+
+enum { OWNER_MAX = 48 };
+
+static const char *protection_owner(uint64_t job, char out[static OWNER_MAX])
+{
+    (void)snprintf(out, OWNER_MAX, "restore job %" PRIu64, job);
+    return out;
+}
+
+enum status table_restore_open_source(struct sql_database *db, const struct restore_spec *r,
+                                      const struct txn_patience *how, struct restore_source **out,
+                                      struct err *err)
+{
+    struct backup_folder folder = {.cluster_id = r->cluster_id, .cancel = how->cancel};
+    enum status st;
+
+    if (r->destination[0] == '\0')
+        return restore_source_history(db->opts.space, r->ts, how, out, err);
+    TRY(destinations_find(backups_destinations(db->opts.backups), r->destination,
+                          &folder.destination, err));
+    st = r->latest ? restore_source_latest(&folder, r->partial ? SALVAGED_ALL : SALVAGED_CONSISTENT,
+                                           out, err)
+                   : restore_source_backup(&folder, r->ts, out, err);
+out:
+    return st;
+}
+
+static bool may_run_here(const struct sql_database *db, const struct restore_spec *r)
+{
+    return restore_may_run_on(r, db->opts.topology, txn_node(db->opts.space));
+}
+
+/* RT7. Any node may take a job whose arguments are malformed, and fail it. */
+static bool may_take(void *db, const struct job *job)
+{
+    struct restore_spec request;
+    struct arena mem;
+    bool may;
+
+    arena_init(&mem, 0);
+    may =
+        restore_spec_decode(job->args, &mem, &request, NULL) != ST_OK || may_run_here(db, &request);
+    arena_fini(&mem);
+    return may;
+}
+
+enum status table_restore_create_job(struct sql_database *db, struct txn *t,
+                                     const struct restore_spec *r, const char *description,
+                                     uint64_t *out_job, struct err *err)
+{
+    struct buf args = {0};
+    char owner[OWNER_MAX];
+    enum status st;
+
+    restore_spec_encode(&args, r);
+    TRY(job_create(db->opts.jobs, t,
+                   &(struct job_order){.kind = TABLE_RESTORE_JOB_KIND,
+                                       .what = description,
+                                       .args = buf_bytes(&args),
+                                       .unowned = !may_run_here(db, r)},
+                   out_job, err));
+    if (r->destination[0] == '\0') /* RT3 */
+        st = protection_set(
+            t,
+            &(struct protection){.owner = protection_owner(*out_job, owner),
+                                 .ts = r->ts,
+                                 .expires = txn_id_of(t).start +
+                                            PROTECTION_LIFETIME_S * (int64_t)NS_PER_S},
+            err);
+out:
+    buf_fini(&args);
+    return st;
+}
+
+/* Decides whether the job fails or is tried again. The runner repeats a task after any error of
+ * class 53, but of those only a full disk may pass. So may a read-only cluster. */
+static enum status classify(enum status st, struct err *err)
+{
+    if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_READ_ONLY_SQL_TRANSACTION) == 0)
+        return err->st = ST_RETRY;
+    if (st == ST_REJECT && strncmp(err->sqlstate, "53", 2) == 0 &&
+        strcmp(err->sqlstate, SQLSTATE_DISK_FULL) != 0 &&
+        strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) != 0)
+        memcpy(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, sizeof err->sqlstate);
+    return st;
+}
+
+static enum status run_attempt(void *arg, struct job_task *task, struct err *err)
+{
+    struct restore_run run = {.db = arg, .task = task, .job = job_task_job(task)->id};
+    const struct txn_patience how = {.cancel = job_task_stop_flag(task)};
+    enum status st;
+
+    arena_init(&run.mem, 0);
+    TRY(restore_spec_decode(job_task_job(task)->args, &run.mem, &run.request, err));
+    TRY(restore_read_checkpoint(&run, err));
+    if (run.phase != PHASE_DONE) {
+        TRY(table_restore_open_source(run.db, &run.request, &how, &run.source, err));
+        if (run.source->ts != run.request.ts)
+            TRY(err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                        "destination \"%s\" has received newer backups since the restore began",
+                        run.request.destination));
+        run.then = catalog_of_database(run.source->all, run.request.source_database);
+        TRY(run.request.kind == RESTORE_REPLACE ? restore_replace(&run, err)
+                                                : restore_staged(&run, err));
+    }
+    job_task_progress(task, run.n_rows, "");
+out:
+    restore_close_session(&run);
+    catalog_unref(run.then);
+    restore_source_close(run.source);
+    arena_fini(&run.mem);
+    return classify(st, err);
+}
+
+/* RT4: the transaction that ends the job drops whatever has not been published. */
+static enum status end_job(void *arg, const struct job *job, struct txn *t, struct err *err)
+{
+    struct sql_database *db = arg;
+    struct restore_spec request;
+    char owner[OWNER_MAX];
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(protection_release(t, protection_owner(job->id, owner), err));
+    if (job->state == JOB_DONE || restore_spec_decode(job->args, &mem, &request, NULL) != ST_OK)
+        goto out;
+    txn_set_deadline(t, 0); /* a schema change may have to wait for a node that has died */
+    TRY(staging_drop(&db->job_env, t, &request, job->id, err));
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+void table_restore_register(struct sql_database *db)
+{
+    job_task_register(db->opts.jobs, &(struct job_task_kind){.name = TABLE_RESTORE_JOB_KIND,
+                                                             .arg = db,
+                                                             .run = run_attempt,
+                                                             .end = end_job,
+                                                             .may_take = may_take,
+                                                             .changes_data = true});
+}

@@ -1,0 +1,239 @@
+/*
+ * RESTORE TABLE ... WITH (replace): TRUNCATE and a COPY of the source's rows, in one transaction.
+ * Today's defaults and constraints apply. An attempt that is interrupted leaves nothing, and the
+ * next one starts over.
+ */
+#include <inttypes.h>
+
+#include "sql/catalog/names.h"
+#include "sql/catalog/placement.h"
+#include "sql/catalog/roles.h"
+#include "sql/recovery/restore/rows.h"
+#include "sql/recovery/restore/sequences.h"
+#include "sql/recovery/table_restore.h"
+
+enum { PROGRESS_ROWS = 1024 };
+
+struct replacing {
+    struct restore_run *run;
+    struct row_mapping mapping;
+    struct row_feed feed;
+    const char *status;
+};
+
+static enum status feed_next(void *arg, const struct dml *d, struct datum *out, struct arena *mem,
+                             struct err *err)
+{
+    struct replacing *r = arg;
+    struct restore_run *run = r->run;
+    struct bytes key, value;
+    enum status st;
+
+    if (run->n_rows % PROGRESS_ROWS == 0) {
+        job_task_progress(run->task, run->n_rows, r->status);
+        TRY(job_task_check(run->task, err));
+    }
+    TRY(restore_rows_next(run->source, r->mapping.from, &key, &value, err));
+    TRY(row_mapping_decode(&r->mapping, key, value, mem, err));
+    for (size_t i = 0; i < d->copied->n_columns; i++)
+        TRY(row_mapping_value(&r->mapping, d->copied->columns[i].column, mem, &out[i], err));
+    run->n_rows++;
+out:
+    return st;
+}
+
+/* The rows have no line numbers to add to an error. */
+static void feed_blame(void *arg, uint64_t line, struct err *err)
+{
+    (void)arg;
+    (void)line;
+    (void)err;
+}
+
+static bool no_row(void *arg, const struct datum *values, size_t n)
+{
+    (void)arg;
+    (void)values;
+    (void)n;
+    return true;
+}
+
+static enum status find_current(struct restore_run *run, size_t i, const struct object **out,
+                                struct err *err)
+{
+    const struct restore_table *t = &run->request.tables[i];
+
+    *out = catalog_object_by_id(run->session->catalog, t->current);
+    if (*out != NULL)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
+                   "table \"%s\" was dropped while it was being restored",
+                   catalog_table_by_id(run->then, t->source)->name);
+}
+
+/* Columns that the source lacks are left to their defaults. */
+static struct ident_list restored_columns(const struct row_mapping *m, struct arena *mem)
+{
+    struct ident_list list = {arena_zalloc(mem, m->to->n_columns * sizeof *list.items), 0};
+
+    for (size_t i = 0; i < m->to->n_columns; i++) {
+        const struct column *c = &m->to->columns[i];
+
+        if (!c->hidden && c->generated_sql == NULL && m->sources[i] >= 0)
+            list.items[list.n++].name = c->name;
+    }
+    return list;
+}
+
+static enum status copy_rows(struct restore_run *run, const struct table *from,
+                             const struct object *to, struct err *err)
+{
+    static const struct copy_stmt copy = {.from = true};
+    struct session *s = run->session;
+    struct catalog *catalog = catalog_ref(s->catalog); /* holds `to` */
+    struct replacing r = {.run = run};
+    struct insert_stmt insert = {.table = {.schema = to->table->schema_name, .name = to->name},
+                                 .copy = &copy};
+    const struct stmt stmt = {.kind = STMT_INSERT, .insert = &insert};
+    const struct func_user owner = roles_owner_of(catalog, to->table, &s->who.shown);
+    struct prepared p;
+    uint64_t count;
+    enum status st;
+
+    r.feed = (struct row_feed){.arg = &r, .next = feed_next, .blame = feed_blame};
+    r.status = arena_printf(&run->mem, "rows of %s", names_show_full(catalog, to, &run->mem));
+    row_mapping_init(
+        &r.mapping,
+        &(struct mapping_options){run->then, catalog, from, to->table, run->request.same_cluster},
+        &run->mem);
+    insert.columns = restored_columns(&r.mapping, &run->mem);
+    prepared_init(s, &p, &stmt, &s->pool.held);
+    TRY(restore_rows_seek(run->source, from, (struct bytes){0}, err));
+    s->feed = &r.feed;
+    s->env.user = &owner; /* defaults, checks and indexes are the owner's code */
+    st = session_run_planned(s, &p, NULL, &(struct row_out){no_row, NULL}, NULL, &count, err);
+    s->env.user = &s->who.shown;
+    s->feed = NULL;
+    if (st != ST_OK)
+        session_name_types(s, err);
+    if (st == ST_REJECT && place_has_residency(catalog, to->table) &&
+        strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0)
+        (void)err_hint(err, "One transaction cannot wait for tablets to move. Restore the table AS "
+                            "another name, and then swap the names.");
+    place_hide_values(catalog, to->id, st, err);
+out:
+    prepared_fini(&p);
+    catalog_unref(catalog);
+    return st;
+}
+
+/* RT6: a sequence moves only forward, as it must after TRUNCATE ... RESTART IDENTITY. */
+static enum status advance_sequence(struct restore_run *run, const struct object *was,
+                                    const struct object *is, struct err *err)
+{
+    struct sequence_state then, now;
+    const struct sequence *s = is->sequence;
+    enum status st;
+
+    TRY(restore_sequence_position(run->source, run->then, was, &then, err));
+    TRY(sequence_get(run->session->txn, is->id, TXN_LOCK_EXCLUSIVE, &now, err));
+    if (!restore_sequence_is_ahead(s, &then, &now) || then.last < s->min || then.last > s->max)
+        then = now;
+    /* Also if the position stays: nodes may hold blocks with values of the restored rows, and ALTER
+     * SEQUENCE voids those. */
+    TRY(restore_sql(run,
+                    arena_printf(&run->mem, "ALTER SEQUENCE %s RESTART WITH %" PRId64,
+                                 names_show_full(run->session->catalog, is, &run->mem), then.last),
+                    err));
+    TRY(sequence_get(run->session->txn, is->id, TXN_LOCK_EXCLUSIVE, &now, err));
+    now.called = then.called;
+    TRY(sequence_put(run->session->txn, is->id, &now, err));
+out:
+    return st;
+}
+
+static enum status advance_sequences(struct restore_run *run, size_t i, struct err *err)
+{
+    const struct restore_table *ids = &run->request.tables[i];
+    const struct table *from = catalog_table_by_id(run->then, ids->source);
+    struct catalog *catalog = catalog_ref(run->session->catalog);
+    const struct table *to = catalog_table_by_id(catalog, ids->current);
+    struct row_mapping m;
+    enum status st = ST_OK;
+
+    row_mapping_init(
+        &m, &(struct mapping_options){run->then, catalog, from, to, run->request.same_cluster},
+        &run->mem);
+    for (size_t c = 0; c < to->n_columns; c++) {
+        const struct object *is = catalog_sequence_of(catalog, to->id, to->columns[c].id);
+        const struct object *was =
+            is == NULL || m.sources[c] < 0
+                ? NULL
+                : catalog_sequence_of(run->then, from->id, from->columns[m.sources[c]].id);
+
+        if (was != NULL)
+            TRY(advance_sequence(run, was, is, err));
+    }
+out:
+    catalog_unref(catalog);
+    return st;
+}
+
+static enum status truncate_tables(struct restore_run *run, struct err *err)
+{
+    struct buf sql = {0};
+    const struct object *o;
+    enum status st;
+
+    TRY(session_catalog(run->session, err));
+    for (size_t i = 0; i < run->request.n_tables; i++) {
+        TRY(find_current(run, i, &o, err));
+        buf_printf(&sql, "%s %s", i == 0 ? "TRUNCATE" : ",",
+                   names_show_full(run->session->catalog, o, &run->mem));
+    }
+    buf_put_u8(&sql, '\0');
+    TRY(restore_sql(run, (const char *)sql.ptr, err));
+out:
+    buf_fini(&sql);
+    return st;
+}
+
+static enum status replace_all(struct restore_run *run, void *arg, struct err *err)
+{
+    const struct restore_spec *r = &run->request;
+    const struct object *to;
+    enum status st;
+
+    (void)arg;
+    run->n_rows = 0;
+    TRY(truncate_tables(run, err));
+    run->session->deferred.all_wait = true; /* the tables may reference each other in a cycle */
+    for (size_t i = 0; i < r->n_tables; i++) {
+        TRY(find_current(run, i, &to, err));
+        TRY(copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, err));
+    }
+    job_task_progress(run->task, run->n_rows, "the validation of foreign keys");
+    st = session_settle_deferred(run->session, true, err);
+    for (size_t i = 0; i < r->n_tables; i++)
+        place_hide_values(run->session->catalog, r->tables[i].current, st, err);
+    TRY(st);
+    /* Last, because nextval() waits for these locks. */
+    for (size_t i = 0; i < r->n_tables; i++)
+        TRY(advance_sequences(run, i, err));
+    TRY(restore_save(run, run->session->txn, PHASE_DONE, err));
+out:
+    return st;
+}
+
+enum status restore_replace(struct restore_run *run, struct err *err)
+{
+    enum status st = restore_open_session(run, err);
+
+    if (st == ST_OK)
+        st = restore_in_transaction(run, replace_all, NULL, err);
+    if (st == ST_REJECT && strncmp(err->sqlstate, "23", 2) == 0)
+        (void)err_hint(err, "Restored rows must satisfy today's constraints, also those that are "
+                            "NOT VALID. Drop the constraint first, or restore the table AS another "
+                            "name.");
+    return st;
+}

@@ -1,0 +1,166 @@
+/* The session in which a restore job runs SQL, its fenced transactions, and its checkpoint. */
+#include "sql/catalog/names.h"
+#include "sql/catalog/roles.h"
+#include "sql/recovery/restore/staging.h"
+#include "sql/recovery/table_restore.h"
+
+enum { CHECKPOINT_FORMAT = 1, TRANSACTION_TRIES = 20 };
+
+static void cancel_statement(void *session)
+{
+    session_cancel(session);
+}
+
+static enum status open_in_database(struct restore_run *run, struct err *err)
+{
+    const struct txn_patience how = {.cancel = job_task_stop_flag(run->task)};
+    const struct restore_spec *r = &run->request;
+    struct session_options opts = {.application_name = TABLE_RESTORE_JOB_KIND};
+    struct txn_schema_lease lease;
+    struct catalog *all = NULL;
+    enum status st;
+
+    TRY(catalog_cache_current(run->db->cache, &how, &lease, &all, err));
+    opts.user = roles_name(all, NULL, CATALOG_SUPERUSER);
+    if (r->kind == RESTORE_DATABASE) {
+        opts.database = staging_database(run->job, &run->mem);
+    } else if (r->database != CATALOG_THE_DATABASE) {
+        const struct object *database = catalog_object_by_id(all, r->database);
+
+        if (database == NULL)
+            TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
+                        "the database was dropped while tables were being restored into it"));
+        opts.database = database != NULL ? database->name : NULL;
+    }
+    TRY(session_open(run->db, &opts, &run->session, err));
+out:
+    catalog_unref(all);
+    return st;
+}
+
+enum status restore_open_session(struct restore_run *run, struct err *err)
+{
+    /* Whatever ALTER ROLE and ALTER DATABASE have set. Printed names are all qualified; the path
+     * is for function bodies, which jobs resolve in "public". */
+    static const char *const settings[][2] = {{"role", "none"},
+                                              {"search_path", CATALOG_SCHEMA},
+                                              {"statement_timeout", "0"},
+                                              {"lock_timeout", "0"},
+                                              {"client_encoding", "UTF8"},
+                                              {"DateStyle", "ISO"},
+                                              {"IntervalStyle", "postgres"},
+                                              {"TimeZone", "UTC"},
+                                              {"check_function_bodies", "off"},
+                                              {"include_placement", "on"},
+                                              {"default_transaction_read_only", "off"},
+                                              {"default_transaction_isolation", "serializable"}};
+    enum status st;
+
+    TRY(open_in_database(run, err));
+    job_task_on_stop(run->task, cancel_statement, run->session);
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
+        TRY(session_set(run->session, settings[i][0], settings[i][1], err));
+    run->session->routines.no_triggers = true;
+    /* The script grants privileges as their grantors, who have no USAGE on a staging schema. */
+    settings_path(run->session->settings)->usable = NULL;
+out:
+    return st;
+}
+
+void restore_close_session(struct restore_run *run)
+{
+    job_task_on_stop(run->task, NULL, NULL);
+    session_close(run->session);
+    run->session = NULL;
+}
+
+enum status restore_sql(struct restore_run *run, const char *sql, struct err *err)
+{
+    static const struct sql_sink nowhere;
+    enum status st = job_task_check(run->task, err);
+
+    if (st == ST_OK)
+        st = session_run(run->session, sql, &nowhere, err);
+    if (st != ST_REJECT)
+        return st;
+    err->position = 0;
+    if (err->detail[0] == '\0') /* a job stores no context */
+        (void)err_detail(err, "The restore was running: %.*s", (int)strcspn(sql, "\n"), sql);
+    return st;
+}
+
+static enum status try_transaction(struct restore_run *run,
+                                   enum status (*fn)(struct restore_run *, void *, struct err *),
+                                   void *arg, struct err *err)
+{
+    static const struct sql_sink nowhere;
+    struct session *s = run->session;
+    enum status st;
+
+    TRY(restore_sql(run, "BEGIN", err));
+    TRY(fn(run, arg, err));
+    /* Last, because the job cannot be cancelled or taken over while the lock is held. */
+    TRY(job_task_fence(s->txn, run->job, job_task_attempt(run->task), err));
+    TRY(session_run(s, "COMMIT", &nowhere, err));
+out:
+    if (session_state(s) != SESSION_IDLE && session_run(s, "ROLLBACK", &nowhere, NULL) != ST_OK)
+        session_rollback(s);
+    return st;
+}
+
+enum status restore_in_transaction(struct restore_run *run,
+                                   enum status (*fn)(struct restore_run *run, void *arg,
+                                                     struct err *err),
+                                   void *arg, struct err *err)
+{
+    enum status st = try_transaction(run, fn, arg, err);
+
+    for (int i = 1; st == ST_ABORT && i < TRANSACTION_TRIES; i++) {
+        session_back_off(run->session, i);
+        st = try_transaction(run, fn, arg, err);
+    }
+    return st;
+}
+
+enum status restore_save(struct restore_run *run, struct txn *t, enum restore_phase phase,
+                         struct err *err)
+{
+    struct buf row = {0};
+    enum status st;
+
+    buf_put_u8(&row, CHECKPOINT_FORMAT);
+    buf_put_u8(&row, (uint8_t)phase);
+    buf_put_varint(&row, run->table);
+    buf_put_bytes(&row, run->after);
+    buf_put_varint(&row, run->n_rows);
+    buf_put_bytes(&row, run->warnings);
+    TRY(job_task_save(run->task, t, buf_bytes(&row), err));
+    if (phase == PHASE_DONE) {
+        buf_reset(&row);
+        buf_put_varint(&row, run->n_rows);
+        buf_put_bytes(&row, run->warnings);
+        TRY(job_task_finish(run->task, t, buf_bytes(&row), err));
+    }
+out:
+    buf_fini(&row);
+    return st;
+}
+
+enum status restore_read_checkpoint(struct restore_run *run, struct err *err)
+{
+    struct rd r = rd_of(job_task_checkpoint(run->task));
+    uint8_t format;
+
+    if (rd_left(&r) == 0)
+        return ST_OK;
+    format = rd_u8(&r);
+    run->phase = (enum restore_phase)rd_u8(&r);
+    run->table = (uint32_t)rd_varint(&r);
+    run->after = rd_bytes(&r);
+    run->n_rows = rd_varint(&r);
+    run->warnings = rd_bytes(&r);
+    if (r.bad || format != CHECKPOINT_FORMAT || run->phase > PHASE_DONE)
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                       "the checkpoint of a restore job is damaged or has an unknown format");
+    return ST_OK;
+}

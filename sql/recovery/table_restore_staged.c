@@ -1,0 +1,467 @@
+/*
+ * Restores tables or a database as new objects: runs the source's DDL in the staging area, loads
+ * the rows, validates the foreign keys that need it, and publishes everything in one transaction.
+ */
+#include "base/array.h"
+#include "base/clock.h"
+#include "sql/catalog/names.h"
+#include "sql/catalog/placement.h"
+#include "sql/catalog/rights.h"
+#include "sql/exec/exec_write.h"
+#include "sql/recovery/restore/load.h"
+#include "sql/recovery/restore/sequences.h"
+#include "sql/recovery/restore/staging.h"
+#include "sql/recovery/session_dump.h"
+#include "sql/recovery/table_restore.h"
+
+enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250, WARNINGS_BYTES = 4096 };
+
+enum stage { BEFORE_ROWS, AFTER_ROWS, WITH_NAME };
+
+struct staged {
+    struct restore_run *run;
+    struct catalog *named; /* the source's objects under their staged names; a reference */
+    struct {
+        ARRAY_OF(struct dump_statement)
+    } script;
+    bool *omitted; /* for each object of `named`: it could not be created */
+};
+
+/* The script */
+
+static void add_statement(void *arg, const struct dump_statement *statement)
+{
+    struct staged *g = arg;
+
+    *ARRAY_PUSH(&g->script) = *statement;
+}
+
+/* A foreign key among the restored tables holds at the source, so it is added while they are empty
+ * and never validated. */
+static enum stage stage_of(const struct staged *g, const struct dump_statement *statement)
+{
+    const struct restore_run *run = g->run;
+
+    if (statement->part == DUMP_EXPIRY || statement->part == DUMP_DATABASE)
+        return WITH_NAME;
+    if (statement->part == DUMP_FOREIGN_KEY &&
+        (statement->constraint->not_valid ||
+         restore_must_validate(&run->request, run->then, statement->constraint->foreign)))
+        return AFTER_ROWS;
+    return BEFORE_ROWS;
+}
+
+static void print_database(struct staged *g, const struct dump_options *o)
+{
+    const char *name = staging_database(g->run->job, o->mem);
+    const char *owner =
+        dump_ident(roles_name(g->named, NULL, rights_database(g->named).owner), o->mem);
+    /* Only superusers can connect until the database gets its default privileges back. */
+    const struct dump_statement access[] = {
+        {.sql = arena_printf(o->mem, "REVOKE ALL ON DATABASE %s FROM PUBLIC, %s", name, owner)},
+        {.sql = arena_printf(o->mem, "GRANT CONNECT, TEMP ON DATABASE %s TO PUBLIC", name),
+         .part = DUMP_DATABASE},
+        {.sql = arena_printf(o->mem, "GRANT ALL ON DATABASE %s TO %s", name, owner),
+         .part = DUMP_DATABASE}};
+
+    for (size_t i = 0; i < sizeof access / sizeof access[0]; i++)
+        add_statement(g, &access[i]);
+    dump_database_contents(o);
+    dump_database_properties(o, g->run->request.source_database, name);
+}
+
+static enum status print_script(struct staged *g, struct err *err)
+{
+    struct restore_run *run = g->run;
+    const struct restore_spec *r = &run->request;
+    const struct object **tables = arena_alloc(&run->mem, (r->n_tables + 1) * sizeof *tables);
+    struct dump_options o = {.env = session_env(run->session),
+                             .mem = &run->mem,
+                             .emit = add_statement,
+                             .arg = g,
+                             .carry_residency = true,
+                             .rows_follow = true,
+                             .detach_partitions = true,
+                             .omit_placement = r->drop_placement,
+                             .omit_outside_parents = r->drop_foreign_keys};
+    struct session_names saved;
+    enum status st = ST_OK;
+
+    if (r->kind == RESTORE_DATABASE)
+        g->named = catalog_ref(run->then);
+    else
+        TRY(staging_catalog(run->source->all, r, run->job, &g->named, err));
+    o.catalog = g->named;
+    g->omitted = arena_zalloc(&run->mem, (g->named->n_objects + 1) * sizeof *g->omitted);
+    for (size_t i = 0; i < r->n_tables; i++)
+        tables[i] = catalog_object_by_id(g->named, r->tables[i].source);
+    session_enter_catalog(run->session, g->named, &saved);
+    if (r->kind == RESTORE_DATABASE)
+        print_database(g, &o);
+    else
+        dump_objects(&o, tables, r->n_tables);
+    session_leave_catalog(run->session, &saved);
+out:
+    return st;
+}
+
+/* Finds the staged object that was made from the source's object with this id. */
+static enum status find_staged(const struct staged *g, uint32_t id, const struct object **out,
+                               struct err *err)
+{
+    const struct object *was = catalog_object_by_id(g->named, id);
+    const struct qual_name name = {.schema = catalog_schema_name(g->named, was->schema),
+                                   .name = was->name};
+    struct session *s = g->run->session;
+    enum status st = session_catalog(s, err);
+
+    if (st != ST_OK)
+        return st;
+    *out = names_find(s->catalog, NULL, &name);
+    if (*out == NULL || (*out)->kind != was->kind)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
+                       "%s \"%s\" was dropped while it was being restored",
+                       object_kind_name(was->kind), was->name);
+    return ST_OK;
+}
+
+/* PHASE_CREATE. An attempt that finds it unfinished starts it over. */
+
+struct script_part {
+    const struct staged *g;
+    enum stage stage;
+    size_t from, to;
+    const struct dump_statement *failed; /* the one that was refused, or NULL */
+};
+
+static enum status run_part(struct restore_run *run, void *arg, struct err *err)
+{
+    struct script_part *part = arg;
+    const struct staged *g = part->g;
+    enum status st = ST_OK;
+
+    for (size_t i = part->from; i < part->to; i++) {
+        const struct dump_statement *statement = &g->script.items[i];
+
+        if (stage_of(g, statement) != part->stage ||
+            (statement->of != NULL && g->omitted[statement->of - g->named->objects]))
+            continue;
+        st = restore_sql(run, statement->sql, err);
+        part->failed = st == ST_REJECT ? statement : NULL;
+        if (st == ST_REJECT && strstr(statement->sql, " SET PLACEMENT (") != NULL)
+            (void)err_hint(err, "To restore without placement policies, add WITH (placement = "
+                                "'drop').");
+        TRY(st);
+    }
+out:
+    return st;
+}
+
+/* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
+ * must not keep the rows from coming back. Returns false if the error is of another kind. */
+static bool omit_failed(struct script_part *part, const struct err *why)
+{
+    const struct staged *g = part->g;
+    const struct object *o = part->failed != NULL ? part->failed->of : NULL;
+    struct restore_run *run = g->run;
+    const char *note;
+
+    if (o == NULL || (o->view == NULL && o->function == NULL) ||
+        strncmp(why->sqlstate, "42", 2) != 0)
+        return false;
+    for (const struct dump_statement *s = g->script.items; s < part->failed; s++) {
+        if (s->of == o) /* it exists, and must not stay without its owner or privileges */
+            return false;
+    }
+    g->omitted[o - g->named->objects] = true;
+    part->failed = NULL;
+    if (run->warnings.len > WARNINGS_BYTES)
+        return true;
+    note = arena_printf(&run->mem, "%.*s%s %s is not restored: %s\n", (int)run->warnings.len,
+                        (const char *)run->warnings.ptr, object_kind_name(o->kind),
+                        names_show_full(g->named, o, &run->mem), why->msg);
+    if (strlen(note) > WARNINGS_BYTES)
+        note = arena_printf(&run->mem, "%sfurther objects that are not restored are not listed\n",
+                            note);
+    run->warnings = bytes_str(note);
+    return true;
+}
+
+struct position {
+    const struct staged *g;
+    uint32_t sequence; /* of the source */
+    struct sequence_state state;
+};
+
+static enum status set_position(struct restore_run *run, void *arg, struct err *err)
+{
+    const struct position *p = arg;
+    const struct object *staged;
+    struct sequence_state state;
+    enum status st;
+
+    TRY(find_staged(p->g, p->sequence, &staged, err));
+    TRY(sequence_get(run->session->txn, staged->id, TXN_LOCK_EXCLUSIVE, &state, err));
+    state.last = p->state.last;
+    state.called = p->state.called;
+    state.generation++;
+    TRY(sequence_put(run->session->txn, staged->id, &state, err));
+out:
+    return st;
+}
+
+static enum status begin_loading(void *arg, struct txn *t, struct err *err)
+{
+    return restore_save(arg, t, PHASE_LOAD, err);
+}
+
+static enum status create_objects(const struct staged *g, struct err *err)
+{
+    struct restore_run *run = g->run;
+    const struct catalog *then = run->then;
+    struct script_part part = {.g = g, .stage = BEFORE_ROWS};
+    enum status st = ST_OK;
+
+    run->warnings = bytes_str("");
+    for (; part.from < g->script.n; part.from = part.to) {
+        part.to = part.from + STATEMENTS_PER_TRANSACTION;
+        part.to = part.to < g->script.n ? part.to : g->script.n;
+        do
+            st = restore_in_transaction(run, run_part, &part, err);
+        while (st == ST_REJECT && omit_failed(&part, err));
+        TRY(st);
+    }
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        struct position p = {.g = g, .sequence = o->id};
+
+        if (o->sequence == NULL || !restore_includes(&run->request, then, o))
+            continue;
+        TRY(restore_sequence_position(run->source, then, o, &p.state, err));
+        TRY(restore_in_transaction(run, set_position, &p, err));
+    }
+    TRY(job_task_transact(run->task, begin_loading, run, err));
+out:
+    return st;
+}
+
+/* PHASE_LOAD. Tables are loaded in the order of their ids, which puts parents first. */
+
+struct table_load {
+    struct restore_run *run;
+    uint64_t n_rows_before;
+    const char *status;
+};
+
+static enum status save_position(void *arg, struct txn *t, struct bytes last_key, uint64_t n_rows,
+                                 struct err *err)
+{
+    const struct table_load *load = arg;
+    struct restore_run next = *load->run;
+    enum status st;
+
+    job_task_progress(next.task, next.n_rows, load->status);
+    next.after = last_key;
+    next.n_rows = load->run->n_rows = load->n_rows_before + n_rows;
+    TRY(job_task_fence(t, next.job, job_task_attempt(next.task), err)); /* RT2 */
+    TRY(restore_save(&next, t, PHASE_LOAD, err));
+out:
+    return st;
+}
+
+/* RT5: no row is written until the table's tablets are inside its residency. */
+static enum status await_residency(const struct staged *g, uint32_t source_id, uint32_t *out_id,
+                                   struct err *err)
+{
+    struct restore_run *run = g->run;
+    struct session *s = run->session;
+    const struct object *o;
+    enum status st;
+
+    for (;;) {
+        TRY(find_staged(g, source_id, &o, err));
+        st = residency_check_new(run->db->opts.space, s->catalog, &s->env, o->table, err);
+        if (st != ST_REJECT ||
+            strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) != 0)
+            break;
+        job_task_progress(run->task, run->n_rows, err->msg);
+        TRY(job_task_sleep(run->task, RESIDENCY_POLL_MS * (int64_t)NS_PER_MS, err));
+    }
+    *out_id = o->id;
+out:
+    return st;
+}
+
+static enum status load_table(const struct staged *g, const struct object *from, struct err *err)
+{
+    struct restore_run *run = g->run;
+    struct table_load load = {
+        run, run->n_rows,
+        arena_printf(&run->mem, "rows of %s", names_show_full(run->then, from, &run->mem))};
+    struct restore_load_options o = {.space = run->db->opts.space,
+                                     .cache = run->db->cache,
+                                     .faults = run->db->opts.faults,
+                                     .stop = job_task_stop_flag(run->task),
+                                     .request = &run->request,
+                                     .source = run->source,
+                                     .from = from->table,
+                                     .after =
+                                         from->id == run->table ? run->after : (struct bytes){0},
+                                     .save = save_position,
+                                     .arg = &load};
+    uint64_t n_rows;
+    enum status st;
+
+    run->table = from->id;
+    TRY(await_residency(g, from->id, &o.to, err));
+    TRY(restore_load(&o, &n_rows, err));
+    stats_cache_wrote(run->db->stats, o.to, n_rows);
+out:
+    return st;
+}
+
+static enum status end_loading(void *arg, struct txn *t, struct err *err)
+{
+    return restore_save(arg, t, PHASE_FOREIGN_KEYS, err);
+}
+
+static enum status load_tables(const struct staged *g, struct err *err)
+{
+    struct restore_run *run = g->run;
+    const struct catalog *then = run->then;
+    enum status st;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->table != NULL && o->id >= run->table && restore_includes(&run->request, then, o))
+            TRY(load_table(g, o, err));
+    }
+    TRY(job_task_transact(run->task, end_loading, run, err));
+out:
+    return st;
+}
+
+/* PHASE_FOREIGN_KEYS. Each step can be repeated. */
+
+static enum status run_one(struct restore_run *run, void *sql, struct err *err)
+{
+    return restore_sql(run, sql, err);
+}
+
+static enum status add_foreign_key(const struct staged *g, const struct dump_statement *statement,
+                                   struct err *err)
+{
+    struct restore_run *run = g->run;
+    const struct constraint *k = statement->constraint;
+    bool validates_later = !k->not_valid && statement->table->partitioning == NULL;
+    const struct object *o;
+    enum status st;
+
+    TRY(find_staged(g, statement->table->id, &o, err));
+    /* If it is there, this is the statement for its comment, or an earlier attempt has added it. */
+    if (table_constraint(o->table, k->name) == NULL)
+        TRY(restore_in_transaction(
+            run, run_one,
+            arena_printf(&run->mem, "%s%s", statement->sql, validates_later ? " NOT VALID" : ""),
+            err));
+    else if (strncmp(statement->sql, "COMMENT", strlen("COMMENT")) == 0)
+        return restore_in_transaction(run, run_one, arena_strdup(&run->mem, statement->sql), err);
+    if (!validates_later)
+        return ST_OK;
+    job_task_progress(run->task, run->n_rows,
+                      arena_printf(&run->mem, "the validation of foreign key %s", k->name));
+    /* It needs no fence: it names a staged table, and changes no row. */
+    TRY(restore_sql(
+        run,
+        arena_printf(&run->mem, "ALTER TABLE %s VALIDATE CONSTRAINT %s",
+                     names_show_full(g->named, catalog_object_by_id(g->named, statement->table->id),
+                                     &run->mem),
+                     dump_ident(k->name, &run->mem)),
+        err));
+out:
+    return st;
+}
+
+/* Publishing */
+
+static enum status publish_tables(struct restore_run *run, void *part, struct err *err)
+{
+    enum status st;
+
+    TRY(run_part(run, part, err));
+    TRY(restore_publish_tables(run, err));
+    TRY(restore_save(run, run->session->txn, PHASE_DONE, err));
+out:
+    return st;
+}
+
+static struct ddl_env change_env(const struct restore_run *run)
+{
+    struct ddl_env env = {.space = run->db->opts.space,
+                          .cache = run->db->cache,
+                          .jobs = run->db->opts.jobs,
+                          .memory = run->db->opts.statement_memory,
+                          .history_ns = run->db->opts.history_ns};
+
+    env.cancel = job_task_stop_flag(run->task);
+    return env;
+}
+
+static enum status publish_database(void *arg, struct txn *t, struct err *err)
+{
+    struct restore_run *run = arg;
+    const struct ddl_env env = change_env(run);
+    enum status st = restore_save(run, t, PHASE_DONE, err);
+
+    return st == ST_OK ? staging_publish_database(&env, t, &run->request, run->job, err) : st;
+}
+
+static enum status finish(const struct staged *g, struct err *err)
+{
+    struct restore_run *run = g->run;
+    struct script_part last = {.g = g, .stage = WITH_NAME, .to = g->script.n};
+    enum status st;
+
+    for (size_t i = 0; i < g->script.n; i++) {
+        if (stage_of(g, &g->script.items[i]) == AFTER_ROWS)
+            TRY(add_foreign_key(g, &g->script.items[i], err));
+    }
+    if (run->request.kind == RESTORE_TABLES)
+        return restore_in_transaction(run, publish_tables, &last, err);
+    TRY(restore_in_transaction(run, run_part, &last, err));
+    TRY(job_task_transact(run->task, publish_database, run, err));
+out:
+    return st;
+}
+
+static enum status create_staging(void *arg, struct txn *t, struct err *err)
+{
+    const struct restore_run *run = arg;
+    const struct ddl_env env = change_env(run);
+
+    return staging_create(&env, t, run->source->all, &run->request, run->job, err);
+}
+
+enum status restore_staged(struct restore_run *run, struct err *err)
+{
+    struct staged g = {.run = run};
+    enum status st;
+
+    if (run->phase == PHASE_CREATE) {
+        job_task_progress(run->task, 0, "the creation of the schema");
+        TRY(job_task_transact(run->task, create_staging, run, err));
+    }
+    TRY(restore_open_session(run, err));
+    TRY(print_script(&g, err));
+    if (run->phase == PHASE_CREATE)
+        TRY(create_objects(&g, err));
+    if (run->phase <= PHASE_LOAD)
+        TRY(load_tables(&g, err));
+    TRY(finish(&g, err));
+out:
+    if (st == ST_REJECT && run->request.kind == RESTORE_TABLES &&
+        strcmp(err->sqlstate, SQLSTATE_FOREIGN_KEY_VIOLATION) == 0)
+        (void)err_hint(err, "Restore the referenced rows first, or add WITH (foreign_keys = "
+                            "'drop') to restore the table without this constraint.");
+    ARRAY_FINI(&g.script);
+    catalog_unref(g.named);
+    return st;
+}

@@ -1,0 +1,523 @@
+/* RESTORE TABLE and RESTORE DATABASE: from the statement to a checked request, and its job. */
+#include "recovery/backup/backups.h"
+#include "recovery/format/listing.h"
+#include "sql/catalog/names.h"
+#include "sql/recovery/restore/check.h"
+#include "sql/recovery/restore/regions.h"
+#include "sql/recovery/session_dump.h"
+#include "sql/recovery/table_restore.h"
+#include "sql/session/session_mode.h"
+
+enum { CREATE_TRIES = 20, DESCRIBED_TABLES_MAX = 3 };
+
+const struct backup_column table_restore_columns[] = {{"job_id", TYPE_INT8},
+                                                      {"as_of", TYPE_TIMESTAMPTZ},
+                                                      {"tables", TYPE_INT8},
+                                                      {"rows", TYPE_INT8},
+                                                      {NULL, TYPE_UNKNOWN}};
+
+struct planning {
+    struct session *s;
+    const struct backup_stmt *t;
+    struct txn_patience how;
+    struct arena mem;
+    struct restore_spec request;
+    bool allow_transit;
+    tstamp as_of;            /* the restored tables have every commit up to here */
+    struct catalog *now;     /* of the session's database; a reference */
+    struct search_path path; /* the session's, without its check of today's privileges */
+    struct restore_source *source;
+    struct catalog *then; /* the source's catalog of the database; a reference */
+};
+
+/* Options */
+
+static enum status drop_option(const struct backup_stmt *t, const char *name, bool *out,
+                               struct err *err)
+{
+    const char *value = "keep";
+    enum status st = backup_stmt_text(t, name, &value, err);
+
+    *out = strcmp(value, "drop") == 0;
+    if (st != ST_OK || *out || strcmp(value, "keep") == 0)
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                  "option \"%s\" must be 'keep' or 'drop'", name);
+    return err_position(err, backup_stmt_option(t, name)->pos);
+}
+
+static enum status conflicting(const char *a, const char *b, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "%s cannot be used with %s", a, b);
+}
+
+static enum status check_combination(const struct planning *p, struct err *err)
+{
+    const struct backup_stmt *t = p->t;
+    const struct restore_spec *r = &p->request;
+
+    if (t->from_history && (r->latest || r->cluster_id != NULL))
+        return conflicting(r->latest ? "option \"latest\"" : "option \"cluster\"", "HISTORY", err);
+    if (r->partial && !r->latest)
+        return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
+                       "option \"partial\" requires option \"latest\"");
+    if (r->latest && t->as_of != NULL)
+        return conflicting("option \"latest\"", "AS OF SYSTEM TIME", err);
+    if (r->kind != RESTORE_REPLACE)
+        return ST_OK;
+    if (t->new_name.name != NULL || r->drop_placement || r->drop_foreign_keys)
+        return conflicting("option \"replace\"",
+                           t->new_name.name != NULL ? "a new name"
+                           : r->drop_placement      ? "option \"placement\""
+                                                    : "option \"foreign_keys\"",
+                           err);
+    if (!t->from_history || t->as_of != NULL)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                  "option \"replace\" requires AS OF SYSTEM TIME with HISTORY");
+    return err_hint(err, "Specify a time before the mistake, such as AS OF SYSTEM TIME '-10min'.");
+}
+
+static enum status read_options(struct planning *p, struct err *err)
+{
+    const struct backup_stmt *t = p->t;
+    struct restore_spec *r = &p->request;
+    bool replace = false;
+    enum status st;
+
+    TRY(backup_stmt_boolean(t, "replace", &replace, err));
+    TRY(backup_stmt_boolean(t, "latest", &r->latest, err));
+    TRY(backup_stmt_boolean(t, "partial", &r->partial, err));
+    TRY(backup_stmt_boolean(t, "allow_transit", &p->allow_transit, err));
+    TRY(backup_stmt_text(t, "cluster", &r->cluster_id, err));
+    TRY(drop_option(t, "placement", &r->drop_placement, err));
+    TRY(drop_option(t, "foreign_keys", &r->drop_foreign_keys, err));
+    r->kind = t->verb == BACKUP_STMT_RESTORE_DATABASE ? RESTORE_DATABASE
+              : replace                               ? RESTORE_REPLACE
+                                                      : RESTORE_TABLES;
+    r->destination = t->from_history ? "" : t->destination.name;
+    r->database = p->s->database;
+    r->regions = "";
+    r->new_schema = t->new_name.schema != NULL ? t->new_name.schema : "";
+    r->new_name = t->new_name.name != NULL      ? t->new_name.name
+                  : r->kind == RESTORE_DATABASE ? t->database.name
+                                                : "";
+    TRY(check_combination(p, err));
+    TRY(backup_stmt_as_of(p->s, t, &r->ts, err));
+out:
+    return st;
+}
+
+/* The source */
+
+/* By default this cluster's backups, or else those of the only other cluster. */
+static enum status choose_cluster(struct planning *p, struct err *err)
+{
+    struct restore_spec *r = &p->request;
+    struct backup_folder own, source;
+    enum status st;
+
+    if (p->s->db->opts.backups == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "this server does not support backups");
+    TRY(backups_own_folder(p->s->db->opts.backups, r->destination, p->how.cancel, &p->mem, &own,
+                           err));
+    source = own;
+    if (r->latest) /* only a lost cluster has salvaged versions */
+        TRY(backup_choose_cluster(own.destination, r->cluster_id, own.cluster_id, p->how.cancel,
+                                  &p->mem, &source.cluster_id, err));
+    else
+        TRY(backup_choose_source(&source, r->cluster_id, &p->mem, err));
+    r->cluster_id = source.cluster_id;
+    r->same_cluster = strcmp(r->cluster_id, own.cluster_id) == 0;
+out:
+    return st;
+}
+
+static const char *database_name(const struct planning *p)
+{
+    const char *name = p->request.kind == RESTORE_DATABASE ? p->t->database.name
+                       : p->s->database == CATALOG_THE_DATABASE
+                           ? CATALOG_DATABASE_NAME
+                           : catalog_object_by_id(p->now, CATALOG_THE_DATABASE)->name;
+
+    return strcmp(name, "postgres") == 0 ? CATALOG_DATABASE_NAME : name;
+}
+
+/* Tables come from the session's database even if it had another name then. 0: there is none. */
+static uint32_t database_at(const struct planning *p, const struct catalog *all)
+{
+    if (p->request.kind != RESTORE_DATABASE && p->request.same_cluster &&
+        catalog_object_by_id(all, p->s->database) != NULL)
+        return p->s->database;
+    return catalog_database(all, database_name(p));
+}
+
+struct dropped {
+    const struct planning *p;
+    struct catalog *all_now;
+    const struct qual_name *table; /* NULL: the database */
+};
+
+static bool has_dropped(void *arg, struct catalog *all)
+{
+    const struct dropped *d = arg;
+    uint32_t id = database_at(d->p, all);
+
+    if (id != 0 && d->table != NULL) {
+        struct catalog *c = catalog_of_database(all, id);
+        const struct object *o = names_find(c, &d->p->path, d->table);
+
+        id = o != NULL && o->table != NULL ? o->id : 0;
+        catalog_unref(c);
+    }
+    return id >= CATALOG_FIRST_ID && catalog_object_by_id(d->all_now, id) == NULL;
+}
+
+static enum status find_drop(struct planning *p, const struct qual_name *table, tstamp *out,
+                             struct err *err)
+{
+    struct dropped d = {p, catalog_of_database(p->now, 0), table};
+    enum status st =
+        restore_search_history(p->s->db->opts.space, &p->how, has_dropped, &d, out, err);
+
+    catalog_unref(d.all_now);
+    if (st != ST_NOTFOUND)
+        return st;
+    (void)err_set(
+        err, ST_REJECT, table != NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_INVALID_CATALOG_NAME,
+        "the retained history has no dropped %s \"%s\"", table != NULL ? "table" : "database",
+        table != NULL ? table->name : database_name(p));
+    return err_hint(err, "To undo TRUNCATE, DELETE or UPDATE, add AS OF SYSTEM TIME. For an "
+                         "earlier drop, restore from a backup.");
+}
+
+/* Without AS OF, the moment before the drop. One statement reads at one timestamp. */
+static enum status find_time_of_drop(struct planning *p, struct err *err)
+{
+    const struct qual_name_list *names = &p->t->tables;
+    enum status st;
+
+    TRY(find_drop(p, names->n > 0 ? &names->items[0] : NULL, &p->request.ts, err));
+    for (size_t i = 1; i < names->n; i++) {
+        tstamp ts = 0;
+
+        TRY(find_drop(p, &names->items[i], &ts, err));
+        if (ts == p->request.ts)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "tables \"%s\" and \"%s\" were dropped at different times",
+                      names->items[0].name, names->items[i].name);
+        return err_hint(err, "Restore them one by one, parents first, or add AS OF SYSTEM TIME.");
+    }
+out:
+    return st;
+}
+
+static enum status missing_at_source(const struct planning *p, const char *sqlstate,
+                                     const char *kind, const char *name, struct err *err)
+{
+    char time[BACKUP_TIME_TEXT];
+
+    (void)err_set(err, ST_REJECT, sqlstate, "%s \"%s\" did not exist at %s", kind, name,
+                  backup_time_text(p->request.ts, time));
+    return err_hint(err, "Use its name of that time, or choose another time with AS OF SYSTEM "
+                         "TIME.");
+}
+
+static enum status open_source(struct planning *p, struct err *err)
+{
+    struct restore_spec *r = &p->request;
+    enum status st;
+
+    if (p->t->from_history) {
+        r->same_cluster = true;
+        r->cluster_id = "";
+        if (r->ts == 0)
+            TRY(find_time_of_drop(p, err));
+    } else {
+        TRY(choose_cluster(p, err));
+    }
+    TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
+    r->ts = p->as_of = p->source->ts;
+    r->source_database = database_at(p, p->source->all);
+    if (r->source_database == 0)
+        return missing_at_source(p, SQLSTATE_INVALID_CATALOG_NAME, "database", database_name(p),
+                                 err);
+    p->then = catalog_of_database(p->source->all, r->source_database);
+out:
+    return st;
+}
+
+/* Tables */
+
+static enum status not_a_table(const struct object *o, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table", o->name);
+}
+
+/* After a swap of names, either table could be meant, and the wrong one would destroy rows. */
+static enum status ambiguous_name(const char *name, const struct object *same, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "\"%s\" was the name of another relation at that time", name);
+    (void)err_detail(err, "Today's table \"%s\" was called \"%s\".", name, same->name);
+    return err_hint(err, "Restore the table that you want AS another name, and copy its rows.");
+}
+
+static enum status find_table(struct planning *p, const struct qual_name *name,
+                              struct restore_table *out, struct err *err)
+{
+    const struct object *then = names_find(p->then, &p->path, name), *now = NULL;
+
+    if (p->request.kind == RESTORE_REPLACE) {
+        now = names_find(p->now, &p->path, name);
+        if (now == NULL) {
+            (void)names_missing(name, err);
+            return err_hint(err, "To restore a dropped table, leave out WITH (replace).");
+        }
+        if (now->table == NULL || now->table->query != NULL || catalog_is_temp(now->id))
+            return not_a_table(now, err);
+        if (p->request.same_cluster && catalog_table_by_id(p->then, now->id) != NULL) {
+            const struct object *same = catalog_object_by_id(p->then, now->id);
+
+            if (then != NULL && then != same)
+                return ambiguous_name(name->name, same, err);
+            then = same; /* it may have had another name */
+        }
+    }
+    if (then == NULL)
+        return missing_at_source(p, SQLSTATE_UNDEFINED_TABLE, "table", name->name, err);
+    if (then->table == NULL || then->table->query != NULL)
+        return not_a_table(then, err);
+    if (restore_spec_has(&p->request, then->id))
+        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,
+                       "table \"%s\" is specified more than once", name->name);
+    *out = (struct restore_table){then->id, now != NULL ? now->id : 0};
+    return ST_OK;
+}
+
+static bool is_replaced(const struct restore_spec *r, uint32_t table)
+{
+    for (size_t i = 0; i < r->n_tables; i++) {
+        if (r->tables[i].current == table)
+            return true;
+    }
+    return false;
+}
+
+/* As for TRUNCATE. */
+static enum status check_references(const struct planning *p, const struct table *t,
+                                    struct err *err)
+{
+    for (size_t i = 0; i < t->n_references; i++) {
+        const struct table *child = catalog_table_by_id(p->now, t->references[i].child);
+
+        if (is_replaced(&p->request, child->id))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "cannot replace the rows of table \"%s\", which table \"%s\" references",
+                      t->name, child->name);
+        return err_hint(err, "Replace both in one statement, or restore the table AS another name "
+                             "and copy the rows that you need.");
+    }
+    return ST_OK;
+}
+
+static enum status find_tables(struct planning *p, struct err *err)
+{
+    const struct qual_name_list *names = &p->t->tables;
+    struct restore_spec *r = &p->request;
+    enum status st = ST_OK;
+
+    r->tables = arena_zalloc(&p->mem, (names->n + 1) * sizeof *r->tables);
+    for (; r->n_tables < names->n; r->n_tables++)
+        TRY(find_table(p, &names->items[r->n_tables], &r->tables[r->n_tables], err));
+    for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
+        TRY(check_references(p, catalog_table_by_id(p->now, r->tables[i].current), err));
+out:
+    return st;
+}
+
+static void warn(void *session, const char *text)
+{
+    session_notice(session, SQLSTATE_WARNING, "WARNING", "%s", text);
+}
+
+static enum status check_request(struct planning *p, struct err *err)
+{
+    const struct dump_options then = {.catalog = p->then, .env = &p->s->env, .mem = &p->mem};
+    const struct sql_database_options *db = &p->s->db->opts;
+    struct restore_check check = {.request = &p->request,
+                                  .source = p->source,
+                                  .then = &then,
+                                  .now = p->now,
+                                  .space = db->space,
+                                  .warn = warn,
+                                  .arg = p->s};
+    struct session_names saved;
+    enum status st;
+
+    if (!p->allow_transit)
+        TRY(restore_choose_regions(&p->request, p->then, p->now, db->topology, &p->mem, err));
+    check.may_read_rows = restore_may_run_on(&p->request, db->topology, txn_node(db->space));
+    session_enter_catalog(p->s, p->then, &saved);
+    st = restore_check(&check, err);
+    session_leave_catalog(p->s, &saved);
+out:
+    return st;
+}
+
+/* Each salvaged table has a time of its own. The statement reports the oldest. */
+static void note_salvaged(struct planning *p, const struct table *t)
+{
+    const struct salvaged_table reach = restore_source_salvaged(p->source, t);
+    char time[BACKUP_TIME_TEXT], newest[BACKUP_TIME_TEXT];
+
+    p->as_of = reach.time < p->as_of ? reach.time : p->as_of;
+    if (reach.newest <= reach.time)
+        return;
+    (void)backup_time_text(reach.time, time);
+    (void)backup_time_text(reach.newest, newest);
+    session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                   "table \"%s\" is complete up to %s; some of its tablets reach %s, %s", t->name,
+                   time, newest,
+                   p->request.partial ? "so later transactions may be incomplete"
+                                      : "and WITH (latest, partial) includes their rows");
+}
+
+static size_t list_tables(struct planning *p)
+{
+    size_t n = 0;
+
+    for (const struct object *o = p->then->objects; o < p->then->objects + p->then->n_objects;
+         o++) {
+        if (o->table == NULL || !restore_includes(&p->request, p->then, o))
+            continue;
+        if (p->request.latest)
+            note_salvaged(p, o->table);
+        n++;
+    }
+    return n;
+}
+
+/* The job */
+
+static const char *describe(struct planning *p)
+{
+    const struct restore_spec *r = &p->request;
+    const char *text = r->kind == RESTORE_DATABASE
+                           ? arena_printf(&p->mem, "database %s", database_name(p))
+                           : "table";
+    char time[BACKUP_TIME_TEXT];
+
+    for (size_t i = 0; i < r->n_tables && i < DESCRIBED_TABLES_MAX; i++)
+        text = arena_printf(&p->mem, "%s%s %s", text, i > 0 ? "," : "",
+                            catalog_table_by_id(p->then, r->tables[i].source)->name);
+    return arena_printf(
+        &p->mem, "%s%s from %s as of %s", text, r->n_tables > DESCRIBED_TABLES_MAX ? ", ..." : "",
+        p->t->from_history ? "history" : r->destination, backup_time_text(p->as_of, time));
+}
+
+static enum status create_job(struct planning *p, uint64_t *out_job, struct err *err)
+{
+    struct txn_options opts = {.mode = TXN_READ_WRITE,
+                               .deadline_mono_ns = p->how.deadline_mono_ns,
+                               .cancel = p->how.cancel};
+    const char *description = describe(p);
+    enum status st = ST_ABORT;
+
+    for (int i = 0; st == ST_ABORT && i < CREATE_TRIES; i++) {
+        struct txn *t = NULL;
+
+        TRY(txn_begin(p->s->db->opts.space, &opts, &t, err));
+        opts.age = txn_id_of(t).start;
+        st = table_restore_create_job(p->s->db, t, &p->request, description, out_job, err);
+        if (st == ST_OK)
+            st = txn_commit_wait(t, NULL, err);
+        txn_free(t);
+    }
+out:
+    return st;
+}
+
+static void pass_progress(void *session, const struct err *note, const char *severity)
+{
+    const struct sql_sink *sink = ((struct session *)session)->sink;
+
+    session_pass_notice(session, note, severity);
+    if (sink != NULL && sink->flush != NULL)
+        sink->flush(sink->arg);
+}
+
+static void pass_warnings(struct planning *p, struct bytes lines)
+{
+    char *rest = lines.len > 0 ? arena_strndup(&p->mem, (const char *)lines.ptr, lines.len) : NULL;
+
+    while (rest != NULL && *rest != '\0')
+        warn(p->s, strsep(&rest, "\n"));
+}
+
+static enum status run_job(struct planning *p, size_t n_tables, uint64_t id,
+                           const struct row_out *out, struct err *err)
+{
+    struct datum row[] = {{.type = TYPE_INT8, .i = (int64_t)id},
+                          {.type = TYPE_TIMESTAMPTZ, .i = p->as_of / 1000},
+                          {.type = TYPE_INT8, .i = (int64_t)n_tables},
+                          {.type = TYPE_INT8}};
+    const struct ddl_env waiter = {.jobs = p->s->db->opts.jobs,
+                                   .cancel = &p->s->cancel,
+                                   .leave = &p->s->left,
+                                   .deadline_mono_ns = session_deadline(p->s),
+                                   .notice = pass_progress,
+                                   .notice_arg = p->s};
+    struct job job;
+    struct rd result;
+    enum status st;
+
+    TRY(ddl_wait(&waiter, id, err));
+    TRY(job_get(p->s->db->opts.jobs, id, NULL, &p->mem, &job, err));
+    result = rd_of(job.at);
+    row[3].i = (int64_t)rd_varint(&result);
+    pass_warnings(p, rd_bytes(&result));
+    (void)out->row(out->arg, row, sizeof row / sizeof row[0]); /* the caller notes a refusal */
+out:
+    return st;
+}
+
+enum status table_restore_statement(struct session *s, const struct backup_stmt *t,
+                                    const struct row_out *out, struct err *err)
+{
+    struct planning p = {.s = s, .t = t, .how = session_patience(s)};
+    size_t n_tables = 0;
+    uint64_t job = 0;
+    enum status st;
+
+    if (s->no_writes || settings_read_only(s->settings))
+        return err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                       "cannot execute RESTORE in a read-only transaction");
+    arena_init(&p.mem, 0);
+    s->batch.kept = true;
+    TRY(read_options(&p, err));
+    TRY(session_catalog(s, err));
+    TRY(session_check_writable(s, "RESTORE", err));
+    p.now = catalog_ref(s->catalog);
+    if (s->database != CATALOG_THE_DATABASE && catalog_object_by_id(p.now, s->database) == NULL)
+        TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
+                    "the database of this session has been dropped"));
+    p.path = (struct search_path){.schemas = s->env.path->schemas, .n = s->env.path->n};
+    TRY(open_source(&p, err));
+    TRY(find_tables(&p, err));
+    TRY(check_request(&p, err));
+    n_tables = list_tables(&p);
+    TRY(create_job(&p, &job, err));
+    restore_source_close(p.source); /* the job has its own */
+    p.source = NULL;
+    TRY(run_job(&p, n_tables, job, out, err));
+out:
+    catalog_unref(p.then);
+    catalog_unref(p.now);
+    restore_source_close(p.source);
+    arena_fini(&p.mem);
+    return st;
+}
