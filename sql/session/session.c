@@ -12,6 +12,8 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/wanted.h"
+#include "sql/changes/session_replication.h"
+#include "sql/changes/watch/subscriber.h"
 #include "sql/func/func_ctid.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/recovery/session_backup.h"
@@ -23,9 +25,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
-#include "sql/session/session_replication.h"
 #include "sql/session/session_route.h"
-#include "sql/watch/subscriber.h"
 
 #define DATABASE CATALOG_DATABASE_NAME
 

@@ -26,7 +26,7 @@ struct cluster_restore;    /* sql/recovery/cluster_restore/cluster_restore.h, as
 struct cluster_restore_options;
 struct func_env;       /* sql/func/func.h */
 struct activity_peers; /* sql/activity/activity.h */
-struct sql_copy_both;  /* sql/session/copy_both.h */
+struct sql_copy_both;  /* sql/changes/copy_both.h */
 struct faults;
 struct outbox;
 struct topology_source; /* placement/core/topology.h */
@@ -177,7 +177,7 @@ struct session_options {
     void (*end)(void *end_arg);
     void *end_arg;
     bool replication; /* it also accepts the commands of the replication protocol */
-    /* Returns the connection's outbox (sql/stream/outbox.h), or NULL if none can be made. It is
+    /* Returns the connection's outbox (sql/changes/stream/outbox.h), or NULL if none can be made. It is
      * called on the session's thread. NULL: the client takes no asynchronous messages. */
     struct outbox *(*open_outbox)(void *outbox_arg);
     void *outbox_arg;

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
-#include "sql/session/session_changes.h"
+#include "sql/changes/session_changes.h"
 #include "sql/session/session_int.h"
 
 struct audit {

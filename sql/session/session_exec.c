@@ -4,10 +4,10 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "sql/changes/session_notify.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
-#include "sql/session/session_notify.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_trigger.h"
 

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/changes/session_notify.h"
 #include "sql/session/session_int.h"
-#include "sql/session/session_notify.h"
 
 enum { SAVEPOINTS_MAX = 100000 }; /* of one transaction; drivers set one before each statement */
 

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/keycodec.h"
+#include "sql/changes/watch/subscriber.h"
 #include "sql/session/session_int.h"
-#include "sql/watch/subscriber.h"
 
 enum state_kind {
     TEMP_OBJECTS,

@@ -5,9 +5,9 @@ endif()
 
 # The sources with the bugs of sql/mutant.def are compiled once more, and replace those of mrd_sql.
 set(mutable stream/stream.c replication/apply_order.c replication/decoder.c replication/slot_rows.c
-  session/replication_sender.c session/slots.c session/session_changes.c session/session_notify.c
+  replication_sender.c slots.c session_changes.c session_notify.c
   watch/feed_members.c watch/subscriber.c)
-list(TRANSFORM mutable PREPEND ${CMAKE_SOURCE_DIR}/sql/)
+list(TRANSFORM mutable PREPEND ${CMAKE_SOURCE_DIR}/sql/changes/)
 file(GLOB sources CONFIGURE_DEPENDS *.c)
 add_executable(sql-sim ${sources} ${mutable})
 target_compile_options(sql-sim PRIVATE ${MRD_WARNINGS})

@@ -5,7 +5,7 @@
  */
 #include <inttypes.h>
 
-#include "sql/replication/ticks.h"
+#include "sql/changes/replication/ticks.h"
 #include "tests/sqlsim/world.h"
 
 /* One table in one commit. */

@@ -4,7 +4,7 @@
 #include <sys/eventfd.h>
 
 #include "sql/activity/activity.h"
-#include "sql/stream/outbox.h"
+#include "sql/changes/stream/outbox.h"
 #include "sql/types/cast.h"
 #include "tests/sqlsim/world.h"
 

@@ -1,8 +1,8 @@
 /* Sessions that listen, and the check of what they heard. */
 #include <inttypes.h>
 
+#include "sql/changes/stream/outbox.h"
 #include "sql/func/func.h"
-#include "sql/stream/outbox.h"
 #include "tests/sqlsim/world.h"
 
 enum { FLUSH_MS = 900 }; /* a statement that is quicker did not give up its flush (WA8) */

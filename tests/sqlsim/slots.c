@@ -4,8 +4,8 @@
  */
 #include <inttypes.h>
 
+#include "sql/changes/copy_both.h"
 #include "sql/session/advisory.h"
-#include "sql/session/copy_both.h"
 #include "sql/types/type_ops.h"
 #include "tests/sqlsim/pgoutput_reader.h"
 

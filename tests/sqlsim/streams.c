@@ -1,7 +1,7 @@
 /* Consumers of meridian.changes() and of watches. They resume on any node. */
 #include <inttypes.h>
 
-#include "sql/stream/outbox.h"
+#include "sql/changes/stream/outbox.h"
 #include "tests/sqlsim/world.h"
 
 enum { OUT_COMMIT_TS, OUT_OP, OUT_TABLE, OUT_OLD, OUT_NEW };

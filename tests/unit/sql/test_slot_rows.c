@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sql/replication/slot_rows.h"
+#include "sql/changes/replication/slot_rows.h"
 #include "tests/unit/sql/sqltest.h"
 
 static void late_writes_leave_the_slot_of_another_session(void **state)

@@ -4,7 +4,7 @@
 #include <poll.h>
 
 #include "base/clock.h"
-#include "sql/stream/outbox.h"
+#include "sql/changes/stream/outbox.h"
 #include "sql/types/charset.h"
 #include "sql/types/utf8.h"
 #include "tools/meridiand/pgwire/frontend_int.h"

@@ -1,5 +1,5 @@
 /* The CopyBoth exchange of a replication stream, without blocking on the socket. */
-#include "sql/session/copy_both.h"
+#include "sql/changes/copy_both.h"
 
 #include <poll.h>
 

@@ -1,0 +1,414 @@
+#include "sql/changes/replication/apply_order.h"
+
+#include "base/array.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "sql/catalog/row.h"
+#include "sql/changes/replication/row_keys.h"
+#include "sql/mutant.h"
+
+enum { KEEP_ALIVE_EVENTS = 256 };
+
+/* The passes over a commit, in order. OLD_ROWS deletes the rows that rewritten tables had. */
+enum pass { PASS_TRUNCATE, PASS_OLD_ROWS, PASS_DELETE, PASS_UPDATE, PASS_INSERT, PASS_DONE };
+
+/* What the commit does to one table. */
+struct touched {
+    const struct table *table;
+    unsigned actions;
+    const bool *unique_columns;
+    uint64_t n_key_updates;        /* that change a unique key */
+    const struct table *rewritten; /* in commit.before, until its old rows are returned; or NULL */
+};
+
+struct row_event {
+    enum stream_op op;
+    size_t table; /* in commit.tables */
+    bool changes_key;
+    struct bytes key, old_value, new_value;
+};
+
+struct commit {
+    tstamp ts;
+    const struct catalog *catalog; /* borrowed from the stream */
+    struct catalog *before;        /* a reference, once a table's rows were replaced; or NULL */
+    struct {
+        ARRAY_OF(struct touched)
+    } tables;
+    struct {
+        ARRAY_OF(const struct table *)
+    } truncated;
+    struct {
+        ARRAY_OF(struct row_event)
+    } rows;
+    bool buffered;   /* `rows` has all of them */
+    unsigned needed; /* a bit for each pass that has work */
+    enum pass pass;
+    size_t next_row;
+};
+
+struct apply_order {
+    struct apply_order_options o;
+    struct stream *stream;
+    struct commit commit;
+    struct arena commit_mem, row_mem;
+    struct stream *again; /* reads the commit for the current pass, unless it is buffered */
+    struct txn *scan_txn;
+    struct txn_scan *scan; /* of the old rows of `scanned` */
+    const struct table *scanned;
+    uint64_t n_events;
+};
+
+static bool is_published(void *arg, const struct catalog *c, const struct table *t)
+{
+    const struct apply_order *a = arg;
+
+    return publications_actions(c, &a->o.publications, t) != 0;
+}
+
+static enum status open_stream(struct apply_order *a, tstamp after, struct stream **out,
+                               struct err *err)
+{
+    const struct stream_options o = {.space = a->o.space,
+                                     .cache = a->o.cache,
+                                     .env = a->o.env,
+                                     .how = a->o.how,
+                                     .follows = is_published,
+                                     .follows_arg = a,
+                                     .after = after,
+                                     .wait_ahead_ns = NS_PER_S};
+
+    return stream_open(&o, out, err);
+}
+
+enum status apply_order_open(const struct apply_order_options *o, struct apply_order **out,
+                             struct err *err)
+{
+    struct apply_order *a = xcalloc(1, sizeof *a);
+    enum status st;
+
+    a->o = *o;
+    a->commit.pass = PASS_DONE;
+    arena_init(&a->commit_mem, 0);
+    arena_init(&a->row_mem, 0);
+    TRY(open_stream(a, o->after, &a->stream, err));
+    *out = a;
+    a = NULL;
+out:
+    apply_order_close(a);
+    return st;
+}
+
+static void end_scan(struct apply_order *a)
+{
+    txn_scan_close(a->scan);
+    txn_free(a->scan_txn);
+    a->scan = NULL;
+    a->scan_txn = NULL;
+}
+
+void apply_order_close(struct apply_order *a)
+{
+    if (a == NULL)
+        return;
+    end_scan(a);
+    stream_close(a->again);
+    stream_close(a->stream);
+    catalog_unref(a->commit.before);
+    ARRAY_FINI(&a->commit.tables);
+    ARRAY_FINI(&a->commit.truncated);
+    ARRAY_FINI(&a->commit.rows);
+    arena_fini(&a->commit_mem);
+    arena_fini(&a->row_mem);
+    free(a);
+}
+
+/* Events. */
+
+static enum status find_touched(struct apply_order *a, const struct table *t, size_t *out,
+                                struct err *err)
+{
+    struct commit *c = &a->commit;
+    struct touched *added;
+
+    for (*out = c->tables.n; (*out)-- > 0;)
+        if (c->tables.items[*out].table->id == t->id)
+            return ST_OK;
+    *out = c->tables.n;
+    added = ARRAY_PUSH(&c->tables);
+    *added =
+        (struct touched){t, publications_actions(c->catalog, &a->o.publications, t), NULL, 0, NULL};
+    return row_keys_unique_columns(t, &a->commit_mem, &added->unique_columns, err);
+}
+
+static enum status read_event(struct apply_order *a, const struct stream_event *e,
+                              struct row_event *out, struct err *err)
+{
+    const struct table *t = e->table;
+    struct datum *was, *is;
+    const bool *unique;
+    enum status st;
+
+    *out = (struct row_event){e->op, 0, false, e->key, e->old_value, e->new_value};
+    if (++a->n_events % KEEP_ALIVE_EVENTS == 0 && a->o.keep_alive != NULL)
+        TRY(a->o.keep_alive(a->o.arg, err));
+    TRY(find_touched(a, t, &out->table, err));
+    unique = a->commit.tables.items[out->table].unique_columns;
+    if (e->op != STREAM_UPDATE || unique == NULL)
+        return ST_OK;
+    arena_reset(&a->row_mem);
+    was = arena_zalloc(&a->row_mem, 2 * t->n_columns * sizeof *was);
+    is = was + t->n_columns;
+    TRY(row_decode(t, &t->indexes[0], e->key, e->old_value, unique, was, &a->row_mem, err));
+    TRY(row_decode(t, &t->indexes[0], e->key, e->new_value, unique, is, &a->row_mem, err));
+    out->changes_key = row_keys_differ(t, unique, was, is);
+out:
+    return st;
+}
+
+static bool deletes_and_inserts(const struct touched *t)
+{
+    return (t->actions & PUBLISH_DELETE) != 0 && (t->actions & PUBLISH_INSERT) != 0;
+}
+
+/* LR4: several updates may trade unique keys, which no order of updates can apply. */
+static bool splits_key_updates(const struct touched *t)
+{
+    return t->n_key_updates > 1 && deletes_and_inserts(t) && !SQL_MUTATED(key_updates_not_split);
+}
+
+/* Returns a bit for each pass that sends the event. */
+static unsigned passes_of(const struct commit *c, const struct row_event *e)
+{
+    const struct touched *t = &c->tables.items[e->table];
+
+    if (e->op == STREAM_DELETE && (t->actions & PUBLISH_DELETE) != 0)
+        return 1U << (SQL_MUTATED(deletes_last) ? PASS_INSERT : PASS_DELETE);
+    if (e->op == STREAM_INSERT && (t->actions & PUBLISH_INSERT) != 0)
+        return 1U << PASS_INSERT;
+    if (e->op != STREAM_UPDATE || (t->actions & PUBLISH_UPDATE) == 0)
+        return 0;
+    return e->changes_key && splits_key_updates(t) ? 1U << PASS_DELETE | 1U << PASS_INSERT
+                                                   : 1U << PASS_UPDATE;
+}
+
+/* The first reading of a commit. */
+
+/* LR5: the stream reports both TRUNCATE and a rewrite as a truncation, followed by all rows. */
+static enum status note_replaced(struct apply_order *a, struct touched *t, struct err *err)
+{
+    struct commit *c = &a->commit;
+    const struct table *was;
+    enum status st = ST_OK;
+
+    if (c->before == NULL)
+        TRY(catalog_cache_as_of(a->o.cache, c->ts - 1, &a->o.how, &c->before, err));
+    was = catalog_table_by_id(c->before, t->table->id);
+    ASSERT(was != NULL);
+    if (was->n_truncations != t->table->n_truncations) {
+        if ((t->actions & PUBLISH_TRUNCATE) != 0)
+            *ARRAY_PUSH(&c->truncated) = t->table;
+    } else if (deletes_and_inserts(t) && !table_had_lone_rewrite(c->catalog, t->table)) {
+        t->rewritten = SQL_MUTATED(rewrite_keeps_old_rows) ? NULL : was;
+        c->needed |= 1U << PASS_OLD_ROWS;
+    } else {
+        t->actions = 0; /* the subscriber keeps its rows, as with PostgreSQL */
+    }
+out:
+    return st;
+}
+
+static void buffer_row(struct apply_order *a, struct row_event e)
+{
+    struct commit *c = &a->commit;
+
+    c->buffered &= a->commit_mem.used + c->rows.n * sizeof e + e.old_value.len + e.new_value.len <=
+                   APPLY_BUFFER_BYTES;
+    if (!c->buffered)
+        return;
+    e.key = arena_copy(&a->commit_mem, e.key);
+    e.old_value = arena_copy(&a->commit_mem, e.old_value);
+    e.new_value = arena_copy(&a->commit_mem, e.new_value);
+    *ARRAY_PUSH(&c->rows) = e;
+}
+
+static enum status survey_event(struct apply_order *a, const struct stream_event *e,
+                                struct err *err)
+{
+    struct commit *c = &a->commit;
+    struct row_event row;
+    unsigned passes;
+    enum status st;
+
+    TRY(read_event(a, e, &row, err));
+    if (e->op == STREAM_TRUNCATE)
+        return note_replaced(a, &c->tables.items[row.table], err);
+    c->tables.items[row.table].n_key_updates += row.changes_key;
+    passes = passes_of(c, &row);
+    c->needed |= passes;
+    if (passes != 0)
+        buffer_row(a, row);
+out:
+    return st;
+}
+
+/* Reads the next commit to its end. ST_NOTFOUND: there is none. */
+static enum status survey(struct apply_order *a, tstamp through, struct err *err)
+{
+    struct commit *c = &a->commit;
+    struct stream_event e;
+    enum status st;
+
+    catalog_unref(c->before);
+    c->before = NULL;
+    c->tables.n = c->truncated.n = c->rows.n = 0;
+    arena_reset(&a->commit_mem);
+    TRY(stream_next(a->stream, through, &e, err));
+    c->ts = e.ts;
+    c->catalog = e.catalog;
+    c->buffered = true;
+    c->needed = 0;
+    do
+        TRY(survey_event(a, &e, err));
+    while ((st = stream_next(a->stream, c->ts, &e, err)) == ST_OK);
+    if (st != ST_NOTFOUND)
+        return st;
+    c->needed |= c->truncated.n > 0 ? 1U << PASS_TRUNCATE : 0;
+    c->pass = PASS_TRUNCATE;
+    st = ST_OK;
+out:
+    return st;
+}
+
+/* The passes. Each returns ST_NOTFOUND at its end. */
+
+static enum status next_truncation(struct commit *c, struct applied_change *io)
+{
+    io->action = PUBLISH_TRUNCATE;
+    io->tables = c->truncated.items;
+    io->n_tables = c->truncated.n;
+    c->needed &= ~(1U << PASS_TRUNCATE);
+    return ST_OK;
+}
+
+static enum status scan_next_table(struct apply_order *a, struct err *err)
+{
+    struct commit *c = &a->commit;
+    const struct txn_options before = {.mode = TXN_READ_ONLY,
+                                       .read_ts = c->ts - 1,
+                                       .deadline_mono_ns = a->o.how.deadline_mono_ns,
+                                       .cancel = a->o.how.cancel};
+    struct txn_scan_options o = {0};
+    struct buf start = {0}, end = {0};
+    size_t i = 0;
+    enum status st;
+
+    while (i < c->tables.n && c->tables.items[i].rewritten == NULL)
+        i++;
+    if (i == c->tables.n)
+        return ST_NOTFOUND;
+    a->scanned = c->tables.items[i].rewritten;
+    c->tables.items[i].rewritten = NULL;
+    row_put_range(&start, &end, a->scanned, &a->scanned->indexes[0]);
+    o.start = buf_bytes(&start);
+    o.end = buf_bytes(&end);
+    row_leave_out_others(&o, a->scanned, &a->scanned->indexes[0]);
+    TRY(txn_begin(a->o.space, &before, &a->scan_txn, err));
+    st = txn_scan_open(a->scan_txn, &o, &a->scan, err);
+out:
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+static enum status next_old_row(struct apply_order *a, struct applied_change *io, struct err *err)
+{
+    enum status st;
+
+    io->action = PUBLISH_DELETE;
+    io->catalog = a->commit.before;
+    io->tables = &a->scanned;
+    for (;;) {
+        if (a->scan == NULL)
+            TRY(scan_next_table(a, err));
+        st = txn_scan_next(a->scan, &io->key, &io->old_value, err);
+        if (st != ST_NOTFOUND)
+            break;
+        end_scan(a);
+    }
+out:
+    return st;
+}
+
+static enum status next_event(struct apply_order *a, struct row_event *out, struct err *err)
+{
+    struct commit *c = &a->commit;
+    struct stream_event e;
+    enum status st = ST_OK;
+
+    if (c->buffered) {
+        if (c->next_row == c->rows.n)
+            return ST_NOTFOUND;
+        *out = c->rows.items[c->next_row++];
+        return ST_OK;
+    }
+    if (a->again == NULL)
+        TRY(open_stream(a, c->ts - 1, &a->again, err));
+    TRY(stream_next(a->again, c->ts, &e, err));
+    st = read_event(a, &e, out, err);
+out:
+    return st;
+}
+
+static enum status next_row(struct apply_order *a, struct applied_change *io, struct err *err)
+{
+    struct commit *c = &a->commit;
+    struct row_event e;
+    enum status st;
+
+    do
+        TRY(next_event(a, &e, err));
+    while ((passes_of(c, &e) & 1U << c->pass) == 0);
+    io->action = c->pass == PASS_DELETE   ? PUBLISH_DELETE
+                 : c->pass == PASS_UPDATE ? PUBLISH_UPDATE
+                                          : PUBLISH_INSERT;
+    if (SQL_MUTATED(deletes_last) && e.op == STREAM_DELETE)
+        io->action = PUBLISH_DELETE;
+    io->tables = &c->tables.items[e.table].table;
+    io->key = e.key;
+    io->old_value = e.old_value;
+    io->new_value = e.new_value;
+out:
+    return st;
+}
+
+enum status apply_order_next(struct apply_order *a, tstamp through, struct applied_change *out,
+                             struct err *err)
+{
+    struct commit *c = &a->commit;
+    enum status st;
+
+    for (;;) {
+        if (c->pass == PASS_DONE)
+            TRY(survey(a, through, err));
+        *out = (struct applied_change){.ts = c->ts, .catalog = c->catalog, .n_tables = 1};
+        st = (c->needed & 1U << c->pass) == 0 ? ST_NOTFOUND
+             : c->pass == PASS_TRUNCATE       ? next_truncation(c, out)
+             : c->pass == PASS_OLD_ROWS       ? next_old_row(a, out, err)
+                                              : next_row(a, out, err);
+        if (st != ST_NOTFOUND)
+            break;
+        stream_close(a->again);
+        a->again = NULL;
+        c->next_row = 0;
+        c->pass++;
+    }
+out:
+    return st;
+}
+
+enum status apply_order_wait(struct apply_order *a, int64_t wait_ns, tstamp *out_through,
+                             struct err *err)
+{
+    return stream_wait(a->stream, wait_ns, out_through, err);
+}

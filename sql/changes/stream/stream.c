@@ -1,0 +1,515 @@
+#include "sql/changes/stream/stream.h"
+
+#include "base/array.h"
+#include "base/check.h"
+#include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/row.h"
+#include "sql/func/func_json.h"
+#include "sql/mutant.h"
+#include "sql/types/json.h"
+#include "txn/changes/change_reader.h"
+
+struct followed {
+    const struct table *table; /* in stream.catalog */
+    struct buf prefix;         /* of the keys of its rows */
+    /* What the schema change that made stream.catalog has done to it. */
+    const struct table *was; /* in stream.before, until the schema event is returned; or NULL */
+    bool replaced;           /* its rows have new keys */
+    bool joins;              /* until the schema event that announces it is returned */
+    enum { RELOAD_NONE, RELOAD_TRUNCATE, RELOAD_ROWS } reload;
+};
+
+struct stream {
+    struct stream_options o;
+    struct followed *tables;
+    struct catalog *catalog, *before; /* references */
+    struct change_reader *reader;
+    tstamp resolved;
+    tstamp known; /* `versions` has every later catalog version up to here */
+    struct {
+        ARRAY_OF(tstamp)
+    } versions;         /* the newest first */
+    size_t n_announced; /* tables whose events of the schema change were all returned */
+    struct {
+        ARRAY_OF(const struct table *)
+    } leaving; /* in stream.before, until their schema events are returned */
+    struct txn *reload_txn;
+    struct txn_scan *reload_scan;
+};
+
+/* Tables and spans. */
+
+enum status stream_check_mode(const struct catalog *c, tstamp ts, struct err *err)
+{
+    enum cluster_mode_kind mode = catalog_mode(c).kind;
+
+    if (!cluster_mode_is_loading(mode))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "the cluster was %s at timestamp %lld",
+                  mode == CLUSTER_MODE_STANDBY ? "a standby" : "being restored", (long long)ts);
+    return err_hint(err, "Start from a new snapshot once the cluster accepts writes.");
+}
+
+static enum status find_table(const struct catalog *c, const struct table *wanted, tstamp ts,
+                              const struct table **out, struct err *err)
+{
+    const struct table *t = catalog_table_by_id(c, wanted->id);
+
+    if (stream_check_mode(c, ts, err) != ST_OK)
+        return ST_REJECT;
+    if (t == NULL || (!t->changes && !SQL_MUTATED(catalog_ignores_off))) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "table \"%s\" %s at timestamp %lld", wanted->name,
+                      t == NULL ? "does not exist" : "has changes off", (long long)ts);
+        return err_hint(err, "Run ALTER TABLE ... SET (changes = on) if needed, and start from a "
+                             "snapshot taken after that.");
+    }
+    *out = t;
+    return ST_OK;
+}
+
+/* A nested array may be a dimension or an element of a jsonb[], and a null SQL's or JSON's. */
+static bool is_ambiguous(enum sql_type type, struct bytes json)
+{
+    if (!type_is_array(type) || type_item_of(type) != TYPE_JSONB || json_kind(json) != JSON_ARRAY)
+        return false;
+    for (struct json_iter it = json_items(json); json_next(&it);)
+        if (json_kind(it.value) == JSON_ARRAY || json_kind(it.value) == JSON_NULL)
+            return true;
+    return false;
+}
+
+/* Reads a value of the prefix, in the form that it has in an event's key. */
+static enum status read_key_value(const struct func_env *env, const struct column *c,
+                                  struct bytes json, struct arena *mem, struct datum *out,
+                                  struct err *err)
+{
+    bool is_scalar = !type_is_array(c->type) && c->type != TYPE_JSONB;
+    enum json_kind kind = json_kind(json);
+    enum status st = ST_OK;
+    struct err why;
+
+    if (is_ambiguous(c->type, json)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "the prefix has an ambiguous value for column \"%s\": a jsonb[] with a "
+                      "nested array or a null",
+                      c->name);
+        return err_hint(err, "Give the array as a string of its text, such as \"{{1},{2}}\".");
+    }
+    *out = (struct datum){.type = c->type};
+    if (is_scalar && (kind == JSON_ARRAY || kind == JSON_OBJECT))
+        st = err_set(&why, ST_REJECT, SQLSTATE_DATA_EXCEPTION, "it is a JSON %s",
+                     json_kind_name(kind));
+    else if ((st = json_get_datum(env, json, mem, out, &why)) == ST_OK && out->null)
+        st = err_set(&why, ST_REJECT, SQLSTATE_DATA_EXCEPTION, "it is null");
+    if (st != ST_OK && strncmp(why.sqlstate, "22", 2) == 0)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "the prefix has an invalid value for column \"%s\": %s", c->name, why.msg);
+    if (st != ST_OK && err != NULL)
+        *err = why;
+    return st;
+}
+
+static enum status encode_prefix(const struct stream *s, struct followed *f, struct err *err)
+{
+    const struct table *t = f->table;
+    const struct index *pk = &t->indexes[0];
+    struct func_env env = *s->o.env;
+    enum status st = ST_OK;
+    struct arena mem;
+
+    if (s->o.n_prefix > (table_has_row_id(t) ? 0 : pk->n_parts))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "the prefix has more values than the key by which table \"%s\" is stored",
+                       t->name);
+    env.enums = &s->catalog->enums;
+    arena_init(&mem, 0);
+    buf_reset(&f->prefix);
+    row_put_start(&f->prefix, t, pk);
+    for (size_t i = 0; i < s->o.n_prefix; i++) {
+        struct datum v;
+
+        TRY(read_key_value(&env, &t->columns[pk->parts[i].column], s->o.prefix[i], &mem, &v, err));
+        row_put_next(&f->prefix, t, pk, i, &v);
+    }
+    if (f->prefix.len > TXN_KEY_MAX)
+        st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                     "the prefix is longer than the %d bytes of a key", TXN_KEY_MAX);
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+static struct bytes end_of(const struct followed *f, struct buf *out)
+{
+    buf_assign(out, buf_bytes(&f->prefix));
+    (void)key_prefix_end(out); /* it begins with an id, so it has an end */
+    return buf_bytes(out);
+}
+
+/* Interleaved tables share keys: true if the span of another table contains that of number i. */
+static bool is_covered(const struct stream *s, size_t i)
+{
+    const struct table *t = s->tables[i].table;
+    struct bytes own = buf_bytes(&s->tables[i].prefix);
+
+    if (!row_is_mixed(t, &t->indexes[0]))
+        return false;
+    for (size_t k = 0; k < s->o.n_tables; k++) {
+        struct bytes other = buf_bytes(&s->tables[k].prefix);
+
+        if (bytes_starts(own, other) && (other.len < own.len || k < i))
+            return true;
+    }
+    return false;
+}
+
+static enum status open_reader(struct stream *s, struct err *err)
+{
+    struct buf end = {0};
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->o.n_tables; i++)
+        TRY(encode_prefix(s, &s->tables[i], err));
+    change_reader_close(s->reader);
+    s->reader = change_reader_open(s->o.space, s->resolved);
+    change_reader_wait_ahead(s->reader, s->o.wait_ahead_ns);
+    if (s->o.add_spans != NULL)
+        s->o.add_spans(s->o.spans_arg, s->catalog, s->reader);
+    for (size_t i = 0; i < s->o.n_tables && s->o.add_spans == NULL; i++)
+        if (!is_covered(s, i))
+            change_reader_add(s->reader, buf_bytes(&s->tables[i].prefix),
+                              end_of(&s->tables[i], &end));
+out:
+    buf_fini(&end);
+    return st;
+}
+
+/* Follows the tables that o.follows selects in s->catalog, in order of id. Returns true if they
+ * are not the same as before. */
+static bool select_tables(struct stream *s)
+{
+    const struct catalog *c = s->catalog;
+    struct followed *was = s->tables;
+    size_t n_was = s->o.n_tables, n_kept = 0, at = 0;
+    bool announces = s->o.announces_tables && s->before != NULL;
+
+    s->tables = xcalloc(c->n_tables + 1, sizeof *s->tables);
+    s->o.n_tables = 0;
+    for (size_t i = 0; i < c->n_objects; i++) {
+        const struct table *t = c->objects[i].table;
+        struct followed *f = &s->tables[s->o.n_tables];
+
+        if (t == NULL || !t->changes || !s->o.follows(s->o.follows_arg, c, t))
+            continue;
+        s->o.n_tables++;
+        f->table = t;
+        f->joins = announces;
+        while (at < n_was && was[at].table->id < t->id)
+            at++;
+        if (at < n_was && was[at].table->id == t->id) {
+            *f = was[at];
+            was[at++] = (struct followed){0};
+            n_kept++;
+        }
+    }
+    for (size_t i = 0; i < n_was; i++) {
+        if (announces && was[i].table != NULL)
+            *ARRAY_PUSH(&s->leaving) = was[i].table;
+        buf_fini(&was[i].prefix);
+    }
+    free(was);
+    return n_kept != n_was || n_kept != s->o.n_tables;
+}
+
+enum status stream_open(const struct stream_options *o, struct stream **out, struct err *err)
+{
+    struct stream *s = xcalloc(1, sizeof *s);
+    enum status st;
+
+    s->o = *o;
+    s->tables = xcalloc(o->n_tables, sizeof *s->tables);
+    s->resolved = s->known = o->after;
+    TRY(catalog_cache_as_of(o->cache, o->after, &o->how, &s->catalog, err));
+    if (o->follows != NULL)
+        (void)select_tables(s);
+    s->n_announced = s->o.n_tables;
+    for (size_t i = 0; i < s->o.n_tables; i++)
+        TRY(find_table(s->catalog, o->follows != NULL ? s->tables[i].table : o->tables[i], o->after,
+                       &s->tables[i].table, err));
+    TRY(open_reader(s, err));
+    *out = s;
+    s = NULL;
+out:
+    stream_close(s);
+    return st;
+}
+
+static void end_reload(struct stream *s)
+{
+    txn_scan_close(s->reload_scan);
+    txn_free(s->reload_txn);
+    s->reload_scan = NULL;
+    s->reload_txn = NULL;
+}
+
+void stream_close(struct stream *s)
+{
+    if (s == NULL)
+        return;
+    end_reload(s);
+    change_reader_close(s->reader);
+    for (size_t i = 0; i < s->o.n_tables; i++)
+        buf_fini(&s->tables[i].prefix);
+    catalog_unref(s->catalog);
+    catalog_unref(s->before);
+    ARRAY_FINI(&s->versions);
+    ARRAY_FINI(&s->leaving);
+    free(s->tables);
+    free(s);
+}
+
+/* Schema changes. */
+
+static enum status begin_at(const struct stream *s, tstamp ts, struct txn **out, struct err *err)
+{
+    const struct txn_options o = {.mode = TXN_READ_ONLY,
+                                  .read_ts = ts,
+                                  .deadline_mono_ns = s->o.how.deadline_mono_ns,
+                                  .cancel = s->o.how.cancel};
+
+    return txn_begin(s->o.space, &o, out, err);
+}
+
+static enum status version_at(const struct stream *s, tstamp ts, tstamp *out, struct err *err)
+{
+    struct txn *t = NULL;
+    enum status st;
+
+    if (txn_schema_known(s->o.space, ts, out))
+        return ST_OK;
+    TRY(begin_at(s, ts, &t, err));
+    TRY(catalog_version(t, out, err));
+    st = txn_answer(t, err);
+out:
+    txn_free(t);
+    return st;
+}
+
+/* CS9: lists the catalog versions up to `through`, going back from there. */
+static enum status find_versions(struct stream *s, tstamp through, struct err *err)
+{
+    enum status st = ST_OK;
+    tstamp version;
+
+    for (tstamp ts = through; ts > s->known; ts = version - 1) {
+        TRY(version_at(s, ts, &version, err));
+        if (version > s->known && (ts == through || !SQL_MUTATED(catalog_skips_versions)))
+            *ARRAY_PUSH(&s->versions) = version;
+    }
+    s->known = through;
+out:
+    return st;
+}
+
+/* Compares what a consumer sees of two descriptors. */
+static bool same_shape(const struct table *a, const struct table *b)
+{
+    size_t k = 0;
+
+    for (size_t i = 0;; i++, k++) {
+        while (i < a->n_columns && a->columns[i].hidden)
+            i++;
+        while (k < b->n_columns && b->columns[k].hidden)
+            k++;
+        if (i == a->n_columns || k == b->n_columns)
+            return i == a->n_columns && k == b->n_columns && strcmp(a->name, b->name) == 0 &&
+                   strcmp(a->schema_name, b->schema_name) == 0 &&
+                   table_has_row_id(a) == table_has_row_id(b);
+        if (a->columns[i].id != b->columns[k].id || a->columns[i].type != b->columns[k].type ||
+            a->columns[i].typmod != b->columns[k].typmod ||
+            strcmp(a->columns[i].name, b->columns[k].name) != 0)
+            return false;
+    }
+}
+
+/* Moves to the next catalog version, once all events before it were returned. */
+static enum status take_version(struct stream *s, struct err *err)
+{
+    tstamp version = s->versions.items[--s->versions.n];
+    bool new_spans;
+    struct catalog *next;
+    enum status st;
+
+    ASSERT(s->resolved == version - 1);
+    TRY(catalog_cache_as_of(s->o.cache, version, &s->o.how, &next, err));
+    catalog_unref(s->before);
+    s->before = s->catalog;
+    s->catalog = next;
+    s->n_announced = 0;
+    new_spans = s->o.follows != NULL && select_tables(s);
+    for (size_t i = 0; i < s->o.n_tables; i++) {
+        struct followed *f = &s->tables[i];
+        const struct table *was = f->table;
+
+        TRY(find_table(next, was, version, &f->table, err));
+        f->was = same_shape(was, f->table) ? NULL : was;
+        f->replaced = f->joins || was->indexes[0].id != f->table->indexes[0].id;
+        f->reload = f->replaced ? RELOAD_TRUNCATE : RELOAD_NONE;
+        if (catalog_table_by_id(s->before, was->id) == NULL) { /* CS10 holds for a new table too */
+            f->replaced = true;
+            f->reload = RELOAD_ROWS;
+        }
+        new_spans |= f->replaced && !SQL_MUTATED(catalog_keeps_spans);
+    }
+    if (new_spans)
+        st = open_reader(s, err);
+out:
+    return st;
+}
+
+/* CS10: returns the next row that the table has right after the schema change. */
+static enum status reload_row(struct stream *s, const struct followed *f, struct stream_event *io,
+                              struct err *err)
+{
+    struct buf end = {0};
+    enum status st;
+
+    if (s->reload_scan == NULL) {
+        struct txn_scan_options o = {.start = buf_bytes(&f->prefix), .end = end_of(f, &end)};
+
+        change_reader_narrow(s->reader, &o.start, &o.end);
+        if (bytes_cmp(o.start, o.end) >= 0)
+            TRY(ST_NOTFOUND);
+        row_leave_out_others(&o, f->table, &f->table->indexes[0]);
+        TRY(begin_at(s, io->ts, &s->reload_txn, err));
+        TRY(txn_scan_open(s->reload_txn, &o, &s->reload_scan, err));
+    }
+    io->op = STREAM_INSERT;
+    st = txn_scan_next(s->reload_scan, &io->key, &io->new_value, err);
+out:
+    buf_fini(&end);
+    return st;
+}
+
+/* Returns the next event of the schema change itself; ST_NOTFOUND after the last. */
+static enum status announce(struct stream *s, struct stream_event *out, struct err *err)
+{
+    if (s->leaving.n > 0) {
+        const struct table *t = s->leaving.items[--s->leaving.n];
+
+        *out = (struct stream_event){.op = STREAM_SCHEMA,
+                                     .ts = s->catalog->from,
+                                     .catalog = s->before,
+                                     .table = t,
+                                     .was = t,
+                                     .leaves = true};
+        return ST_OK;
+    }
+    for (; s->n_announced < s->o.n_tables; s->n_announced++) {
+        struct followed *f = &s->tables[s->n_announced];
+        enum status st;
+
+        *out = (struct stream_event){.op = f->was != NULL || f->joins ? STREAM_SCHEMA
+                                                                      : STREAM_TRUNCATE,
+                                     .ts = s->catalog->from,
+                                     .catalog = s->catalog,
+                                     .table = f->table,
+                                     .was = f->was};
+        if (out->op == STREAM_SCHEMA) {
+            f->was = NULL;
+            f->joins = false;
+            return ST_OK;
+        }
+        if (f->reload == RELOAD_TRUNCATE) {
+            f->reload = SQL_MUTATED(catalog_skips_reload) ? RELOAD_NONE : RELOAD_ROWS;
+            return ST_OK;
+        }
+        st = f->reload == RELOAD_ROWS ? reload_row(s, f, out, err) : ST_NOTFOUND;
+        if (st != ST_NOTFOUND)
+            return st;
+        end_reload(s);
+    }
+    return ST_NOTFOUND;
+}
+
+/* Rows. */
+
+/* Returns the followed table of a change, or NULL if the change is not to be delivered. */
+static const struct table *table_of(const struct stream *s, const struct row_change *c)
+{
+    for (size_t i = 0; i < s->o.n_tables; i++) {
+        const struct followed *f = &s->tables[i];
+
+        if (bytes_starts(c->at.key, buf_bytes(&f->prefix)) &&
+            (!row_is_mixed(f->table, &f->table->indexes[0]) || row_is_of(f->table, c->at.key)))
+            return f->replaced && c->at.ts == s->catalog->from ? NULL : f->table; /* CS10 */
+    }
+    return NULL;
+}
+
+static enum status next_row(struct stream *s, tstamp through, struct stream_event *out,
+                            struct err *err)
+{
+    const struct table *t = NULL;
+    struct row_change c;
+    enum status st = ST_OK;
+
+    while (t == NULL) {
+        TRY(change_reader_next(s->reader, through, &s->o.how, &c, err));
+        t = table_of(s, &c);
+    }
+    *out = (struct stream_event){.op = !c.has_old  ? STREAM_INSERT
+                                       : c.has_new ? STREAM_UPDATE
+                                                   : STREAM_DELETE,
+                                 .ts = c.at.ts,
+                                 .catalog = s->catalog,
+                                 .table = t,
+                                 .key = c.at.key,
+                                 .old_value = c.old_value,
+                                 .new_value = c.new_value};
+out:
+    return st;
+}
+
+enum status stream_next(struct stream *s, tstamp through, struct stream_event *out, struct err *err)
+{
+    enum status st;
+
+    while ((st = announce(s, out, err)) == ST_NOTFOUND) {
+        tstamp limit = through;
+
+        if (s->versions.n == 0 && through > s->known)
+            TRY(find_versions(s, through, err));
+        if (s->versions.n > 0 && s->versions.items[s->versions.n - 1] <= through)
+            limit = s->versions.items[s->versions.n - 1] - 1;
+        st = next_row(s, limit, out, err);
+        if (st != ST_NOTFOUND || change_reader_is_pending(s->reader))
+            break;
+        s->resolved = limit > s->resolved ? limit : s->resolved;
+        if (limit == through)
+            break;
+        TRY(take_version(s, err));
+    }
+out:
+    return st;
+}
+
+bool stream_deserves_retry(enum status st, const struct err *err)
+{
+    if (err == NULL || (st != ST_RETRY && st != ST_REJECT))
+        return false;
+    return strcmp(err->sqlstate,
+                  st == ST_RETRY ? SQLSTATE_CANNOT_CONNECT_NOW : SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
+}
+
+tstamp stream_resolved(const struct stream *s)
+{
+    return s->resolved;
+}
+
+enum status stream_wait(struct stream *s, int64_t wait_ns, tstamp *out_through, struct err *err)
+{
+    return change_reader_wait(s->reader, wait_ns, &s->o.how, out_through, err);
+}

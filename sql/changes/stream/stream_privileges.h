@@ -1,0 +1,14 @@
+/*
+ * stream_privileges.h - who may read the changes of a table.
+ */
+#ifndef MRD_SQL_CHANGES_STREAM_STREAM_PRIVILEGES_H
+#define MRD_SQL_CHANGES_STREAM_STREAM_PRIVILEGES_H
+
+#include "sql/catalog/catalog.h"
+
+/* 42501 unless the role has SELECT on the table and USAGE on its schema in `now`, and no policy
+ * applies to it. A dropped table has its privileges of `then`, or needs none if that is NULL. */
+enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_t table,
+                               const struct catalog *then, struct err *err) MRD_CHECKED;
+
+#endif

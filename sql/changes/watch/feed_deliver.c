@@ -1,0 +1,276 @@
+/* Turns the events of a feed into messages in its watchers' outboxes. */
+#include "base/check.h"
+#include "base/memory_guard.h"
+#include "sql/catalog/names.h"
+#include "sql/changes/stream/stream_json.h"
+#include "sql/changes/stream/stream_token.h"
+#include "sql/changes/watch/notify_log.h"
+#include "sql/changes/watch/watch_int.h"
+#include "sql/types/json.h"
+
+enum { BATCHED_BYTES_MAX = 1024 * 1024 }; /* of one feed */
+
+/* Messages. */
+
+static void put_text(struct buf *text, const char *s)
+{
+    buf_put(text, s, strlen(s));
+}
+
+/* `token` is the timestamp of the payload's token, or 0. */
+static void post(struct watcher *w, struct bytes payload, tstamp token)
+{
+    struct subscriber *s = w->subscriber;
+
+    pthread_mutex_lock(&s->hub->mu);
+    if (!w->removed)
+        outbox_post(s->o.outbox, &(struct notification){0, w->name, payload});
+    if (token > s->newest_token)
+        s->newest_token = token;
+    pthread_mutex_unlock(&s->hub->mu);
+}
+
+/* Posts the watcher's batch. Only the last message of a transaction has a token. */
+static void post_batch(struct watcher *w, bool is_last)
+{
+    struct buf text = {0};
+
+    if (w->target.root == NOTIFICATIONS_ROOT || (w->batch.len == 0 && !(is_last && w->is_begun)))
+        return;
+    buf_printf(&text, "{\"commit_ts\":\"%lld\",", (long long)w->event_ts);
+    if (is_last) {
+        put_text(&text, "\"token\":\"");
+        stream_token_put(&text, w->event_ts, &w->subscriber->o.cluster);
+        put_text(&text, "\",\"changes\":[");
+    } else {
+        put_text(&text, "\"more\":true,\"changes\":[");
+    }
+    buf_put(&text, w->batch.ptr, w->batch.len);
+    put_text(&text, "]}");
+    post(w, buf_bytes(&text), is_last ? w->event_ts : 0);
+    w->is_begun = !is_last;
+    w->feed->batched_bytes -= w->batch.len;
+    buf_fini(&w->batch);
+    buf_fini(&text);
+}
+
+void feed_resolve(struct feed *f, tstamp ts)
+{
+    for (size_t i = 0; i < f->touched.n; i++) {
+        struct watcher *w = f->touched.items[i];
+
+        if (w->event_ts > ts)
+            return; /* all of them are in the same transaction */
+        post_batch(w, true);
+        w->after = w->event_ts;
+        w->touched_at = 0;
+    }
+    f->touched.n = 0;
+    if (ts > f->resolved)
+        f->resolved = ts;
+}
+
+void watcher_interrupt(struct watcher *w)
+{
+    struct watchers *touched = &w->feed->touched;
+
+    w->n_seen = 0;
+    if (w->touched_at == 0)
+        return;
+    post_batch(w, false);
+    touched->items[w->touched_at - 1] = touched->items[--touched->n];
+    touched->items[w->touched_at - 1]->touched_at = w->touched_at;
+    w->touched_at = 0;
+}
+
+/* A listener has no message for errors, so its connection ends. */
+static void fail_listener(struct watcher *w, const struct err *why)
+{
+    struct err fatal;
+
+    (void)err_set(&fatal, ST_REJECT, why->sqlstate,
+                  "terminating connection because notifications for it were lost");
+    (void)err_detail(&fatal, "They were not delivered within the retained history.");
+    (void)err_hint(&fatal, "Read notifications promptly, and avoid long transactions in a session "
+                           "that listens.");
+    pthread_mutex_lock(&w->subscriber->hub->mu);
+    if (!w->removed)
+        outbox_fail(w->subscriber->o.outbox, &fatal);
+    pthread_mutex_unlock(&w->subscriber->hub->mu);
+}
+
+void watcher_fail(struct watcher *w, const struct err *why)
+{
+    struct watch_hub *h = w->subscriber->hub;
+    struct buf text = {0};
+
+    feed_leave(w);
+    metric_add(h->m_failures, 1);
+    if (w->target.root == NOTIFICATIONS_ROOT) {
+        fail_listener(w, why);
+        return;
+    }
+    buf_printf(&text, "{\"error\":{\"sqlstate\":\"%s\",\"message\":", why->sqlstate);
+    json_put_string(&text, bytes_str(why->msg));
+    put_text(&text, "}}");
+    pthread_mutex_lock(&h->mu);
+    w->failed = true;
+    if (!w->removed)
+        outbox_post(w->subscriber->o.outbox, &(struct notification){0, w->name, buf_bytes(&text)});
+    pthread_mutex_unlock(&h->mu);
+    buf_fini(&text);
+}
+
+void subscriber_post_resolved(struct subscriber *s)
+{
+    struct buf token = {0};
+
+    stream_token_put(&token, s->resolved, &s->o.cluster);
+    pthread_mutex_lock(&s->hub->mu);
+    s->is_overtaken = s->resolved < s->newest_token;
+    if (!s->is_overtaken && s->n_unadopted == 0 && !outbox_is_full(s->o.outbox)) { /* WA4, WA9 */
+        outbox_post(s->o.outbox,
+                    &(struct notification){0, WATCH_RESOLVED_CHANNEL, buf_bytes(&token)});
+        s->newest_token = s->resolved;
+    }
+    pthread_mutex_unlock(&s->hub->mu);
+    buf_fini(&token);
+}
+
+/* Events. */
+
+struct encoding {
+    struct watch_hub *hub;
+    const struct stream_event *event;
+    bool is_done;
+    enum status st;
+    struct bytes json; /* in hub.event_mem */
+    struct err err;
+};
+
+static void put_member(struct buf *text, const char *before, const struct datum *jsonb)
+{
+    struct bytes value = jsonb->null ? bytes_str("null") : jsonb->s;
+
+    put_text(text, before);
+    buf_put(text, value.ptr, value.len);
+}
+
+static enum status encode_change(void *arg)
+{
+    struct encoding *x = arg;
+    const struct stream_event *e = x->event;
+    struct arena *mem = &x->hub->event_mem;
+    const char *table =
+        names_show_full(e->catalog, catalog_object_by_id(e->catalog, e->table->id), mem);
+    struct stream_json json;
+    struct buf text = {0};
+    enum status st;
+
+    TRY(stream_event_json(e, &x->hub->env, mem, &json, &x->err));
+    put_text(&text, "{\"op\":\"");
+    put_text(&text, stream_op_name(e->op));
+    put_text(&text, "\",\"table_name\":");
+    json_put_string(&text, bytes_str(table));
+    put_member(&text, ",\"key\":", &json.key);
+    put_member(&text, ",\"old\":", &json.old);
+    put_member(&text, ",\"new\":", &json.new);
+    buf_put_u8(&text, '}');
+    x->json = arena_copy(mem, buf_bytes(&text));
+out:
+    buf_fini(&text);
+    return st;
+}
+
+static void give_change(struct feed *f, struct watcher *w, struct encoding *x)
+{
+    size_t before = w->batch.len;
+
+    /* WA5: an interleaved child needs a privilege of its own. */
+    if (watcher_check_table(w, x->event->table->id, x->event->catalog, NULL) != ST_OK)
+        return;
+    if (!x->is_done)
+        x->st = memory_guard_run(&f->hub->event_mem, encode_change, x, &x->err);
+    x->is_done = true;
+    if (x->st != ST_OK) {
+        watcher_fail(w, &x->err);
+        return;
+    }
+    if (before > 0)
+        buf_put_u8(&w->batch, ',');
+    buf_put(&w->batch, x->json.ptr, x->json.len);
+    f->batched_bytes += w->batch.len - before;
+    metric_add(f->hub->m_changes, 1);
+    for (size_t i = 0, n = f->batched_bytes < BATCHED_BYTES_MAX ? 0 : f->touched.n; i < n; i++)
+        post_batch(f->touched.items[i], false);
+}
+
+static void give_notification(struct watcher *w, const struct stream_event *e)
+{
+    struct subscriber *s = w->subscriber;
+    struct notification n;
+    struct keynode *node;
+
+    if (!notify_decode(e->new_value, &n))
+        return; /* no version of Meridian writes such a row */
+    pthread_mutex_lock(&s->hub->mu);
+    node = keytree_find(&s->channels, bytes_str(n.channel));
+    if (node != NULL && !w->removed &&
+        e->ts > KEYTREE_OWNER(node, struct channel, by_name)->after) {
+        outbox_post(s->o.outbox, &n);
+        metric_add(s->hub->m_notifications, 1);
+    }
+    pthread_mutex_unlock(&s->hub->mu);
+}
+
+/* WA1: advances the watcher's position. False if an earlier reader has queued the event. */
+static bool count_event(struct feed *f, struct watcher *w)
+{
+    if (w->event_ts != f->held.change.ts) {
+        w->event_ts = f->held.change.ts;
+        w->n_queued = w->n_seen = 0;
+    }
+    if (w->touched_at == 0) {
+        *ARRAY_PUSH(&f->touched) = w;
+        w->touched_at = f->touched.n;
+    }
+    w->last_event = f->held.number;
+    if (++w->n_seen <= w->n_queued)
+        return false;
+    w->n_queued++;
+    return true;
+}
+
+bool feed_deliver(struct feed *f)
+{
+    struct watch_hub *h = f->hub;
+    const struct stream_event *e = &f->held.change;
+    struct encoding x = {.hub = h, .event = e};
+    bool is_complete = true;
+
+    feed_resolve(f, e->ts - 1);
+    feed_match(f, e);
+    for (size_t i = 0; i < h->matches.n && is_complete; i++) {
+        struct watcher *w = h->matches.items[i];
+
+        if (w->last_event == f->held.number)
+            continue;
+        if (!outbox_is_full(w->subscriber->o.outbox)) {
+            if (!count_event(f, w))
+                continue;
+            if (f->root == NOTIFICATIONS_ROOT)
+                give_notification(w, e);
+            else
+                give_change(f, w, &x);
+        } else if (f->owner == NULL) { /* WA3 */
+            feed_leave(w);
+            feed_join(hub_catch_up_feed(h, w->subscriber, f->root), w);
+            metric_add(h->m_slow, 1);
+        } else {
+            is_complete = false;
+        }
+    }
+    if (x.is_done)
+        arena_trim(&h->event_mem);
+    return is_complete;
+}
