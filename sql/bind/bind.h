@@ -532,7 +532,7 @@ struct virtual_source {
     const struct func_env *env;
     const struct object
         *object; /* the sequence, for virtual_sequence; whose tablets are wanted, NULL: all */
-    struct stats_cache *stats; /* sql/stats/stats_cache.h */
+    struct stats_cache *stats; /* sql/services/stats/stats_cache.h */
     /* Nobody looks at rows that have another number in the table's column `about`; 0: all are wanted. */
     int64_t only;
     const struct virtual_scope *scope; /* sql/sysviews/virtual_scope.h; NULL: the whole catalog */

@@ -11,7 +11,7 @@
 #include "sql/changes/replication/decoder.h"
 #include "sql/changes/replication/slot_rows.h"
 #include "sql/func/func_replication.h"
-#include "sql/session/advisory.h"
+#include "sql/services/locks/advisory.h"
 #include "sql/session/session_int.h"
 
 struct held_slot {

@@ -4,7 +4,7 @@
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/deparse.h"
-#include "sql/quota/quota_setting.h"
+#include "sql/services/quota/quota_setting.h"
 #include "sql/settings/settings.h"
 
 /* Nobody knows what a parameter of the user's own ("a.b") allows, so it is for superusers, too. */

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "sql/activity/usage.h"
 #include "sql/catalog/row.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_inverted.h"
@@ -10,6 +9,7 @@
 #include "sql/exec/exec_push.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
+#include "sql/services/activity/usage.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
 #include "txn/gateway/near.h"

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "sql/activity/usage.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/terms.h"
 #include "sql/exec/exec_freed.h"
@@ -12,6 +11,7 @@
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
+#include "sql/services/activity/usage.h"
 #include "sql/types/type_ops.h"
 #include "txn/changes/tracked.h"
 #include "txn/gateway/bulk_reads.h"

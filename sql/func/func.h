@@ -24,9 +24,9 @@
 struct zone;
 struct enum_defs;
 struct search_path;     /* sql/catalog/names.h */
-struct activities;      /* sql/activity/activity.h */
-struct statement_stats; /* sql/activity/statement_stats.h */
-struct quotas;          /* sql/quota/quotas.h */
+struct activities;      /* sql/services/activity/activity.h */
+struct statement_stats; /* sql/services/activity/statement_stats.h */
+struct quotas;          /* sql/services/quota/quotas.h */
 struct status_server;   /* sql/sysviews/status_tables.h */
 struct topology_source; /* placement/core/topology.h */
 struct run_pool;        /* sql/exec/exec.h */
@@ -36,7 +36,7 @@ struct func_stream;     /* func_stream.h */
 struct routine;         /* sql/bind/routine.h */
 
 struct func_replication; /* func_replication.h */
-struct usage_recorder;   /* sql/activity/usage.h */
+struct usage_recorder;   /* sql/services/activity/usage.h */
 struct row_numbers;      /* func_ctid.h */
 
 enum interval_style { INTERVAL_POSTGRES, INTERVAL_VERBOSE, INTERVAL_STANDARD, INTERVAL_ISO };

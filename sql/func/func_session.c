@@ -1,7 +1,7 @@
 /* Functions of the session and of types. */
 #include "base/clock.h"
-#include "sql/activity/activity.h"
 #include "sql/func/func_int.h"
+#include "sql/services/activity/activity.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
 #include "sql/types/type_name.h"

@@ -4,7 +4,7 @@
  * A node gives rows by writing slots of its block's frame: a scan the slots of its relation, a projection the
  * slots of the targets. Every path to the data is one of: whole primary key or unique index (point), leading
  * index parts by equality or list, a range on the next part, a union of such, also of several indexes, or all of it. The choice is by
- * cost, from statistics (sql/stats) or guesses; EXPLAIN shows it. Plans are immutable, live in their statement's arena, and may be
+ * cost, from statistics (sql/services/stats) or guesses; EXPLAIN shows it. Plans are immutable, live in their statement's arena, and may be
  * run many times, by one session at a time.
  */
 #ifndef MRD_SQL_PLAN_H
@@ -12,7 +12,7 @@
 
 #include "sql/bind/bind.h"
 #include "sql/catalog/term_class.h"
-#include "sql/stats/stats_cache.h"
+#include "sql/services/stats/stats_cache.h"
 
 enum plan_kind {
     PLAN_RESULT,     /* one row without columns */

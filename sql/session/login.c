@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "sql/catalog/rights.h"
-#include "sql/session/monitoring.h"
+#include "sql/services/monitoring.h"
 #include "sql/session/session_int.h"
 
 enum { LOGIN_QUORUM_WAIT_MS = 1500, CONFIRM_QUORUM_WAIT_MS = 500 };

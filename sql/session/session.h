@@ -25,7 +25,7 @@ struct alter_cluster_stmt; /* sql/parse/ast.h */
 struct cluster_restore;    /* sql/recovery/cluster_restore/cluster_restore.h, as the next */
 struct cluster_restore_options;
 struct func_env;       /* sql/func/func.h */
-struct activity_peers; /* sql/activity/activity.h */
+struct activity_peers; /* sql/services/activity/activity.h */
 struct sql_copy_both;  /* sql/changes/copy_both.h */
 struct faults;
 struct outbox;

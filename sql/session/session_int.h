@@ -4,7 +4,6 @@
 #ifndef MRD_SQL_SESSION_INT_H
 #define MRD_SQL_SESSION_INT_H
 
-#include "sql/activity/activity.h"
 #include "sql/catalog/change.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/sequence_blocks.h"
@@ -16,9 +15,11 @@
 #include "sql/exec/exec_moved.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/parse/parse.h"
-#include "sql/quota/quotas.h"
+#include "sql/services/activity/activity.h"
+#include "sql/services/locks/conflict_throttle.h"
+#include "sql/services/quota/quotas.h"
+#include "sql/services/stats/stats_cache.h"
 #include "sql/session/catch_up.h"
-#include "sql/session/conflict_throttle.h"
 #include "sql/session/plan_choice.h"
 #include "sql/session/routines.h"
 #include "sql/session/session.h"
@@ -26,7 +27,6 @@
 #include "sql/session/session_state.h"
 #include "sql/session/session_stats.h"
 #include "sql/settings/settings.h"
-#include "sql/stats/stats_cache.h"
 
 enum {
     AUTOCOMMIT_TRIES = 50,

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/session/advisory.h"
+#include "sql/services/locks/advisory.h"
 #include "sql/session/session_int.h"
 
 enum { CLOSE_NS = NS_PER_S }; /* who closes waits no longer to be rid of a lock; the node goes on */

@@ -7,7 +7,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/limits.h"
-#include "sql/quota/relation_size.h"
+#include "sql/services/quota/relation_size.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/sysviews/virtual_statements.h"

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "sql/activity/statement_cluster.h"
-#include "sql/activity/usage_cluster.h"
 #include "sql/catalog/oids.h"
+#include "sql/services/activity/statement_cluster.h"
+#include "sql/services/activity/usage_cluster.h"
 #include "sql/session/session_int.h"
 #include "sql/session/statement_log.h"
 #include "sql/sysviews/virtual_statements.h"

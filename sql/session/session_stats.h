@@ -6,9 +6,9 @@
 #define MRD_SQL_SESSION_STATS_H
 
 #include "base/admission.h"
-#include "sql/activity/statement_stats.h"
-#include "sql/activity/usage.h"
 #include "sql/parse/ast.h"
+#include "sql/services/activity/statement_stats.h"
+#include "sql/services/activity/usage.h"
 #include "txn/txn.h"
 
 struct session;

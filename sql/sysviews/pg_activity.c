@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sql/activity/activity.h"
+#include "sql/services/activity/activity.h"
 #include "sql/sysviews/pg_int.h"
 
 enum { DATABASE = 5 }; /* pg_database.oid */

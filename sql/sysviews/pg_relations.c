@@ -5,7 +5,7 @@
 #include "sql/catalog/sequence.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/sequence_label.h"
-#include "sql/stats/stats_cache.h"
+#include "sql/services/stats/stats_cache.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_partition.h"
 

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sql/activity/activity.h"
 #include "sql/catalog/publication.h"
 #include "sql/func/func_replication.h"
+#include "sql/services/activity/activity.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_statements.h"
 #include "sql/types/array.h"

@@ -1,6 +1,6 @@
 /* pg_stats: what ANALYZE has found. */
 #include "sql/catalog/rights.h"
-#include "sql/stats/stats_cache.h"
+#include "sql/services/stats/stats_cache.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
 #include "sql/types/type_ops.h"

@@ -3,8 +3,8 @@
  * does not count, such as blocks and rows that tablets have filtered out, is NULL.
  */
 #include "base/clock.h"
-#include "sql/activity/usage_cluster.h"
-#include "sql/stats/stats_cache.h"
+#include "sql/services/activity/usage_cluster.h"
+#include "sql/services/stats/stats_cache.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_statements.h"
 

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sql/activity/activity.h"
 #include "sql/catalog/roles.h"
+#include "sql/services/activity/activity.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/sysviews/virtual_pg.h"
 

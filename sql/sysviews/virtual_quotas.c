@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "sql/quota/quotas.h"
+#include "sql/services/quota/quotas.h"
 #include "sql/sysviews/virtual.h"
 
 static const struct virtual_column columns[] = {

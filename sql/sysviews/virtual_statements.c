@@ -3,8 +3,8 @@
 #include <inttypes.h>
 
 #include "base/clock.h"
-#include "sql/activity/statement_cluster.h"
 #include "sql/catalog/roles.h"
+#include "sql/services/activity/statement_cluster.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/numeric.h"
 

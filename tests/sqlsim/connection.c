@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <sys/eventfd.h>
 
-#include "sql/activity/activity.h"
 #include "sql/changes/stream/outbox.h"
+#include "sql/services/activity/activity.h"
 #include "sql/types/cast.h"
 #include "tests/sqlsim/world.h"
 

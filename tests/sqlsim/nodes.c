@@ -6,7 +6,7 @@
 #include "placement/splits.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
-#include "sql/session/advisory.h"
+#include "sql/services/locks/advisory.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/group/members.h"
 #include "storage/protected_history.h"

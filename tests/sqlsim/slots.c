@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "sql/changes/copy_both.h"
-#include "sql/session/advisory.h"
+#include "sql/services/locks/advisory.h"
 #include "sql/types/type_ops.h"
 #include "tests/sqlsim/pgoutput_reader.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/rpc.h"
 #include "placement/upgrade/upgrade.h"
-#include "sql/activity/activity.h"
+#include "sql/services/activity/activity.h"
 #include "storage/store.h"
 
 enum { PEERS_WAITING_MAX = 1000 /* questions; one more is refused */ };

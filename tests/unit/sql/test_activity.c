@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "sql/activity/activity.h"
 #include "sql/catalog/row.h"
+#include "sql/services/activity/activity.h"
 #include "tests/unit/sql/sqltest.h"
 
 /* Another node, which has a database of its own; and a third one that says nothing. */

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/session/advisory.h"
+#include "sql/services/locks/advisory.h"
 #include "tests/unit/sql/sqltest.h"
 
 enum { SHORT_NS = 200 * NS_PER_MS };

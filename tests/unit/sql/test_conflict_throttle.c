@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
-#include "sql/session/conflict_throttle.h"
+#include "sql/services/locks/conflict_throttle.h"
 
 enum { KIND = 7, OTHER_KIND = 8, THREADS = 8, ROUNDS = 200 };
 

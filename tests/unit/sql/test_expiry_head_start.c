@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
-#include "sql/session/expiry_head_start.h"
+#include "sql/services/expiry_head_start.h"
 
 static int64_t at(int second)
 {

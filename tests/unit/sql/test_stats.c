@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "sql/stats/stats.h"
+#include "sql/services/stats/stats.h"
 #include "tests/unit/sql/sqltest.h"
 
 #define STATS(columns) "SELECT " columns " FROM pg_stats WHERE tablename = 't' ORDER BY attname"

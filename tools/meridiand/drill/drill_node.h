@@ -9,7 +9,7 @@
 #define MRD_TOOLS_MERIDIAND_DRILL_NODE_H
 
 #include "placement/core/drill_part.h"
-#include "sql/activity/activity.h"
+#include "sql/services/activity/activity.h"
 #include "storage/store.h"
 #include "tools/meridiand/net_fault.h"
 #include "tools/meridiand/pgwire/frontend.h"

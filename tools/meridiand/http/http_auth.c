@@ -10,7 +10,7 @@
 #include "base/scram_password.h"
 #include "base/sha2.h"
 #include "sql/catalog/roles.h"
-#include "sql/session/monitoring.h"
+#include "sql/services/monitoring.h"
 #include "tools/meridiand/pgwire/listen.h"
 
 enum { CACHED_PASSWORDS = 32, CACHE_S = 60 };

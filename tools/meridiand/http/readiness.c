@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/session/monitoring.h"
+#include "sql/services/monitoring.h"
 #include "storage/clock_limit.h"
 #include "tools/meridiand/rounds.h"
 

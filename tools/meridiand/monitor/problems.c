@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/metrics_view.h"
 #include "placement/health.h"
-#include "sql/session/monitoring.h"
+#include "sql/services/monitoring.h"
 #include "tools/meridiand/cert_watch.h"
 
 enum {

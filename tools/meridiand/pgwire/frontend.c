@@ -16,7 +16,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/activity/activity.h"
+#include "sql/services/activity/activity.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
 #include "tools/meridiand/pgwire/listen.h"
 

@@ -15,7 +15,7 @@
 
 enum {
     NODE_INFO_WAIT_MS = 400,
-    NODE_INFO_QUESTION = 2, /* first byte; that of sql/activity is 1 */
+    NODE_INFO_QUESTION = 2, /* first byte; that of sql/services/activity is 1 */
     NODE_INFO_LEADERS_QUESTION = 5,
     NODE_INFO_LEADERLESS_QUESTION = 15 /* an earlier release gives an empty answer */
 };

@@ -1,0 +1,218 @@
+#include "sql/services/activity/activity.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "sql/parse/redact.h"
+#include "sql/services/activity/activity_int.h"
+#include "sql/types/utf8.h"
+
+enum { NODE_STEP = 1000000, NODES_APART = 2147 };
+
+uint32_t activity_id(node_id node, uint32_t number)
+{
+    return node % NODES_APART * NODE_STEP + number % (NODE_STEP - 1) + 1;
+}
+
+bool activity_id_is_of(uint32_t id, node_id node)
+{
+    return id / NODE_STEP == node % NODES_APART;
+}
+
+const char *activity_state_name(enum activity_state state)
+{
+    switch (state) {
+    case ACTIVITY_IDLE:
+        return "idle";
+    case ACTIVITY_ACTIVE:
+        return "active";
+    case ACTIVITY_IN_TXN:
+        return "idle in transaction";
+    case ACTIVITY_FAILED:
+        return "idle in transaction (aborted)";
+    }
+    return "unknown";
+}
+
+struct activities *activities_new(struct txn_space *space, const struct activity_peers *peers)
+{
+    struct activities *as = xcalloc(1, sizeof *as);
+
+    as->space = space;
+    as->peers = peers;
+    pthread_mutex_init(&as->mu, NULL);
+    return as;
+}
+
+void activities_free(struct activities *as)
+{
+    if (as == NULL)
+        return;
+    ASSERT(as->first == NULL);
+    pthread_mutex_destroy(&as->mu);
+    free(as);
+}
+
+static int64_t now_us(const struct activity *a)
+{
+    return txn_now(a->all->space) / 1000;
+}
+
+static void put_name(char *to, size_t size, const char *name)
+{
+    struct bytes text = bytes_str(name == NULL ? "" : name);
+    size_t n = utf8_clip(text, size - 1);
+
+    memcpy(to, text.ptr, n);
+    to[n] = '\0';
+}
+
+struct activity *activity_open(struct activities *as, const struct activity_options *opts)
+{
+    struct activity *a = xcalloc(1, sizeof *a);
+
+    a->all = as;
+    a->o = *opts;
+    a->o.user = a->o.client = NULL; /* copied */
+    put_name(a->user, sizeof a->user, opts->user);
+    put_name(a->client, sizeof a->client, opts->client);
+    a->began_us = a->state_us = now_us(a);
+    pthread_mutex_init(&a->mu, NULL);
+    pthread_mutex_lock(&as->mu);
+    a->next = as->first;
+    if (a->next != NULL)
+        a->next->prev = a;
+    as->first = a;
+    pthread_mutex_unlock(&as->mu);
+    return a;
+}
+
+void activity_close(struct activity *a)
+{
+    struct activities *as = a->all;
+
+    pthread_mutex_lock(&as->mu);
+    if (a->prev != NULL)
+        a->prev->next = a->next;
+    else
+        as->first = a->next;
+    if (a->next != NULL)
+        a->next->prev = a->prev;
+    pthread_mutex_unlock(&as->mu);
+    pthread_mutex_destroy(&a->mu);
+    free(a);
+}
+
+void activity_work(struct activity *a, const char *statement)
+{
+    int64_t now = now_us(a);
+
+    pthread_mutex_lock(&a->mu);
+    a->state = ACTIVITY_ACTIVE;
+    a->state_us = a->statement_us = now;
+    put_name(a->statement, sizeof a->statement, statement);
+    pthread_mutex_unlock(&a->mu);
+}
+
+void activity_rest(struct activity *a, const struct activity_rest *now)
+{
+    int64_t us = now_us(a);
+
+    pthread_mutex_lock(&a->mu);
+    if (a->state != now->state)
+        a->state_us = us;
+    a->state = now->state;
+    a->role = now->role;
+    a->n_writes = now->n_writes;
+    if (strcmp(a->application, now->application) != 0)
+        put_name(a->application, sizeof a->application, now->application);
+    pthread_mutex_unlock(&a->mu);
+}
+
+void activity_begin_txn(struct activity *a, struct txn_id id, bool reads, int64_t start_us)
+{
+    pthread_mutex_lock(&a->mu);
+    a->txn = id;
+    a->txn_reads = reads;
+    a->txn_us = start_us;
+    a->n_writes = 0;
+    pthread_mutex_unlock(&a->mu);
+}
+
+void activity_end_txn(struct activity *a)
+{
+    pthread_mutex_lock(&a->mu);
+    a->txn = (struct txn_id){0};
+    a->txn_us = 0;
+    a->n_writes = 0;
+    pthread_mutex_unlock(&a->mu);
+}
+
+static bool is_wanted(const struct activity *a, const struct activity_question *q)
+{
+    return (q->id == 0 || q->id == a->o.id) &&
+           (q->txn.start == 0 ||
+            (q->txn.start == a->txn.start && q->txn.counter == a->txn.counter &&
+             q->txn.gateway == a->txn.gateway));
+}
+
+/* A client's bytes are recorded before anything has checked them. */
+static const char *valid_text(const char *text, struct arena *mem)
+{
+    char *copy = arena_strdup(mem, text);
+
+    utf8_repair(copy);
+    return copy;
+}
+
+static void show(struct activity *a, struct arena *mem, struct activity_session *out)
+{
+    *out = (struct activity_session){.id = a->o.id,
+                                     .node = txn_node(a->all->space),
+                                     .role = a->role,
+                                     .state = a->state,
+                                     .user = valid_text(a->user, mem),
+                                     .application = arena_strdup(mem, a->application),
+                                     .client = arena_strdup(mem, a->client),
+                                     .statement =
+                                         sql_redact_passwords(valid_text(a->statement, mem), mem),
+                                     .began_us = a->began_us,
+                                     .state_us = a->state_us,
+                                     .statement_us = a->statement_us,
+                                     .txn_us = a->txn_us,
+                                     .txn = a->txn,
+                                     .txn_reads = a->txn_reads,
+                                     .n_writes = a->n_writes};
+}
+
+void activities_show(struct activities *as, const struct activity_question *q, struct arena *mem,
+                     struct activity_view *out)
+{
+    pthread_mutex_lock(&as->mu);
+    for (struct activity *a = as->first; a != NULL; a = a->next) {
+        pthread_mutex_lock(&a->mu);
+        if (is_wanted(a, q))
+            show(a, mem, view_add_session(out, mem));
+        pthread_mutex_unlock(&a->mu);
+    }
+    pthread_mutex_unlock(&as->mu);
+}
+
+bool activities_stop(struct activities *as, const struct activity_question *q)
+{
+    bool done = false;
+
+    pthread_mutex_lock(&as->mu);
+    for (struct activity *a = as->first; a != NULL && !done; a = a->next) {
+        if (a->o.id != q->id || (q->secret != 0 && q->secret != a->o.secret))
+            continue;
+        done = true;
+        if ((q->what & ACTIVITY_END) != 0 && a->o.end != NULL)
+            a->o.end(a->o.end_arg); /* before its statement ends, so that it says why */
+        a->o.cancel(a->o.session);
+    }
+    pthread_mutex_unlock(&as->mu);
+    return done;
+}

@@ -1,0 +1,276 @@
+#include "sql/services/activity/statement_stats.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "sql/parse/fingerprint.h"
+
+enum { SHARDS = 16, SHARD_CHAINS = 256, SHARD_ENTRIES = STATEMENT_ENTRIES_MAX / SHARDS };
+
+/* Guarded by its shard's mu. */
+struct statement_entry {
+    struct statement_entry *next;
+    struct statement_row row; /* its text follows the entry */
+    int64_t usage;            /* calls, halved now and then so that old statements can be evicted */
+    unsigned n_pins;          /* slots that point to it */
+};
+
+struct shard {
+    pthread_mutex_t mu; /* guards what follows */
+    struct statement_entry *chains[SHARD_CHAINS];
+    size_t n_entries, n_evictions;
+    struct statement_counts evicted;
+};
+
+struct statement_stats {
+    const struct activity_peers *peers;
+    pthread_mutex_t mu; /* guards the list */
+    struct statement_recorder *recorders;
+    struct shard shards[SHARDS];
+};
+
+struct statement_stats *statement_stats_new(const struct activity_peers *peers)
+{
+    struct statement_stats *all = xcalloc(1, sizeof *all);
+
+    all->peers = peers;
+    pthread_mutex_init(&all->mu, NULL);
+    for (size_t i = 0; i < SHARDS; i++)
+        pthread_mutex_init(&all->shards[i].mu, NULL);
+    return all;
+}
+
+void statement_stats_free(struct statement_stats *all)
+{
+    if (all == NULL)
+        return;
+    ASSERT(all->recorders == NULL);
+    statement_stats_reset(all, (struct statement_key){0});
+    for (size_t i = 0; i < SHARDS; i++)
+        pthread_mutex_destroy(&all->shards[i].mu);
+    pthread_mutex_destroy(&all->mu);
+    free(all);
+}
+
+const struct activity_peers *statement_stats_peers(const struct statement_stats *all)
+{
+    return all->peers;
+}
+
+/* The table */
+
+static uint64_t hash_of(struct statement_key key)
+{
+    return (key.fingerprint + key.role + ((uint64_t)key.database << 16)) *
+               UINT64_C(0x9e3779b97f4a7c15) >>
+           32;
+}
+
+static struct shard *shard_of(struct statement_stats *all, struct statement_key key)
+{
+    return &all->shards[hash_of(key) % SHARDS];
+}
+
+/* Returns the link to the key's entry, or the end of its chain. */
+static struct statement_entry **find_locked(struct shard *shard, struct statement_key key)
+{
+    struct statement_entry **at = &shard->chains[hash_of(key) / SHARDS % SHARD_CHAINS];
+
+    while (*at != NULL && memcmp(&(*at)->row.key, &key, sizeof key) != 0)
+        at = &(*at)->next;
+    return at;
+}
+
+static void remove_locked(struct shard *shard, struct statement_entry **at)
+{
+    struct statement_entry *e = *at;
+
+    ASSERT(e->n_pins == 0);
+    *at = e->next;
+    shard->n_entries--;
+    free(e);
+}
+
+/* Returns false if all entries are pinned. */
+static bool evict_locked(struct shard *shard)
+{
+    bool decays = ++shard->n_evictions % SHARD_ENTRIES == 0;
+    struct statement_entry **least = NULL;
+
+    for (size_t i = 0; i < SHARD_CHAINS; i++) {
+        for (struct statement_entry **at = &shard->chains[i]; *at != NULL; at = &(*at)->next) {
+            if (decays)
+                (*at)->usage /= 2;
+            if ((*at)->n_pins == 0 && (least == NULL || (*at)->usage < (*least)->usage))
+                least = at;
+        }
+    }
+    if (least == NULL)
+        return false;
+    statement_counts_merge(&shard->evicted, &(*least)->row.counts);
+    remove_locked(shard, least);
+    return true;
+}
+
+static struct statement_entry *entry_new(struct statement_key key, struct bytes text)
+{
+    struct buf normalized = {0};
+    struct statement_entry *e;
+
+    fingerprint_normalize(text, STATEMENT_TEXT_MAX, &normalized);
+    buf_put_u8(&normalized, 0);
+    e = xcalloc(1, sizeof *e + normalized.len);
+    e->row.key = key;
+    e->row.text = memcpy(e + 1, normalized.ptr, normalized.len);
+    buf_fini(&normalized);
+    return e;
+}
+
+/* Pins the key's entry. If there is none, inserts fresh_take, which may be NULL. */
+static struct statement_entry *pin(struct shard *shard, struct statement_key key,
+                                   struct statement_entry *fresh_take)
+{
+    struct statement_entry *e;
+
+    pthread_mutex_lock(&shard->mu);
+    e = *find_locked(shard, key);
+    if (e == NULL && fresh_take != NULL) {
+        while (shard->n_entries >= SHARD_ENTRIES && evict_locked(shard))
+            ;
+        e = *find_locked(shard, key) = fresh_take;
+        fresh_take = NULL;
+        shard->n_entries++;
+    }
+    if (e != NULL)
+        e->n_pins++;
+    pthread_mutex_unlock(&shard->mu);
+    free(fresh_take);
+    return e;
+}
+
+/* Recorders */
+
+static void flush_locked(struct statement_recorder *r, struct statement_slot *slot, bool unpin)
+{
+    struct statement_entry *e = slot->entry;
+    struct shard *shard;
+
+    if (e == NULL)
+        return;
+    shard = shard_of(r->all, e->row.key);
+    pthread_mutex_lock(&shard->mu);
+    statement_counts_merge(&e->row.counts, &slot->counts);
+    e->usage += slot->counts.calls;
+    e->n_pins -= unpin;
+    pthread_mutex_unlock(&shard->mu);
+    slot->counts = (struct statement_counts){0};
+}
+
+void statement_recorder_init(struct statement_recorder *r, struct statement_stats *all)
+{
+    *r = (struct statement_recorder){.all = all};
+    pthread_mutex_init(&r->mu, NULL);
+    pthread_mutex_lock(&all->mu);
+    r->next = all->recorders;
+    if (r->next != NULL)
+        r->next->prev = r;
+    all->recorders = r;
+    pthread_mutex_unlock(&all->mu);
+}
+
+void statement_recorder_fini(struct statement_recorder *r)
+{
+    pthread_mutex_lock(&r->all->mu); /* no reader is using the recorder under this lock */
+    for (size_t i = 0; i < STATEMENT_RECORDER_SLOTS; i++)
+        flush_locked(r, &r->slots[i], true);
+    *(r->prev != NULL ? &r->prev->next : &r->all->recorders) = r->next;
+    if (r->next != NULL)
+        r->next->prev = r->prev;
+    pthread_mutex_unlock(&r->all->mu);
+    pthread_mutex_destroy(&r->mu);
+}
+
+void statement_recorder_load(struct statement_recorder *r, struct statement_slot *slot,
+                             struct statement_key key, struct bytes text)
+{
+    struct shard *shard = shard_of(r->all, key);
+    struct statement_entry *e = pin(shard, key, NULL);
+
+    if (e == NULL)
+        e = pin(shard, key, entry_new(key, text));
+    pthread_mutex_lock(&r->mu);
+    flush_locked(r, slot, true);
+    slot->key = key;
+    slot->entry = e;
+    pthread_mutex_unlock(&r->mu);
+}
+
+/* Readers */
+
+static void flush_recorders(struct statement_stats *all)
+{
+    pthread_mutex_lock(&all->mu);
+    for (struct statement_recorder *r = all->recorders; r != NULL; r = r->next) {
+        pthread_mutex_lock(&r->mu);
+        for (size_t i = 0; i < STATEMENT_RECORDER_SLOTS; i++)
+            flush_locked(r, &r->slots[i], false);
+        pthread_mutex_unlock(&r->mu);
+    }
+    pthread_mutex_unlock(&all->mu);
+}
+
+void statement_stats_each(struct statement_stats *all,
+                          void (*fn)(void *arg, const struct statement_row *row), void *arg)
+{
+    struct statement_row other = {.text = "<other>"};
+
+    flush_recorders(all);
+    for (struct shard *shard = all->shards; shard < all->shards + SHARDS; shard++) {
+        pthread_mutex_lock(&shard->mu);
+        for (size_t i = 0; i < SHARD_CHAINS; i++)
+            for (const struct statement_entry *e = shard->chains[i]; e != NULL; e = e->next)
+                if (e->row.counts.calls > 0)
+                    fn(arg, &e->row);
+        statement_counts_merge(&other.counts, &shard->evicted);
+        pthread_mutex_unlock(&shard->mu);
+    }
+    if (other.counts.calls > 0)
+        fn(arg, &other);
+}
+
+static bool matches(struct statement_key key, struct statement_key which)
+{
+    return (which.fingerprint == 0 || which.fingerprint == key.fingerprint) &&
+           (which.database == 0 || which.database == key.database) &&
+           (which.role == 0 || which.role == key.role);
+}
+
+static void reset_chain_locked(struct shard *shard, struct statement_entry **at,
+                               struct statement_key which)
+{
+    while (*at != NULL) {
+        struct statement_entry *e = *at;
+        bool is_reset = matches(e->row.key, which);
+
+        if (is_reset)
+            e->row.counts = (struct statement_counts){0};
+        if (is_reset && e->n_pins == 0)
+            remove_locked(shard, at);
+        else
+            at = &e->next;
+    }
+}
+
+void statement_stats_reset(struct statement_stats *all, struct statement_key which)
+{
+    flush_recorders(all);
+    for (struct shard *shard = all->shards; shard < all->shards + SHARDS; shard++) {
+        pthread_mutex_lock(&shard->mu);
+        for (size_t i = 0; i < SHARD_CHAINS; i++)
+            reset_chain_locked(shard, &shard->chains[i], which);
+        if (matches((struct statement_key){0}, which))
+            shard->evicted = (struct statement_counts){0};
+        pthread_mutex_unlock(&shard->mu);
+    }
+}

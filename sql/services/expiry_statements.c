@@ -1,0 +1,232 @@
+/* The statements by which row expiry finds and deletes the rows of one table. */
+#include <stdlib.h>
+
+#include "sql/catalog/placement.h"
+#include "sql/catalog/roles.h"
+#include "sql/parse/deparse.h"
+#include "sql/services/expiry.h"
+#include "sql/types/cast.h"
+
+struct results {
+    const struct func_env *env;
+    struct arena *mem;
+    struct expiry_scan scan;
+    struct buf key; /* of the last row */
+    uint64_t n_deleted;
+};
+
+const struct index *expiry_key(const struct table *t)
+{
+    const struct index *key = table_primary_key(t);
+
+    return key != NULL && key->state == INDEX_PUBLIC ? key : NULL;
+}
+
+static const char *database_of(const struct catalog *c, const struct table *t)
+{
+    uint32_t id = catalog_home(c, catalog_object_by_id(c, t->id));
+
+    return id == CATALOG_THE_DATABASE ? CATALOG_DATABASE_NAME : catalog_object_by_id(c, id)->name;
+}
+
+static void put_table(struct buf *out, const struct table *t)
+{
+    deparse_ident(out, t->schema_name);
+    buf_put_u8(out, '.');
+    deparse_ident(out, t->name);
+}
+
+static char *copy_text(const struct buf *text, struct arena *mem)
+{
+    return arena_strndup(mem, (const char *)text->ptr, text->len);
+}
+
+const char *expiry_table_name(const struct catalog *c, const struct table *t, struct arena *mem)
+{
+    const char *database = database_of(c, t), *copy;
+    struct buf name = {0};
+
+    if (strcmp(database, CATALOG_DATABASE_NAME) != 0) {
+        deparse_ident(&name, database);
+        buf_put_u8(&name, '.');
+    }
+    put_table(&name, t);
+    copy = copy_text(&name, mem);
+    buf_fini(&name);
+    return copy;
+}
+
+static void put_key_columns(struct buf *out, const struct table *t, const char *suffix)
+{
+    const struct index *key = expiry_key(t);
+
+    for (size_t i = 0; i < key->n_parts; i++) {
+        buf_printf(out, "%s", i > 0 ? ", " : "");
+        deparse_ident(out, t->columns[key->parts[i].column].name);
+        buf_printf(out, "%s", suffix);
+    }
+}
+
+/* The arithmetic and the cast are on the side of now(), so no value of the column can overflow. */
+static void put_is_due(struct buf *out, const struct table *t)
+{
+    const struct column *column = &t->columns[table_column_of_id(t, t->ttl_column)];
+
+    deparse_ident(out, column->name);
+    buf_printf(out, " <= (pg_catalog.now() - interval '%lld microseconds')::%s",
+               (long long)t->ttl_us, type_called(column->type).s);
+}
+
+static bool take_row(void *arg, const struct datum *values, size_t n)
+{
+    struct results *r = arg;
+    struct arena_mark mark = arena_mark(r->mem);
+
+    buf_reset(&r->key);
+    for (size_t i = 0; i + 1 < n; i++) {
+        struct bytes text = datum_output(&values[i], r->env, r->mem);
+
+        buf_printf(&r->key, "%s", i > 0 ? ", " : "(");
+        deparse_literal(&r->key, &(struct datum){.type = TYPE_UNKNOWN, .s = text});
+    }
+    buf_put_u8(&r->key, ')');
+    arena_cut(r->mem, &mark);
+    r->scan.n_rows++;
+    if (datum_is_true(&values[n - 1]))
+        r->scan.due[r->scan.n_due++] = copy_text(&r->key, r->mem);
+    return true;
+}
+
+static void take_tag(void *arg, const char *tag)
+{
+    static const char deleted[] = "DELETE ";
+    struct results *r = arg;
+
+    if (strncmp(tag, deleted, strlen(deleted)) == 0)
+        r->n_deleted = strtoull(tag + strlen(deleted), NULL, 10);
+}
+
+static void ignore_notice(void *arg, const struct err *note, const char *severity)
+{
+    (void)arg;
+    (void)note;
+    (void)severity;
+}
+
+/* Frees `sql`. Errors are stored in the job's row, so they must respect the table's residency. */
+static enum status run(struct expiry_session *e, struct buf *sql, struct results *r,
+                       struct err *err)
+{
+    const struct sql_sink sink = {
+        .arg = r, .row = take_row, .complete = take_tag, .notice = ignore_notice};
+    enum status st;
+
+    buf_put_u8(sql, '\0');
+    st = session_run(e->session, (const char *)sql->ptr, &sink, err);
+    buf_fini(sql);
+    place_hide_values(e->catalog, e->table->id, st, err);
+    return st;
+}
+
+enum status expiry_open(struct expiry_session *e, struct sql_database *db,
+                        struct expiry_timeouts timeouts, struct err *err)
+{
+    const struct session_options opts = {.user = roles_name(e->catalog, NULL, CATALOG_SUPERUSER),
+                                         .application_name = EXPIRY_JOB_KIND,
+                                         .database = database_of(e->catalog, e->table)};
+    /* Keys make a round trip through text, whatever the database's own settings are. */
+    const char *const settings[][2] = {{"statement_timeout", timeouts.statement},
+                                       {"lock_timeout", timeouts.lock},
+                                       {"client_encoding", "UTF8"},
+                                       {"DateStyle", "ISO"},
+                                       {"extra_float_digits", "1"}};
+    enum status st;
+
+    TRY(session_open(db, &opts, &e->session, err));
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
+        TRY(session_set(e->session, settings[i][0], settings[i][1], err));
+    /* The statements are the first superuser's, and whatever they call runs as the owner. */
+    e->owner = roles_owner_of(e->catalog, e->table, &e->session->who.shown);
+    e->owner.session = e->owner.current;
+    e->session->who.job_owner = e->owner.role;
+    e->session->env.user = &e->owner;
+out:
+    return st;
+}
+
+void expiry_close(struct expiry_session *e)
+{
+    if (e->session != NULL)
+        session_close(e->session);
+    e->session = NULL;
+}
+
+enum status expiry_scan(struct expiry_session *e, const struct expiry_window *window,
+                        struct arena *mem, struct expiry_scan *out, struct err *err)
+{
+    struct results r = {.env = session_env(e->session), .mem = mem};
+    struct buf sql = {0};
+    enum status st;
+
+    r.scan.due = arena_alloc(mem, window->n_rows * sizeof *r.scan.due);
+    buf_printf(&sql, "SELECT ");
+    put_key_columns(&sql, e->table, "");
+    buf_printf(&sql, ", ");
+    put_is_due(&sql, e->table);
+    buf_printf(&sql, " FROM ");
+    put_table(&sql, e->table);
+    if (window->after[0] != '\0') {
+        buf_printf(&sql, " WHERE (");
+        put_key_columns(&sql, e->table, "");
+        buf_printf(&sql, ") %c %s", window->backward ? '<' : '>', window->after);
+    }
+    buf_printf(&sql, " ORDER BY ");
+    put_key_columns(&sql, e->table, window->backward ? " DESC" : "");
+    buf_printf(&sql, " LIMIT %zu", window->n_rows);
+    st = run(e, &sql, &r, err);
+    if (st == ST_OK) {
+        *out = r.scan;
+        out->last = r.key.len == 0 ? "" : copy_text(&r.key, mem);
+    }
+    buf_fini(&r.key);
+    return st;
+}
+
+enum status expiry_delete(struct expiry_session *e, const char *const *keys, size_t n,
+                          uint64_t *io_deleted, struct err *err)
+{
+    struct results r = {0};
+    struct buf sql = {0};
+    enum status st;
+
+    buf_printf(&sql, "DELETE FROM ");
+    put_table(&sql, e->table);
+    buf_printf(&sql, " WHERE (");
+    put_key_columns(&sql, e->table, "");
+    buf_printf(&sql, ") IN (");
+    for (size_t i = 0; i < n; i++)
+        buf_printf(&sql, "%s%s", i > 0 ? ", " : "", keys[i]);
+    buf_printf(&sql, ") AND ");
+    put_is_due(&sql, e->table); /* a row may have been given more time since the scan */
+    st = run(e, &sql, &r, err);
+    if (st == ST_OK)
+        *io_deleted += r.n_deleted;
+    return st;
+}
+
+void expiry_log_failure(struct sql_database *db, const struct catalog *c, const struct table *t,
+                        const struct err *why)
+{
+    /* A row that is referenced or locked is expected to stay for a while. */
+    bool expected = strcmp(why->sqlstate, SQLSTATE_FOREIGN_KEY_VIOLATION) == 0 ||
+                    strcmp(why->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0;
+    /* The message of a data exception may quote a value, which must not reach the log. */
+    bool quotes_value = strncmp(why->sqlstate, "22", 2) == 0;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    log_event(db->opts.log, expected ? LOG_INFO : LOG_WARN, "expiry.failed",
+              "table=\"%s\" sqlstate=%s error=\"%s\"", expiry_table_name(c, t, &mem), why->sqlstate,
+              quotes_value ? sqlstate_name(why->sqlstate) : why->msg);
+    arena_fini(&mem);
+}

@@ -1,0 +1,26 @@
+/*
+ * monitoring.h - what a node's monitor and HTTP port need from SQL without a session. Thread: any.
+ */
+#ifndef MRD_SQL_SERVICES_MONITORING_H
+#define MRD_SQL_SERVICES_MONITORING_H
+
+#include "sql/session/session.h"
+
+/* Takes a schema lease, which also refreshes the catalog that sql_login_cached() uses. Sets
+ * *out_restoring if the cluster is being restored and admits only superusers. */
+enum status sql_confirm_catalog(struct sql_database *db, const struct txn_patience *how,
+                                bool *out_restoring, struct err *err) MRD_CHECKED;
+
+/* Like sql_login(), but from the last catalog that this node has seen, without waiting. Sets
+ * *out_monitor if the role has the privileges of pg_monitor. Returns false without a catalog. */
+bool sql_login_cached(struct sql_database *db, const char *user, struct sql_login *out,
+                      bool *out_monitor);
+
+/* Returns the name of the user table that a key belongs to, in mem, or NULL. */
+const char *sql_table_of_key(struct sql_database *db, struct bytes key,
+                             const struct txn_patience *how, struct arena *mem);
+
+/* Returns the id of the session that runs a transaction, or 0. It may ask another node. */
+uint32_t sql_session_of_txn(struct sql_database *db, struct txn_id txn);
+
+#endif

@@ -1,0 +1,353 @@
+#include "sql/services/quota/quotas.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/admission.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "sql/catalog/roles.h"
+#include "sql/services/quota/quotas_int.h"
+
+enum {
+    CPU_BURST_MS = 500, /* an idle tenant saves its share of so much time */
+    CPU_WAIT_MAX_S = 5  /* a statement that would have to wait longer is refused */
+};
+
+struct quotas *quotas_new(struct txn_space *space, struct catalog_cache *cache,
+                          const struct activity_peers *peers, struct metrics *metrics)
+{
+    struct quotas *q = xcalloc(1, sizeof *q);
+
+    *q = (struct quotas){.space = space,
+                         .cache = cache,
+                         .peers = peers,
+                         .n_cpus = admission_count_cpus(),
+                         .round_mono = mono_now()};
+    pthread_mutex_init(&q->mu, NULL);
+    if (metrics != NULL)
+        q->m_refusals = metrics_counter(metrics, "meridian_quota_refusals_total",
+                                        "Statements and connections refused because of a quota.");
+    return q;
+}
+
+static void tenant_free(struct tenant *t)
+{
+    ASSERT(t->use.connections == 0);
+    pthread_mutex_destroy(&t->mu);
+    free(t);
+}
+
+void quotas_free(struct quotas *q)
+{
+    if (q == NULL)
+        return;
+    for (size_t i = 0; i < q->tenants.n; i++)
+        tenant_free(q->tenants.items[i]);
+    ARRAY_FINI(&q->tenants);
+    pthread_mutex_destroy(&q->mu);
+    free(q);
+}
+
+/* Tenants and their limits */
+
+struct tenant *quotas_find_locked(const struct quotas *q, uint32_t id)
+{
+    for (size_t i = 0; i < q->tenants.n; i++)
+        if (q->tenants.items[i]->id == id)
+            return q->tenants.items[i];
+    return NULL;
+}
+
+static struct tenant *find_or_add_locked(struct quotas *q, uint32_t id)
+{
+    struct tenant *t = quotas_find_locked(q, id);
+
+    if (t != NULL)
+        return t;
+    t = *ARRAY_PUSH(&q->tenants) = xcalloc(1, sizeof *t);
+    t->id = id;
+    for (int kind = 0; kind < QUOTA_KINDS; kind++)
+        t->limits[kind] = QUOTA_UNLIMITED;
+    pthread_mutex_init(&t->mu, NULL);
+    return t;
+}
+
+bool tenant_is_limited(const struct tenant *t)
+{
+    for (int kind = 0; kind < QUOTA_KINDS; kind++)
+        if (t->limits[kind] != QUOTA_UNLIMITED)
+            return true;
+    return false;
+}
+
+struct catalog_limit {
+    uint32_t tenant;
+    enum quota_kind kind;
+    int64_t value;
+};
+
+/* An older release may have stored an invalid value, which is ignored. */
+static bool read_limit(const struct object *o, struct catalog_limit *out)
+{
+    size_t prefix = strlen(SETTING_PLAIN);
+
+    if (o->kind != OBJECT_SETTING || strncmp(o->name, SETTING_PLAIN, prefix) != 0)
+        return false;
+    *out = (struct catalog_limit){o->schema, quota_kind_of(o->name + prefix), 0};
+    return out->kind != QUOTA_KINDS &&
+           quota_parse(out->kind, o->comment, &out->value, NULL) == ST_OK;
+}
+
+static void set_limits(struct tenant *t, const struct catalog *c,
+                       const struct catalog_limit *limits, size_t n)
+{
+    const struct object *role = roles_by_id(c, t->id), *o = catalog_object_by_id(c, t->id);
+    int64_t values[QUOTA_KINDS];
+
+    for (int kind = 0; kind < QUOTA_KINDS; kind++)
+        values[kind] = QUOTA_UNLIMITED;
+    for (size_t i = 0; i < n; i++)
+        if (limits[i].tenant == t->id)
+            values[limits[i].kind] = limits[i].value;
+    pthread_mutex_lock(&t->mu);
+    t->is_role = role != NULL;
+    o = role != NULL ? role : o;
+    (void)snprintf(t->name, sizeof t->name, "%s", o != NULL ? o->name : CATALOG_DATABASE_NAME);
+    if (values[QUOTA_STATEMENTS] != t->limits[QUOTA_STATEMENTS])
+        t->tokens = t->allowance = (double)values[QUOTA_STATEMENTS];
+    if (values[QUOTA_CPU] != t->limits[QUOTA_CPU])
+        t->cpu_paid_mono = 0;
+    t->was_written |= values[QUOTA_STORAGE] != t->limits[QUOTA_STORAGE];
+    for (int kind = 0; kind < QUOTA_KINDS; kind++)
+        t->limits[kind] = values[kind];
+    pthread_mutex_unlock(&t->mu);
+}
+
+static void load_locked(struct quotas *q, const struct catalog *c)
+{
+    struct {
+        ARRAY_OF(struct catalog_limit)
+    } limits = {0};
+    struct catalog_limit limit;
+
+    for (size_t i = 0; i < c->n_objects; i++) {
+        if (read_limit(&c->objects[i], &limit)) {
+            *ARRAY_PUSH(&limits) = limit;
+            (void)find_or_add_locked(q, limit.tenant); /* it is updated below */
+        }
+    }
+    for (size_t i = q->tenants.n; i-- > 0;) {
+        struct tenant *t = q->tenants.items[i];
+
+        set_limits(t, c, limits.items, limits.n);
+        if (!tenant_is_limited(t) && t->use.connections == 0) {
+            ARRAY_REMOVE(&q->tenants, i);
+            tenant_free(t);
+        }
+    }
+    q->any_limit = limits.n > 0;
+    q->catalog_from = c->from;
+    ARRAY_FINI(&limits);
+}
+
+void quotas_refresh(struct quotas *q)
+{
+    struct catalog *c = catalog_cache_last(q->cache);
+
+    pthread_mutex_lock(&q->mu);
+    if (c != NULL && c->from > q->catalog_from)
+        load_locked(q, c);
+    pthread_mutex_unlock(&q->mu);
+    catalog_unref(c);
+}
+
+/* Sessions */
+
+static enum status refuse_locked(struct quotas *q, struct tenant *t, enum quota_kind kind,
+                                 struct err *err)
+{
+    static const char *const advice[QUOTA_KINDS] = {
+        "Run fewer statements at once", "Retry after a pause", "Delete rows or drop tables",
+        "Close other connections"};
+
+    t->use.refusals[kind]++;
+    if (q->m_refusals != NULL)
+        metric_add(q->m_refusals, 1);
+    (void)err_set(err, ST_REJECT,
+                  kind == QUOTA_CONNECTIONS ? SQLSTATE_TOO_MANY_CONNECTIONS
+                                            : SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+                  "%s \"%s\" exceeds its quota: %s = %" PRId64, t->is_role ? "role" : "database",
+                  t->name, quota_name(kind), (int64_t)t->limits[kind]);
+    if (err != NULL && kind == QUOTA_STORAGE)
+        (void)err_detail(err, "Its tables hold %" PRId64 " bytes.", t->stored_bytes);
+    return err == NULL
+               ? ST_REJECT
+               : err_hint(err, "%s, or ask a superuser to raise the quota. See SHOW QUOTAS.",
+                          advice[kind]);
+}
+
+/* The connection is counted before the other nodes are asked. So of two that arrive at once, at
+ * least one sees the other. */
+static enum status connect_to(struct quotas *q, uint32_t id, struct tenant **out, struct err *err)
+{
+    struct tenant *t;
+    enum status st = ST_OK;
+    int64_t n, limit;
+
+    pthread_mutex_lock(&q->mu);
+    t = *out = find_or_add_locked(q, id);
+    pthread_mutex_lock(&t->mu);
+    n = ++t->use.connections;
+    pthread_mutex_unlock(&t->mu);
+    pthread_mutex_unlock(&q->mu);
+    limit = t->limits[QUOTA_CONNECTIONS];
+    if (limit != QUOTA_UNLIMITED && (n > limit || n + quotas_remote_connections(q, id) > limit)) {
+        pthread_mutex_lock(&t->mu);
+        st = refuse_locked(q, t, QUOTA_CONNECTIONS, err);
+        pthread_mutex_unlock(&t->mu);
+    }
+    return st;
+}
+
+enum status tenancy_open(struct tenancy *t, struct quotas *q, uint32_t role, uint32_t database,
+                         struct err *err)
+{
+    enum status st;
+
+    *t = (struct tenancy){.quotas = q, .any_limit = &q->any_limit};
+    quotas_refresh(q);
+    TRY(connect_to(q, role, &t->tenants[0], err));
+    TRY(connect_to(q, database, &t->tenants[1], err));
+out:
+    if (st != ST_OK)
+        tenancy_close(t);
+    return st;
+}
+
+void tenancy_close(struct tenancy *t)
+{
+    if (t->cpu_ns != 0)
+        tenancy_charge_cpu(t); /* for its last statement */
+    for (size_t i = 0; i < 2 && t->tenants[i] != NULL; i++) {
+        pthread_mutex_lock(&t->quotas->mu); /* load_locked() reads the count under this lock */
+        pthread_mutex_lock(&t->tenants[i]->mu);
+        t->tenants[i]->use.connections--;
+        pthread_mutex_unlock(&t->tenants[i]->mu);
+        pthread_mutex_unlock(&t->quotas->mu);
+    }
+    *t = (struct tenancy){0};
+}
+
+bool tenancy_limits_cpu(const struct tenancy *t)
+{
+    return tenancy_may_be_limited(t) && (t->tenants[0]->limits[QUOTA_CPU] != QUOTA_UNLIMITED ||
+                                         t->tenants[1]->limits[QUOTA_CPU] != QUOTA_UNLIMITED);
+}
+
+/* A token bucket that holds one second of this node's allowance. */
+static enum status count_statement(struct quotas *q, struct tenant *t, struct err *err)
+{
+    enum status st = ST_OK;
+    int64_t now;
+
+    pthread_mutex_lock(&t->mu);
+    now = mono_now();
+    t->tokens = fmin(t->tokens + t->allowance * (double)(now - t->refilled_mono) / NS_PER_S,
+                     fmax(t->allowance, 1));
+    t->refilled_mono = now;
+    t->n_requests++;
+    if (t->tokens >= 1) {
+        t->tokens--;
+        t->n_statements++;
+    } else if (t->limits[QUOTA_STATEMENTS] != QUOTA_UNLIMITED) {
+        st = refuse_locked(q, t, QUOTA_STATEMENTS, err);
+    }
+    pthread_mutex_unlock(&t->mu);
+    return st;
+}
+
+enum status tenancy_admit(struct tenancy *t, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < 2; i++)
+        if (t->tenants[i]->limits[QUOTA_STATEMENTS] != QUOTA_UNLIMITED)
+            TRY(count_statement(t->quotas, t->tenants[i], err));
+    tenancy_charge_cpu(t);
+    if (t->resume_mono != 0 && t->resume_mono - mono_now() > CPU_WAIT_MAX_S * (int64_t)NS_PER_S) {
+        pthread_mutex_lock(&t->throttled_by->mu);
+        st = refuse_locked(t->quotas, t->throttled_by, QUOTA_CPU, err);
+        pthread_mutex_unlock(&t->throttled_by->mu);
+    }
+out:
+    return st;
+}
+
+/* Virtual scheduling: each charge moves the tenant's clock ahead by the time that its share needs
+ * to earn it. A session waits for its own charge only, so sessions resume one after another. */
+static void charge(struct tenancy *session, struct tenant *t, int64_t cpu_ns, int64_t now)
+{
+    int64_t percent = t->limits[QUOTA_CPU], earliest = now - CPU_BURST_MS * (int64_t)NS_PER_MS;
+
+    if (percent == QUOTA_UNLIMITED)
+        return;
+    pthread_mutex_lock(&t->mu);
+    t->cpu_ns += cpu_ns;
+    if (t->cpu_paid_mono < earliest)
+        t->cpu_paid_mono = earliest;
+    t->cpu_paid_mono += cpu_ns * 100 / (percent * session->quotas->n_cpus);
+    if (t->cpu_paid_mono > session->resume_mono) {
+        session->resume_mono = t->cpu_paid_mono;
+        session->throttled_by = t;
+    }
+    pthread_mutex_unlock(&t->mu);
+}
+
+void tenancy_charge_cpu(struct tenancy *t)
+{
+    int64_t before = t->cpu_ns, now;
+
+    t->resume_mono = t->cpu_ns = 0;
+    if (!tenancy_limits_cpu(t))
+        return;
+    t->cpu_ns = thread_cpu_ns();
+    now = mono_now();
+    for (size_t i = 0; i < 2; i++)
+        charge(t, t->tenants[i], before != 0 && t->cpu_ns > before ? t->cpu_ns - before : 0, now);
+}
+
+static enum status check_storage(struct quotas *q, struct tenant *t, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (t == NULL || t->limits[QUOTA_STORAGE] == QUOTA_UNLIMITED)
+        return ST_OK;
+    pthread_mutex_lock(&t->mu);
+    t->was_written = true;
+    if (tenant_is_full_locked(t))
+        st = refuse_locked(q, t, QUOTA_STORAGE, err);
+    pthread_mutex_unlock(&t->mu);
+    return st;
+}
+
+bool tenant_is_full_locked(const struct tenant *t)
+{
+    return t->limits[QUOTA_STORAGE] != QUOTA_UNLIMITED &&
+           t->stored_bytes > t->limits[QUOTA_STORAGE];
+}
+
+enum status tenancy_check_storage(struct tenancy *t, uint32_t owner, struct err *err)
+{
+    struct quotas *q = t->quotas;
+    enum status st = check_storage(q, t->tenants[1], err);
+
+    if (st != ST_OK || owner == t->tenants[0]->id)
+        return st == ST_OK ? check_storage(q, t->tenants[0], err) : st;
+    pthread_mutex_lock(&q->mu);
+    st = check_storage(q, quotas_find_locked(q, owner), err);
+    pthread_mutex_unlock(&q->mu);
+    return st;
+}

@@ -1,0 +1,84 @@
+/*
+ * quotas.h - the limits of roles and databases ("tenants"), and their use on this node.
+ *
+ * Limits come from the catalog. Once a second the nodes exchange their use, and each derives its
+ * share of the statement rate from that, so a statement sends no message. A node that does not
+ * answer counts as unused.
+ *
+ * Threads: any; quotas_round() by one thread. Lock order: the list of tenants, then a tenant.
+ */
+#ifndef MRD_SQL_QUOTAS_H
+#define MRD_SQL_QUOTAS_H
+
+#include <stdatomic.h>
+
+#include "base/array.h"
+#include "base/rpc.h"
+#include "sql/catalog/catalog.h"
+#include "sql/services/quota/quota_setting.h"
+#include "txn/txn.h"
+
+struct activity_peers; /* sql/services/activity/activity.h */
+struct quotas;
+struct tenant;
+
+/* All are borrowed. peers and metrics may be NULL. */
+struct quotas *quotas_new(struct txn_space *space, struct catalog_cache *cache,
+                          const struct activity_peers *peers, struct metrics *metrics);
+void quotas_free(struct quotas *q); /* no session is left; NULL is fine */
+/* Takes the limits from the newest catalog that the node has, if that has changed. */
+void quotas_refresh(struct quotas *q);
+/* Exchanges use with the other nodes, and measures storage. Returns how long to pause, in ns. */
+int64_t quotas_round(struct quotas *q, const bool *stop);
+/* Answers another node. Returns false if the question is of another kind. */
+bool quotas_serve(struct quotas *q, struct bytes question, struct buf *out);
+
+/* A session's tenants. Zeroed memory is a session that is exempt. Owner: the session. */
+struct tenancy {
+    struct quotas *quotas;
+    struct tenant *tenants[2];     /* its role and its database */
+    const _Atomic bool *any_limit; /* some tenant of the cluster has a quota */
+    int64_t cpu_ns;                /* the thread's CPU clock at the last charge; 0: none yet */
+    int64_t resume_mono;           /* the CPU that it has used is paid for at this time */
+    struct tenant *throttled_by;
+};
+
+/* Counts a connection. Returns 53300 if the role or the database has too many in the cluster. */
+enum status tenancy_open(struct tenancy *t, struct quotas *q, uint32_t role, uint32_t database,
+                         struct err *err) MRD_CHECKED;
+void tenancy_close(struct tenancy *t);
+/* Returns false if the following calls would do nothing. */
+static inline bool tenancy_may_be_limited(const struct tenancy *t)
+{
+    return t->any_limit != NULL && atomic_load_explicit(t->any_limit, memory_order_relaxed);
+}
+bool tenancy_limits_cpu(const struct tenancy *t);
+/* Counts a statement. Returns 53400 if it exceeds a statement rate, or if the session would have to
+ * wait too long for its share of CPU. */
+enum status tenancy_admit(struct tenancy *t, struct err *err) MRD_CHECKED;
+/* Charges the CPU time that the thread has used since the last call, and sets resume_mono. */
+void tenancy_charge_cpu(struct tenancy *t);
+/* Returns 53400 if the session's database, or the role `owner`, is above its storage quota. */
+enum status tenancy_check_storage(struct tenancy *t, uint32_t owner, struct err *err) MRD_CHECKED;
+
+enum { TENANT_NAME_MAX = 64 };
+
+struct quota_row {
+    uint32_t tenant;
+    bool is_role;
+    char name[TENANT_NAME_MAX];
+    enum quota_kind kind;
+    int64_t used, limit, refusals;
+};
+struct quota_report {
+    ARRAY_OF(struct quota_row)
+    node_id silent[RPC_PEERS_MAX]; /* nodes whose use is missing */
+    size_t n_silent;
+};
+/* Reports the use of all nodes, and measures storage, for the tenants that `wants` accepts. The
+ * caller frees the report with ARRAY_FINI, also after an error. */
+enum status quotas_report(struct quotas *q, const struct txn_patience *how,
+                          bool (*wants)(const void *arg, uint32_t tenant, bool is_role),
+                          const void *arg, struct quota_report *out, struct err *err) MRD_CHECKED;
+
+#endif

@@ -1,0 +1,96 @@
+#include "sql/services/quota/relation_size.h"
+
+#include <stdlib.h>
+
+#include "base/array.h"
+#include "sql/catalog/row.h"
+#include "txn/admin/span_size.h"
+
+static void add_value(void *meter, struct bytes value)
+{
+    ((struct size_meter *)meter)->bytes += value.len;
+}
+
+/* The stored spans are measured together, which saves round trips. */
+struct spans {
+    ARRAY_OF(struct key_span)
+    struct arena mem;
+};
+
+/* Temporary tables are counted at once. */
+static void collect(struct size_meter *m, const struct table *t, size_t first, size_t end,
+                    struct spans *io)
+{
+    for (size_t i = first == 0 && t->n_levels > 0 ? 1 : first; i < end; i++) {
+        struct buf low = {0}, high = {0};
+
+        row_put_range(&low, &high, t, &t->indexes[i]);
+        if (!catalog_is_temp(t->id))
+            *ARRAY_PUSH(io) = (struct key_span){arena_copy(&io->mem, buf_bytes(&low)),
+                                                arena_copy(&io->mem, buf_bytes(&high))};
+        else if (m->local != NULL)
+            txn_local_each(m->local, buf_bytes(&low), buf_bytes(&high), add_value, m);
+        buf_fini(&low);
+        buf_fini(&high);
+    }
+}
+
+static int by_start(const void *a, const void *b)
+{
+    return bytes_cmp(((const struct key_span *)a)->start, ((const struct key_span *)b)->start);
+}
+
+static enum status measure_and_free(struct size_meter *m, struct spans *spans, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (spans->n > 0) {
+        qsort(spans->items, spans->n, sizeof *spans->items, by_start);
+        st = txn_span_size(m->space, spans->items, spans->n, &m->how, &m->bytes, err);
+    }
+    ARRAY_FINI(spans);
+    arena_fini(&spans->mem);
+    return st;
+}
+
+enum status size_of_indexes(struct size_meter *m, const struct table *t, size_t first, size_t end,
+                            struct err *err)
+{
+    struct spans spans = {0};
+
+    arena_init(&spans.mem, 0);
+    collect(m, t, first, end, &spans);
+    return measure_and_free(m, &spans, err);
+}
+
+enum status size_of_tenant(struct size_meter *m, const struct catalog *all, uint32_t id,
+                           struct err *err)
+{
+    struct spans spans = {0};
+
+    arena_init(&spans.mem, 0);
+    for (size_t i = 0; i < all->n_objects; i++) {
+        const struct object *o = &all->objects[i];
+
+        if (o->table != NULL && (o->owner == id || catalog_home(all, o) == id))
+            collect(m, o->table, 0, o->table->n_indexes, &spans);
+    }
+    return measure_and_free(m, &spans, err);
+}
+
+void size_of_descriptors(struct size_meter *m, const struct catalog *all,
+                         const struct object *database)
+{
+    struct buf row = {0};
+
+    object_encode(&row, database);
+    m->bytes += row.len;
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        if (catalog_home(all, o) != database->id)
+            continue;
+        buf_reset(&row);
+        object_encode(&row, o);
+        m->bytes += row.len;
+    }
+    buf_fini(&row);
+}
