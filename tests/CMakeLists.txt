@@ -95,10 +95,11 @@ foreach(floor base timesvc storage txn placement recovery sql)
   endforeach()
 endforeach()
 
-# Tests through the driver and the command line: tests/NAME.test becomes the test tcl.NAME, on real processes.
-file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.test)
+# Tests through the driver and the command line: cluster/*/NAME.test becomes the test tcl.NAME.
+file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/*/*.test)
 foreach(file ${files})
   get_filename_component(name ${file} NAME_WE)
+  set(tcl_file_${name} ${file})
   if(MRD_SANITIZE AND name STREQUAL "bench") # it only measures: the release build's
     continue()
   endif()
@@ -112,7 +113,7 @@ foreach(file ${files})
 endforeach()
 if(NOT MRD_SANITIZE)
   add_test(NAME tcl.restore_acceptance_full COMMAND ${TCLSH}
-    ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl ${CMAKE_CURRENT_SOURCE_DIR}/restore_acceptance.test)
+    ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl ${tcl_file_restore_acceptance})
   set_tests_properties(tcl.restore_acceptance_full PROPERTIES TIMEOUT 2400 LABELS "tcl" ENVIRONMENT
     "RESTORE_ACCEPTANCE=full;BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
 endif()
@@ -121,7 +122,7 @@ set(MRD_FAR_ENV "ROUND_TRIP_MS=300;IDLE_POOL=10;TCLLIBPATH=${CMAKE_BINARY_DIR}/t
 if(NOT MRD_SANITIZE)
   foreach(name sql constraints objects bystanders)
     add_test(NAME tcl.${name}.far COMMAND ${TCLSH} ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl
-      ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test)
+      ${tcl_file_${name}})
     set_tests_properties(tcl.${name}.far PROPERTIES TIMEOUT 2400 LABELS "tcl" COST 100
       ENVIRONMENT "${MRD_FAR_ENV};BIN=${CMAKE_BINARY_DIR}/tools")
   endforeach()

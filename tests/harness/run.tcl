@@ -5,6 +5,7 @@
 package require tcltest 2.5
 namespace import ::tcltest::test
 set harness_dir [file dirname [file normalize [info script]]]
+set tests_dir [file dirname $harness_dir]
 source [file join $harness_dir cluster.tcl]
 
 namespace eval harness {

@@ -1,4 +1,4 @@
--- LOCK TABLE within one session. tests/catalog_tools.test has the conflicts.
+-- LOCK TABLE within one session. tests/cluster/sql/catalog_tools.test has the conflicts.
 create table lt_t (id int primary key);
 create sequence lt_s;
 lock table lt_t in exclusive mode;

@@ -1,4 +1,4 @@
-/* What sessions do, as other sessions and other nodes see it. With locks that are real it is in tests/activity.test. */
+/* What sessions do, as other sessions and other nodes see it. With locks that are real it is in tests/cluster/monitoring/activity.test. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
