@@ -9,6 +9,7 @@
 #define MRD_BASE_STATUS_H
 
 #include <stdarg.h>
+#include <stdint.h>
 
 enum status {
     ST_OK = 0,
@@ -28,6 +29,7 @@ enum status {
 struct err {
     enum status st;
     char sqlstate[6];
+    uint16_t reason;   /* the exact cause, for code that reacts to it (base/reason.h); 0 if none */
     char msg[256];     /* lower case, no full stop, names quoted */
     char detail[256];  /* may be empty */
     char hint[192];    /* what to do about it; may be empty */
