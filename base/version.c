@@ -8,7 +8,7 @@ static const char *const descriptions[FEATURE_COUNT] = {
 
 #define FEATURE(name, version, description)                                   \
     _Static_assert((version) > VERSION_OLDEST && (version) <= VERSION_LATEST, \
-                   #name " needs a gate only while an older version is supported");
+                   #name " needs a version that this binary can finalize");
 #include "base/version.def"
 #undef FEATURE
 
@@ -22,8 +22,8 @@ enum status version_require(const struct cluster_version *v, enum feature featur
                   "%s requires cluster version %u, but the cluster is at version %u",
                   descriptions[feature], feature_version(feature), atomic_load(&v->in_force));
     return err_hint(err,
-                    "Upgrade every node, then run ALTER CLUSTER SET VERSION %u. After that, the "
-                    "previous release cannot be used again.",
+                    "Upgrade every node, then run ALTER CLUSTER SET VERSION %u. After that, "
+                    "releases without that version cannot be used again.",
                     feature_version(feature));
 }
 

@@ -15,8 +15,9 @@
 
 #include "base/status.h"
 
-/* Version 1 is everything that release 0.1.0 reads and writes. */
-enum { VERSION_OLDEST = 1, VERSION_LATEST = 2 };
+/* Releases 0.1.0, 0.2.0 and 0.3.0 introduce versions 1, 2 and 3. VERSION_OLDEST never rises,
+ * because every release opens the stores of all earlier ones, finalized or not. */
+enum { VERSION_OLDEST = 1, VERSION_LATEST = 3 };
 enum { VERSION_RELEASE_MAX = 31 }; /* bytes in the name of a release */
 
 enum feature {
@@ -56,7 +57,7 @@ static inline bool version_allows(const struct cluster_version *v, enum feature 
 enum status version_require(const struct cluster_version *v, enum feature feature,
                             struct err *err) MRD_CHECKED;
 
-/* Returns the release of this binary, such as "0.2.0". */
+/* Returns the release of this binary, such as "0.3.0". */
 const char *version_release(void);
 
 #endif

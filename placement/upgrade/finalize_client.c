@@ -97,6 +97,7 @@ static enum status start_unless_started(struct txn *t, void *arg, struct err *er
     txn_frees_room(t);
     TRY(finalize_create(s->upgrade, t, s->version, &s->state.job, err));
     s->state.is_active = true;
+    s->state.target = s->version;
 out:
     return st;
 }
@@ -113,6 +114,12 @@ static enum status await_finalization(struct upgrade *u, const struct start *s,
                       "an earlier finalization, job %llu, is still being reset",
                       (unsigned long long)s->state.job);
         return err_hint(err, "SHOW JOBS says what it waits for.");
+    }
+    if (s->state.target != s->version) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "job %llu is finalizing cluster version %u", (unsigned long long)s->state.job,
+                      s->state.target);
+        return err_hint(err, "Wait for it, or abandon it with ALTER CLUSTER RESET VERSION.");
     }
     jobs_kick(u->o.jobs);
     st = job_wait(u->o.jobs, s->state.job, &wait, err);
@@ -138,16 +145,17 @@ enum status upgrade_finalize(struct upgrade *u, uint32_t version, const struct u
             u->o.space, (struct cluster_rows_txn){TXN_READ_WRITE, start_unless_started, &start},
             &limits, err));
     }
-    if (start.state.is_active && version > VERSION_OLDEST)
+    if (start.state.is_active && (version > in_force || version == start.state.target))
         return await_finalization(u, &start, how, err);
     notice(how, "the cluster is already at version %u", version);
 out:
     return st;
 }
 
-static enum status check_uncommitted(const struct finalize_state *state, struct err *err)
+static enum status check_uncommitted(const struct finalize_state *state, uint32_t target,
+                                     struct err *err)
 {
-    if (state->version < VERSION_LATEST)
+    if (state->version < target)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "cluster version %u is final and cannot be reset", state->version);
@@ -155,8 +163,9 @@ static enum status check_uncommitted(const struct finalize_state *state, struct 
 }
 
 /* Cancels the job and waits until it has ended in any way. *out is the state after that. */
-static enum status cancel_job(struct upgrade *u, uint64_t job, const struct upgrade_wait *how,
-                              struct finalize_state *out, struct err *err)
+static enum status cancel_job(struct upgrade *u, uint64_t job, uint32_t target,
+                              const struct upgrade_wait *how, struct finalize_state *out,
+                              struct err *err)
 {
     const struct txn_patience limits = {how->deadline_mono_ns, how->cancel};
     const struct job_patience ask_limits = {how->cancel, how->deadline_mono_ns, 0};
@@ -168,7 +177,7 @@ static enum status cancel_job(struct upgrade *u, uint64_t job, const struct upgr
     wait.only_watches = true;
     if (outcome == ST_OK) {
         TRY(finalize_look(u, &limits, out, err));
-        TRY(check_uncommitted(out, err));
+        TRY(check_uncommitted(out, target, err));
         outcome = job_wait(u->o.jobs, job, &wait, err);
     }
     st = finalize_look(u, &limits, out, outcome == ST_OK ? err : &ignored);
@@ -192,15 +201,16 @@ enum status upgrade_reset(struct upgrade *u, const struct upgrade_wait *how, str
 {
     const struct txn_patience limits = {how->deadline_mono_ns, how->cancel};
     struct finalize_state state;
-    uint32_t in_force;
+    uint32_t in_force, target;
     enum status st;
 
     TRY(cluster_version_refresh(u->o.space, &limits, &in_force, err));
     TRY(finalize_look(u, &limits, &state, err));
-    TRY(check_uncommitted(&state, err));
+    target = state.is_active ? state.target : VERSION_LATEST;
+    TRY(check_uncommitted(&state, target, err));
     if (state.is_active) {
-        TRY(cancel_job(u, state.job, how, &state, err));
-        TRY(check_uncommitted(&state, err));
+        TRY(cancel_job(u, state.job, target, how, &state, err));
+        TRY(check_uncommitted(&state, target, err));
     } else {
         lower_leftovers(u, state.job);
         notice(how, "no finalization is in progress");

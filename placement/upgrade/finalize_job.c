@@ -18,6 +18,15 @@ static bool has_committed(const struct job *job)
     return job->at.len > 0;
 }
 
+/* Returns the version that the job finalizes, or 0 if its arguments are damaged. */
+static uint32_t target_of(const struct job *job)
+{
+    struct rd args = rd_of(job->args);
+    uint32_t version = rd_u32(&args);
+
+    return args.bad ? 0 : version;
+}
+
 static enum status hold_at(struct upgrade *u, const char *point, struct err *err)
 {
     if (!FAULT(u->o.faults, point))
@@ -86,10 +95,9 @@ out:
 
 static enum status step(void *arg, struct job_slice *s, struct err *err)
 {
-    struct rd args = rd_of(s->job.args);
-    uint32_t version = rd_u32(&args);
+    uint32_t version = target_of(&s->job);
 
-    if (args.bad || version == 0)
+    if (version == 0)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "the arguments of job %llu are damaged", (unsigned long long)s->job.id);
     return has_committed(&s->job) ? activate(arg, s, version, err)
@@ -156,6 +164,7 @@ enum status finalize_read(struct txn *t, enum txn_lock lock, struct finalize_sta
         if (strcmp(jobs[i].kind, FINALIZE_KIND) != 0)
             continue;
         state.job = jobs[i].id;
+        state.target = target_of(&jobs[i]);
         state.is_active = !job_ended(&jobs[i]);
         state.is_cancelling = jobs[i].state == JOB_CANCELLING && !has_committed(&jobs[i]);
     }

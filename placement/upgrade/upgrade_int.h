@@ -58,7 +58,8 @@ enum status finalize_create(struct upgrade *u, struct txn *t, uint32_t version, 
 /* The version row and the newest finalization, as one transaction sees them. */
 struct finalize_state {
     uint32_t version;
-    uint64_t job; /* 0: none is remembered */
+    uint64_t job;    /* 0: none is remembered */
+    uint32_t target; /* the version that the job finalizes */
     bool is_active, is_cancelling;
 };
 enum status finalize_read(struct txn *t, enum txn_lock lock, struct finalize_state *out,

@@ -9,6 +9,7 @@ namespace eval fixture {
 proc fixture::create {release args} {
     variable root
     variable flags {}
+    variable version 1 ;# the cluster version of the stores
     proc before_stop {} {}
     proc before_kill {} {}
     proc after_start {} {}

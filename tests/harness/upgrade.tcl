@@ -2,6 +2,9 @@
 
 namespace eval upgrade {
     variable meridian $::env(BIN)/meridian/meridian
+    # The cluster version that this build introduces, and that of the release before it.
+    variable latest [lindex [exec $meridian --version] end]
+    variable previous [expr {$latest - 1}]
 }
 
 # Starts the nodes with these flags. A short lease keeps the pause after a restart short.

@@ -33,7 +33,7 @@
 extern "C" {
 #endif
 
-#define MRD_VERSION "0.2.0"
+#define MRD_VERSION "0.3.0"
 
 enum mrd_status {
     MRD_OK = 0,

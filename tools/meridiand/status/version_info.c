@@ -28,13 +28,14 @@ static const char *state_of(const struct node_version *v)
     return v->is_starting ? "starting" : "up";
 }
 
+/* The release before this one supports every version but the latest. */
 static const char *rollback_of(const struct node_version *v)
 {
     if (!v->answers)
         return NULL;
-    if (v->in_force > v->oldest)
+    if (v->in_force >= VERSION_LATEST)
         return "no";
-    return v->minimum > v->in_force ? "after RESET VERSION" : "yes";
+    return v->minimum >= VERSION_LATEST ? "after RESET VERSION" : "yes";
 }
 
 static const char *number_or_null(struct arena *mem, uint32_t n)
