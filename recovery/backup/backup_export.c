@@ -1,6 +1,7 @@
 #include "recovery/backup/backup_export.h"
 
 #include "base/array.h"
+#include "base/check.h"
 #include "base/clock.h"
 #include "recovery/backup/backup_pieces.h"
 #include "recovery/backup/backup_scope.h"
@@ -131,6 +132,7 @@ static void take_version(void *arg, const struct mvcc_exported *v)
 {
     struct exporter *x = arg;
 
+    ASSERT(v->ts <= x->request.to); /* BK4 */
     x->slice_bytes += v->key.len + v->value.len;
     if (x->has_no_entry)
         return;
@@ -152,6 +154,7 @@ static void cover(struct exporter *x, struct bytes start, struct mvcc_digest sum
 {
     struct backup_span span = {start, arena_copy(&x->mem, buf_bytes(&x->reached))};
 
+    ASSERT(backup_before_end(span.start, span.end));
     if (x->writer != NULL)
         backup_writer_cover(x->writer, span);
     else
@@ -239,6 +242,7 @@ static enum status put_piece(struct exporter *x, struct buf *out, struct err *er
     enum status st;
 
     if (x->writer == NULL) {
+        ASSERT(x->digests.n > 0);
         if (FAULT(x->b->o.faults, "digest.differs")) /* as if the replica had diverged */
             x->digests.items[0].digest.lo ^= 1;
         backup_piece_of_digests(out, x->b->o.node, x->digests.items, x->digests.n);
@@ -273,6 +277,7 @@ enum status backup_serve_export(struct backups *b, enum backup_request kind, str
         span_st = export_span(&x, x.request.spans[i], &span_err);
     if (__atomic_load_n(cancel, __ATOMIC_RELAXED))
         TRY(err_set(err, ST_RETRY, SQLSTATE_QUERY_CANCELED, "the export was interrupted"));
+    ASSERT(x.n_complete == 0 || x.advanced); /* BK7: a piece covers what is reported as done */
     buf_put_varint(out, x.n_complete);
     buf_put_bytes(out, buf_bytes(&x.reached));
     backup_error_encode(out, span_st, &span_err);

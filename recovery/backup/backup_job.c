@@ -224,6 +224,8 @@ static enum status make_plan(struct attempt *a, bool full, struct err *err)
     if (plan.from != 0 && order->digests == BACKUP_DIGESTS_DAILY)
         TRY(has_recent_digests(a, &listing, now, &digested, err));
     plan.digests = order->digests != BACKUP_DIGESTS_NEVER && !digested;
+    ASSERT(plan.from == 0 || plan.from == a->protected_ts); /* BK2 */
+    ASSERT(!full || plan.from == 0);                        /* BK1 */
     a->plan = plan;
     st = job_task_transact(a->task, save_plan, a, err);
 out:
@@ -264,6 +266,7 @@ static enum status carry_out_plan(struct attempt *a, struct backup_result *out, 
                                                   });
     enum status st;
 
+    ASSERT(a->plan.number != 0); /* BK2: planning has protected the history */
     TRY(backup_pieces_load(a->b, a->task, a->plan.number, backup_run_adopt, run, err));
     TRY(backup_run_collect(run, err));
     a->plan.publishing = true;
@@ -336,6 +339,7 @@ static enum status end(void *arg, const struct job *job, struct txn *t, struct e
     (void)decode_args(job->args, &mem, &args); /* malformed ones have failed the job */
     TRY(job_task_read_checkpoint(t, job->id, TXN_LOCK_EXCLUSIVE, &mem, &checkpoint, err));
     plan = decode_plan(checkpoint);
+    ASSERT(job_ended(job));
     cleanup.destination = args.order.destination;
     cleanup.kept_plan = plan.publishing ? plan.number : 0;
     TRY(backup_pieces_end(b, t, &cleanup, err));

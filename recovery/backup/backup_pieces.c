@@ -1,5 +1,6 @@
 #include "recovery/backup/backup_pieces.h"
 
+#include "base/check.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
 #include "recovery/format/stored_file.h"
@@ -85,6 +86,7 @@ enum status backup_piece_store(struct txn *t, const struct backup_piece_id *id, 
     struct buf key = {0};
     enum status st;
 
+    ASSERT(id->plan != 0); /* BK7: the cleanup could not keep its files */
     put_prefix(&key, id->job, id->plan);
     key_put_id(&key, id->attempt);
     key_put_id(&key, id->number);
@@ -122,6 +124,7 @@ enum status backup_pieces_load(struct backups *b, struct job_task *task, uint64_
     struct txn *t = NULL;
     enum status st;
 
+    ASSERT(plan != 0); /* it would adopt the pieces of other intervals */
     TRY(txn_begin(b->o.space, &opts, &t, err));
     TRY(open_scan(t, job_task_job(task)->id, plan, TXN_LOCK_NONE, &scan, err));
     while ((st = txn_scan_next(scan, &key, &piece, err)) == ST_OK)

@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "recovery/backup/backup_run.h"
 #include "recovery/backup/backup_schedule_row.h"
@@ -178,6 +179,7 @@ out:
 
 static void start_backup(struct scheduler *s, tstamp from, tstamp to)
 {
+    ASSERT(s->state.backup.job == 0); /* long backups run one at a time */
     s->changes.start_backup = true;
     s->changes.backup_from = from;
     s->changes.backup_to = to;
@@ -258,8 +260,10 @@ static enum status take_incremental(struct scheduler *s, tstamp from, struct err
     struct backup_result result;
     enum status st;
 
+    ASSERT(from != 0);
     TRY(backup_run_collect(run, err));
     TRY(backup_run_publish(run, &result, err));
+    ASSERT(result.to == s->now); /* BK2: the end is what gets protected */
     s->state.backed_up_to = s->changes.protect = result.to;
 out:
     if (st != ST_OK)

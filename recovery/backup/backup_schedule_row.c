@@ -1,6 +1,7 @@
 /* Encodes schedules, and creates, lists and drops their jobs. backup_schedule.c runs them. */
 #include "recovery/backup/backup_schedule_row.h"
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "recovery/backup/backups_int.h"
 
@@ -31,6 +32,7 @@ enum status backup_schedule_decode(struct bytes args, struct arena *mem,
 
 static void encode_child(struct buf *out, struct schedule_child child, const char *error)
 {
+    ASSERT(strlen(error) < SCHEDULE_ERROR_MAX); /* or the state could not be read back */
     buf_put_varint(out, child.job);
     buf_put_u64(out, (uint64_t)child.started);
     buf_put_bytes(out, bytes_str(error));

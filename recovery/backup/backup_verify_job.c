@@ -1,6 +1,7 @@
 /* The job behind VERIFY BACKUP. The files of a regional entry are read by a node of that region. */
 #include <stdio.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "recovery/backup/backup_survey.h"
 #include "recovery/backup/backups_int.h"
@@ -130,6 +131,7 @@ static enum status verify_region(struct backups *b, const struct backup_folder *
     enum status st;
 
     arena_init(&mem, 0);
+    ASSERT(region[0] != '\0'); /* BK8: any node may read the home entry */
     TRY(find_node_in(b, folder, region, &mem, &node, err));
     buf_put_u8(&request, BACKUP_REQUEST_VERIFY);
     encode_chain(&request, folder, io->t);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "recovery/format/manifest_int.h"
 #include "recovery/format/verification_mark.h"
@@ -127,6 +128,7 @@ static void find_intervals(struct backup_listing *l, struct arena *mem)
             continue;
         while ((link = next_link(l, interval.to, &next)) != NULL)
             interval.to = link->to;
+        ASSERT(interval.from <= interval.to);
         l->intervals[l->n_intervals++] = interval;
     }
 }
@@ -191,6 +193,8 @@ static tstamp extend(const struct backup_listing *l, tstamp at, tstamp to, struc
     size_t next = 0;
 
     while (at < to && (link = next_link(l, at, &next)) != NULL) {
+        ASSERT(link->from <= at && at < link->to); /* BF5 */
+        ASSERT(c->n_entries < l->n_entries);
         c->entries[c->n_entries++] = link;
         at = link->to;
     }

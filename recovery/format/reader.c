@@ -22,6 +22,7 @@ static int by_dead_start(const void *a, const void *b)
 
 static bool fits_after(const struct reader_lane *lane, const struct reader_piece *piece)
 {
+    ASSERT(lane->n > 0);
     return !backup_before_end(piece->span.start, lane->items[lane->n - 1].span.end);
 }
 
@@ -190,7 +191,9 @@ enum status backup_reader_open_latest(const struct backup_folder *folder,
         const struct backup_entry *e = &listing.entries[i];
 
         if (e->kind == BACKUP_LATEST && e->from <= consistent && e->to >= consistent) {
-            chain.entries[chain.n_entries++] = e; /* a chain has room for the whole listing */
+            ASSERT(chain.n_entries <
+                   listing.n_entries); /* a chain has room for the whole listing */
+            chain.entries[chain.n_entries++] = e;
             chain.to = e->to;
         }
     }

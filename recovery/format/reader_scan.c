@@ -253,6 +253,9 @@ enum status backup_scan_next(struct backup_scan *scan, struct backup_record *out
         const struct cursor *top = heap_top(&scan->heap);
         bool same_key = bytes_eq(top->record.key, buf_bytes(&scan->last_key));
 
+        ASSERT(top->record.ts > top->lane->after); /* BF5 */
+        ASSERT(top->record.ts <= scan->o.t);
+        DCHECK(backup_before_end(top->record.key, scan->o.span.end)); /* BF3 */
         /* Files of one backup may hold the same version twice. */
         if (same_key && (scan->o.mode != BACKUP_SCAN_ALL || top->record.ts >= scan->last_ts))
             continue;

@@ -77,6 +77,7 @@ static enum status end_job(void *arg, const struct job *job, struct txn *t, stru
     enum status st;
 
     TRY(read_last(t, TXN_LOCK_EXCLUSIVE, &last, err));
+    ASSERT(job_ended(job));
     last.ended = txn_id_of(t).start;
     if (job->state == JOB_DONE)
         last.completed = last.ended;

@@ -265,6 +265,9 @@ static enum status repair(struct run *r, const struct comparison *c, struct repa
     enum status st;
     int tries = 0;
 
+    ASSERT(is_in_majority(c, what.source)); /* C3 */
+    ASSERT(!is_in_majority(c, what.wrong)); /* C3 */
+    ASSERT(r->n_repairs < REPAIRS_MAX);
     TRY(members_lead(g, what.source, &wait, err));
     TRY(ask(r, what.wrong, &rq, &answer, err)); /* C4 */
     rq.verb = SCRUB_DISCARD;
@@ -315,6 +318,7 @@ static void note_unresolved(struct run *r, group_id tablet)
 
 static void advance(struct run *r, const struct comparison *c)
 {
+    ASSERT(c->n != 1); /* one replica has nothing to be compared with */
     r->summary.n_tablets += bytes_eq(c->end, c->tablet.end);
     r->summary.n_rows += c->n > 0 ? c->replicas[0].digest.n_rows : 0;
     r->summary.n_bytes += c->n_bytes;

@@ -129,6 +129,7 @@ static void *serve_all(void *arg)
             st = err_set(&err, ST_RETRY, SQLSTATE_ADMIN_SHUTDOWN, "it is stopping");
         encode_answer(&reply, &answer);
         pthread_mutex_lock(&sv->mu);
+        ASSERT(sv->busy);
         sv->busy = false; /* before the reply, which the next request follows at once */
         pthread_mutex_unlock(&sv->mu);
         rpc_reply(sv->scrub->o.rpc, token, st, buf_bytes(&reply), &err);
@@ -216,6 +217,7 @@ static void on_reply(void *arg, enum status st, struct bytes reply, const struct
     struct call *c = arg;
 
     pthread_mutex_lock(&c->mu);
+    ASSERT(!c->done);
     c->done = true;
     c->st = st;
     if (st == ST_OK)

@@ -2,6 +2,7 @@
  * START_REPLICATION: sends a slot's messages and keepalives, and stores what the client confirms.
  * It decodes no faster than the client reads.
  */
+#include "base/check.h"
 #include "base/clock.h"
 #include "sql/changes/copy_both.h"
 #include "sql/changes/replication/pgoutput.h"
@@ -118,6 +119,7 @@ static void note_progress(struct sender *x)
     struct slot_row *row = &x->slot->row;
 
     row->sent = decoder_position(x->decoder);
+    ASSERT(x->to_confirm <= row->sent);                                         /* LR3 */
     if (row->confirmed >= x->to_confirm || SQL_MUTATED(slot_skips_unconfirmed)) /* LR7 */
         row->quiet = row->sent;
 }

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/keycodec.h"
 #include "placement/upgrade/cluster_rows.h"
@@ -169,6 +170,7 @@ static enum status read_condition(struct request *r, const struct expr *where, s
     r->values = arena_zalloc(&r->mem, pk->n_parts * sizeof *r->values);
     for (size_t i = 0; i < n; i++)
         TRY(take_equality(r, where->kind == EXPR_AND ? where->list.items[i] : where, err));
+    ASSERT(n <= pk->n_parts); /* each condition has taken a part of its own */
     for (size_t i = 0; i < n; i++) {
         const struct column *c = &t->columns[pk->parts[i].column];
         struct datum v;

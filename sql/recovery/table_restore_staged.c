@@ -3,6 +3,7 @@
  * the rows, validates the foreign keys that need it, and publishes everything in one transaction.
  */
 #include "base/array.h"
+#include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
@@ -311,6 +312,7 @@ static enum status load_table(const struct staged *g, const struct object *from,
     uint64_t n_rows;
     enum status st;
 
+    ASSERT(from->id >= run->table); /* the checkpoint never goes back */
     run->table = from->id;
     TRY(await_residency(g, from->id, &o.to, err));
     TRY(restore_load(&o, &n_rows, err));

@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/services/expiry.h"
@@ -248,6 +249,7 @@ static enum status delete_due(const struct expiry *x, struct progress *p, struct
 
         if (mono_now() >= until || __atomic_load_n(x->slice->stop, __ATOMIC_RELAXED))
             return ST_NOTFOUND;
+        ASSERT(done + n <= scan->n_due);
         st = expiry_delete(e, scan->due + done, n, &x->slice->job.n_done, err);
         if (st != ST_OK && st != ST_REJECT)
             return st;
@@ -439,6 +441,7 @@ static void run_slice(struct expiry *x)
     if (due <= soon && slow_rows_have_head_start(x->db->slow_rows)) {
         due = now_of(x) + HEAD_START_POLL_MS * (int64_t)NS_PER_MS;
     } else if (due <= soon) {
+        ASSERT(p != NULL);
         take_turn(x, p);
         (void)next_table(x, &due);
     }

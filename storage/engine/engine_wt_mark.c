@@ -100,6 +100,7 @@ static bool write_locked(struct log_mark *m)
                             .offset = htole64(m->position.offset)};
 
     s.checksum = htole32(checksum_of(&s));
+    ASSERT(m->fd >= 0);
     m->is_dirty = true;
     if (m->mapped == NULL)
         return pwrite(m->fd, &s, sizeof s, 0) == sizeof s;
@@ -225,6 +226,7 @@ uint32_t log_mark_directory_sync_begin(struct log_mark *m)
 void log_mark_directory_sync_end(struct log_mark *m, uint32_t renamed)
 {
     pthread_mutex_lock(&m->mu);
+    ASSERT(renamed <= m->renamed); /* E8 */
     if (renamed > m->named)
         m->named = renamed;
     pthread_mutex_unlock(&m->mu);
@@ -283,6 +285,7 @@ void log_mark_file_sync_end(struct log_mark *m, struct log_progress *p, uint64_t
     struct log_position reached = {p->file, written};
 
     pthread_mutex_lock(&m->mu);
+    DCHECK(written <= p->written); /* E8: the mark never passes a gap */
     if (written > p->synced)
         p->synced = written;
     if (written > 0 && p->file == m->current && p->file <= m->named &&

@@ -38,6 +38,7 @@ static enum status gather(struct group *g, slot_no from, struct bytes **out, siz
         bytes += payload.len;
         payloads[n++] = payload;
     }
+    ASSERT(n > 0);
     *out = payloads;
     *out_n = n;
 out:
@@ -117,6 +118,7 @@ static enum status bear(struct group *g, group_id number, struct err *err)
         TRY(group_take_installed(child, err));
         store_place_group(g->store, child);
     }
+    ASSERT(child != NULL);
     child->split_from = first.parent;
     child->split_slot = first.born;
     if (g->up_term != 0)
@@ -272,6 +274,7 @@ bool group_next_batch(struct group *g, struct arena *mem, struct tablet_batch *o
 
     if (atomic_load(&g->over) || !may_apply(g))
         return false;
+    DCHECK(from <= g->view.apply);
     most = g->view.apply - from < GROUP_APPLY_SLOTS ? g->view.apply - from + 1 : GROUP_APPLY_SLOTS;
     payloads = arena_alloc(mem, most * sizeof *payloads);
     for (size_t bytes = 0; n < most && bytes < GROUP_APPLY_BYTES; bytes += payloads[n++].len) {

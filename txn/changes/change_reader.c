@@ -70,6 +70,7 @@ static void add_span(struct change_reader *r, struct bytes start, struct bytes e
 {
     struct span *p = arena_zalloc(&r->mem, sizeof *p);
 
+    ASSERT(bytes_cmp(start, end) < 0);
     p->start = arena_copy(&r->mem, start);
     p->end = arena_copy(&r->mem, end);
     p->head.at = (struct change_position){at.ts, arena_copy(&r->mem, at.key)};
@@ -243,6 +244,7 @@ static enum status take_answer(struct span *p, struct change_position *out_from,
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                        "malformed batch of changes from another node");
     drop_request(&p->answered);
+    ASSERT(!p->has_change); /* CS7: the last answer was used up */
     p->answered = p->asked;
     p->asked = NULL;
     p->rest = rd_of(op->a.value);
@@ -331,6 +333,7 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
     }
     while ((p = heap_top(&r->spans)) != NULL && p->head.at.ts <= through) {
         if (p->has_change) {
+            ASSERT(p->head.at.ts > r->after); /* CS7 */
             r->returned = true;
             *out = p->head;
             return ST_OK;

@@ -219,6 +219,7 @@ enum status job_task_transact(struct job_task *task,
     for (int tries = 1;; tries++) {
         struct txn *t = NULL;
 
+        ASSERT(task->attempt != 0); /* 0 would pass the fence of a job that has ended */
         TRY(txn_begin(task->jobs->o.space, &opts, &t, err));
         opts.age = txn_id_of(t).start;
         st = job_task_fence(t, task->job.id, task->attempt, err);
@@ -301,6 +302,7 @@ static void reap(struct jobs *j, bool wait)
         }
         *at = task->next;
         pthread_join(task->thread, NULL);
+        ASSERT(atomic_load(&task->returned));
         task_free(task);
     }
 }
@@ -345,6 +347,7 @@ static enum status begin_attempt(struct job_slice *s, struct job_task *task, str
     TRY(job_begin(s, &t, err));
     txn_frees_room(t);
     TRY(read_attempt(t, s->job.id, TXN_LOCK_EXCLUSIVE, s->mem, &task->attempt, err));
+    ASSERT(held_of(s)->task == NULL); /* a node runs one attempt of a job at a time */
     be64_put(row, ++task->attempt);
     TRY(txn_put(t, row_key(ROW_ATTEMPT, s->job.id, s->mem), bytes_of(row, sizeof row), err));
     TRY(job_task_read_checkpoint(t, s->job.id, TXN_LOCK_SHARED, &task->mem, &task->checkpoint,

@@ -1,6 +1,7 @@
 #include "sql/changes/replication/slot_rows.h"
 
 #include "base/array.h"
+#include "base/check.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/changes/replication/command.h"
 #include "sql/mutant.h"
@@ -25,6 +26,7 @@ static void put_key(struct buf *key, const char *name)
 
 static void encode(struct buf *out, const struct slot_row *s)
 {
+    ASSERT(s->publications.n <= OUTPUT_PUBLICATIONS_MAX); /* or it could not be read back */
     buf_put_u8(out, SLOT_FORMAT);
     buf_put_bytes(out, bytes_str(s->name));
     buf_put_u8(out, (s->temporary ? TEMPORARY_BIT : 0) | (s->streaming ? STREAMING_BIT : 0));

@@ -49,6 +49,7 @@ static void post_batch(struct watcher *w, bool is_last)
     put_text(&text, "]}");
     post(w, buf_bytes(&text), is_last ? w->event_ts : 0);
     w->is_begun = !is_last;
+    ASSERT(w->feed->batched_bytes >= w->batch.len); /* WA3 */
     w->feed->batched_bytes -= w->batch.len;
     buf_fini(&w->batch);
     buf_fini(&text);
@@ -78,6 +79,7 @@ void watcher_interrupt(struct watcher *w)
     if (w->touched_at == 0)
         return;
     post_batch(w, false);
+    ASSERT(touched->items[w->touched_at - 1] == w);
     touched->items[w->touched_at - 1] = touched->items[--touched->n];
     touched->items[w->touched_at - 1]->touched_at = w->touched_at;
     w->touched_at = 0;
@@ -237,6 +239,7 @@ static bool count_event(struct feed *f, struct watcher *w)
     w->last_event = f->held.number;
     if (++w->n_seen <= w->n_queued)
         return false;
+    ASSERT(w->n_seen == w->n_queued + 1); /* WA1: no event is skipped */
     w->n_queued++;
     return true;
 }

@@ -35,6 +35,7 @@ void subscriber_close(struct subscriber *s)
         return;
     h = s->hub;
     subscriber_clear(s);
+    ASSERT(!subscriber_is_active(s));
     ARRAY_FINI(&s->channel_list);
     pthread_mutex_lock(&h->mu);
     hub_send_locked(h, (struct command){.kind = COMMAND_CLOSE, .subscriber = s});
@@ -75,6 +76,7 @@ static struct watcher *add_watcher_locked(struct subscriber *s, const struct wat
 /* The hub posts nothing more for the watcher, and frees it. */
 static void remove_watcher_locked(struct subscriber *s, struct watcher *w)
 {
+    ASSERT(!w->removed); /* WA6 */
     w->removed = true;
     hub_send_locked(s->hub,
                     (struct command){.kind = COMMAND_REMOVE, .subscriber = s, .watcher = w});
@@ -224,6 +226,7 @@ void subscriber_end_commit(struct subscriber *s, bool committed)
     }
     if (n_kept < s->channel_list.n)
         outbox_discard(s->o.outbox, is_of_no_channel, s);
+    ASSERT(s->channels.n == n_kept);
     s->channel_list.n = n_kept;
     if (n_kept == 0 && s->listener != NULL) {
         remove_watcher_locked(s, s->listener);

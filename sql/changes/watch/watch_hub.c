@@ -205,6 +205,7 @@ static void adopt(struct watch_hub *h, struct watcher *w)
     h->has_unchecked |= h->current != NULL && w->checked < h->current->from;
     metric_add(gauge_of(h, w), 1);
     pthread_mutex_lock(&h->mu);
+    ASSERT(w->subscriber->n_unadopted > 0); /* WA4 */
     w->subscriber->n_unadopted--;
     pthread_mutex_unlock(&h->mu);
 }
@@ -224,6 +225,7 @@ static void free_subscriber(struct watch_hub *h, struct subscriber *s)
     for (size_t i = h->feeds.n; i-- > 0 && s->feeds.n > 0;)
         if (h->feeds.items[i]->owner == s)
             drop_feed(h, i);
+    ASSERT(s->feeds.n == 0);
     ARRAY_FINI(&s->feeds);
     catalog_unref(s->catalog);
     outbox_unref(s->o.outbox);

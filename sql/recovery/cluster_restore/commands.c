@@ -101,6 +101,7 @@ static enum status check_name(const struct cluster_restore *r, const struct back
     size_t n;
     const struct backup_manifest *manifests = backup_reader_manifests(reader, &n);
 
+    ASSERT(n > 0); /* a chain begins with a full backup */
     if (strcmp(manifests[n - 1].cluster_name, r->o.cluster_name) != 0)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -261,6 +262,7 @@ static enum status request_promotion(struct txn *t, void *arg, struct err *err)
     }
     if (!active)
         TRY(standby_create_job(cmd->r, t, &state, err));
+    ASSERT(state.job != 0); /* R8: a job carries the request out */
     state.promotion = PROMOTION_REQUESTED;
     state.warning = cmd->outage;
     cmd->job = state.job;

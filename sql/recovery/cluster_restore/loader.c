@@ -334,6 +334,9 @@ static enum status work_on_claim(struct loader *l, struct err *err)
     struct err unsaved;
     enum status st = ST_OK;
 
+    ASSERT(l->part.claim.id.gateway == txn_node(l->r->o.space)); /* R3 */
+    ASSERT(phase >= ROUND_LOAD);                                 /* R2 */
+    ASSERT(l->part.done < phase);
     advance(l, l->part.next);
     l->checkpoint_mono = mono_now() + CHECKPOINT_MS * (int64_t)NS_PER_MS;
     if (l->state.round.method != ROUND_CHANGES)

@@ -1,6 +1,7 @@
 #include "sql/recovery/restore/load.h"
 
 #include "base/array.h"
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/fault.h"
 #include "sql/catalog/cluster_mode.h"
@@ -289,6 +290,7 @@ static enum status try_batch(struct loader *l, tstamp *io_age, struct err *err)
     enum status st;
 
     arena_reset(&l->rows_mem);
+    ASSERT(l->batch.n > 0); /* RT2: the fence is part of saving its last key */
     rows = arena_alloc(&l->rows_mem, l->batch.n * sizeof *rows);
     TRY(follow_catalog(l, &lease, err));
     TRY(txn_begin(o->space, &opts, &t, err));

@@ -2,6 +2,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "sql/services/activity/activity.h"
 #include "sql/services/quota/quotas_int.h"
@@ -82,6 +83,7 @@ static void take_answer(void *arg, node_id node, struct bytes answer)
     struct survey *s = arg;
     struct rd rd = rd_of(answer);
 
+    ASSERT(s->n_silent < RPC_PEERS_MAX); /* each node is reported once */
     rd.bad |= answer.ptr == NULL || rd_u8(&rd) != QUESTION_USE;
     for (size_t i = 0; i < s->n && !rd.bad; i++)
         add_use(&rd, &s->items[i].others);
