@@ -235,7 +235,7 @@ uint64_t leases_add(struct lease_table *t, struct lease_holder *h, uint64_t id,
 
 bool leases_remove(struct lease_table *t, struct lease_holder *h, uint64_t id, uint64_t serial)
 {
-    uint8_t bytes[sizeof id];
+    uint8_t bytes[sizeof id] = {0};
     struct bytes key = bytes_of(bytes, sizeof bytes);
     bool awaited = false;
 
