@@ -29,3 +29,8 @@ target_compile_options(test_commits PRIVATE ${MRD_WARNINGS} -Wno-cast-qual -Wno-
 target_link_libraries(test_commits PRIVATE check_lib ${CMOCKA_LIB})
 add_test(NAME check.commits COMMAND test_commits)
 set_tests_properties(check.commits PROPERTIES TIMEOUT 120 LABELS unit)
+
+if(NOT MRD_SANITIZE)
+  add_test(NAME check.symbols COMMAND ${CMAKE_SOURCE_DIR}/tools/dev/check-symbols ${CMAKE_BINARY_DIR})
+  set_tests_properties(check.symbols PROPERTIES TIMEOUT 120 LABELS unit)
+endif()
