@@ -8,6 +8,7 @@
 #include "placement/pins.h"
 #include "txn/admin/admin.h"
 #include "txn/jobs/jobs_int.h"
+#include "txn/run.h"
 
 enum { TRIES_MAX = 100, LOOKS_MAX = 15 /* for a tablet that is between two leaders */ };
 enum { LOCALITY_WAIT_S = 5 }; /* a node repeats its announcement at least every 2 s */
@@ -35,41 +36,24 @@ out:
 
 /* What is to be done, in one transaction. */
 struct errand {
+    struct driver *driver; /* set by run(), as the next */
+    struct arena mem;
     node_id node;
     enum driver_wish wish;
     size_t n_others; /* nodes that were drained when room was looked for */
     struct pinned_range keys;
     uint64_t job;
 };
-typedef enum status (*errand_fn)(struct driver *d, struct txn *t, struct arena *mem,
-                                 struct errand *io, struct err *err);
 
-static enum status run_once(struct driver *d, errand_fn fn, struct errand *io, tstamp *io_age,
-                            struct err *err)
+static enum status run(struct driver *d, txn_body *body, struct errand *io, struct err *err)
 {
-    struct txn_options opts = {.mode = TXN_READ_WRITE, .age = *io_age, .cancel = &d->stop};
-    struct txn *t = NULL;
-    struct arena mem;
     enum status st;
 
-    arena_init(&mem, 0);
-    TRY(txn_begin(d->o.space, &opts, &t, err));
-    *io_age = txn_id_of(t).start;
-    TRY(fn(d, t, &mem, io, err));
-    TRY(txn_commit_wait(t, NULL, err));
-out:
-    txn_free(t);
-    arena_fini(&mem);
-    return st;
-}
-
-static enum status run(struct driver *d, errand_fn fn, struct errand *io, struct err *err)
-{
-    tstamp age = 0;
-    enum status st = ST_ABORT;
-
-    for (int i = 0; st == ST_ABORT && i < TRIES_MAX; i++)
-        st = run_once(d, fn, io, &age, err);
+    io->driver = d;
+    arena_init(&io->mem, 0);
+    st = txn_run(d->o.space, (struct txn_work){body, .arg = io},
+                 &(struct txn_patience){.cancel = &d->stop}, err);
+    arena_fini(&io->mem);
     if (st == ST_OK)
         jobs_kick(d->o.jobs);
     return st;
@@ -94,13 +78,13 @@ out:
     return st;
 }
 
-static enum status make_drain(struct driver *d, struct txn *t, struct arena *mem, struct errand *io,
-                              struct err *err)
+static enum status make_drain(struct txn *t, void *arg, struct err *err)
 {
+    struct errand *io = arg;
     const struct job *is;
     struct buf args = {0};
     char what[32];
-    enum status st = find_job(t, DRIVER_DRAIN, io->node, mem, &is, err);
+    enum status st = find_job(t, DRIVER_DRAIN, io->node, &io->mem, &is, err);
 
     if (st != ST_OK)
         return st;
@@ -108,13 +92,13 @@ static enum status make_drain(struct driver *d, struct txn *t, struct arena *mem
         io->job = is->id;
         return ST_OK;
     }
-    st = check_no_news(t, mem, io, err);
+    st = check_no_news(t, &io->mem, io, err);
     if (st != ST_OK)
         return st;
     (void)snprintf(what, sizeof what, "node %u", io->node);
     buf_put_varint(&args, io->node);
     st = job_create(
-        d->o.jobs, t,
+        io->driver->o.jobs, t,
         &(struct job_order){.kind = DRIVER_DRAIN, .what = what, .args = buf_bytes(&args)}, &io->job,
         err);
     buf_fini(&args);
@@ -177,20 +161,20 @@ out:
 /* Pausing */
 
 /* A job that pauses is what keeps others from coming. */
-static enum status change_placement(struct driver *d, struct txn *t, struct arena *mem,
-                                    struct errand *io, struct err *err)
+static enum status change_placement(struct txn *t, void *arg, struct err *err)
 {
+    struct errand *io = arg;
     const struct job_order order = {.kind = DRIVER_PLACEMENT, .what = DRIVER_PLACEMENT_WHAT};
     const struct job *is;
     struct job job;
     enum status st;
 
-    TRY(find_job(t, DRIVER_PLACEMENT, 0, mem, &is, err));
+    TRY(find_job(t, DRIVER_PLACEMENT, 0, &io->mem, &is, err));
     if (is == NULL && io->wish == DRIVER_RESUME)
         goto out;
     if (is == NULL) {
-        TRY(job_create(d->o.jobs, t, &order, &io->job, err));
-        TRY(job_read(t, io->job, TXN_LOCK_EXCLUSIVE, mem, &job, NULL, err));
+        TRY(job_create(io->driver->o.jobs, t, &order, &io->job, err));
+        TRY(job_read(t, io->job, TXN_LOCK_EXCLUSIVE, &io->mem, &job, NULL, err));
     } else {
         job = *is;
     }
@@ -378,12 +362,11 @@ bool driver_is_unsettled(struct driver *d)
     return is;
 }
 
-static enum status pin(struct driver *d, struct txn *t, struct arena *mem, struct errand *io,
-                       struct err *err)
+static enum status pin(struct txn *t, void *arg, struct err *err)
 {
-    (void)d;
-    (void)mem;
-    return pins_add(t, io->keys, err);
+    const struct errand *e = arg;
+
+    return pins_add(t, e->keys, err);
 }
 
 enum status driver_manual_pin(struct driver *d, const struct driver_manual *m, struct err *err)
@@ -403,12 +386,9 @@ out:
     return st == ST_NOTFOUND ? ST_OK : st; /* it has no keys, or is merged */
 }
 
-static enum status unpin_all(struct driver *d, struct txn *t, struct arena *mem, struct errand *io,
-                             struct err *err)
+static enum status unpin_all(struct txn *t, void *arg, struct err *err)
 {
-    (void)d;
-    (void)mem;
-    (void)io;
+    (void)arg;
     return pins_clear(t, err);
 }
 

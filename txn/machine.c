@@ -2,6 +2,7 @@
 #include "base/admission.h"
 #include "base/clock.h"
 #include "base/time_account.h"
+#include "txn/run.h"
 #include "txn/space_int.h"
 
 void space_send(struct txn_space *s, node_id to, uint16_t type, struct bytes payload)
@@ -56,6 +57,19 @@ void space_sleep(struct txn_space *s, struct waker *w, int64_t timeout_ns)
     }
     admission_release();
     waker_wait(w, timeout_ns);
+}
+
+int64_t txn_mono_now(const struct txn_space *space)
+{
+    return space_mono(space);
+}
+
+void txn_sleep_until(struct txn_space *space, int64_t mono_ns)
+{
+    struct waker nobody = {0};
+
+    for (int64_t left; (left = mono_ns - space_mono(space)) > 0;)
+        space_sleep(space, &nobody, left);
 }
 
 void space_wait(struct txn_space *s, pthread_cond_t *cond, pthread_mutex_t *mu)

@@ -5,10 +5,11 @@
 #include "base/system_tables.h"
 #include "storage/cluster/store_version.h"
 #include "txn/admin/version.h"
+#include "txn/run.h"
 
 /* A value is a u8 format, then the id or the u32 version. Later releases may append fields. */
 enum cluster_row { ROW_ID = 1, ROW_VERSION };
-enum { CLUSTER_ROW_FORMAT = 1, TRIES = 50, BOOTSTRAP_POLL_MS = 5, BOOTSTRAP_WAIT_S = 10 };
+enum { CLUSTER_ROW_FORMAT = 1, BOOTSTRAP_POLL_MS = 5, BOOTSTRAP_WAIT_S = 10 };
 
 static void row_key(struct buf *out, enum cluster_row row)
 {
@@ -81,31 +82,6 @@ enum status cluster_version_write(struct txn *t, uint32_t version, struct err *e
     return st;
 }
 
-enum status cluster_rows_run(struct txn_space *space, struct cluster_rows_txn work,
-                             const struct txn_patience *how, struct err *err)
-{
-    struct txn_options opts = {.mode = work.mode};
-    enum status st = ST_ABORT;
-
-    if (how != NULL) {
-        opts.cancel = how->cancel;
-        opts.deadline_mono_ns = how->deadline_mono_ns;
-    }
-    for (int i = 0; (st == ST_ABORT || st == ST_UNKNOWN) && i < TRIES; i++) {
-        struct txn *t;
-
-        TRY(txn_begin(space, &opts, &t, err));
-        if (work.mode == TXN_READ_WRITE && opts.age == 0)
-            opts.age = txn_id_of(t).start;
-        st = work.body(t, work.arg, err);
-        if (st == ST_OK)
-            st = work.mode == TXN_READ_WRITE ? txn_commit_wait(t, NULL, err) : txn_answer(t, err);
-        txn_free(t);
-    }
-out:
-    return st;
-}
-
 static enum status read_or_create_id(struct txn *t, void *arg, struct err *err)
 {
     struct cluster_id *id = arg;
@@ -127,8 +103,8 @@ enum status cluster_id_get(struct txn_space *space, const struct txn_patience *h
     enum status st = ST_OK;
 
     if (!cluster_id_is_known(&id)) {
-        TRY(cluster_rows_run(
-            space, (struct cluster_rows_txn){TXN_READ_WRITE, read_or_create_id, &id}, how, err));
+        TRY(txn_run(space, (struct txn_work){read_or_create_id, &id, .idempotent = true}, how,
+                    err));
         TRY(store_version_set_id(local, &id, err));
     }
     *out = id;
@@ -171,8 +147,8 @@ enum status cluster_version_refresh(struct txn_space *space, const struct txn_pa
 
     TRY(await_bootstrap(local, how, err));
     if (store_version_state(local).in_force < VERSION_LATEST) {
-        TRY(cluster_rows_run(
-            space, (struct cluster_rows_txn){TXN_READ_ONLY, read_version, &version}, how, err));
+        TRY(txn_run(space, (struct txn_work){read_version, &version, .mode = TXN_READ_ONLY}, how,
+                    err));
         TRY(store_version_activate(local, version, err));
     }
     *out = store_version_state(local).in_force;

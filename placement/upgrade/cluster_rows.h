@@ -31,14 +31,4 @@ enum status cluster_version_read(struct txn *t, enum txn_lock lock, uint32_t *ou
                                  struct err *err) MRD_CHECKED;
 enum status cluster_version_write(struct txn *t, uint32_t version, struct err *err) MRD_CHECKED;
 
-/* Runs `body` in a transaction, and retries it after a conflict or an unknown outcome, so it must
- * be idempotent. A read-only transaction has finished its commit wait on return. */
-struct cluster_rows_txn {
-    enum txn_mode mode;
-    enum status (*body)(struct txn *t, void *arg, struct err *err);
-    void *arg;
-};
-enum status cluster_rows_run(struct txn_space *space, struct cluster_rows_txn work,
-                             const struct txn_patience *how, struct err *err) MRD_CHECKED;
-
 #endif

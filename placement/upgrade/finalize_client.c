@@ -4,6 +4,7 @@
 
 #include "placement/upgrade/cluster_rows.h"
 #include "placement/upgrade/upgrade_int.h"
+#include "txn/run.h"
 
 enum { NOTICE_BYTES = 256 };
 
@@ -141,9 +142,8 @@ enum status upgrade_finalize(struct upgrade *u, uint32_t version, const struct u
     TRY(finalize_look(u, &limits, &start.state, err));
     if (version > in_force && !start.state.is_active) {
         TRY(check_nodes(u, version, err));
-        TRY(cluster_rows_run(
-            u->o.space, (struct cluster_rows_txn){TXN_READ_WRITE, start_unless_started, &start},
-            &limits, err));
+        TRY(txn_run(u->o.space, (struct txn_work){start_unless_started, &start, .idempotent = true},
+                    &limits, err));
     }
     if (start.state.is_active && (version > in_force || version == start.state.target))
         return await_finalization(u, &start, how, err);

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "placement/upgrade/upgrade_int.h"
+#include "txn/run.h"
 
 enum { SAVE_WAIT_MS = 1250 };
 
@@ -182,6 +183,6 @@ static enum status read_unlocked(struct txn *t, void *out, struct err *err)
 enum status finalize_look(struct upgrade *u, const struct txn_patience *how,
                           struct finalize_state *out, struct err *err)
 {
-    return cluster_rows_run(u->o.space,
-                            (struct cluster_rows_txn){TXN_READ_ONLY, read_unlocked, out}, how, err);
+    return txn_run(u->o.space, (struct txn_work){read_unlocked, out, .mode = TXN_READ_ONLY}, how,
+                   err);
 }

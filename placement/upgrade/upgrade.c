@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "placement/upgrade/upgrade_int.h"
+#include "txn/run.h"
 
 enum {
     RETRY_MS = 100,
@@ -91,8 +92,8 @@ static enum status bootstrap(struct upgrade *u, uint32_t version, const struct t
         return store_version_lower(u->local, 0, err);
     }
     TRY(st);
-    TRY(cluster_rows_run(
-        u->o.space, (struct cluster_rows_txn){TXN_READ_WRITE, commit_version, &version}, how, err));
+    TRY(txn_run(u->o.space, (struct txn_work){commit_version, &version, .idempotent = true}, how,
+                err));
     announce(u, version);
     TRY(store_version_activate(u->local, version, err));
 out:

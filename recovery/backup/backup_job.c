@@ -371,7 +371,7 @@ struct creation {
     uint64_t job;
 };
 
-static enum status create(void *arg, struct txn *t, struct err *err)
+static enum status create(struct txn *t, void *arg, struct err *err)
 {
     struct creation *c = arg;
     tstamp needed = c->args.from != 0 ? c->args.from : c->args.order.as_of;
@@ -400,7 +400,7 @@ enum status backup_job_for_schedule(struct backups *b, struct txn *t, const char
 {
     struct creation c = {.b = b,
                          .args = {{destination, from == 0, to, BACKUP_DIGESTS_ALWAYS}, true, from}};
-    enum status st = create(&c, t, err);
+    enum status st = create(t, &c, err);
 
     *out_job = c.job;
     return st;

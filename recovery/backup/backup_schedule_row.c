@@ -179,7 +179,7 @@ struct creation {
     const struct backup_schedule *schedule;
 };
 
-static enum status create(void *arg, struct txn *t, struct err *err)
+static enum status create(struct txn *t, void *arg, struct err *err)
 {
     const struct creation *c = arg;
     const char *destination = c->schedule->destination;

@@ -313,7 +313,7 @@ struct creation {
     uint64_t job;
 };
 
-static enum status create(void *arg, struct txn *txn, struct err *err)
+static enum status create(struct txn *txn, void *arg, struct err *err)
 {
     struct creation *c = arg;
 

@@ -13,7 +13,6 @@
 #include "txn/admin/protection.h"
 
 enum {
-    TRANSACT_TRIES = 20,
     BACKGROUND_NICENESS = 10,
     /* A schedule is lagging once it has missed this many backups, and this long more. */
     LAGGING_PERIODS = 3,
@@ -186,26 +185,12 @@ enum status backups_now(struct backups *b, tstamp *out, struct err *err)
     return ST_OK;
 }
 
-enum status backups_transact(struct backups *b, const struct txn_patience *how,
-                             enum status (*fn)(void *arg, struct txn *t, struct err *err),
+enum status backups_transact(struct backups *b, const struct txn_patience *how, txn_body *body,
                              void *arg, struct err *err)
 {
-    struct txn_options opts = {
-        .mode = TXN_READ_WRITE, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
-    enum status st = ST_ABORT;
+    enum status st = txn_run(b->o.space, (struct txn_work){body, .arg = arg}, how, err);
 
-    for (int i = 0; st == ST_ABORT && i < TRANSACT_TRIES; i++) {
-        struct txn *t = NULL;
-
-        TRY(txn_begin(b->o.space, &opts, &t, err));
-        opts.age = txn_id_of(t).start;
-        st = fn(arg, t, err);
-        if (st == ST_OK)
-            st = txn_commit_wait(t, NULL, err);
-        txn_free(t);
-    }
     jobs_kick(b->o.jobs);
-out:
     return st;
 }
 

@@ -10,6 +10,7 @@
 #include "recovery/backup/backups.h"
 #include "storage/tablet/changed_keys.h"
 #include "txn/jobs/job_task.h"
+#include "txn/run.h"
 
 /* The first byte of a request. These numbers are sent between nodes. */
 enum backup_request {
@@ -43,10 +44,8 @@ struct backups {
 /* A timestamp above every commit that was acknowledged before the call, in whole microseconds so
  * that a timestamptz can name it. */
 enum status backups_now(struct backups *b, tstamp *out, struct err *err) MRD_CHECKED;
-/* Runs fn in a read-write transaction and commits it, retrying after conflicts. Then notifies the
- * job runner. */
-enum status backups_transact(struct backups *b, const struct txn_patience *how,
-                             enum status (*fn)(void *arg, struct txn *t, struct err *err),
+/* Runs `body` with txn_run(), and then notifies the job runner. */
+enum status backups_transact(struct backups *b, const struct txn_patience *how, txn_body *body,
                              void *arg, struct err *err) MRD_CHECKED;
 /* Turns "the destination does not answer" into an error that fails a job. Returns the status. */
 enum status backups_fail_if_unreachable(enum status st, struct err *err);

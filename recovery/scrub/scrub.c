@@ -10,6 +10,7 @@
 #include "base/keycodec.h"
 #include "base/system_tables.h"
 #include "recovery/scrub/scrub_int.h"
+#include "txn/run.h"
 
 enum { SCRUB_ROW_FORMAT = 1, LOOK_S = 60 };
 
@@ -127,39 +128,45 @@ out:
     return st;
 }
 
-/* The lock on the row of the last scrub serializes all that want to begin one. Begins none if a
- * scrub has ended after `unless_after`. */
+struct start {
+    struct jobs *jobs;
+    tstamp unless_after; /* none begins if a scrub has ended after this */
+    uint64_t job;
+};
+
+/* The lock on the row of the last scrub serializes all that want to begin one. */
+static enum status create_job(struct txn *t, void *arg, struct err *err)
+{
+    const struct job_order order = {.kind = kind_name, .what = "all tablets"};
+    struct start *s = arg;
+    struct last_scrub last;
+    enum status st;
+
+    TRY(read_last(t, TXN_LOCK_EXCLUSIVE, &last, err));
+    if (last.ended > s->unless_after)
+        goto out;
+    TRY(check_none_active(t, TXN_LOCK_SHARED, err));
+    TRY(job_create(s->jobs, t, &order, &s->job, err));
+out:
+    return st;
+}
+
 static enum status try_begin(struct txn_space *space, struct jobs *jobs,
                              const struct txn_patience *how, tstamp unless_after, uint64_t *out_job,
                              struct err *err)
 {
-    const struct job_order order = {.kind = kind_name, .what = "all tablets"};
-    struct last_scrub last;
-    struct txn *t = NULL;
-    enum status st;
+    struct start s = {.jobs = jobs, .unless_after = unless_after};
+    enum status st = txn_run(space, (struct txn_work){create_job, .arg = &s}, how, err);
 
-    TRY(begin_txn(space, TXN_READ_WRITE, how, &t, err));
-    TRY(read_last(t, TXN_LOCK_EXCLUSIVE, &last, err));
-    if (last.ended > unless_after)
-        goto out;
-    TRY(check_none_active(t, TXN_LOCK_SHARED, err));
-    TRY(job_create(jobs, t, &order, out_job, err));
-    TRY(txn_commit_wait(t, NULL, err));
+    *out_job = s.job;
     jobs_kick(jobs);
-out:
-    txn_free(t);
     return st;
 }
 
 enum status scrub_begin(struct txn_space *space, struct jobs *jobs, const struct txn_patience *how,
                         uint64_t *out_job, struct err *err)
 {
-    enum { TRIES = 20 };
-    enum status st = ST_ABORT;
-
-    for (int i = 0; i < TRIES && st == ST_ABORT; i++)
-        st = try_begin(space, jobs, how, TSTAMP_MAX, out_job, err);
-    return st;
+    return try_begin(space, jobs, how, TSTAMP_MAX, out_job, err);
 }
 
 static bool is_due(const struct scrub *s, const struct last_scrub *last, tstamp now)

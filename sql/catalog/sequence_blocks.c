@@ -10,8 +10,7 @@
 #include "sql/limits.h"
 #include "txn/admin/shown.h"
 #include "txn/admin/version.h"
-
-enum { TAKE_TRIES = 50, RETRY_NS = NS_PER_MS };
+#include "txn/run.h"
 
 const struct object sequence_of_txns = {
     .kind = OBJECT_SEQUENCE,
@@ -78,40 +77,34 @@ out:
     return st;
 }
 
+static enum status change_row(struct txn *t, void *arg, struct err *err)
+{
+    struct row_change *c = arg;
+    enum status st;
+
+    c->began_ns = c->next_began_ns;
+    c->state = (struct sequence_state){.last = c->seq->sequence->start};
+    st = sequence_get(t, c->seq->id, TXN_LOCK_EXCLUSIVE, &c->state, err);
+    if (st != ST_NOTFOUND || c->seq != &sequence_of_txns)
+        TRY(st);
+    TRY(c->apply(c, txn_id_of(t), err));
+    if (!c->skip)
+        TRY(sequence_put(t, c->seq->id, &c->state, err));
+out:
+    c->next_began_ns = mono_now();
+    return st;
+}
+
 enum status sequence_change_row(struct txn_space *space, struct row_change *c,
                                 const struct txn_patience *how, struct err *err)
 {
-    struct txn_options opts = {
-        .mode = TXN_READ_WRITE, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
-    const struct object *seq = c->seq;
-    struct txn *t = NULL;
-    enum status st = ST_OK;
+    const struct txn_work work = {change_row, c, .idempotent = true, .rollback = &c->skip,
+                                  .out_ts = &c->committed};
+    enum status st;
 
-    for (int i = 0; i < TAKE_TRIES; i++) {
-        c->began_ns = mono_now();
-        TRY(txn_begin(space, &opts, &t, err));
-        opts.age = opts.age != 0 ? opts.age : txn_id_of(t).start;
-        c->state = (struct sequence_state){.last = seq->sequence->start};
-        st = sequence_get(t, seq->id, TXN_LOCK_EXCLUSIVE, &c->state, err);
-        if (st == ST_NOTFOUND && seq != &sequence_of_txns)
-            break;
-        if (st == ST_OK || st == ST_NOTFOUND)
-            st = c->apply(c, txn_id_of(t), err);
-        if (st == ST_OK && c->skip)
-            break;
-        if (st == ST_OK)
-            st = sequence_put(t, seq->id, &c->state, err);
-        if (st == ST_OK)
-            st = txn_commit_wait(t, &c->committed, err);
-        txn_free(t);
-        t = NULL;
-        if (st != ST_ABORT && st != ST_UNKNOWN)
-            break;
-        mono_sleep_until(mono_now() + RETRY_NS);
-    }
-out:
-    txn_free(t);
-    return st == ST_NOTFOUND ? gone(seq, err) : st;
+    c->next_began_ns = mono_now();
+    st = txn_run(space, work, how, err);
+    return st == ST_NOTFOUND ? gone(c->seq, err) : st;
 }
 
 /* The table of blocks */

@@ -63,6 +63,7 @@ struct row_change {
     void *arg;
     struct sequence_state state; /* as read; afterwards as committed */
     int64_t began_ns;            /* of the last attempt, before its transaction began */
+    int64_t next_began_ns;       /* before the transaction of the next attempt */
     tstamp committed;
     bool skip; /* set by `apply`: the row is not written */
 };

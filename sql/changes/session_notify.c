@@ -12,6 +12,7 @@
 #include "sql/session/session_mode.h"
 #include "txn/changes/change_waiter.h"
 #include "txn/core/keytree.h"
+#include "txn/run.h"
 
 enum action_kind { ACTION_LISTEN, ACTION_UNLISTEN, ACTION_UNLISTEN_ALL, ACTION_NOTIFY };
 
@@ -208,20 +209,9 @@ void session_notify_end_commit(struct session *s, bool committed)
         session_notify_go_back(s, 0);
 }
 
-static enum status commit_notes(struct session *s, struct err *err)
+static enum status notes_body(struct txn *t, void *session, struct err *err)
 {
-    const struct txn_options o = {.deadline_mono_ns = session_deadline(s), .cancel = &s->cancel};
-    struct txn *t = NULL;
-    enum status st;
-    tstamp ts;
-
-    TRY(txn_begin(s->db->opts.space, &o, &t, err));
-    TRY(write_notes(s, t, err));
-    TRY(txn_commit_wait(t, &ts, err));
-    s->last_commit = ts;
-out:
-    txn_free(t);
-    return session_check_timeout(s, st, err);
+    return write_notes(session, t, err);
 }
 
 enum status session_notify_commit(struct session *s, struct err *err)
@@ -229,11 +219,11 @@ enum status session_notify_commit(struct session *s, struct err *err)
     enum status st;
 
     TRY(change_channels(s, err));
-    for (int i = 0; s->notifies->notes.n > 0; i++) {
-        st = commit_notes(s, err);
-        if (st != ST_ABORT || i + 1 == AUTOCOMMIT_TRIES)
-            break;
-        session_back_off(s, i);
+    if (s->notifies->notes.n > 0) {
+        const struct txn_work work = {notes_body, s, .out_ts = &s->last_commit};
+        const struct txn_patience how = {session_deadline(s), &s->cancel};
+
+        st = session_check_timeout(s, txn_run(s->db->opts.space, work, &how, err), err);
     }
 out:
     session_notify_end_commit(s, st == ST_OK);

@@ -17,8 +17,9 @@
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "txn/admin/version.h"
+#include "txn/run.h"
 
-enum { CHANGE_TRIES = 50, RETRY_NS = 2 * NS_PER_MS };
+enum { CHANGE_TRIES = 50 };
 
 void ddl_notice(const struct ddl_env *env, const char *sqlstate, const char *severity,
                 const char *fmt, ...)
@@ -130,7 +131,7 @@ struct order {
     change_fn fn;
     const void *arg;
     struct txn *txn;
-    bool changed; /* as the last run has it */
+    bool unchanged; /* as the last run has it */
     uint64_t job;
 };
 
@@ -164,7 +165,7 @@ static enum status run_once(struct order *o, struct claims *claims, bool *out_ou
     st = run_watched(&c, o, err);
     if (st == ST_OK && c.changed && claims != NULL)
         st = ddl_claim_all(&c, err);
-    o->changed = c.changed;
+    o->unchanged = !c.changed;
     o->job = c.job;
 out:
     *out_outdated = c.outdated;
@@ -216,44 +217,28 @@ out:
     return st;
 }
 
-static enum status try_alone(struct order *o, tstamp *io_age, tstamp *out_ts, struct err *err)
+static enum status change_alone(struct txn *t, void *arg, struct err *err)
 {
-    const struct ddl_env *env = o->env;
-    struct txn_patience how = ddl_patience(env);
+    struct order *o = arg;
+    struct txn_patience how = ddl_patience(o->env);
     enum status st;
 
-    o->txn = NULL;
-    TRY(txn_begin(env->space,
-                  &(struct txn_options){.mode = TXN_READ_WRITE,
-                                        .age = *io_age,
-                                        .deadline_mono_ns = env->deadline_mono_ns,
-                                        .cancel = env->cancel},
-                  &o->txn, err));
-    txn_set_lock_timeout(o->txn, env->lock_timeout_ns);
-    if (env->local != NULL)
-        txn_use_local(o->txn, env->local);
-    if (*io_age == 0)
-        *io_age = txn_id_of(o->txn).start;
+    o->txn = t;
+    txn_set_lock_timeout(t, o->env->lock_timeout_ns);
     TRY(run_claimed(o, err));
-    if (o->changed) {
-        TRY(catalog_seal(env->cache, env->space, o->txn, &how, err));
-        TRY(txn_commit_wait(o->txn, out_ts, err));
-    }
+    if (!o->unchanged)
+        TRY(catalog_seal(o->env->cache, o->env->space, t, &how, err));
 out:
-    txn_free(o->txn);
     return st;
 }
 
 static enum status run_alone(struct order *o, tstamp *out_ts, struct err *err)
 {
-    tstamp age = 0;
-    enum status st = try_alone(o, &age, out_ts, err);
+    const struct txn_work work = {change_alone, o, .rollback = &o->unchanged,
+                                  .local = o->env->local, .out_ts = out_ts};
+    const struct txn_patience how = ddl_patience(o->env);
 
-    for (int i = 1; st == ST_ABORT && i < CHANGE_TRIES; i++) {
-        mono_sleep_until(mono_now() + RETRY_NS);
-        st = try_alone(o, &age, out_ts, err);
-    }
-    return st;
+    return txn_run(o->env->space, work, &how, err);
 }
 
 enum status ddl_change(const struct ddl_env *env, change_fn fn, const void *arg, uint64_t *out_job,
@@ -268,7 +253,7 @@ enum status ddl_change(const struct ddl_env *env, change_fn fn, const void *arg,
     if (out_job != NULL)
         *out_job = o.job;
     if (env->changed != NULL)
-        *env->changed |= o.changed;
+        *env->changed |= !o.unchanged;
 out:
     return st;
 }

@@ -7,8 +7,9 @@
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 #include "sql/session/session_mode.h"
+#include "txn/run.h"
 
-enum { CREATE_TRIES = 20, DESCRIBED_TABLES_MAX = 3 };
+enum { DESCRIBED_TABLES_MAX = 3 };
 
 const struct backup_column table_restore_columns[] = {{"job_id", TYPE_INT8},
                                                       {"as_of", TYPE_TIMESTAMPTZ},
@@ -419,26 +420,25 @@ static const char *describe(struct planning *p)
         p->t->from_history ? "history" : r->destination, backup_time_text(p->as_of, time));
 }
 
+struct creation {
+    struct planning *plan;
+    const char *description;
+    uint64_t *out_job;
+};
+
+static enum status write_job(struct txn *t, void *arg, struct err *err)
+{
+    const struct creation *c = arg;
+
+    return table_restore_create_job(c->plan->s->db, t, &c->plan->request, c->description,
+                                    c->out_job, err);
+}
+
 static enum status create_job(struct planning *p, uint64_t *out_job, struct err *err)
 {
-    struct txn_options opts = {.mode = TXN_READ_WRITE,
-                               .deadline_mono_ns = p->how.deadline_mono_ns,
-                               .cancel = p->how.cancel};
-    const char *description = describe(p);
-    enum status st = ST_ABORT;
+    struct creation c = {p, describe(p), out_job};
 
-    for (int i = 0; st == ST_ABORT && i < CREATE_TRIES; i++) {
-        struct txn *t = NULL;
-
-        TRY(txn_begin(p->s->db->opts.space, &opts, &t, err));
-        opts.age = txn_id_of(t).start;
-        st = table_restore_create_job(p->s->db, t, &p->request, description, out_job, err);
-        if (st == ST_OK)
-            st = txn_commit_wait(t, NULL, err);
-        txn_free(t);
-    }
-out:
-    return st;
+    return txn_run(p->s->db->opts.space, (struct txn_work){write_job, .arg = &c}, &p->how, err);
 }
 
 static void pass_progress(void *session, const struct err *note, const char *severity)

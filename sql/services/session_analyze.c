@@ -8,9 +8,9 @@
 #include "sql/catalog/roles.h"
 #include "sql/services/stats/stats_gather.h"
 #include "sql/session/session_int.h"
+#include "txn/run.h"
 
 enum {
-    WRITE_TRIES = 10,
     ROUND_S = 10, /* between two looks at what other nodes know, and at what has changed */
     READ_S = 5,   /* how long such a look may take */
     CHANGED_MIN = 500,
@@ -19,32 +19,17 @@ enum {
 #define CHANGED_SHARE 0.1 /* of the rows: then what is known of them is too old */
 
 static enum status write_stats(struct sql_database *db, const struct txn_patience *how,
-                               enum status (*fn)(struct txn *t, const void *arg, struct err *err),
-                               const void *arg, struct err *err)
+                               txn_body *body, void *arg, struct err *err)
 {
-    struct txn_options opts = {
-        .mode = TXN_READ_WRITE, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
-    enum status st = ST_ABORT;
-
-    for (int i = 0; i < WRITE_TRIES && st == ST_ABORT; i++) {
-        struct txn *t = NULL;
-
-        st = txn_begin(db->opts.space, &opts, &t, err);
-        if (st == ST_OK)
-            st = fn(t, arg, err);
-        if (st == ST_OK)
-            st = txn_commit_wait(t, NULL, err);
-        txn_free(t);
-    }
-    return st;
+    return txn_run(db->opts.space, (struct txn_work){body, arg, .idempotent = true}, how, err);
 }
 
-static enum status put_stats(struct txn *t, const void *arg, struct err *err)
+static enum status put_stats(struct txn *t, void *arg, struct err *err)
 {
     return stats_put(t, arg, err);
 }
 
-static enum status delete_stats(struct txn *t, const void *arg, struct err *err)
+static enum status delete_stats(struct txn *t, void *arg, struct err *err)
 {
     return stats_delete(t, *(const uint32_t *)arg, err);
 }

@@ -10,11 +10,10 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_trigger.h"
+#include "txn/run.h"
 
 enum {
-    ENTER_TRIES = 3, /* with the rows that a plan uses; then with all */
-    BACKOFF_MIN_NS = 200 * NS_PER_US,
-    BACKOFF_MAX_NS = 20 * NS_PER_MS,
+    ENTER_TRIES = 3,             /* with the rows that a plan uses; then with all */
     LEAVE_ROWS_BYTES = 16 * 1024 /* more rows than this wait for their commit with their session */
 };
 
@@ -549,11 +548,7 @@ out:
 
 void session_back_off(struct session *s, int attempt)
 {
-    int64_t span = (int64_t)BACKOFF_MIN_NS << (attempt > 7 ? 7 : attempt);
-
-    if (span > BACKOFF_MAX_NS)
-        span = BACKOFF_MAX_NS;
-    mono_sleep_until(mono_now() + span / 2 + (int64_t)(rng_next(s->rng) % (uint64_t)span));
+    mono_sleep_until(mono_now() + txn_backoff_ns(attempt, rng_next(s->rng)));
 }
 
 static enum status deliver_held(struct attempt *a, struct err *err)

@@ -8,6 +8,7 @@
 #include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
 #include "txn/admin/protection.h"
+#include "txn/run.h"
 #include "txn/space_int.h"
 
 enum {
@@ -50,35 +51,21 @@ static enum status read_counter(struct txn *t, struct bytes key, group_id *out, 
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
-static enum status try_new_group(struct txn_space *s, const struct txn_options *opts, group_id *out,
-                                 struct err *err)
+/* Takes a number that no group ever had, nor an attempt at one. */
+static enum status new_group(struct txn *t, void *arg, struct err *err)
 {
     struct buf key = {0}, row = {0};
-    struct txn *t = NULL;
+    group_id *out = arg;
     enum status st;
 
     put_counter_key(&key);
-    TRY(txn_begin(s, opts, &t, err));
     TRY(read_counter(t, buf_bytes(&key), out, err));
     buf_put_u8(&row, ROW_FORMAT);
     buf_put_u64(&row, ++*out);
     TRY(txn_put(t, buf_bytes(&key), buf_bytes(&row), err));
-    TRY(txn_commit_wait(t, NULL, err));
 out:
-    txn_free(t);
     buf_fini(&key);
     buf_fini(&row);
-    return st;
-}
-
-/* A number that no group ever had, nor an attempt at one. */
-static enum status new_group(struct txn_space *s, const struct txn_options *opts, group_id *out,
-                             struct err *err)
-{
-    enum status st = ST_RETRY;
-
-    for (int i = 0; i < TRIES_MAX && (st == ST_RETRY || st == ST_ABORT); i++)
-        st = try_new_group(s, opts, out, err);
     return st;
 }
 
@@ -98,7 +85,7 @@ static enum status split_once(struct txn_space *s, struct bytes at, bool stays,
     arena_fini(&mem);
     if (st != ST_OK)
         return st;
-    TRY(new_group(s, opts, &child, err));
+    TRY(txn_run(s, (struct txn_work){new_group, &child, .idempotent = true}, &how, err));
     op_init(&op, s, REQUEST_SPLIT, NULL);
     op.rq.start = at;
     op.rq.child = child;

@@ -2,13 +2,11 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/dropped_spans.h"
 #include "txn/admin/erase.h"
 #include "txn/space_int.h"
 
-enum {
-    NOTES_FIRST = 1024, /* doubled until all notes fit */
-    POLL_MS = 50
-};
+enum { POLL_MS = 50 };
 
 /* Fills in the commit timestamps of up to TXN_GETS_MAX notes. *out_n are done. */
 static enum status read_drop_times(struct txn *t, const struct txn_note *notes, size_t n,
@@ -33,21 +31,18 @@ out:
 enum status txn_dropped_spans(struct txn *t, struct arena *mem, struct txn_erasure **out,
                               size_t *out_n, struct err *err)
 {
-    size_t n = NOTES_FIRST / 2, n_max = n, n_read = 0;
+    struct dropped_spans notes;
     struct txn_erasure *ranges;
-    struct txn_note *notes = NULL;
-    enum status st = ST_OK;
+    size_t n_read = 0;
+    enum status st;
 
-    while (n == n_max) {
-        n_max *= 2;
-        TRY(txn_forgotten(t, TXN_LOCK_NONE, n_max, mem, &notes, &n, err));
-    }
-    ranges = arena_alloc(mem, (n + 1) * sizeof *ranges);
-    for (size_t i = 0; i < n; i += n_read)
-        TRY(read_drop_times(t, notes + i, n - i, mem, ranges + i, &n_read, err));
+    TRY(dropped_spans_read(t, mem, &notes, err));
+    ranges = arena_alloc(mem, (notes.n + 1) * sizeof *ranges);
+    for (size_t i = 0; i < notes.n; i += n_read)
+        TRY(read_drop_times(t, notes.items + i, notes.n - i, mem, ranges + i, &n_read, err));
     TRY(txn_answer(t, err));
     *out = ranges;
-    *out_n = n;
+    *out_n = notes.n;
 out:
     return st;
 }

@@ -5,14 +5,14 @@
 #include "base/clock.h"
 #include "txn/admin/distance.h"
 #include "txn/jobs/jobs_int.h"
+#include "txn/run.h"
 
 enum {
     READ_MS = 500,        /* how often a job that another node runs is looked at */
     NAP_MS = 20,          /* how soon a cancelled statement ends */
     READ_WAIT_MS = 1000,  /* for a leader */
     READ_ROUND_TRIPS = 4, /* added to that */
-    UNDO_WAIT_MS = 2000,  /* a cancelled statement waits that long for its job to clean up */
-    ASK_TRIES = 100
+    UNDO_WAIT_MS = 2000   /* a cancelled statement waits that long for its job to clean up */
 };
 
 enum status job_create(struct jobs *j, struct txn *t, const struct job_order *order,
@@ -269,37 +269,33 @@ static enum status refuse(struct txn *t, enum status st, struct err *err)
     return why.st;
 }
 
-static enum status ask_once(struct jobs *j, uint64_t id, enum job_wish wish,
-                            const struct job_patience *how, tstamp *io_age, struct err *err)
+struct asking {
+    struct jobs *jobs;
+    uint64_t id;
+    enum job_wish wish;
+    int64_t lock_timeout_ns;
+};
+
+static enum status ask(struct txn *t, void *arg, struct err *err)
 {
-    struct txn_options opts = {.mode = TXN_READ_WRITE,
-                               .age = *io_age,
-                               .cancel = how->cancel,
-                               .deadline_mono_ns = how->deadline_mono_ns};
-    struct txn *t = NULL;
+    const struct asking *a = arg;
     struct arena mem;
     struct job job;
     enum status st;
 
     arena_init(&mem, 0);
-    TRY(txn_begin(j->o.space, &opts, &t, err));
-    txn_set_lock_timeout(t, how->lock_timeout_ns);
-    if (wish != JOB_RESUME)
+    txn_set_lock_timeout(t, a->lock_timeout_ns);
+    if (a->wish != JOB_RESUME)
         txn_frees_room(t);
-    *io_age = txn_id_of(t).start;
-    st = job_read(t, id, TXN_LOCK_EXCLUSIVE, &mem, &job, NULL, err);
+    st = job_read(t, a->id, TXN_LOCK_EXCLUSIVE, &mem, &job, NULL, err);
     if (st == ST_NOTFOUND)
-        st = no_such_job(id, err);
+        st = no_such_job(a->id, err);
     TRY(refuse(t, st, err));
-    if (wish == JOB_CANCEL && job.state == JOB_CANCELLING) {
-        st = txn_answer(t, err);
+    if (a->wish == JOB_CANCEL && job.state == JOB_CANCELLING)
         goto out;
-    }
-    TRY(refuse(t, change(j, &job, wish, err), err));
+    TRY(refuse(t, change(a->jobs, &job, a->wish, err), err));
     TRY(job_write(t, &job, err));
-    TRY(txn_commit_wait(t, NULL, err));
 out:
-    txn_free(t);
     arena_fini(&mem);
     return st;
 }
@@ -307,12 +303,11 @@ out:
 enum status job_ask(struct jobs *j, uint64_t id, enum job_wish wish, const struct job_patience *how,
                     struct err *err)
 {
-    static const struct job_patience endless = {0};
-    tstamp age = 0;
-    enum status st = ST_ABORT;
+    const struct job_patience p = how != NULL ? *how : (struct job_patience){0};
+    struct asking a = {j, id, wish, p.lock_timeout_ns};
+    enum status st = txn_run(j->o.space, (struct txn_work){ask, .arg = &a},
+                             &(struct txn_patience){p.deadline_mono_ns, p.cancel}, err);
 
-    for (int i = 0; st == ST_ABORT && i < ASK_TRIES; i++)
-        st = ask_once(j, id, wish, how != NULL ? how : &endless, &age, err);
     if (st == ST_OK)
         jobs_kick(j);
     return st;

@@ -14,10 +14,10 @@
 #include "base/keycodec.h"
 #include "base/system_tables.h"
 #include "txn/jobs/jobs_int.h"
+#include "txn/run.h"
 
 /* Index ids; 1 is the job's own row. The last is there only after job_task_finish(). */
 enum task_row { ROW_ATTEMPT = 2, ROW_CHECKPOINT = 3, ROW_RESULT = 4 };
-enum { TRANSACT_TRIES = 20, TRANSACT_PAUSE_MS = 20 };
 
 struct job_task {
     /* Immutable once the thread runs. */
@@ -209,31 +209,28 @@ void job_task_set_result(struct job_task *task, struct bytes result)
     buf_assign(&task->result, result);
 }
 
+struct fenced {
+    const struct job_task *task;
+    enum status (*fn)(void *arg, struct txn *t, struct err *err);
+    void *arg;
+};
+
+static enum status run_fenced(struct txn *t, void *arg, struct err *err)
+{
+    const struct fenced *f = arg;
+    enum status st = job_task_fence(t, f->task->job.id, f->task->attempt, err);
+
+    return st == ST_OK ? f->fn(f->arg, t, err) : st;
+}
+
 enum status job_task_transact(struct job_task *task,
                               enum status (*fn)(void *arg, struct txn *t, struct err *err),
                               void *arg, struct err *err)
 {
-    struct txn_options opts = {.mode = TXN_READ_WRITE, .cancel = &task->stop};
-    enum status st;
+    struct fenced f = {task, fn, arg};
 
-    for (int tries = 1;; tries++) {
-        struct txn *t = NULL;
-
-        ASSERT(task->attempt != 0); /* 0 would pass the fence of a job that has ended */
-        TRY(txn_begin(task->jobs->o.space, &opts, &t, err));
-        opts.age = txn_id_of(t).start;
-        st = job_task_fence(t, task->job.id, task->attempt, err);
-        if (st == ST_OK)
-            st = fn(arg, t, err);
-        if (st == ST_OK)
-            st = txn_commit_wait(t, NULL, err);
-        txn_free(t);
-        if ((st != ST_ABORT && st != ST_RETRY && st != ST_UNKNOWN) || tries == TRANSACT_TRIES)
-            break;
-        TRY(job_task_sleep(task, (int64_t)tries * TRANSACT_PAUSE_MS * NS_PER_MS, err));
-    }
-out:
-    return st;
+    return txn_run(task->jobs->o.space, (struct txn_work){run_fenced, &f, .idempotent = true},
+                   &(struct txn_patience){.cancel = &task->stop}, err);
 }
 
 static bool wants_retry(const struct job_task *task)

@@ -5,6 +5,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/changes/replication/command.h"
 #include "sql/mutant.h"
+#include "txn/run.h"
 
 enum { SLOT_FORMAT = 1 };
 enum { TEMPORARY_BIT = 1, STREAMING_BIT = 2 };
@@ -139,8 +140,7 @@ enum status slot_rows_list(struct slot_table t, struct arena *mem, struct slot_r
     struct work w = {.mem = mem};
     enum status st;
 
-    TRY(cluster_rows_run(t.space, (struct cluster_rows_txn){TXN_READ_ONLY, read_all, &w}, &t.how,
-                         err));
+    TRY(txn_run(t.space, (struct txn_work){read_all, &w, .mode = TXN_READ_ONLY}, &t.how, err));
     *out = arena_alloc(mem, (w.all.n + 1) * sizeof **out);
     *out_n = w.all.n;
     for (size_t i = 0; i < w.all.n; i++)
@@ -169,8 +169,8 @@ enum status slot_row_claim(struct slot_table t, const char *name, uint32_t pid, 
                            struct slot_row *out, struct err *err)
 {
     struct work w = {.row = {.name = name, .pid = pid}, .mem = mem};
-    enum status st = cluster_rows_run(
-        t.space, (struct cluster_rows_txn){TXN_READ_WRITE, claim_row, &w}, &t.how, err);
+    enum status st =
+        txn_run(t.space, (struct txn_work){claim_row, &w, .idempotent = true}, &t.how, err);
 
     if (st == ST_OK)
         *out = w.row;
@@ -186,8 +186,7 @@ static enum status change(struct slot_table t, const struct slot_row *row,
     enum status st;
 
     arena_init(&mem, 0);
-    st =
-        cluster_rows_run(t.space, (struct cluster_rows_txn){TXN_READ_WRITE, body, &w}, &t.how, err);
+    st = txn_run(t.space, (struct txn_work){body, &w, .idempotent = true}, &t.how, err);
     arena_fini(&mem);
     return st;
 }

@@ -7,6 +7,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "txn/admin/shown.h"
+#include "txn/run.h"
 
 enum {
     IDLE_POLL_MS = 1000, /* how soon a node notices a round that another one coordinates */
@@ -73,7 +74,7 @@ enum status restore_transact(struct cluster_restore *r, enum txn_mode mode,
                              enum status (*body)(struct txn *t, void *arg, struct err *err),
                              void *arg, const struct txn_patience *how, struct err *err)
 {
-    return cluster_rows_run(r->o.space, (struct cluster_rows_txn){mode, body, arg}, how, err);
+    return txn_run(r->o.space, (struct txn_work){body, arg, mode, .idempotent = true}, how, err);
 }
 
 static enum status read_view(struct txn *t, void *arg, struct err *err)

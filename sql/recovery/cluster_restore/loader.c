@@ -12,6 +12,7 @@
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "sql/recovery/cluster_restore/row_source.h"
 #include "storage/mvcc/mvcc_export.h"
+#include "txn/admin/dropped_spans.h"
 #include "txn/admin/shown.h"
 
 enum {
@@ -19,8 +20,7 @@ enum {
     CLAIM_S = 5,       /* doubled with each takeover, so that a slow destination ends no restore */
     DOUBLINGS_MAX = 7, /* about ten minutes */
     RELEASE_MS = 1000, /* for giving the part up, also while the node stops */
-    CLOCK_ROWS = 256,  /* between two looks at the clock */
-    DEAD_NOTES_FIRST = 64
+    CLOCK_ROWS = 256   /* between two looks at the clock */
 };
 
 struct loader {
@@ -297,17 +297,14 @@ out:
 static enum status read_dead_spans(struct txn *t, void *arg, struct err *err)
 {
     struct loader *l = arg;
-    struct txn_note *notes = NULL;
-    size_t n_max = DEAD_NOTES_FIRST, n = n_max;
-    enum status st = ST_OK;
+    struct dropped_spans dropped;
+    enum status st;
 
     l->target.dead.n = 0;
-    while (n == n_max) {
-        n_max *= 4;
-        TRY(txn_forgotten(t, TXN_LOCK_NONE, n_max, &l->mem, &notes, &n, err));
-    }
-    for (size_t i = 0; i < n; i++)
-        span_list_add(&l->target.dead, (struct backup_span){notes[i].start, notes[i].end}, &l->mem);
+    TRY(dropped_spans_read(t, &l->mem, &dropped, err));
+    for (size_t i = 0; i < dropped.n; i++)
+        span_list_add(&l->target.dead,
+                      (struct backup_span){dropped.items[i].start, dropped.items[i].end}, &l->mem);
     TRY(restore_dead_list(t, TXN_LOCK_NONE, &l->mem, &l->target.dead, err));
 out:
     return st;

@@ -42,7 +42,7 @@ struct cluster_restore {
 void restore_wake_loader(struct cluster_restore *r);
 /* Also ends the loader's wait for a destination. */
 void restore_interrupt_loader(struct cluster_restore *r);
-/* Runs `body` in a transaction as cluster_rows_run() does. `how` may be NULL. */
+/* Runs `body`, which must be idempotent, with txn_run(). `how` may be NULL. */
 enum status restore_transact(struct cluster_restore *r, enum txn_mode mode,
                              enum status (*body)(struct txn *t, void *arg, struct err *err),
                              void *arg, const struct txn_patience *how,

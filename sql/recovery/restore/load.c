@@ -10,6 +10,7 @@
 #include "sql/ddl/ddl_ask.h"
 #include "sql/exec/exec_write.h"
 #include "sql/recovery/restore/rows.h"
+#include "txn/run.h"
 
 enum {
     /* Other commits of a node wait while a batch is applied there. A batch also stays below the
@@ -17,9 +18,7 @@ enum {
      * residency. */
     BATCH_KEYS = 4000,
     BATCH_BYTES = 512 * 1024,
-    BATCH_INVERTED_BYTES = 16 * 1024, /* nearly every byte of a row can be a term */
-    BATCH_TRIES = 20,
-    RETRY_MS = 10
+    BATCH_INVERTED_BYTES = 16 * 1024 /* nearly every byte of a row can be a term */
 };
 
 struct record {
@@ -280,12 +279,11 @@ out:
     return st;
 }
 
-static enum status try_batch(struct loader *l, tstamp *io_age, struct err *err)
+static enum status insert_batch(struct txn *t, void *arg, struct err *err)
 {
+    struct loader *l = arg;
     const struct restore_load_options *o = l->o;
-    const struct txn_options opts = {.mode = TXN_READ_WRITE, .age = *io_age, .cancel = l->stop};
     struct txn_schema_lease lease;
-    struct txn *t = NULL;
     struct datum **rows;
     enum status st;
 
@@ -293,8 +291,6 @@ static enum status try_batch(struct loader *l, tstamp *io_age, struct err *err)
     ASSERT(l->batch.n > 0); /* RT2: the fence is part of saving its last key */
     rows = arena_alloc(&l->rows_mem, l->batch.n * sizeof *rows);
     TRY(follow_catalog(l, &lease, err));
-    TRY(txn_begin(o->space, &opts, &t, err));
-    *io_age = *io_age != 0 ? *io_age : txn_id_of(t).start;
     (void)txn_set_schema(t, &lease); /* it refuses only read-only transactions */
     txn_in_background(t);
     l->env.txn_us = l->env.stmt_us = txn_id_of(t).start / NS_PER_US;
@@ -304,21 +300,15 @@ static enum status try_batch(struct loader *l, tstamp *io_age, struct err *err)
     if (l->checks_rows)
         TRY(check_rows(l, t, rows, err));
     TRY(o->save(o->arg, t, l->batch.items[l->batch.n - 1].key, l->n_rows + l->batch.n, err));
-    TRY(txn_commit_wait(t, NULL, err));
 out:
-    txn_free(t);
     return st;
 }
 
 static enum status write_batch(struct loader *l, struct err *err)
 {
-    tstamp age = 0;
-    enum status st = try_batch(l, &age, err);
+    enum status st = txn_run(l->o->space, (struct txn_work){insert_batch, .arg = l},
+                             &(struct txn_patience){.cancel = l->stop}, err);
 
-    for (int i = 1; st == ST_ABORT && i < BATCH_TRIES; i++) {
-        mono_sleep_until(mono_now() + RETRY_MS * (int64_t)NS_PER_MS);
-        st = try_batch(l, &age, err);
-    }
     if (st == ST_OK)
         l->n_rows += l->batch.n;
     else if (l->catalog != NULL)

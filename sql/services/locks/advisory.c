@@ -10,6 +10,7 @@
 #include "base/time_account.h"
 #include "sql/catalog/catalog.h"
 #include "sql/limits.h"
+#include "txn/run.h"
 
 enum { POINTS = 1, HOLDERS, LEASES }; /* index ids of their table */
 enum {
@@ -198,28 +199,12 @@ static enum status begin(struct advisory *a, const struct txn_patience *how, str
     return txn_begin(a->space, &opts, out, err);
 }
 
-typedef enum status (*change_fn)(struct txn *t, void *arg, struct err *err);
-
 /* fn may be run several times, also after it was committed without anybody knowing: nothing here minds. */
-static enum status change(struct advisory *a, const struct txn_patience *how, change_fn fn,
+static enum status change(struct advisory *a, const struct txn_patience *how, txn_body *fn,
                           void *arg, tstamp *out_ts, struct err *err)
 {
-    struct txn *t = NULL;
-    enum status st = ST_OK;
-
-    for (int i = 0; i < TRIES; i++) {
-        TRY(begin(a, how, &t, err));
-        st = fn(t, arg, err);
-        if (st == ST_OK)
-            st = txn_commit_wait(t, out_ts, err);
-        txn_free(t);
-        t = NULL;
-        if (st != ST_ABORT && st != ST_UNKNOWN)
-            break;
-        mono_sleep_until(mono_now() + NS_PER_MS);
-    }
-out:
-    return st;
+    return txn_run(a->space, (struct txn_work){fn, arg, .idempotent = true, .out_ts = out_ts}, how,
+                   err);
 }
 
 /* A lease that has lapsed */

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "txn/admin/admin.h"
@@ -23,6 +24,10 @@
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/unchanged.h"
 #include "txn/rpc/op_time.h"
+#include "txn/run.h"
+
+/* Many calls have nothing to do in memory. */
+#pragma GCC diagnostic ignored "-Wunused-parameter"
 
 struct version {
     tstamp ts;
@@ -274,7 +279,6 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
 {
     struct txn *t = xcalloc(1, sizeof *t);
 
-    (void)err;
     pthread_mutex_lock(&s->mu);
     t->space = s;
     t->mode = opts->mode;
@@ -291,7 +295,6 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
 
 enum status txn_snapshot(struct txn *t, struct err *err)
 {
-    (void)err;
     pthread_mutex_lock(&t->space->mu);
     if (t->isolation == TXN_READ_COMMITTED)
         t->snapshot = tick_locked(t->space);
@@ -313,49 +316,33 @@ void txn_snapshot_use(struct txn *t, tstamp ts)
 enum status txn_preclaim(struct txn *t, struct err *err)
 {
     (void)t; /* there are no locks here */
-    (void)err;
     return ST_OK;
 }
 
 enum status txn_validate(struct txn *t, struct err *err)
 {
     (void)t; /* at its commit all that it has read must be as it was */
-    (void)err;
     return ST_OK;
 }
 
 enum status txn_lock_unchanged(struct txn *t, struct bytes start, struct bytes end, struct err *err)
 {
-    (void)err;
     note_read(t, start, end); /* checked at the commit */
     return ST_OK;
 }
 
 /* There are neither locks nor batches here: such keys are as all others. */
-void txn_make_private(struct txn *t, const struct txn_private *range)
-{
-    (void)t;
-    (void)range;
-}
+void txn_make_private(struct txn *t, const struct txn_private *range) {}
 
-void txn_set_private_note(struct txn *t, struct bytes key, struct bytes value)
-{
-    (void)t;
-    (void)key;
-    (void)value;
-}
+void txn_set_private_note(struct txn *t, struct bytes key, struct bytes value) {}
 
 bool txn_is_private(const struct txn *t, struct bytes key)
 {
-    (void)t;
-    (void)key;
     return false;
 }
 
 enum status txn_look(struct txn *t, struct err *err)
 {
-    (void)t;
-    (void)err;
     return ST_OK;
 }
 
@@ -363,8 +350,6 @@ tstamp txn_nearest(struct txn_space *s, struct bytes start, struct bytes end)
 {
     tstamp last;
 
-    (void)start;
-    (void)end;
     pthread_mutex_lock(&s->mu);
     last = s->last_ts;
     pthread_mutex_unlock(&s->mu);
@@ -389,8 +374,6 @@ struct txn_id txn_id_of(const struct txn *t)
 /* There are no tablets here, and nothing to tell. */
 struct txn_meter txn_use_meter(struct txn *t, struct txn_meter meter)
 {
-    (void)t;
-    (void)meter;
     return (struct txn_meter){0};
 }
 
@@ -476,7 +459,6 @@ enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum t
 {
     enum status st = ST_OK;
 
-    (void)io_how;
     for (size_t at = 0, got; st == ST_OK && at < n; at += got)
         st = txn_get_many(t, items + at, 1, lock, mem, &got, err);
     return st;
@@ -484,13 +466,11 @@ enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum t
 
 int64_t txn_farthest_rtt_ns(const struct txn_space *s)
 {
-    (void)s;
     return 0;
 }
 
 size_t txn_batch_scale(const struct txn *t)
 {
-    (void)t;
     return 1;
 }
 
@@ -521,8 +501,6 @@ tstamp txn_fence_read_at(struct txn *t, tstamp ts)
 }
 
 /* No read goes to another node, so nothing is prefetched and no fence has a timestamp. */
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wunused-parameter"
 bool txn_fence_is_behind(const struct txn *t, tstamp ts)
 {
     abort();
@@ -564,7 +542,6 @@ bool txn_prefetch_stop_recording(struct txn *t)
 {
     abort();
 }
-#pragma GCC diagnostic pop
 
 /* Each filter that can leave is packed, read again and asked, too. Counts the scan. */
 static void open_far_filter(struct txn_scan *sc, const struct txn_scan_options *opts)
@@ -818,7 +795,6 @@ enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, st
 {
     enum status st = check_open(t, err);
 
-    (void)lock;
     if (st == ST_OK)
         note_read(t, key, (struct bytes){0});
     return st;
@@ -929,8 +905,6 @@ enum status txn_wrote_since(struct txn *t, uint64_t view, struct bytes key, bool
 {
     size_t w = find_write(t, key);
 
-    (void)err;
-
     if (local_has(t->local, key)) {
         const struct wbuf_value *v = local_get(t->local, key, 0);
 
@@ -987,7 +961,6 @@ enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
 {
     size_t n = 0;
 
-    (void)err;
     ASSERT(!t->over && savepoint > 0 && savepoint <= t->n_savepoints);
     for (size_t i = 0; i < t->n_writes; i++) {
         struct write *w = &t->writes[i];
@@ -1010,7 +983,6 @@ enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
 
 enum status txn_answer(struct txn *t, struct err *err)
 {
-    (void)err;
     pthread_mutex_lock(&t->space->mu);
     set_untold_locked(t, false);
     pthread_mutex_unlock(&t->space->mu);
@@ -1019,28 +991,14 @@ enum status txn_answer(struct txn *t, struct err *err)
 
 void txn_set_deadline(struct txn *t, int64_t deadline_mono_ns)
 {
-    (void)t;
     (void)deadline_mono_ns; /* nothing here ever waits */
 }
 
-void txn_set_lock_timeout(struct txn *t, int64_t timeout_ns)
-{
-    (void)t;
-    (void)timeout_ns;
-}
+void txn_set_lock_timeout(struct txn *t, int64_t timeout_ns) {}
 
-void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *err), void *arg)
-{
-    (void)t;
-    (void)renew;
-    (void)arg;
-}
+void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *err), void *arg) {}
 
-void txn_before_commit(struct txn *t, enum status (*amend)(void *arg, struct err *err))
-{
-    (void)t;
-    (void)amend;
-}
+void txn_before_commit(struct txn *t, enum status (*amend)(void *arg, struct err *err)) {}
 
 bool txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
 {
@@ -1229,7 +1187,6 @@ void txn_free(struct txn *t)
 
 enum status txn_name(struct txn *t, struct txn_id *out, struct err *err)
 {
-    (void)err;
     *out = t->id;
     return ST_OK;
 }
@@ -1237,10 +1194,6 @@ enum status txn_name(struct txn *t, struct txn_id *out, struct err *err)
 enum status txn_outcome(struct txn_space *s, struct txn_id id, const struct txn_patience *how,
                         tstamp *out_ts, struct err *err)
 {
-    (void)how;
-    (void)s;
-    (void)id;
-    (void)out_ts;
     return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                    "outcomes are not kept in memory");
 }
@@ -1248,66 +1201,39 @@ enum status txn_outcome(struct txn_space *s, struct txn_id id, const struct txn_
 enum status txn_split(struct txn_space *s, struct bytes at, bool stays,
                       const struct txn_patience *how, struct err *err)
 {
-    (void)stays;
     return txn_merge(s, at, how, err);
 }
 
 enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct txn_patience *how,
                       struct arena *mem, struct err *err)
 {
-    (void)s;
-    (void)how;
-    (void)mem;
-    (void)err;
     io->start = io->end;
     return ST_OK;
 }
 
-void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_patience *how)
-{
-    (void)s;
-    (void)key;
-    (void)how;
-}
+void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_patience *how) {}
 
 enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
                        const struct txn_patience *how, struct err *err)
 {
-    (void)s;
-    (void)what;
-    (void)how;
-    (void)err;
     return ST_OK;
 }
 
 enum status txn_merge(struct txn_space *s, struct bytes at, const struct txn_patience *how,
                       struct err *err)
 {
-    (void)how;
-    (void)s;
-    (void)at;
     return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "memory is one tablet");
 }
 
 enum status txn_fence_tablet(struct txn_space *s, struct bytes key, tstamp t,
                              const struct txn_patience *how, struct err *err)
 {
-    (void)s;
-    (void)key;
-    (void)t;
-    (void)how;
-    (void)err;
     return ST_OK; /* the members never change */
 }
 
 enum status txn_tablet_at(struct txn_space *s, struct bytes key, const struct txn_patience *how,
                           struct arena *mem, struct txn_tablet *out, struct err *err)
 {
-    (void)how;
-    (void)s;
-    (void)key;
-    (void)mem;
-    (void)err;
     *out = (struct txn_tablet){
         .group = 1, .leader = 1, .generation = 1, .replicas = {1}, .n_replicas = 1};
     return ST_OK;
@@ -1323,7 +1249,6 @@ void memspace_show(struct txn_space *s, const struct memspace_shown *shown)
 bool txn_show_locks(struct txn_space *s, size_t n_max, struct arena *mem,
                     struct txn_shown_lock **out, size_t *out_n)
 {
-    (void)mem;
     *out = s->shown.locks;
     *out_n = s->shown.n_locks < n_max ? s->shown.n_locks : n_max;
     return s->shown.n_locks > n_max;
@@ -1332,7 +1257,6 @@ bool txn_show_locks(struct txn_space *s, size_t n_max, struct arena *mem,
 bool txn_show_holders(struct txn_space *s, size_t n_max, struct arena *mem,
                       struct txn_shown_holder **out, size_t *out_n)
 {
-    (void)mem;
     *out = s->shown.holders;
     *out_n = s->shown.n_holders < n_max ? s->shown.n_holders : n_max;
     return s->shown.n_holders > n_max;
@@ -1347,17 +1271,12 @@ const struct cluster_version *txn_cluster_version(struct txn_space *s)
 {
     static const struct cluster_version latest = {VERSION_LATEST, VERSION_LATEST};
 
-    (void)s;
     return &latest;
 }
 
 enum txn_located txn_locate(struct txn_space *s, struct bytes key, struct arena *mem,
                             struct txn_location *out)
 {
-    (void)s;
-    (void)key;
-    (void)mem;
-    (void)out;
     return TXN_LED_HERE;
 }
 
@@ -1370,9 +1289,18 @@ tstamp txn_now(const struct txn_space *s)
 {
     struct timespec now;
 
-    (void)s;
     clock_gettime(CLOCK_REALTIME, &now);
     return (tstamp)now.tv_sec * 1000000000 + now.tv_nsec;
+}
+
+int64_t txn_mono_now(const struct txn_space *space)
+{
+    return mono_now();
+}
+
+void txn_sleep_until(struct txn_space *space, int64_t mono_ns)
+{
+    mono_sleep_until(mono_ns);
 }
 
 tstamp txn_earliest(const struct txn_space *s)
@@ -1384,9 +1312,6 @@ enum status txn_schema_lease(struct txn_space *s, const struct txn_patience *how
                              const struct schema_scope *uses, struct txn_schema_lease *out,
                              struct err *err)
 {
-    (void)uses;
-    (void)how;
-    (void)err;
     pthread_mutex_lock(&s->mu);
     *out = (struct txn_schema_lease){.from = s->schema_from, .until = TSTAMP_MAX};
     pthread_mutex_unlock(&s->mu);
@@ -1410,16 +1335,12 @@ enum status txn_schema_latest(struct txn_space *s, const struct txn_patience *ho
 bool txn_schema_covers(struct txn_space *s, const struct txn_schema_lease *lease,
                        const struct schema_scope *uses)
 {
-    (void)s;
-    (void)uses;
     return lease->rest == 0;
 }
 
 /* Nobody waits here: it fails at its commit if another change has come in between. */
 enum status txn_schema_change(struct txn *t, const struct schema_scope *rows, struct err *err)
 {
-    (void)rows;
-    (void)err;
     t->schema_change = true;
     pthread_mutex_lock(&t->space->mu);
     t->from = t->space->schema_from;
@@ -1430,7 +1351,6 @@ enum status txn_schema_change(struct txn *t, const struct schema_scope *rows, st
 enum status txn_written(struct txn *t, struct bytes start, struct bytes end, struct arena *mem,
                         struct txn_write **out, size_t *out_n, struct err *err)
 {
-    (void)err;
     *out = arena_alloc(mem, (t->n_writes + 1) * sizeof **out);
     *out_n = 0;
     for (size_t i = 0; i < t->n_writes; i++) {
@@ -1451,7 +1371,6 @@ void txn_frees_room(struct txn *t)
 
 struct admission *txn_admission(const struct txn_space *s)
 {
-    (void)s;
     return NULL;
 }
 
@@ -1461,11 +1380,7 @@ bool txn_holds_locks(const struct txn *t)
     return false;
 }
 
-void txn_account_commit(struct txn_space *s, int64_t ns)
-{
-    (void)s;
-    (void)ns;
-}
+void txn_account_commit(struct txn_space *s, int64_t ns) {}
 
 static enum status add_span_size(struct txn_space *s, struct bytes start, struct bytes end,
                                  uint64_t *io_bytes, struct err *err)
@@ -1490,20 +1405,15 @@ enum status txn_span_size(struct txn_space *s, const struct key_span *spans, siz
 {
     enum status st = ST_OK;
 
-    (void)how;
     for (size_t i = 0; st == ST_OK && i < n; i++)
         st = add_span_size(s, spans[i].start, spans[i].end, io_bytes, err);
     return st;
 }
 
-void txn_in_background(struct txn *t)
-{
-    (void)t;
-}
+void txn_in_background(struct txn *t) {}
 
 enum status txn_await_gateways(struct txn *t, struct err *err)
 {
     (void)t; /* there is no other */
-    (void)err;
     return ST_OK;
 }
