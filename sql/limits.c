@@ -5,8 +5,6 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/types/numeric.h"
-#include "sql/types/type_ops.h"
 
 enum status limit_memory(const struct arena *mem, struct err *err)
 {
@@ -16,42 +14,6 @@ enum status limit_memory(const struct arena *mem, struct err *err)
 enum status limit_room(const struct arena *mem, size_t bytes, struct err *err)
 {
     return arena_has_room(mem, bytes) ? ST_OK : arena_refuse(mem, bytes, err);
-}
-
-static size_t bytes_behind(const struct datum *d)
-{
-    if (d->null)
-        return 0;
-    if (type_ops(d->type)->form == FORM_BYTES)
-        return d->s.len;
-    return type_ops(d->type)->form == FORM_NUMERIC ? numeric_size(d->n) : 0;
-}
-
-static enum status limit_copy(size_t bytes, struct err *err)
-{
-    if (bytes <= MEMORY_POOL_EXEMPT)
-        return ST_OK;
-    if (bytes > memory_statement_limit())
-        return arena_refuse_budget(memory_statement_limit(), err);
-    return memory_pool_admits(0, bytes) ? ST_OK : memory_pool_refuse(err);
-}
-
-enum status limit_row(const struct datum *row, size_t n, struct err *err)
-{
-    size_t bytes = 0;
-
-    for (size_t i = 0; i < n; i++)
-        bytes += bytes_behind(&row[i]);
-    return limit_copy(bytes, err);
-}
-
-enum status limit_slots(const struct datum *slots, const unsigned *which, size_t n, struct err *err)
-{
-    size_t bytes = 0;
-
-    for (size_t i = 0; i < n; i++)
-        bytes += bytes_behind(&slots[which[i]]);
-    return limit_copy(bytes, err);
 }
 
 /* The lowest address that is fine. */

@@ -7,7 +7,7 @@
 #ifndef MRD_SQL_LIMITS_H
 #define MRD_SQL_LIMITS_H
 
-#include "sql/func/func.h"
+#include "sql/types/env.h"
 
 enum {
     LIMIT_VALUE_BYTES =

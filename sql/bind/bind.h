@@ -229,6 +229,17 @@ static inline size_t query_n_shown(const struct query *q)
     return q->n_rtes - rel_count(q->inner_only);
 }
 
+/* bind_walk.c */
+/* Visits e and everything below it, subqueries included; `level` tells how many blocks further in than e a node
+ * stands: a variable belongs to e's own block if var.level == level. */
+void bx_walk(const struct bx *e, void (*fn)(void *arg, const struct bx *e, unsigned level),
+             void *arg);
+/* The same for all expressions of a block. */
+void query_walk(const struct query *q, void (*fn)(void *arg, const struct bx *e, unsigned level),
+                void *arg);
+/* Return whether a volatile function is called anywhere in it, also in a subquery. */
+bool bx_is_volatile(const struct bx *e);
+bool query_is_volatile(const struct query *q);
 /* Calls fn for each expression with which window functions look at rows; stops on false. */
 bool query_each_window(const struct query *q, bool (*fn)(void *arg, struct bx **child), void *arg);
 
@@ -546,8 +557,12 @@ struct virtual_table {
                         struct err *err);
     size_t about; /* a column with the oid of a relation, from 1 on; 0: none that `fill` goes by */
 };
-extern const struct virtual_table virtual_sequence; /* SELECT * FROM a sequence */
-const struct virtual_table *virtual_table_find(const char *schema, const char *name);
+/* The binder finds them through the catalog, because some of them bind the definitions they show. */
+struct system_views {
+    const struct virtual_table *(*find)(const char *schema, const char *name);
+    uint32_t (*oid)(const struct virtual_table *v);
+    const struct virtual_table *sequence; /* SELECT * FROM a sequence */
+};
 
 /* Does it give the same for the same row, whenever and in whichever session? */
 bool bind_is_immutable(const struct bx *e);

@@ -5,9 +5,9 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/oids.h"
 #include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
-#include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_ops.h"
 
 static enum status at(struct err *err, int pos)

@@ -3,8 +3,8 @@
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/row_type.h"
-#include "sql/sysviews/virtual_pg.h"
 #include "sql/types/array.h"
 #include "sql/types/type_name.h"
 

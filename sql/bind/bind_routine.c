@@ -277,7 +277,6 @@ static enum status parse_body(const struct function_def *f, struct arena *mem,
 static enum status bind_body(struct body *body, struct routine *r, struct err *err)
 {
     const struct bind_options *o = &body->opts;
-    struct plan_options planning = {o->catalog, o->env, o->statistics, o->mem, NULL};
     const struct function_def *f = r->object->function;
     struct stmt_list list;
     enum status st = ST_OK;
@@ -288,8 +287,8 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
         TRY(bind_step(body, list.items[r->n_steps], &r->steps[r->n_steps].bound, err));
     if (!r->object->function->returns_void)
         TRY(bind_last(body, r, err));
-    for (size_t i = 0; r->value == NULL && i < r->n_steps; i++)
-        TRY(plan_stmt(&planning, &r->steps[i].bound, &r->steps[i].plan, err));
+    for (size_t i = 0; o->env->executor != NULL && r->value == NULL && i < r->n_steps; i++)
+        TRY(o->env->executor->plan(o, &r->steps[i].bound, &r->steps[i].plan, err));
     /* Most are VOLATILE only because nobody said otherwise: an index can be sought with them all the same. */
     if (r->value != NULL && !r->steps[0].bound.impure && r->func.volatility == FUNC_VOLATILE)
         r->func.volatility = FUNC_STABLE;

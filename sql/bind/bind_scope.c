@@ -5,8 +5,8 @@
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/partition_image.h"
-#include "sql/sysviews/virtual_pg.h"
 
 struct bx *bx_var(struct binder *b, unsigned level, unsigned slot, enum sql_type type,
                   int32_t typmod, const char *table, const char *name)
@@ -265,10 +265,9 @@ static struct bx *bind_tableoid(struct binder *b, struct block *from, const char
                 c->rte->table->columns[c->rte->n_columns - 1].id == 0)
                 return partition_oid(b, from, k, c);
             e = bx_new(b, BX_CONST, TYPE_OID, pos);
-            e->konst = (struct datum){
-                .type = TYPE_OID,
-                .i = c->rte->virt != NULL ? virtual_pg_oid(c->rte->virt->schema, c->rte->virt->name)
-                                          : pg_oid(c->rte->table->id)};
+            e->konst.type = TYPE_OID;
+            e->konst.i = c->rte->virt != NULL ? b->opts->catalog->views->oid(c->rte->virt)
+                                              : pg_oid(c->rte->table->id);
             return e;
         }
     }
@@ -572,7 +571,7 @@ static struct rte *rte_of_virtual(struct binder *b, struct block *k, const struc
 {
     struct rte *r = rte_new(b, k, RTE_VIRTUAL, v->n_columns);
 
-    if (v != &virtual_sequence)
+    if (v != b->opts->catalog->views->sequence)
         catalog_note_all(b->opts->catalog);
     r->virt = v;
     for (size_t i = 0; i < r->n_columns; i++) {
@@ -610,7 +609,7 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
     else if (o->table != NULL)
         r = rte_of_table(b, k, bind_layout(b, o->table), name->name);
     else
-        r = rte_of_virtual(b, k, &virtual_sequence);
+        r = rte_of_virtual(b, k, b->opts->catalog->views->sequence);
     r->object = o;
     if (o->table != NULL && o->table->unpopulated)
         b->out->unpopulated = o->name;
@@ -630,7 +629,7 @@ uint32_t rte_column_id(const struct rte *r, size_t column)
 enum status bind_relation(struct binder *b, struct block *k, const struct qual_name *name,
                           const char *alias, struct rte **out, struct err *err)
 {
-    const struct virtual_table *virt = virtual_table_find(name->schema, name->name);
+    const struct virtual_table *virt = b->opts->catalog->views->find(name->schema, name->name);
     struct rte *r = NULL;
     enum status st = ST_OK;
 

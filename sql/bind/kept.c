@@ -3,9 +3,9 @@
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/oids.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
-#include "sql/sysviews/virtual_pg.h"
 
 static struct expr literal(const char *text)
 {

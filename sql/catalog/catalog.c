@@ -48,9 +48,12 @@ static struct snapshot *snapshot_new(void)
     return s;
 }
 
-struct catalog *catalog_empty(void)
+struct catalog *catalog_empty(const struct system_views *views)
 {
-    return &snapshot_new()->pub;
+    struct catalog *c = &snapshot_new()->pub;
+
+    c->views = views;
+    return c;
 }
 
 static void shelf_unref(struct shelf *shelf)
@@ -398,6 +401,7 @@ static void arrange(struct snapshot *s, const struct catalog *base, const struct
     const struct object **names = arena_alloc(&s->mem, (n + 1) * sizeof *names), **fresh;
     size_t *kept, n_fresh, at = 0, k = 0;
 
+    s->pub.views = base->views;
     if (n == 0)
         return;
     s->pub.objects =
@@ -447,7 +451,7 @@ struct bytes catalog_mark_row(const struct catalog *c)
 }
 
 enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog_mark *mark,
-                         struct catalog **out, struct err *err)
+                         const struct system_views *views, struct catalog **out, struct err *err)
 {
     enum status st = ST_OK;
     struct snapshot *s = snapshot_new();
@@ -481,7 +485,7 @@ enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog
         goto out;
     st = ST_OK;
     s->shelf->first_used = s->shelf->mem.used;
-    arrange(s, &(struct catalog){0}, objects, n);
+    arrange(s, &(struct catalog){.views = views}, objects, n);
     take_mark(s, mark);
     *out = catalog_ref(&s->pub);
 out:

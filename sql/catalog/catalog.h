@@ -516,7 +516,8 @@ struct catalog {
     const struct table *const *tables; /* in order of name */
     size_t n_tables;
     struct enum_defs enums;
-    struct watch *watch; /* catalog_watched(); NULL */
+    struct watch *watch;              /* catalog_watched(); NULL */
+    const struct system_views *views; /* sql/bind/bind.h; inherited by what is made of it */
 };
 
 /* As people know the column's type. */
@@ -556,8 +557,8 @@ const struct table *catalog_index(const struct catalog *c, uint32_t schema, cons
 /* The `from` of the catalog that the transaction sees. */
 enum status catalog_version(struct txn *t, tstamp *out_from, struct err *err) MRD_CHECKED;
 /* Reads every object that the transaction sees. A reference is returned. */
-enum status catalog_load(struct txn *t, enum txn_lock lock, struct catalog **out,
-                         struct err *err) MRD_CHECKED;
+enum status catalog_load(struct txn *t, enum txn_lock lock, const struct system_views *views,
+                         struct catalog **out, struct err *err) MRD_CHECKED;
 
 /* The catalog with the temporary objects of a session; those that `base` may have do not count. `from` is the caller's to choose. A
  * reference is returned. */
@@ -581,7 +582,8 @@ uint32_t catalog_database(const struct catalog *c, const char *name);
 /* Snapshots by version. */
 struct catalog_cache;
 /* Versions are charged to `memory`, which is borrowed and may be NULL. */
-struct catalog_cache *catalog_cache_new(struct txn_space *space, struct memory_pool *memory);
+struct catalog_cache *catalog_cache_new(struct txn_space *space, struct memory_pool *memory,
+                                        const struct system_views *views);
 void catalog_cache_free(struct catalog_cache *c);
 /* The catalog under the lease that holds now, and that lease. A reference is returned. */
 enum status catalog_cache_current(struct catalog_cache *c, const struct txn_patience *how,

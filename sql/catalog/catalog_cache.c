@@ -18,6 +18,7 @@ enum {
 
 struct catalog_cache {
     struct txn_space *space;
+    const struct system_views *views;
     struct memory_pool *memory;              /* borrowed; may be NULL */
     pthread_mutex_t mu;                      /* guards all below */
     pthread_cond_t loaded;                   /* `loading` has ended */
@@ -25,12 +26,14 @@ struct catalog_cache {
     struct catalog *recent[CACHE_SNAPSHOTS]; /* most recently used first; owns a reference each */
 };
 
-struct catalog_cache *catalog_cache_new(struct txn_space *space, struct memory_pool *memory)
+struct catalog_cache *catalog_cache_new(struct txn_space *space, struct memory_pool *memory,
+                                        const struct system_views *views)
 {
     struct catalog_cache *c = xcalloc(1, sizeof *c);
     pthread_condattr_t attr;
 
     c->space = space;
+    c->views = views;
     c->memory = memory;
     pthread_mutex_init(&c->mu, NULL);
     pthread_condattr_init(&attr);
@@ -141,7 +144,7 @@ static enum status read_version(struct catalog_cache *c, struct txn *t, struct c
     /* Sessions share the version, so it is charged whichever thread happens to load it. */
     if (in_background)
         memory_pool_attach(c->memory);
-    st = catalog_read(t, known, out, err);
+    st = catalog_read(t, known, c->views, out, err);
     if (in_background)
         memory_pool_attach(NULL);
     catalog_unref(known);

@@ -157,7 +157,8 @@ enum status catalog_version(struct txn *t, tstamp *out_from, struct err *err)
     return st;
 }
 
-enum status catalog_load(struct txn *t, enum txn_lock lock, struct catalog **out, struct err *err)
+enum status catalog_load(struct txn *t, enum txn_lock lock, const struct system_views *views,
+                         struct catalog **out, struct err *err)
 {
     struct catalog_mark mark;
     struct arena mem;
@@ -165,7 +166,7 @@ enum status catalog_load(struct txn *t, enum txn_lock lock, struct catalog **out
 
     arena_init(&mem, 0);
     TRY(read_mark(t, lock, &mem, &mark, err));
-    TRY(catalog_scan(t, lock, &mark, out, err));
+    TRY(catalog_scan(t, lock, &mark, views, out, err));
 out:
     arena_fini(&mem);
     return st;
@@ -218,8 +219,8 @@ out:
     return st;
 }
 
-enum status catalog_read(struct txn *t, struct catalog *known, struct catalog **out,
-                         struct err *err)
+enum status catalog_read(struct txn *t, struct catalog *known, const struct system_views *views,
+                         struct catalog **out, struct err *err)
 {
     struct catalog *edited = NULL;
     struct catalog_writes edits;
@@ -238,7 +239,7 @@ enum status catalog_read(struct txn *t, struct catalog *known, struct catalog **
     if (edited != NULL && !catalog_is_worn(edited))
         *out = catalog_ref(edited);
     else
-        TRY(catalog_scan(t, TXN_LOCK_NONE, &mark, out, err));
+        TRY(catalog_scan(t, TXN_LOCK_NONE, &mark, views, out, err));
 out:
     catalog_unref(edited);
     arena_fini(&mem);

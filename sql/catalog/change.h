@@ -13,8 +13,8 @@
 #include "sql/catalog/uses.h"
 
 /* The version that the transaction sees; known (may be NULL) is any other, which spares reading what is the same. A reference is returned. */
-enum status catalog_read(struct txn *t, struct catalog *known, struct catalog **out,
-                         struct err *err) MRD_CHECKED;
+enum status catalog_read(struct txn *t, struct catalog *known, const struct system_views *views,
+                         struct catalog **out, struct err *err) MRD_CHECKED;
 
 /* The id of a new object, in a transaction of its own: none is given twice, whatever becomes of who asked. 54000: there are no more. */
 enum status catalog_take_id(struct txn_space *space, const struct catalog *version,

@@ -20,8 +20,6 @@ struct func_env;
 /* Statements that create the table's indexes and set the policies of its indexes and rows. pg_dump
  * creates indexes after loading the rows, which is too late for these policies. */
 #define OPTION_PLACEMENT_SETUP "placement_setup"
-/* Marks an index that placement_setup creates, so pg_dump's own statement for it is skipped. */
-#define OPTION_CREATED_WITH_TABLE "created_with_table"
 /* The number of foreign keys that must refer to a table before its rows begin to expire. pg_dump
  * adds foreign keys last, and they would fail if referenced rows had expired by then. */
 #define OPTION_TTL_AWAITS_REFERENCES "ttl_awaits_references"

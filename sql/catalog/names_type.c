@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
 #include "sql/parse/deparse.h"
+#include "sql/parse/parse.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_name.h"
 

@@ -4,7 +4,13 @@
 #ifndef MRD_SQL_CATALOG_OIDS_H
 #define MRD_SQL_CATALOG_OIDS_H
 
+#include <stddef.h>
 #include <stdint.h>
+
+struct catalog;
+struct index;
+struct object;
+struct table;
 
 /* What PostgreSQL gives these numbers. */
 enum {
@@ -59,5 +65,18 @@ uint32_t pg_role_id(int64_t oid); /* 0: it is none of a role */
 uint32_t pg_oid(uint32_t id);
 /* 0: it is none of a user's object. */
 uint32_t pg_id(int64_t oid);
+
+/* pg_part_oid.c: the oids of an object's parts. */
+/* An index or a constraint, by its id in the table. */
+uint32_t pg_part_oid(const struct catalog *c, const struct table *t, uint32_t id);
+/* The default of t->columns[column]. */
+uint32_t pg_default_oid(const struct catalog *c, const struct table *t, size_t column);
+uint32_t pg_domain_check_oid(const struct catalog *c, const struct object *domain, size_t i);
+/* Labels with large ids are numbered in the order of the calls; *io_n_large starts at 0. */
+uint32_t pg_label_oid(const struct catalog *c, uint32_t type, uint32_t label, uint32_t *io_n_large);
+/* The object in which to look for the part with this oid. Returns 0 or NULL if there is none. */
+uint32_t pg_part_owner(const struct catalog *c, int64_t oid);
+const struct table *pg_part_table(const struct catalog *c, int64_t oid);
+const struct index *pg_index(const struct catalog *c, int64_t oid, const struct table **out_table);
 
 #endif

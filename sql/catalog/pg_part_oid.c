@@ -7,7 +7,7 @@
  */
 #include "base/check.h"
 #include "sql/catalog/names.h"
-#include "sql/sysviews/pg_int.h"
+#include "sql/catalog/oids.h"
 
 enum {
     NUMBER_BITS = 10,

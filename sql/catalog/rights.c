@@ -10,15 +10,6 @@
 #include "sql/catalog/oids.h"
 #include "sql/parse/deparse.h"
 
-/* In the order of their bits, which is PostgreSQL's. */
-static const struct {
-    const char *name;
-    char letter;
-} names[] = {{"INSERT", 'a'},   {"SELECT", 'r'},     {"UPDATE", 'w'},  {"DELETE", 'd'},
-             {"TRUNCATE", 'D'}, {"REFERENCES", 'x'}, {"TRIGGER", 't'}, {"EXECUTE", 'X'},
-             {"USAGE", 'U'},    {"CREATE", 'C'},     {"TEMP", 'T'},    {"CONNECT", 'c'}};
-enum { N_NAMES = sizeof names / sizeof names[0] };
-
 unsigned rights_of_kind(enum object_kind kind)
 {
     switch (kind) {
@@ -270,32 +261,6 @@ struct object rights_database(const struct catalog *c)
                            .name = CATALOG_DATABASE_NAME};
 }
 
-const char *rights_name(unsigned i)
-{
-    return i < N_NAMES ? names[i].name : NULL;
-}
-
-unsigned rights_named(const char *name, size_t len)
-{
-    for (unsigned i = 0; i < N_NAMES; i++)
-        if (strlen(names[i].name) == len && strncasecmp(names[i].name, name, len) == 0)
-            return 1u << i;
-    return len == 9 && strncasecmp(name, "TEMPORARY", len) == 0 ? RIGHT_TEMP : 0;
-}
-
-char rights_letter(unsigned i)
-{
-    return names[i].letter;
-}
-
-unsigned rights_lettered(char letter)
-{
-    for (unsigned i = 0; i < N_NAMES; i++)
-        if (names[i].letter == letter)
-            return 1u << i;
-    return 0;
-}
-
 static void put_role(struct buf *out, const struct catalog *c, const struct func_user *user,
                      uint32_t id)
 {
@@ -310,9 +275,9 @@ void rights_put_item(struct buf *out, const struct catalog *c, const struct func
 {
     put_role(out, c, user, a->grantee);
     buf_put_u8(out, '=');
-    for (unsigned k = 0; k < N_NAMES; k++) {
+    for (unsigned k = 0; rights_name(k) != NULL; k++) {
         if ((a->rights & 1u << k) != 0)
-            buf_put_u8(out, (uint8_t)names[k].letter);
+            buf_put_u8(out, (uint8_t)rights_letter(k));
         if ((a->options & 1u << k) != 0)
             buf_put_u8(out, '*');
     }

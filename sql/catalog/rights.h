@@ -8,6 +8,7 @@
 #define MRD_SQL_RIGHTS_H
 
 #include "sql/catalog/roles.h"
+#include "sql/parse/right_names.h"
 
 enum { RIGHTS_DEFAULT_MAX = 2 };
 
@@ -63,13 +64,6 @@ const struct default_kind *rights_kind_of_defaults(const struct object *defaults
 struct object rights_schema(const struct catalog *c, uint32_t id);
 struct object rights_database(const struct catalog *c);
 
-/* "SELECT", from bit 0 on; NULL behind the last. */
-const char *rights_name(unsigned i);
-/* 0: there is no such right. */
-unsigned rights_named(const char *name, size_t len);
-/* The same with the letters that lists of rights have. */
-char rights_letter(unsigned i);
-unsigned rights_lettered(char letter);
 /* "a=r*w/b" as PostgreSQL shows it. */
 void rights_put_item(struct buf *out, const struct catalog *c, const struct func_user *user,
                      const struct acl_item *a);

@@ -24,9 +24,10 @@ struct cluster_mode catalog_mark_mode(const struct catalog_mark *mark);
 
 /* The objects are those that the transaction sees. */
 enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog_mark *mark,
-                         struct catalog **out, struct err *err) MRD_CHECKED;
+                         const struct system_views *views, struct catalog **out,
+                         struct err *err) MRD_CHECKED;
 /* A catalog without objects. A reference is returned. */
-struct catalog *catalog_empty(void);
+struct catalog *catalog_empty(const struct system_views *views);
 /* base with edits, which ascend by id; all other objects are shared, not copied. mark: they make this version; NULL: they are a transaction's own. */
 enum status catalog_edited(struct catalog *base, const struct catalog_edit *edits, size_t n,
                            const struct catalog_mark *mark, struct catalog **out,

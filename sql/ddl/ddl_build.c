@@ -17,6 +17,7 @@
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "txn/admin/distance.h"
 #include "txn/gateway/bulk_reads.h"
 
@@ -208,7 +209,7 @@ static enum status wanted(void *arg, struct txn *t, bool *out, struct err *err)
 
     if (env->orphans_seen)
         return ST_OK;
-    TRY(catalog_load(t, TXN_LOCK_NONE, &c, err));
+    TRY(catalog_load(t, TXN_LOCK_NONE, &system_views, &c, err));
     for (size_t i = 0; i < c->n_tables; i++) {
         for (size_t k = 0; k < c->tables[i]->n_indexes; k++)
             *out |= c->tables[i]->indexes[k].state == INDEX_WRITE_ONLY;

@@ -10,6 +10,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/settings/settings.h"
+#include "sql/sysviews/virtual_pg.h"
 
 static enum status invalid(const char *why, struct err *err)
 {

@@ -4,6 +4,7 @@
 #include "sql/catalog/sequence_blocks.h"
 #include "sql/catalog/sequence_own.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/parse/parse.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/numeric.h"
 #include "sql/types/type_name.h"

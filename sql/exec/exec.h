@@ -136,11 +136,9 @@ uint64_t run_view(const struct run *r);
 enum status routine_check_writes(const struct run *caller, const struct bound *b,
                                  struct err *err) MRD_CHECKED;
 
-/* For bx_eval(): the value of e, a BX_SUBQUERY, in the frame of ev. */
-enum status run_subquery(struct run *r, const struct bx *e, const struct eval *ev,
-                         struct datum *out, struct err *err) MRD_CHECKED;
-/* Likewise, a call of a function that is written in SQL. One whose body is more than an expression needs a run around it (0A000). */
-enum status routine_call(const struct func *f, const struct func_env *env, const struct datum *args,
-                         struct arena *mem, struct datum *out, struct err *err) MRD_CHECKED;
+/* For func_env.executor. */
+extern const struct executor executor;
+enum status run_subquery(const struct bx *e, const struct eval *ev, struct datum *out,
+                         struct err *err) MRD_CHECKED;
 
 #endif

@@ -5,7 +5,6 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/partition.h"
 #include "sql/exec/exec_int.h"
-#include "sql/limits.h"
 
 struct invocation {
     const struct routine *routine;
@@ -142,7 +141,7 @@ static enum status run_step(struct invocation *v, const struct routine_step *ste
 {
     struct run_options opts = v->caller->o;
     uint64_t view = v->routine->func.volatility == FUNC_VOLATILE ? 0 : v->caller->view_in_use;
-    struct statement_plan plan = step->plan;
+    struct statement_plan plan = *step->plan;
     struct run *run = NULL;
     enum status st = ST_OK;
 
@@ -194,56 +193,47 @@ static enum status run_body(struct invocation *v, struct err *err)
     return st;
 }
 
-static enum status check_call(const struct routine *r, const struct func_env *env, struct err *err)
+static bool can_run(const struct routine *r, const struct run *caller)
 {
-    enum status st = ST_OK;
-
-    TRY(limit_stack(err));
-    TRY(limit_time(env, err));
-    if (r->failure != NULL && err != NULL)
-        *err = *r->failure;
-    if (r->failure != NULL)
-        return ST_REJECT;
-    if (!r->ready || (r->value == NULL && (env->runs == NULL || env->runs->running == NULL)) ||
-        (r->interpreted && env->runs->running->o.pool->interpret == NULL))
-        return err_set(
-            err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-            "function %s cannot be called here because its body is not a single expression",
-            r->func.name);
-out:
-    return st;
+    if (caller == NULL)
+        return false;
+    return r->interpreted ? caller->o.pool->interpret != NULL
+                          : r->n_steps == 0 || r->steps[0].plan != NULL;
 }
 
 enum status routine_rows(const struct func *f, const struct func_env *env, const struct datum *args,
                          struct row_buffer *out, struct err *err)
 {
-    struct invocation v = {.routine = f->routine, .args = args, .results = out};
-    enum status st = ST_OK;
+    struct invocation v = {f->routine, env->runs != NULL ? env->runs->running : NULL, args, out};
+    enum status st = routine_check_call(v.routine, env, can_run(v.routine, v.caller), err);
 
-    TRY(check_call(f->routine, env, err));
-    v.caller = env->runs->running;
-    TRY(run_body(&v, err));
-out:
-    return st;
+    return st == ST_OK ? run_body(&v, err) : st;
 }
 
-enum status routine_call(const struct func *f, const struct func_env *env, const struct datum *args,
-                         struct arena *mem, struct datum *out, struct err *err)
+static enum status call_body(const struct func *f, const struct func_env *env,
+                             const struct datum *args, struct arena *mem, struct datum *out,
+                             struct err *err)
 {
-    struct eval ev = {.params = args, .env = env, .mem = mem};
     struct row_buffer results;
-    enum status st = ST_OK;
+    enum status st;
 
-    if (f->gives_rows)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "set-valued function called in context that cannot accept a set");
-    if (f->routine->value != NULL) {
-        TRY(check_call(f->routine, env, err));
-        return bx_eval_typed(f->routine->value, &ev, out, err);
-    }
     buffer_init_apart(&results, NULL, mem, 1); /* one row at most: it stays in mem */
-    TRY(routine_rows(f, env, args, &results, err));
-    *out = results.n > 0 ? *results.first.rows[0] : datum_null(f->result);
-out:
+    st = routine_rows(f, env, args, &results, err);
+    if (st == ST_OK)
+        *out = results.n > 0 ? *results.first.rows[0] : datum_null(f->result);
     return st;
 }
+
+static enum status plan_step(const struct bind_options *o, const struct bound *b,
+                             const struct statement_plan **out, struct err *err)
+{
+    struct plan_options opts = {o->catalog, o->env, o->statistics, o->mem, NULL};
+    struct statement_plan *plan = arena_zalloc(o->mem, sizeof *plan);
+    enum status st = plan_stmt(&opts, b, plan, err);
+
+    if (st == ST_OK)
+        *out = plan;
+    return st;
+}
+
+const struct executor executor = {.plan = plan_step, .call = call_body, .subquery = run_subquery};

@@ -435,18 +435,15 @@ static bool is_stale(const struct sub_state *state, const struct subquery *s, un
     return !state->cached || (s->correlated && (!s->in_turn || state->asked[column]));
 }
 
-enum status run_subquery(struct run *r, const struct bx *e, const struct eval *ev,
-                         struct datum *out, struct err *err)
+enum status run_subquery(const struct bx *e, const struct eval *ev, struct datum *out,
+                         struct err *err)
 {
     const struct subquery *s = e->subquery;
     bool scalar = s->kind == SUBQUERY_SCALAR;
-    struct sub_state *state;
+    struct run *r = ev->run;
+    struct sub_state *state = &r->subs[s->id];
     enum status st = ST_OK;
 
-    if (r == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "a subquery cannot be used here");
-    state = &r->subs[s->id];
     if (!scalar && s->kind != SUBQUERY_ARRAY && s->kind != SUBQUERY_EXISTS) {
         TRY(refresh_rows(r, s, ev, err));
         return quantified(s, state, ev, out, err);

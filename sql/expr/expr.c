@@ -1,7 +1,7 @@
 #include "sql/expr/expr.h"
 
 #include "base/check.h"
-#include "sql/exec/exec.h"
+#include "sql/expr/routine_call.h"
 #include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/numeric.h"
@@ -423,6 +423,18 @@ static enum status eval_typmod(const struct bx *e, const struct eval *ev, struct
     return st;
 }
 
+static enum status eval_subquery(const struct bx *e, const struct eval *ev, struct datum *out,
+                                 struct err *err)
+{
+    /* Subqueries and views put one expression below the other. */
+    if (limit_stack(err) != ST_OK)
+        return ST_REJECT;
+    if (ev->run == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "a subquery cannot be used here");
+    return ev->env->executor->subquery(e, ev, out, err);
+}
+
 static void eval_var(const struct bx *e, const struct eval *ev, struct datum *out)
 {
     const struct frame *f = ev->frame;
@@ -436,9 +448,6 @@ enum status bx_eval(const struct bx *e, const struct eval *ev, struct datum *out
 {
     enum status st;
 
-    /* Subqueries and views put one expression below the other. */
-    if (e->kind == BX_SUBQUERY && limit_stack(err) != ST_OK)
-        return ST_REJECT;
     switch (e->kind) {
     case BX_CONST:
         *out = e->konst;
@@ -482,7 +491,7 @@ enum status bx_eval(const struct bx *e, const struct eval *ev, struct datum *out
         *out = *ev->tested;
         return ST_OK;
     case BX_SUBQUERY:
-        return run_subquery(ev->run, e, ev, out, err);
+        return eval_subquery(e, ev, out, err);
     case BX_AGG:
         break;
     }

@@ -281,16 +281,6 @@ enum status bx_all_true(struct bx *const *conds, size_t n, const struct eval *ev
 
 /* Calls fn for every direct subexpression (not into subqueries); stops on false. */
 bool bx_each(const struct bx *e, bool (*fn)(void *arg, struct bx **child), void *arg);
-/* Visits e and everything below it, subqueries included; `level` tells how many blocks further in than e a node
- * stands: a variable belongs to e's own block if var.level == level. */
-void bx_walk(const struct bx *e, void (*fn)(void *arg, const struct bx *e, unsigned level),
-             void *arg);
-/* The same for all expressions of a block. */
-void query_walk(const struct query *q, void (*fn)(void *arg, const struct bx *e, unsigned level),
-                void *arg);
-/* Return whether a volatile function is called anywhere in it, also in a subquery. */
-bool bx_is_volatile(const struct bx *e);
-bool query_is_volatile(const struct query *q);
 /* The same expression: equal values whenever evaluated in the same frame. */
 bool bx_equal(const struct bx *a, const struct bx *b);
 /* expr_imply.c: is `wanted` surely true for a row of which all these are true? False also where it cannot tell. */

@@ -1,9 +1,9 @@
 /* Lists of rights. Their items are texts as PostgreSQL writes an aclitem: "ann=r*w/bob" is what bob has given to ann. */
 #include <string.h>
 
-#include "sql/catalog/rights.h"
 #include "sql/func/func_int.h"
 #include "sql/func/func_rows.h"
+#include "sql/parse/right_names.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_ops.h"
 
@@ -82,7 +82,12 @@ static enum status read_role(const struct func_env *env, struct bytes name, stru
     return st;
 }
 
-static bool read_letters(struct bytes letters, struct acl_item *io)
+struct parsed_item {
+    uint32_t grantee, grantor; /* oids */
+    unsigned rights, options;
+};
+
+static bool read_letters(struct bytes letters, struct parsed_item *io)
 {
     unsigned last = 0;
 
@@ -97,14 +102,13 @@ static bool read_letters(struct bytes letters, struct acl_item *io)
     return true;
 }
 
-/* Its roles are oids. */
 static enum status read_item(const struct func_env *env, const struct datum *item,
-                             struct arena *mem, struct acl_item *out, struct err *err)
+                             struct arena *mem, struct parsed_item *out, struct err *err)
 {
     struct bytes rest = item->s, grantee, letters;
     enum status st = ST_OK;
 
-    *out = (struct acl_item){0};
+    *out = (struct parsed_item){0};
     if (item->null)
         return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
                        "ACL arrays must not contain null values");
@@ -122,7 +126,7 @@ out:
 /* A row for each right of each item. */
 static enum status explode(ROWS_ARGS)
 {
-    struct acl_item a;
+    struct parsed_item a;
     unsigned i;
     enum status st = ST_OK;
 

@@ -1,7 +1,6 @@
 /* Functions of the session and of types. */
 #include "base/clock.h"
 #include "sql/func/func_int.h"
-#include "sql/services/activity/activity.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
 #include "sql/types/type_name.h"
@@ -137,41 +136,16 @@ static enum status reset_usage(FUNC_ARGS)
     return st == ST_OK ? func_put_text(bytes_str(""), out) : st;
 }
 
-/* The sessions that one waits for; 0: a transaction that is none of a session, as PostgreSQL has it for prepared ones. */
-static void put_blockers(const struct activity_view *v, int64_t pid, struct buf *out, size_t *out_n)
-{
-    for (size_t i = 0; i < v->n_locks; i++) {
-        const struct txn_shown_lock *l = &v->locks[i];
-        const struct activity_session *s = l->waits ? activity_of_txn(v, l->by) : NULL;
-
-        for (size_t k = 0; s != NULL && s->id == pid && k < l->n_blockers; k++) {
-            const struct activity_session *by = activity_of_txn(v, l->blockers[k]);
-
-            array_put(out, &(struct datum){.type = TYPE_INT4, .i = by == NULL ? 0 : by->id});
-            ++*out_n;
-        }
-    }
-}
-
 static enum status blocking_pids(FUNC_ARGS)
 {
-    struct activity_question q = {.what = ACTIVITY_SESSIONS | ACTIVITY_LOCKS};
-    struct activity_view v = {0};
-    struct array_shape shape;
+    const struct func_catalog *session = env->catalog;
     struct buf items = {0};
-    struct arena own;
-    size_t n_items = 0;
-    enum status st;
+    struct array_shape shape =
+        array_shape_of(session == NULL ? 0 : session->blockers(session->arg, args[0].i, &items));
+    enum status st = array_make(type_array_of(TYPE_INT4), &shape, &items, env, mem, out, err);
 
     FUNC_UNUSED;
-    arena_init(&own, 0);
-    if (env->activities != NULL)
-        activities_ask(env->activities, 0, &q, &own, &v);
-    put_blockers(&v, args[0].i, &items, &n_items);
-    shape = array_shape_of(n_items);
-    st = array_make(type_array_of(TYPE_INT4), &shape, &items, env, mem, out, err);
     buf_fini(&items);
-    arena_fini(&own);
     return st;
 }
 

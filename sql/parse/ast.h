@@ -53,7 +53,7 @@ struct qual_name_list {
 
 /* A type as written. SQL's spellings of several words are one name here: "double precision" is "float8",
  * "character varying" "varchar", "char" "bpchar" (with modifier 1 if none is written), "timestamp with time zone"
- * "timestamptz". See type_name_resolve() in sql/types/type_name.h. */
+ * "timestamptz". See type_name_resolve() in sql/parse/parse.h. */
 struct type_name {
     const char *schema; /* NULL, or "pg_catalog" */
     const char *name;
@@ -702,6 +702,10 @@ struct index_column {
     int pos;
     const char *opclass; /* without its schema; or NULL */
 };
+
+/* Marks an index that placement_setup (sql/catalog/dump_options.h) creates, so pg_dump's own
+ * statement for it is skipped. */
+#define OPTION_CREATED_WITH_TABLE "created_with_table"
 
 struct create_index_stmt {
     bool unique;

@@ -11,7 +11,6 @@
 
 #include "lemon/parse.h"
 #include "placement/core/policy.h"
-#include "sql/catalog/dump_options.h"
 #include "sql/parse/words.h"
 #include "sql/types/utf8.h"
 

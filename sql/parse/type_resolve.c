@@ -1,8 +1,8 @@
-#include "sql/types/type_name.h"
-
+/* From a built-in type as it is written to the type and its modifier. */
 #include <string.h>
 
 #include "base/check.h"
+#include "sql/parse/parse.h"
 #include "sql/types/cast.h"
 
 /* The modifiers as integers; false if they are none. */
@@ -108,15 +108,4 @@ enum status type_name_resolve(const struct type_name *name, enum sql_type *out_t
     *out_type = name->array_dims > 0 ? type_array_of(type) : type;
     *out_typmod = typmod;
     return ST_OK;
-}
-
-const char *type_name_format(enum sql_type type, int32_t typmod, struct arena *mem)
-{
-    if (type_mark_id(type) != 0)
-        return arena_strdup(mem, type_called(type).s);
-    if (!typmod_matters(type, typmod))
-        return type_info(type)->name;
-    if (type_is_array(type))
-        return arena_printf(mem, "%s[]", type_name_format(type_item_of(type), typmod, mem));
-    return type_ops(type)->typmod_name(typmod, mem);
 }

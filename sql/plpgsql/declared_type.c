@@ -1,6 +1,7 @@
 /* Looks up the declared types of variables in the catalog. */
 #include "sql/bind/bind.h"
 #include "sql/plpgsql/program.h"
+#include "sql/sysviews/virtual_pg.h"
 
 static enum status no_column(const struct pl_variable *v, struct err *err)
 {

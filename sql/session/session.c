@@ -26,6 +26,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_route.h"
+#include "sql/sysviews/virtual_pg.h"
 
 #define DATABASE CATALOG_DATABASE_NAME
 
@@ -42,7 +43,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->opts = *opts;
     if (db->opts.statement_memory == 0)
         db->opts.statement_memory = DEFAULT_STATEMENT_MEMORY;
-    db->cache = catalog_cache_new(opts->space, opts->memory);
+    db->cache = catalog_cache_new(opts->space, opts->memory, &system_views);
     db->sequences = sequence_blocks_new(opts->space, sequence_peers_of(db));
     db->advisory = advisory_new(opts->space, 0);
     db->stats = stats_cache_new(opts->space);

@@ -6,6 +6,7 @@
 #include "sql/catalog/row.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "sql/types/interval.h"
 #include "sql/types/timestamp.h"
 #include "sql/types/zone.h"
@@ -137,7 +138,7 @@ out:
 static enum status eval_alone(struct session *s, const struct expr *e, enum sql_type type,
                               struct arena *mem, struct datum *out, struct err *err)
 {
-    struct catalog none = {0};
+    struct catalog none = {.views = &system_views};
     struct bind_params params = {.types = s->given.types, .n = s->given.n};
     struct bind_options opts = {
         .catalog = &none, .env = &s->env, .mem = mem, .params = &params, .place = PLACE_AS_OF};

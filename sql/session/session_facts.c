@@ -15,6 +15,7 @@
 #include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/sysviews/virtual_scope.h"
+#include "sql/types/array.h"
 #include "sql/types/type_name.h"
 
 /* Names of relations */
@@ -264,6 +265,32 @@ static struct func_partitions partitions(void *arg, int64_t oid, bool below, str
     catalog_note_all(s->catalog);
     return s->catalog == NULL ? (struct func_partitions){0}
                               : pg_partitions(s->catalog, oid, below, mem);
+}
+
+/* A transaction that belongs to no session is 0, as a prepared one is in PostgreSQL. */
+static size_t blockers(void *arg, int64_t pid, struct buf *out)
+{
+    const struct session *s = arg;
+    struct activity_question q = {.what = ACTIVITY_SESSIONS | ACTIVITY_LOCKS};
+    struct activity_view v = {0};
+    struct arena mem;
+    size_t n = 0;
+
+    arena_init(&mem, 0);
+    if (s->env.activities != NULL)
+        activities_ask(s->env.activities, 0, &q, &mem, &v);
+    for (size_t i = 0; i < v.n_locks; i++) {
+        const struct txn_shown_lock *l = &v.locks[i];
+        const struct activity_session *waiter = l->waits ? activity_of_txn(&v, l->by) : NULL;
+
+        for (size_t k = 0; waiter != NULL && waiter->id == pid && k < l->n_blockers; k++, n++) {
+            const struct activity_session *by = activity_of_txn(&v, l->blockers[k]);
+
+            array_put(out, &(struct datum){.type = TYPE_INT4, .i = by == NULL ? 0 : by->id});
+        }
+    }
+    arena_fini(&mem);
+    return n;
 }
 
 static enum status identify(void *arg, const struct func_address *at, struct arena *mem,
@@ -521,10 +548,12 @@ void session_open_facts(struct session *s)
                                      .cache_call = session_cache_call,
                                      .replication = &session_replication_functions,
                                      .partitions = partitions,
+                                     .blockers = blockers,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.node_start_us = s->db->opts.start_us;
     s->env.runs = &s->pool;
+    s->env.executor = &executor;
     s->env.activities = s->db->activities;
     s->env.quotas = s->db->quotas;
     s->env.topology = s->db->opts.topology;

@@ -306,8 +306,8 @@ static bool lock_all_scanned(struct altered_reads *a, const struct statement_pla
     bool ok = plan_each_scan(plan, b, lock_scanned, a);
 
     for (const struct routine *r = b->routines; ok && r != NULL; r = r->next) {
-        for (size_t i = 0; ok && i < r->n_steps; i++)
-            ok = lock_all_scanned(a, &r->steps[i].plan, &r->steps[i].bound);
+        for (size_t i = 0; ok && i < r->n_steps && r->steps[i].plan != NULL; i++)
+            ok = lock_all_scanned(a, r->steps[i].plan, &r->steps[i].bound);
     }
     return ok;
 }

@@ -564,3 +564,10 @@ const struct virtual_table *virtual_table_find(const char *schema, const char *n
     t = strcmp(schema, "meridian") == 0 ? status_table_by_name(name) : NULL;
     return t == NULL ? NULL : t->view;
 }
+
+static uint32_t oid_of(const struct virtual_table *v)
+{
+    return virtual_pg_oid(v->schema, v->name);
+}
+
+const struct system_views system_views = {virtual_table_find, oid_of, &virtual_sequence};

@@ -7,24 +7,15 @@
 #include "sql/bind/bind.h"
 #include "sql/catalog/oids.h"
 
+extern const struct system_views system_views;
+extern const struct virtual_table virtual_sequence; /* SELECT * FROM a sequence */
+const struct virtual_table *virtual_table_find(const char *schema, const char *name);
+
 /* Of pg_catalog, unless another schema is named, or information_schema; NULL: there is none. */
 const struct virtual_table *virtual_pg_find(const char *schema, const char *name);
 /* The same by its oid, and the oid by its name; 0: there is none. */
 const struct virtual_table *virtual_pg_by_oid(int64_t oid);
 uint32_t virtual_pg_oid(const char *schema, const char *name);
-
-/* pg_part_oid.c: the oids of an object's parts. */
-/* An index or a constraint, by its id in the table. */
-uint32_t pg_part_oid(const struct catalog *c, const struct table *t, uint32_t id);
-/* The default of t->columns[column]. */
-uint32_t pg_default_oid(const struct catalog *c, const struct table *t, size_t column);
-uint32_t pg_domain_check_oid(const struct catalog *c, const struct object *domain, size_t i);
-/* Labels with large ids are numbered in the order of the calls; *io_n_large starts at 0. */
-uint32_t pg_label_oid(const struct catalog *c, uint32_t type, uint32_t label, uint32_t *io_n_large);
-/* The object in which to look for the part with this oid. Returns 0 or NULL if there is none. */
-uint32_t pg_part_owner(const struct catalog *c, int64_t oid);
-const struct table *pg_part_table(const struct catalog *c, int64_t oid);
-const struct index *pg_index(const struct catalog *c, int64_t oid, const struct table **out_table);
 
 /* What pg_class has under an oid: an object, an index, or a table of pg_catalog. */
 struct pg_relation {

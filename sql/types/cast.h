@@ -14,8 +14,8 @@
 
 #include "base/arena.h"
 #include "base/status.h"
-#include "sql/func/func.h"
 #include "sql/types/datum.h"
+#include "sql/types/env.h"
 #include "sql/types/type_ops.h"
 
 struct cast {

@@ -8,11 +8,11 @@
 
 #include "base/check.h"
 #include "base/memory_guard.h"
-#include "sql/func/func.h"
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
 #include "sql/types/composite.h"
+#include "sql/types/env.h"
 #include "sql/types/numeric.h"
 #include "sql/types/record.h"
 #include "sql/types/type_name.h"

@@ -1,7 +1,7 @@
 /* bytea: strings of bytes. */
 #include <ctype.h>
 
-#include "sql/func/func.h"
+#include "sql/types/env.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/memory_guard.h"
-#include "sql/func/func.h"
+#include "sql/types/env.h"
 #include "sql/types/type_ops.h"
 
 /* Between the codes of labels that follow each other: room for those that come later. */

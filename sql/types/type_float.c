@@ -8,7 +8,7 @@
 #include <string.h>
 #include <xxhash.h>
 
-#include "sql/func/func.h"
+#include "sql/types/env.h"
 #include "sql/types/type_ops.h"
 
 enum { FLOAT_DIGITS_MAX = 40, FLOAT_ROOM = 64 };

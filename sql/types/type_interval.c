@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <xxhash.h>
 
-#include "sql/func/func.h"
+#include "sql/types/env.h"
 #include "sql/types/interval.h"
 #include "sql/types/timestamp.h"
 #include "sql/types/type_ops.h"

@@ -1,5 +1,5 @@
 /*
- * type_name.h - from a type as written to a type and its modifier, and back.
+ * type_name.h - the names and modifiers of types.
  *
  * Typmods are PostgreSQL's: varchar(n) and char(n) are n + 4, numeric(p,s) is (p << 16 | s in 11 bits) + 4, -1 is none.
  * Pure functions.
@@ -11,12 +11,7 @@
 
 #include "base/arena.h"
 #include "base/status.h"
-#include "sql/parse/ast.h"
 #include "sql/types/datum.h"
-
-/* 42704 unknown type, 22023 bad modifier, 0A000 sets; with the name's position. */
-enum status type_name_resolve(const struct type_name *name, enum sql_type *out_type,
-                              int32_t *out_typmod, struct err *err) MRD_CHECKED;
 
 /* The type that a client declares for a parameter; 0 and "unknown" leave it to be inferred (TYPE_UNKNOWN). Another one
  * that is not here would be compared as text: 0A000 if it is PostgreSQL's, else 42704. */

@@ -1,5 +1,6 @@
 /* Types as clients name them in the protocol: PostgreSQL's numbers, which drivers have compiled in. */
 #include "base/check.h"
+#include "sql/types/cast.h"
 #include "sql/types/type_name.h"
 
 static const struct {
@@ -30,4 +31,15 @@ enum status type_of_param(uint32_t oid, enum sql_type *out, struct err *err)
     }
     return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "type with OID %u does not exist",
                    oid);
+}
+
+const char *type_name_format(enum sql_type type, int32_t typmod, struct arena *mem)
+{
+    if (type_mark_id(type) != 0)
+        return arena_strdup(mem, type_called(type).s);
+    if (!typmod_matters(type, typmod))
+        return type_info(type)->name;
+    if (type_is_array(type))
+        return arena_printf(mem, "%s[]", type_name_format(type_item_of(type), typmod, mem));
+    return type_ops(type)->typmod_name(typmod, mem);
 }

@@ -3,6 +3,7 @@
 #include "base/system_tables.h"
 #include "placement/core/survive.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "txn/jobs/job_import.h"
 
@@ -182,7 +183,7 @@ enum status system_rows_prove_policies(struct txn *t, const struct topology_sour
     enum status st;
 
     arena_init(&mem, 0);
-    TRY(catalog_load(t, TXN_LOCK_SHARED, &c, err));
+    TRY(catalog_load(t, TXN_LOCK_SHARED, &system_views, &c, err));
     nodes->look(nodes->arg, &mem, &topology);
     topology_note_drained(&topology);
     for (const struct object *o = c->objects; o != NULL && o < c->objects + c->n_objects; o++) {

@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "sql/catalog/snapshot.h"
+#include "sql/sysviews/virtual_pg.h"
 
 static enum status edit_of(const struct backup_record *record, size_t prefix_len, struct arena *mem,
                            struct catalog_edit *out, struct err *err)
@@ -22,7 +23,7 @@ enum status backup_catalog_load(struct backup_reader *r, struct catalog **out, s
     struct {
         ARRAY_OF(struct catalog_edit)
     } edits = {0};
-    struct catalog *empty = catalog_empty();
+    struct catalog *empty = catalog_empty(&system_views);
     struct buf start = {0}, end = {0};
     struct backup_record record;
     struct backup_scan *scan;

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/catalog/change.h"
 #include "sql/recovery/restore/source.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "txn/core/conflict.h"
 
 struct history {
@@ -86,7 +87,7 @@ enum status restore_source_history(struct txn_space *space, tstamp ts,
     h->source = (struct restore_source){.ops = &ops, .ts = ts};
     TRY(begin_at(space, ts, how, &h->txn, err));
     txn_in_background(h->txn);
-    TRY(explain(ts, catalog_read(h->txn, NULL, &h->source.all, err), err));
+    TRY(explain(ts, catalog_read(h->txn, NULL, &system_views, &h->source.all, err), err));
     *out = &h->source;
     return ST_OK;
 out:
@@ -104,7 +105,7 @@ static enum status load_catalog(struct txn_space *space, tstamp ts, const struct
     catalog_unref(*io);
     *io = NULL;
     TRY(begin_at(space, ts, how, &t, err));
-    TRY(catalog_read(t, NULL, io, err));
+    TRY(catalog_read(t, NULL, &system_views, io, err));
 out:
     txn_free(t);
     return st;

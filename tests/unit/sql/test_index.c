@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/change.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "tests/unit/sql/sqltest.h"
 
 static void check_index(struct sqltest *t)
@@ -95,7 +96,7 @@ static void index_left_half_made_gets_a_job(void **state)
     struct table *copy;
     struct txn *x;
     struct err err;
-    struct catalog_cache *cache = catalog_cache_new(t->space, NULL);
+    struct catalog_cache *cache = catalog_cache_new(t->space, NULL, &system_views);
     static const char public[] = "SELECT state FROM meridian.indexes WHERE index_name = 'w_a'";
     int64_t deadline = mono_now() + 10 * (int64_t)NS_PER_S;
     pthread_t runner;
@@ -104,7 +105,7 @@ static void index_left_half_made_gets_a_job(void **state)
     expect(t, "CREATE INDEX w_a ON w (a)", "CREATE INDEX");
     expect(t, "INSERT INTO w SELECT g, g FROM generate_series(1, 10) g", "INSERT 0 10");
     assert_int_equal(txn_begin(t->space, &rw, &x, &err), ST_OK);
-    assert_int_equal(catalog_load(x, TXN_LOCK_SHARED, &c, &err), ST_OK);
+    assert_int_equal(catalog_load(x, TXN_LOCK_SHARED, &system_views, &c, &err), ST_OK);
     copy = (struct table *)(uintptr_t)catalog_table(c, "w"); /* a snapshot of our own */
     ((struct index *)(uintptr_t)&copy->indexes[1])->state = INDEX_WRITE_ONLY;
     assert_int_equal(catalog_put_table(x, copy, &err), ST_OK);

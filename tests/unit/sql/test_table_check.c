@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "sql/catalog/row.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "tests/unit/sql/sqltest.h"
 
 static int set_up(void **state)
@@ -51,7 +52,7 @@ static void plant(struct sqltest *t, enum plant what, const char *index, int k, 
     row[2].s = bytes_str(b);
     assert_int_equal(txn_begin(t->space, &(struct txn_options){.mode = TXN_READ_WRITE}, &txn, &err),
                      ST_OK);
-    assert_int_equal(catalog_load(txn, TXN_LOCK_SHARED, &catalog, &err), ST_OK);
+    assert_int_equal(catalog_load(txn, TXN_LOCK_SHARED, &system_views, &catalog, &err), ST_OK);
     w = catalog_table(catalog, "w");
     assert_int_equal(row_key(&key, w, table_index(w, index), row, &err), ST_OK);
     row_value(&value, w, table_index(w, index), row);

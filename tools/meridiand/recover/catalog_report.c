@@ -4,6 +4,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/catalog/wanted.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "storage/mvcc/mvcc_export.h"
 
 /* One version of an object, in force during [from, until). */
@@ -128,7 +129,7 @@ static enum status catalog_at(const struct history *h, tstamp ts, struct catalog
     struct {
         ARRAY_OF(struct catalog_edit)
     } edits = {0};
-    struct catalog *empty = catalog_empty();
+    struct catalog *empty = catalog_empty(&system_views);
     enum status st;
 
     for (size_t i = 0; i < h->versions.n; i++) {

@@ -1,0 +1,39 @@
+#include "sql/expr/routine_call.h"
+
+#include "sql/limits.h"
+
+enum status routine_check_call(const struct routine *r, const struct func_env *env, bool able,
+                               struct err *err)
+{
+    enum status st = ST_OK;
+
+    TRY(limit_stack(err));
+    TRY(limit_time(env, err));
+    if (r->failure != NULL && err != NULL)
+        *err = *r->failure;
+    if (r->failure != NULL)
+        return ST_REJECT;
+    if (!r->ready || !able)
+        return err_set(
+            err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "function %s cannot be called here because its body is not a single expression",
+            r->func.name);
+out:
+    return st;
+}
+
+enum status routine_call(const struct func *f, const struct func_env *env, const struct datum *args,
+                         struct arena *mem, struct datum *out, struct err *err)
+{
+    const struct routine *r = f->routine;
+    struct eval ev = {.params = args, .env = env, .mem = mem};
+    enum status st;
+
+    if (f->gives_rows)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "set-valued function called in context that cannot accept a set");
+    if (r->value == NULL && env->executor != NULL)
+        return env->executor->call(f, env, args, mem, out, err);
+    st = routine_check_call(r, env, r->value != NULL, err);
+    return st == ST_OK ? bx_eval_typed(r->value, &ev, out, err) : st;
+}
