@@ -230,16 +230,21 @@ static inline size_t query_n_shown(const struct query *q)
 }
 
 /* bind_walk.c */
-/* Visits e and everything below it, subqueries included; `level` tells how many blocks further in than e a node
- * stands: a variable belongs to e's own block if var.level == level. */
+enum walk_step { WALK_ON, WALK_PRUNE, WALK_STOP };
+/* Visits e and everything below it, correlated subqueries included. The others have one result for
+ * the whole statement. A variable belongs to e's own block if var.level == level. Returns whether
+ * the callback stopped the walk. */
+bool bx_visit(const struct bx *e,
+              enum walk_step (*fn)(void *arg, const struct bx *e, unsigned level), void *arg);
+/* The same, for a callback that wants every node. */
 void bx_walk(const struct bx *e, void (*fn)(void *arg, const struct bx *e, unsigned level),
              void *arg);
 /* The same for all expressions of a block. */
 void query_walk(const struct query *q, void (*fn)(void *arg, const struct bx *e, unsigned level),
                 void *arg);
-/* Return whether a volatile function is called anywhere in it, also in a subquery. */
-bool bx_is_volatile(const struct bx *e);
-bool query_is_volatile(const struct query *q);
+/* Return whether such a walk finds a node with one of the traits (enum bx_trait). */
+bool bx_contains(const struct bx *e, unsigned traits);
+bool query_contains(const struct query *q, unsigned traits);
 /* Calls fn for each expression with which window functions look at rows; stops on false. */
 bool query_each_window(const struct query *q, bool (*fn)(void *arg, struct bx **child), void *arg);
 

@@ -702,7 +702,7 @@ static void drop_volatile_targets(struct binder *b, struct query *q)
     if (b->opts->as_written || !exists_ignores_targets(q))
         return;
     for (size_t i = 0; i < q->n_targets; i++) {
-        if (bx_is_volatile(q->targets[i]))
+        if (bx_contains(q->targets[i], BX_VOLATILE))
             q->targets[i] = bx_const(b, datum_null(q->targets[i]->type), q->targets[i]->pos);
     }
 }

@@ -16,7 +16,7 @@ struct bx *bx_new(struct binder *b, enum bx_kind kind, enum sql_type type, int p
     e->type = type;
     e->typmod = -1;
     e->pos = pos;
-    if (kind == BX_FUNC && b->opts->inputs != NULL)
+    if (b->opts->inputs != NULL && (kind == BX_FUNC || kind == BX_ANY))
         bind_inputs_add(b->opts, NULL, e);
     return e;
 }

@@ -117,8 +117,7 @@ static bool is_fixed(void *unused, struct bx **value)
 
     if (e->kind == BX_CONST || e->kind == BX_PARAM)
         return true;
-    if (e->kind == BX_FUNC && (e->func.func->volatility == FUNC_VOLATILE ||
-                               e->func.func->routine != NULL || e->func.func->gives_rows))
+    if (bx_has(e, BX_EFFECTS) || bx_gives_rows(e))
         return false;
     return (e->kind == BX_FUNC || e->kind == BX_CAST) && bx_each(e, is_fixed, unused);
 }

@@ -15,12 +15,12 @@ void bind_inputs_add(const struct bind_options *opts, const struct rte *relation
     opts->inputs->first = input;
 }
 
-/* A user's function is not trusted to be as immutable as it is declared. */
+/* A user's function is not trusted to be as immutable as it is declared. A node has no function if
+ * its binding was abandoned. */
 static bool is_repeatable(const struct bx *call)
 {
-    const struct func *f = call->kind == BX_FUNC ? call->func.func : NULL;
-
-    return f == NULL || (f->volatility == FUNC_IMMUTABLE && f->routine == NULL);
+    return (call->kind == BX_ANY ? call->any.op : call->func.func) == NULL ||
+           !bx_has(call, BX_VOLATILE | BX_STABLE | BX_ROUTINE);
 }
 
 int64_t bind_inputs_cache_lease_ns(const struct bind_inputs *inputs, const struct bound *b)

@@ -50,42 +50,9 @@ enum status bind_check(const struct bind_options *opts, const struct table *t, c
     return st;
 }
 
-/* text || x writes x as text; an enum's label, for one, may change. */
-static bool writes_changing_text(const struct bx *e)
-{
-    for (size_t i = 0; i < e->func.n; i++) {
-        const struct cast *cast = func_arg_type(e->func.func, i) != FUNC_NONARRAY
-                                      ? NULL
-                                      : cast_find(e->func.args[i]->type, TYPE_TEXT, CAST_EXPLICIT);
-
-        if (cast != NULL && !cast->immutable)
-            return true;
-    }
-    return false;
-}
-
-/* It has other fields when columns come and go. */
-static bool is_whole_row(const struct bx *e)
-{
-    return func_makes_row(e->func.func) && !e->func.args[1]->konst.null;
-}
-
-static void note_changing(void *arg, const struct bx *e, unsigned level)
-{
-    bool *changes = arg;
-
-    (void)level;
-    *changes |= (e->kind == BX_FUNC && (e->func.func->volatility != FUNC_IMMUTABLE ||
-                                        writes_changing_text(e) || is_whole_row(e))) ||
-                (e->kind == BX_CAST && !e->cast.cast->immutable);
-}
-
 bool bind_is_immutable(const struct bx *e)
 {
-    bool changes = false;
-
-    bx_walk(e, note_changing, &changes);
-    return !changes;
+    return !bx_contains(e, BX_MUTABLE | BX_WHOLE_ROW);
 }
 
 /* now() and its like: the same in every session. */
@@ -95,18 +62,17 @@ static bool is_clock(const struct bx *e)
            e->func.func->routine == NULL;
 }
 
-static void note_session(void *arg, const struct bx *e, unsigned level)
+static enum walk_step stop_at_session(void *arg, const struct bx *e, unsigned level)
 {
-    if (!is_clock(e))
-        note_changing(arg, e, level);
+    (void)arg, (void)level;
+    if (is_clock(e))
+        return WALK_PRUNE;
+    return bx_has(e, BX_MUTABLE | BX_WHOLE_ROW) ? WALK_STOP : WALK_ON;
 }
 
 bool bind_needs_session(const struct bx *e)
 {
-    bool needs = false;
-
-    bx_walk(e, note_session, &needs);
-    return needs;
+    return bx_visit(e, stop_at_session, NULL);
 }
 
 enum status bind_generated(const struct bind_options *opts, const struct table *t,
@@ -415,6 +381,7 @@ static enum status bind_generated_value(const struct bind_options *opts, const s
     const struct column *c = &t->columns[column];
     struct func_env env = *opts->env;
     struct bind_options own = *opts;
+    struct row_binder r;
     struct expr *e;
     enum status st;
 
@@ -425,7 +392,10 @@ static enum status bind_generated_value(const struct bind_options *opts, const s
         own.shared = NULL;
     }
     TRY(sql_parse_kept_expr(c->generated_sql, opts->mem, &e, err));
-    TRY(bind_generated(&own, t, c, e, &out->value, err));
+    /* Not bind_generated(): the column stays writable if an earlier release was more lenient. */
+    row_binder_init(&r, &own, t, CLAUSE_GENERATED);
+    TRY(bind_expr(&r.b, &r.k, e, &out->value, err));
+    TRY(coerce_column(&r.b, out->value, c, &out->value, err));
 out:
     leave_owner(&env, out->owner);
     return st;

@@ -1,10 +1,13 @@
 /* The deep walk: through subqueries into the blocks below. */
 #include "sql/bind/bind.h"
 
+/* One of the two callbacks is set. */
 struct walk {
+    enum walk_step (*visit)(void *arg, const struct bx *e, unsigned level);
     void (*fn)(void *arg, const struct bx *e, unsigned level);
     void *arg;
     unsigned level;
+    bool stopped;
 };
 
 static void walk_query(struct walk *w, const struct query *q);
@@ -13,11 +16,20 @@ static bool walk_node(void *arg, struct bx **child)
 {
     struct walk *w = arg;
 
-    w->fn(w->arg, *child, w->level);
-    (void)bx_each(*child, walk_node, w);
-    if ((*child)->kind == BX_SUBQUERY)
+    if (w->fn != NULL) {
+        w->fn(w->arg, *child, w->level);
+    } else {
+        enum walk_step step = w->stopped ? WALK_STOP : w->visit(w->arg, *child, w->level);
+
+        w->stopped = step == WALK_STOP;
+        if (step != WALK_ON)
+            return !w->stopped;
+    }
+    if ((*child)->kind == BX_CONST || (*child)->kind == BX_PARAM || (*child)->kind == BX_VAR)
+        return true;
+    if (bx_each(*child, walk_node, w) && (*child)->kind == BX_SUBQUERY)
         walk_query(w, (*child)->subquery->query);
-    return true;
+    return !w->stopped;
 }
 
 static void walk_list(struct walk *w, struct bx **items, size_t n)
@@ -151,24 +163,30 @@ void bx_walk(const struct bx *e, void (*fn)(void *arg, const struct bx *e, unsig
     (void)walk_node(&w, &root);
 }
 
-static void note_volatile(void *arg, const struct bx *e, unsigned level)
+bool bx_visit(const struct bx *e,
+              enum walk_step (*fn)(void *arg, const struct bx *e, unsigned level), void *arg)
+{
+    struct walk w = {.visit = fn, .arg = arg};
+    struct bx *root = (struct bx *)(uintptr_t)e; /* only looked at */
+
+    return !walk_node(&w, &root);
+}
+
+static enum walk_step stop_at_trait(void *arg, const struct bx *e, unsigned level)
 {
     (void)level;
-    *(bool *)arg |= e->kind == BX_FUNC && e->func.func->volatility == FUNC_VOLATILE;
+    return bx_has(e, *(const unsigned *)arg) ? WALK_STOP : WALK_ON;
 }
 
-bool bx_is_volatile(const struct bx *e)
+bool bx_contains(const struct bx *e, unsigned traits)
 {
-    bool found = false;
-
-    bx_walk(e, note_volatile, &found);
-    return found;
+    return bx_visit(e, stop_at_trait, &traits);
 }
 
-bool query_is_volatile(const struct query *q)
+bool query_contains(const struct query *q, unsigned traits)
 {
-    bool found = false;
+    struct walk w = {.visit = stop_at_trait, .arg = &traits};
 
-    query_walk(q, note_volatile, &found);
-    return found;
+    walk_block(&w, q);
+    return w.stopped;
 }

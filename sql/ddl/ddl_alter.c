@@ -66,7 +66,7 @@ static enum status fill_column(struct alter *a, struct column *c, struct err *er
         return ST_OK;
     TRY(sql_parse_kept_expr(sql, ch->mem, &e, err));
     TRY(bind_value(&opts, e, c->type, c->typmod, &bound, err));
-    if (bx_is_volatile(bound)) {
+    if (bx_contains(bound, BX_VOLATILE)) {
         alter_set_value(a, c, bound);
         return ST_OK;
     }

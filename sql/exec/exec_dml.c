@@ -951,13 +951,13 @@ static bool can_foresee_keys(const struct dml *d)
     for (uint16_t c = 0; c < d->table->n_columns; c++) {
         if (d->conflict_values[c] == NULL)
             continue;
-        if (!expr_is_repeatable(d->conflict_values[c]))
+        if (bx_contains(d->conflict_values[c], BX_EFFECTS))
             return false;
         for (size_t i = 0; i < d->table->n_indexes; i++)
             changes_key |= d->table->indexes[i].unique && index_has_part(&d->table->indexes[i], c);
     }
     return changes_key && d->policies == NULL && d->view_filters == NULL &&
-           (d->conflict_where == NULL || expr_is_repeatable(d->conflict_where));
+           (d->conflict_where == NULL || !bx_contains(d->conflict_where, BX_EFFECTS));
 }
 
 /* Queues the unique keys that the update of the proposed row's conflicting row needs free. */

@@ -20,38 +20,23 @@ struct outer_batch {
     struct err why;
 };
 
-static void find_impure(void *arg, const struct bx *e, unsigned level)
+static bool any_has_effects(struct bx *const *items, size_t n)
 {
-    bool *impure = arg;
-
-    (void)level;
-    *impure |= e->kind == BX_SUBQUERY ||
-               (e->kind == BX_FUNC &&
-                (e->func.func->volatility == FUNC_VOLATILE || e->func.func->routine != NULL));
-}
-
-bool expr_is_repeatable(const struct bx *e)
-{
-    bool impure = false;
-
-    bx_walk(e, find_impure, &impure);
-    return !impure;
+    for (size_t i = 0; i < n; i++) {
+        if (bx_contains(items[i], BX_EFFECTS))
+            return true;
+    }
+    return false;
 }
 
 /* Returns whether the scan can be abandoned and repeated without any effect but its locks. */
 static bool is_repeatable(const struct plan *p)
 {
-    bool impure = false;
-
     if (p->kind != PLAN_SCAN || p->scan.rte->wait != TXN_WAITS || p->scan.rte->key_share)
         return false;
-    for (size_t i = 0; i < p->n_filter; i++)
-        bx_walk(p->filter[i], find_impure, &impure);
-    for (size_t i = 0; i < p->scan.n_conds; i++)
-        bx_walk(p->scan.conds[i], find_impure, &impure);
-    for (size_t i = 0; i < p->gates.n; i++)
-        bx_walk(p->gates.items[i], find_impure, &impure);
-    return !impure;
+    return !any_has_effects(p->filter, p->n_filter) &&
+           !any_has_effects(p->scan.conds, p->scan.n_conds) &&
+           !any_has_effects(p->gates.items, p->gates.n);
 }
 
 /* Returns whether `from` reads all rows of the join. */

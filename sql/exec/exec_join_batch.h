@@ -17,7 +17,4 @@ void outer_rows_start(struct node *n);
 /* As node_next() of the outer side. */
 enum status outer_rows_next(struct node *n, struct err *err) MRD_CHECKED;
 
-/* Returns whether e can be evaluated ahead of time, and again, without any effect. */
-bool expr_is_repeatable(const struct bx *e);
-
 #endif

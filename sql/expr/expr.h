@@ -279,14 +279,28 @@ enum status bx_true(const struct bx *e, const struct eval *ev, bool *out,
 enum status bx_all_true(struct bx *const *conds, size_t n, const struct eval *ev, bool *out,
                         struct err *err) MRD_CHECKED;
 
+/* Why a node may have another value, or another effect, for the same arguments. */
+enum bx_trait {
+    BX_VOLATILE = 1,   /* it calls a volatile function */
+    BX_STABLE = 2,     /* it calls a stable one */
+    BX_CONVERTS = 4,   /* it casts, or writes a value as text, in a way that is not immutable */
+    BX_ROUTINE = 8,    /* it calls a user's function, whose declaration may be untrue */
+    BX_RUNS = 16,      /* it runs a subquery */
+    BX_WHOLE_ROW = 32, /* it is a relation's row, whose fields change with the relation */
+
+    BX_MUTABLE = BX_VOLATILE | BX_STABLE | BX_CONVERTS,
+    /* Without these, it can be evaluated early, again or not at all, and nobody can tell. */
+    BX_EFFECTS = BX_VOLATILE | BX_ROUTINE | BX_RUNS
+};
+/* Returns whether the node itself has one of the traits. bx_contains() asks that of a tree. */
+bool bx_has(const struct bx *e, unsigned traits);
+
 /* Calls fn for every direct subexpression (not into subqueries); stops on false. */
 bool bx_each(const struct bx *e, bool (*fn)(void *arg, struct bx **child), void *arg);
 /* The same expression: equal values whenever evaluated in the same frame. */
 bool bx_equal(const struct bx *a, const struct bx *b);
 /* expr_imply.c: is `wanted` surely true for a row of which all these are true? False also where it cannot tell. */
 bool bx_implied(struct bx *const *conds, size_t n, const struct bx *wanted, struct arena *mem);
-/* Constant as far as a plan is concerned: no variable, parameter, subquery or volatile function. */
-bool bx_is_foldable(const struct bx *e);
 
 /* The constant that e evaluates to if its children are constants. NULL if it is not immutable, is
  * large or fails: the error is left to the execution, which may never reach it. */

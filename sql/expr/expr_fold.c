@@ -13,10 +13,8 @@ static bool foldable_kind(const struct bx *e)
 {
     switch (e->kind) {
     case BX_FUNC:
-        return e->func.func->volatility == FUNC_IMMUTABLE && !e->func.func->gives_rows &&
-               e->func.func->columns == NULL;
+        return !e->func.func->gives_rows && e->func.func->columns == NULL;
     case BX_CAST:
-        return e->cast.cast->immutable;
     case BX_AND:
     case BX_OR:
     case BX_NOT:
@@ -48,7 +46,7 @@ struct bx *bx_folded(const struct bx *e, const struct func_env *env, struct aren
     struct bx *k = NULL;
     struct datum v;
 
-    if (!foldable_kind(e) || !bx_each(e, child_is_const, NULL))
+    if (!foldable_kind(e) || !bx_each(e, child_is_const, NULL) || bx_has(e, BX_MUTABLE))
         return NULL;
     arena_init(&scratch, FOLD_BYTES_MAX);
     if (bx_eval(e, &ev, &v, NULL) == ST_OK) {

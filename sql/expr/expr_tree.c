@@ -2,6 +2,7 @@
 #include "sql/expr/expr.h"
 
 #include "sql/expr/expr_match.h"
+#include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 
 static bool each_item(struct bx **items, size_t n, bool (*fn)(void *arg, struct bx **child),
@@ -150,7 +151,7 @@ static bool same_node(const struct bx *a, const struct bx *b, enum sameness how)
         return a->var.level == b->var.level && a->var.slot == b->var.slot;
     case BX_FUNC:
         return same_func(a->func.func, b->func.func) && a->func.spread == b->func.spread &&
-               (how == SAME_STRUCTURE || a->func.func->volatility != FUNC_VOLATILE);
+               (how == SAME_STRUCTURE || !bx_has(a, BX_VOLATILE));
     case BX_TEST:
         return a->test.test == b->test.test && a->test.negated == b->test.negated;
     case BX_DISTINCT:
@@ -211,43 +212,38 @@ bool bx_matches(const struct bx *a, const struct bx *b)
     return same_tree(a, b, SAME_STRUCTURE);
 }
 
-static bool foldable_child(void *arg, struct bx **child)
+/* text || x writes x as text, which may depend on settings, or on the labels of an enum. */
+static bool writes_changing_text(const struct bx *e)
 {
-    (void)arg;
-    return bx_is_foldable(*child);
+    for (size_t i = 0; e->func.n == 2 && i < 2; i++) {
+        const struct cast *cast = e->func.func->args[i] != FUNC_NONARRAY
+                                      ? NULL
+                                      : cast_find(e->func.args[i]->type, TYPE_TEXT, CAST_EXPLICIT);
+
+        if (cast != NULL && !cast->immutable)
+            return true;
+    }
+    return false;
 }
 
-bool bx_is_foldable(const struct bx *e)
+static unsigned traits_of_call(const struct func *f)
 {
-    switch (e->kind) {
-    case BX_PARAM:
-    case BX_VAR:
-    case BX_SUBQUERY:
-    case BX_AGG:
-    case BX_TESTED:
-        return false;
-    case BX_FUNC:
-        if (e->func.func->volatility != FUNC_IMMUTABLE)
-            return false;
-        break;
-    case BX_CAST:
-        if (!e->cast.cast->immutable)
-            return false;
-        break;
-    case BX_CONST:
-    case BX_AND:
-    case BX_OR:
-    case BX_NOT:
-    case BX_TEST:
-    case BX_DISTINCT:
-    case BX_IN:
-    case BX_ANY:
-    case BX_CASE:
-    case BX_TYPMOD:
-    case BX_COALESCE:
-    case BX_NULLIF:
-    case BX_MINMAX:
-        break;
-    }
-    return bx_each(e, foldable_child, NULL);
+    static const unsigned declared[] = {[FUNC_STABLE] = BX_STABLE, [FUNC_VOLATILE] = BX_VOLATILE};
+
+    return declared[f->volatility] | (f->routine != NULL ? BX_ROUTINE : 0);
+}
+
+/* The comparisons in IN, NULLIF and their like are all immutable. ANY takes any operator. */
+bool bx_has(const struct bx *e, unsigned traits)
+{
+    if (e->kind == BX_FUNC)
+        return (traits & traits_of_call(e->func.func)) != 0 ||
+               ((traits & BX_CONVERTS) != 0 && writes_changing_text(e)) ||
+               ((traits & BX_WHOLE_ROW) != 0 && func_makes_row(e->func.func) &&
+                !e->func.args[1]->konst.null);
+    if (e->kind == BX_CAST)
+        return (traits & BX_CONVERTS) != 0 && !e->cast.cast->immutable;
+    if (e->kind == BX_ANY)
+        return (traits & traits_of_call(e->any.op)) != 0;
+    return e->kind == BX_SUBQUERY && (traits & BX_RUNS) != 0;
 }

@@ -308,8 +308,8 @@ static bool child_stands_still(void *arg, struct bx **child)
 /* Has it one value for all rows? */
 static bool stands_still(const struct expr_writer *w, const struct bx *e)
 {
-    if (is_own(w, e) || e->kind == BX_TESTED || e->kind == BX_SUBQUERY || e->kind == BX_AGG ||
-        (e->kind == BX_FUNC && e->func.func->volatility == FUNC_VOLATILE))
+    if (is_own(w, e) || e->kind == BX_TESTED || e->kind == BX_AGG ||
+        bx_has(e, BX_VOLATILE | BX_RUNS))
         return false;
     return bx_each(e, child_stands_still, (void *)(uintptr_t)w);
 }

@@ -59,21 +59,6 @@ void pool_add(struct planner *p, struct pool *pool, const struct query *q, struc
     pool->items[pool->n++] = (struct cond){.e = e, .mask = plan_mask(q, e)};
 }
 
-static void note_subquery(void *arg, const struct bx *e, unsigned level)
-{
-    (void)level;
-    if (e->kind == BX_SUBQUERY)
-        *(bool *)arg = true;
-}
-
-static bool has_subquery(const struct bx *e)
-{
-    bool found = false;
-
-    bx_walk(e, note_subquery, &found);
-    return found;
-}
-
 /* The order in which a node tests its conditions: cheap ones first, but policies before all that
  * could reveal a row (RS1). */
 enum filter_pass { PASS_POLICY, PASS_HARMLESS, PASS_POLICY_SUBQUERY, PASS_PLAIN, PASS_SUBQUERY };
@@ -81,10 +66,10 @@ enum filter_pass { PASS_POLICY, PASS_HARMLESS, PASS_POLICY_SUBQUERY, PASS_PLAIN,
 static enum filter_pass pass_of(const struct cond *c, bool has_policies)
 {
     if (c->policy)
-        return has_subquery(c->e) ? PASS_POLICY_SUBQUERY : PASS_POLICY;
+        return bx_contains(c->e, BX_RUNS) ? PASS_POLICY_SUBQUERY : PASS_POLICY;
     if (has_policies && plan_is_plain_comparison(c->e))
         return PASS_HARMLESS;
-    return has_subquery(c->e) ? PASS_SUBQUERY : PASS_PLAIN;
+    return bx_contains(c->e, BX_RUNS) ? PASS_SUBQUERY : PASS_PLAIN;
 }
 
 void plan_take_filters(struct planner *p, const struct query *q, struct pool *pool, rel_set mask,

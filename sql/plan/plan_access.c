@@ -26,21 +26,6 @@ static bool fixed_column(const struct access *a, int column)
     return false;
 }
 
-static void note_unsteady(void *arg, const struct bx *e, unsigned level)
-{
-    (void)level;
-    if (e->kind == BX_SUBQUERY || (e->kind == BX_FUNC && e->func.func->volatility == FUNC_VOLATILE))
-        *(bool *)arg = true;
-}
-
-bool access_is_steady(const struct bx *e)
-{
-    bool unsteady = false;
-
-    bx_walk(e, note_unsteady, &unsteady);
-    return !unsteady;
-}
-
 /* One value for each combination of rows of these relations. */
 static bool depends_only_on(const struct query *q, const struct bx *e, rel_set relations)
 {
@@ -505,9 +490,7 @@ static void note_early(void *arg, const struct bx *e, unsigned level)
     struct early *a = arg;
 
     (void)level;
-    if (e->kind == BX_SUBQUERY ||
-        (e->kind == BX_FUNC &&
-         (e->func.func->volatility == FUNC_VOLATILE || e->func.func->routine != NULL))) {
+    if (bx_has(e, BX_EFFECTS)) {
         a->good = false;
     } else if (e->kind == BX_VAR && e->var.level == 0 && e->var.slot >= a->r->slot &&
                e->var.slot < a->r->slot + a->r->n_columns) {
@@ -591,7 +574,7 @@ void plan_gates(struct planner *p, struct pool *pool, rel_set avail, struct plan
     for (size_t i = 0; i < pool->n; i++) {
         struct cond *c = &pool->items[i];
 
-        if (c->mask != 0 || (c->used && avail != 0) || bx_is_volatile(c->e))
+        if (c->mask != 0 || (c->used && avail != 0) || bx_contains(c->e, BX_VOLATILE))
             continue;
         if (gates->n == 0)
             gates->items = arena_alloc(p->mem, pool->n * sizeof(struct bx *));

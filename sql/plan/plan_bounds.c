@@ -62,7 +62,7 @@ static bool usable_value(const struct viewer *v, int column, const struct bx *va
         return false;
     if (value->kind == BX_CONST || value->kind == BX_PARAM)
         return true;
-    return !bx_is_volatile(value) && (plan_mask(v->q, value) & ~v->avail) == 0;
+    return !bx_contains(value, BX_VOLATILE) && (plan_mask(v->q, value) & ~v->avail) == 0;
 }
 
 static bool compare_fact(const struct viewer *v, const struct bx *e, struct fact *out)

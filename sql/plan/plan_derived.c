@@ -11,7 +11,7 @@ static bool block_is_repeatable(const struct query *q)
 {
     if (q->kind == QUERY_SETOP && !(block_is_repeatable(q->left) && block_is_repeatable(q->right)))
         return false;
-    return !query_is_volatile(q) && plan_is_repeatable(q, REL_SET_ALL);
+    return !query_contains(q, BX_VOLATILE) && plan_is_repeatable(q, REL_SET_ALL);
 }
 
 bool plan_is_repeatable(const struct query *q, rel_set relations)
@@ -24,7 +24,7 @@ bool plan_is_repeatable(const struct query *q, rel_set relations)
         if ((relations >> i & 1) == 0)
             continue;
         for (size_t k = 0; k < r->n_calls; k++)
-            is_volatile |= bx_is_volatile(r->calls[k]);
+            is_volatile |= bx_contains(r->calls[k], BX_VOLATILE);
         if (is_volatile || r->lock != TXN_LOCK_NONE ||
             (inner != NULL && !block_is_repeatable(inner)))
             return false;

@@ -19,7 +19,8 @@ static bool has_only_extremes(struct planner *p, const struct query *q)
             type_is_record(a->args[0]->type) || !plan_has_index_on(p, q, a->args[0]))
             return false;
     }
-    return q->n_aggs == 1 || (!query_is_volatile(q) && plan_is_repeatable(q, REL_SET_ALL));
+    return q->n_aggs == 1 ||
+           (!query_contains(q, BX_VOLATILE) && plan_is_repeatable(q, REL_SET_ALL));
 }
 
 static const struct query *without_nulls(struct planner *p, const struct query *q, struct bx *arg)

@@ -9,7 +9,7 @@ enum { BODY_NODES_MAX = 64, ARGUMENT_NODES_MAX = 8, ARGUMENTS_MAX = 16 };
 
 struct census {
     size_t n_nodes;
-    bool has_call, has_tested;
+    bool has_tested;
 };
 
 static void count_node(void *arg, const struct bx *e, unsigned level)
@@ -18,7 +18,6 @@ static void count_node(void *arg, const struct bx *e, unsigned level)
 
     (void)level;
     c->n_nodes++;
-    c->has_call |= e->kind == BX_FUNC && e->func.func->routine != NULL;
     c->has_tested |= e->kind == BX_TESTED;
 }
 
@@ -28,8 +27,8 @@ static bool is_simple_argument(const struct bx *e)
     struct census c = {0};
 
     bx_walk(e, count_node, &c);
-    return c.n_nodes <= ARGUMENT_NODES_MAX && !c.has_call && !c.has_tested &&
-           !type_is_record(e->type) && access_is_steady(e);
+    return c.n_nodes <= ARGUMENT_NODES_MAX && !c.has_tested && !type_is_record(e->type) &&
+           !bx_contains(e, BX_EFFECTS);
 }
 
 /* The parameters that make e NULL by being NULL, as bits. */

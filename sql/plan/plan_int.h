@@ -122,7 +122,6 @@ struct bx *plan_call(struct planner *p, const struct func *f, struct bx *const *
 struct bx *plan_compare(struct planner *p, enum cmp_op op, struct bx *a, struct bx *b);
 /* True if e casts between text and varchar, which changes neither a value nor its order. */
 bool plan_is_text_relabel(const struct bx *e);
-/* True if e calls a volatile function, also in a subquery. */
 rel_set plan_mask(const struct query *q, const struct bx *e);
 void pool_add(struct planner *p, struct pool *pool, const struct query *q, struct bx *e);
 /* plan_derive.c: a = b and a = 1 make b = 1. The former stand in `links`, where the new ones go, the latter in `fixed`, which may be the same;
@@ -256,7 +255,10 @@ bool partial_replaces(struct planner *p, const struct query *q, const struct rte
 /* plan_access.c */
 enum { ANSWERED_MAX = (KNOWN_ORS_MAX + 1) * (CATALOG_KEY_PARTS_MAX + 2) + 2 };
 /* No subquery and no volatile function: asked twice of one row it gives one value. */
-bool access_is_steady(const struct bx *e);
+static inline bool access_is_steady(const struct bx *e)
+{
+    return !bx_contains(e, BX_VOLATILE | BX_RUNS);
+}
 /* Which of the scan's filters can be asked of entries, before anything is copied or looked up. */
 void access_split_filters(struct planner *p, struct plan *scan);
 double plan_sort_cost(double rows);

@@ -54,7 +54,7 @@ static bool match(const struct query *q, const struct rte *r, const struct index
 
         if (strcmp(e->func.func->name, operators[i].sign) != 0 ||
             (op < TERM_HAS_KEY && !has_same_terms(value->type, column->type)) ||
-            bx_is_volatile(value) || (plan_mask(q, value) & ~avail) != 0)
+            bx_contains(value, BX_VOLATILE) || (plan_mask(q, value) & ~avail) != 0)
             continue;
         for (size_t k = 0; k < ix->n_parts; k++) {
             if (ix->parts[k].column == indexed_column(r, column, ix->classes[k]) &&

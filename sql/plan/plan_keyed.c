@@ -7,33 +7,23 @@
 #define RUN_CHEAP 50.0 /* the cost of a run that is not worth the thought */
 #define RUNS_MIN  4.0  /* keeping the rows must pay after so many runs */
 
-struct look {
-    bool outside, varies;
-};
-
-static void note_look(void *arg, const struct bx *e, unsigned level)
+static enum walk_step stop_at_outside(void *arg, const struct bx *e, unsigned level)
 {
-    struct look *l = arg;
-
-    l->outside |= e->kind == BX_VAR && e->var.level > level;
-    l->outside |= e->kind == BX_SUBQUERY && level == 0 && e->subquery->query->through_with;
-    l->varies |= e->kind == BX_FUNC && e->func.func->volatility == FUNC_VOLATILE;
+    (void)arg;
+    if (e->kind == BX_SUBQUERY && level == 0 && e->subquery->query->through_with)
+        return WALK_STOP;
+    return e->kind == BX_VAR && e->var.level > level ? WALK_STOP : WALK_ON;
 }
 
-static struct look look_at(const struct bx *e)
+bool plan_looks_outside_block(const struct bx *e)
 {
-    struct look l = {0};
-
-    bx_walk(e, note_look, &l);
-    return l;
+    return bx_visit(e, stop_at_outside, NULL);
 }
 
 static bool is_constant(struct bx *const *exprs, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        struct look l = look_at(exprs[i]);
-
-        if (l.outside || l.varies)
+        if (plan_looks_outside_block(exprs[i]) || bx_contains(exprs[i], BX_VOLATILE))
             return false;
     }
     return true;
@@ -48,30 +38,18 @@ static bool jtree_is_constant(const struct jtree *j)
     return is_constant(j->conds, j->n_conds);
 }
 
-static bool query_is_constant(const struct query *q)
-{
-    struct look l = {0};
-
-    query_walk(q, note_look, &l);
-    return !q->correlated && !l.varies;
-}
-
 bool plan_from_is_constant(const struct query *q)
 {
     for (size_t i = 0; i < q->n_rtes; i++) {
         const struct rte *r = q->rtes[i];
 
         if (r->kind == RTE_WITH || r->lock != TXN_LOCK_NONE ||
-            (r->kind == RTE_QUERY && !query_is_constant(r->query)) ||
+            (r->kind == RTE_QUERY &&
+             (r->query->correlated || query_contains(r->query, BX_VOLATILE))) ||
             !is_constant(r->calls, r->n_calls))
             return false;
     }
     return q->from != NULL && jtree_is_constant(q->from);
-}
-
-bool plan_looks_outside_block(const struct bx *e)
-{
-    return look_at(e).outside;
 }
 
 bool plan_asked_key(const struct query *q, const struct bx *e, struct hash_key *out)
@@ -82,7 +60,7 @@ bool plan_asked_key(const struct query *q, const struct bx *e, struct hash_key *
     for (int side = 0; side < 2; side++) {
         struct bx *own = e->func.args[side], *given = e->func.args[1 - side];
 
-        if (!look_at(own).outside && plan_mask(q, own) != 0 && plan_mask(q, given) == 0) {
+        if (!plan_looks_outside_block(own) && plan_mask(q, own) != 0 && plan_mask(q, given) == 0) {
             *out = (struct hash_key){given, own};
             return true;
         }
@@ -98,11 +76,9 @@ static bool sort_conditions(struct planner *p, const struct query *q, struct poo
     n->keyed.conds = arena_alloc(p->mem, (q->n_where + 1) * sizeof *n->keyed.conds);
     n->keyed.keys = arena_alloc(p->mem, (q->n_where + 1) * sizeof *n->keyed.keys);
     for (size_t i = 0; i < q->n_where; i++) {
-        struct look l = look_at(q->where[i]);
-
-        if (l.varies)
+        if (bx_contains(q->where[i], BX_VOLATILE))
             return false;
-        if (!l.outside)
+        if (!plan_looks_outside_block(q->where[i]))
             pool_add(p, pool, q, q->where[i]);
         else if (plan_asked_key(q, q->where[i], &n->keyed.keys[n->keyed.n_keys]))
             n->keyed.conds[n->keyed.n_keys++] = q->where[i];

@@ -31,7 +31,7 @@ bool plan_takes_order(const struct query *q)
         if (q->rtes[i]->lock != TXN_LOCK_NONE)
             return false;
     for (size_t i = 0; q->kind == QUERY_SELECT && i < q->n_targets; i++)
-        if (bx_is_volatile(q->targets[i]))
+        if (bx_contains(q->targets[i], BX_VOLATILE))
             return false;
     return q->kind != QUERY_VALUES && q->n_order == 0 && q->limit == NULL && q->offset == NULL &&
            q->n_distinct_on == 0;

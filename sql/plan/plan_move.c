@@ -109,22 +109,23 @@ struct jtree *moved_jtree(struct move *m, const struct jtree *j, unsigned n_befo
     return out;
 }
 
-static void note_unmovable(void *arg, const struct bx *e, unsigned level)
+static enum walk_step stop_at_unmovable(void *arg, const struct bx *e, unsigned level)
 {
-    (void)level;
-    if ((e->kind == BX_SUBQUERY &&
-         (e->subquery->correlated || (e->subquery->n_left > 0 && e->subquery->plan == NULL))) ||
-        (e->kind == BX_FUNC && e->func.func->volatility == FUNC_VOLATILE))
-        *(bool *)arg = true;
+    const struct subquery *s = e->kind == BX_SUBQUERY ? e->subquery : NULL;
+
+    (void)arg, (void)level;
+    if (s != NULL && (s->correlated || (s->n_left > 0 && s->plan == NULL)))
+        return WALK_STOP;
+    return bx_has(e, BX_VOLATILE) ? WALK_STOP : WALK_ON;
 }
 
 bool all_movable(struct bx *const *exprs, size_t n)
 {
-    bool unmovable = false;
-
-    for (size_t i = 0; i < n; i++)
-        bx_walk(exprs[i], note_unmovable, &unmovable);
-    return !unmovable;
+    for (size_t i = 0; i < n; i++) {
+        if (bx_visit(exprs[i], stop_at_unmovable, NULL))
+            return false;
+    }
+    return true;
 }
 
 bool jtree_is_movable(const struct jtree *j)

@@ -63,7 +63,7 @@ static bool is_postponed(const struct query *q, size_t target)
         return true;
     if (q->limit != NULL)
         bx_walk(q->targets[target], note_expensive, &expensive);
-    return expensive || bx_is_volatile(q->targets[target]);
+    return expensive || bx_contains(q->targets[target], BX_VOLATILE);
 }
 
 struct inputs {

@@ -32,10 +32,7 @@ static bool is_value(void *arg, struct bx **at)
         return d->depth > 0 && (e->var.level > 0 || !rte_has_slot(d->from, e->var.slot));
     if (e->kind == BX_SUBQUERY)
         return d->depth > 0 && !e->subquery->correlated && e->subquery->n_left == 0;
-    if (e->kind == BX_FUNC &&
-        (e->func.func->volatility == FUNC_VOLATILE || e->func.func->routine != NULL))
-        return false;
-    return bx_each(e, is_value, arg);
+    return !bx_has(e, BX_EFFECTS) && bx_each(e, is_value, arg);
 }
 
 static struct bx *outer_leaf(void *arg, struct bx *leaf)

@@ -247,9 +247,7 @@ static bool is_time_arithmetic(void *arg, struct bx **at)
 
     if (e->kind == BX_CONST)
         return true;
-    if (e->kind == BX_FUNC
-            ? e->func.func->routine != NULL || e->func.func->volatility == FUNC_VOLATILE
-            : e->kind != BX_CAST && e->kind != BX_MINMAX)
+    if (e->kind == BX_FUNC ? bx_has(e, BX_EFFECTS) : e->kind != BX_CAST && e->kind != BX_MINMAX)
         return false;
     return (e->type == TYPE_TIMESTAMPTZ || e->type == TYPE_TIMESTAMP || e->type == TYPE_DATE ||
             e->type == TYPE_INTERVAL) &&
