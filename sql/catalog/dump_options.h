@@ -2,7 +2,7 @@
  * dump_options.h - the options by which a stock pg_dump carries what PostgreSQL does not have.
  *
  * pg_dump copies pg_class.reloptions into WITH (...), and pg_db_role_setting into ALTER DATABASE
- * ... SET. pg_options.c shows these options there; sql/recovery/session_restore.c and
+ * ... SET. pg_options.c shows these options there; sql/session/session_restore.c and
  * sql/ddl/ddl_options.c apply them.
  */
 #ifndef MRD_SQL_CATALOG_DUMP_OPTIONS_H

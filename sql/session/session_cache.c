@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/changes/session_outbox.h"
+#include "sql/session/session_outbox.h"
 #include "txn/cache/cache_gateway.h"
 
 struct session_cache {

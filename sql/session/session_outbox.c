@@ -1,4 +1,4 @@
-#include "sql/changes/session_outbox.h"
+#include "sql/session/session_outbox.h"
 
 #include "sql/session/session_int.h"
 

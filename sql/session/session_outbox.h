@@ -1,8 +1,8 @@
 /*
  * session_outbox.h - how a session gets the means to send asynchronous messages to its client.
  */
-#ifndef MRD_SQL_CHANGES_SESSION_OUTBOX_H
-#define MRD_SQL_CHANGES_SESSION_OUTBOX_H
+#ifndef MRD_SQL_SESSION_SESSION_OUTBOX_H
+#define MRD_SQL_SESSION_SESSION_OUTBOX_H
 
 #include "sql/changes/stream/outbox.h"
 
