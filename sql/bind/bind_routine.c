@@ -6,6 +6,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/rights.h"
 #include "sql/parse/parse.h"
+#include "sql/parse/stmt_kinds.h"
 
 /* What a body is bound with. */
 struct body {
@@ -251,10 +252,7 @@ static enum status bind_last(struct body *body, struct routine *r, struct err *e
 static enum status bind_step(struct body *body, const struct stmt *stmt, struct bound *out,
                              struct err *err)
 {
-    bool allowed = stmt->kind == STMT_SELECT || stmt->kind == STMT_INSERT ||
-                   stmt->kind == STMT_MERGE ||
-                   (stmt->kind == STMT_UPDATE && stmt->update->cursor == NULL) ||
-                   (stmt->kind == STMT_DELETE && stmt->delete->cursor == NULL);
+    bool allowed = stmt_is_planned(stmt) && stmt_cursor(stmt) == NULL;
     enum status st = ST_OK;
 
     if (!allowed || (stmt->kind == STMT_SELECT && stmt->select->as_of != NULL)) {

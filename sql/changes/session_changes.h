@@ -12,8 +12,4 @@
 enum status session_next_change(void *session, struct rows_state *call, struct arena *mem,
                                 struct datum *columns, struct err *err) MRD_CHECKED;
 
-/* Writes the audit record for reading a table's changes, if the table is audited. It is defined in
- * session_audit.c. */
-void session_audit_changes(void *session, uint32_t table);
-
 #endif

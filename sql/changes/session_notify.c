@@ -1,7 +1,5 @@
 #include "sql/changes/session_notify.h"
 
-#include <stdio.h>
-
 #include "base/array.h"
 #include "base/check.h"
 #include "placement/upgrade/cluster_rows.h"
@@ -113,7 +111,7 @@ out:
     return st;
 }
 
-static enum status queue_listen(struct session *s, const char *channel, struct err *err)
+enum status session_listen(struct session *s, const char *channel, struct err *err)
 {
     enum status st;
 
@@ -125,24 +123,20 @@ out:
     return st;
 }
 
-enum status session_notify_stmt(struct session *s, const struct maintenance_stmt *t, char *tag,
-                                size_t tag_size, struct err *err)
+enum status session_unlisten(struct session *s, const char *channel, struct err *err)
 {
-    (void)snprintf(tag, tag_size, "%s",
-                   t->maint == MAINT_LISTEN   ? "LISTEN"
-                   : t->maint == MAINT_NOTIFY ? "NOTIFY"
-                                              : "UNLISTEN");
-    if (t->maint == MAINT_LISTEN)
-        return queue_listen(s, t->name, err);
-    if (t->maint == MAINT_NOTIFY) {
-        if (s->txn == NULL)
-            session_refresh_mode(s);
-        return session_notify(s, bytes_str(t->name), bytes_str(t->payload), err);
-    }
     if (s->subscriber == NULL)
         return ST_OK;
-    return queue(s, t->name == NULL ? ACTION_UNLISTEN_ALL : ACTION_UNLISTEN,
-                 bytes_str(t->name == NULL ? "" : t->name), err);
+    return queue(s, channel == NULL ? ACTION_UNLISTEN_ALL : ACTION_UNLISTEN,
+                 bytes_str(channel == NULL ? "" : channel), err);
+}
+
+enum status session_notify_stmt(struct session *s, const struct maintenance_stmt *t,
+                                struct err *err)
+{
+    if (s->txn == NULL)
+        session_refresh_mode(s);
+    return session_notify(s, bytes_str(t->name), bytes_str(t->payload), err);
 }
 
 const char *session_listening(void *session, size_t i)

@@ -26,17 +26,6 @@ static const struct column_desc watch_columns[] = {
     {.name = "token", .type = TYPE_TEXT, .typmod = -1},
     {.name = "table_oid", .type = TYPE_OID, .typmod = -1}};
 
-int64_t sql_database_watch_round(struct sql_database *db)
-{
-    watch_hub_run(db->watches);
-    return NS_PER_S;
-}
-
-void sql_database_stop_watches(struct sql_database *db)
-{
-    watch_hub_stop(db->watches);
-}
-
 enum status session_subscribe(struct session *s, struct err *err)
 {
     struct subscriber_options o = {.pid = (uint32_t)s->env.pid, .database = s->database};
@@ -59,12 +48,6 @@ enum status session_check_channel(const char *name, struct err *err)
     (void)err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME, "channel name \"%s\" is reserved", name);
     return err_detail(err, "The prefix \"%s\" is reserved for messages of the server.",
                       RESERVED_PREFIX);
-}
-
-void session_unsubscribe(struct session *s)
-{
-    if (s->subscriber != NULL)
-        subscriber_clear(s->subscriber);
 }
 
 /* WATCH. */
@@ -311,21 +294,22 @@ out:
     return st;
 }
 
-enum status session_watch_stmt(struct session *s, const struct maintenance_stmt *t,
-                               const struct row_out *out, char *tag, size_t tag_size,
-                               struct err *err)
+/* A rollback undoes neither WATCH nor UNWATCH, so their transaction cannot be retried unnoticed. */
+enum status session_unwatch(struct session *s, const char *name)
+{
+    s->batch.kept = true;
+    if (s->subscriber != NULL)
+        subscriber_unwatch(s->subscriber, name);
+    return ST_OK;
+}
+
+enum status session_watch(struct session *s, const struct maintenance_stmt *t,
+                          const struct row_out *out, struct err *err)
 {
     struct request r = {.session = s};
     enum status st;
 
-    (void)snprintf(tag, tag_size, "%s", t->maint == MAINT_WATCH ? "WATCH" : "UNWATCH");
-    /* A rollback does not undo it, so its transaction cannot be run again unnoticed. */
     s->batch.kept = true;
-    if (t->maint == MAINT_UNWATCH) {
-        if (s->subscriber != NULL)
-            subscriber_unwatch(s->subscriber, t->name);
-        return ST_OK;
-    }
     arena_init(&r.mem, s->pool.budget);
     st = start_watch(&r, t, out, err);
     buf_fini(&r.encoded);
@@ -333,8 +317,10 @@ enum status session_watch_stmt(struct session *s, const struct maintenance_stmt 
     return st;
 }
 
-void session_watch_columns(struct arena *mem, struct column_desc **out, size_t *out_n)
+void session_watch_columns(const struct maintenance_stmt *t, struct arena *mem,
+                           struct column_desc **out, size_t *out_n)
 {
+    (void)t;
     *out = memcpy(arena_alloc(mem, sizeof watch_columns), watch_columns, sizeof watch_columns);
     *out_n = sizeof watch_columns / sizeof watch_columns[0];
 }

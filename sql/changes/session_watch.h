@@ -12,14 +12,14 @@
 enum status session_subscribe(struct session *s, struct err *err) MRD_CHECKED;
 /* 42939 if the name is reserved for the server's own messages. */
 enum status session_check_channel(const char *name, struct err *err) MRD_CHECKED;
-/* Ends all watches and stops listening, as DISCARD ALL does. */
-void session_unsubscribe(struct session *s);
 
-/* Runs WATCH, which returns one row, or UNWATCH. */
-enum status session_watch_stmt(struct session *s, const struct maintenance_stmt *t,
-                               const struct row_out *out, char *tag, size_t tag_size,
-                               struct err *err) MRD_CHECKED;
-void session_watch_columns(struct arena *mem, struct column_desc **out, size_t *out_n);
+/* Runs WATCH, which returns one row. */
+enum status session_watch(struct session *s, const struct maintenance_stmt *t,
+                          const struct row_out *out, struct err *err) MRD_CHECKED;
+void session_watch_columns(const struct maintenance_stmt *t, struct arena *mem,
+                           struct column_desc **out, size_t *out_n);
+/* Runs UNWATCH. A NULL name ends all watches. */
+enum status session_unwatch(struct session *s, const char *name) MRD_CHECKED;
 /* Implements func_catalog.each_stream. */
 void session_each_stream(void *session, void (*fn)(void *fn_arg, const struct func_stream *s),
                          void *fn_arg);

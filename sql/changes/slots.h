@@ -45,6 +45,7 @@ void slots_close(struct session *s); /* drops the session's temporary slots */
 
 /* slots_status.c */
 void replication_metrics_init(struct replication_metrics *m, struct metrics *registry);
+void slots_update_metrics(struct sql_database *db, const struct txn_patience *how);
 /* Implements func_replication.list_slots. */
 enum status slots_list(void *session, struct arena *mem, struct func_slot **out, size_t *out_n,
                        struct err *err) MRD_CHECKED;

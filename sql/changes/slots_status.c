@@ -133,7 +133,7 @@ void replication_metrics_init(struct replication_metrics *m, struct metrics *reg
                                "Bytes of logical replication messages that this node has sent.");
 }
 
-void sql_database_slot_round(struct sql_database *db, const struct txn_patience *how)
+void slots_update_metrics(struct sql_database *db, const struct txn_patience *how)
 {
     int64_t n_lost = 0, lag_ns = 0;
     struct func_slot *slots;

@@ -482,12 +482,6 @@ out:
     return st;
 }
 
-bool ddl_names_relation(enum drop_kind kind)
-{
-    return kind == DROP_TABLE || kind == DROP_INDEX || kind == DROP_VIEW || kind == DROP_MATVIEW ||
-           kind == DROP_SEQUENCE;
-}
-
 const struct object *ddl_find_relation_or_index(const struct catalog *c,
                                                 const struct search_path *path,
                                                 const struct qual_name *name, bool *out_is_index)
@@ -651,191 +645,10 @@ out:
     return st;
 }
 
-static const char *const grant_tags[] = {[GRANT_GIVE] = "GRANT",
-                                         [GRANT_TAKE] = "REVOKE",
-                                         [OWNED_REASSIGN] = "REASSIGN OWNED",
-                                         [OWNED_DROP] = "DROP OWNED"};
-static const char *const role_tags[] = {
-    [ROLE_CREATE] = "CREATE ROLE", [ROLE_ALTER] = "ALTER ROLE", [ROLE_RENAME] = "ALTER ROLE",
-    [ROLE_DROP] = "DROP ROLE",     [ROLE_GRANT] = "GRANT ROLE", [ROLE_REVOKE] = "REVOKE ROLE",
-    [ROLE_SETTING] = "ALTER ROLE"};
-static const char *const alter_tags[] = {
-    [DROP_TABLE] = "ALTER TABLE",   [DROP_INDEX] = "ALTER INDEX",
-    [DROP_VIEW] = "ALTER VIEW",     [DROP_SEQUENCE] = "ALTER SEQUENCE",
-    [DROP_SCHEMA] = "ALTER SCHEMA", [DROP_TYPE] = "ALTER TYPE",
-    [DROP_DOMAIN] = "ALTER DOMAIN", [DROP_MATVIEW] = "ALTER MATERIALIZED VIEW"};
-
-static const char *const database_tags[] = {[DATABASE_CREATE] = "CREATE DATABASE",
-                                            [DATABASE_DROP] = "DROP DATABASE",
-                                            [DATABASE_OWNER] = "ALTER DATABASE",
-                                            [DATABASE_RENAME] = "ALTER DATABASE"};
-
-static const char *const placed_tags[] = {[PLACED_DATABASE] = "ALTER DATABASE",
-                                          [PLACED_TABLE] = "ALTER TABLE",
-                                          [PLACED_INDEX] = "ALTER INDEX"};
-
-static const char *alter_table_tag(const struct alter_table_stmt *s)
+static enum status create_index(const struct ddl_env *env, const struct create_index_stmt *s,
+                                tstamp *out_ts, struct err *err)
 {
-    if (s->actions[0].kind == ALTER_REINDEX)
-        return "REINDEX";
-    if (s->matview)
-        return alter_tags[DROP_MATVIEW];
-    return s->index ? "ALTER INDEX" : s->view ? "ALTER VIEW" : "ALTER TABLE";
-}
-
-static const char *const drop_tags[] = {
-    [DROP_TABLE] = "DROP TABLE",   [DROP_INDEX] = "DROP INDEX",
-    [DROP_VIEW] = "DROP VIEW",     [DROP_SEQUENCE] = "DROP SEQUENCE",
-    [DROP_SCHEMA] = "DROP SCHEMA", [DROP_TYPE] = "DROP TYPE",
-    [DROP_DOMAIN] = "DROP DOMAIN", [DROP_MATVIEW] = "DROP MATERIALIZED VIEW"};
-
-static const char *const create_as_tags[] = {[CREATE_AS_TABLE] = "CREATE TABLE AS",
-                                             [CREATE_AS_MATVIEW] = "CREATE MATERIALIZED VIEW",
-                                             [CREATE_AS_REFRESH] = "REFRESH MATERIALIZED VIEW"};
-
-static const char *role_tag(const struct role_stmt *s)
-{
-    if (s->of == SETTING_OF_DATABASE)
-        return "ALTER DATABASE";
-    return s->altered ? "ALTER ROLE" : role_tags[s->act];
-}
-
-static const char *type_tag(const struct stmt *stmt)
-{
-    if (stmt->kind == STMT_CREATE_TYPE)
-        return stmt->type->domain != NULL ? "CREATE DOMAIN" : "CREATE TYPE";
-    return stmt->type->action != NULL ? "ALTER DOMAIN" : "ALTER TYPE";
-}
-
-/* The statements whose kind alone decides the tag. */
-static const char *const kind_tags[] = {
-    [STMT_CREATE_TABLE] = "CREATE TABLE",       [STMT_CREATE_INDEX] = "CREATE INDEX",
-    [STMT_CREATE_SEQUENCE] = "CREATE SEQUENCE", [STMT_CREATE_VIEW] = "CREATE VIEW",
-    [STMT_CREATE_SCHEMA] = "CREATE SCHEMA",     [STMT_ALTER_SEQUENCE] = "ALTER SEQUENCE",
-    [STMT_TRUNCATE] = "TRUNCATE TABLE",         [STMT_COMMENT] = "COMMENT"};
-
-const char *ddl_tag(const struct stmt *stmt)
-{
-    switch (stmt->kind) {
-    case STMT_CREATE_TABLE:
-    case STMT_CREATE_INDEX:
-    case STMT_CREATE_SEQUENCE:
-    case STMT_CREATE_VIEW:
-    case STMT_CREATE_SCHEMA:
-    case STMT_ALTER_SEQUENCE:
-    case STMT_TRUNCATE:
-    case STMT_COMMENT:
-        return kind_tags[stmt->kind];
-    case STMT_ALTER_TABLE:
-        return alter_table_tag(stmt->alter_table);
-    case STMT_DROP:
-        return drop_tags[stmt->drop->drop];
-    case STMT_CREATE_TABLE_AS:
-        return create_as_tags[stmt->create_as->kind];
-    case STMT_RENAME:
-        return alter_tags[stmt->rename->kind];
-    case STMT_OWNER:
-        return alter_tags[stmt->owner->kind];
-    case STMT_DATABASE:
-        return database_tags[stmt->database->act];
-    case STMT_PLACEMENT:
-        return placed_tags[stmt->placement->of.kind];
-    case STMT_EXTENSION:
-        return ddl_extension_tag(stmt->extension);
-    case STMT_PUBLICATION:
-        return ddl_publication_tag(stmt->publication);
-    case STMT_POLICY:
-        return ddl_policy_tag(stmt->policy);
-    case STMT_TRIGGER:
-        return ddl_trigger_tag(stmt->trigger);
-    case STMT_GRANT:
-        return stmt->grant->defaults ? "ALTER DEFAULT PRIVILEGES" : grant_tags[stmt->grant->act];
-    case STMT_ROLE:
-        return role_tag(stmt->role);
-    case STMT_FUNCTION:
-        return ddl_function_tag(stmt->function);
-    case STMT_CREATE_TYPE:
-    case STMT_ALTER_TYPE:
-        return type_tag(stmt);
-    case STMT_SELECT:
-    case STMT_INSERT:
-    case STMT_UPDATE:
-    case STMT_DELETE:
-    case STMT_MERGE:
-    case STMT_TXN:
-    case STMT_SET:
-    case STMT_SHOW:
-    case STMT_ALTER_CLUSTER:
-    case STMT_JOB:
-    case STMT_BACKUP:
-    case STMT_SPLIT:
-    case STMT_PREPARE:
-    case STMT_EXECUTE:
-    case STMT_DEALLOCATE:
-    case STMT_EXPLAIN:
-    case STMT_MAINTENANCE:
-    case STMT_COPY:
-    case STMT_CALL:
-    case STMT_DECLARE:
-    case STMT_FETCH:
-        break;
-    }
-    return NULL;
-}
-
-static enum status run(const struct ddl_env *env, const struct stmt *stmt, tstamp *out_ts,
-                       struct err *err)
-{
-    if (stmt->kind == STMT_CREATE_TABLE)
-        return ddl_change(env, ddl_create_table, stmt->create_table, NULL, out_ts, err);
-    if (stmt->kind == STMT_DROP)
-        return ddl_change(env, ddl_drop, stmt->drop, NULL, out_ts, err);
-    if (stmt->kind == STMT_CREATE_SEQUENCE)
-        return ddl_change(env, ddl_create_sequence, stmt->sequence, NULL, out_ts, err);
-    if (stmt->kind == STMT_CREATE_VIEW)
-        return ddl_change(env, ddl_create_view, stmt->view, NULL, out_ts, err);
-    if (stmt->kind == STMT_COMMENT)
-        return ddl_change(env, ddl_comment, stmt->comment, NULL, out_ts, err);
-    if (stmt->kind == STMT_CREATE_TABLE_AS && stmt->create_as->kind == CREATE_AS_REFRESH)
-        return ddl_change(env, ddl_refresh_matview, stmt->create_as, NULL, out_ts, err);
-    if (stmt->kind == STMT_CREATE_TABLE_AS)
-        return ddl_change(env, ddl_create_as, stmt->create_as, NULL, out_ts, err);
-    if (stmt->kind == STMT_CREATE_SCHEMA)
-        return ddl_change(env, ddl_create_schema, stmt->schema, NULL, out_ts, err);
-    if (stmt->kind == STMT_DATABASE)
-        return ddl_change(env, ddl_database, stmt->database, NULL, out_ts, err);
-    if (stmt->kind == STMT_CREATE_TYPE)
-        return ddl_change(env, ddl_create_type, stmt->type, NULL, out_ts, err);
-    if (stmt->kind == STMT_FUNCTION)
-        return ddl_change(env, ddl_function, stmt->function, NULL, out_ts, err);
-    if (stmt->kind == STMT_ALTER_TYPE)
-        return ddl_change(env, ddl_alter_type, stmt->type, NULL, out_ts, err);
-    if (stmt->kind == STMT_RENAME)
-        return ddl_change(env, ddl_rename, stmt->rename, NULL, out_ts, err);
-    if (stmt->kind == STMT_GRANT)
-        return ddl_change(env, ddl_grant, stmt->grant, NULL, out_ts, err);
-    if (stmt->kind == STMT_ROLE)
-        return ddl_change(env, ddl_role, stmt->role, NULL, out_ts, err);
-    if (stmt->kind == STMT_OWNER)
-        return ddl_change(env, ddl_owner, stmt->owner, NULL, out_ts, err);
-    if (stmt->kind == STMT_ALTER_SEQUENCE)
-        return ddl_change(env, ddl_alter_sequence, stmt->sequence, NULL, out_ts, err);
-    if (stmt->kind == STMT_PLACEMENT)
-        return ddl_set_placement(env, stmt->placement, out_ts, err);
-    if (stmt->kind == STMT_EXTENSION)
-        return ddl_change(env, ddl_extension, stmt->extension, NULL, out_ts, err);
-    if (stmt->kind == STMT_PUBLICATION)
-        return ddl_change(env, ddl_publication, stmt->publication, NULL, out_ts, err);
-    if (stmt->kind == STMT_POLICY)
-        return ddl_change(env, ddl_policy, stmt->policy, NULL, out_ts, err);
-    if (stmt->kind == STMT_TRIGGER)
-        return ddl_change(env, ddl_trigger, stmt->trigger, NULL, out_ts, err);
-    if (stmt->kind == STMT_TRUNCATE)
-        return ddl_change(env, change_truncate, stmt->truncate, NULL, out_ts, err);
-    if (stmt->kind == STMT_ALTER_TABLE)
-        return ddl_alter_table(env, stmt->alter_table, out_ts, err);
-    ASSERT(stmt->kind == STMT_CREATE_INDEX);
-    return ddl_create_index(env, stmt->create_index, INDEX_PLAIN, out_ts, err);
+    return ddl_create_index(env, s, INDEX_PLAIN, out_ts, err);
 }
 
 enum status ddl_run(const struct ddl_env *env, const struct stmt *stmt, tstamp *out_ts,
@@ -845,7 +658,15 @@ enum status ddl_run(const struct ddl_env *env, const struct stmt *stmt, tstamp *
 
     *out_ts = 0;
     own.stmt = stmt;
-    return run(&own, stmt, out_ts, err);
+    switch ((int)stmt->kind) {
+#define CHANGE(function)                                               ddl_change(&own, function, n, NULL, out_ts, err)
+#define STEPS(function)                                                function(&own, n, out_ts, err)
+#define SCHEMA_CHANGE(kind, node, tag, has, subjects, privileges, run) STMT_CASE(kind, node, run)
+#include "sql/parse/stmt_kinds.def"
+    default:
+        return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "%s is not a schema change",
+                       stmt_tag(stmt));
+    }
 }
 
 void ddl_register_jobs(struct ddl_env *env)

@@ -14,8 +14,11 @@
 
 #include "sql/bind/bind.h"
 #include "sql/exec/exec_foreign.h"
-#include "sql/session/session.h"
+#include "sql/parse/stmt_kinds.h"
+#include "sql/types/column_desc.h"
 #include "txn/jobs/jobs.h"
+
+enum { SQL_TABLETS_MAX = 8 }; /* of ddl_env.tablets */
 
 /* What a query gave: CREATE TABLE AS. */
 struct ddl_rows {
@@ -76,11 +79,7 @@ enum status ddl_run(const struct ddl_env *env, const struct stmt *stmt, tstamp *
 void ddl_register_jobs(struct ddl_env *env);
 /* Until the job has ended; 0: there is none. The client is told of its progress. */
 enum status ddl_wait(const struct ddl_env *env, uint64_t job, struct err *err) MRD_CHECKED;
-/* "CREATE TABLE", "DROP INDEX" ... */
-const char *ddl_tag(const struct stmt *stmt);
 
-/* Is it a table, index, view or sequence? Schemas and types have name spaces of their own. */
-bool ddl_names_relation(enum drop_kind kind);
 /* The relation of this name, else the table of the index of this name (*out_is_index), else NULL. */
 const struct object *ddl_find_relation_or_index(const struct catalog *c,
                                                 const struct search_path *path,

@@ -186,10 +186,3 @@ enum status ddl_extension(struct change *c, const void *stmt, struct err *err)
            : s->verb == EXTENSION_DROP ? drop(c, s, err)
                                        : comment(c, s, err);
 }
-
-const char *ddl_extension_tag(const struct extension_stmt *s)
-{
-    return s->verb == EXTENSION_CREATE ? "CREATE EXTENSION"
-           : s->verb == EXTENSION_DROP ? "DROP EXTENSION"
-                                       : "COMMENT";
-}

@@ -8,6 +8,5 @@
 
 /* Runs CREATE, DROP or COMMENT ON EXTENSION, and checks its privileges. */
 enum status ddl_extension(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
-const char *ddl_extension_tag(const struct extension_stmt *s);
 
 #endif

@@ -763,27 +763,3 @@ enum status ddl_function(struct change *c, const void *stmt, struct err *err)
 out:
     return st;
 }
-
-const char *ddl_function_tag(const struct function_stmt *s)
-{
-    if (s->aggregate && s->act != FUNCTION_COMMENT)
-        return s->act == FUNCTION_CREATE ? "CREATE AGGREGATE"
-               : s->act == FUNCTION_DROP ? "DROP AGGREGATE"
-                                         : "ALTER AGGREGATE";
-    switch (s->act) {
-    case FUNCTION_CREATE:
-        return s->procedure ? "CREATE PROCEDURE" : "CREATE FUNCTION";
-    case FUNCTION_DROP:
-        return s->routine ? "DROP ROUTINE" : s->procedure ? "DROP PROCEDURE" : "DROP FUNCTION";
-    case FUNCTION_COMMENT:
-        return "COMMENT";
-    case FUNCTION_GRANT:
-        return s->grant->act == GRANT_GIVE ? "GRANT" : "REVOKE";
-    case FUNCTION_ALTER:
-    case FUNCTION_RENAME:
-    case FUNCTION_MOVE:
-    case FUNCTION_OWNER:
-        break;
-    }
-    return s->routine ? "ALTER ROUTINE" : s->procedure ? "ALTER PROCEDURE" : "ALTER FUNCTION";
-}

@@ -252,7 +252,6 @@ enum status ddl_hand_over(struct change *c, const struct object *o, const struct
 
 /* ddl_function.c; it asks for rights by itself. */
 enum status ddl_function(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
-const char *ddl_function_tag(const struct function_stmt *s);
 
 /* ddl_rights.c */
 /* May the statement's role do it? 42501. What is not there is for the statement to say. */

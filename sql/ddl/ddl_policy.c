@@ -4,17 +4,6 @@
 #include "sql/bind/policies.h"
 #include "sql/catalog/matview.h"
 
-const char *ddl_policy_tag(const struct policy_stmt *s)
-{
-    static const char *const tags[] = {[POLICY_CREATE] = "CREATE POLICY",
-                                       [POLICY_ALTER] = "ALTER POLICY",
-                                       [POLICY_DROP] = "DROP POLICY",
-                                       [POLICY_RENAME] = "ALTER POLICY",
-                                       [POLICY_COMMENT] = "COMMENT"};
-
-    return tags[s->verb];
-}
-
 const char *ddl_show_policy(const struct change *c, const struct object *policy)
 {
     const struct object *table = catalog_object_by_id(c->catalog, policy->schema);

@@ -9,7 +9,6 @@
 
 /* CREATE, ALTER, DROP and COMMENT ON POLICY. It checks privileges itself. */
 enum status ddl_policy(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
-const char *ddl_policy_tag(const struct policy_stmt *s);
 /* ALTER TABLE ... ROW LEVEL SECURITY. The caller writes the table. */
 enum status ddl_set_row_security(struct change *c, struct table *t, enum row_security_change how,
                                  struct err *err) MRD_CHECKED;

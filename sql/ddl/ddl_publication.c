@@ -352,13 +352,6 @@ out:
     return st;
 }
 
-const char *ddl_publication_tag(const struct publication_stmt *s)
-{
-    return s->verb == PUBLICATION_CREATE ? "CREATE PUBLICATION"
-           : s->verb == PUBLICATION_DROP ? "DROP PUBLICATION"
-                                         : "ALTER PUBLICATION";
-}
-
 enum status ddl_drop_publications(struct change *c, uint32_t database, struct err *err)
 {
     struct catalog *all = catalog_of_database(c->catalog, 0);

@@ -9,7 +9,6 @@
 /* ddl_publication.c */
 /* Runs CREATE, ALTER or DROP PUBLICATION, and checks its privileges. */
 enum status ddl_publication(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
-const char *ddl_publication_tag(const struct publication_stmt *s);
 /* DROP OWNED: those of the current database that belong to the role. */
 enum status ddl_drop_publications_of(struct change *c, uint32_t role, struct err *err) MRD_CHECKED;
 enum status ddl_drop_publications(struct change *c, uint32_t database, struct err *err) MRD_CHECKED;

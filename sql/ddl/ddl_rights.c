@@ -1,10 +1,10 @@
 /*
  * Privileges for schema changes, on temporary and ordinary objects alike.
  *
- * A change is denied unless a check authorizes it: ddl_check_rights() has a case for each statement
- * kind and each ALTER TABLE sub-command, and sets change.authorized only when it has found the
- * object and the role has the privilege. If the object is missing, the statement runs so that it
- * can report that, but ddl_check_authorized() refuses whatever it changes.
+ * A change is denied unless a check authorizes it: stmt_kinds.def names one for each statement
+ * kind, and each ALTER TABLE sub-command has a case here. A check sets change.authorized only when
+ * it has found the object and the role has the privilege. If the object is missing, the statement
+ * runs so that it can report that, but ddl_check_authorized() refuses whatever it changes.
  */
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -102,10 +102,8 @@ enum status ddl_check_create_in(const struct change *c, uint32_t role, uint32_t 
 
 static enum status deny(const struct stmt *t, struct err *err)
 {
-    const char *tag = ddl_tag(t);
-
     return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "permission denied for %s",
-                   tag != NULL ? tag : "this statement");
+                   stmt_tag(t));
 }
 
 static enum status authorize_if(struct change *c, enum status st)
@@ -290,11 +288,9 @@ static bool creates_relation(const struct column_def *column)
 }
 
 /* What a sub-command needs besides ownership of the relation. */
-static enum status check_alter_action(const struct change *c, const struct stmt *t,
+static enum status check_alter_action(const struct change *c, const struct qual_name *table,
                                       const struct alter_action *x, struct err *err)
 {
-    const struct qual_name *table = &t->alter_table->table;
-
     switch (x->kind) {
     case ALTER_ADD_COLUMN:
         return creates_relation(x->column) ? check_create_beside(c, table, err) : ST_OK;
@@ -329,16 +325,16 @@ static enum status check_alter_action(const struct change *c, const struct stmt 
     case ALTER_RENAME_CONSTRAINT:
         return ST_OK;
     }
-    return deny(t, err);
+    return deny(c->env->stmt, err);
 }
 
-static enum status authorize_alter_table(struct change *c, const struct stmt *t, struct err *err)
+static enum status authorize_alter_table(struct change *c, const struct alter_table_stmt *s,
+                                         struct err *err)
 {
-    const struct alter_table_stmt *s = t->alter_table;
     enum status st = authorize_owner(c, DROP_TABLE, &s->table, err);
 
     for (size_t i = 0; st == ST_OK && i < s->n_actions; i++)
-        st = check_alter_action(c, t, &s->actions[i], err);
+        st = check_alter_action(c, &s->table, &s->actions[i], err);
     return st;
 }
 
@@ -353,14 +349,15 @@ static enum status authorize_rename(struct change *c, const struct rename_stmt *
         return check_create_in_database(c, err);
     if (s->to_schema)
         return to == 0 ? ST_OK : ddl_check_create_in(c, role_of(c), to, err);
-    if (s->column != NULL || !ddl_names_relation(s->kind))
+    if (s->column != NULL || !drop_kind_is_relation(s->kind))
         return ST_OK;
     return check_create_beside(c, &s->name, err);
 }
 
-static enum status authorize_placement(struct change *c, const struct placed_name *of,
+static enum status authorize_placement(struct change *c, const struct placement_stmt *s,
                                        struct err *err)
 {
+    const struct placed_name *of = &s->of;
     struct object database = rights_database(c->catalog);
 
     return of->kind == PLACED_DATABASE ? authorize_if(c, ddl_check_owner(c, &database, err))
@@ -380,77 +377,40 @@ static enum status authorize_grant(struct change *c, const struct grant_stmt *s,
     return authorize_if(c, st);
 }
 
-enum status ddl_check_rights(struct change *c, const struct stmt *t, struct err *err)
+/* The binder checks the query. */
+static enum status authorize_create_as(struct change *c, const struct create_as_stmt *s,
+                                       struct err *err)
 {
-    switch (t->kind) {
-    case STMT_CREATE_TABLE:
-        return authorize_create_table(c, t->create_table, err);
-    case STMT_CREATE_TABLE_AS: /* the binder checks the query */
-        return t->create_as->kind == CREATE_AS_REFRESH
-                   ? authorize_owner(c, DROP_MATVIEW, &t->create_as->name, err)
-                   : authorize_create(c, &t->create_as->name, err);
-    case STMT_CREATE_SEQUENCE:
-        return authorize_create(c, &t->sequence->name, err);
-    case STMT_CREATE_TYPE:
-        return authorize_create(c, &t->type->name, err);
-    case STMT_CREATE_VIEW:
-        return authorize_create_view(c, t->view, err);
-    case STMT_CREATE_SCHEMA:
-        return authorize_if(c, check_create_in_database(c, err));
-    case STMT_CREATE_INDEX:
-        return authorize_create_index(c, t->create_index, err);
-    case STMT_ALTER_TABLE:
-        return authorize_alter_table(c, t, err);
-    case STMT_ALTER_SEQUENCE:
-        return authorize_owner(c, DROP_SEQUENCE, &t->sequence->name, err);
-    case STMT_ALTER_TYPE:
-        return authorize_owner(c, DROP_TYPE, &t->type->name, err);
-    case STMT_RENAME:
-        return authorize_rename(c, t->rename, err);
-    case STMT_OWNER: /* ddl_hand_over() checks the new owner */
-        return authorize_owner(c, t->owner->kind, &t->owner->name, err);
-    case STMT_COMMENT:
-        return authorize_comment(c, t->comment, err);
-    case STMT_PLACEMENT:
-        return authorize_placement(c, &t->placement->of, err);
-    case STMT_DROP:
-        return authorize_drop(c, t->drop, err);
-    case STMT_GRANT:
-        return authorize_grant(c, t->grant, err);
-    case STMT_TRUNCATE: /* each table is checked as it is emptied: CASCADE adds more */
-        return authorize_if(c, check_each_usage(c, &t->truncate->tables, err));
-    case STMT_FUNCTION:    /* ddl_function.c checks, once it has resolved the overload */
-    case STMT_ROLE:        /* ddl_role.c, by role attributes and admin options */
-    case STMT_DATABASE:    /* ddl_database.c, by CREATEDB and ownership */
-    case STMT_TRIGGER:     /* ddl_trigger.c */
-    case STMT_POLICY:      /* ddl_policy.c */
-    case STMT_EXTENSION:   /* ddl_extension.c */
-    case STMT_PUBLICATION: /* ddl_publication.c */
-        return authorize_if(c, ST_OK);
-    case STMT_SELECT: /* not schema changes: see sql/session/session_authorize.c */
-    case STMT_INSERT:
-    case STMT_UPDATE:
-    case STMT_DELETE:
-    case STMT_MERGE:
-    case STMT_ALTER_CLUSTER:
-    case STMT_JOB:
-    case STMT_BACKUP:
-    case STMT_SPLIT:
-    case STMT_TXN:
-    case STMT_SET:
-    case STMT_SHOW:
-    case STMT_PREPARE:
-    case STMT_EXECUTE:
-    case STMT_DEALLOCATE:
-    case STMT_EXPLAIN:
-    case STMT_MAINTENANCE:
-    case STMT_COPY:
-    case STMT_CALL:
-    case STMT_DECLARE:
-    case STMT_FETCH:
-        break;
+    return s->kind == CREATE_AS_REFRESH ? authorize_owner(c, DROP_MATVIEW, &s->name, err)
+                                        : authorize_create(c, &s->name, err);
+}
+
+static enum status authorize_create_schema(struct change *c, const struct schema_stmt *s,
+                                           struct err *err)
+{
+    (void)s;
+    return authorize_if(c, check_create_in_database(c, err));
+}
+
+/* Each table is checked as it is emptied: CASCADE adds more. */
+static enum status authorize_truncate(struct change *c, const struct truncate_stmt *s,
+                                      struct err *err)
+{
+    return authorize_if(c, check_each_usage(c, &s->tables, err));
+}
+
+enum status ddl_check_rights(struct change *c, const struct stmt *stmt, struct err *err)
+{
+    switch ((int)stmt->kind) {
+#define CREATES(name)                                             authorize_create(c, &(name), err)
+#define OWNS(kind, name)                                          authorize_owner(c, kind, &(name), err)
+#define CHECKED_BY(function)                                      function(c, n, err)
+#define CHECKED_BY_RUNNER                                         authorize_if(c, ST_OK)
+#define SCHEMA_CHANGE(kind, node, tag, has, subjects, check, run) STMT_CASE(kind, node, check)
+#include "sql/parse/stmt_kinds.def"
+    default:
+        return deny(stmt, err);
     }
-    return deny(t, err);
 }
 
 enum status ddl_check_authorized(const struct change *c, const struct stmt *t, struct err *err)

@@ -7,16 +7,6 @@
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_partition.h"
 
-const char *ddl_trigger_tag(const struct trigger_stmt *s)
-{
-    static const char *const tags[] = {[TRIGGER_CREATE] = "CREATE TRIGGER",
-                                       [TRIGGER_DROP] = "DROP TRIGGER",
-                                       [TRIGGER_RENAME] = "ALTER TRIGGER",
-                                       [TRIGGER_COMMENT] = "COMMENT"};
-
-    return tags[s->verb];
-}
-
 static enum status check_right(const struct change *c, const struct object *o, unsigned right,
                                struct err *err)
 {

@@ -9,7 +9,6 @@
 
 /* CREATE, ALTER, DROP and COMMENT ON TRIGGER. It checks privileges itself. */
 enum status ddl_trigger(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
-const char *ddl_trigger_tag(const struct trigger_stmt *s);
 /* ALTER TABLE ... ENABLE or DISABLE TRIGGER. The caller writes the table. */
 enum status ddl_enable_triggers(struct change *c, struct table *t, const struct alter_action *x,
                                 bool only, struct err *err) MRD_CHECKED;

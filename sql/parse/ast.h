@@ -1317,22 +1317,6 @@ struct fetch_stmt {
 };
 
 /* VACUUM, ANALYZE, CHECKPOINT: accepted for the sake of clients. */
-enum maintenance_kind {
-    MAINT_VACUUM,
-    MAINT_ANALYZE,
-    MAINT_CHECKPOINT,
-    MAINT_DISCARD,
-    MAINT_CLOSE,
-    MAINT_LISTEN, /* these five: `name` is the channel, or NULL for * */
-    MAINT_UNLISTEN,
-    MAINT_NOTIFY,
-    MAINT_WATCH,
-    MAINT_UNWATCH,
-    MAINT_LOCK,  /* LOCK TABLE */
-    MAINT_CHECK, /* CHECK TABLE: indexes against rows */
-    MAINT_ABSENT /* DROP of what there never is, as rules; tables: its name */
-};
-
 /* ANALYZE table (columns) */
 struct analyzed {
     struct qual_name table;
@@ -1356,13 +1340,13 @@ enum table_lock_mode {
 };
 
 struct maintenance_stmt {
-    enum maintenance_kind maint;
     bool analyze;                  /* VACUUM ANALYZE */
     const char *sqlstate;          /* ABSENT: of its error; NULL: IF EXISTS */
     struct analyzed_list analyzed; /* VACUUM, ANALYZE; n 0: all tables */
     struct qual_name_list tables;  /* of the others */
-    const char *
-        name; /* ABSENT: "RULE"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor, NULL is ALL */
+    /* DROP_ABSENT: "RULE"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor;
+     * LISTEN, NOTIFY, WATCH and their opposites: the channel. NULL is ALL or *. */
+    const char *name;
     const char *payload;        /* NOTIFY */
     struct expr *where, *after; /* WATCH; each may be NULL */
     enum table_lock_mode mode;  /* LOCK */
@@ -1370,51 +1354,11 @@ struct maintenance_stmt {
 };
 
 enum stmt_kind {
-    STMT_SELECT, /* also VALUES, TABLE t */
-    STMT_INSERT,
-    STMT_UPDATE,
-    STMT_DELETE,
-    STMT_MERGE,
-    STMT_CREATE_TABLE,
-    STMT_CREATE_INDEX,
-    STMT_DROP,
-    STMT_TRUNCATE,
-    STMT_ALTER_TABLE,
-    STMT_CREATE_SEQUENCE,
-    STMT_ALTER_SEQUENCE,
-    STMT_CREATE_VIEW,
-    STMT_RENAME,
-    STMT_OWNER,
-    STMT_CREATE_SCHEMA,
-    STMT_DATABASE,
-    STMT_CREATE_TABLE_AS,
-    STMT_COMMENT,
-    STMT_CREATE_TYPE,
-    STMT_ALTER_TYPE,
-    STMT_FUNCTION,
-    STMT_ROLE,
-    STMT_GRANT,
-    STMT_ALTER_CLUSTER,
-    STMT_JOB,
-    STMT_BACKUP, /* also RESTORE and the other statements of ast_backup.h */
-    STMT_SPLIT,
-    STMT_PLACEMENT,
-    STMT_EXTENSION,   /* see ast_extension.h */
-    STMT_PUBLICATION, /* see ast_publication.h */
-    STMT_TRIGGER,     /* see ast_trigger.h */
-    STMT_POLICY,      /* see ast_policy.h */
-    STMT_TXN,
-    STMT_SET, /* also RESET */
-    STMT_SHOW,
-    STMT_PREPARE,
-    STMT_EXECUTE,
-    STMT_DEALLOCATE,
-    STMT_EXPLAIN,
-    STMT_MAINTENANCE,
-    STMT_COPY,
-    STMT_CALL, /* also DO */
-    STMT_DECLARE,
-    STMT_FETCH /* also MOVE */
+#define PLANNED(kind, ...) kind,
+#define SCHEMA_CHANGE      PLANNED
+#define UTILITY            PLANNED
+#define DELEGATED          PLANNED
+#include "sql/parse/stmt_kinds.def"
 };
 
 struct stmt {

@@ -1136,7 +1136,7 @@ const char *deparse_stmt(const struct stmt *s, struct arena *mem)
 {
     struct buf b = {0};
 
-    switch (s->kind) {
+    switch ((int)s->kind) {
     case STMT_SELECT:
         put_select(&b, s->select);
         break;
@@ -1152,46 +1152,7 @@ const char *deparse_stmt(const struct stmt *s, struct arena *mem)
     case STMT_MERGE:
         put_merge(&b, s->merge);
         break;
-    case STMT_CREATE_TABLE:
-    case STMT_CREATE_INDEX:
-    case STMT_DROP:
-    case STMT_TRUNCATE:
-    case STMT_ALTER_TABLE:
-    case STMT_CREATE_SEQUENCE:
-    case STMT_ALTER_SEQUENCE:
-    case STMT_CREATE_VIEW:
-    case STMT_RENAME:
-    case STMT_OWNER:
-    case STMT_CREATE_SCHEMA:
-    case STMT_DATABASE:
-    case STMT_CREATE_TABLE_AS:
-    case STMT_COMMENT:
-    case STMT_CREATE_TYPE:
-    case STMT_ALTER_TYPE:
-    case STMT_FUNCTION:
-    case STMT_ROLE:
-    case STMT_GRANT:
-    case STMT_ALTER_CLUSTER:
-    case STMT_JOB:
-    case STMT_BACKUP:
-    case STMT_SPLIT:
-    case STMT_PLACEMENT:
-    case STMT_TRIGGER:
-    case STMT_POLICY:
-    case STMT_EXTENSION:
-    case STMT_PUBLICATION:
-    case STMT_TXN:
-    case STMT_SET:
-    case STMT_SHOW:
-    case STMT_PREPARE:
-    case STMT_EXECUTE:
-    case STMT_DEALLOCATE:
-    case STMT_EXPLAIN:
-    case STMT_MAINTENANCE:
-    case STMT_COPY:
-    case STMT_CALL:
-    case STMT_DECLARE:
-    case STMT_FETCH:
+    default:
         ASSERT(!"a statement that is shown by its own text");
     }
     return finish(&b, mem);

@@ -28,7 +28,7 @@ static inline struct ident_list one_ident(struct parser *p, struct ident id)
     return ident_add(p, (struct ident_list){NULL, 0}, id);
 }
 
-static inline struct stmt *channel_stmt_new(struct parser *p, enum maintenance_kind kind,
+static inline struct stmt *channel_stmt_new(struct parser *p, enum stmt_kind kind,
                                             const char *channel)
 {
     struct stmt *s = maintenance_new(p, kind, (struct qual_name_list){NULL, 0});

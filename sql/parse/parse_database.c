@@ -68,17 +68,16 @@ static void option(struct words *w, struct database_stmt *s)
         refuse(w, &name, value.str);
 }
 
-static struct stmt *say_of(struct parser *p, enum maintenance_kind kind, const char *what,
+static struct stmt *say_of(struct parser *p, enum stmt_kind kind, const char *what,
                            struct token name)
 {
     struct maintenance_stmt *s = arena_zalloc(p->mem, sizeof *s);
 
-    s->maint = kind;
     s->name = what;
     s->tables.items = arena_zalloc(p->mem, sizeof *s->tables.items);
     s->tables.items[0].name = name.str;
     s->tables.n = 1;
-    return stmt_new(p, STMT_MAINTENANCE, s);
+    return stmt_new(p, kind, s);
 }
 
 /* Kinds of objects that nobody can make, and what it means to DROP one. Longer ones come first. */
@@ -146,7 +145,7 @@ static struct stmt *drop_nothing(struct parser *p, const struct token *what, str
     while (w->at + 2 < w->list.n &&
            (w->list.items[w->at + 1].kind == TK_DOT || words_next(w)->kind == TK_LP))
         w->at += words_next(w)->kind == TK_LP ? 1 : 2;
-    s = say_of(p, MAINT_ABSENT, absent_kinds[i].words, *words_next(w));
+    s = say_of(p, STMT_DROP_ABSENT, absent_kinds[i].words, *words_next(w));
     s->maintenance->sqlstate = if_exists ? NULL : absent_kinds[i].sqlstate;
     return s;
 }

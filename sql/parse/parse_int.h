@@ -398,9 +398,8 @@ struct explain_stmt *explain_option(struct parser *p, struct explain_stmt *x, st
 struct stmt *explain_new(struct parser *p, struct explain_stmt *options, struct stmt *target);
 struct analyzed_list analyzed_add(struct parser *p, struct analyzed_list l, struct qual_name table,
                                   struct ident_list columns);
-struct stmt *analyze_new(struct parser *p, enum maintenance_kind kind, struct analyzed_list tables);
-struct stmt *maintenance_new(struct parser *p, enum maintenance_kind kind,
-                             struct qual_name_list tables);
+struct stmt *analyze_new(struct parser *p, enum stmt_kind kind, struct analyzed_list tables);
+struct stmt *maintenance_new(struct parser *p, enum stmt_kind kind, struct qual_name_list tables);
 /* parse_copy.c */
 struct copy_end {
     struct token word; /* STDIN, STDOUT, PROGRAM */

@@ -302,21 +302,21 @@ option_value(A) ::= ON(A).
 
 %type maintenance {struct stmt *}
 maintenance(A) ::= VACUUM opt_full opt_freeze opt_verbose opt_analyze(Z) opt_vacuum_tables(L). {
-    A = analyze_new(p, MAINT_VACUUM, L);
+    A = analyze_new(p, STMT_VACUUM, L);
     A->maintenance->analyze = Z != 0;
 }
 maintenance(A) ::= VACUUM LP vacuum_options(Z) RP opt_vacuum_tables(L). {
-    A = analyze_new(p, MAINT_VACUUM, L);
+    A = analyze_new(p, STMT_VACUUM, L);
     A->maintenance->analyze = Z != 0;
 }
 maintenance(A) ::= ANALYZE opt_verbose opt_vacuum_tables(L). {
-    A = analyze_new(p, MAINT_ANALYZE, L);
+    A = analyze_new(p, STMT_ANALYZE, L);
 }
 maintenance(A) ::= CHECKPOINT. {
-    A = maintenance_new(p, MAINT_CHECKPOINT, (struct qual_name_list){NULL, 0});
+    A = maintenance_new(p, STMT_CHECKPOINT, (struct qual_name_list){NULL, 0});
 }
 maintenance(A) ::= LOCK opt_table relations(L) lock_mode(M) opt_nowait(N). {
-    A = maintenance_new(p, MAINT_LOCK, L);
+    A = maintenance_new(p, STMT_LOCK, L);
     A->maintenance->mode = M;
     A->maintenance->nowait = N != 0;
 }
@@ -332,34 +332,34 @@ lock_words(A) ::= lock_words(W) ID|ROW|SHARE|UPDATE(N). {
 %type opt_nowait {int}
 opt_nowait(A) ::= . { A = 0; }
 opt_nowait(A) ::= NOWAIT. { A = 1; }
-maintenance(A) ::= CHECK TABLE relations(L). { A = maintenance_new(p, MAINT_CHECK, L); }
+maintenance(A) ::= CHECK TABLE relations(L). { A = maintenance_new(p, STMT_CHECK_TABLE, L); }
 maintenance(A) ::= DISCARD discard_what(T). {
-    A = maintenance_new(p, MAINT_DISCARD, (struct qual_name_list){NULL, 0});
+    A = maintenance_new(p, STMT_DISCARD, (struct qual_name_list){NULL, 0});
     A->maintenance->name = T.str;
 }
 maintenance(A) ::= CLOSE ALL. {
-    A = maintenance_new(p, MAINT_CLOSE, (struct qual_name_list){NULL, 0});
+    A = maintenance_new(p, STMT_CLOSE, (struct qual_name_list){NULL, 0});
 }
 maintenance(A) ::= CLOSE colid(N). {
-    A = maintenance_new(p, MAINT_CLOSE, (struct qual_name_list){NULL, 0});
+    A = maintenance_new(p, STMT_CLOSE, (struct qual_name_list){NULL, 0});
     A->maintenance->name = N.name;
 }
-maintenance(A) ::= LISTEN colid(N). { A = channel_stmt_new(p, MAINT_LISTEN, N.name); }
-maintenance(A) ::= UNLISTEN STAR. { A = channel_stmt_new(p, MAINT_UNLISTEN, NULL); }
-maintenance(A) ::= UNLISTEN colid(N). { A = channel_stmt_new(p, MAINT_UNLISTEN, N.name); }
-maintenance(A) ::= NOTIFY colid(N). { A = channel_stmt_new(p, MAINT_NOTIFY, N.name); }
+maintenance(A) ::= LISTEN colid(N). { A = channel_stmt_new(p, STMT_LISTEN, N.name); }
+maintenance(A) ::= UNLISTEN STAR. { A = channel_stmt_new(p, STMT_UNLISTEN, NULL); }
+maintenance(A) ::= UNLISTEN colid(N). { A = channel_stmt_new(p, STMT_UNLISTEN, N.name); }
+maintenance(A) ::= NOTIFY colid(N). { A = channel_stmt_new(p, STMT_NOTIFY, N.name); }
 maintenance(A) ::= NOTIFY colid(N) COMMA SCONST(T). {
-    A = channel_stmt_new(p, MAINT_NOTIFY, N.name);
+    A = channel_stmt_new(p, STMT_NOTIFY, N.name);
     A->maintenance->payload = T.str;
 }
 maintenance(A) ::= WATCH colid(N) ON relation(R) opt_where(X) watch_after(T). {
-    A = channel_stmt_new(p, MAINT_WATCH, N.name);
+    A = channel_stmt_new(p, STMT_WATCH, N.name);
     A->maintenance->tables = qual_add(p, (struct qual_name_list){NULL, 0}, R);
     A->maintenance->where = X;
     A->maintenance->after = T;
 }
-maintenance(A) ::= UNWATCH STAR. { A = channel_stmt_new(p, MAINT_UNWATCH, NULL); }
-maintenance(A) ::= UNWATCH colid(N). { A = channel_stmt_new(p, MAINT_UNWATCH, N.name); }
+maintenance(A) ::= UNWATCH STAR. { A = channel_stmt_new(p, STMT_UNWATCH, NULL); }
+maintenance(A) ::= UNWATCH colid(N). { A = channel_stmt_new(p, STMT_UNWATCH, N.name); }
 %type watch_after {struct expr *}
 watch_after(A) ::= . { A = NULL; }
 watch_after(A) ::= AFTER expr(X). { A = X; }

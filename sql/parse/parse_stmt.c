@@ -948,14 +948,12 @@ struct stmt *explain_new(struct parser *p, struct explain_stmt *options, struct 
     return stmt_new(p, STMT_EXPLAIN, options);
 }
 
-struct stmt *maintenance_new(struct parser *p, enum maintenance_kind kind,
-                             struct qual_name_list tables)
+struct stmt *maintenance_new(struct parser *p, enum stmt_kind kind, struct qual_name_list tables)
 {
     struct maintenance_stmt *m = arena_zalloc(p->mem, sizeof *m);
 
-    m->maint = kind;
     m->tables = tables;
-    return stmt_new(p, STMT_MAINTENANCE, m);
+    return stmt_new(p, kind, m);
 }
 
 struct analyzed_list analyzed_add(struct parser *p, struct analyzed_list l, struct qual_name table,
@@ -966,7 +964,7 @@ struct analyzed_list analyzed_add(struct parser *p, struct analyzed_list l, stru
     return l;
 }
 
-struct stmt *analyze_new(struct parser *p, enum maintenance_kind kind, struct analyzed_list tables)
+struct stmt *analyze_new(struct parser *p, enum stmt_kind kind, struct analyzed_list tables)
 {
     struct stmt *s = maintenance_new(p, kind, (struct qual_name_list){NULL, 0});
 

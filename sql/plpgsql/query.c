@@ -1,6 +1,7 @@
 /* Runs the SQL in a routine: resolves its variables, and keeps or replaces its cached plan. */
 #include "sql/limits.h"
 #include "sql/parse/parse.h"
+#include "sql/parse/stmt_kinds.h"
 #include "sql/plpgsql/interpreter.h"
 
 enum { CONTEXT_TEXT_MAX = 100 };
@@ -81,9 +82,7 @@ static bool fits_variables(const struct pl_frame *f, const struct pl_sql *sql)
 static enum status resolve_cursor(struct statement *s, struct err *err)
 {
     const struct stmt *stmt = s->request.stmt;
-    const char *cursor = stmt->kind == STMT_UPDATE   ? stmt->update->cursor
-                         : stmt->kind == STMT_DELETE ? stmt->delete->cursor
-                                                     : NULL;
+    const char *cursor = stmt_cursor(stmt);
     const struct pl_name *name = cursor == NULL ? NULL : pl_find(s->sql->scope, cursor);
     struct {
         struct stmt stmt;

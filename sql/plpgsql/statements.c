@@ -2,6 +2,7 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/func/func_record.h"
+#include "sql/parse/stmt_kinds.h"
 #include "sql/plpgsql/interpreter.h"
 
 enum status exec_assign(struct pl_frame *f, const struct pl_stmt *s, struct err *err)
@@ -107,8 +108,7 @@ static enum status refuse_rows(struct pl_sink *sink, struct record_field *column
 
 static bool is_dml(const struct stmt *stmt)
 {
-    return stmt != NULL && (stmt->kind == STMT_INSERT || stmt->kind == STMT_UPDATE ||
-                            stmt->kind == STMT_DELETE || stmt->kind == STMT_MERGE);
+    return stmt != NULL && stmt_has(stmt, STMT_CHANGES_ROWS);
 }
 
 static enum status take_into(struct pl_frame *f, const struct pl_stmt *s,

@@ -122,11 +122,6 @@ out:
     return st;
 }
 
-bool session_backup_returns_rows(const struct backup_stmt *t)
-{
-    return handlers[t->verb].columns != NULL;
-}
-
 void session_backup_columns(const struct backup_stmt *t, struct arena *mem,
                             struct column_desc **out, size_t *out_n)
 {

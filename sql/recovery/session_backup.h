@@ -14,7 +14,6 @@
 enum status session_backup_stmt(struct session *s, const struct backup_stmt *t,
                                 const struct row_out *out, char *tag, size_t tag_size,
                                 struct err *err) MRD_CHECKED;
-bool session_backup_returns_rows(const struct backup_stmt *t);
 /* The result columns, in mem. *out_n is 0 for a statement that returns no rows. */
 void session_backup_columns(const struct backup_stmt *t, struct arena *mem,
                             struct column_desc **out, size_t *out_n);

@@ -219,6 +219,15 @@ out:
     return st;
 }
 
+void session_show_create_columns(const struct show_stmt *t, struct arena *mem,
+                                 struct column_desc **out, size_t *out_n)
+{
+    (void)t;
+    *out = arena_alloc(mem, sizeof **out);
+    **out = (struct column_desc){.name = "statement", .type = TYPE_TEXT, .typmod = -1};
+    *out_n = 1;
+}
+
 /* The whole cluster */
 
 static void append_line(void *arg, const struct dump_statement *statement)

@@ -6,7 +6,7 @@
 #ifndef MRD_SQL_SESSION_DUMP_H
 #define MRD_SQL_SESSION_DUMP_H
 
-#include "sql/parse/show_create.h"
+#include "sql/parse/ast.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/session/session.h"
 
@@ -19,6 +19,8 @@ enum status sql_database_dump_schema(struct sql_database *db, struct catalog *al
 
 enum status session_show_create(struct session *s, const struct show_stmt *t,
                                 const struct row_out *out, struct err *err) MRD_CHECKED;
+void session_show_create_columns(const struct show_stmt *t, struct arena *mem,
+                                 struct column_desc **out, size_t *out_n);
 
 /* What session_enter_catalog() has replaced. */
 struct session_names {

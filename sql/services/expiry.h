@@ -67,6 +67,9 @@ enum slow_row_state { SLOW_ROW_UNKNOWN, SLOW_ROW_PENDING, SLOW_ROW_FAILED };
 
 struct slow_rows *slow_rows_new(void);
 void slow_rows_free(struct slow_rows *q);
+/* See sql_database_expiry_round(). */
+int64_t slow_rows_round(struct sql_database *db);
+void slow_rows_stop(struct sql_database *db);
 /* Returns false if the queue is full. */
 bool slow_rows_add(struct slow_rows *q, uint32_t table, const char *key);
 /* A row stays SLOW_ROW_FAILED, with its error in *out_why, until it may be tried again. */

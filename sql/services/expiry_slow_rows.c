@@ -192,7 +192,7 @@ out:
     return st;
 }
 
-int64_t sql_database_expiry_round(struct sql_database *db)
+int64_t slow_rows_round(struct sql_database *db)
 {
     struct slow_rows *q = db->slow_rows;
     struct slow_row *row = next_row(q);
@@ -217,7 +217,7 @@ int64_t sql_database_expiry_round(struct sql_database *db)
     return 0;
 }
 
-void sql_database_stop_expiry(struct sql_database *db)
+void slow_rows_stop(struct sql_database *db)
 {
     struct slow_rows *q = db->slow_rows;
 

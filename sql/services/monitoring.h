@@ -11,11 +11,6 @@
 enum status sql_confirm_catalog(struct sql_database *db, const struct txn_patience *how,
                                 bool *out_restoring, struct err *err) MRD_CHECKED;
 
-/* Like sql_login(), but from the last catalog that this node has seen, without waiting. Sets
- * *out_monitor if the role has the privileges of pg_monitor. Returns false without a catalog. */
-bool sql_login_cached(struct sql_database *db, const char *user, struct sql_login *out,
-                      bool *out_monitor);
-
 /* Returns the name of the user table that a key belongs to, in mem, or NULL. */
 const char *sql_table_of_key(struct sql_database *db, struct bytes key,
                              const struct txn_patience *how, struct arena *mem);

@@ -1,4 +1,6 @@
 /* ANALYZE, and the same without being asked: statistics for the planner. */
+#include "sql/services/session_analyze.h"
+
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/names.h"
@@ -7,7 +9,6 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/services/stats/stats_gather.h"
-#include "sql/session/session_int.h"
 #include "txn/run.h"
 
 enum {
@@ -312,7 +313,7 @@ out:
     return st;
 }
 
-int64_t sql_database_round(struct sql_database *db, const bool *stop)
+int64_t analyze_round(struct sql_database *db, const bool *stop)
 {
     int64_t start = mono_now(), rest;
     struct err err;

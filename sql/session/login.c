@@ -4,7 +4,6 @@
 
 #include "base/clock.h"
 #include "sql/catalog/rights.h"
-#include "sql/services/monitoring.h"
 #include "sql/session/session_int.h"
 
 enum { LOGIN_QUORUM_WAIT_MS = 1500, CONFIRM_QUORUM_WAIT_MS = 500 };
@@ -139,13 +138,6 @@ static bool is_same_login(const struct sql_login *then, const struct sql_login *
             memcmp(now->verifier.stored_key, then->verifier.stored_key, SCRAM_KEY) == 0);
 }
 
-/* What an operator needs on a node that has lost its majority. */
-static bool works_without_majority(const struct stmt *stmt)
-{
-    return stmt->kind == STMT_SHOW || stmt->kind == STMT_SET || stmt->kind == STMT_TXN ||
-           stmt->kind == STMT_ALTER_CLUSTER;
-}
-
 enum status login_confirm(struct session *s, const struct stmt *stmt, struct err *err)
 {
     struct txn_patience how = session_patience(s);
@@ -154,11 +146,11 @@ enum status login_confirm(struct session *s, const struct stmt *stmt, struct err
     struct catalog *c;
     enum status st;
 
-    if (works_without_majority(stmt))
+    if (stmt_has(stmt, STMT_WITHOUT_MAJORITY))
         how.deadline_mono_ns = mono_now() + CONFIRM_QUORUM_WAIT_MS * (int64_t)NS_PER_MS;
     st = catalog_cache_current(s->db->cache, &how, &lease, &c, err);
     if (st != ST_OK)
-        return st == ST_RETRY && works_without_majority(stmt) ? ST_OK : st;
+        return st == ST_RETRY && stmt_has(stmt, STMT_WITHOUT_MAJORITY) ? ST_OK : st;
     describe_login(c, s->user, &now);
     catalog_unref(c);
     if (is_same_login(&s->stale_login, &now)) {

@@ -164,7 +164,7 @@ enum status session_check_callers(struct session *s, const struct stmt *by, stru
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
                   "cannot %s \"%s\" because it is being used by active queries in this session",
-                  by->kind == STMT_TRUNCATE ? "TRUNCATE" : ddl_tag(by), change.changed->name);
+                  by->kind == STMT_TRUNCATE ? "TRUNCATE" : stmt_tag(by), change.changed->name);
     return err_hint(err, "Use a separate statement. An AFTER trigger can also change the tables "
                          "that are only linked to its own by foreign keys.");
 }

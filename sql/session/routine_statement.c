@@ -104,13 +104,7 @@ static enum status check_plan(struct session *s, const struct prepared *p, struc
     }
     if (s->routines.frame->read_only && (b->dml != NULL || b->with_writes || b->locks))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "%s is not allowed in a non-volatile function",
-                       p->stmt->kind == STMT_INSERT   ? "INSERT"
-                       : p->stmt->kind == STMT_UPDATE ? "UPDATE"
-                       : p->stmt->kind == STMT_DELETE ? "DELETE"
-                       : p->stmt->kind == STMT_MERGE  ? "MERGE"
-                       : b->with_writes               ? "SELECT"
-                                                      : "SELECT FOR UPDATE");
+                       "%s is not allowed in a non-volatile function", prepared_write_tag(p));
     TRY(session_check_caught_up(s, b, err));
     TRY(session_check_plan(s, p, err));
     if (s->shared_change)
@@ -259,7 +253,7 @@ enum status routine_run_plan(struct session *s, struct prepared *p,
     enum status st = ST_OK;
 
     sink->count = 0;
-    if (prepared_returns_rows(p))
+    if (prepared_returns_rows(s, p))
         TRY(sink->columns(sink, routine_columns(p->cols, p->n_cols, request->mem), p->n_cols, err));
     TRY(session_open_run(s, p, request->values, NULL, &run, err));
     if (!p->plan.views)
@@ -313,17 +307,6 @@ enum status sink_adapter_outcome(const struct sink_adapter *a, enum status st, s
     return a->st;
 }
 
-static const char *name_of(const struct stmt *stmt)
-{
-    return ddl_tag(stmt) != NULL        ? ddl_tag(stmt)
-           : stmt->kind == STMT_SET     ? "SET"
-           : stmt->kind == STMT_SHOW    ? "SHOW"
-           : stmt->kind == STMT_EXPLAIN ? "EXPLAIN"
-           : stmt->kind != STMT_CALL    ? "this statement"
-           : stmt->call->body != NULL   ? "DO"
-                                        : "CALL";
-}
-
 static enum status check_utility(const struct session *s, const struct pl_request *request,
                                  struct err *err)
 {
@@ -335,8 +318,7 @@ static enum status check_utility(const struct session *s, const struct pl_reques
                                        : "unsupported transaction command in PL/pgSQL");
         return err_hint(err, "Use a block with an EXCEPTION clause instead of a savepoint.");
     }
-    if (stmt->kind == STMT_COPY || stmt->kind == STMT_BACKUP || stmt->kind == STMT_JOB ||
-        stmt->kind == STMT_ALTER_CLUSTER || session_is_restore_ddl(stmt)) {
+    if (stmt_has(stmt, STMT_CLIENT_ONLY) || session_is_restore_ddl(stmt)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "%s cannot be executed from a function",
                       stmt->kind == STMT_COPY ? "COPY" : "this statement");
@@ -344,13 +326,13 @@ static enum status check_utility(const struct session *s, const struct pl_reques
     }
     if (s->routines.frame->read_only)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "%s is not allowed in a non-volatile function", name_of(stmt));
+                       "%s is not allowed in a non-volatile function", stmt_tag(stmt));
     if (s->env.user->on_behalf != NULL && stmt->kind != STMT_CALL)
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                       "cannot execute %s while acting as the owner of a table", name_of(stmt));
-    if (s->mode == TXN_READ_ONLY && ddl_tag(stmt) != NULL)
+                       "cannot execute %s while acting as the owner of a table", stmt_tag(stmt));
+    if (s->mode == TXN_READ_ONLY && stmt_has(stmt, STMT_IS_SCHEMA_CHANGE))
         return err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
-                       "cannot execute %s in a read-only transaction", ddl_tag(stmt));
+                       "cannot execute %s in a read-only transaction", stmt_tag(stmt));
     return ST_OK;
 }
 

@@ -5,158 +5,22 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/cpu_load.h"
 #include "base/rng.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
-#include "sql/catalog/wanted.h"
-#include "sql/changes/session_replication.h"
+#include "sql/changes/replication/command.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/func/func_ctid.h"
-#include "sql/recovery/cluster_restore/cluster_restore.h"
-#include "sql/recovery/session_backup.h"
-#include "sql/recovery/table_restore.h"
-#include "sql/services/activity/statement_cluster.h"
-#include "sql/services/activity/usage_cluster.h"
-#include "sql/services/expiry.h"
-#include "sql/services/locks/advisory.h"
-#include "sql/services/sequence_peers.h"
 #include "sql/session/session_cache.h"
+#include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_route.h"
-#include "sql/sysviews/virtual_pg.h"
 
 #define DATABASE CATALOG_DATABASE_NAME
 
-enum { DEFAULT_STATEMENT_MEMORY = 256 * 1024 * 1024, FIND_DATABASE_S = 5 };
-
-/* The database */
-
-enum status sql_database_open(const struct sql_database_options *opts, struct sql_database **out,
-                              struct err *err)
-{
-    struct sql_database *db = xcalloc(1, sizeof *db);
-
-    (void)err;
-    db->opts = *opts;
-    if (db->opts.statement_memory == 0)
-        db->opts.statement_memory = DEFAULT_STATEMENT_MEMORY;
-    db->cache = catalog_cache_new(opts->space, opts->memory, &system_views);
-    db->sequences = sequence_blocks_new(opts->space, sequence_peers_of(db));
-    db->advisory = advisory_new(opts->space, 0);
-    db->stats = stats_cache_new(opts->space);
-    db->slow_rows = slow_rows_new();
-    db->activities = activities_new(opts->space, opts->peers);
-    db->statement_stats = statement_stats_new(opts->peers);
-    db->usage = usage_new(opts->peers);
-    db->quotas = quotas_new(opts->space, db->cache, opts->peers, opts->metrics);
-    db->throttle = conflict_throttle_new(opts->metrics);
-    db->cpu_load = cpu_load_new(NULL);
-    db->watches = watch_hub_new(opts->space, db->cache, opts->metrics);
-    db->job_env = (struct ddl_env){.space = opts->space,
-                                   .cache = db->cache,
-                                   .jobs = opts->jobs,
-                                   .memory = db->opts.statement_memory,
-                                   .history_ns = opts->history_ns};
-    if (opts->jobs != NULL) {
-        ddl_register_jobs(&db->job_env);
-        session_register_expiry(db);
-        table_restore_register(db);
-        session_gate_jobs(db);
-    }
-    if (opts->restore != NULL) {
-        struct cluster_restore_options restore = *opts->restore;
-
-        restore.cache = db->cache;
-        restore.fence_pending = &db->fence_pending;
-        db->restore = cluster_restore_new(&restore);
-    }
-    if (opts->backups != NULL)
-        session_serve_backups(db);
-    if (opts->metrics != NULL) {
-        db->statements = metrics_counter(opts->metrics, "meridian_sql_statements_total",
-                                         "Statements received by sessions.");
-        db->errors = metrics_counter(opts->metrics, "meridian_sql_errors_total",
-                                     "Statements that ended with an error.");
-        db->retries = metrics_counter(opts->metrics, "meridian_sql_retries_total",
-                                      "Statements retried automatically after a conflict.");
-        db->plans = metrics_counter(opts->metrics, "meridian_sql_plans_total",
-                                    "Statements bound and planned.");
-        db->latency = metrics_hist(opts->metrics, "meridian_sql_statement_ns",
-                                   "Duration of statements, including their commit.");
-        replication_metrics_init(&db->replication, opts->metrics);
-    }
-    *out = db;
-    return ST_OK;
-}
-
-struct wanted_source sql_database_wanted(struct sql_database *db)
-{
-    return catalog_wanted(db->cache);
-}
-
-struct cluster_restore *sql_database_restore(struct sql_database *db)
-{
-    return db->restore;
-}
-
-void sql_database_release_sequences(struct sql_database *db)
-{
-    sequence_blocks_release(db->sequences);
-}
-
-void sql_database_close(struct sql_database *db)
-{
-    if (db == NULL)
-        return;
-    watch_hub_free(db->watches);
-    cluster_restore_free(db->restore);
-    sequence_blocks_free(db->sequences);
-    advisory_free(db->advisory);
-    stats_cache_free(db->stats);
-    slow_rows_free(db->slow_rows);
-    catalog_cache_free(db->cache);
-    activities_free(db->activities);
-    statement_stats_free(db->statement_stats);
-    usage_free(db->usage);
-    quotas_free(db->quotas);
-    conflict_throttle_free(db->throttle);
-    cpu_load_free(db->cpu_load);
-    free(db);
-}
-
-void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out)
-{
-    if (!sequence_peers_serve(db, question, out) && !quotas_serve(db->quotas, question, out) &&
-        !statement_cluster_serve(db->statement_stats, question, out) &&
-        !usage_cluster_serve(db->usage, question, out))
-        activities_answer(db->activities, question, out);
-}
-
-void sql_database_cancel(struct sql_database *db, uint32_t pid, uint32_t secret)
-{
-    struct activity_question q = {.what = ACTIVITY_CANCEL, .id = pid, .secret = secret};
-    struct activity_view v;
-    struct arena mem;
-
-    if (secret == 0)
-        return;
-    arena_init(&mem, 0);
-    activities_ask_of(db->activities, &q, &mem, &v);
-    arena_fini(&mem);
-}
-
-int64_t sql_database_lock_round(struct sql_database *db)
-{
-    return advisory_round(db->advisory);
-}
-
-int64_t sql_database_quota_round(struct sql_database *db, const bool *stop)
-{
-    return quotas_round(db->quotas, stop);
-}
+enum { FIND_DATABASE_S = 5 };
 
 /* A session's life */
 
@@ -277,8 +141,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
     s->env.regex = func_regex_new();
     session_open_activity(s, opts);
     s->replication = opts->replication;
-    if (s->replication)
-        st = session_check_replication(s, "start walsender", err);
+    st = db->hooks->open(s, err);
     if (st == ST_OK)
         *out = s;
     else
@@ -307,7 +170,7 @@ void session_close(struct session *s)
     run_pool_fini(&s->pool);
     session_close_sequences(s);
     session_close_locks(s);
-    slots_close(s);
+    s->db->hooks->close(s);
     session_state_report_fini(&s->state_report);
     txn_local_free(s->local);
     wants_clear(&s->wants);
@@ -450,7 +313,7 @@ static enum status run_one(struct session *s, const struct stmt *stmt, const str
     } else {
         TRY(session_run_utility(s, p, NULL, &out, tag, tag_size, err));
     }
-    if (prepared_returns_rows(p))
+    if (prepared_returns_rows(s, p))
         send_columns(&o);
 out:
     return session_check_timeout(s, session_encoding_outcome(s, st, err), err);
@@ -459,7 +322,7 @@ out:
 /* It writes or locks, or opens a block that may do so later. */
 static bool may_write(const struct stmt *t)
 {
-    if (t->locks || t->kind == STMT_EXECUTE || t->kind == STMT_FUNCTION || t->kind == STMT_CALL)
+    if (t->locks || stmt_has(t, STMT_MAY_WRITE))
         return true;
     if (t->kind == STMT_COPY)
         return t->copy->from || stmt_changes_data(t->copy->query);
@@ -538,7 +401,7 @@ enum status session_run(struct session *s, const char *text, const struct sql_si
     arena_reset(&s->text_mem);
     (void)session_drop_prepared(s, "", NULL); /* as PostgreSQL does; mostly there is none */
     if (s->replication && command_begins(text)) {
-        st = session_replication_command(s, text, err);
+        st = s->db->hooks->run_replication(s, text, err);
         goto out;
     }
     TRY(sql_parse(bytes_str(text), &s->text_mem, &list, err));

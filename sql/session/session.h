@@ -16,21 +16,20 @@
 
 #include "base/scram.h"
 #include "sql/sysviews/status_server.h"
+#include "sql/types/column_desc.h"
 #include "sql/types/datum.h"
 #include "txn/txn.h"
 
-struct sql_database; /* catalog cache and plan environment of one node: shared by its sessions */
+struct sql_database; /* what the sessions of a node share: sql/database/database.h */
 struct session;
-struct alter_cluster_stmt; /* sql/parse/ast.h */
-struct cluster_restore;    /* sql/recovery/cluster_restore/cluster_restore.h, as the next */
-struct cluster_restore_options;
-struct func_env;       /* sql/func/func.h */
-struct activity_peers; /* sql/services/activity/activity.h */
-struct sql_copy_both;  /* sql/changes/copy_both.h */
+struct alter_cluster_stmt;      /* sql/parse/ast.h */
+struct cluster_restore_options; /* sql/recovery/cluster_restore/cluster_restore.h */
+struct func_env;                /* sql/func/func.h */
+struct activity_peers;          /* sql/services/activity/activity.h */
+struct sql_copy_both;           /* sql/changes/copy_both.h */
 struct faults;
 struct outbox;
 struct topology_source; /* placement/core/topology.h */
-struct wanted_source;   /* placement/core/wanted.h */
 
 /* How whoever alters the cluster waits, and hears of what goes on. */
 struct cluster_patience {
@@ -40,8 +39,6 @@ struct cluster_patience {
     void (*say)(void *arg, const char *text);
     void *say_arg;
 };
-
-enum { SQL_TABLETS_MAX = 8 };
 
 struct sql_database_options {
     struct txn_space *space; /* borrowed */
@@ -72,45 +69,6 @@ struct sql_database_options {
         *peers; /* borrowed: how other nodes are asked what they do; NULL: there are none */
     /* Copied. NULL: no RESTORE CLUSTER. The database supplies `cache` and `fence_pending`. */
     const struct cluster_restore_options *restore;
-};
-enum status sql_database_open(const struct sql_database_options *opts, struct sql_database **out,
-                              struct err *err) MRD_CHECKED;
-/* Looks after the planner's statistics: reads those of other nodes, and makes those of tables that this node's sessions have changed much.
- * Now and then, by one thread; returns how long to pause, ns. *stop ends it early. */
-int64_t sql_database_round(struct sql_database *db, const bool *stop);
-/* Keeps the advisory locks of this node's sessions alive: likewise, by another thread. */
-int64_t sql_database_lock_round(struct sql_database *db);
-/* Shares out quotas among the nodes and measures storage: likewise, by a thread of its own. */
-int64_t sql_database_quota_round(struct sql_database *db, const bool *stop);
-/* Updates the metrics of replication slots. Call it now and then, from one thread. */
-void sql_database_slot_round(struct sql_database *db, const struct txn_patience *how);
-/* Deletes one expired row that takes too long for the row expiry job: likewise, by a third thread.
- * sql_database_stop_expiry(), from any thread, cancels the current round and all later ones. */
-int64_t sql_database_expiry_round(struct sql_database *db);
-void sql_database_stop_expiry(struct sql_database *db);
-/* For a node that stops: see sequence_blocks_release(). */
-void sql_database_release_sequences(struct sql_database *db);
-/* Serves this node's watches and listeners, by a thread of its own. It waits for work itself, until
- * sql_database_stop_watches() is called from any thread. */
-int64_t sql_database_watch_round(struct sql_database *db);
-void sql_database_stop_watches(struct sql_database *db);
-/* Which placement policies are in force, for whoever moves replicas; good until it is closed. See sql/catalog/wanted.h. */
-struct wanted_source sql_database_wanted(struct sql_database *db);
-/* Valid until the database is closed. NULL without sql_database_options.restore. */
-struct cluster_restore *sql_database_restore(struct sql_database *db);
-void sql_database_close(struct sql_database *db);
-/* A question that came through another node's `peers`. Any thread. */
-void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out);
-/* Like session_cancel, of a session on any node. A wrong secret, or one of 0, does nothing. */
-void sql_database_cancel(struct sql_database *db, uint32_t pid, uint32_t secret);
-
-struct column_desc {
-    const char *name;
-    enum sql_type type;
-    int32_t typmod;        /* -1 none; varchar(n): n + 4, as PostgreSQL sends it */
-    uint32_t table_oid;    /* 0: not a plain column */
-    int16_t column_number; /* 1-based, 0 likewise */
-    bool binary; /* of a BINARY cursor: that is how its values leave, unless Bind says how */
 };
 
 /* The bytes of a COPY, both ways. `arg` is the sink's. */
@@ -163,6 +121,10 @@ struct sql_login {
 /* ST_RETRY: the catalog cannot be read now, nor has this node ever read it. */
 enum status sql_login(struct sql_database *db, const char *user, const struct txn_patience *how,
                       struct sql_login *out, struct err *err) MRD_CHECKED;
+/* Like sql_login(), but from the last catalog that this node has seen, without waiting. Sets
+ * *out_monitor if the role has the privileges of pg_monitor. Returns false without a catalog. */
+bool sql_login_cached(struct sql_database *db, const char *user, struct sql_login *out,
+                      bool *out_monitor);
 
 struct session_options {
     const char *user, *database, *application_name; /* copied */

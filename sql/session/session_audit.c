@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
-#include "sql/changes/session_changes.h"
 #include "sql/session/session_int.h"
 
 struct audit {
@@ -167,11 +166,11 @@ static void say_change(const struct session *s, const struct stmt *stmt,
                    name == NULL ? "" : name->name); /* two identifiers fit */
     if (whom == NULL)
         log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "change=\"%s\" object=\"%s\"",
-                  WHO_ARGS(s), ddl_tag(stmt), full);
+                  WHO_ARGS(s), stmt_tag(stmt), full);
     else
         log_audit(s->db->opts.log, LOG_INFO, "sql.audit",
                   WHO_FORMAT "change=\"%s\" object=\"%s\" grantee=\"%s\"", WHO_ARGS(s),
-                  ddl_tag(stmt), full, whom);
+                  stmt_tag(stmt), full, whom);
 }
 
 static const char *role_text(const struct session *s, const struct role_name *r)
@@ -205,13 +204,16 @@ static void say_roles(const struct session *s, const struct stmt *stmt)
 
 static void say_subjects(const struct session *s, const struct stmt *stmt)
 {
-    size_t n;
-    const struct qual_name *names = session_subjects(stmt, &n);
+    struct stmt_subjects subjects = stmt_subjects(stmt);
 
-    if (n == 0)
+    for (size_t i = 0; i < subjects.n; i++) {
+        if (subjects.names != NULL)
+            say_change(s, stmt, &subjects.names[i], NULL);
+        else
+            say_change(s, stmt, &(struct qual_name){.name = subjects.plain_names[i].name}, NULL);
+    }
+    if (subjects.n == 0)
         say_change(s, stmt, NULL, NULL);
-    for (size_t i = 0; i < n; i++)
-        say_change(s, stmt, &names[i], NULL);
 }
 
 /* A line for each role that gets or loses something. */
@@ -243,15 +245,6 @@ void session_audit_change(const struct session *s, const struct stmt *stmt)
         break;
     case STMT_ROLE:
         say_roles(s, stmt);
-        break;
-    case STMT_DATABASE:
-        say_change(s, stmt, &(struct qual_name){.name = stmt->database->name.name}, NULL);
-        break;
-    case STMT_CREATE_SCHEMA:
-        say_change(s, stmt, &(struct qual_name){.name = stmt->schema->name.name}, NULL);
-        break;
-    case STMT_CREATE_TYPE:
-        say_change(s, stmt, &stmt->type->name, NULL);
         break;
     default:
         say_subjects(s, stmt);

@@ -482,7 +482,7 @@ static enum status copy_to(struct session *s, const struct stmt *query, const st
                      "COPY (SELECT INTO) is not supported");
         goto out;
     }
-    if (!prepared_returns_rows(&p)) {
+    if (!prepared_returns_rows(s, &p)) {
         st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                      "COPY query must have a RETURNING clause");
         goto out;

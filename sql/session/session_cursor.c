@@ -713,7 +713,7 @@ enum status session_check_unused(struct session *s, const struct stmt *by, struc
         return session_check_callers(s, by, err);
     return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
                    "cannot %s \"%s\" because it is being used by active queries in this session",
-                   by->kind == STMT_TRUNCATE ? "TRUNCATE" : ddl_tag(by), u.lost->name);
+                   by->kind == STMT_TRUNCATE ? "TRUNCATE" : stmt_tag(by), u.lost->name);
 }
 
 void session_each_cursor(void *session, void (*fn)(void *fn_arg, const struct func_cursor *c),

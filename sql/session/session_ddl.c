@@ -10,8 +10,8 @@
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
-#include "sql/recovery/session_take_backup.h"
 #include "sql/session/routine_frame.h"
+#include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_matview.h"
 #include "sql/session/session_mode.h"
@@ -408,7 +408,7 @@ static enum status check_writable(const struct session *s, const struct stmt *st
     if (!read_only && session_cluster_is_writable(s))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
-                  "cannot execute %s in a read-only transaction", ddl_tag(stmt));
+                  "cannot execute %s in a read-only transaction", stmt_tag(stmt));
     return cluster_mode_explain(session_mode(s), err);
 }
 
@@ -483,7 +483,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
             s->who.shown.current);
     if (in_block && stmt->kind == STMT_DATABASE && stmt->database->act <= DATABASE_DROP)
         return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
-                       "%s cannot run inside a transaction block", ddl_tag(stmt));
+                       "%s cannot run inside a transaction block", stmt_tag(stmt));
     TRY(session_is_temp(s, stmt, &temp, err));
     s->last = false;
     s->batch.kept |= !in_block;
@@ -511,8 +511,8 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     if (changed)
         session_audit_change(s, stmt);
     if (stmt->kind == STMT_PLACEMENT && !in_block)
-        session_warn_of_schedules(s, stmt->placement->policy);
-    (void)snprintf(tag, size, "%s", ddl_tag(stmt));
+        s->db->hooks->placement_set(s, stmt->placement->policy);
+    (void)snprintf(tag, size, "%s", stmt_tag(stmt));
     if (env.rows != NULL && changed && !stmt->create_as->no_data && !is_refresh(stmt))
         (void)snprintf(tag, size, "SELECT %zu", count_gathered(&rows));
 out:

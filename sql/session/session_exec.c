@@ -4,8 +4,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
-#include "sql/changes/session_notify.h"
 #include "sql/session/session_cache.h"
+#include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
@@ -19,18 +19,24 @@ enum {
 
 void planned_tag(const struct stmt *stmt, uint64_t count, char *out, size_t size)
 {
-    const char *word = stmt->kind == STMT_INSERT   ? "INSERT 0"
-                       : stmt->kind == STMT_UPDATE ? "UPDATE"
-                       : stmt->kind == STMT_DELETE ? "DELETE"
-                       : stmt->kind == STMT_MERGE  ? "MERGE"
-                                                   : "SELECT";
-    size_t len = strlen(word), n_digits = 1;
+    static const struct {
+        char word[8];
+        size_t len;
+    } tags[] = {
+#define PLANNED(kind, tag, has) [kind] = {tag, sizeof(tag) - 1},
+#include "sql/parse/stmt_kinds.def"
+    };
+    size_t len = tags[stmt->kind].len, n_digits = 1;
 
     /* Without snprintf(), which would be 4% of the instructions of a read by key. */
     for (uint64_t rest = count; rest >= 10; rest /= 10)
         n_digits++;
-    ASSERT(len + 1 + n_digits < size);
-    memcpy(out, word, len);
+    ASSERT(sizeof tags[0].word + 3 + n_digits < size);
+    memcpy(out, tags[stmt->kind].word, sizeof tags[0].word);
+    if (stmt->kind == STMT_INSERT) { /* where PostgreSQL once sent the oid of the row */
+        out[len++] = ' ';
+        out[len++] = '0';
+    }
     out[len++] = ' ';
     out[len + n_digits] = '\0';
     for (; n_digits > 0; count /= 10)
@@ -129,18 +135,21 @@ static bool is_read_only(const struct session *s)
            (s->state == SESSION_IDLE && settings_read_only(s->settings));
 }
 
+const char *prepared_write_tag(const struct prepared *p)
+{
+    if (stmt_has(p->stmt, STMT_CHANGES_ROWS) || p->bound.with_writes)
+        return stmt_tag(p->stmt);
+    return p->bound.locks ? "SELECT FOR UPDATE" : NULL;
+}
+
 static enum status check_mode(const struct session *s, const struct prepared *p, struct err *err)
 {
-    const char *what = s->feed != NULL                ? "COPY FROM"
-                       : p->stmt->kind == STMT_INSERT ? "INSERT"
-                       : p->stmt->kind == STMT_UPDATE ? "UPDATE"
-                       : p->stmt->kind == STMT_DELETE ? "DELETE"
-                       : p->stmt->kind == STMT_MERGE  ? "MERGE"
-                       : p->bound.with_writes         ? "SELECT"
-                       : p->bound.locks               ? "SELECT FOR UPDATE"
-                                                      : NULL;
+    const char *what;
 
-    if (!is_read_only(s) || what == NULL || writes_temp(p))
+    if (!is_read_only(s))
+        return ST_OK;
+    what = s->feed != NULL ? "COPY FROM" : prepared_write_tag(p);
+    if (what == NULL || writes_temp(p))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s in a read-only transaction", what);
@@ -585,7 +594,7 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
 {
     struct attempt a = {.s = s, .p = p, .params = params, .out = out, .stats = stats};
     bool alone = s->txn == NULL, first = session_may_begin_again(s);
-    size_t n_notifies = s->notifies == NULL ? 0 : session_notify_mark(s);
+    size_t n_notifies = session_mark_actions(s);
     tstamp age = 0;
     enum status st;
 
@@ -604,7 +613,7 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
         age = s->mode == TXN_READ_WRITE ? s->last_age : 0;
         s->gave_way = age != 0;
         buffer_clear(&a.held);
-        session_notify_go_back(s, n_notifies);
+        session_undo_actions(s, n_notifies);
         session_undo_attempt(s);
         if (first && (st = session_begin_again(s, err)) != ST_OK)
             break;

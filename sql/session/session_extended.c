@@ -354,7 +354,7 @@ static enum status execute(struct session *s, struct portal *p, uint64_t max_row
                            const struct sql_sink *sink, bool *out_suspended, struct err *err)
 {
     struct row_out out = {sink_row, s};
-    bool rows = prepared_returns_rows(p->prepared);
+    bool rows = prepared_returns_rows(s, p->prepared);
     enum status st = ST_OK;
 
     if (p->failed || (p->done && !rows))

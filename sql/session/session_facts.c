@@ -3,10 +3,6 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
-#include "sql/changes/session_changes.h"
-#include "sql/changes/session_notify.h"
-#include "sql/changes/session_replication.h"
-#include "sql/changes/session_watch.h"
 #include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -539,14 +535,8 @@ void session_open_facts(struct session *s)
                                      .audit_statistics = session_audit_statistics,
                                      .reset_statements = session_reset_statements,
                                      .reset_usage = session_reset_usage,
-                                     .system_identifier = session_system_identifier,
                                      .size = session_size,
-                                     .next_change = session_next_change,
-                                     .notify = session_notify,
-                                     .listening = session_listening,
-                                     .each_stream = session_each_stream,
                                      .cache_call = session_cache_call,
-                                     .replication = &session_replication_functions,
                                      .partitions = partitions,
                                      .blockers = blockers,
                                      .arg = s};

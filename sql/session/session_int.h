@@ -45,6 +45,7 @@ struct replication_metrics {
 
 struct sql_database {
     struct sql_database_options opts;
+    const struct session_hooks *hooks;
     struct catalog_cache *cache;
     struct sequence_blocks *sequences;
     struct advisory *advisory;
@@ -160,7 +161,7 @@ struct savepoint {
     size_t n_set_constraints; /* deferred_checks.n_set */
     struct trigger_mark triggers;
     size_t n_moved;      /* moved_rows.n */
-    size_t n_notifies;   /* session_notify_mark() */
+    size_t n_notifies;   /* session_mark_actions() */
     bool no_writes;      /* as the session's */
     bool changed_schema; /* the block had, when it was set */
     tstamp catalog_from; /* of the session's catalog then */
@@ -515,6 +516,7 @@ enum status session_transaction_outcome(struct session *s, const char *id_text, 
 void session_note_audit(const struct session *s, struct prepared *p); /* a new plan */
 void session_audit(const struct session *s, const char *what);
 void session_audit_statistics(void *session, uint32_t table, uint32_t column);
+void session_audit_changes(void *session, uint32_t table); /* a stream or watch reads them */
 void session_audit_change(const struct session *s, const struct stmt *stmt);
 void session_log_denied(const struct session *s, const struct err *err); /* if it says 42501 */
 
@@ -567,8 +569,6 @@ void session_replace_catalog(struct session *s, struct catalog *own);
 /* Is the statement about such objects alone? 0A000 if it is about others as well; 42P16 ON COMMIT for others. */
 enum status session_is_temp(struct session *s, const struct stmt *stmt, bool *out,
                             struct err *err) MRD_CHECKED;
-/* The names of the objects that a schema change creates or changes. */
-const struct qual_name *session_subjects(const struct stmt *stmt, size_t *out_n);
 /* May the session's temporary objects depend on what the statement takes away from others, or their rows break what it adds? */
 bool session_asks_temp(const struct session *s, const struct stmt *stmt);
 /* DROP ... IF EXISTS of relations none of which is there. */
@@ -580,10 +580,6 @@ enum status session_change_temp(struct session *s, struct ddl_env *env, const st
 /* What ON COMMIT says. */
 enum status session_end_temp(struct session *s, struct err *err) MRD_CHECKED;
 enum status session_discard_temp(struct session *s, struct err *err) MRD_CHECKED;
-
-/* session_analyze.c: ANALYZE, also inside a block: it sees what is committed, and stays if the block does not. */
-enum status session_analyze(struct session *s, const struct analyzed_list *tables,
-                            struct err *err) MRD_CHECKED;
 
 /* session_savepoint.c: SAVEPOINT, RELEASE, ROLLBACK TO */
 enum status session_savepoint_stmt(struct session *s, const struct txn_stmt *t,
@@ -684,7 +680,7 @@ enum status session_encoding_outcome(struct session *s, enum status st,
 
 /* session_restore.c: as session_ddl(), for the statements in which a dump carries placement. */
 bool session_is_restore_ddl(const struct stmt *stmt);
-enum status session_restore_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
+enum status session_restore_ddl(struct session *s, const struct stmt *stmt,
                                 struct err *err) MRD_CHECKED;
 
 /* session_schema.c: runs fn, whose schema changes form one transaction even outside a block. */
@@ -724,14 +720,10 @@ bool prepared_is_current(const struct session *s, const struct prepared *p,
                          const struct catalog *catalog);
 /* Like prepared_plan() for a current plan, which it never replaces. */
 enum status prepared_reuse(struct session *s, struct prepared *p, struct err *err) MRD_CHECKED;
-/* WHERE CURRENT OF this one; or NULL. */
-const char *stmt_cursor(const struct stmt *stmt);
-/* Statements that have a plan: SELECT, INSERT, UPDATE, DELETE. */
-bool stmt_is_planned(const struct stmt *stmt);
 /* Maybe none, and maybe without columns. A planned statement must have its plan. */
-bool prepared_returns_rows(const struct prepared *p);
-/* INSERT, UPDATE, DELETE, or a SELECT behind a WITH that has one of them. */
-bool stmt_changes_data(const struct stmt *stmt);
+bool prepared_returns_rows(const struct session *s, const struct prepared *p);
+/* How errors name a planned statement that writes or locks rows; NULL if it does neither. */
+const char *prepared_write_tag(const struct prepared *p);
 enum status session_add_prepared(struct session *s, struct prepared *p,
                                  struct err *err) MRD_CHECKED;
 /* ST_NOTFOUND if there is none. */

@@ -4,52 +4,35 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
-#include "sql/recovery/session_backup.h"
 #include "sql/session/route_key.h"
 #include "sql/session/session_cache.h"
+#include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_route.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "txn/core/keytree.h"
 
-bool stmt_is_planned(const struct stmt *stmt)
+/* One kind may have forms with rows and forms without. */
+static bool feature_has_columns(const struct session *s, const struct stmt *stmt)
 {
-    return stmt != NULL &&
-           (stmt->kind == STMT_SELECT || stmt->kind == STMT_INSERT || stmt->kind == STMT_UPDATE ||
-            stmt->kind == STMT_DELETE || stmt->kind == STMT_MERGE);
+    struct column_desc *columns;
+    struct arena mem;
+    size_t n = 0;
+
+    arena_init(&mem, 0);
+    s->db->hooks->columns(stmt, &mem, &columns, &n);
+    arena_fini(&mem);
+    return n > 0;
 }
 
-const char *stmt_cursor(const struct stmt *stmt)
+bool prepared_returns_rows(const struct session *s, const struct prepared *p)
 {
-    return stmt->kind == STMT_UPDATE   ? stmt->update->cursor
-           : stmt->kind == STMT_DELETE ? stmt->delete->cursor
-                                       : NULL;
-}
-
-bool prepared_returns_rows(const struct prepared *p)
-{
-    if (stmt_is_planned(p->stmt))
-        return p->stmt->kind == STMT_SELECT || p->n_cols > 0;
-    if (p->stmt->kind == STMT_CALL)
-        return p->n_cols > 0;
-    return p->stmt->kind == STMT_SHOW || p->stmt->kind == STMT_EXPLAIN ||
-           p->stmt->kind == STMT_EXECUTE ||
-           (p->stmt->kind == STMT_BACKUP && session_backup_returns_rows(p->stmt->backup)) ||
-           (p->stmt->kind == STMT_FETCH && !p->stmt->fetch->move) ||
-           (p->stmt->kind == STMT_MAINTENANCE && (p->stmt->maintenance->maint == MAINT_CHECK ||
-                                                  p->stmt->maintenance->maint == MAINT_WATCH));
-}
-
-bool stmt_changes_data(const struct stmt *stmt)
-{
-    if (stmt == NULL || stmt->kind != STMT_SELECT)
-        return stmt_is_planned(stmt);
-    for (size_t i = 0; i < stmt->select->with.n; i++) {
-        if (stmt->select->with.items[i].stmt->kind != STMT_SELECT)
-            return true;
-    }
-    return false;
+    if (!stmt_has(p->stmt, STMT_RETURNS_ROWS)) /* RETURNING, or the output of a procedure */
+        return p->n_cols > 0 && (stmt_is_planned(p->stmt) || p->stmt->kind == STMT_CALL);
+    if (stmt_has(p->stmt, STMT_IS_DELEGATED))
+        return feature_has_columns(s, p->stmt);
+    return p->stmt->kind != STMT_FETCH || !p->stmt->fetch->move;
 }
 
 void prepared_init(struct session *s, struct prepared *p, const struct stmt *stmt, size_t *held)

@@ -62,7 +62,7 @@ static bool builds_storage(const struct stmt *stmt)
     for (size_t i = 0; stmt->kind == STMT_ALTER_TABLE && i < stmt->alter_table->n_actions; i++)
         if (action_builds_storage(&stmt->alter_table->actions[i]))
             return true;
-    return stmt->kind == STMT_CREATE_TABLE_AS || stmt->kind == STMT_CREATE_INDEX;
+    return stmt_has(stmt, STMT_BUILDS_STORAGE);
 }
 
 /* Transaction control is free, so that a tenant can always release its locks. For the same reason

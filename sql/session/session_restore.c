@@ -4,8 +4,6 @@
  * a restored table never exists without its residency, and an empty table accepts no row before
  * its residency is in force.
  */
-#include <stdio.h>
-
 #include "placement/core/policy.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
@@ -351,10 +349,8 @@ bool session_is_restore_ddl(const struct stmt *stmt)
            strcmp(stmt->role->setting->name, OPTION_PLACEMENT) == 0;
 }
 
-enum status session_restore_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
-                                struct err *err)
+enum status session_restore_ddl(struct session *s, const struct stmt *stmt, struct err *err)
 {
-    (void)snprintf(tag, size, "%s", ddl_tag(stmt));
     if (stmt->kind == STMT_CREATE_TABLE)
         return create_table(s, stmt, err);
     return stmt->kind == STMT_ROLE ? place_database(s, stmt, err) : add_index(s, stmt, err);

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "sql/changes/session_notify.h"
+#include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 
 enum { SAVEPOINTS_MAX = 100000 }; /* of one transaction; drivers set one before each statement */
@@ -62,7 +62,7 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
                             .n_set_constraints = s->deferred.n_set,
                             .triggers = deferred_triggers_mark(&s->deferred),
                             .n_moved = s->moved.n,
-                            .n_notifies = session_notify_mark(s),
+                            .n_notifies = session_mark_actions(s),
                             .no_writes = s->no_writes,
                             .changed_schema = s->committed != NULL,
                             .catalog_from = s->catalog->from,
@@ -108,7 +108,7 @@ static enum status restore(struct session *s, size_t n, bool schema_too, struct 
     if (s->deferred.n_set > p->n_set_constraints)
         s->deferred.n_set = p->n_set_constraints;
     deferred_triggers_go_back(&s->deferred, p->triggers);
-    session_notify_go_back(s, p->n_notifies);
+    session_undo_actions(s, p->n_notifies);
     moved_go_back(&s->moved, p->n_moved);
     s->no_writes = p->no_writes;
     forget_after(s, n);

@@ -81,6 +81,6 @@ enum status session_create_schema(struct session *s, const struct stmt *stmt, ch
 {
     if (stmt->schema->n_elements == 0)
         return session_ddl(s, stmt, tag, size, err);
-    (void)snprintf(tag, size, "%s", ddl_tag(stmt));
+    (void)snprintf(tag, size, "%s", stmt_tag(stmt));
     return session_atomic_ddl(s, create_with_elements, stmt, err);
 }

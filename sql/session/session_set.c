@@ -144,7 +144,6 @@ enum status session_set_stmt(struct session *s, const struct set_stmt *t, char *
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    (void)snprintf(tag, size, "SET");
     switch (t->set) {
     case SET_VALUE:
         value = deparse_setting(t->name, &t->values, &mem);

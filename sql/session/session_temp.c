@@ -6,56 +6,9 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
-#include "sql/parse/ast_policy.h"
 #include "sql/session/session_int.h"
 
 enum { BUDGET_SHARE = 4 }; /* a write buffer may take so much more memory than what it holds */
-
-/* The existing objects that a statement changes. */
-struct subjects {
-    const struct qual_name *names;
-    size_t n;
-    bool are_relations; /* else schemas or types, which are never temporary */
-};
-
-static struct subjects subjects_of(const struct stmt *t)
-{
-    switch ((int)t->kind) {
-    case STMT_CREATE_INDEX:
-        return (struct subjects){&t->create_index->table, 1, true};
-    case STMT_ALTER_TABLE:
-        return (struct subjects){&t->alter_table->table, 1, true};
-    case STMT_POLICY:
-        return (struct subjects){&t->policy->table, 1, true};
-    case STMT_TRIGGER:
-        return (struct subjects){&t->trigger->relation, 1, true};
-    case STMT_ALTER_SEQUENCE:
-        return (struct subjects){&t->sequence->name, 1, true};
-    case STMT_ALTER_TYPE:
-        return (struct subjects){&t->type->name, 1, false};
-    case STMT_RENAME:
-        return (struct subjects){&t->rename->name, 1, ddl_names_relation(t->rename->kind)};
-    case STMT_OWNER:
-        return (struct subjects){&t->owner->name, 1, ddl_names_relation(t->owner->kind)};
-    case STMT_PLACEMENT:
-        return (struct subjects){&t->placement->of.name, 1,
-                                 t->placement->of.kind != PLACED_DATABASE};
-    case STMT_COMMENT:
-        return (struct subjects){&t->comment->name, 1, ddl_names_relation(t->comment->kind)};
-    case STMT_DROP:
-        return (struct subjects){t->drop->names.items, t->drop->names.n,
-                                 ddl_names_relation(t->drop->drop)};
-    case STMT_TRUNCATE:
-        return (struct subjects){t->truncate->tables.items, t->truncate->tables.n, true};
-    case STMT_GRANT:
-        return (struct subjects){
-            t->grant->objects.items, t->grant->objects.n,
-            !t->grant->defaults && !t->grant->in_schema &&
-                (t->grant->on == GRANT_ON_TABLE || t->grant->on == GRANT_ON_SEQUENCE)};
-    default:
-        return (struct subjects){0};
-    }
-}
 
 /* CREATE says so itself. */
 static const struct qual_name *made_name(const struct stmt *t, bool *out_temporary,
@@ -82,19 +35,6 @@ static const struct qual_name *made_name(const struct stmt *t, bool *out_tempora
         return &t->view->name;
     }
     return NULL;
-}
-
-const struct qual_name *session_subjects(const struct stmt *stmt, size_t *out_n)
-{
-    struct subjects subjects = subjects_of(stmt);
-    enum on_commit on_commit;
-    bool temporary;
-    const struct qual_name *made = made_name(stmt, &temporary, &on_commit);
-
-    if (stmt->kind == STMT_CREATE_TABLE_AS) /* REFRESH, too */
-        made = &stmt->create_as->name;
-    *out_n = made != NULL ? 1 : subjects.n;
-    return made != NULL ? made : subjects.names;
 }
 
 static bool makes_temp(const struct stmt *t, enum on_commit *out_on_commit)
@@ -149,7 +89,7 @@ static enum status looks_at_temp(struct session *s, const struct view_stmt *v, b
 /* How many of its subjects are temporary, by the catalog at hand; of those that are there. */
 static size_t count_temp(const struct session *s, const struct stmt *stmt, size_t *out_all)
 {
-    struct subjects subjects = subjects_of(stmt);
+    struct stmt_subjects subjects = stmt_subjects(stmt);
     size_t n = 0;
 
     *out_all = 0;
@@ -203,7 +143,7 @@ enum status session_is_temp(struct session *s, const struct stmt *stmt, bool *ou
     if (n_temp > 0 && n_temp < n)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "%s of temporary and permanent objects in one statement is not supported",
-                       ddl_tag(stmt));
+                       stmt_tag(stmt));
 out:
     return st;
 }
@@ -237,9 +177,7 @@ enum status session_drops_nothing(struct session *s, const struct stmt *stmt, bo
     const struct index *ix;
     enum status st = ST_OK;
 
-    *out = stmt->kind == STMT_DROP && d->if_exists &&
-           (d->drop == DROP_TABLE || d->drop == DROP_VIEW || d->drop == DROP_MATVIEW ||
-            d->drop == DROP_SEQUENCE || d->drop == DROP_INDEX);
+    *out = stmt->kind == STMT_DROP && d->if_exists && drop_kind_is_relation(d->drop);
     if (!*out)
         return ST_OK;
     TRY(session_catalog(s, err));

@@ -180,7 +180,7 @@ enum status session_truncate(struct session *s, const struct stmt *stmt, char *t
     truncation_fini(&t);
     if (!t.has_triggers)
         return session_ddl(s, stmt, tag, size, err);
-    (void)snprintf(tag, size, "%s", ddl_tag(stmt));
+    (void)snprintf(tag, size, "%s", stmt_tag(stmt));
     s->last = false;
     return session_atomic_ddl(s, truncate_with_triggers, stmt, err);
 }

@@ -8,8 +8,8 @@
 #include "base/long_lived.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
-#include "sql/changes/session_notify.h"
 #include "sql/func/func_ctid.h"
+#include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_trigger.h"
@@ -520,15 +520,15 @@ enum status session_commit_own(struct session *s, struct err *err)
         session_rollback_own(s);
         return st;
     }
-    if (!session_txn_notifies(s))
+    if (!session_txn_has_actions(s))
         return commit_txn(s, err);
     close_runs(s);
-    st = session_notify_begin_commit(s, err);
+    st = s->db->hooks->begin_commit(s, err);
     if (st == ST_OK)
         st = commit_txn(s, err);
     else
         session_rollback_own(s);
-    session_notify_end_commit(s, st == ST_OK);
+    s->db->hooks->end_commit(s, st == ST_OK);
     return st;
 }
 
@@ -549,8 +549,7 @@ static void end_txn(struct session *s, bool committed)
     else
         row_numbers_clear(s->env.row_numbers);
     session_forget_savepoints(s);
-    if (s->notifies != NULL)
-        session_notify_go_back(s, 0);
+    session_undo_actions(s, 0);
     s->no_writes = false;
     s->isolation = ISOLATION_UNSET;
     s->batch.read_ts = 0;
@@ -570,7 +569,7 @@ enum status session_commit(struct session *s, struct err *err)
     else
         session_rollback_own(s);
     if (st == ST_OK && s->notifies != NULL)
-        st = session_notify_commit(s, err);
+        st = s->db->hooks->commit_alone(s, err);
     end_txn(s, st == ST_OK);
     if (st == ST_OK && came_through)
         s->failed_age = 0;

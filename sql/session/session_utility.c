@@ -1,4 +1,4 @@
-/* Statements without a plan: SHOW, PREPARE, EXECUTE, EXPLAIN, schema changes, maintenance. */
+/* Statements without a plan: how they are run and described; SHOW, PREPARE and EXECUTE. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,21 +6,17 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/memory_guard.h"
 #include "sql/catalog/names.h"
-#include "sql/changes/session_notify.h"
-#include "sql/changes/session_watch.h"
+#include "sql/changes/watch/subscriber.h"
 #include "sql/ddl/ddl.h"
 #include "sql/ddl/table_check.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
-#include "sql/plan/explain.h"
-#include "sql/recovery/session_backup.h"
-#include "sql/recovery/session_dump.h"
+#include "sql/session/session_explain.h"
+#include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_trigger.h"
-#include "sql/session/statement_log.h"
 #include "sql/sysviews/status_tables.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/type_name.h"
@@ -34,7 +30,10 @@ static struct datum text(const char *s)
 
 static void set_tag(char *tag, size_t size, const char *s)
 {
-    (void)snprintf(tag, size, "%s", s);
+    size_t len = strlen(s);
+
+    ASSERT(len < size);
+    memcpy(tag, s, len + 1);
 }
 
 /* SHOW */
@@ -213,8 +212,6 @@ static enum status do_show(struct session *s, const struct show_stmt *t, const s
     if (strcasecmp(t->name, "cluster") == 0)
         return status_topic_rows(&s->db->opts.status, t->arg != NULL ? t->arg : "",
                                  show_cluster_row, &w, err);
-    if (show_is_create(t))
-        return session_show_create(s, t, out, err);
     if (strcasecmp(t->name, "placement") == 0)
         return session_show_placement(s, t->placed, out, err);
     if (table != NULL)
@@ -237,10 +234,8 @@ out:
 
 /* PREPARE, EXECUTE */
 
-static enum status do_prepare(struct session *s, const struct prepared *p, char *tag, size_t size,
-                              struct err *err)
+static enum status do_prepare(struct session *s, const struct prepare_stmt *t, struct err *err)
 {
-    const struct prepare_stmt *t = p->stmt->prepare;
     enum sql_type *types = xcalloc(t->n_types + 1, sizeof *types);
     struct arena mem;
     struct prepared *made;
@@ -248,7 +243,6 @@ static enum status do_prepare(struct session *s, const struct prepared *p, char 
     struct named_type type;
     enum status st = ST_OK;
 
-    set_tag(tag, size, "PREPARE");
     arena_init(&mem, 0);
     TRY(session_catalog(s, err));
     for (size_t i = 0; i < t->n_types; i++) {
@@ -361,6 +355,8 @@ static enum status do_execute(struct session *s, const struct execute_stmt *t,
             planned_tag(target->stmt, count, tag, size);
     } else if (target->stmt != NULL) {
         st = session_utility(s, target, params, out, tag, size, err);
+    } else {
+        set_tag(tag, size, "");
     }
     prepared_unref(target);
 out:
@@ -368,10 +364,8 @@ out:
     return st;
 }
 
-static enum status do_deallocate(struct session *s, const char *name, char *tag, size_t size,
-                                 struct err *err)
+static enum status do_deallocate(struct session *s, const char *name, struct err *err)
 {
-    set_tag(tag, size, name == NULL ? "DEALLOCATE ALL" : "DEALLOCATE");
     while (name == NULL && s->statements != NULL)
         (void)session_drop_prepared(s, s->statements->name, NULL); /* it is there */
     if (name != NULL && session_drop_prepared(s, name, err) != ST_OK)
@@ -380,186 +374,7 @@ static enum status do_deallocate(struct session *s, const char *name, char *tag,
     return ST_OK;
 }
 
-/* EXPLAIN */
-
-struct explained {
-    struct show show;
-    const struct session *s;
-    const struct prepared *p;
-    const struct explain_stmt *how;
-    const struct node_stats *stats; /* NULL without ANALYZE */
-    int64_t execution_ns, end_mono; /* of ANALYZE */
-};
-
-static bool explains_as_json(const struct explain_stmt *t)
-{
-    return strcasecmp(t->format, "json") == 0;
-}
-
-static void explain_row(struct explained *x, struct datum row)
-{
-    memory_guard_pause();
-    show_row(&x->show, &row, 1);
-    memory_guard_resume();
-}
-
-static void explain_line(void *arg, const char *line)
-{
-    explain_row(arg, text(line));
-}
-
-static const char *explain_types(void *arg, const char *text, struct arena *mem)
-{
-    const struct explained *x = arg;
-
-    return names_show_types(x->s->catalog, x->s->env.path, text, mem);
-}
-
-/* postgres_fdw parses the costs for its remote estimates, and cannot be told to set anything. */
-static bool wants_postgresql_costs(const struct session *s)
-{
-    static const char fdw[] = "postgres_fdw";
-
-    return strcmp(settings_get(s->settings, "explain_postgresql_costs", NULL), "on") == 0 ||
-           strncmp(settings_get(s->settings, "application_name", NULL), fdw, strlen(fdw)) == 0;
-}
-
-/* The split covers the whole EXPLAIN statement up to end_mono, so it includes the planning. */
-static void explain_times(struct explained *x, struct json_writer *json)
-{
-    struct time_account split = {0};
-    char parts[TIME_SPLIT_TEXT_MAX], line[TIME_SPLIT_TEXT_MAX + 16];
-    double execution_ms = (double)x->execution_ns / NS_PER_MS;
-
-    time_account_since(&x->s->stats.before, &split);
-    time_split_format(x->end_mono - x->s->stats.start_mono, &split, parts);
-    if (json != NULL) {
-        json_writer_number(json, "Planning Time", (double)split.ns[TIME_PLANNING] / NS_PER_MS, 3);
-        json_writer_number(json, "Execution Time", execution_ms, 3);
-        json_writer_string(json, "Time Split", parts);
-        return;
-    }
-    (void)snprintf(line, sizeof line, "Execution Time: %.3f ms", execution_ms);
-    explain_line(x, line);
-    (void)snprintf(line, sizeof line, "Time Split: %s", parts);
-    explain_line(x, line);
-}
-
-static enum status show_plan(void *arg)
-{
-    struct explained *x = arg;
-    struct json_writer json = {0};
-    struct explain_options opts = {.stats = x->stats,
-                                   .costs = x->how->costs,
-                                   .timing = x->how->timing,
-                                   .postgresql_costs = wants_postgresql_costs(x->s),
-                                   .show_types = explain_types,
-                                   .json = explains_as_json(x->how) ? &json : NULL,
-                                   .line = explain_line,
-                                   .arg = x};
-
-    if (opts.json != NULL) {
-        json_writer_open(&json, NULL, '[');
-        json_writer_open(&json, NULL, '{');
-    }
-    explain_plan(&x->p->plan, &x->p->bound, &opts);
-    if (x->how->analyze && x->how->summary)
-        explain_times(x, opts.json);
-    if (opts.json != NULL) {
-        json_writer_close(&json, '}');
-        json_writer_close(&json, ']');
-        explain_row(x, (struct datum){.type = TYPE_JSON, .s = buf_bytes(&json.text)});
-    }
-    buf_fini(&json.text);
-    return ST_OK;
-}
-
-static bool drop_row(void *arg, const struct datum *values, size_t n)
-{
-    (void)arg;
-    (void)values;
-    (void)n;
-    return true;
-}
-
-static enum status explain_analyze(struct session *s, struct prepared *p,
-                                   const struct datum *params, const struct stats_room *stats,
-                                   int64_t *out_ns, struct err *err)
-{
-    struct row_out nowhere = {drop_row, NULL};
-    int64_t start = mono_now();
-    uint64_t count;
-    enum status st;
-
-    s->last = false; /* the commit is a part of the time, so it is waited for here */
-    st = session_run_planned(s, p, params, &nowhere, stats, &count, err);
-    *out_ns = mono_now() - start;
-    return st;
-}
-
-static enum status explain_prepared(struct session *s, const struct explain_stmt *t,
-                                    struct prepared *p, const struct datum *params,
-                                    const struct row_out *out, struct err *err)
-{
-    struct explained w = {.show = {.out = out}, .s = s, .p = p, .how = t};
-    struct stats_room stats = {0};
-    enum status st = ST_OK;
-
-    if (!stmt_is_planned(p->stmt))
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "EXPLAIN of this statement is not supported");
-    TRY(session_catalog(s, err));
-    p->values = params;
-    st = prepared_plan(s, p, s->catalog, err);
-    p->values = NULL;
-    TRY(st);
-    stats.cap = p->plan.n_nodes * 2 + 16;
-    stats.items = xcalloc(stats.cap, sizeof *stats.items);
-    if (t->analyze)
-        TRY(explain_analyze(s, p, params, &stats, &w.execution_ns, err));
-    w.end_mono = mono_now();
-    w.stats = t->analyze && stats.cap >= p->plan.n_nodes ? stats.items : NULL;
-    TRY(memory_guard_run(&p->plan_mem, show_plan, &w, err));
-out:
-    free(stats.items);
-    return st;
-}
-
-static enum status explain_execute(struct session *s, const struct explain_stmt *t,
-                                   const struct row_out *out, struct err *err)
-{
-    struct prepared *target;
-    struct datum *params = NULL;
-    struct arena mem;
-    enum status st;
-
-    arena_init(&mem, 0);
-    TRY(session_executed(s, t->stmt->execute, &mem, &target, &params, err));
-    st = explain_prepared(s, t, target, params, out, err);
-    prepared_unref(target);
-out:
-    arena_fini(&mem);
-    return st;
-}
-
-static enum status do_explain(struct session *s, const struct explain_stmt *t,
-                              const struct row_out *out, struct err *err)
-{
-    struct prepared p;
-    enum status st;
-
-    if (strcasecmp(t->format, "text") != 0 && !explains_as_json(t)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "EXPLAIN (FORMAT %s) is not supported", t->format);
-        return err_hint(err, "Use FORMAT TEXT or FORMAT JSON.");
-    }
-    if (t->stmt->kind == STMT_EXECUTE)
-        return explain_execute(s, t, out, err);
-    prepared_init_inner(s, &p, t->stmt);
-    st = explain_prepared(s, t, &p, s->given.values, out, err);
-    prepared_fini(&p);
-    return st;
-}
+/* Maintenance */
 
 /* At a timestamp of its own, in a block too: what the block has written is not looked at. */
 static enum status check_tables(struct session *s, const struct maintenance_stmt *t,
@@ -584,7 +399,6 @@ static enum status check_tables(struct session *s, const struct maintenance_stmt
 static enum status do_discard(struct session *s, const char *what, char *tag, size_t size,
                               struct err *err)
 {
-    char ignored[64];
     enum status st = ST_OK;
 
     (void)snprintf(tag, size, "DISCARD %s", strcasecmp(what, "temporary") == 0 ? "temp" : what);
@@ -603,9 +417,10 @@ static enum status do_discard(struct session *s, const char *what, char *tag, si
     settings_reset_all(s->settings, false);
     session_forget_sequences(s);
     session_forget_contention(s);
-    session_unsubscribe(s);
+    if (s->subscriber != NULL)
+        subscriber_clear(s->subscriber);
     TRY(session_unlock_all(s, err));
-    TRY(do_deallocate(s, NULL, ignored, sizeof ignored, err));
+    TRY(do_deallocate(s, NULL, err));
 out:
     return st;
 }
@@ -629,72 +444,23 @@ static enum status say_nothing_to_do(struct session *s, const struct maintenance
     return ST_OK;
 }
 
-static enum status do_maintenance(struct session *s, const struct maintenance_stmt *t,
-                                  const struct row_out *out, char *tag, size_t size,
-                                  struct err *err)
-{
-    enum status st = ST_OK;
-
-    switch (t->maint) {
-    case MAINT_VACUUM:
-        TRY(session_check_alone(s, "VACUUM", err));
-        set_tag(tag, size, "VACUUM");
-        return t->analyze ? session_analyze(s, &t->analyzed, err) : ST_OK;
-    case MAINT_ANALYZE:
-        set_tag(tag, size, "ANALYZE");
-        return session_analyze(s, &t->analyzed, err);
-    case MAINT_CHECKPOINT:
-        set_tag(tag, size, "CHECKPOINT");
-        break;
-    case MAINT_LOCK:
-        set_tag(tag, size, "LOCK TABLE");
-        return session_lock_tables(s, t, err);
-    case MAINT_CHECK:
-        set_tag(tag, size, "CHECK TABLE");
-        return check_tables(s, t, out, err);
-    case MAINT_CLOSE:
-        set_tag(tag, size, t->name == NULL ? "CLOSE CURSOR ALL" : "CLOSE CURSOR");
-        return session_close_cursor(s, t->name, err);
-    case MAINT_LISTEN:
-    case MAINT_NOTIFY:
-    case MAINT_UNLISTEN:
-        return session_notify_stmt(s, t, tag, size, err);
-    case MAINT_WATCH:
-    case MAINT_UNWATCH:
-        return session_watch_stmt(s, t, out, tag, size, err);
-    case MAINT_ABSENT:
-        return say_nothing_to_do(s, t, tag, size, err);
-    case MAINT_DISCARD:
-        return do_discard(s, t->name, tag, size, err);
-    }
-out:
-    return st;
-}
-
 /* CANCEL, PAUSE, RESUME JOB */
-static enum status do_job(struct session *s, const struct job_stmt *t, char *tag, size_t size,
+static enum status do_job(struct session *s, const struct job_stmt *t, const char *tag,
                           struct err *err)
 {
-    static const struct {
-        const char *tag;
-        enum job_wish wish;
-    } verbs[] = {[JOB_STMT_CANCEL] = {"CANCEL JOB", JOB_CANCEL},
-                 [JOB_STMT_PAUSE] = {"PAUSE JOB", JOB_PAUSE},
-                 [JOB_STMT_RESUME] = {"RESUME JOB", JOB_RESUME}};
+    static const enum job_wish wishes[] = {[JOB_STMT_CANCEL] = JOB_CANCEL,
+                                           [JOB_STMT_PAUSE] = JOB_PAUSE,
+                                           [JOB_STMT_RESUME] = JOB_RESUME};
     struct job_patience how = {.cancel = &s->cancel,
                                .deadline_mono_ns = session_deadline(s),
                                .lock_timeout_ns = session_lock_timeout(s)};
-    enum status st = ST_OK;
 
     if (s->state != SESSION_IDLE)
         return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
-                       "%s cannot run inside a transaction block", verbs[t->verb].tag);
+                       "%s cannot run inside a transaction block", tag);
     if (s->db->opts.jobs == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this server runs no jobs");
-    set_tag(tag, size, verbs[t->verb].tag);
-    TRY(job_ask(s->db->opts.jobs, t->id, verbs[t->verb].wish, &how, err));
-out:
-    return st;
+    return job_ask(s->db->opts.jobs, t->id, wishes[t->verb], &how, err);
 }
 
 static void tell_client(void *session, const char *text)
@@ -707,7 +473,7 @@ static void tell_client(void *session, const char *text)
 }
 
 static enum status do_alter_cluster(struct session *s, const struct alter_cluster_stmt *t,
-                                    char *tag, size_t size, struct err *err)
+                                    struct err *err)
 {
     const struct sql_database_options *o = &s->db->opts;
     const struct cluster_patience how = {.deadline_mono_ns = session_deadline(s),
@@ -717,8 +483,6 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
                                          .say_arg = s};
     enum status st;
 
-    set_tag(tag, size, "ALTER CLUSTER");
-    TRY(session_check_alone(s, "ALTER CLUSTER", err));
     if (o->cluster_change == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "this server does not support cluster changes");
@@ -729,33 +493,7 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
     st = o->cluster_change(o->cluster_info_arg, t, &how, err);
     if (st == ST_RETRY) /* by the user, who has had enough, not by us */
         st = err->st = ST_REJECT;
-out:
     return st;
-}
-
-/* CANCEL SESSION, CANCEL QUERY */
-static enum status do_cancel(struct session *s, const struct job_stmt *t, char *tag, size_t size,
-                             struct err *err)
-{
-    set_tag(tag, size, t->of == JOB_STMT_OF_SESSION ? "CANCEL SESSION" : "CANCEL QUERY");
-    return session_cancel_stmt(s, t, err);
-}
-
-static enum status do_job_or_cancel(struct session *s, const struct job_stmt *t, char *tag,
-                                    size_t size, struct err *err)
-{
-    return t->of == JOB_STMT_OF_JOB ? do_job(s, t, tag, size, err)
-                                    : do_cancel(s, t, tag, size, err);
-}
-
-static enum status do_role(struct session *s, const struct stmt *stmt, char *tag, size_t size,
-                           struct err *err)
-{
-    enum status st = ST_OK;
-
-    if (stmt->role->setting != NULL)
-        st = session_check_setting(stmt->role->setting, err);
-    return st == ST_OK ? session_ddl(s, stmt, tag, size, err) : st;
 }
 
 static enum status do_txn(struct session *s, const struct txn_stmt *t, char *tag, size_t size,
@@ -768,52 +506,17 @@ static enum status do_txn(struct session *s, const struct txn_stmt *t, char *tag
     return st;
 }
 
-static enum status do_split(struct session *s, const struct split_stmt *t, char *tag, size_t size,
-                            struct err *err)
-{
-    set_tag(tag, size, t->index ? "ALTER INDEX" : "ALTER TABLE");
-    return session_split(s, t, err);
-}
-
-static enum status do_call(struct session *s, struct prepared *p, const struct datum *params,
-                           const struct row_out *out, char *tag, size_t size, struct err *err)
-{
-    set_tag(tag, size, p->stmt->call->body != NULL ? "DO" : "CALL");
-    return session_call(s, p, params, out, err);
-}
-
-static enum status do_cursor(struct session *s, const struct prepared *p,
-                             const struct datum *params, const struct row_out *out, char *tag,
-                             size_t size, struct err *err)
-{
-    if (p->stmt->kind == STMT_FETCH)
-        return session_fetch(s, p->stmt->fetch, out, tag, size, err);
-    set_tag(tag, size, "DECLARE CURSOR");
-    return session_declare(s, p, params, err);
-}
-
-static enum status do_prepared(struct session *s, const struct prepared *p,
-                               const struct row_out *out, char *tag, size_t size, struct err *err)
-{
-    if (p->stmt->kind == STMT_PREPARE)
-        return do_prepare(s, p, tag, size, err);
-    if (p->stmt->kind == STMT_EXECUTE)
-        return do_execute(s, p->stmt->execute, out, tag, size, err);
-    return do_deallocate(s, p->stmt->deallocate.name, tag, size, err);
-}
-
-static enum status do_show_or_explain(struct session *s, const struct stmt *stmt,
-                                      const struct row_out *out, char *tag, size_t size,
-                                      struct err *err)
-{
-    set_tag(tag, size, stmt->kind == STMT_SHOW ? "SHOW" : "EXPLAIN");
-    return stmt->kind == STMT_SHOW ? do_show(s, stmt->show, out, err)
-                                   : do_explain(s, stmt->explain, out, err);
-}
-
 static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                           struct err *err)
 {
+    if (session_is_restore_ddl(stmt))
+        return session_restore_ddl(s, stmt, err);
+    if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL) {
+        enum status st = session_check_setting(stmt->role->setting, err);
+
+        if (st != ST_OK)
+            return st;
+    }
     if (stmt->kind == STMT_TRUNCATE)
         return session_truncate(s, stmt, tag, size, err);
     return stmt->kind == STMT_CREATE_SCHEMA ? session_create_schema(s, stmt, tag, size, err)
@@ -821,73 +524,17 @@ static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag,
 }
 
 static enum status dispatch(struct session *s, struct prepared *p, const struct datum *params,
-                            const struct row_out *out, char *tag, size_t tag_size, struct err *err)
+                            const struct row_out *out, char *tag, size_t size, struct err *err)
 {
     const struct stmt *stmt = p->stmt;
 
-    switch (stmt->kind) {
-    case STMT_TXN:
-        return do_txn(s, stmt->txn, tag, tag_size, err);
-    case STMT_SET:
-        return session_set_stmt(s, stmt->set, tag, tag_size, err);
-    case STMT_SHOW:
-    case STMT_EXPLAIN:
-        return do_show_or_explain(s, stmt, out, tag, tag_size, err);
-    case STMT_PREPARE:
-    case STMT_EXECUTE:
-    case STMT_DEALLOCATE:
-        return do_prepared(s, p, out, tag, tag_size, err);
-    case STMT_MAINTENANCE:
-        return do_maintenance(s, stmt->maintenance, out, tag, tag_size, err);
-    case STMT_ROLE:
-        return do_role(s, stmt, tag, tag_size, err);
-    case STMT_CREATE_TABLE:
-    case STMT_CREATE_INDEX:
-    case STMT_DROP:
-    case STMT_ALTER_TABLE:
-    case STMT_CREATE_SEQUENCE:
-    case STMT_ALTER_SEQUENCE:
-    case STMT_CREATE_VIEW:
-    case STMT_RENAME:
-    case STMT_OWNER:
-    case STMT_DATABASE:
-    case STMT_CREATE_TABLE_AS:
-    case STMT_COMMENT:
-    case STMT_PLACEMENT:
-    case STMT_TRIGGER:
-    case STMT_POLICY:
-    case STMT_EXTENSION:
-    case STMT_PUBLICATION:
-    case STMT_CREATE_TYPE:
-    case STMT_ALTER_TYPE:
-    case STMT_FUNCTION:
-    case STMT_GRANT:
-    case STMT_TRUNCATE:
-    case STMT_CREATE_SCHEMA:
-        return do_ddl(s, stmt, tag, tag_size, err);
-    case STMT_ALTER_CLUSTER:
-        return do_alter_cluster(s, stmt->alter_cluster, tag, tag_size, err);
-    case STMT_BACKUP:
-        return session_backup_stmt(s, stmt->backup, out, tag, tag_size, err);
-    case STMT_SPLIT:
-        return do_split(s, stmt->split, tag, tag_size, err);
-    case STMT_COPY:
-        return session_copy(s, stmt->copy, tag, tag_size, err);
-    case STMT_JOB:
-        return do_job_or_cancel(s, stmt->job, tag, tag_size, err);
-    case STMT_CALL:
-        return do_call(s, p, params, out, tag, tag_size, err);
-    case STMT_DECLARE:
-    case STMT_FETCH:
-        return do_cursor(s, p, params, out, tag, tag_size, err);
-    case STMT_SELECT:
-    case STMT_INSERT:
-    case STMT_UPDATE:
-    case STMT_DELETE:
-    case STMT_MERGE:
-        break;
+    switch ((int)stmt->kind) {
+#define UTILITY(kind, node, tag, has, privileges, columns, run) STMT_CASE(kind, node, run)
+#include "sql/parse/stmt_kinds.def"
+    default: /* session_authorize() has refused the statements that have a plan */
+        return stmt_has(stmt, STMT_IS_DELEGATED) ? s->db->hooks->run(s, stmt, out, tag, size, err)
+                                                 : do_ddl(s, stmt, tag, size, err);
     }
-    return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "this statement has a plan");
 }
 
 enum status session_utility(struct session *s, struct prepared *p, const struct datum *params,
@@ -896,10 +543,11 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     struct given_params outer = s->given;
     enum status st = session_authorize(s, p->stmt, err);
 
+    if (st == ST_OK && stmt_has(p->stmt, STMT_RUNS_ALONE))
+        st = session_check_alone(s, stmt_tag(p->stmt), err);
     if (st != ST_OK)
         return st;
-    if (session_is_restore_ddl(p->stmt))
-        return session_restore_ddl(s, p->stmt, tag, tag_size, err);
+    set_tag(tag, tag_size, stmt_tag(p->stmt));
     s->given =
         (struct given_params){p->types, params, params == NULL ? 0 : p->n_params, p->variables};
     st = dispatch(s, p, params, out, tag, tag_size, err);
@@ -941,8 +589,6 @@ static enum status show_columns(struct session *s, const struct show_stmt *t, st
 
     if (table != NULL) {
         virtual_columns(table, mem, out, out_n);
-    } else if (show_is_create(t)) {
-        text_columns((const char *[]){"statement"}, 1, mem, out, out_n);
     } else if (strcasecmp(t->name, "all") == 0) {
         text_columns((const char *[]){"name", "setting", "description"}, 3, mem, out, out_n);
     } else if (strcasecmp(t->name, "cluster") == 0) {
@@ -959,43 +605,62 @@ static enum status show_columns(struct session *s, const struct show_stmt *t, st
     return ST_OK;
 }
 
+static enum status check_columns(struct session *s, const struct maintenance_stmt *t,
+                                 struct arena *mem, struct column_desc **out, size_t *out_n,
+                                 struct err *err)
+{
+    (void)s;
+    (void)t;
+    (void)err;
+    text_columns(table_check_columns, TABLE_CHECK_COLUMNS, mem, out, out_n);
+    return ST_OK;
+}
+
+static enum status execute_columns(struct session *s, const struct execute_stmt *t,
+                                   struct arena *mem, struct column_desc **out, size_t *out_n,
+                                   struct err *err)
+{
+    const struct prepared *target = NULL;
+    enum status st = ST_OK;
+
+    TRY(find_executed(s, t, &target, err));
+    if (!stmt_is_planned(target->stmt))
+        return utility_columns(s, target->stmt, mem, out, out_n, err);
+    *out = target->cols;
+    *out_n = target->n_cols;
+out:
+    return st;
+}
+
+/* That there is no such cursor is for FETCH to say. */
+static enum status fetch_columns(struct session *s, const struct fetch_stmt *t, struct arena *mem,
+                                 struct column_desc **out, size_t *out_n, struct err *err)
+{
+    const struct portal *p = t->move ? NULL : portal_find(s, t->name);
+
+    (void)mem;
+    (void)err;
+    if (p != NULL && stmt_is_planned(p->prepared->stmt)) {
+        *out = p->prepared->cols;
+        *out_n = p->prepared->n_cols;
+    }
+    return ST_OK;
+}
+
 enum status utility_columns(struct session *s, const struct stmt *stmt, struct arena *mem,
                             struct column_desc **out, size_t *out_n, struct err *err)
 {
-    static const char *const plan[] = {"QUERY PLAN"};
-    const struct prepared *target;
-    enum status st = ST_OK;
-
     *out = NULL;
     *out_n = 0;
     if (stmt == NULL)
         return ST_OK;
-    if (stmt->kind == STMT_EXPLAIN) {
-        text_columns(plan, 1, mem, out, out_n);
-        (*out)->type = explains_as_json(stmt->explain) ? TYPE_JSON : TYPE_TEXT;
-    } else if (stmt->kind == STMT_MAINTENANCE && stmt->maintenance->maint == MAINT_CHECK) {
-        text_columns(table_check_columns, TABLE_CHECK_COLUMNS, mem, out, out_n);
-    } else if (stmt->kind == STMT_MAINTENANCE && stmt->maintenance->maint == MAINT_WATCH) {
-        session_watch_columns(mem, out, out_n);
-    } else if (stmt->kind == STMT_SHOW) {
-        return show_columns(s, stmt->show, mem, out, out_n, err);
-    } else if (stmt->kind == STMT_BACKUP) {
-        session_backup_columns(stmt->backup, mem, out, out_n);
-    } else if (stmt->kind == STMT_EXECUTE) {
-        TRY(find_executed(s, stmt->execute, &target, err));
-        if (!stmt_is_planned(target->stmt))
-            return utility_columns(s, target->stmt, mem, out, out_n, err);
-        *out = target->cols;
-        *out_n = target->n_cols;
-    } else if (stmt->kind == STMT_FETCH && !stmt->fetch->move) {
-        /* That there is no such cursor is for FETCH to say. */
-        const struct portal *p = portal_find(s, stmt->fetch->name);
-
-        if (p != NULL && stmt_is_planned(p->prepared->stmt)) {
-            *out = p->prepared->cols;
-            *out_n = p->prepared->n_cols;
-        }
+    switch ((int)stmt->kind) {
+#define NO_ROWS                                                 ST_OK
+#define COLUMNS(function)                                       function(s, n, mem, out, out_n, err)
+#define UTILITY(kind, node, tag, has, privileges, columns, run) STMT_CASE(kind, node, columns)
+#include "sql/parse/stmt_kinds.def"
+    default:
+        s->db->hooks->columns(stmt, mem, out, out_n);
+        return ST_OK;
     }
-out:
-    return st;
 }

@@ -22,7 +22,7 @@ char *statement_log_text(const struct stmt *stmt, const char *source)
     struct arena mem;
     char *result;
 
-    if (stmt->kind == STMT_ROLE || stmt->kind == STMT_BACKUP) { /* any literal may be a secret */
+    if (stmt_has(stmt, STMT_HAS_SECRETS)) {
         fingerprint_normalize(text, STATEMENT_LOG_TEXT_MAX, &normalized);
         text = buf_bytes(&normalized);
     }
@@ -38,10 +38,6 @@ char *statement_log_text(const struct stmt *stmt, const char *source)
 /* Returns the lowest value of log_statement that covers the statement. */
 static enum log_statements class_of(const struct stmt *stmt)
 {
-    static const enum stmt_kind reading[] = {
-        STMT_SELECT,     STMT_TXN,         STMT_SET,     STMT_SHOW,  STMT_EXECUTE,
-        STMT_DEALLOCATE, STMT_MAINTENANCE, STMT_DECLARE, STMT_FETCH, STMT_CALL};
-
     if (stmt->kind == STMT_PREPARE)
         return class_of(stmt->prepare->stmt);
     if (stmt->kind == STMT_EXPLAIN)
@@ -51,10 +47,8 @@ static enum log_statements class_of(const struct stmt *stmt)
                                                                         : LOG_STATEMENTS_ALL;
     if (stmt->kind == STMT_TRUNCATE || stmt_changes_data(stmt))
         return LOG_STATEMENTS_MOD;
-    for (size_t i = 0; i < sizeof reading / sizeof reading[0]; i++)
-        if (stmt->kind == reading[i])
-            return LOG_STATEMENTS_ALL;
-    return LOG_STATEMENTS_DDL;
+    return stmt_has(stmt, STMT_IS_SCHEMA_CHANGE | STMT_ADMINISTERS) ? LOG_STATEMENTS_DDL
+                                                                    : LOG_STATEMENTS_ALL;
 }
 
 void statement_log_start(const struct session *s, const struct stmt *stmt, const char *source)

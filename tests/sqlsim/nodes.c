@@ -4,6 +4,7 @@
 
 #include "base/rpc.h"
 #include "placement/splits.h"
+#include "sql/database/database.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/services/locks/advisory.h"

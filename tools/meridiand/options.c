@@ -14,7 +14,7 @@
 #include "placement/splits.h"
 #include "recovery/destination/destination.h"
 #include "recovery/scrub/scrub.h"
-#include "sql/session/session.h"
+#include "sql/ddl/ddl.h"
 #include "storage/engine/engine_cache.h"
 #include "storage/store.h"
 #include "timesvc/tt_source.h"

@@ -9,7 +9,7 @@
 #define MRD_TESTS_SQLTEST_H
 
 #include "placement/core/topology.h"
-#include "sql/session/session.h"
+#include "sql/database/database.h"
 #include "tests/unit/sql/memspace.h"
 #include "txn/jobs/jobs.h"
 
