@@ -41,7 +41,7 @@ struct errand {
     node_id node;
     enum driver_wish wish;
     size_t n_others; /* nodes that were drained when room was looked for */
-    struct pinned_range keys;
+    struct key_span keys;
     uint64_t job;
 };
 
@@ -197,7 +197,7 @@ enum status driver_ask(struct driver *d, enum driver_wish wish, struct err *err)
 
 /* As its leader knows them: a view lacks the borders of tablets that have not reported. May look again. ST_NOTFOUND: all have a leader, and it is none of them. */
 static enum status find_keys(struct driver *d, group_id group, struct view *io,
-                             struct pinned_range *out, struct err *err)
+                             struct key_span *out, struct err *err)
 {
     const struct txn_patience how = {.cancel = &d->stop};
     const struct topology_tablet *seen;
@@ -217,13 +217,13 @@ static enum status find_keys(struct driver *d, group_id group, struct view *io,
         d->o.topology->look(d->o.topology->arg, &io->mem, &io->t);
     }
     TRY(txn_tablet_at(d->o.space, seen->start, &how, &io->mem, &tablet, err));
-    *out = (struct pinned_range){tablet.start, tablet.end};
+    *out = (struct key_span){tablet.start, tablet.end};
 out:
     return st;
 }
 
 static enum status check_coming(const struct view *v, const struct driver_manual *m,
-                                struct pinned_range keys, struct err *err)
+                                struct key_span keys, struct err *err)
 {
     for (size_t i = 0; i < m->n_coming; i++) {
         const struct wanted_range *w = view_forbids(v, m->group, keys, m->coming[i].node);
@@ -245,7 +245,7 @@ static bool lacks_locality(const struct view *v, const struct driver_manual *m)
         size_t at = topology_find(&v->t, m->coming[i].node);
 
         if (at < v->t.n && v->t.nodes[at].at.region[0] == '\0' &&
-            view_forbids(v, m->group, (struct pinned_range){0}, m->coming[i].node) != NULL)
+            view_forbids(v, m->group, (struct key_span){0}, m->coming[i].node) != NULL)
             return true;
     }
     return false;
@@ -265,7 +265,7 @@ static void await_localities(struct driver *d, const struct driver_manual *m, st
 /* Where all keys may come to these nodes, a group need not have a leader yet. */
 static enum status check_residency(struct driver *d, const struct driver_manual *m, struct err *err)
 {
-    struct pinned_range keys = {0};
+    struct key_span keys = {0};
     struct view v;
     enum status st;
 

@@ -25,7 +25,7 @@ static void put_border(struct buf *out, struct bytes border)
 }
 
 /* Both borders are in the key, so that nothing has to be read, and a narrower pin does not replace a wider one. */
-enum status pins_add(struct txn *t, struct pinned_range range, struct err *err)
+enum status pins_add(struct txn *t, struct key_span range, struct err *err)
 {
     struct buf key = {0}, row = {0};
     enum status st;
@@ -34,8 +34,7 @@ enum status pins_add(struct txn *t, struct pinned_range range, struct err *err)
     put_border(&key, range.start);
     put_border(&key, range.end);
     buf_put_u8(&row, ROW_FORMAT);
-    buf_put_bytes(&row, range.start);
-    buf_put_bytes(&row, range.end);
+    key_span_put(&row, range);
     txn_frees_room(t); /* replicas may be moved because a disk is full */
     st = txn_put(t, buf_bytes(&key), buf_bytes(&row), err);
     buf_fini(&key);
@@ -75,50 +74,24 @@ out:
     return st;
 }
 
-static enum status read_row(struct bytes row, struct arena *mem, struct pinned_range *out,
+static enum status read_row(struct bytes row, struct arena *mem, struct key_span *out,
                             struct err *err)
 {
     struct rd r = rd_of(arena_copy(mem, row));
     uint8_t format = rd_u8(&r);
 
-    out->start = rd_bytes(&r);
-    out->end = rd_bytes(&r);
+    *out = key_span_read(&r);
     if (r.bad || format != ROW_FORMAT)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "a manual placement record is damaged or has an unknown format");
     return ST_OK;
 }
 
-static int by_start(const void *a, const void *b)
-{
-    const struct pinned_range *x = a, *y = b;
-
-    return bytes_cmp(x->start, y->start);
-}
-
-/* Returns how many are left. */
-static size_t unite(struct pinned_range *all, size_t n)
-{
-    size_t kept = 0;
-
-    if (n > 0)
-        qsort(all, n, sizeof *all, by_start);
-    for (size_t i = 0; i < n; i++) {
-        struct bytes *end = kept == 0 ? NULL : &all[kept - 1].end;
-
-        if (end == NULL || (end->len > 0 && bytes_cmp(*end, all[i].start) < 0))
-            all[kept++] = all[i];
-        else if (end->len > 0 && (all[i].end.len == 0 || bytes_cmp(*end, all[i].end) < 0))
-            *end = all[i].end;
-    }
-    return kept;
-}
-
-enum status pins_list(struct txn *t, struct arena *mem, struct pinned_range **out, size_t *out_n,
+enum status pins_list(struct txn *t, struct arena *mem, struct key_span **out, size_t *out_n,
                       struct err *err)
 {
     struct txn_scan *scan = NULL;
-    struct pinned_range *all = NULL;
+    struct key_span *all = NULL;
     struct bytes key, row;
     size_t n = 0, cap = 0;
     enum status st;
@@ -134,7 +107,7 @@ enum status pins_list(struct txn *t, struct arena *mem, struct pinned_range **ou
     if (st != ST_NOTFOUND)
         goto out;
     st = ST_OK;
-    *out_n = unite(all, n);
+    *out_n = key_spans_unite(all, n);
     *out = arena_alloc(mem, (*out_n + 1) * sizeof **out);
     if (n > 0)
         memcpy(*out, all, *out_n * sizeof **out);

@@ -10,10 +10,10 @@
 #include "placement/core/view.h"
 #include "txn/txn.h"
 
-enum status pins_add(struct txn *t, struct pinned_range range, struct err *err) MRD_CHECKED;
+enum status pins_add(struct txn *t, struct key_span range, struct err *err) MRD_CHECKED;
 enum status pins_clear(struct txn *t, struct err *err) MRD_CHECKED;
 /* By start; those that meet or overlap are one. Into `mem`. */
-enum status pins_list(struct txn *t, struct arena *mem, struct pinned_range **out, size_t *out_n,
+enum status pins_list(struct txn *t, struct arena *mem, struct key_span **out, size_t *out_n,
                       struct err *err) MRD_CHECKED;
 
 #endif

@@ -63,7 +63,7 @@ struct maintenance {
     size_t at_piece;   /* of `pass` */
     struct buf resume; /* where the next slice begins in it; empty: at its start */
     struct arena dead_mem;
-    struct dead_range *dead; /* ranges that go first, and then for good */
+    struct key_span *dead; /* ranges that go first, and then for good */
     size_t n_dead, at_dead;
     uint64_t writes_seen, epoch_seen;
     tstamp last_write_ts; /* nothing newer was written */
@@ -472,7 +472,7 @@ static bool look_at_keeps(struct upkeep *u)
 static bool has_work(struct upkeep *u, struct group *g, const struct horizons *next)
 {
     struct maintenance *c = g->maintenance;
-    struct dead_range *dead;
+    struct key_span *dead;
     struct arena mem;
     size_t n = 0;
     bool has = false;
@@ -530,7 +530,7 @@ static void look_at_border(struct maintenance *c, struct bytes end)
 {
     struct bytes was = buf_bytes(&c->end);
 
-    if (was.len > 0 && (end.len == 0 || bytes_cmp(was, end) < 0)) {
+    if (key_end_below(was, end)) {
         c->pass = forget_from(c->pass, was);
         c->done = forget_from(c->done, was);
     }
@@ -602,7 +602,7 @@ static enum status sweep(struct tablet *t, struct maintenance *c, struct tablet_
                          struct arena *mem, struct bytes *out_resume, uint64_t *out_removed,
                          struct err *err)
 {
-    const struct dead_range *r = &c->dead[c->at_dead];
+    const struct key_span *r = &c->dead[c->at_dead];
     bool done;
     enum status st;
 

@@ -262,9 +262,9 @@ void txn_want(struct txn *t, struct bytes key); /* it is written, or locked for 
 /* Before, or as soon as, a plain read of many keys meets one: if it is going to be written it is locked, and plain reads go on under locks from then on. */
 enum status txn_take_wanted(struct txn *t, struct bytes key, enum txn_lock lock,
                             struct err *err) MRD_CHECKED;
-/* It was read at read_ts: a stretch as in readset.h. */
-enum status txn_note_read(struct txn *t, struct bytes start, struct bytes end,
-                          struct err *err) MRD_CHECKED;
+/* These record that a key, or a span that has an end, was read at read_ts. */
+enum status txn_note_key(struct txn *t, struct bytes key, struct err *err) MRD_CHECKED;
+enum status txn_note_read(struct txn *t, struct key_span span, struct err *err) MRD_CHECKED;
 /* For a lane (read_ahead.h), in place of txn_scan_next: the next slice, good until the next call. None comes after one that is done. */
 enum status txn_scan_slice(struct txn_scan *sc, const struct answer **out,
                            struct err *err) MRD_CHECKED;

@@ -217,11 +217,11 @@ static node_id drained_from(const struct view *v, const struct plan_tablet *tb)
 static int by_range(const void *key, const void *range)
 {
     const struct bytes *at = key;
-    const struct pinned_range *r = range;
+    const struct key_span *r = range;
 
     if (bytes_cmp(*at, r->start) < 0)
         return -1;
-    return r->end.len > 0 && bytes_cmp(*at, r->end) >= 0;
+    return !key_before_end(*at, r->end);
 }
 
 static bool is_pinned(const struct view *v, struct bytes key)
@@ -335,14 +335,8 @@ static bool has_replica(const struct view *v, group_id group, node_id node)
     return false;
 }
 
-static bool overlaps(struct pinned_range keys, const struct wanted_range *w)
-{
-    return (keys.end.len == 0 || bytes_cmp(w->start, keys.end) < 0) &&
-           (w->end.len == 0 || bytes_cmp(keys.start, w->end) < 0);
-}
-
-const struct wanted_range *view_forbids(const struct view *v, group_id group,
-                                        struct pinned_range keys, node_id node)
+const struct wanted_range *view_forbids(const struct view *v, group_id group, struct key_span keys,
+                                        node_id node)
 {
     const struct topology_tablet *tb = view_seen(v, group);
 
@@ -351,8 +345,8 @@ const struct wanted_range *view_forbids(const struct view *v, group_id group,
     for (size_t i = 0; i < v->n_wanted; i++) {
         const struct wanted_range *w = &v->wanted[i];
 
-        if (!wanted_allows(&v->t, w, node) &&
-            (overlaps(keys, w) || (tb != NULL && wanted_is_logged(&v->t, tb, w))))
+        if (!wanted_allows(&v->t, w, node) && (key_span_overlaps(keys, KEY_SPAN_OF(w)) ||
+                                               (tb != NULL && wanted_is_logged(&v->t, tb, w))))
             return w;
     }
     return NULL;
@@ -397,14 +391,14 @@ const struct wanted_range *view_needs(struct view *v, group_id group, node_id no
 static enum status check_tablet(const struct view *v, const struct policy *p, size_t i,
                                 struct err *err)
 {
-    struct pinned_range keys = {.start = v->t.tablets[i].start};
+    struct key_span keys = {.start = v->t.tablets[i].start};
     struct history is = view_tablet(v, v->t.tablets[i].group)->is;
     bool has_keys = false, begins_there = false;
 
     if (i + 1 < v->t.n_tablets)
         keys.end = v->t.tablets[i + 1].start;
     for (size_t k = 0; k < v->n_wanted; k++) {
-        if (!overlaps(keys, &v->wanted[k]))
+        if (!key_span_overlaps(keys, KEY_SPAN_OF(&v->wanted[k])))
             continue;
         has_keys = true;
         begins_there |= bytes_cmp(v->wanted[k].start, keys.start) <= 0;

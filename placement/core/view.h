@@ -9,6 +9,7 @@
 #ifndef MRD_PLACEMENT_VIEW_H
 #define MRD_PLACEMENT_VIEW_H
 
+#include "base/key_span.h"
 #include "placement/core/plan.h"
 #include "placement/core/wanted.h"
 
@@ -16,11 +17,6 @@
 struct beginning {
     size_t tablet; /* its place in the view */
     uint32_t node; /* likewise */
-};
-
-/* Keys whose replicas people have placed by hand. */
-struct pinned_range {
-    struct bytes start, end; /* end empty: no end */
 };
 
 enum {
@@ -34,7 +30,7 @@ struct view {
     struct topology t;
     struct wanted_range *wanted; /* by start */
     size_t n_wanted;
-    struct pinned_range *pinned; /* by start; no overlap */
+    struct key_span *pinned; /* keys that were placed manually; by start; no overlap */
     size_t n_pinned;
     node_id drained[TOPOLOGY_NODES_MAX]; /* by view_drain, in its order */
     size_t n_drained;
@@ -67,8 +63,8 @@ uint64_t view_hash(const struct view *v);
 /* True: the policies of some tablets cannot be kept now, and why. */
 bool view_blocked(const struct view *v, char *out, size_t size);
 /* What a group (0: any) with these keys has, or has in its log, and whose residency forbids a new replica on the node; NULL: nothing. Needs no plan. */
-const struct wanted_range *view_forbids(const struct view *v, group_id group,
-                                        struct pinned_range keys, node_id node);
+const struct wanted_range *view_forbids(const struct view *v, group_id group, struct key_span keys,
+                                        node_id node);
 /* Keys of that group (0: of any) that survive what their policy promises, and would not without this node, which is up; NULL: there are none. In place of a plan. */
 const struct wanted_range *view_needs(struct view *v, group_id group, node_id node);
 /* Can the tablets that have keys of v->wanted (in any order; their policies are not looked at) come to be as p wants them? 53000: what nodes have held of one is in the way. In

@@ -1,5 +1,6 @@
 #include "placement/core/wanted.h"
 
+#include "base/key_span.h"
 #include "placement/core/view.h"
 
 size_t wanted_begun(const struct wanted_range *all, size_t n, struct bytes key)
@@ -21,7 +22,7 @@ const struct policy *wanted_at(const struct wanted_range *all, size_t n, struct 
 {
     size_t k = wanted_begun(all, n, key);
 
-    if (k == 0 || (all[k - 1].end.len > 0 && bytes_cmp(key, all[k - 1].end) >= 0))
+    if (k == 0 || !key_before_end(key, all[k - 1].end))
         return NULL;
     return all[k - 1].policy;
 }

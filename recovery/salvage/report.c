@@ -110,7 +110,7 @@ struct dead_scan {
 static void take_dead(void *arg, const struct mvcc_exported *v)
 {
     struct dead_scan *scan = arg;
-    struct dead_range range;
+    struct key_span range;
     tstamp about;
 
     if (v->tombstone)

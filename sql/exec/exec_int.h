@@ -384,7 +384,7 @@ void scan_release(struct node *n);
 bool scan_reduce_for(struct node *n, const struct query *q);
 /* What the two ways to read a table share: where it begins, the next of its spans, the next row that passes as the snapshot or a lock shows it, and a row that is known. */
 enum status scan_start(struct node *n, struct err *err) MRD_CHECKED;
-enum status scan_next_span(struct node *n, struct span *out, struct err *err) MRD_CHECKED;
+enum status scan_next_span(struct node *n, struct key_span *out, struct err *err) MRD_CHECKED;
 enum status scan_read(struct node *n, struct err *err) MRD_CHECKED;
 enum status scan_show(struct node *n, const struct mvcc_item *row, struct err *err) MRD_CHECKED;
 

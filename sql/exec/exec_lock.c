@@ -72,7 +72,7 @@ static enum status gather(struct node *n, struct err *err)
     lookups_begin(n->run, l, n->scan.wanted > 0 ? n->scan.wanted : lookups_more(l, 0));
     while (!lookups_full(l)) {
         if (is_direct(n)) {
-            struct span span;
+            struct key_span span;
 
             if (n->scan.at == n->scan.spans.n)
                 break;

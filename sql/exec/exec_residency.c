@@ -5,6 +5,7 @@
 #include "sql/exec/exec_residency.h"
 
 #include "base/clock.h"
+#include "base/key_span.h"
 #include "placement/core/topology.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/wanted.h"
@@ -50,8 +51,7 @@ enum status residency_find_outside(const struct residency_probe *probe,
         /* One that is no member any more leads, and logs, until it has handed over. */
         if (is_outside(probe, keys, tablet.leader))
             *io_node = tablet.leader;
-    } while (*io_node == 0 && tablet.end.len > 0 &&
-             (keys->end.len == 0 || bytes_cmp(tablet.end, keys->end) < 0));
+    } while (*io_node == 0 && key_end_below(tablet.end, keys->end));
 out:
     return st;
 }

@@ -82,9 +82,13 @@ static enum status emit_span(struct span_build *b)
     enum status st = ST_OK;
 
     if (b->n->plan->scan.point && b->key->len > TXN_KEY_MAX)
-        return ST_OK; /* there can be no such row */
-    if (b->n->plan->scan.point)
-        return spans_add(b->n, b->out, (struct span){buf_bytes(b->key), {0}}, b->err);
+        return ST_OK;             /* there can be no such row */
+    if (b->n->plan->scan.point) { /* whole keys never touch, so each remains a span of its own */
+        *buf_reserve(b->key, 1) = 0;
+        return spans_add(
+            b->n, b->out,
+            (struct key_span){buf_bytes(b->key), bytes_of(b->key->ptr, b->key->len + 1)}, b->err);
+    }
     if (bound_has_range(b->bound)) {
         range_bounds(b, &start, &end);
     } else {
@@ -95,7 +99,7 @@ static enum status emit_span(struct span_build *b)
     shorten_bound(&start);
     shorten_bound(&end);
     if (bytes_cmp(buf_bytes(&start), buf_bytes(&end)) < 0)
-        st = spans_add(b->n, b->out, (struct span){buf_bytes(&start), buf_bytes(&end)}, b->err);
+        st = spans_add(b->n, b->out, (struct key_span){buf_bytes(&start), buf_bytes(&end)}, b->err);
     buf_fini(&start);
     buf_fini(&end);
     return st;
@@ -320,7 +324,7 @@ static enum txn_lock lock_of(const struct node *n)
     return n->plan->scan.lock != TXN_LOCK_NONE ? n->plan->scan.lock : TXN_LOCK_PLAIN;
 }
 
-enum status scan_next_span(struct node *n, struct span *out, struct err *err)
+enum status scan_next_span(struct node *n, struct key_span *out, struct err *err)
 {
     struct spans *s = &n->scan.spans;
     size_t i = n->scan.at++;
@@ -334,7 +338,7 @@ static enum status next_point(struct node *n, struct bytes *out_key, struct byte
 {
     struct lookups *l = &n->scan.points;
     const struct mvcc_item *item;
-    struct span span;
+    struct key_span span;
     enum status st = ST_OK;
 
     if (n->scan.spans.n == 1 && n->scan.at == 0) {
@@ -452,7 +456,7 @@ bool scan_reduce_for(struct node *n, const struct query *q)
 }
 
 /* Announces that the rows behind the span's entries will be read next. */
-static void expect_rows(struct node *n, const struct span *s)
+static void expect_rows(struct node *n, const struct key_span *s)
 {
     const struct table *t = n->plan->scan.rte->table;
     struct buf *first_row = &n->run->o.pool->key;
@@ -462,7 +466,7 @@ static void expect_rows(struct node *n, const struct span *s)
     txn_expect_read(n->run->o.txn, s->start, buf_bytes(first_row), lock_of(n));
 }
 
-static enum status open_span(struct node *n, const struct span *s, struct err *err)
+static enum status open_span(struct node *n, const struct key_span *s, struct err *err)
 {
     const struct plan *p = n->plan;
     struct txn_scan_options o = {.start = s->start,
@@ -500,7 +504,7 @@ static enum status prefetch_spans(struct node *n, struct err *err)
         return ST_OK;
     txn_prefetch_begin(t);
     for (size_t i = at; i < at + count && i < n->scan.spans.n; i++) {
-        struct span s;
+        struct key_span s;
 
         TRY(spans_at(&n->scan.spans, i, &s, err));
         txn_prefetch_scan(t, &(struct txn_scan_options){.start = s.start,
@@ -524,7 +528,7 @@ static enum status next_entry(struct node *n, struct bytes *out_key, struct byte
     if (p->scan.n_terms > 0)
         return search_next(n->scan.search, out_key, out_value, err);
     for (;;) {
-        struct span span;
+        struct key_span span;
         enum status st;
 
         if (n->scan.scan != NULL) {

@@ -14,26 +14,16 @@ struct many_spans {
     struct arena added_mem, united_mem, span_mem;
 };
 
-static struct span span_of(const struct datum *row)
+static struct key_span span_of(const struct datum *row)
 {
-    return (struct span){row[0].s, row[1].s};
+    return (struct key_span){row[0].s, row[1].s};
 }
 
-static const struct datum *row_of(struct span span, struct datum *row)
+static const struct datum *row_of(struct key_span span, struct datum *row)
 {
     row[0] = (struct datum){.type = TYPE_BYTEA, .s = span.start};
     row[1] = (struct datum){.type = TYPE_BYTEA, .s = span.end};
     return row;
-}
-
-static struct span copy_span(struct span span, struct arena *mem)
-{
-    return (struct span){arena_copy(mem, span.start), arena_copy(mem, span.end)};
-}
-
-static int spans_by_start(const void *a, const void *b)
-{
-    return bytes_cmp(((const struct span *)a)->start, ((const struct span *)b)->start);
 }
 
 static int rows_by_start(const void *arg, const struct datum *a, const struct datum *b)
@@ -61,21 +51,21 @@ out:
     return st;
 }
 
-static void add_to_few(struct spans *s, struct span span, struct arena *mem)
+static void add_to_few(struct spans *s, struct key_span span, struct arena *mem)
 {
     if (s->n == s->cap) {
         size_t cap = s->cap == 0 ? 1 : s->cap * 4;
-        struct span *grown = arena_alloc(mem, cap * sizeof *grown);
+        struct key_span *grown = arena_alloc(mem, cap * sizeof *grown);
 
         if (s->n > 0)
             memcpy(grown, s->few, s->n * sizeof *grown);
         s->few = grown;
         s->cap = cap;
     }
-    s->few[s->n++] = copy_span(span, mem);
+    s->few[s->n++] = key_span_copy(mem, span);
 }
 
-enum status spans_add(struct node *n, struct spans *s, struct span span, struct err *err)
+enum status spans_add(struct node *n, struct spans *s, struct key_span span, struct err *err)
 {
     struct datum row[2];
     enum status st = ST_OK;
@@ -91,30 +81,6 @@ out:
     return st;
 }
 
-/* Does `next`, which begins no sooner, become a part of *io? Whole keys have no end: only equal ones are one. */
-static bool absorb(struct span *io, struct span next)
-{
-    if (bytes_cmp(next.start, io->end.len > 0 ? io->end : io->start) > 0)
-        return false;
-    if (bytes_cmp(next.end, io->end) > 0)
-        io->end = next.end;
-    return true;
-}
-
-static void unite_few(struct spans *s)
-{
-    size_t kept = 1;
-
-    if (s->n < 2)
-        return;
-    qsort(s->few, s->n, sizeof *s->few, spans_by_start);
-    for (size_t i = 1; i < s->n; i++) {
-        if (!absorb(&s->few[kept - 1], s->few[i]))
-            s->few[kept++] = s->few[i];
-    }
-    s->n = kept;
-}
-
 static void set_bytes(struct buf *to, struct bytes from)
 {
     if (from.ptr == to->ptr)
@@ -126,20 +92,20 @@ static void set_bytes(struct buf *to, struct bytes from)
 static enum status unite_many(struct many_spans *m, struct err *err)
 {
     struct buf start = {0}, end = {0}; /* of the last one, which may still grow */
-    struct span last = {0};
+    struct key_span last = {0};
     const struct datum *next;
     struct datum row[2];
     enum status st = ST_OK;
 
     TRY(sorter_finish(&m->added, err));
     for (size_t i = 0; (st = sorter_next(&m->added, &next, err)) == ST_OK; i++) {
-        if (i == 0 || !absorb(&last, span_of(next))) {
+        if (i == 0 || !key_span_absorb(&last, span_of(next))) {
             TRY(i == 0 ? ST_OK : buffer_add(&m->united, row_of(last, row), err));
             last = span_of(next);
         }
         set_bytes(&start, last.start);
         set_bytes(&end, last.end);
-        last = (struct span){buf_bytes(&start), buf_bytes(&end)};
+        last = (struct key_span){buf_bytes(&start), buf_bytes(&end)};
     }
     if (st == ST_NOTFOUND)
         st = buffer_add(&m->united, row_of(last, row), err);
@@ -155,7 +121,7 @@ enum status spans_unite(struct spans *s, struct err *err)
     enum status st;
 
     if (s->many == NULL) {
-        unite_few(s);
+        s->n = key_spans_unite(s->few, s->n);
         return ST_OK;
     }
     st = unite_many(s->many, err);
@@ -169,15 +135,14 @@ enum status spans_intersect(struct node *n, struct spans *io, struct spans *othe
     enum status st = ST_OK;
 
     for (size_t i = 0, k = 0; i < io->n && k < other->n;) {
-        struct span x, y, common;
+        struct key_span x, y, common;
         bool x_ends;
 
         TRY(spans_at(io, i, &x, err));
         TRY(spans_at(other, k, &y, err));
-        x_ends = bytes_cmp(x.end, y.end) < 0;
-        common = (struct span){bytes_cmp(x.start, y.start) > 0 ? x.start : y.start,
-                               x_ends ? x.end : y.end};
-        if (bytes_cmp(common.start, common.end) < 0)
+        x_ends = key_end_below(x.end, y.end);
+        common = key_span_intersect(x, y);
+        if (!key_span_is_empty(common))
             TRY(spans_add(n, &both, common, err));
         i += x_ends;
         k += !x_ends;
@@ -189,7 +154,7 @@ out:
     return st;
 }
 
-enum status spans_at(struct spans *s, size_t i, struct span *out, struct err *err)
+enum status spans_at(struct spans *s, size_t i, struct key_span *out, struct err *err)
 {
     const struct datum *row;
     enum status st;

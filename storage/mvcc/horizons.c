@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/key_span.h"
 
 enum { HORIZONS_FORMAT = 1 };
 
@@ -122,7 +123,7 @@ tstamp horizons_most(const struct horizons *h, struct bytes start, struct bytes 
     size_t i = piece_of(h, start);
     tstamp most = h->at[i].ts;
 
-    while (++i < h->n && (end.len == 0 || bytes_cmp(h->at[i].start, end) < 0))
+    while (++i < h->n && key_before_end(h->at[i].start, end))
         most = h->at[i].ts > most ? h->at[i].ts : most;
     return most;
 }
@@ -132,7 +133,7 @@ tstamp horizons_least(const struct horizons *h, struct bytes start, struct bytes
     size_t i = piece_of(h, start);
     tstamp least = h->at[i].ts;
 
-    while (++i < h->n && (end.len == 0 || bytes_cmp(h->at[i].start, end) < 0))
+    while (++i < h->n && key_before_end(h->at[i].start, end))
         least = h->at[i].ts < least ? h->at[i].ts : least;
     return least;
 }

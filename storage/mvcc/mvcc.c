@@ -349,7 +349,7 @@ enum status mvcc_digest(struct engine *e, struct bytes start, struct bytes end, 
 {
     enum status st;
     struct mvcc_digest sum = {0};
-    struct dead_range *dead;
+    struct key_span *dead;
     struct horizons *then = horizons_of(t);
     struct arena mem;
     size_t n;
@@ -358,13 +358,13 @@ enum status mvcc_digest(struct engine *e, struct bytes start, struct bytes end, 
     /* Replicas remove dead ranges each at its own pace. */
     TRY(dead_load(e, NULL, then, &mem, &dead, &n, err));
     for (size_t i = 0; i < n; i++) {
-        if (bytes_cmp(dead[i].end, start) <= 0 || !mvcc_before_end(dead[i].start, end))
+        if (bytes_cmp(dead[i].end, start) <= 0 || !key_before_end(dead[i].start, end))
             continue;
         if (bytes_cmp(start, dead[i].start) < 0)
             TRY(digest_part(e, start, dead[i].start, t, &sum, err));
         start = dead[i].end;
     }
-    if (mvcc_before_end(start, end))
+    if (key_before_end(start, end))
         TRY(digest_part(e, start, end, t, &sum, err));
     *out = sum;
 out:

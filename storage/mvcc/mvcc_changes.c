@@ -131,7 +131,7 @@ static enum status list_entries(struct engine_cursor *c, const struct mvcc_chang
             break;
         }
         if (bytes_cmp(buf_bytes(&key), what->start) >= 0 &&
-            mvcc_before_end(buf_bytes(&key), what->end))
+            key_before_end(buf_bytes(&key), what->end))
             *ARRAY_PUSH(out) = (struct change_position){ts, arena_copy(mem, buf_bytes(&key))};
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
@@ -161,7 +161,7 @@ static enum status list_versions(struct engine_cursor *c, const struct mvcc_chan
 
     for (st = engine_seek(c, what->start, err); st == ST_OK; st = engine_next(c, err)) {
         TRY(mvcc_version(c, &v, err));
-        if (!mvcc_before_end(v.key, what->end))
+        if (!key_before_end(v.key, what->end))
             break;
         if (n_examined++ == what->max_examined)
             goto out;

@@ -87,7 +87,7 @@ static enum status collect_slice(struct collect *w, struct bytes start, struct e
 
     TRY(engine_seek(w->c, start, err));
     TRY(mvcc_version(w->c, &v, err));
-    while (mvcc_before_end(v.key, w->end)) {
+    while (key_before_end(v.key, w->end)) {
         if (w->n_looked >= w->n_max)
             goto out;
         mvcc_after(&w->at, v.key);
@@ -117,7 +117,7 @@ enum status mvcc_collect(struct engine *e, struct bytes start, struct bytes end,
 
     start = mvcc_range_start(start);
     TRY(engine_begin(e, &w.x, err));
-    if (mvcc_before_end(start, end)) {
+    if (key_before_end(start, end)) {
         TRY(engine_cursor_open(e, ENGINE_DATA, &w.c, err));
         walked = collect_slice(&w, start, err);
         if (walked != ST_OK && walked != ST_NOTFOUND)

@@ -31,7 +31,7 @@ void dead_row(struct buf *out_key, struct buf *out_value, struct bytes start, st
     buf_put_bytes(out_value, end);
 }
 
-bool dead_parse(struct bytes key, struct bytes value, struct arena *mem, struct dead_range *out,
+bool dead_parse(struct bytes key, struct bytes value, struct arena *mem, struct key_span *out,
                 tstamp *out_since)
 {
     struct rd k = rd_of(key), v = rd_of(value);
@@ -55,13 +55,13 @@ void dead_rows(struct buf *out_start, struct buf *out_end)
 struct load {
     struct arena *mem;
     const struct horizons *after, *h;
-    struct dead_range *ranges;
+    struct key_span *ranges;
     size_t n, cap;
 };
 
 static enum status take(struct load *l, const struct mvcc_version *v, struct err *err)
 {
-    struct dead_range r, *last = l->n > 0 ? &l->ranges[l->n - 1] : NULL;
+    struct key_span r, *last = l->n > 0 ? &l->ranges[l->n - 1] : NULL;
     tstamp since;
 
     if (!dead_parse(v->key, v->value, l->mem, &r, &since))
@@ -70,11 +70,8 @@ static enum status take(struct load *l, const struct mvcc_version *v, struct err
     if (v->ts > horizons_least(l->h, r.start, r.end) ||
         (l->after != NULL && v->ts <= horizons_least(l->after, r.start, r.end)))
         return ST_OK;
-    if (last != NULL && bytes_cmp(r.start, last->end) <= 0) {
-        if (bytes_cmp(r.end, last->end) > 0)
-            last->end = r.end;
+    if (last != NULL && key_span_absorb(last, r))
         return ST_OK;
-    }
     if (l->n == l->cap) {
         l->cap = l->cap == 0 ? 16 : l->cap * 2;
         l->ranges = xrealloc(l->ranges, l->cap * sizeof *l->ranges);
@@ -95,7 +92,7 @@ static enum status load_slice(struct load *l, struct engine *e, struct buf *from
     st = engine_seek(c, buf_bytes(from), err);
     for (int i = 0; st == ST_OK && i < LOAD_SLICE; i++) {
         TRY(mvcc_version(c, &v, err));
-        if (!mvcc_before_end(v.key, end)) {
+        if (!key_before_end(v.key, end)) {
             st = ST_NOTFOUND;
             break;
         }
@@ -113,7 +110,7 @@ out:
 }
 
 enum status dead_load(struct engine *e, const struct horizons *after, const struct horizons *h,
-                      struct arena *mem, struct dead_range **out, size_t *out_n, struct err *err)
+                      struct arena *mem, struct key_span **out, size_t *out_n, struct err *err)
 {
     struct load l = {.mem = mem, .after = after, .h = h};
     struct buf from = {0}, end = {0};
@@ -125,8 +122,8 @@ enum status dead_load(struct engine *e, const struct horizons *after, const stru
     while (st == ST_OK);
     if (st == ST_NOTFOUND) {
         st = ST_OK;
-        *out = (struct dead_range *)(uintptr_t)arena_copy(
-                   mem, bytes_of(l.ranges, l.n * sizeof *l.ranges))
+        *out = (struct key_span *)(uintptr_t)arena_copy(mem,
+                                                        bytes_of(l.ranges, l.n * sizeof *l.ranges))
                    .ptr;
         *out_n = l.n;
     }
@@ -146,7 +143,7 @@ static enum status sweep(struct engine_cursor *c, struct engine_txn *x, struct b
 
     while (st == ST_OK) {
         TRY(mvcc_version(c, &v, err));
-        if (!mvcc_before_end(v.key, end))
+        if (!key_before_end(v.key, end))
             return ST_NOTFOUND;
         buf_assign(resume, engine_key(c));
         if (*io_removed >= max_versions)

@@ -11,18 +11,15 @@
 #ifndef MRD_STORAGE_MVCC_DEAD_H
 #define MRD_STORAGE_MVCC_DEAD_H
 
+#include "base/key_span.h"
 #include "storage/mvcc/horizons.h"
 #include "storage/mvcc/mvcc.h"
-
-struct dead_range {
-    struct bytes start, end;
-};
 
 /* The row that says it. since: about when, for those who look after these rows. */
 void dead_row(struct buf *out_key, struct buf *out_value, struct bytes start, struct bytes end,
               tstamp since);
 /* What it says, into mem. False: malformed. */
-bool dead_parse(struct bytes key, struct bytes value, struct arena *mem, struct dead_range *out,
+bool dead_parse(struct bytes key, struct bytes value, struct arena *mem, struct key_span *out,
                 tstamp *out_since);
 /* All such rows have keys in [start, end). */
 void dead_rows(struct buf *out_start, struct buf *out_end);
@@ -30,7 +27,7 @@ void dead_rows(struct buf *out_start, struct buf *out_end);
 /* Ranges that the horizons have passed since they died, all over, and that have not surely been removed; joined, in order. Into mem.
  * after: only those that these had not passed; NULL: all. */
 enum status dead_load(struct engine *e, const struct horizons *after, const struct horizons *h,
-                      struct arena *mem, struct dead_range **out, size_t *out_n,
+                      struct arena *mem, struct key_span **out, size_t *out_n,
                       struct err *err) MRD_CHECKED;
 
 /* Removes every version in [start, end), one slice of about max_versions (0: 1024). *out_resume: where the next begins. */

@@ -78,7 +78,7 @@ static enum status walk(struct slice *s, struct err *err)
 
     for (;; s->n_versions++) {
         TRY(mvcc_version(s->c, &v, err));
-        if (!mvcc_before_end(v.key, x->end))
+        if (!key_before_end(v.key, x->end))
             return ST_NOTFOUND;
         if (!bytes_eq(v.key, buf_bytes(&at->key))) {
             mvcc_export_seek(at, x, v.key);

@@ -5,6 +5,7 @@
 #define MRD_STORAGE_MVCC_INT_H
 
 #include "base/check.h"
+#include "base/key_span.h"
 #include "storage/engine/engine_int.h"
 #include "storage/mvcc/mvcc.h"
 
@@ -63,10 +64,6 @@ static inline MRD_CHECKED enum status mvcc_version(struct engine_cursor *c,
 
 /* User keys begin with 0x01 or more; an empty start is the first of them, an empty end is above all. */
 struct bytes mvcc_range_start(struct bytes start);
-static inline bool mvcc_before_end(struct bytes key, struct bytes end)
-{
-    return end.len == 0 || bytes_cmp(key, end) < 0;
-}
 
 /* To the newest version of key at or below t, or whatever comes after it. */
 enum status mvcc_seek_version(struct engine_cursor *c, struct bytes key, tstamp t,

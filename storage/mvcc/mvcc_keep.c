@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/key_span.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
 #include "storage/mvcc/mvcc_dead.h"
@@ -231,13 +232,10 @@ static void note_due(struct keep_range r, const struct keep_range *within, const
                      tstamp written, tstamp *io_due)
 {
     tstamp due = written + r.ns + r.ns / STEPS + 1;
+    struct key_span s = key_span_intersect(KEY_SPAN_OF(&r), KEY_SPAN_OF(within));
 
-    if (bytes_cmp(r.start, within->start) < 0)
-        r.start = within->start;
-    if (r.end.len == 0 || (within->end.len != 0 && bytes_cmp(within->end, r.end) < 0))
-        r.end = within->end;
-    if ((r.end.len == 0 || bytes_cmp(r.start, r.end) < 0) &&
-        horizons_least(h, r.start, r.end) < written && (*io_due == 0 || due < *io_due))
+    if (!key_span_is_empty(s) && horizons_least(h, s.start, s.end) < written &&
+        (*io_due == 0 || due < *io_due))
         *io_due = due;
 }
 

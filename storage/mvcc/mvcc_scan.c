@@ -186,7 +186,7 @@ static enum status skip_unwanted(struct scan *s, struct mvcc_version *v, struct 
     struct bytes end = buf_bytes(&s->skip_end);
     enum status st = ST_OK;
 
-    if (!mvcc_before_end(end, s->end))
+    if (!key_before_end(end, s->end))
         return ST_NOTFOUND;
     buf_assign(&s->at, end);
     s->finished = true;
@@ -208,7 +208,7 @@ static enum status scan_forward(struct scan *s, struct err *err)
 
     TRY(engine_seek(s->c, s->start, err));
     TRY(mvcc_version(s->c, &v, err));
-    while (mvcc_before_end(v.key, s->end)) {
+    while (key_before_end(v.key, s->end)) {
         if (slice_over(s))
             goto out;
         begin_key(s, v.key);
@@ -368,7 +368,7 @@ enum status mvcc_scan(struct engine *e, const struct mvcc_slice *slice, struct a
         .deadline_ns = max_ns < 0 ? INT64_MAX : mono_now() + max_ns,
     };
 
-    if (mvcc_before_end(s.start, s.end)) {
+    if (key_before_end(s.start, s.end)) {
         TRY(engine_cursor_open(e, ENGINE_DATA, &s.c, err));
         st = slice->reverse ? scan_reverse(&s, err) : scan_forward(&s, err);
         if (st ==

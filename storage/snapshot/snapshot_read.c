@@ -171,7 +171,7 @@ static enum status walk_versions(struct snapshot_walk *w, struct slice *s, struc
 
     while (st == ST_OK) {
         TRY(mvcc_version(s->c, &v, err));
-        if (!mvcc_before_end(v.key, w->range.end)) {
+        if (!key_before_end(v.key, w->range.end)) {
             st = ST_NOTFOUND;
             break;
         }

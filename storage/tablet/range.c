@@ -1,5 +1,7 @@
 #include "storage/tablet/range.h"
 
+#include "base/key_span.h"
+
 enum { FIRST_GROUP = 1, RANGE_FORMAT = 1, RANGE_FORMAT_MORE = 2 };
 
 struct tablet_range range_initial(group_id group)
@@ -31,8 +33,7 @@ bool range_eq(const struct tablet_range *a, const struct tablet_range *b)
 
 bool range_holds(const struct tablet_range *r, struct bytes key)
 {
-    return !r->none && bytes_cmp(r->start, key) <= 0 &&
-           (r->end.len == 0 || bytes_cmp(key, r->end) < 0);
+    return !r->none && key_span_contains(KEY_SPAN_OF(r), key);
 }
 
 bool range_cut(const struct tablet_range *r, struct bytes *io_start, struct bytes *io_end)
@@ -41,9 +42,8 @@ bool range_cut(const struct tablet_range *r, struct bytes *io_start, struct byte
         return false;
     if (bytes_cmp(*io_start, r->start) < 0)
         *io_start = r->start;
-    if (io_end->len == 0 || (r->end.len != 0 && bytes_cmp(r->end, *io_end) < 0))
-        *io_end = r->end;
-    return io_end->len == 0 || bytes_cmp(*io_start, *io_end) < 0;
+    *io_end = key_end_min(r->end, *io_end);
+    return key_before_end(*io_start, *io_end);
 }
 
 void range_encode(struct buf *out, const struct tablet_range *r)
@@ -76,6 +76,5 @@ bool range_decode(struct rd *r, struct tablet_range *out)
     out->frozen = format == RANGE_FORMAT_MORE ? rd_u64(r) : 0;
     out->stays = format == RANGE_FORMAT_MORE && rd_u8(r) != 0;
     return !r->bad && (format == RANGE_FORMAT || format == RANGE_FORMAT_MORE) && none <= 1 &&
-           (out->end.len == 0 || bytes_cmp(out->start, out->end) < 0) &&
-           (out->end.len == 0) == (out->right == 0);
+           key_before_end(out->start, out->end) && (out->end.len == 0) == (out->right == 0);
 }

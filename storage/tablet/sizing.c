@@ -81,7 +81,7 @@ static enum status walk_slice(struct sizing_walk *w, struct engine *e, struct by
     for (st = engine_seek(c, buf_bytes(&w->at), err); st == ST_OK && *io_versions > 0;
          st = engine_next(c, err)) {
         TRY(mvcc_version(c, &v, err));
-        if (!mvcc_before_end(v.key, end)) {
+        if (!key_before_end(v.key, end)) {
             st = ST_NOTFOUND;
             break;
         }

@@ -1,5 +1,6 @@
 /* What went ahead of its commit (intents.h): applied, made into versions, or dropped. */
 #include "base/check.h"
+#include "base/key_span.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/tablet/tablet_int.h"
 
@@ -201,8 +202,7 @@ static bool pick_in(struct tablet *t, tstamp ts, bool reverse, struct bytes star
              x->ended && x->state == INTENTS_COMMITTED && x->ts <= ts && i < x->n_parts; i++) {
             const struct intents_part *p = &x->parts[i];
 
-            if (p->moved || bytes_cmp(p->last, start) < 0 ||
-                (end.len != 0 && bytes_cmp(p->first, end) >= 0) ||
+            if (p->moved || bytes_cmp(p->last, start) < 0 || !key_before_end(p->first, end) ||
                 (best != NULL && (reverse ? bytes_cmp(p->last, best->last) <= 0
                                           : bytes_cmp(p->first, best->first) >= 0)))
                 continue;

@@ -153,7 +153,7 @@ static void see_pins(const struct world *w, struct view *v)
     v->pinned = arena_alloc(&v->mem, w->n_groups * sizeof *v->pinned);
     for (size_t i = 0; i < w->n_groups; i++)
         if (w->groups[i].pinned)
-            v->pinned[v->n_pinned++] = (struct pinned_range){key_of(i), key_of(i + 1)};
+            v->pinned[v->n_pinned++] = (struct key_span){key_of(i), key_of(i + 1)};
 }
 
 static enum status look(struct world *w, struct snode *n, node_id drains, struct view *out,

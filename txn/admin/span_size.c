@@ -94,8 +94,7 @@ static enum status find_tablet(struct measurement *m, struct bytes key, struct e
 {
     const struct txn_tablet *t = &m->tablet;
 
-    if (t->group != 0 && bytes_cmp(t->start, key) <= 0 &&
-        (t->end.len == 0 || bytes_cmp(key, t->end) < 0))
+    if (t->group != 0 && key_span_contains(KEY_SPAN_OF(t), key))
         return ST_OK;
     return txn_tablet_at(m->space, key, m->how, &m->mem, &m->tablet, err);
 }
@@ -110,12 +109,11 @@ enum status txn_span_size(struct txn_space *s, const struct key_span *spans, siz
     for (const struct key_span *whole = spans; whole < spans + n; whole++) {
         struct txn_scan_options part = {.end = whole->start};
 
-        while (bytes_cmp(part.end, whole->end) < 0) {
+        for (bool more = !key_span_is_empty(*whole); more;
+             more = key_end_below(part.end, whole->end)) {
             part.start = part.end;
             TRY(find_tablet(&m, part.start, err));
-            part.end = m.tablet.end.len > 0 && bytes_cmp(m.tablet.end, whole->end) < 0
-                           ? m.tablet.end
-                           : whole->end;
+            part.end = key_end_min(m.tablet.end, whole->end);
             TRY(add_tablet(&m, &part, io_bytes, err));
         }
     }

@@ -4,13 +4,10 @@
 #ifndef MRD_TXN_SPAN_SIZE_H
 #define MRD_TXN_SPAN_SIZE_H
 
+#include "base/key_span.h"
 #include "txn/txn.h"
 
 enum { SPAN_SIZE_EXACT_BYTES = 2 * 1024 * 1024 };
-
-struct key_span {
-    struct bytes start, end; /* `end` is not empty */
-};
 
 /* Adds the bytes of the keys and values in the spans to *io_bytes. Up to SPAN_SIZE_EXACT_BYTES of a
  * span in each tablet, the current rows are counted. Above that the tablet's own estimate is used,

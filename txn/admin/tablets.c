@@ -389,7 +389,7 @@ enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
         struct err why;
 
         TRY(txn_tablet_at(s, part.start, how, &mem, &t, err));
-        goes_on = t.end.len > 0 && bytes_cmp(t.end, what->end) < 0;
+        goes_on = key_end_below(t.end, what->end);
         st = goes_on ? txn_merge(s, t.end, how, &why) : ST_REJECT;
         if (st == ST_OK)
             continue;
@@ -418,8 +418,7 @@ enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct 
     enum status st;
 
     TRY(txn_tablet_at(s, part.start, how, mem, &t, err));
-    if (t.end.len > 0 && bytes_cmp(t.end, part.end) < 0)
-        part.end = t.end;
+    part.end = key_end_min(t.end, part.end);
     io->start = part.end;
     st = erase_everywhere(s, &t, &part, how, err);
 out:

@@ -78,7 +78,7 @@ out:
 
 static bool take_dead(struct walk *w, struct bytes key, struct bytes value)
 {
-    struct dead_range r;
+    struct key_span r;
     tstamp since;
 
     if (!dead_parse(key, value, w->mem, &r, &since))

@@ -92,7 +92,7 @@ static enum status purge_range(struct txn_space *s, struct txn_erasure rest,
 
         arena_reset(&mem);
         TRY(txn_tablet_at(s, rest.start, how, &mem, &t, err));
-        if (t.end.len > 0 && bytes_cmp(t.end, rest.end) < 0)
+        if (key_end_below(t.end, rest.end))
             part.end = t.end;
         if (txn_sweep_tablet(s, &t, &part, how, io_down, err) == ST_OK) {
             buf_assign(&next, part.end);

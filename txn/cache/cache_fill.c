@@ -13,7 +13,7 @@ struct fill {
     struct txn_space *space;
     const struct lease_request *request;
     tstamp t;
-    struct read_span *spans; /* that are not leased yet; NULL for the catalog version */
+    struct key_span *spans; /* that are not leased yet; NULL for the catalog version */
     size_t n_spans;
     struct arena mem;
 };

@@ -9,7 +9,7 @@ enum { EXTRA_SLICES_MAX = 8 }; /* that one request reads to find newer versions 
 
 struct grant {
     const struct request *rq;
-    struct read_span spans[CACHE_SPANS_MAX]; /* cut to the tablet */
+    struct key_span spans[CACHE_SPANS_MAX]; /* cut to the tablet */
     size_t n_spans;
     uint64_t holder, serial; /* of the lease, once it is entered */
     int64_t duration_ns;
@@ -29,13 +29,13 @@ static enum status cut_spans_locked(struct leader *l, struct grant *g, struct an
 
     a->done = true;
     if (is_catalog(g)) {
-        g->spans[g->n_spans++] = (struct read_span){.start = leader_schema_key()};
+        g->spans[g->n_spans++] = key_span_single(a->mem, leader_schema_key());
         return l->has_catalog ? ST_OK : leader_moved(l, w, err);
     }
     ASSERT(rq->n_spans <= CACHE_SPANS_MAX);
     for (; n < rq->n_spans && range_holds(range, rq->spans[n].start); n++) {
         g->spans[n] = rq->spans[n];
-        if (range->end.len > 0 && bytes_cmp(g->spans[n].end, range->end) > 0) {
+        if (key_end_below(range->end, g->spans[n].end)) {
             g->spans[n].end = range->end;
             a->done = false;
         }
@@ -48,22 +48,23 @@ static enum status cut_spans_locked(struct leader *l, struct grant *g, struct an
 
 /* Tells whether a transaction holds or awaits an exclusive lock there, so that new leases would
  * starve it. */
-static bool has_writer_locked(struct leader *l, const struct read_span *s)
+static bool has_writer_locked(struct leader *l, const struct key_span *s)
 {
     struct lock_owner youngest = {.age = TSTAMP_MAX};
 
     if (TXN_MUTATED(&l->o, cache_grant_beside_writer))
         return false;
     return !lock_is_free(l->locks, &youngest, s->start,
-                         s->end.len == 0 ? bytes_of(NULL, 0) : s->end, LOCK_SHARED);
+                         key_span_is_single(*s) ? bytes_of(NULL, 0) : s->end, LOCK_SHARED);
 }
 
-static bool has_pending_write(struct leader *l, const struct read_span *s)
+static bool has_pending_write(struct leader *l, const struct key_span *s)
 {
     if (TXN_MUTATED(&l->o, cache_grant_ignores_pending))
         return false;
-    return s->end.len == 0 ? readmark_blocked(l->marks, s->start, TSTAMP_MAX, NULL)
-                           : readmark_blocked_range(l->marks, s->start, s->end, TSTAMP_MAX, NULL);
+    return key_span_is_single(*s)
+               ? readmark_blocked(l->marks, s->start, TSTAMP_MAX, NULL)
+               : readmark_blocked_range(l->marks, s->start, s->end, TSTAMP_MAX, NULL);
 }
 
 static bool may_grant_locked(struct leader *l, const struct grant *g)
@@ -126,8 +127,8 @@ static bool is_unchanged(struct leader *l, const struct grant *g, struct arena *
         TXN_MUTATED(&l->o, cache_grant_ignores_versions))
         return true;
     for (size_t i = 0; i < g->n_spans; i++) {
-        const struct read_span *span = &g->spans[i];
-        struct read_span rest = *span;
+        const struct key_span *span = &g->spans[i];
+        struct key_span rest = *span;
         struct bytes resume;
         struct err why;
         tstamp newest;
@@ -138,7 +139,7 @@ static bool is_unchanged(struct leader *l, const struct grant *g, struct arena *
                 return false;
             rest.start = resume;
         } while (resume.len > 0);
-        if (!group_keeps(l->o.group, t, span->start, span->end.len == 0 ? span->start : span->end))
+        if (!group_keeps(l->o.group, t, span->start, span->end))
             return false; /* a deletion may have been garbage-collected */
     }
     return true;

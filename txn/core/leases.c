@@ -197,7 +197,7 @@ static struct bytes copy_key(uint8_t **at, struct bytes key)
 }
 
 uint64_t leases_add(struct lease_table *t, struct lease_holder *h, uint64_t id,
-                    const struct read_span *spans, size_t n)
+                    const struct key_span *spans, size_t n)
 {
     size_t size = sizeof(struct lease) + n * sizeof(struct lease_span);
     struct lease *lease;
@@ -205,7 +205,7 @@ uint64_t leases_add(struct lease_table *t, struct lease_holder *h, uint64_t id,
 
     ASSERT(!h->revoked);
     for (size_t i = 0; i < n; i++)
-        size += spans[i].start.len + (spans[i].end.len == 0 ? 1 : spans[i].end.len);
+        size += spans[i].start.len + (key_span_is_single(spans[i]) ? 1 : spans[i].end.len);
     lease = xmalloc(size);
     *lease = (struct lease){.holder = h, .size = size, .n_spans = n};
     be64_put(lease->id, id);
@@ -219,7 +219,7 @@ uint64_t leases_add(struct lease_table *t, struct lease_holder *h, uint64_t id,
         *s = (struct lease_span){.lease = lease};
         s->node.key = copy_key(&at, spans[i].start);
         s->node.rank = ++t->last_rank;
-        if (spans[i].end.len == 0) { /* one key: up to its successor */
+        if (key_span_is_single(spans[i])) { /* the end shares the bytes of the start */
             *at++ = 0;
             s->end = bytes_of(s->node.key.ptr, s->node.key.len + 1);
         } else {

@@ -11,11 +11,11 @@
 
 #include "base/array.h"
 #include "base/ids.h"
+#include "base/key_span.h"
 #include "base/metrics.h"
 #include "timesvc/tt.h"
 #include "txn/cache/cache_protocol.h"
 #include "txn/core/keytree.h"
-#include "txn/core/readset.h"
 #include "txn/mutant.h"
 
 enum {
@@ -93,7 +93,7 @@ int64_t leases_extend(struct lease_holder *h, struct lease_clock clock, tstamp l
 /* Enters a lease on copies of the spans. One id may have several, from repeated requests. Returns
  * a number that tells this one from those. */
 uint64_t leases_add(struct lease_table *t, struct lease_holder *h, uint64_t id,
-                    const struct read_span *spans, size_t n);
+                    const struct key_span *spans, size_t n);
 /* Removes the lease that leases_add() returned `serial` for; with 0, all leases of the id. Returns
  * true if a writer may be waiting for that. */
 bool leases_remove(struct lease_table *t, struct lease_holder *h, uint64_t id, uint64_t serial);

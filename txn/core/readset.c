@@ -20,32 +20,32 @@ void readset_fini(struct readset *r)
     r->n = r->cap = 0;
 }
 
-void readset_add(struct readset *r, struct bytes start, struct bytes end)
+static void push(struct readset *r, struct key_span span)
 {
-    struct read_span *last = r->n > 0 ? &r->spans[r->n - 1] : NULL;
-
-    if (last != NULL && end.len > 0 && last->end.len > 0 && bytes_eq(last->end, start)) {
-        last->end = arena_copy(&r->mem, end);
-        return;
-    }
-    if (last != NULL && end.len > 0 && last->end.len > 0 && bytes_eq(last->start, end)) {
-        last->start = arena_copy(&r->mem, start);
-        return;
-    }
     if (r->n == r->cap) {
         r->cap = r->cap == 0 ? 8 : r->cap * 2;
         r->spans = xrealloc(r->spans, r->cap * sizeof *r->spans);
     }
-    r->spans[r->n++] = (struct read_span){arena_copy(&r->mem, start), arena_copy(&r->mem, end)};
+    r->spans[r->n++] = span;
 }
 
-/* Of equal starts the longest comes first: what it covers follows it. */
-static int by_start(const void *a, const void *b)
+void readset_add_key(struct readset *r, struct bytes key)
 {
-    const struct read_span *x = a, *y = b;
-    int c = bytes_cmp(x->start, y->start);
+    push(r, key_span_single(&r->mem, key));
+}
 
-    return c != 0 ? c : bytes_cmp(y->end, x->end);
+void readset_add(struct readset *r, struct key_span span)
+{
+    struct key_span *last = r->n > 0 ? &r->spans[r->n - 1] : NULL;
+    bool may_grow = last != NULL && !key_span_is_single(*last);
+
+    ASSERT(span.end.len > 0); /* requests cannot express a span without an end */
+    if (may_grow && bytes_eq(last->end, span.start))
+        last->end = arena_copy(&r->mem, span.end);
+    else if (may_grow && bytes_eq(last->start, span.end))
+        last->start = arena_copy(&r->mem, span.start);
+    else
+        push(r, key_span_copy(&r->mem, span));
 }
 
 void readset_unite(struct readset *r)
@@ -54,16 +54,14 @@ void readset_unite(struct readset *r)
 
     if (r->n < 2)
         return;
-    qsort(r->spans, r->n, sizeof *r->spans, by_start);
+    qsort(r->spans, r->n, sizeof *r->spans, key_span_order);
     for (size_t i = 1; i < r->n; i++) {
-        struct read_span *last = &r->spans[kept - 1], *next = &r->spans[i];
+        struct key_span *last = &r->spans[kept - 1], next = r->spans[i];
 
-        if (last->end.len == 0 ? !bytes_eq(last->start, next->start)
-                               : bytes_cmp(next->start, last->end) > 0 ||
-                                     (next->end.len == 0 && bytes_eq(next->start, last->end)))
-            r->spans[kept++] = *next;
-        else if (bytes_cmp(next->end, last->end) > 0)
-            last->end = next->end;
+        /* A single key does not extend a span: a scan may resume above such an end. */
+        if (key_span_is_single(next) ? !key_before_end(next.start, last->end)
+                                     : !key_span_absorb(last, next))
+            r->spans[kept++] = next;
     }
     r->n = kept;
 }

@@ -9,24 +9,21 @@
 #include <stdbool.h>
 
 #include "base/arena.h"
+#include "base/key_span.h"
 
 enum { READSET_MAX = 4096 }; /* stretches; who reads more locks from then on */
 
-struct read_span {
-    struct bytes start;
-    struct bytes end; /* excluded; empty: start is a key, and stands alone */
-};
-
 struct readset {
     struct arena mem;
-    struct read_span *spans; /* owned */
+    struct key_span *spans; /* owned */
     size_t n, cap;
 };
 
 void readset_init(struct readset *r);
 void readset_fini(struct readset *r); /* zeroed memory is fine */
 /* Copies. A stretch that adjoins the last one, as the slices of a scan do, makes that one longer. */
-void readset_add(struct readset *r, struct bytes start, struct bytes end);
+void readset_add(struct readset *r, struct key_span span);
+void readset_add_key(struct readset *r, struct bytes key);
 /* In order of key, and one of those that overlap or touch. */
 void readset_unite(struct readset *r);
 

@@ -295,7 +295,7 @@ static size_t take_slices(struct entry *const *entries, const struct answer *a)
 static enum status fetch_spans(struct txn *t, struct entry *const *entries, size_t n, size_t *out_n,
                                struct err *err)
 {
-    struct read_span spans[REQUEST_SPANS_MAX];
+    struct key_span spans[REQUEST_SPANS_MAX];
     uint64_t limit = entries[0]->kind.limit;
     struct op op;
     enum status st = ST_OK;
@@ -305,7 +305,7 @@ static enum status fetch_spans(struct txn *t, struct entry *const *entries, size
     op.rq.spans = spans;
     op.rq.n_spans = n < REQUEST_SPANS_MAX ? n : REQUEST_SPANS_MAX;
     for (size_t i = 0; i < op.rq.n_spans; i++)
-        spans[i] = (struct read_span){entries[i]->node.key, entries[i]->end};
+        spans[i] = (struct key_span){entries[i]->node.key, entries[i]->end};
     TRY(txn_op_run(t, &op, err));
     *out_n = take_slices(entries, &op.a);
     ASSERT(*out_n > 0 && *out_n <= op.rq.n_spans);

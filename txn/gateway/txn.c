@@ -515,8 +515,7 @@ bool txn_replica_read_is_valid(const struct txn *t, struct group *g, uint64_t ep
     const struct tablet_range *range = tablet_range(group_tablet(g));
 
     /* The replica may have lost keys between the caller's lookup and its taking the epoch. */
-    if (!range_holds(range, start) ||
-        (range->end.len != 0 && (end.len == 0 || bytes_cmp(end, range->end) > 0)))
+    if (!range_holds(range, start) || key_end_below(range->end, end))
         return false;
     return (TXN_MUTATED(&t->s->o, horizon_not_looked_at) ||
             group_keeps(g, t->read_ts, start, end)) &&
@@ -652,7 +651,7 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
         *out_ts = ts;
     if (mode == 0 && (lock == TXN_LOCK_PLAIN || t->records_reads) &&
         (st == ST_OK || st == ST_NOTFOUND)) {
-        enum status noted = txn_note_read(t, key, bytes_of(NULL, 0), err);
+        enum status noted = txn_note_key(t, key, err);
 
         st = noted != ST_OK ? noted : st;
     }

@@ -103,7 +103,7 @@ static enum status gets_committed(struct txn *t, struct mvcc_item *items, size_t
     bool notes = way.mode == 0 && (!way.loose || t->records_reads);
 
     for (size_t i = 0; notes && st == ST_OK && i < *out_n; i++)
-        st = txn_note_read(t, items[i].key, bytes_of(NULL, 0), err);
+        st = txn_note_key(t, items[i].key, err);
     return st;
 }
 

@@ -193,19 +193,39 @@ enum status txn_lock_unchanged(struct txn *t, struct bytes start, struct bytes e
 
     ASSERT(t->read_ts != 0);
     readset_init(&span);
-    readset_add(&span, start, end);
+    readset_add(&span, (struct key_span){start, end});
     return validate_reads(t, &span, err);
 }
 
-enum status txn_note_read(struct txn *t, struct bytes start, struct bytes end, struct err *err)
+static bool notes_reads(struct txn *t)
 {
     if (!t->records_reads && (!t->lockless || t->isolation != TXN_SERIALIZABLE))
-        return ST_OK;
+        return false;
     if (t->reads.spans == NULL)
         readset_init(&t->reads);
-    readset_add(&t->reads, start, end);
+    return true;
+}
+
+static enum status limit_reads(struct txn *t, struct err *err)
+{
     if (t->reads.n < READSET_MAX)
         return ST_OK;
     t->records_reads = false;
     return txn_validate(t, err);
+}
+
+enum status txn_note_key(struct txn *t, struct bytes key, struct err *err)
+{
+    if (!notes_reads(t))
+        return ST_OK;
+    readset_add_key(&t->reads, key);
+    return limit_reads(t, err);
+}
+
+enum status txn_note_read(struct txn *t, struct key_span span, struct err *err)
+{
+    if (!notes_reads(t))
+        return ST_OK;
+    readset_add(&t->reads, span);
+    return limit_reads(t, err);
 }

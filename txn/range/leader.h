@@ -225,7 +225,7 @@ enum status leader_locked_scan(struct leader *l, struct leader_ref *ref,
 
 /* What the transaction has read at t, without locks, by key (readset.h): locks it, and looks whether it is unchanged. ST_ABORT: it is not. *out_n stretches are
  * dealt with; of the next one what lies below *out_resume is, unless that is empty. */
-enum status leader_validate(struct leader *l, struct leader_ref *ref, const struct read_span *spans,
+enum status leader_validate(struct leader *l, struct leader_ref *ref, const struct key_span *spans,
                             size_t n, tstamp t, struct leader_wait *w, struct arena *mem,
                             size_t *out_n, struct bytes *out_resume, struct err *err) MRD_CHECKED;
 

@@ -300,7 +300,7 @@ tstamp leader_promised_locked(struct leader *l);
 enum status leader_covers(struct leader *l, uint64_t term, tstamp t, struct err *err) MRD_CHECKED;
 /* Finds the timestamp of the newest version in the first slice of s. *out_resume is the start of
  * the next slice, or empty. */
-enum status leader_newest_in(struct leader *l, const struct read_span *s, struct arena *mem,
+enum status leader_newest_in(struct leader *l, const struct key_span *s, struct arena *mem,
                              tstamp *out, struct bytes *out_resume, struct err *err) MRD_CHECKED;
 
 /* leader_commit.c */

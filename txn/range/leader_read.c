@@ -279,9 +279,7 @@ static enum status cut_scan(const struct leader *l, const struct leader_scan *sc
                             struct leader_scan *out, struct leader_wait *w, struct err *err)
 {
     const struct tablet_range *r = leader_range(l);
-    bool here = scan->reverse
-                    ? r->end.len == 0 || (scan->end.len != 0 && bytes_cmp(scan->end, r->end) <= 0)
-                    : range_holds(r, scan->start);
+    bool here = scan->reverse ? !key_end_below(r->end, scan->end) : range_holds(r, scan->start);
 
     *out = *scan;
     if (!here || !range_cut(r, &out->start, &out->end))
@@ -431,15 +429,16 @@ static enum status changed(struct err *err)
 }
 
 /* A write that is pending above t will be a change, unless it comes to nothing; one at or below t has surely been read. */
-static bool is_pending(struct leader *l, const struct read_span *s)
+static bool is_pending(struct leader *l, const struct key_span *s)
 {
     if (TXN_MUTATED(&l->o, validated_beside_pending))
         return false;
-    return s->end.len == 0 ? readmark_blocked(l->marks, s->start, TSTAMP_MAX, NULL)
-                           : readmark_blocked_range(l->marks, s->start, s->end, TSTAMP_MAX, NULL);
+    return key_span_is_single(*s)
+               ? readmark_blocked(l->marks, s->start, TSTAMP_MAX, NULL)
+               : readmark_blocked_range(l->marks, s->start, s->end, TSTAMP_MAX, NULL);
 }
 
-enum status leader_newest_in(struct leader *l, const struct read_span *s, struct arena *mem,
+enum status leader_newest_in(struct leader *l, const struct key_span *s, struct arena *mem,
                              tstamp *out, struct bytes *out_resume, struct err *err)
 {
     struct mvcc_slice slice = {.start = s->start,
@@ -456,7 +455,7 @@ enum status leader_newest_in(struct leader *l, const struct read_span *s, struct
     enum status st;
 
     *out_resume = bytes_of(NULL, 0);
-    if (s->end.len == 0) {
+    if (key_span_is_single(*s)) {
         TRY(tablet_expose_key(tablet_of(l), exposed, s->start, err));
         st = mvcc_get(l->o.engine, s->start, TSTAMP_MAX, mem, &value, &ts, &seen, err);
         st = st == ST_NOTFOUND ? ST_OK : st;
@@ -473,11 +472,11 @@ out:
 
 /* As far as the tablet goes. */
 static enum status validate_one(struct leader *l, struct leader_ref *ref,
-                                const struct read_span *span, tstamp t, struct leader_wait *w,
+                                const struct key_span *span, tstamp t, struct leader_wait *w,
                                 struct arena *mem, struct bytes *out_resume, struct err *err)
 {
-    bool point = span->end.len == 0;
-    struct read_span s = *span;
+    bool point = key_span_is_single(*span);
+    struct key_span s = *span;
     tstamp newest;
     enum status st = ST_OK;
 
@@ -495,13 +494,13 @@ static enum status validate_one(struct leader *l, struct leader_ref *ref,
     TRY(leader_newest_in(l, &s, mem, &newest, out_resume, err));
     if (newest > t && !TXN_MUTATED(&l->o, validated_without_look))
         return changed(err);
-    if (out_resume->len == 0 && !point && !bytes_eq(s.end, span->end))
+    if (out_resume->len == 0 && !bytes_eq(s.end, span->end))
         *out_resume = arena_copy(mem, s.end);
 out:
     return st;
 }
 
-enum status leader_validate(struct leader *l, struct leader_ref *ref, const struct read_span *spans,
+enum status leader_validate(struct leader *l, struct leader_ref *ref, const struct key_span *spans,
                             size_t n, tstamp t, struct leader_wait *w, struct arena *mem,
                             size_t *out_n, struct bytes *out_resume, struct err *err)
 {
@@ -519,8 +518,7 @@ enum status leader_validate(struct leader *l, struct leader_ref *ref, const stru
     }
     TRY(leader_stands(l, ref, err));
     for (size_t k = 0; k < i; k++) /* what was deleted since may be forgotten */
-        if (!group_keeps(l->o.group, t, spans[k].start,
-                         spans[k].end.len == 0 ? spans[k].start : spans[k].end))
+        if (!group_keeps(l->o.group, t, spans[k].start, spans[k].end))
             return changed(err);
     *out_n = out_resume->len > 0 ? i - 1 : i;
 out:

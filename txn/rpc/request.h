@@ -41,7 +41,7 @@ struct request {
     size_t n_items;
     bool visible; /* GETS with a lock: only what is there at t is locked, and found */
     enum txn_patience_for_locks wait; /* of these */
-    struct read_span *spans;          /* VALIDATE, SCANS */
+    struct key_span *spans;           /* VALIDATE, SCANS */
     size_t n_spans;
     struct leader_commit commit; /* COMMIT, PREPARE; OUTCOME: its id; INTENTS: its writes */
     uint32_t number;             /* INTENTS */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/key_span.h"
 #include "storage/store.h"
 
 void routes_init(struct routes *r, struct store *s, node_id self)
@@ -29,9 +30,7 @@ bool route_covers(const struct tablet_range *r, struct bytes key, bool below)
 {
     if (!below)
         return range_holds(r, key);
-    if (key.len == 0)
-        return r->end.len == 0;
-    return bytes_cmp(r->start, key) < 0 && (r->end.len == 0 || bytes_cmp(key, r->end) <= 0);
+    return key_before_end(r->start, key) && !key_end_below(r->end, key);
 }
 
 static struct route with_bytes(const struct route *found, struct arena *mem)
@@ -98,12 +97,6 @@ struct route routes_find(struct routes *r, struct bytes key, bool below, struct 
     return out;
 }
 
-static bool overlap(const struct tablet_range *a, const struct tablet_range *b)
-{
-    return (a->end.len == 0 || bytes_cmp(b->start, a->end) < 0) &&
-           (b->end.len == 0 || bytes_cmp(a->start, b->end) < 0);
-}
-
 static struct route *copy_of(const struct route *hint)
 {
     struct route *own = xmalloc(sizeof *own + hint->range.start.len + hint->range.end.len);
@@ -119,11 +112,11 @@ static bool make_room(struct routes *r, const struct route *hint)
     size_t kept = 0;
 
     for (size_t i = 0; i < r->n; i++)
-        if (overlap(&r->known[i]->range, &hint->range) &&
+        if (key_span_overlaps(KEY_SPAN_OF(&r->known[i]->range), KEY_SPAN_OF(&hint->range)) &&
             r->known[i]->range.generation > hint->range.generation)
             return false;
     for (size_t i = 0; i < r->n; i++) {
-        if (overlap(&r->known[i]->range, &hint->range))
+        if (key_span_overlaps(KEY_SPAN_OF(&r->known[i]->range), KEY_SPAN_OF(&hint->range)))
             free(r->known[i]);
         else
             r->known[kept++] = r->known[i];

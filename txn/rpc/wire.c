@@ -297,21 +297,23 @@ static bool get_items(struct rd *rd, struct arena *mem, struct request *rq)
     return true;
 }
 
+/* A single key is sent without its end, except to be scanned. No span is unbounded. */
 static void put_spans(struct buf *b, const struct request *rq)
 {
     buf_put_varint(b, rq->n_spans);
     for (size_t i = 0; i < rq->n_spans; i++) {
-        buf_put_bytes(b, rq->spans[i].start);
-        buf_put_bytes(b, rq->spans[i].end);
+        struct key_span s = rq->spans[i];
+
+        if (rq->kind != REQUEST_SCANS && key_span_is_single(s) && key_is_good(s.start))
+            s.end.len = 0;
+        key_span_put(b, s);
     }
 }
 
-static bool span_is_good(const struct read_span *s)
+static bool span_is_good(struct key_span s)
 {
-    return s->end.len == 0 ? key_is_good(s->start)
-                           : s->start.len <= TXN_KEY_MAX + MVCC_SUFFIX &&
-                                 s->end.len <= TXN_KEY_MAX + MVCC_SUFFIX && s->end.ptr[0] != 0 &&
-                                 bytes_cmp(s->start, s->end) < 0;
+    return s.start.len <= TXN_KEY_MAX + MVCC_SUFFIX && s.end.len <= TXN_KEY_MAX + MVCC_SUFFIX &&
+           s.end.ptr[0] != 0 && !key_span_is_empty(s);
 }
 
 static bool get_spans(struct rd *rd, struct arena *mem, struct request *rq)
@@ -323,12 +325,13 @@ static bool get_spans(struct rd *rd, struct arena *mem, struct request *rq)
     rq->spans = arena_zalloc(mem, (size_t)n * sizeof *rq->spans);
     rq->n_spans = (size_t)n;
     for (size_t i = 0; i < rq->n_spans; i++) {
-        rq->spans[i].start = rd_bytes(rd);
-        rq->spans[i].end = rd_bytes(rd);
-        if (rd->bad || !span_is_good(&rq->spans[i]) ||
-            (rq->kind == REQUEST_SCANS &&
-             (rq->spans[i].end.len == 0 || !key_is_good(rq->spans[i].start))))
+        struct key_span s = key_span_read(rd);
+        bool is_key = s.end.len == 0;
+
+        if (rd->bad || !(is_key ? key_is_good(s.start) : span_is_good(s)) ||
+            (rq->kind == REQUEST_SCANS && (is_key || !key_is_good(s.start))))
             return false;
+        rq->spans[i] = is_key ? key_span_single(mem, s.start) : s;
     }
     return true;
 }
@@ -749,8 +752,7 @@ static void put_where(struct buf *b, const struct route *where)
 {
     buf_put_u64(b, where->group);
     buf_put_u32(b, where->leader);
-    buf_put_bytes(b, where->range.start);
-    buf_put_bytes(b, where->range.end);
+    key_span_put(b, KEY_SPAN_OF(&where->range));
     buf_put_u64(b, where->range.generation);
 }
 
@@ -767,8 +769,7 @@ static void put_tablet(struct buf *b, const struct txn_tablet *t)
 {
     buf_put_u64(b, t->group);
     buf_put_u32(b, t->leader);
-    buf_put_bytes(b, t->start);
-    buf_put_bytes(b, t->end);
+    key_span_put(b, KEY_SPAN_OF(t));
     buf_put_u64(b, t->generation);
     buf_put_u8(b, t->stays);
     buf_put_u8(b, t->measured);

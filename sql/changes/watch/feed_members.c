@@ -95,15 +95,15 @@ static bool is_covered(const struct feed *f, struct bytes prefix)
     while (low < high) { /* finds the first span that starts after the prefix */
         size_t middle = low + (high - low) / 2;
 
-        if (bytes_cmp(buf_bytes(&f->spans.items[middle].start), prefix) <= 0)
+        if (bytes_cmp(f->spans.items[middle].start, prefix) <= 0)
             low = middle + 1;
         else
             high = middle;
     }
     if (low == 0)
         return false;
-    return bytes_cmp(prefix, buf_bytes(&f->spans.items[low - 1].end)) < 0 &&
-           !bytes_starts(buf_bytes(&f->spans.items[low - 1].end), prefix);
+    return bytes_cmp(prefix, f->spans.items[low - 1].end) < 0 &&
+           !bytes_starts(f->spans.items[low - 1].end, prefix);
 }
 
 bool feed_admit(struct feed *f)
@@ -130,10 +130,7 @@ bool feed_admit(struct feed *f)
 
 void feed_forget_spans(struct feed *f)
 {
-    for (size_t i = 0; i < f->spans.n; i++) {
-        buf_fini(&f->spans.items[i].start);
-        buf_fini(&f->spans.items[i].end);
-    }
+    arena_fini(&f->spans_mem);
     ARRAY_FINI(&f->spans);
     catalog_unref(f->catalog);
     f->catalog = NULL;
@@ -143,16 +140,18 @@ void feed_forget_spans(struct feed *f)
 static void cover(struct feed *f, struct bytes prefix)
 {
     struct key_span *last = f->spans.n == 0 ? NULL : &f->spans.items[f->spans.n - 1];
+    struct buf end = {0};
 
-    if (last != NULL && bytes_cmp(prefix, buf_bytes(&last->end)) < 0)
+    if (last != NULL && bytes_cmp(prefix, last->end) < 0)
         return; /* it lies within a shorter prefix */
-    if (last == NULL || !change_keys_share_tablet(f->hub->space, buf_bytes(&last->end), prefix)) {
+    if (last == NULL || !change_keys_share_tablet(f->hub->space, last->end, prefix)) {
         last = ARRAY_PUSH(&f->spans);
-        *last = (struct key_span){0};
-        buf_assign(&last->start, prefix);
+        last->start = arena_copy(&f->spans_mem, prefix);
     }
-    buf_assign(&last->end, prefix);
-    (void)key_prefix_end(&last->end); /* it begins with an id, so it has an end */
+    buf_assign(&end, prefix);
+    (void)key_prefix_end(&end); /* it begins with an id, so it has an end */
+    last->end = arena_copy(&f->spans_mem, buf_bytes(&end));
+    buf_fini(&end);
 }
 
 void feed_add_spans(void *feed, struct catalog *c, struct change_reader *r)
@@ -178,8 +177,7 @@ void feed_add_spans(void *feed, struct catalog *c, struct change_reader *r)
         cover(f, node->key);
     change_reader_attach(r, f->hub->waiter);
     for (size_t i = 0; i < f->spans.n; i++)
-        change_reader_add(r, buf_bytes(&f->spans.items[i].start),
-                          buf_bytes(&f->spans.items[i].end));
+        change_reader_add(r, f->spans.items[i].start, f->spans.items[i].end);
 }
 
 /* Matching. */

@@ -9,6 +9,7 @@
 #include <pthread.h>
 
 #include "base/array.h"
+#include "base/key_span.h"
 #include "sql/changes/stream/stream.h"
 #include "sql/changes/watch/subscriber.h"
 #include "txn/changes/change_waiter.h"
@@ -91,10 +92,6 @@ struct feed_event {
     struct stream_event change;
 };
 
-struct key_span {
-    struct buf start, end;
-};
-
 /* One reader of a root table or of the notifications, and the watchers that it serves. */
 struct feed {
     struct watch_hub *hub;
@@ -108,9 +105,8 @@ struct feed {
     struct stream *stream;        /* NULL for notifications */
     struct change_reader *reader; /* the stream's, if there is one */
     struct catalog *catalog;      /* a reference: it gave the prefixes */
-    struct {
-        ARRAY_OF(struct key_span)
-    } spans; /* ascending */
+    struct key_spans spans;       /* ascending */
+    struct arena spans_mem;
 
     tstamp resolved; /* the members were given all transactions through it */
     tstamp through;  /* the end of the current round; 0 between rounds */

@@ -26,8 +26,8 @@ static void collect(struct size_meter *m, const struct table *t, size_t first, s
 
         row_put_range(&low, &high, t, &t->indexes[i]);
         if (!catalog_is_temp(t->id))
-            *ARRAY_PUSH(io) = (struct key_span){arena_copy(&io->mem, buf_bytes(&low)),
-                                                arena_copy(&io->mem, buf_bytes(&high))};
+            *ARRAY_PUSH(io) =
+                key_span_copy(&io->mem, (struct key_span){buf_bytes(&low), buf_bytes(&high)});
         else if (m->local != NULL)
             txn_local_each(m->local, buf_bytes(&low), buf_bytes(&high), add_value, m);
         buf_fini(&low);
@@ -35,17 +35,12 @@ static void collect(struct size_meter *m, const struct table *t, size_t first, s
     }
 }
 
-static int by_start(const void *a, const void *b)
-{
-    return bytes_cmp(((const struct key_span *)a)->start, ((const struct key_span *)b)->start);
-}
-
 static enum status measure_and_free(struct size_meter *m, struct spans *spans, struct err *err)
 {
     enum status st = ST_OK;
 
     if (spans->n > 0) {
-        qsort(spans->items, spans->n, sizeof *spans->items, by_start);
+        qsort(spans->items, spans->n, sizeof *spans->items, key_span_order);
         st = txn_span_size(m->space, spans->items, spans->n, &m->how, &m->bytes, err);
     }
     ARRAY_FINI(spans);

@@ -116,8 +116,8 @@ static void log_from_before_a_split_keeps_its_tablet_inside_until_it_is_cut(void
         v.t.n_tablets = v.t.n_replicas = v.n_wanted = 2;
         v.wanted = wanted;
         assert_int_equal(view_old_logs(&v, &keys), old);
-        assert_int_equal(
-            view_forbids(&v, 1, (struct pinned_range){.end = wanted[0].end}, 2) != NULL, old);
+        assert_int_equal(view_forbids(&v, 1, (struct key_span){.end = wanted[0].end}, 2) != NULL,
+                         old);
         view_plan(&v, 0);
         assert_int_equal(layout_find(&view_tablet(&v, 1)->is.now, 0) != NULL, old);
         assert_int_equal(view_blocked(&v, why, sizeof why), old);
@@ -127,7 +127,7 @@ static void log_from_before_a_split_keeps_its_tablet_inside_until_it_is_cut(void
 
 static void new_node_gets_its_share_of_what_nobody_has_placed(void **state)
 {
-    struct pinned_range pins[] = {{bytes_str("b"), bytes_str("d")}, {bytes_str("g"), {0}}};
+    struct key_span pins[] = {{bytes_str("b"), bytes_str("d")}, {bytes_str("g"), {0}}};
     struct view v;
 
     (void)state;

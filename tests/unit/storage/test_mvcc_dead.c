@@ -62,7 +62,7 @@ static void put_rows(struct world *w, const char *prefix, int n, tstamp ts)
 static void note(struct world *w, const char *start, const char *end, tstamp ts, bool dead)
 {
     struct buf key = {0}, value = {0};
-    struct dead_range r;
+    struct key_span r;
     tstamp since;
     struct bytes v;
 
@@ -76,7 +76,7 @@ static void note(struct world *w, const char *start, const char *end, tstamp ts,
     buf_fini(&value);
 }
 
-static enum status load_at(struct world *w, tstamp t, struct dead_range **out, size_t *out_n)
+static enum status load_at(struct world *w, tstamp t, struct key_span **out, size_t *out_n)
 {
     struct horizons *h = horizons_of(t);
     enum status st = dead_load(w->e, NULL, h, &w->mem, out, out_n, NULL);
@@ -87,7 +87,7 @@ static enum status load_at(struct world *w, tstamp t, struct dead_range **out, s
 
 static void check_ranges(struct world *w, tstamp t, const char *want)
 {
-    struct dead_range *r;
+    struct key_span *r;
     char text[200] = "";
     size_t n, at = 0;
 
@@ -144,7 +144,7 @@ static void dead_ranges_are_joined_and_known_from_their_time_on(void **state)
 static void dead_ranges_beyond_one_cursor_are_all_found(void **state)
 {
     struct world *w = *state;
-    struct dead_range *r;
+    struct key_span *r;
     size_t n;
 
     for (int i = 0; i < 3000; i++)

@@ -19,12 +19,6 @@ static struct bytes place(uint8_t *room, unsigned twice)
     return bytes_of(room, 1 + twice % 2);
 }
 
-static bool holds(const struct read_span *s, struct bytes key)
-{
-    return s->end.len == 0 ? bytes_eq(s->start, key)
-                           : bytes_cmp(s->start, key) <= 0 && bytes_cmp(key, s->end) < 0;
-}
-
 static void united_spans_hold_what_was_added(void **state)
 {
     struct rng r;
@@ -42,11 +36,11 @@ static void united_spans_hold_what_was_added(void **state)
             unsigned high = low + 1 + (unsigned)rng_below(&r, 2 * PLACES - 1 - low);
 
             if (rng_chance(&r, 0.5)) {
-                readset_add(&set, place(a, low - low % 2), bytes_of(NULL, 0));
+                readset_add_key(&set, place(a, low - low % 2));
                 wanted[low / 2] = true;
                 continue;
             }
-            readset_add(&set, place(a, low), place(b, high));
+            readset_add(&set, (struct key_span){place(a, low), place(b, high)});
             for (unsigned k = 0; k < PLACES; k++)
                 wanted[k] |= 2 * k >= low && 2 * k < high;
         }
@@ -55,7 +49,7 @@ static void united_spans_hold_what_was_added(void **state)
             unsigned times = 0;
 
             for (size_t i = 0; i < set.n; i++)
-                times += holds(&set.spans[i], place(a, 2 * k));
+                times += key_span_contains(set.spans[i], place(a, 2 * k));
             assert_int_equal(times, wanted[k]);
         }
         for (size_t i = 1; i < set.n; i++)
