@@ -32,7 +32,7 @@ static const struct err *count_failures(const struct export_failures *failures, 
     for (size_t i = 0; i < failures->n; i++) {
         const struct export_failure *f = &failures->items[i];
 
-        if (f->node == node && f->permanent && backup_span_holds(f->span, key))
+        if (f->node == node && f->permanent && key_span_contains(f->span, key))
             return f->err;
         *out_n += f->node == node;
     }
@@ -51,7 +51,7 @@ static const struct exported_span *exported_at(const struct backup_assignment *a
         else
             high = middle;
     }
-    return low > 0 && backup_span_holds(a->exported[low - 1].span, key) ? &a->exported[low - 1]
+    return low > 0 && key_span_contains(a->exported[low - 1].span, key) ? &a->exported[low - 1]
                                                                         : NULL;
 }
 
@@ -116,7 +116,7 @@ static struct bytes next_replica_start(const struct backup_survey *survey, struc
         while (k < node->n_replicas && bytes_cmp(node->replicas[k].span.start, key) <= 0)
             k++;
         if (k < node->n_replicas)
-            next = backup_lower_end(node->replicas[k].span.start, next);
+            next = key_end_min(node->replicas[k].span.start, next);
     }
     return next;
 }
@@ -131,11 +131,11 @@ static enum status assign_first(const struct backup_assignment *a, struct work_s
     enum status st = choose(a, &part, queues, exported != NULL ? exported->node : 0, &chosen, err);
 
     if (exported != NULL)
-        part.span.end = backup_lower_end(exported->span.end, part.span.end);
-    part.span.end = backup_lower_end(st == ST_OK ? chosen.replica->span.end
-                                                 : next_replica_start(a->survey, part.span.start),
-                                     part.span.end);
-    ASSERT(backup_before_end(part.span.start, part.span.end));
+        part.span.end = key_end_min(exported->span.end, part.span.end);
+    part.span.end = key_end_min(st == ST_OK ? chosen.replica->span.end
+                                            : next_replica_start(a->survey, part.span.start),
+                                part.span.end);
+    ASSERT(!key_span_is_empty(part.span));
     if (st == ST_OK)
         *ARRAY_PUSH(&queues[chosen.index]) = part;
     *out_last = bytes_eq(part.span.end, io_work->span.end);

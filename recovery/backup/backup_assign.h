@@ -12,7 +12,7 @@
 /* A node could not do a span. */
 struct export_failure {
     node_id node;
-    struct backup_span span;
+    struct key_span span;
     bool permanent; /* its history is gone, or it cannot write to the destination */
     const struct err *err;
 };
@@ -22,7 +22,7 @@ struct export_failures {
 };
 
 struct exported_span {
-    struct backup_span span;
+    struct key_span span;
     node_id node;
 };
 

@@ -48,22 +48,19 @@ void backup_export_encode(struct buf *out, const struct backup_export_request *r
     buf_put_u64(out, (uint64_t)request->to);
     buf_put_u8(out, request->urgent);
     buf_put_varint(out, request->n_spans);
-    for (size_t i = 0; i < request->n_spans; i++) {
-        buf_put_bytes(out, request->spans[i].start);
-        buf_put_bytes(out, request->spans[i].end);
-    }
+    for (size_t i = 0; i < request->n_spans; i++)
+        key_span_put(out, request->spans[i]);
 }
 
-static bool follows(struct backup_span span, const struct backup_span *previous)
+static bool follows(struct key_span span, const struct key_span *previous)
 {
-    return backup_before_end(span.start, span.end) &&
-           (span.start.len == 0 || span.start.ptr[0] != 0x00) &&
-           (previous == NULL || !backup_before_end(span.start, previous->end));
+    return !key_span_is_empty(span) && (span.start.len == 0 || span.start.ptr[0] != 0x00) &&
+           (previous == NULL || !key_before_end(span.start, previous->end));
 }
 
 static bool decode_request(struct rd *in, struct arena *mem, struct backup_export_request *out)
 {
-    struct backup_span *spans;
+    struct key_span *spans;
 
     out->destination = backups_read_text(in, mem);
     out->cluster_id = backups_read_text(in, mem);
@@ -76,8 +73,7 @@ static bool decode_request(struct rd *in, struct arena *mem, struct backup_expor
         return false;
     out->spans = spans = arena_alloc(mem, out->n_spans * sizeof *spans);
     for (size_t i = 0; i < out->n_spans; i++) {
-        spans[i].start = rd_bytes(in);
-        spans[i].end = rd_bytes(in);
+        spans[i] = key_span_read(in);
         if (!follows(spans[i], i == 0 ? NULL : &spans[i - 1]))
             return false;
     }
@@ -152,9 +148,9 @@ static bool has_enough(const struct exporter *x)
 /* Declares the keys from `start` up to x->reached as done. */
 static void cover(struct exporter *x, struct bytes start, struct mvcc_digest sum)
 {
-    struct backup_span span = {start, arena_copy(&x->mem, buf_bytes(&x->reached))};
+    struct key_span span = {start, arena_copy(&x->mem, buf_bytes(&x->reached))};
 
-    ASSERT(backup_before_end(span.start, span.end));
+    ASSERT(!key_span_is_empty(span));
     if (x->writer != NULL)
         backup_writer_cover(x->writer, span);
     else
@@ -162,7 +158,7 @@ static void cover(struct exporter *x, struct bytes start, struct mvcc_digest sum
             (struct backup_digest){span, sum, x->request.region, x->b->o.node};
 }
 
-static struct replica_export *open_span(struct exporter *x, struct backup_span span)
+static struct replica_export *open_span(struct exporter *x, struct key_span span)
 {
     size_t bytes = x->b->o.bytes_per_s / SLICES_PER_S;
     struct mvcc_export what = {.from = x->request.from,
@@ -181,7 +177,7 @@ static struct replica_export *open_span(struct exporter *x, struct backup_span s
 
 /* Exports as much of the span as the request has room for. What was done is covered also after an
  * error. */
-static enum status export_span(struct exporter *x, struct backup_span span, struct err *err)
+static enum status export_span(struct exporter *x, struct key_span span, struct err *err)
 {
     struct replica_export *source = open_span(x, span);
     struct mvcc_digest checked = {0};

@@ -18,9 +18,9 @@ enum {
 struct backup_export_request {
     enum backup_request kind; /* EXPORT or DIGEST */
     const char *destination, *cluster_id;
-    const char *region;              /* of the destination's entry */
-    tstamp from, to;                 /* as in struct mvcc_export */
-    const struct backup_span *spans; /* ascending and disjoint */
+    const char *region;           /* of the destination's entry */
+    tstamp from, to;              /* as in struct mvcc_export */
+    const struct key_span *spans; /* ascending and disjoint */
     size_t n_spans;
     bool urgent; /* it has the first claim on the node's rate, and runs at normal CPU priority */
 };

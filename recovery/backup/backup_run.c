@@ -34,7 +34,7 @@ struct backup_run {
     struct {
         ARRAY_OF(struct exported_span)
     } exporters;
-    struct backup_spans exported, digested;
+    struct key_spans exported, digested;
     uint64_t n_records;
     struct export_failures failures;
     bool published;
@@ -219,7 +219,7 @@ static void send_next(struct round *r, size_t i)
                                             .from = r->kind == BACKUP_REQUEST_EXPORT ? o->from : 0,
                                             .to = o->to,
                                             .urgent = o->urgent};
-    struct backup_spans spans = {0};
+    struct key_spans spans = {0};
     struct buf message = {0};
     size_t key_bytes = 0;
 
@@ -242,8 +242,7 @@ static void send_next(struct round *r, size_t i)
     ARRAY_FINI(&spans);
 }
 
-static void note_failure(struct round *r, node_id node, struct backup_span span,
-                         const struct err *why)
+static void note_failure(struct round *r, node_id node, struct key_span span, const struct err *why)
 {
     struct backup_run *run = r->run;
     struct err *copy = arena_alloc(&run->mem, sizeof *copy);
@@ -251,7 +250,7 @@ static void note_failure(struct round *r, node_id node, struct backup_span span,
     *r->problem = *copy = *why;
     *ARRAY_PUSH(&run->failures) = (struct export_failure){
         .node = node,
-        .span = {arena_copy(&run->mem, span.start), arena_copy(&run->mem, span.end)},
+        .span = key_span_copy(&run->mem, span),
         .permanent = backups_fail_if_unreachable(why->st, copy) == ST_REJECT,
         .err = copy};
     log_event(run->b->o.log, LOG_DEBUG, "backup.export_failed", "error=\"%s\"", why->msg);
@@ -268,7 +267,7 @@ static enum status take_reply(struct round *r, size_t i, const struct backup_rep
     enum status st = ST_OK;
 
     if (reply->st != ST_OK) {
-        note_failure(r, reply->node, (struct backup_span){0}, &reply->err);
+        note_failure(r, reply->node, (struct key_span){0}, &reply->err);
         share->next = queue->n;
         return ST_OK;
     }
@@ -284,7 +283,7 @@ static enum status take_reply(struct round *r, size_t i, const struct backup_rep
     share->next += done.n_complete;
     if (done.n_complete == share->n_sent)
         return ST_OK;
-    if (!backup_span_holds(queue->items[share->next].span, done.reached))
+    if (!key_span_contains(queue->items[share->next].span, done.reached))
         return backups_malformed("reply to an export request", err);
     queue->items[share->next].span.start = done.reached;
     if (done.st == ST_REJECT && queue->items[share->next].missing_region != NULL &&
@@ -385,7 +384,7 @@ out:
 
 /* Runs rounds until `done` covers the keys that were not dropped at or before live_at. */
 static enum status run_rounds(struct backup_run *run, enum backup_request kind, tstamp live_at,
-                              const struct backup_spans *done, struct err *err)
+                              const struct key_spans *done, struct err *err)
 {
     struct work_spans work = {0};
     struct err problem;

@@ -28,7 +28,7 @@ enum status backup_scope_refuse(const struct backup_scope *scope, const struct d
     bool dropped = false;
 
     for (size_t i = 0; i < scope->dead.n; i++)
-        dropped |= backup_span_holds(scope->dead.items[i].span, work->span.start);
+        dropped |= key_span_contains(scope->dead.items[i].span, work->span.start);
     (void)err_set(err, ST_REJECT,
                   dropped ? SQLSTATE_SNAPSHOT_TOO_OLD : SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "destination \"%s\" has no entry inside the residency of %s", destination_name(d),
@@ -40,7 +40,7 @@ enum status backup_scope_refuse(const struct backup_scope *scope, const struct d
 enum status backup_scope_require_entries(const struct backup_scope *scope,
                                          const struct destination *d, tstamp at, struct err *err)
 {
-    struct work_spans live = backup_scope_remaining(scope, at, &(struct backup_spans){0});
+    struct work_spans live = backup_scope_remaining(scope, at, &(struct key_spans){0});
     enum status st = ST_OK;
 
     for (size_t i = 0; st == ST_OK && i < live.n; i++) {
@@ -145,23 +145,16 @@ void backup_scope_fini(struct backup_scope *scope)
 
 /* What remains */
 
-static int by_start(const void *a, const void *b)
-{
-    const struct backup_span *x = a, *y = b;
-
-    return bytes_cmp(x->start, y->start);
-}
-
 /* Appends what the holes leave of `work`. *io_first is the first hole that may still matter. */
 static void add_around_holes(struct work_spans *out, struct work_span work,
-                             const struct backup_spans *holes, size_t *io_first)
+                             const struct key_spans *holes, size_t *io_first)
 {
     for (; *io_first < holes->n; ++*io_first) {
-        struct backup_span hole = holes->items[*io_first];
+        struct key_span hole = holes->items[*io_first];
 
-        if (!backup_before_end(hole.start, work.span.end))
+        if (!key_before_end(hole.start, work.span.end))
             break;
-        if (!backup_before_end(work.span.start, hole.end))
+        if (!key_before_end(work.span.start, hole.end))
             continue;
         if (bytes_cmp(work.span.start, hole.start) < 0) {
             struct work_span *before = ARRAY_PUSH(out);
@@ -169,7 +162,7 @@ static void add_around_holes(struct work_spans *out, struct work_span work,
             *before = work;
             before->span.end = hole.start;
         }
-        if (hole.end.len == 0 || !backup_before_end(hole.end, work.span.end))
+        if (!key_end_below(hole.end, work.span.end))
             return;
         work.span.start = hole.end;
     }
@@ -177,9 +170,9 @@ static void add_around_holes(struct work_spans *out, struct work_span work,
 }
 
 struct work_spans backup_scope_remaining(const struct backup_scope *scope, tstamp live_at,
-                                         const struct backup_spans *done)
+                                         const struct key_spans *done)
 {
-    struct backup_spans holes = {0};
+    struct key_spans holes = {0};
     struct work_spans left = {0};
     size_t first = 0;
 
@@ -190,7 +183,7 @@ struct work_spans backup_scope_remaining(const struct backup_scope *scope, tstam
             *ARRAY_PUSH(&holes) = scope->dead.items[i].span;
     }
     if (holes.n > 0)
-        qsort(holes.items, holes.n, sizeof *holes.items, by_start);
+        qsort(holes.items, holes.n, sizeof *holes.items, key_span_order);
     for (size_t i = 0; i < scope->all.n; i++)
         add_around_holes(&left, scope->all.items[i], &holes, &first);
     ARRAY_FINI(&holes);

@@ -15,7 +15,7 @@
 #define BACKUP_NO_ENTRY "no entry"
 
 struct work_span {
-    struct backup_span span;
+    struct key_span span;
     const char *region;                /* of the destination's entry; "" is the home entry */
     const struct policy_list *readers; /* the regions of the nodes that may read it; NULL: any */
     const char *object;                /* that has the residency */
@@ -25,10 +25,6 @@ struct work_span {
 /* Ascending and disjoint. */
 struct work_spans {
     ARRAY_OF(struct work_span)
-};
-
-struct backup_spans {
-    ARRAY_OF(struct backup_span)
 };
 
 struct backup_scope {
@@ -51,7 +47,7 @@ void backup_scope_fini(struct backup_scope *scope);
 /* Returns the keys that were not dropped at or before `live_at` and are not in `done`, whose spans
  * may be in any order and may overlap. */
 struct work_spans backup_scope_remaining(const struct backup_scope *scope, tstamp live_at,
-                                         const struct backup_spans *done);
+                                         const struct key_spans *done);
 
 /* The error for a span with BACKUP_NO_ENTRY that has versions: 55000, or 72000 if it has been
  * dropped, because a full backup then succeeds. */
@@ -61,11 +57,5 @@ enum status backup_scope_refuse(const struct backup_scope *scope, const struct d
 enum status backup_scope_require_entries(const struct backup_scope *scope,
                                          const struct destination *d, tstamp at,
                                          struct err *err) MRD_CHECKED;
-
-/* The lower of two ends of spans. */
-static inline struct bytes backup_lower_end(struct bytes a, struct bytes b)
-{
-    return a.len != 0 && backup_before_end(a, b) ? a : b;
-}
 
 #endif

@@ -107,8 +107,7 @@ static struct surveyed_replica read_replica(struct rd *in)
     struct surveyed_replica replica;
     uint8_t flags;
 
-    replica.span.start = rd_bytes(in);
-    replica.span.end = rd_bytes(in);
+    replica.span = key_span_read(in);
     flags = rd_u8(in);
     replica.leads = (flags & FLAG_LEADS) != 0;
     replica.alone = (flags & FLAG_ALONE) != 0;
@@ -195,7 +194,7 @@ const struct surveyed_replica *surveyed_replica_at(const struct surveyed_node *n
         else
             high = middle;
     }
-    if (low == 0 || !backup_span_holds(node->replicas[low - 1].span, key))
+    if (low == 0 || !key_span_contains(node->replicas[low - 1].span, key))
         return NULL;
     return &node->replicas[low - 1];
 }

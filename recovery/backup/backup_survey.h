@@ -10,7 +10,7 @@
 #include "recovery/backup/backups.h"
 
 struct surveyed_replica {
-    struct backup_span span;
+    struct key_span span;
     bool leads;
     bool alone; /* its tablet has no other replica */
 };

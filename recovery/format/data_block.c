@@ -64,8 +64,7 @@ enum status data_block_read(const struct stored_file *f, const struct backup_man
     if (st != ST_OK) {
         buf_assign(&end, c->blocks[i].last);
         buf_put_u8(&end, 0);
-        manifest_name_objects(m, &(struct backup_span){c->blocks[i].first, buf_bytes(&end)}, 1,
-                              err);
+        manifest_name_objects(m, &(struct key_span){c->blocks[i].first, buf_bytes(&end)}, 1, err);
         buf_fini(&end);
     }
     return st;

@@ -97,11 +97,11 @@ static void close_span(struct backup_writer *w)
     buf_put_bytes(&w->spans, buf_bytes(&w->open_end));
 }
 
-void backup_writer_cover(struct backup_writer *w, struct backup_span span)
+void backup_writer_cover(struct backup_writer *w, struct key_span span)
 {
     struct bytes end = buf_bytes(&w->open_end);
 
-    if (!backup_before_end(span.start, span.end))
+    if (key_span_is_empty(span))
         return;
     ASSERT(w->n_spans == 0 || bytes_cmp(buf_bytes(&w->open_start), span.start) <= 0);
     if (w->n_spans == 0 || (end.len > 0 && bytes_cmp(end, span.start) < 0)) {
@@ -109,7 +109,7 @@ void backup_writer_cover(struct backup_writer *w, struct backup_span span)
         w->n_spans++;
         buf_assign(&w->open_start, span.start);
         buf_assign(&w->open_end, span.end);
-    } else if (end.len > 0 && backup_before_end(end, span.end)) {
+    } else if (key_end_below(end, span.end)) {
         buf_assign(&w->open_end, span.end);
     }
 }
@@ -122,7 +122,7 @@ bool backup_writer_is_full(const struct backup_writer *w)
 
 static bool decode_spans(struct rd *in, size_t n, struct arena *mem, struct backup_file *file)
 {
-    struct backup_span *spans;
+    struct key_span *spans;
 
     if (n > rd_left(in) / 2)
         return false;
@@ -190,10 +190,8 @@ void backup_file_encode(struct buf *out, const struct backup_file *file)
     buf_put_varint(out, file->n_records);
     buf_put(out, file->sha256, sizeof file->sha256);
     buf_put_varint(out, file->n_spans);
-    for (size_t i = 0; i < file->n_spans; i++) {
-        buf_put_bytes(out, file->spans[i].start);
-        buf_put_bytes(out, file->spans[i].end);
-    }
+    for (size_t i = 0; i < file->n_spans; i++)
+        key_span_put(out, file->spans[i]);
 }
 
 static const char *decode_text(struct rd *in, struct arena *mem)

@@ -24,7 +24,7 @@ struct backup_file {
     const char *region; /* of the destination's entry that holds it; "" is the home entry */
     /* The keys that it accounts for, ascending and disjoint. Readers ignore records outside them.
      * The versions of one key may continue in another file, which then covers the key too. */
-    const struct backup_span *spans;
+    const struct key_span *spans;
     size_t n_spans;
     uint64_t size;      /* stored bytes */
     uint64_t raw_bytes; /* bytes of records before compression */
@@ -51,7 +51,7 @@ void backup_writer_add(struct backup_writer *w, const struct backup_record *reco
 /* Declares that all versions of the span's keys have been added. Their starts must not descend
  * (asserted); spans that touch are joined. Records that no span covers are harmless, so a caller
  * can add a slice first and cover it only once it knows that the slice was valid. */
-void backup_writer_cover(struct backup_writer *w, struct backup_span span);
+void backup_writer_cover(struct backup_writer *w, struct key_span span);
 /* True once the file should be finished, which the caller does before it adds another key. */
 bool backup_writer_is_full(const struct backup_writer *w);
 

@@ -11,6 +11,7 @@
 #ifndef MRD_RECOVERY_FORMAT_FOLDER_H
 #define MRD_RECOVERY_FORMAT_FOLDER_H
 
+#include "base/key_span.h"
 #include "recovery/destination/destination.h"
 
 enum {
@@ -26,11 +27,6 @@ struct backup_folder {
     const bool *cancel; /* as in struct destination_ref */
 };
 
-/* The keys in [start, end). An empty start is the first key; an empty end is above all keys. */
-struct backup_span {
-    struct bytes start, end;
-};
-
 /* One version of a key. */
 struct backup_record {
     struct bytes key;
@@ -38,21 +34,6 @@ struct backup_record {
     bool tombstone;
     struct bytes value; /* empty for a tombstone */
 };
-
-static inline bool backup_before_end(struct bytes key, struct bytes end)
-{
-    return end.len == 0 || bytes_cmp(key, end) < 0;
-}
-
-static inline bool backup_span_holds(struct backup_span s, struct bytes key)
-{
-    return bytes_cmp(key, s.start) >= 0 && backup_before_end(key, s.end);
-}
-
-static inline bool backup_spans_overlap(struct backup_span a, struct backup_span b)
-{
-    return backup_before_end(a.start, b.end) && backup_before_end(b.start, a.end);
-}
 
 /* Writes "2026-01-31 12:00:00.123456+00", with nine decimals if six would round. Returns out. */
 const char *backup_time_text(tstamp ts, char out[static BACKUP_TIME_TEXT]);

@@ -64,35 +64,11 @@ bool manifest_parse_name(const char *name, struct backup_entry *out)
     return out->from <= out->to && strlen(rest) == BACKUP_RANDOM_TEXT - 1;
 }
 
-static int by_start(const void *a, const void *b)
-{
-    const struct backup_span *x = a, *y = b;
-
-    return bytes_cmp(x->start, y->start);
-}
-
-size_t backup_spans_join(struct backup_span *spans, size_t n)
-{
-    size_t n_joined = 0;
-
-    if (n > 1)
-        qsort(spans, n, sizeof *spans, by_start);
-    for (size_t i = 0; i < n; i++) {
-        struct backup_span *last = n_joined > 0 ? &spans[n_joined - 1] : NULL;
-
-        if (last == NULL || (last->end.len > 0 && bytes_cmp(last->end, spans[i].start) < 0))
-            spans[n_joined++] = spans[i];
-        else if (last->end.len > 0 && backup_before_end(last->end, spans[i].end))
-            last->end = spans[i].end;
-    }
-    return n_joined;
-}
-
 bool manifest_covers_all_keys(const struct backup_manifest *m)
 {
     static const uint8_t first_key[] = {0x01}; /* smaller keys have no versions (mvcc.h) */
     tstamp left_out_until = m->kind == BACKUP_FULL ? m->to : m->from;
-    struct backup_span *spans;
+    struct key_span *spans;
     size_t n = m->n_dead;
     bool covers;
 
@@ -109,7 +85,7 @@ bool manifest_covers_all_keys(const struct backup_manifest *m)
     for (size_t i = 0; i < m->n_dead; i++)
         if (m->dead[i].ts <= left_out_until)
             spans[n++] = m->dead[i].span;
-    covers = backup_spans_join(spans, n) == 1 && spans[0].end.len == 0;
+    covers = key_spans_unite(spans, n) == 1 && spans[0].end.len == 0;
     free(spans);
     return covers;
 }
@@ -255,7 +231,7 @@ const char *backup_manifest_property(const struct backup_manifest *m, const char
     return NULL;
 }
 
-void manifest_name_objects(const struct backup_manifest *m, const struct backup_span *spans,
+void manifest_name_objects(const struct backup_manifest *m, const struct key_span *spans,
                            size_t n_spans, struct err *err)
 {
     const char *previous = "";
@@ -268,7 +244,7 @@ void manifest_name_objects(const struct backup_manifest *m, const struct backup_
     for (size_t i = 0; i < m->n_objects; i++) {
         size_t j = 0;
 
-        while (j < n_spans && !backup_spans_overlap(m->objects[i].span, spans[j]))
+        while (j < n_spans && !key_span_overlaps(m->objects[i].span, spans[j]))
             j++;
         if (j == n_spans || strcmp(previous, m->objects[i].name) == 0)
             continue;

@@ -25,13 +25,13 @@ const char *backup_kind_name(enum backup_kind kind); /* "full", "incremental", "
 
 /* Keys that were dropped at `ts`. Readers at or above `ts` see none of them. */
 struct backup_dead_span {
-    struct backup_span span;
+    struct key_span span;
     tstamp ts;
 };
 
 /* mvcc_digest() of a span at the manifest's `to`. */
 struct backup_digest {
-    struct backup_span span;
+    struct key_span span;
     struct mvcc_digest digest;
     const char *region; /* of the files that hold the span; NULL or "" is the home entry */
     node_id node;       /* that computed it; 0 if unknown */
@@ -39,7 +39,7 @@ struct backup_digest {
 
 /* What a span of keys belongs to, for error messages: "table shop.public.orders". */
 struct backup_object {
-    struct backup_span span;
+    struct key_span span;
     const char *name;
 };
 

@@ -18,15 +18,12 @@ enum status manifest_from_json(const struct stored_file *f, struct bytes json, s
 /* Checks that the files' spans cover all keys that the backup must hold. */
 bool manifest_covers_all_keys(const struct backup_manifest *m);
 /* Adds to the detail of an error which of the manifest's objects have keys in the spans. */
-void manifest_name_objects(const struct backup_manifest *m, const struct backup_span *spans,
+void manifest_name_objects(const struct backup_manifest *m, const struct key_span *spans,
                            size_t n_spans, struct err *err);
 
 static inline bool backup_file_is_stored(const struct backup_file *file)
 {
     return file->name != NULL && file->name[0] != '\0';
 }
-
-/* Sorts the spans and joins those that overlap or touch. Returns how many remain. */
-size_t backup_spans_join(struct backup_span *spans, size_t n);
 
 #endif

@@ -60,7 +60,7 @@ static json_t *hex_value(struct bytes bytes)
     return value;
 }
 
-static json_t *span_value(struct backup_span span)
+static json_t *span_value(struct key_span span)
 {
     json_t *object = json_object();
 
@@ -191,9 +191,9 @@ static struct bytes get_key(struct parser *p, const json_t *object, const char *
     return bytes_of(key, len);
 }
 
-static struct backup_span get_span(struct parser *p, const json_t *object)
+static struct key_span get_span(struct parser *p, const json_t *object)
 {
-    struct backup_span span = {get_key(p, object, "start"), get_key(p, object, "end")};
+    struct key_span span = {get_key(p, object, "start"), get_key(p, object, "end")};
 
     require(p, span.end.len == 0 || bytes_cmp(span.start, span.end) <= 0, "end");
     return span;
@@ -216,7 +216,7 @@ static void *get_array(struct parser *p, const json_t *object, const char *field
 
 static void get_file_span(struct parser *p, const json_t *value, void *out)
 {
-    *(struct backup_span *)out = get_span(p, value);
+    *(struct key_span *)out = get_span(p, value);
 }
 
 static void get_file(struct parser *p, const json_t *value, void *out)

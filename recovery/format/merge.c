@@ -36,7 +36,7 @@ out:
 }
 
 static enum status copy_span(struct merger *m, struct backup_writer *w, const char *region,
-                             struct backup_span span, struct err *err)
+                             struct key_span span, struct err *err)
 {
     struct reader_scan_options o = {span, BACKUP_SCAN_ALL, m->reader->to, region};
     struct backup_scan *scan = reader_scan_open(m->reader, &o);
@@ -46,7 +46,7 @@ static enum status copy_span(struct merger *m, struct backup_writer *w, const ch
 
     while ((st = backup_scan_next(scan, &record, err)) == ST_OK) {
         if (backup_writer_is_full(w) && !bytes_eq(record.key, buf_bytes(&previous))) {
-            backup_writer_cover(w, (struct backup_span){span.start, record.key});
+            backup_writer_cover(w, (struct key_span){span.start, record.key});
             span.start = arena_copy(&m->mem, record.key);
             TRY(finish_file(m, w, err));
         }
@@ -66,7 +66,7 @@ out:
 static enum status merge_region(struct merger *m, const char *region, struct err *err)
 {
     struct {
-        ARRAY_OF(struct backup_span)
+        ARRAY_OF(struct key_span)
     } spans = {0};
     struct backup_writer *w = NULL;
     enum status st;
@@ -78,7 +78,7 @@ static enum status merge_region(struct merger *m, const char *region, struct err
             if (strcmp(lane->items[j].file->region, region) == 0)
                 *ARRAY_PUSH(&spans) = lane->items[j].span;
     }
-    spans.n = backup_spans_join(spans.items, spans.n);
+    spans.n = key_spans_unite(spans.items, spans.n);
     TRY(backup_writer_open(m->folder, region, &w, err));
     for (size_t i = 0; i < spans.n; i++)
         TRY(copy_span(m, w, region, spans.items[i], err));
@@ -123,7 +123,7 @@ static enum status merge_run(const struct backup_folder *folder,
                              const struct backup_merge_options *o, const struct backup_chain *run,
                              struct err *err)
 {
-    static const struct backup_span all_keys = {0};
+    static const struct key_span all_keys = {0};
     struct merger m = {.folder = folder};
     enum status st;
 

@@ -23,7 +23,7 @@ static int by_dead_start(const void *a, const void *b)
 static bool fits_after(const struct reader_lane *lane, const struct reader_piece *piece)
 {
     ASSERT(lane->n > 0);
-    return !backup_before_end(piece->span.start, lane->items[lane->n - 1].span.end);
+    return !key_before_end(piece->span.start, lane->items[lane->n - 1].span.end);
 }
 
 /* Puts each piece of a backup into the first of its lanes that ends before the piece begins. */
@@ -56,7 +56,7 @@ size_t reader_lane_seek(const struct reader_lane *lane, struct bytes key)
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
-        if (backup_before_end(key, lane->items[middle].span.end))
+        if (key_before_end(key, lane->items[middle].span.end))
             high = middle;
         else
             low = middle + 1;
@@ -249,7 +249,7 @@ enum status backup_reader_get(struct backup_reader *r, struct bytes key, struct 
 
     buf_assign(&end, key);
     buf_put_u8(&end, 0);
-    scan = backup_scan_open(r, (struct backup_span){key, buf_bytes(&end)}, BACKUP_SCAN_LIVE);
+    scan = backup_scan_open(r, (struct key_span){key, buf_bytes(&end)}, BACKUP_SCAN_LIVE);
     TRY(backup_scan_next(scan, &record, err));
     *out = (struct backup_record){.key = arena_copy(mem, record.key),
                                   .ts = record.ts,

@@ -64,11 +64,11 @@ enum backup_scan_mode {
 struct backup_scan;
 
 /* Begins a scan in ascending key order. The span is copied. Reads nothing yet. */
-struct backup_scan *backup_scan_open(struct backup_reader *r, struct backup_span span,
+struct backup_scan *backup_scan_open(struct backup_reader *r, struct key_span span,
                                      enum backup_scan_mode mode);
 /* A scan of the state at t, for a reader of backup_reader_open_latest(). t is at or after the
  * newest consistent time. */
-struct backup_scan *backup_scan_open_at(struct backup_reader *r, struct backup_span span, tstamp t);
+struct backup_scan *backup_scan_open_at(struct backup_reader *r, struct key_span span, tstamp t);
 /* Returns the next record, valid until the next call on this scan. ST_NOTFOUND at the end, and only
  * then. After an error the scan can only be closed. */
 enum status backup_scan_next(struct backup_scan *scan, struct backup_record *out,
@@ -77,7 +77,7 @@ void backup_scan_close(struct backup_scan *scan);
 
 /* A share of the work of reading a span. */
 struct backup_part {
-    struct backup_span span;
+    struct key_span span;
     uint64_t raw_bytes; /* estimated from the blocks that begin in it, old versions included */
     /* The regional entry of the newest backup that holds these keys in one; "" if none does. */
     const char *region;
@@ -86,8 +86,8 @@ struct backup_part {
 /* Divides a span into consecutive parts of about `raw_bytes` each, into mem. Parts also end where
  * the region changes. A boundary may be any key, also one inside an interleaved row's family.
  * Reads the index of each file that overlaps the span. */
-enum status backup_reader_split(struct backup_reader *r, struct backup_span span,
-                                uint64_t raw_bytes, struct arena *mem, struct backup_part **out,
-                                size_t *out_n, struct err *err) MRD_CHECKED;
+enum status backup_reader_split(struct backup_reader *r, struct key_span span, uint64_t raw_bytes,
+                                struct arena *mem, struct backup_part **out, size_t *out_n,
+                                struct err *err) MRD_CHECKED;
 
 #endif

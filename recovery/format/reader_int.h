@@ -12,7 +12,7 @@
 #include "recovery/format/reader.h"
 
 struct reader_piece {
-    struct backup_span span;
+    struct key_span span;
     const struct backup_file *file;
     const struct backup_manifest *manifest;
 };
@@ -56,7 +56,7 @@ enum status reader_missing_file(const struct backup_folder *folder, const struct
 size_t reader_lane_seek(const struct reader_lane *lane, struct bytes key);
 
 struct reader_scan_options {
-    struct backup_span span;
+    struct key_span span;
     enum backup_scan_mode mode;
     tstamp t;           /* in place of the reader's timestamp; within its chain */
     const char *region; /* reads only the files of this entry; NULL reads all */

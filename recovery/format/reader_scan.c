@@ -24,7 +24,7 @@ struct backup_scan {
     struct backup_reader *reader;
     struct arena mem;
     struct reader_scan_options o;
-    struct backup_span *dead; /* to hide; ascending and disjoint */
+    struct key_span *dead; /* to hide; ascending and disjoint */
     size_t n_dead;
     struct cursor *cursors;
     size_t n_cursors;
@@ -47,15 +47,15 @@ static void collect_dead(struct backup_scan *s)
 {
     const struct backup_reader *r = s->reader;
     struct {
-        ARRAY_OF(struct backup_span)
+        ARRAY_OF(struct key_span)
     } dead = {0};
 
     for (const struct backup_manifest *m = r->manifests; m < r->manifests + r->n_manifests; m++)
         for (size_t i = 0; i < m->n_dead; i++)
-            if (m->dead[i].ts <= s->o.t && backup_spans_overlap(m->dead[i].span, s->o.span))
+            if (m->dead[i].ts <= s->o.t && key_span_overlaps(m->dead[i].span, s->o.span))
                 *ARRAY_PUSH(&dead) = m->dead[i].span;
     s->dead = dead.items;
-    s->n_dead = backup_spans_join(dead.items, dead.n);
+    s->n_dead = key_spans_unite(dead.items, dead.n);
 }
 
 /* Whether all keys from `first` to `last` are dead. */
@@ -71,7 +71,7 @@ static bool is_dead(const struct backup_scan *s, struct bytes first, struct byte
         else
             high = middle;
     }
-    return low > 0 && backup_before_end(last, s->dead[low - 1].end);
+    return low > 0 && key_before_end(last, s->dead[low - 1].end);
 }
 
 struct backup_scan *reader_scan_open(struct backup_reader *r, const struct reader_scan_options *o)
@@ -92,7 +92,7 @@ struct backup_scan *reader_scan_open(struct backup_reader *r, const struct reade
         size_t piece = reader_lane_seek(lane, o->span.start);
 
         if (lane->after < o->t && piece < lane->n &&
-            backup_before_end(lane->items[piece].span.start, o->span.end))
+            key_before_end(lane->items[piece].span.start, o->span.end))
             s->cursors[s->n_cursors++] = (struct cursor){.lane = lane, .piece = piece};
     }
     /* A buffer's capacity can be twice its length. */
@@ -100,13 +100,13 @@ struct backup_scan *reader_scan_open(struct backup_reader *r, const struct reade
     return s;
 }
 
-struct backup_scan *backup_scan_open(struct backup_reader *r, struct backup_span span,
+struct backup_scan *backup_scan_open(struct backup_reader *r, struct key_span span,
                                      enum backup_scan_mode mode)
 {
     return reader_scan_open(r, &(struct reader_scan_options){span, mode, r->to, NULL});
 }
 
-struct backup_scan *backup_scan_open_at(struct backup_reader *r, struct backup_span span, tstamp t)
+struct backup_scan *backup_scan_open_at(struct backup_reader *r, struct key_span span, tstamp t)
 {
     return reader_scan_open(r, &(struct reader_scan_options){span, BACKUP_SCAN_LIVE, t, NULL});
 }
@@ -124,14 +124,8 @@ void backup_scan_close(struct backup_scan *scan)
     free(scan);
 }
 
-static struct backup_span intersect(struct backup_span a, struct backup_span b)
-{
-    return (struct backup_span){bytes_cmp(a.start, b.start) > 0 ? a.start : b.start,
-                                a.end.len > 0 && backup_before_end(a.end, b.end) ? a.end : b.end};
-}
-
 /* Copies the wanted records of the cursor's block, until its share is used up. */
-static void copy_records(const struct backup_scan *s, struct cursor *c, struct backup_span span,
+static void copy_records(const struct backup_scan *s, struct cursor *c, struct key_span span,
                          struct bytes block)
 {
     struct rd in = rd_of(block);
@@ -144,7 +138,7 @@ static void copy_records(const struct backup_scan *s, struct cursor *c, struct b
         struct backup_record record;
 
         data_block_get(&in, &record);
-        if (!backup_before_end(record.key, span.end))
+        if (!key_before_end(record.key, span.end))
             break;
         if (record.ts <= after || record.ts > s->o.t || bytes_cmp(record.key, span.start) < 0 ||
             (s->n_dead > 0 && is_dead(s, record.key, record.key)))
@@ -160,13 +154,13 @@ static void copy_records(const struct backup_scan *s, struct cursor *c, struct b
 }
 
 /* Moves the cursor to the next block that can hold wanted keys. False if the piece has none. */
-static bool find_block(const struct backup_scan *s, struct cursor *c, struct backup_span span,
+static bool find_block(const struct backup_scan *s, struct cursor *c, struct key_span span,
                        const struct container *index)
 {
     for (; c->block < index->n_blocks; c->block++) {
         const struct container_block *b = &index->blocks[c->block];
 
-        if (!backup_before_end(b->first, span.end))
+        if (!key_before_end(b->first, span.end))
             break;
         if (bytes_cmp(b->last, span.start) >= 0 && !is_dead(s, b->first, b->last))
             return true;
@@ -178,7 +172,7 @@ static bool find_block(const struct backup_scan *s, struct cursor *c, struct bac
 static enum status step(struct backup_scan *s, struct cursor *c, struct err *err)
 {
     const struct reader_piece *piece = &c->lane->items[c->piece];
-    struct backup_span span = intersect(piece->span, s->o.span);
+    struct key_span span = key_span_intersect(piece->span, s->o.span);
     const struct container *index = NULL;
     struct bytes block;
     enum status st;
@@ -208,7 +202,7 @@ static enum status advance(struct backup_scan *s, struct cursor *c, struct err *
         buf_reset(&c->copied);
         while (c->copied.len == 0) {
             if (c->piece == c->lane->n ||
-                !backup_before_end(c->lane->items[c->piece].span.start, s->o.span.end))
+                !key_before_end(c->lane->items[c->piece].span.start, s->o.span.end))
                 return ST_NOTFOUND;
             TRY(step(s, c, err));
         }
@@ -255,7 +249,7 @@ enum status backup_scan_next(struct backup_scan *scan, struct backup_record *out
 
         ASSERT(top->record.ts > top->lane->after); /* BF5 */
         ASSERT(top->record.ts <= scan->o.t);
-        DCHECK(backup_before_end(top->record.key, scan->o.span.end)); /* BF3 */
+        DCHECK(key_before_end(top->record.key, scan->o.span.end)); /* BF3 */
         /* Files of one backup may hold the same version twice. */
         if (same_key && (scan->o.mode != BACKUP_SCAN_ALL || top->record.ts >= scan->last_ts))
             continue;

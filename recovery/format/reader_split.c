@@ -14,14 +14,14 @@ struct point {
 
 struct splitter {
     struct backup_reader *reader;
-    struct backup_span span;
+    struct key_span span;
     struct arena keys;
     ARRAY_OF(struct point)
 };
 
 static void add_border(struct splitter *s, struct bytes key)
 {
-    if (key.len > 0 && backup_span_holds(s->span, key))
+    if (key.len > 0 && key_span_contains(s->span, key))
         *ARRAY_PUSH(s) = (struct point){.key = key, .is_border = true};
 }
 
@@ -34,7 +34,7 @@ static enum status add_points(struct splitter *s, const struct reader_piece *pie
     for (size_t i = 0; i < index->n_blocks; i++) {
         const struct container_block *b = &index->blocks[i];
 
-        if (backup_span_holds(piece->span, b->first) && backup_span_holds(s->span, b->first))
+        if (key_span_contains(piece->span, b->first) && key_span_contains(s->span, b->first))
             *ARRAY_PUSH(s) = (struct point){arena_copy(&s->keys, b->first), b->raw_size, false};
     }
     if (piece->file->region[0] != '\0') {
@@ -52,7 +52,7 @@ static const char *region_at(const struct backup_reader *r, struct bytes key)
         size_t at = reader_lane_seek(lane, key);
 
         if (at < lane->n && lane->items[at].file->region[0] != '\0' &&
-            backup_span_holds(lane->items[at].span, key))
+            key_span_contains(lane->items[at].span, key))
             return lane->items[at].file->region;
     }
     return "";
@@ -96,9 +96,9 @@ static void cut(const struct splitter *s, uint64_t raw_bytes, struct arena *mem,
     ARRAY_FINI(&parts);
 }
 
-enum status backup_reader_split(struct backup_reader *r, struct backup_span span,
-                                uint64_t raw_bytes, struct arena *mem, struct backup_part **out,
-                                size_t *out_n, struct err *err)
+enum status backup_reader_split(struct backup_reader *r, struct key_span span, uint64_t raw_bytes,
+                                struct arena *mem, struct backup_part **out, size_t *out_n,
+                                struct err *err)
 {
     struct splitter s = {.reader = r, .span = span};
     enum status st = ST_OK;
@@ -108,7 +108,7 @@ enum status backup_reader_split(struct backup_reader *r, struct backup_span span
         const struct reader_lane *lane = &r->lanes.items[i];
 
         for (size_t j = reader_lane_seek(lane, span.start);
-             j < lane->n && backup_before_end(lane->items[j].span.start, span.end); j++)
+             j < lane->n && key_before_end(lane->items[j].span.start, span.end); j++)
             TRY(add_points(&s, &lane->items[j], err));
     }
     if (s.n > 1)

@@ -1,9 +1,8 @@
 #include "recovery/salvage/coverage.h"
 
-static void shorten(struct backup_span *span, struct bytes end)
+static void shorten(struct key_span *span, struct bytes end)
 {
-    if (end.len > 0 && backup_before_end(end, span->end))
-        span->end = end;
+    span->end = key_end_min(end, span->end);
 }
 
 /* The index of the first holding that ends above the key. */
@@ -14,7 +13,7 @@ static size_t find_holding(const struct recover_report *r, struct bytes key)
     while (lo < hi) {
         size_t mid = lo + (hi - lo) / 2;
 
-        if (backup_before_end(key, r->holdings.items[mid].span.end))
+        if (key_before_end(key, r->holdings.items[mid].span.end))
             hi = mid;
         else
             lo = mid + 1;
@@ -23,16 +22,16 @@ static size_t find_holding(const struct recover_report *r, struct bytes key)
 }
 
 /* Shortens the span to keys that are alike in being dead or not, and returns which. */
-static bool cut_at_dead(const struct coverage_walk *w, struct backup_span *span)
+static bool cut_at_dead(const struct coverage_walk *w, struct key_span *span)
 {
     const struct recover_report *r = w->coverage->catalog;
 
     for (size_t i = 0; r != NULL && i < r->dead.n; i++) {
         const struct backup_dead_span *dead = &r->dead.items[i];
 
-        if (dead->ts > w->dead_at || !backup_spans_overlap(dead->span, *span))
+        if (dead->ts > w->dead_at || !key_span_overlaps(dead->span, *span))
             continue;
-        if (backup_span_holds(dead->span, span->start)) {
+        if (key_span_contains(dead->span, span->start)) {
             shorten(span, dead->span.end);
             return true;
         }
@@ -59,7 +58,7 @@ static void choose_holding(const struct coverage_walk *w, struct coverage_step *
         if (at == r->holdings.n)
             continue;
         h = &r->holdings.items[at];
-        if (!backup_span_holds(h->span, step->span.start)) {
+        if (!key_span_contains(h->span, step->span.start)) {
             shorten(&step->span, h->span.start);
             continue;
         }
@@ -90,7 +89,7 @@ bool coverage_next(struct coverage_walk *w, struct coverage_step *out)
 }
 
 /* A lower timestamp disqualifies replicas and revives dropped keys, so the walk is repeated. */
-tstamp coverage_highest(const struct coverage *c, struct backup_span span, tstamp t,
+tstamp coverage_highest(const struct coverage *c, struct key_span span, tstamp t,
                         struct coverage_step *out_limit)
 {
     for (;;) {
@@ -110,8 +109,7 @@ tstamp coverage_highest(const struct coverage *c, struct backup_span span, tstam
     }
 }
 
-bool coverage_is_held(const struct coverage *c, struct backup_span span, tstamp dead_at,
-                      tstamp since)
+bool coverage_is_held(const struct coverage *c, struct key_span span, tstamp dead_at, tstamp since)
 {
     struct coverage_walk w = {
         .coverage = c, .rest = span, .dead_at = dead_at, .history = TSTAMP_MAX};

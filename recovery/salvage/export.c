@@ -53,19 +53,18 @@ out:
 
 /* Shortens the span to keys of one residency, and returns that, or NULL if they have none. */
 static const struct recover_residency *cut_at_residency(const struct recover_report *catalog,
-                                                        struct backup_span *span)
+                                                        struct key_span *span)
 {
     for (size_t i = 0; i < catalog->residencies.n; i++) {
         const struct recover_residency *r = &catalog->residencies.items[i];
 
-        if (!backup_spans_overlap(r->span, *span))
+        if (!key_span_overlaps(r->span, *span))
             continue;
-        if (!backup_span_holds(r->span, span->start)) {
+        if (!key_span_contains(r->span, span->start)) {
             span->end = r->span.start;
             continue;
         }
-        if (r->span.end.len > 0 && backup_before_end(r->span.end, span->end))
-            span->end = r->span.end;
+        span->end = key_end_min(r->span.end, span->end);
         return r;
     }
     return NULL;
@@ -98,7 +97,7 @@ static void write_version(void *arg, const struct mvcc_exported *v)
 
 /* Exports from the start of *io_span until it ends or the file is full, and advances it. */
 static enum status fill_file(struct exporter *x, const struct recover_piece *piece,
-                             struct backup_span *io_span, bool *out_done, struct err *err)
+                             struct key_span *io_span, bool *out_done, struct err *err)
 {
     struct mvcc_export what = {.from = piece->from,
                                .to = piece->to,
@@ -114,7 +113,7 @@ static enum status fill_file(struct exporter *x, const struct recover_piece *pie
         TRY(mvcc_export_slice(x->engine, &what, &at, err));
     while (!at.done && !(at.next_ts == what.to && backup_writer_is_full(x->writer)));
     reached = at.done ? io_span->end : arena_copy(x->mem, buf_bytes(&at.key));
-    backup_writer_cover(x->writer, (struct backup_span){io_span->start, reached});
+    backup_writer_cover(x->writer, (struct key_span){io_span->start, reached});
     io_span->start = reached;
     *out_done = at.done;
 out:
@@ -125,11 +124,11 @@ out:
 static enum status export_piece(struct exporter *x, const struct recover_piece *piece,
                                 struct err *err)
 {
-    struct backup_span rest = piece->span;
+    struct key_span rest = piece->span;
     enum status st = ST_OK;
 
     for (bool done = false; !done;) {
-        struct backup_span span = rest;
+        struct key_span span = rest;
         const struct recover_residency *residency = cut_at_residency(x->plan->catalog, &span);
         const char *region = "";
 

@@ -19,17 +19,17 @@ static void add_nodes(struct recover_pending *nodes, const struct recover_pieces
 /* The keys between the pieces belong to no table, or to one that is given up: they are empty. */
 static struct backup_file cover_gaps(const struct recover_pieces *pieces, struct arena *mem)
 {
-    struct backup_span *gaps = arena_alloc(mem, (pieces->n + 1) * sizeof *gaps);
+    struct key_span *gaps = arena_alloc(mem, (pieces->n + 1) * sizeof *gaps);
     struct bytes at = {NULL, 0};
     size_t n = 0;
 
     for (size_t i = 0; i < pieces->n; i++) {
         if (!bytes_eq(at, pieces->items[i].span.start))
-            gaps[n++] = (struct backup_span){at, pieces->items[i].span.start};
+            gaps[n++] = (struct key_span){at, pieces->items[i].span.start};
         at = pieces->items[i].span.end;
     }
     if (at.len > 0)
-        gaps[n++] = (struct backup_span){.start = at};
+        gaps[n++] = (struct key_span){.start = at};
     return (struct backup_file){.name = "", .region = "", .spans = gaps, .n_spans = n};
 }
 

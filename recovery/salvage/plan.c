@@ -112,12 +112,12 @@ static enum status give_up(struct planner *p, const char *name, struct err *err)
 /* The tables of the catalog's report are complete only from here on. */
 static tstamp catalog_horizon(struct recover_plan *plan)
 {
-    struct backup_span system = recover_system_span(&plan->mem);
+    struct key_span system = recover_system_span(&plan->mem);
     const struct recover_report *r = plan->catalog;
     tstamp horizon = 1;
 
     for (size_t i = 0; i < r->holdings.n; i++)
-        if (backup_spans_overlap(r->holdings.items[i].span, system) &&
+        if (key_span_overlaps(r->holdings.items[i].span, system) &&
             r->holdings.items[i].horizon > horizon)
             horizon = r->holdings.items[i].horizon;
     return horizon;

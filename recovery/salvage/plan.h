@@ -47,7 +47,7 @@ struct recover_outcome {
 /* What one survivor exports: the versions in (from, to], or the live ones at `to` if from is 0. */
 struct recover_piece {
     node_id node;
-    struct backup_span span;
+    struct key_span span;
     tstamp from, to;
     uint32_t table; /* of a later piece, the root table; otherwise 0 */
 };

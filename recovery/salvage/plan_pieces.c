@@ -49,7 +49,7 @@ void plan_assign_cut(struct recover_plan *plan, const struct coverage *c, tstamp
     if (backup != 0 && plan->catalog->residencies.n == 0) {
         want.span = recover_system_span(&plan->mem);
         covered = assign(&plan->pieces, &catalog, want);
-        want.span = (struct backup_span){.start = want.span.end};
+        want.span = (struct key_span){.start = want.span.end};
         if (covered && assign(&plan->pieces, c, want)) {
             plan->method = RECOVER_INCREMENTAL;
             plan->from = backup;
@@ -180,8 +180,7 @@ static void put_pieces(struct buf *out, const struct recover_pieces *pieces)
         const struct recover_piece *p = &pieces->items[i];
 
         buf_put_u32(out, p->node);
-        buf_put_bytes(out, p->span.start);
-        buf_put_bytes(out, p->span.end);
+        key_span_put(out, p->span);
         buf_put_u64(out, (uint64_t)p->from);
         buf_put_u64(out, (uint64_t)p->to);
     }

@@ -34,15 +34,15 @@ static struct bytes system_key(uint32_t table, struct arena *mem)
     return copy;
 }
 
-struct backup_span recover_system_table_span(uint32_t table, struct arena *mem)
+struct key_span recover_system_table_span(uint32_t table, struct arena *mem)
 {
-    return (struct backup_span){system_key(table, mem), system_key(table + 1, mem)};
+    return (struct key_span){system_key(table, mem), system_key(table + 1, mem)};
 }
 
-struct backup_span recover_system_span(struct arena *mem)
+struct key_span recover_system_span(struct arena *mem)
 {
     struct buf key = {0};
-    struct backup_span span = {0};
+    struct key_span span = {0};
 
     key_put_id(&key, SYSTEM_DATABASE + 1);
     span.end = arena_copy(mem, buf_bytes(&key));
@@ -124,7 +124,7 @@ static void take_dead(void *arg, const struct mvcc_exported *v)
 
 static enum status add_dead(struct recover_report *r, struct engine *e, struct err *err)
 {
-    struct backup_span rows = recover_system_table_span(TABLE_DEAD, &r->mem);
+    struct key_span rows = recover_system_table_span(TABLE_DEAD, &r->mem);
     struct dead_scan scan = {.report = r};
     struct mvcc_export x = {.from = 1, /* every version that is left */
                             .to = recover_report_catalog_ts(r),

@@ -14,7 +14,7 @@
 /* Keys of one replica that share a GC horizon. It can be read at each time in [horizon, safe]. */
 struct recover_holding {
     group_id tablet;
-    struct backup_span span;
+    struct key_span span;
     tstamp horizon;
     tstamp safe;    /* G3: it has every commit to these keys up to here */
     tstamp applied; /* of its last entry; above `safe` while a transaction is in doubt */
@@ -24,15 +24,15 @@ struct recover_holding {
 /* One version of a table's descriptor, in force during [from, until). */
 struct recover_table {
     uint32_t id;
-    uint32_t root;           /* the table in whose span its rows are stored; usually itself */
-    const char *name;        /* database.schema.table */
-    struct backup_span span; /* all keys that begin with its id */
-    tstamp from, until;      /* `until` is TSTAMP_MAX for the current version */
+    uint32_t root;        /* the table in whose span its rows are stored; usually itself */
+    const char *name;     /* database.schema.table */
+    struct key_span span; /* all keys that begin with its id */
+    tstamp from, until;   /* `until` is TSTAMP_MAX for the current version */
 };
 
 /* Keys that must stay in certain regions. Where entries overlap, the first one counts. */
 struct recover_residency {
-    struct backup_span span;
+    struct key_span span;
     const char *object;  /* for messages */
     const char *regions; /* separated by commas */
 };
@@ -72,8 +72,8 @@ enum status recover_report_describe(struct recover_report *r, struct survivor *s
 tstamp recover_report_catalog_ts(const struct recover_report *r);
 
 /* The keys of one system table, and of all of them. */
-struct backup_span recover_system_table_span(uint32_t table, struct arena *mem);
-struct backup_span recover_system_span(struct arena *mem);
+struct key_span recover_system_table_span(uint32_t table, struct arena *mem);
+struct key_span recover_system_span(struct arena *mem);
 
 /* The contents of a report file. Decoding needs an empty report, and fails with XX001. */
 void recover_report_encode(struct buf *out, const struct recover_report *r);

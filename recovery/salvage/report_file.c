@@ -6,16 +6,10 @@
 static const char magic[] = "meridian recovery report 1\n";
 enum { MAGIC_BYTES = sizeof magic - 1, CHECKSUM_BYTES = 8 };
 
-static void put_span(struct buf *out, struct backup_span span)
-{
-    buf_put_bytes(out, span.start);
-    buf_put_bytes(out, span.end);
-}
-
 static void put_holding(struct buf *out, const struct recover_holding *h)
 {
     buf_put_u64(out, h->tablet);
-    put_span(out, h->span);
+    key_span_put(out, h->span);
     buf_put_u64(out, (uint64_t)h->horizon);
     buf_put_u64(out, (uint64_t)h->safe);
     buf_put_u64(out, (uint64_t)h->applied);
@@ -27,7 +21,7 @@ static void put_table(struct buf *out, const struct recover_table *t)
     buf_put_u32(out, t->id);
     buf_put_u32(out, t->root);
     buf_put_bytes(out, bytes_str(t->name));
-    put_span(out, t->span);
+    key_span_put(out, t->span);
     buf_put_u64(out, (uint64_t)t->from);
     buf_put_u64(out, (uint64_t)t->until);
 }
@@ -49,7 +43,7 @@ void recover_report_encode(struct buf *out, const struct recover_report *r)
         put_holding(out, &r->holdings.items[i]);
     buf_put_varint(out, r->dead.n);
     for (size_t i = 0; i < r->dead.n; i++) {
-        put_span(out, r->dead.items[i].span);
+        key_span_put(out, r->dead.items[i].span);
         buf_put_u64(out, (uint64_t)r->dead.items[i].ts);
     }
     buf_put_varint(out, r->tables.n);
@@ -57,7 +51,7 @@ void recover_report_encode(struct buf *out, const struct recover_report *r)
         put_table(out, &r->tables.items[i]);
     buf_put_varint(out, r->residencies.n);
     for (size_t i = 0; i < r->residencies.n; i++) {
-        put_span(out, r->residencies.items[i].span);
+        key_span_put(out, r->residencies.items[i].span);
         buf_put_bytes(out, bytes_str(r->residencies.items[i].object));
         buf_put_bytes(out, bytes_str(r->residencies.items[i].regions));
     }
@@ -71,13 +65,11 @@ static const char *get_text(struct rd *in, struct arena *mem)
     return text.len == 0 ? "" : arena_strndup(mem, (const char *)text.ptr, text.len);
 }
 
-static struct backup_span get_span(struct rd *in, struct arena *mem)
+static struct key_span get_span(struct rd *in, struct arena *mem)
 {
-    struct backup_span span;
+    struct key_span span = key_span_copy(mem, key_span_read(in));
 
-    span.start = arena_copy(mem, rd_bytes(in));
-    span.end = arena_copy(mem, rd_bytes(in));
-    in->bad |= !backup_before_end(span.start, span.end);
+    in->bad |= key_span_is_empty(span);
     return span;
 }
 

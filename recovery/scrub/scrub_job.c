@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/key_span.h"
 #include "recovery/scrub/scrub_int.h"
 #include "storage/group/members.h"
 #include "txn/admin/admin.h"
@@ -102,8 +103,7 @@ static enum status ask(struct run *r, node_id node, const struct scrub_request *
 
 static void end_span_at(struct comparison *c, struct bytes end)
 {
-    if (end.len > 0 && (c->end.len == 0 || bytes_cmp(end, c->end) < 0))
-        c->end = end;
+    c->end = key_end_min(end, c->end);
 }
 
 /* C1: takes the timestamp, and ends the span where keys turn from live to dropped or back. Replicas

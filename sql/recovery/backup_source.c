@@ -8,9 +8,9 @@
 #include "sql/recovery/session_backup.h"
 #include "sql/recovery/session_dump.h"
 
-static struct backup_span span_of_table(uint32_t id, struct arena *mem)
+static struct key_span span_of_table(uint32_t id, struct arena *mem)
 {
-    struct backup_span span;
+    struct key_span span;
     struct buf key = {0};
 
     row_put_table(&key, id);

@@ -136,7 +136,7 @@ struct merge {
     struct load_batches batches;
 };
 
-static enum status open_source(struct loader *l, struct row_source *out, struct backup_span span,
+static enum status open_source(struct loader *l, struct row_source *out, struct key_span span,
                                struct err *err)
 {
     struct round_reader *backups = &l->r->loader_reader;
@@ -226,7 +226,7 @@ out:
 
 static enum status load(struct loader *l, struct err *err)
 {
-    struct backup_span rest = {arena_copy(&l->mem, l->part.next), l->part.span.end};
+    struct key_span rest = {arena_copy(&l->mem, l->part.next), l->part.span.end};
     struct merge m = {.digest = l->part.source,
                       .batches = {.space = l->r->o.space,
                                   .cancel = &l->r->stop,
@@ -273,7 +273,7 @@ static enum status verify(struct loader *l, struct err *err)
     struct backup_record row;
     enum status st;
 
-    row_source_open_own(&rows, &l->target, (struct backup_span){l->part.next, l->part.span.end});
+    row_source_open_own(&rows, &l->target, (struct key_span){l->part.next, l->part.span.end});
     while ((st = row_source_next(&rows, &row, err)) == ST_OK && row.key.len > 0) {
         if (checkpoint_is_due(l, digest.n_rows)) {
             advance(l, row.key);
@@ -303,8 +303,7 @@ static enum status read_dead_spans(struct txn *t, void *arg, struct err *err)
     l->target.dead.n = 0;
     TRY(dropped_spans_read(t, &l->mem, &dropped, err));
     for (size_t i = 0; i < dropped.n; i++)
-        span_list_add(&l->target.dead,
-                      (struct backup_span){dropped.items[i].start, dropped.items[i].end}, &l->mem);
+        *ARRAY_PUSH(&l->target.dead) = key_span_copy(&l->mem, KEY_SPAN_OF(&dropped.items[i]));
     TRY(restore_dead_list(t, TXN_LOCK_NONE, &l->mem, &l->target.dead, err));
 out:
     return st;

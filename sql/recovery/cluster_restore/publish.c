@@ -101,7 +101,7 @@ out:
 /* R6 */
 static enum status drop_dead_spans(struct publishing *p, struct err *err)
 {
-    struct span_list spans = {0};
+    struct key_spans spans = {0};
     enum status st;
 
     TRY(restore_dead_list(p->txn, TXN_LOCK_EXCLUSIVE, &p->mem, &spans, err));

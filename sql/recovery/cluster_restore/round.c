@@ -32,7 +32,7 @@ struct beginning {
 /* A round to an earlier timestamp than the abandoned one may need spans that that one dropped. */
 static enum status forget_pending_drops(struct txn *t, struct arena *mem, struct err *err)
 {
-    struct span_list spans = {0};
+    struct key_spans spans = {0};
     enum status st;
 
     TRY(restore_dead_list(t, TXN_LOCK_EXCLUSIVE, mem, &spans, err));

@@ -26,7 +26,7 @@ struct planned_part {
 struct round_planner {
     struct coordinator *c;
     struct arena mem;
-    struct backup_span keys;
+    struct key_span keys;
     struct wanted_range *policies;
     size_t n_policies;
     uint64_t part_bytes;
@@ -79,8 +79,7 @@ static void add_part(struct round_planner *p, struct bytes start, const char *re
     *ARRAY_PUSH(p) = (struct planned_part){start, regions, raw_bytes};
 }
 
-static enum status add_unrestricted(struct round_planner *p, struct backup_span span,
-                                    struct err *err)
+static enum status add_unrestricted(struct round_planner *p, struct key_span span, struct err *err)
 {
     struct backup_part *parts;
     size_t n;
@@ -103,7 +102,7 @@ static int by_start(const void *a, const void *b)
 }
 
 /* A file's index holds keys, which this node may not read. So the parts follow the large files. */
-static void add_resident(struct round_planner *p, struct backup_span span,
+static void add_resident(struct round_planner *p, struct key_span span,
                          const struct policy_list *residency)
 {
     size_t n_manifests, first = p->n;
@@ -117,7 +116,7 @@ static void add_resident(struct round_planner *p, struct backup_span span,
         const struct backup_file *file = &m->files[i];
 
         if (file->n_spans > 0 && file->raw_bytes >= PART_BYTES_MIN &&
-            backup_span_holds(span, file->spans[0].start))
+            key_span_contains(span, file->spans[0].start))
             add_part(p, file->spans[0].start, regions, 0);
     }
     qsort(p->items + first, p->n - first, sizeof *p->items, by_start);
@@ -144,17 +143,16 @@ static enum status divide_backups(struct round_planner *p, struct err *err)
     p->part_bytes = choose_part_bytes(c->reader.reader);
     for (size_t i = 0; i < p->n_policies; i++) {
         const struct wanted_range *range = &p->policies[i];
-        struct backup_span span = {bytes_cmp(range->start, at) > 0 ? range->start : at,
-                                   backup_before_end(p->keys.end, range->end) ? p->keys.end
-                                                                              : range->end};
+        struct key_span span =
+            key_span_intersect(KEY_SPAN_OF(range), (struct key_span){at, p->keys.end});
 
-        if (range->policy->residency.n == 0 || bytes_cmp(span.start, span.end) >= 0)
+        if (range->policy->residency.n == 0 || key_span_is_empty(span))
             continue;
-        TRY(add_unrestricted(p, (struct backup_span){at, span.start}, err));
+        TRY(add_unrestricted(p, (struct key_span){at, span.start}, err));
         add_resident(p, span, &range->policy->residency);
         at = span.end;
     }
-    TRY(add_unrestricted(p, (struct backup_span){at, p->keys.end}, err));
+    TRY(add_unrestricted(p, (struct key_span){at, p->keys.end}, err));
 out:
     return st;
 }

@@ -3,10 +3,10 @@
 #include "base/check.h"
 #include "sql/catalog/catalog.h"
 
-static struct backup_span database_span(unsigned database, struct arena *mem)
+static struct key_span database_span(unsigned database, struct arena *mem)
 {
     struct buf key = {0};
-    struct backup_span span;
+    struct key_span span;
 
     key_put_id(&key, database);
     span.start = arena_copy(mem, buf_bytes(&key));
@@ -17,17 +17,17 @@ static struct backup_span database_span(unsigned database, struct arena *mem)
     return span;
 }
 
-struct backup_span system_span(struct arena *mem)
+struct key_span system_span(struct arena *mem)
 {
     return database_span(CATALOG_DATABASE, mem);
 }
 
-struct backup_span user_span(struct arena *mem)
+struct key_span user_span(struct arena *mem)
 {
     return database_span(CATALOG_USER_DATABASE, mem);
 }
 
-void row_source_open_own(struct row_source *s, const struct own_rows *own, struct backup_span span)
+void row_source_open_own(struct row_source *s, const struct own_rows *own, struct key_span span)
 {
     ASSERT(span.end.len > 0);
     *s = (struct row_source){.own = *own, .end = span.end};
@@ -35,7 +35,7 @@ void row_source_open_own(struct row_source *s, const struct own_rows *own, struc
 }
 
 void row_source_open_backup(struct row_source *s, struct backup_reader *reader,
-                            struct backup_span span, enum backup_scan_mode mode)
+                            struct key_span span, enum backup_scan_mode mode)
 {
     *s = (struct row_source){.backup = backup_scan_open(reader, span, mode)};
 }
@@ -57,16 +57,16 @@ static void move_to(struct row_source *s, struct bytes key)
 /* Moves the position out of the dead spans, and finds where the live keys from there on end. */
 static void find_live_keys(struct row_source *s)
 {
-    const struct span_list *dead = &s->own.dead;
+    const struct key_spans *dead = &s->own.dead;
     bool moved = true;
 
     while (moved) {
         moved = false;
         s->scan_end = s->end;
         for (size_t i = 0; i < dead->n; i++) {
-            struct backup_span span = dead->items[i];
+            struct key_span span = dead->items[i];
 
-            if (backup_span_holds(span, buf_bytes(&s->position))) {
+            if (key_span_contains(span, buf_bytes(&s->position))) {
                 move_to(s, span.end);
                 moved = true;
             } else if (bytes_cmp(span.start, buf_bytes(&s->position)) > 0 &&

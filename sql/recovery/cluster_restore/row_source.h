@@ -16,7 +16,7 @@ struct own_rows {
     /* 0: the present. The scan then moves on to a newer timestamp if its own has expired, so the
      * keys that it has not reached must not be written meanwhile. */
     tstamp ts;
-    struct span_list dead; /* left out; in any order */
+    struct key_spans dead; /* left out; in any order */
 };
 
 struct row_source {
@@ -31,16 +31,16 @@ struct row_source {
 };
 
 /* The span is borrowed, and its end is not empty. */
-void row_source_open_own(struct row_source *s, const struct own_rows *own, struct backup_span span);
+void row_source_open_own(struct row_source *s, const struct own_rows *own, struct key_span span);
 void row_source_open_backup(struct row_source *s, struct backup_reader *reader,
-                            struct backup_span span, enum backup_scan_mode mode);
+                            struct key_span span, enum backup_scan_mode mode);
 /* Returns the next row, valid until the next call. At the end its key is empty. */
 enum status row_source_next(struct row_source *s, struct backup_record *out,
                             struct err *err) MRD_CHECKED;
 void row_source_close(struct row_source *s); /* zeroed memory is fine */
 
 /* The keys of all system tables, and of all user tables. In mem. */
-struct backup_span system_span(struct arena *mem);
-struct backup_span user_span(struct arena *mem);
+struct key_span system_span(struct arena *mem);
+struct key_span user_span(struct arena *mem);
 
 #endif

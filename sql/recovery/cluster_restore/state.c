@@ -193,8 +193,7 @@ enum status restore_part_put(struct txn *t, const struct restore_part *part, str
     part_key(&key, part->number);
     buf_put_u8(&value, RESTORE_ROW_FORMAT);
     buf_put_varint(&value, part->number);
-    buf_put_bytes(&value, part->span.start);
-    buf_put_bytes(&value, part->span.end);
+    key_span_put(&value, part->span);
     buf_put_bytes(&value, bytes_str(part->regions));
     buf_put_u8(&value, (uint8_t)part->done);
     buf_put_bytes(&value, part->next);
@@ -311,13 +310,7 @@ out:
 
 /* Dead spans */
 
-void span_list_add(struct span_list *list, struct backup_span span, struct arena *mem)
-{
-    *ARRAY_PUSH(list) =
-        (struct backup_span){arena_copy(mem, span.start), arena_copy(mem, span.end)};
-}
-
-enum status restore_dead_put(struct txn *t, struct backup_span span, struct err *err)
+enum status restore_dead_put(struct txn *t, struct key_span span, struct err *err)
 {
     struct buf key = {0}, value = {0};
 
@@ -325,14 +318,13 @@ enum status restore_dead_put(struct txn *t, struct backup_span span, struct err 
     key_put_bytes(&key, span.start, KEY_ASC);
     key_put_bytes(&key, span.end, KEY_ASC);
     buf_put_u8(&value, RESTORE_ROW_FORMAT);
-    buf_put_bytes(&value, span.start);
-    buf_put_bytes(&value, span.end);
+    key_span_put(&value, span);
     return put_row(t, &key, &value, err);
 }
 
 struct dead_reader {
     struct arena *mem;
-    struct span_list *list;
+    struct key_spans *list;
 };
 
 static enum status add_dead(void *arg, struct bytes key, struct bytes value, struct err *err)
@@ -340,17 +332,16 @@ static enum status add_dead(void *arg, struct bytes key, struct bytes value, str
     const struct dead_reader *reader = arg;
     struct rd r = rd_of(value);
     uint8_t format = rd_u8(&r);
-    struct backup_span span;
+    struct key_span span;
 
     (void)key;
-    span.start = rd_bytes(&r);
-    span.end = rd_bytes(&r);
-    span_list_add(reader->list, span, reader->mem);
+    span = key_span_read(&r);
+    *ARRAY_PUSH(reader->list) = key_span_copy(reader->mem, span);
     return check_decoded(&r, format, err);
 }
 
 enum status restore_dead_list(struct txn *t, enum txn_lock lock, struct arena *mem,
-                              struct span_list *io, struct err *err)
+                              struct key_spans *io, struct err *err)
 {
     struct dead_reader reader = {mem, io};
 

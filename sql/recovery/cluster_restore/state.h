@@ -74,7 +74,7 @@ struct part_claim {
 
 struct restore_part {
     uint32_t number;
-    struct backup_span span;
+    struct key_span span;
     const char *regions;   /* " eu ch ": only their nodes may read the part; "": any node */
     enum round_phase done; /* the last phase that it has completed */
     struct bytes next;     /* the first key that the current phase has not processed */
@@ -95,16 +95,10 @@ enum status restore_part_fence(struct txn *t, const struct restore_part *part, e
 enum status restore_parts_list(struct txn *t, struct arena *mem, struct restore_part **out,
                                size_t *out_n, struct err *err) MRD_CHECKED;
 
-/* The array is on the heap, and the keys are in an arena. */
-struct span_list {
-    ARRAY_OF(struct backup_span)
-};
-
-enum status restore_dead_put(struct txn *t, struct backup_span span, struct err *err) MRD_CHECKED;
+enum status restore_dead_put(struct txn *t, struct key_span span, struct err *err) MRD_CHECKED;
 /* Appends the spans of all RESTORE_ROW_DEAD rows to *io, in mem. */
 enum status restore_dead_list(struct txn *t, enum txn_lock lock, struct arena *mem,
-                              struct span_list *io, struct err *err) MRD_CHECKED;
-void span_list_add(struct span_list *list, struct backup_span span, struct arena *mem);
+                              struct key_spans *io, struct err *err) MRD_CHECKED;
 
 /* Replaces `key` by what all keys of that kind begin with. */
 void restore_row_prefix(struct buf *key, enum restore_row_kind kind);

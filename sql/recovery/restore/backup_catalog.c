@@ -34,7 +34,7 @@ enum status backup_catalog_load(struct backup_reader *r, struct catalog **out, s
     catalog_system_prefix(&start, CATALOG_TABLE_OBJECTS);
     catalog_system_prefix(&end, CATALOG_TABLE_OBJECTS);
     ASSERT(key_prefix_end(&end));
-    scan = backup_scan_open(r, (struct backup_span){buf_bytes(&start), buf_bytes(&end)},
+    scan = backup_scan_open(r, (struct key_span){buf_bytes(&start), buf_bytes(&end)},
                             BACKUP_SCAN_LIVE);
     while ((st = backup_scan_next(scan, &record, err)) == ST_OK)
         TRY(edit_of(&record, start.len, &mem, ARRAY_PUSH(&edits), err));

@@ -23,7 +23,7 @@ static enum status backups_seek(struct restore_source *s, const struct table *t,
                                 struct bytes end, struct err *err)
 {
     struct backups_source *b = (struct backups_source *)s;
-    const struct backup_span span = {start, end};
+    const struct key_span span = {start, end};
 
     (void)err;
     if (b->scan != NULL)

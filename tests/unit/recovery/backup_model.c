@@ -69,7 +69,7 @@ struct bytes model_key(struct model *m, size_t i)
 static bool is_dead(const struct model *m, struct bytes key, tstamp t)
 {
     for (size_t i = 0; i < MODEL_DEAD; i++)
-        if (m->dead[i].ts <= t && backup_span_holds(m->dead[i].span, key))
+        if (m->dead[i].ts <= t && key_span_contains(m->dead[i].span, key))
             return true;
     return false;
 }
@@ -79,7 +79,7 @@ static void invent_history(struct model *m)
     for (size_t i = 0; i < MODEL_DEAD; i++) {
         size_t first = 160 + rng_below(&m->rng, 100);
 
-        m->dead[i].span = (struct backup_span){model_key(m, first), model_key(m, first + 20)};
+        m->dead[i].span = (struct key_span){model_key(m, first), model_key(m, first + 20)};
         m->dead[i].ts = rng_between(&m->rng, 1, MODEL_END);
     }
     for (size_t i = 0; i < MODEL_KEYS; i++) {
@@ -169,7 +169,7 @@ static void finish(struct model *m, struct backup_writer *w, struct files *files
 
 /* Sometimes spreads the versions over two files, with some in both. Sometimes leaves a record
  * after the span, as an export does whose last slice turned out invalid. */
-static void export_span(struct model *m, struct backup_writer **writers, struct backup_span span,
+static void export_span(struct model *m, struct backup_writer **writers, struct key_span span,
                         const struct backup_manifest *b, struct files *files)
 {
     bool spread = rng_chance(&m->rng, 0.3);
@@ -177,7 +177,7 @@ static void export_span(struct model *m, struct backup_writer **writers, struct 
     for (size_t i = 0; i < m->n; i++) {
         uint64_t where = spread ? 1 + rng_below(&m->rng, 3) : 1;
 
-        if (!backup_span_holds(span, m->items[i].key) || is_dead(m, m->items[i].key, b->from) ||
+        if (!key_span_contains(span, m->items[i].key) || is_dead(m, m->items[i].key, b->from) ||
             !is_visible(m, i, b->from, b->to, b->from == 0 ? BACKUP_SCAN_LIVE : BACKUP_SCAN_ALL))
             continue;
         for (int w = 0; w < 2; w++)
@@ -202,7 +202,7 @@ static struct backup_digest digest_of(struct model *m, size_t first, size_t end,
                               .region = first == EU_FIRST ? "eu" : ""};
 
     for (size_t i = 0; i < m->n; i++)
-        if (backup_span_holds(d.span, m->items[i].key) && is_visible(m, i, 0, t, BACKUP_SCAN_LIVE))
+        if (key_span_contains(d.span, m->items[i].key) && is_visible(m, i, 0, t, BACKUP_SCAN_LIVE))
             mvcc_digest_add_row(&d.digest, m->items[i].key, m->items[i].ts, m->items[i].value);
     return d;
 }
@@ -231,8 +231,8 @@ struct backup_manifest model_backup(struct model *m, tstamp from, tstamp to, boo
         backup_writer_set_sizes(writers[w], 500, 2000);
     }
     for (size_t first = 0; first < MODEL_KEYS; first += EU_END - EU_FIRST) {
-        struct backup_span span = {first == 0 ? bytes_of(NULL, 0) : model_key(m, first),
-                                   model_key(m, first + EU_END - EU_FIRST)};
+        struct key_span span = {first == 0 ? bytes_of(NULL, 0) : model_key(m, first),
+                                model_key(m, first + EU_END - EU_FIRST)};
 
         export_span(m, first == EU_FIRST ? writers + 2 : writers, span, &b, &files);
     }
@@ -253,7 +253,7 @@ struct backup_manifest model_backup(struct model *m, tstamp from, tstamp to, boo
 
 /* Returns the scan's error, and whether all records before it were right. */
 static enum status compare(struct model *m, struct backup_reader *r, tstamp from,
-                           struct backup_span span, enum backup_scan_mode mode, bool *out_equal,
+                           struct key_span span, enum backup_scan_mode mode, bool *out_equal,
                            struct err *err)
 {
     struct backup_scan *scan = backup_scan_open(r, span, mode);
@@ -264,7 +264,7 @@ static enum status compare(struct model *m, struct backup_reader *r, tstamp from
     for (size_t i = 0; i <= m->n && st == ST_OK && *out_equal; i++) {
         const struct backup_record *want = &m->items[i];
 
-        if (i < m->n && !(backup_span_holds(span, want->key) &&
+        if (i < m->n && !(key_span_contains(span, want->key) &&
                           is_visible(m, i, from, backup_reader_time(r), mode)))
             continue;
         st = backup_scan_next(scan, &got, err);
@@ -279,7 +279,7 @@ static enum status compare(struct model *m, struct backup_reader *r, tstamp from
 }
 
 const char *model_compare(struct model *m, struct backup_reader *r, tstamp from,
-                          struct backup_span span, enum backup_scan_mode mode)
+                          struct key_span span, enum backup_scan_mode mode)
 {
     struct err err;
     bool equal;
@@ -297,7 +297,7 @@ enum status model_restore(struct model *m, tstamp t, struct err *err)
     enum status st = backup_reader_open(&m->folder, t, &r, err);
 
     if (st == ST_OK)
-        st = compare(m, r, 0, (struct backup_span){0}, BACKUP_SCAN_LIVE, &equal, err);
+        st = compare(m, r, 0, (struct key_span){0}, BACKUP_SCAN_LIVE, &equal, err);
     ASSERT(equal);
     backup_reader_close(r);
     return st;

@@ -39,7 +39,7 @@ struct bytes model_key(struct model *m, size_t i);
 struct backup_manifest model_backup(struct model *m, tstamp from, tstamp to, bool with_digests);
 /* Returns NULL if a scan of the reader equals the history of (from, to], or else what differs. */
 const char *model_compare(struct model *m, struct backup_reader *r, tstamp from,
-                          struct backup_span span, enum backup_scan_mode mode);
+                          struct key_span span, enum backup_scan_mode mode);
 /* Scans the whole state at t. Returns the first error, and aborts if any record is wrong. */
 enum status model_restore(struct model *m, tstamp t, struct err *err);
 

@@ -224,8 +224,8 @@ static inline struct bytes key_of(uint64_t table, int64_t row)
 
 /* States, as digests of the rows without their timestamps */
 
-static inline enum status digest_source(struct txn *t, struct backup_span span,
-                                        struct mvcc_digest *io, struct err *err)
+static inline enum status digest_source(struct txn *t, struct key_span span, struct mvcc_digest *io,
+                                        struct err *err)
 {
     struct txn_scan *scan = NULL;
     struct bytes key, value;
@@ -272,7 +272,7 @@ static inline struct mvcc_digest digest_backup(size_t i, tstamp at)
     enum status st;
 
     must(backup_reader_open(&folder, at, &reader, &err), &err);
-    scan = backup_scan_open(reader, (struct backup_span){.start = key_of(0, -1)}, BACKUP_SCAN_LIVE);
+    scan = backup_scan_open(reader, (struct key_span){.start = key_of(0, -1)}, BACKUP_SCAN_LIVE);
     while ((st = backup_scan_next(scan, &record, &err)) == ST_OK)
         mvcc_digest_add_row(&digest, record.key, 0, record.value);
     must(st == ST_NOTFOUND ? ST_OK : st, &err);

@@ -271,7 +271,7 @@ static uint64_t write_forged_file(struct model *m, const char *name)
 
 static void forged_files_with_valid_checksums_never_crash_the_reader(void **state)
 {
-    struct backup_span all_keys = {0};
+    struct key_span all_keys = {0};
     struct backup_file file = {.name = "forged", .spans = &all_keys, .n_spans = 1};
     int n_refused = 0;
     struct model m;
@@ -290,7 +290,7 @@ static void forged_files_with_valid_checksums_never_crash_the_reader(void **stat
         file.size = write_forged_file(&m, file.name);
         assert_ok(backup_manifest_write(&m.folder, &b, &m.mem, &err));
         assert_ok(backup_reader_open(&m.folder, MODEL_END, &r, &err));
-        scan = backup_scan_open(r, (struct backup_span){0}, BACKUP_SCAN_ALL);
+        scan = backup_scan_open(r, (struct key_span){0}, BACKUP_SCAN_ALL);
         do
             st = backup_scan_next(scan, &record, &err);
         while (st == ST_OK);

@@ -205,10 +205,9 @@ static enum status take_sample(struct err *err)
     enum status st;
 
     TRY(read_number(t, key_of(CURRENT, 0), TXN_LOCK_NONE, &test_mem, &n_dropped, err));
-    TRY(digest_source(t, (struct backup_span){key_of(0, -1), key_of(FIRST_LOADED, -1)},
-                      &sample.rows, err));
-    TRY(digest_source(t,
-                      (struct backup_span){.start = key_of(FIRST_LOADED + (uint64_t)n_dropped, -1)},
+    TRY(digest_source(t, (struct key_span){key_of(0, -1), key_of(FIRST_LOADED, -1)}, &sample.rows,
+                      err));
+    TRY(digest_source(t, (struct key_span){.start = key_of(FIRST_LOADED + (uint64_t)n_dropped, -1)},
                       &sample.rows, err));
     TRY(txn_answer(t, err));
     samples[n_samples++] = sample;

@@ -43,7 +43,7 @@ static struct mvcc_digest source_from(uint64_t table)
     struct mvcc_digest digest = {0};
     struct err err;
 
-    must(digest_source(t, (struct backup_span){.start = key_of(table, -1)}, &digest, &err), &err);
+    must(digest_source(t, (struct key_span){.start = key_of(table, -1)}, &digest, &err), &err);
     txn_free(t);
     return digest;
 }

@@ -26,8 +26,8 @@ static void write_chain(struct model *m)
     }
 }
 
-static void assert_scan(struct model *m, struct backup_reader *r, tstamp from,
-                        struct backup_span span, enum backup_scan_mode mode)
+static void assert_scan(struct model *m, struct backup_reader *r, tstamp from, struct key_span span,
+                        enum backup_scan_mode mode)
 {
     const char *difference = model_compare(m, r, from, span, mode);
 
@@ -37,7 +37,7 @@ static void assert_scan(struct model *m, struct backup_reader *r, tstamp from,
 
 static void assert_point_reads(struct model *m, struct backup_reader *r)
 {
-    struct backup_scan *scan = backup_scan_open(r, (struct backup_span){0}, BACKUP_SCAN_LIVE);
+    struct backup_scan *scan = backup_scan_open(r, (struct key_span){0}, BACKUP_SCAN_LIVE);
     struct backup_record live, got;
     struct err err;
     enum status st = backup_scan_next(scan, &live, &err);
@@ -62,8 +62,8 @@ static void assert_random_reads(struct model *m)
         tstamp t = rng_between(&m->rng, FIRST_FULL, MODEL_END);
         tstamp from = rng_between(&m->rng, FIRST_FULL, t);
         size_t first = rng_below(&m->rng, MODEL_KEYS);
-        struct backup_span span = {model_key(m, first),
-                                   model_key(m, first + 1 + rng_below(&m->rng, 150))};
+        struct key_span span = {model_key(m, first),
+                                model_key(m, first + 1 + rng_below(&m->rng, 150))};
         struct backup_reader *r;
         struct err err;
 
@@ -73,14 +73,14 @@ static void assert_random_reads(struct model *m)
             r->cache = reader_cache_new(&r->folder, 20000);
             r->scan_buffers = 2000;
         }
-        assert_scan(m, r, 0, (struct backup_span){0}, BACKUP_SCAN_LIVE);
+        assert_scan(m, r, 0, (struct key_span){0}, BACKUP_SCAN_LIVE);
         assert_scan(m, r, 0, span, BACKUP_SCAN_LIVE);
         if (i == 0)
             assert_point_reads(m, r);
         backup_reader_close(r);
         assert_ok(backup_reader_open_changes(&m->folder, from, t, &r, &err));
         assert_scan(m, r, from, span, BACKUP_SCAN_NEWEST);
-        assert_scan(m, r, from, (struct backup_span){0}, BACKUP_SCAN_ALL);
+        assert_scan(m, r, from, (struct key_span){0}, BACKUP_SCAN_ALL);
         backup_reader_close(r);
     }
 }
@@ -178,16 +178,16 @@ static void parts_cover_the_span_and_need_only_their_region(void **state)
     model_init(&m, 3, false);
     write_chain(&m);
     assert_ok(backup_reader_open(&m.folder, BACKUP_NEWEST, &r, &err));
-    assert_ok(backup_reader_split(r, (struct backup_span){0}, 3000, &m.mem, &parts, &n, &err));
+    assert_ok(backup_reader_split(r, (struct key_span){0}, 3000, &m.mem, &parts, &n, &err));
     backup_reader_close(r);
     assert_true(n > 5 && parts[0].span.start.len == 0 && parts[n - 1].span.end.len == 0);
     assert_int_equal(rename(model_path(&m, "eu"), model_path(&m, "away")), 0);
     assert_ok(backup_reader_open(&m.folder, BACKUP_NEWEST, &r, &err));
     for (size_t i = 0; i < n; i++) {
-        struct backup_span eu = {model_key(&m, 100), model_key(&m, 150)};
+        struct key_span eu = {model_key(&m, 100), model_key(&m, 150)};
 
         assert_true(i == 0 || bytes_eq(parts[i - 1].span.end, parts[i].span.start));
-        assert_string_equal(parts[i].region, backup_spans_overlap(eu, parts[i].span) ? "eu" : "");
+        assert_string_equal(parts[i].region, key_span_overlaps(eu, parts[i].span) ? "eu" : "");
         if (parts[i].region[0] == '\0')
             assert_scan(&m, r, 0, parts[i].span, BACKUP_SCAN_LIVE);
     }
@@ -213,7 +213,7 @@ static void salvaged_versions_are_read_only_on_request(void **state)
     assert_refused(backup_reader_open(&m.folder, 101, &r, &err), "22023", "no backup");
     assert_ok(backup_reader_open_latest(&m.folder, &r, &err));
     assert_int_equal(backup_reader_time(r), 300);
-    assert_scan(&m, r, 0, (struct backup_span){0}, BACKUP_SCAN_LIVE);
+    assert_scan(&m, r, 0, (struct key_span){0}, BACKUP_SCAN_LIVE);
     backup_reader_close(r);
     model_fini(&m);
 }
@@ -236,7 +236,7 @@ static void write_bulk(struct model *m, tstamp from, tstamp to, uint64_t mib)
         backup_writer_add(w, &(struct backup_record){bytes_of(key, sizeof key), to, false,
                                                      bytes_of(value, sizeof value)});
     }
-    backup_writer_cover(w, (struct backup_span){0});
+    backup_writer_cover(w, (struct key_span){0});
     assert_ok(backup_writer_finish(w, &m->mem, &file, &err));
     backup_writer_close(w);
     b.files = &file;
@@ -266,7 +266,7 @@ static void write_extremes(struct model *m, tstamp to, struct mvcc_digest *io_su
         backup_writer_add(w, &r);
         mvcc_digest_add_row(io_sum, r.key, r.ts, r.value);
     }
-    backup_writer_cover(w, (struct backup_span){0});
+    backup_writer_cover(w, (struct key_span){0});
     assert_ok(backup_writer_finish(w, &m->mem, &file, &err));
     backup_writer_close(w);
     b.files = &file;
@@ -312,7 +312,7 @@ static size_t peak_of_scan(struct model *m, tstamp t, uint64_t mib)
     uint64_t n = 0;
 
     assert_ok(backup_reader_open(&m->folder, t, &r, &err));
-    scan = backup_scan_open(r, (struct backup_span){0}, BACKUP_SCAN_LIVE);
+    scan = backup_scan_open(r, (struct key_span){0}, BACKUP_SCAN_LIVE);
     while (backup_scan_next(scan, &record, &err) == ST_OK)
         if (n++ % 256 == 0 && heap_in_use() > peak)
             peak = heap_in_use();

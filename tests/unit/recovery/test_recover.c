@@ -253,7 +253,7 @@ static int64_t balance_of(struct backup_reader *reader, unsigned account)
 static int64_t sum_of_balances(struct backup_reader *reader, tstamp at)
 {
     struct backup_scan *scan =
-        backup_scan_open_at(reader, (struct backup_span){bytes_str("a"), bytes_str("b")}, at);
+        backup_scan_open_at(reader, (struct key_span){bytes_str("a"), bytes_str("b")}, at);
     struct backup_record record;
     struct err err;
     int64_t sum = 0;

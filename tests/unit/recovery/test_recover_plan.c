@@ -16,9 +16,9 @@ static struct paxos_config five_voters;
 static struct recover_plan plan;
 static struct recover_input input;
 
-static struct backup_span span_of(const char *start, const char *end)
+static struct key_span span_of(const char *start, const char *end)
 {
-    return (struct backup_span){bytes_str(start), bytes_str(end)};
+    return (struct key_span){bytes_str(start), bytes_str(end)};
 }
 
 static struct recover_holding *hold(size_t report, const char *start, const char *end,

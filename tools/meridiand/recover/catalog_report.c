@@ -50,7 +50,7 @@ static void take_version(void *arg, const struct mvcc_exported *v)
 
 static enum status read_history(struct history *h, struct engine *e, tstamp to, struct err *err)
 {
-    struct backup_span rows = recover_system_table_span(CATALOG_TABLE_OBJECTS, &h->mem);
+    struct key_span rows = recover_system_table_span(CATALOG_TABLE_OBJECTS, &h->mem);
     struct mvcc_export x = {
         .from = 1, .to = to, .end = rows.end, .version = take_version, .arg = h};
     struct mvcc_export_position at = {0};
@@ -151,10 +151,10 @@ static void add_residency(struct recover_report *r, const struct wanted_range *w
 
     for (size_t i = 1; i < list->n; i++)
         regions = arena_printf(&r->mem, "%s,%s", regions, list->at[i].name);
-    *ARRAY_PUSH(&r->residencies) = (struct recover_residency){
-        .span = {arena_copy(&r->mem, w->start), arena_copy(&r->mem, w->end)},
-        .object = arena_strdup(&r->mem, w->object),
-        .regions = arena_strdup(&r->mem, regions)};
+    *ARRAY_PUSH(&r->residencies) =
+        (struct recover_residency){.span = key_span_copy(&r->mem, KEY_SPAN_OF(w)),
+                                   .object = arena_strdup(&r->mem, w->object),
+                                   .regions = arena_strdup(&r->mem, regions)};
 }
 
 /* Adds those in force at `ts`: of one table, or of all keys if `table` is 0. */

@@ -43,7 +43,7 @@ static const char *voters_text(const struct paxos_config *c, char out[static MEM
     return out;
 }
 
-static void print_contents(const struct recover_report *r, struct backup_span span)
+static void print_contents(const struct recover_report *r, struct key_span span)
 {
     const char *first = span.start.len == 0 ? "the catalog" : NULL;
     size_t n_more = 0;
@@ -51,7 +51,7 @@ static void print_contents(const struct recover_report *r, struct backup_span sp
     for (size_t i = 0; i < r->tables.n; i++) {
         const struct recover_table *t = &r->tables.items[i];
 
-        if (t->until != TSTAMP_MAX || !backup_spans_overlap(t->span, span))
+        if (t->until != TSTAMP_MAX || !key_span_overlaps(t->span, span))
             continue;
         n_more += first != NULL;
         first = first != NULL ? first : t->name;
