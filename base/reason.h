@@ -8,6 +8,9 @@
 #ifndef MRD_BASE_REASON_H
 #define MRD_BASE_REASON_H
 
+#include <stdbool.h>
+#include <stddef.h>
+
 #include "base/status.h"
 
 enum reason {
@@ -15,5 +18,26 @@ enum reason {
 #include "base/reason.def"
 #undef REASON
 };
+
+/* Like err_set(), with a reason. */
+#define err_set_for(err, reason, st, sqlstate, ...) \
+    err_add_reason((err), err_set((err), (st), (sqlstate), __VA_ARGS__), (reason))
+
+/* Raises the ST_ABORT, 40001, of a transaction that its client may run again. */
+#define err_abort_for(err, reason, why)                                    \
+    err_set_for((err), (reason), ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, \
+                "could not serialize access: %s", (why))
+
+static inline enum status err_add_reason(struct err *err, enum status st, enum reason reason)
+{
+    if (err != NULL)
+        err->reason = (uint16_t)reason;
+    return st;
+}
+
+static inline bool err_is_abort(const struct err *err, enum reason reason)
+{
+    return err->st == ST_ABORT && err->reason == reason;
+}
 
 #endif

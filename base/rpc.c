@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/err_wire.h"
 #include "base/rpc_int.h"
 
 /* ---- opening and closing ---- */
@@ -400,19 +401,8 @@ static void put_error(struct buf *b, const struct err *err, enum status st)
     buf_put_u8(b, (uint8_t)st);
     buf_put(b, err->sqlstate, 5);
     buf_put_u32(b, (uint32_t)err->position);
-    buf_put_bytes(b, bytes_str(err->msg));
-    buf_put_bytes(b, bytes_str(err->detail));
-    buf_put_bytes(b, bytes_str(err->hint));
-}
-
-static void get_text(struct rd *rd, char *out, size_t size)
-{
-    struct bytes text = rd_bytes(rd);
-    size_t n = text.len < size ? text.len : size - 1;
-
-    if (n > 0)
-        memcpy(out, text.ptr, n);
-    out[n] = '\0';
+    err_put_texts(b, err);
+    err_put_reason(b, err); /* earlier releases ignore it */
 }
 
 static bool get_error(struct bytes payload, struct err *out)
@@ -428,9 +418,8 @@ static bool get_error(struct bytes payload, struct err *out)
     (void)err_set(out, (enum status)st, SQLSTATE_INTERNAL_ERROR, "from another node");
     memcpy(out->sqlstate, code.ptr, 5);
     out->position = position <= INT32_MAX ? (int)position : 0;
-    get_text(&rd, out->msg, sizeof out->msg);
-    get_text(&rd, out->detail, sizeof out->detail);
-    get_text(&rd, out->hint, sizeof out->hint);
+    err_read_texts(&rd, out);
+    err_read_reason(&rd, out);
     return !rd.bad;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/reason.h"
 #include "placement/mutant.h"
 
 /* Making */
@@ -95,7 +96,7 @@ void moves_result(struct moves *m, size_t i, enum status st)
 
 void move_explain(const struct move *m, const struct err *err, char out[static MOVES_TEXT_MAX])
 {
-    const char *why = strstr(err->msg, ": "), *end = strstr(err->msg, "; it goes on");
+    const char *why = err->reason == REASON_MEMBERS_PENDING ? err->detail : err->msg;
     char what[64];
 
     if (m->drops)
@@ -107,10 +108,6 @@ void move_explain(const struct move *m, const struct err *err, char out[static M
         (void)snprintf(what, sizeof what, "changes its members");
     else
         (void)snprintf(what, sizeof what, "transfers leadership to node %u", m->in);
-    if (why == NULL || end == NULL)
-        why = err->msg;
-    else
-        why += 2;
     (void)snprintf(out, MOVES_TEXT_MAX, "tablet %llu %s: %.*s", (unsigned long long)m->group, what,
-                   (int)(end != NULL && end > why ? (size_t)(end - why) : strlen(why)), why);
+                   (int)strlen(why), why);
 }

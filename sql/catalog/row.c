@@ -1,6 +1,7 @@
 #include "sql/catalog/row.h"
 
 #include "base/check.h"
+#include "base/reason.h"
 #include "sql/catalog/terms.h"
 #include "sql/types/type_ops.h"
 
@@ -328,9 +329,10 @@ static enum status finish_key(struct buf *out, const struct table *t, const stru
     if (row_key_has_pk(ix, row))
         put_parts(out, &t->indexes[0], row);
     if (out->len > TXN_KEY_MAX)
-        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "index row size %zu exceeds maximum %d for index \"%s\"", out->len,
-                       TXN_KEY_MAX, ix->name);
+        return err_set_for(err, REASON_INDEX_ROW_TOO_LARGE, ST_REJECT,
+                           SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                           "index row size %zu exceeds maximum %d for index \"%s\"", out->len,
+                           TXN_KEY_MAX, ix->name);
     return ST_OK;
 }
 

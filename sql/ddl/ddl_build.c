@@ -252,19 +252,9 @@ struct chunk {
 enum status ddl_duplicated(struct write_env *w, const struct index *ix, const struct datum *row,
                            struct err *err)
 {
-    struct err dup;
-    const char *shown;
-    enum status st;
-
-    err_clear(&dup);
-    st = write_duplicate(w, ix, row, &dup);
-    shown = strstr(dup.detail, " already exists");
     (void)err_set(err, ST_REJECT, SQLSTATE_UNIQUE_VIOLATION, "could not create unique index \"%s\"",
                   ix->name);
-    (void)err_table(err, dup.schema, dup.table, NULL, dup.constraint);
-    return err != NULL && shown != NULL
-               ? err_detail(err, "%.*s is duplicated.", (int)(shown - dup.detail), dup.detail)
-               : st;
+    return write_show_key(w, ix, row, "is duplicated", err);
 }
 
 enum status ddl_check_key(struct write_env *w, const struct index *ix, const struct datum *row,

@@ -4,6 +4,7 @@
  * An unlocked change takes that lock only after the last row (ddl_optimistic.c).
  */
 #include "base/check.h"
+#include "base/reason.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
@@ -204,8 +205,7 @@ out:
 /* The limits of one transaction, in words that help. */
 static enum status too_large(const struct alter *a, enum status st, struct err *err)
 {
-    if (st == ST_REJECT && a->rewrite && err != NULL &&
-        strstr(err->msg, "index row size") == NULL &&
+    if (st == ST_REJECT && a->rewrite && err != NULL && err->reason != REASON_INDEX_ROW_TOO_LARGE &&
         (strcmp(err->sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) == 0 ||
          strcmp(err->sqlstate, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED) == 0))
         (void)err_hint(err, "This ALTER TABLE rewrites all rows in one transaction. Add a new "

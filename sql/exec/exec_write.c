@@ -17,8 +17,8 @@
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/prefetch.h"
 
-enum status write_duplicate(const struct write_env *w, const struct index *ix,
-                            const struct datum *row, struct err *err)
+enum status write_show_key(const struct write_env *w, const struct index *ix,
+                           const struct datum *row, const char *verdict, struct err *err)
 {
     char names[120] = "", values[120] = "";
 
@@ -28,12 +28,18 @@ enum status write_duplicate(const struct write_env *w, const struct index *ix,
         shown_text(values, sizeof values, i > 0 ? ", " : "");
         shown_datum(values, sizeof values, w->env, &row[ix->parts[i].column], SIZE_MAX);
     }
-    (void)err_set(err, ST_REJECT, SQLSTATE_UNIQUE_VIOLATION,
-                  "duplicate key value violates unique constraint \"%s\"", ix->name);
     (void)err_table(err, w->table->schema_name, w->table->name, NULL, ix->name);
     return err != NULL && rights_error_shows_rows(w->env, w->table)
-               ? err_detail(err, "Key (%s)=(%s) already exists.", names, values)
+               ? err_detail(err, "Key (%s)=(%s) %s.", names, values, verdict)
                : ST_REJECT;
+}
+
+enum status write_duplicate(const struct write_env *w, const struct index *ix,
+                            const struct datum *row, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_UNIQUE_VIOLATION,
+                  "duplicate key value violates unique constraint \"%s\"", ix->name);
+    return write_show_key(w, ix, row, "already exists", err);
 }
 
 struct datum write_row_id(const struct txn *t, uint64_t seq, struct arena *mem)

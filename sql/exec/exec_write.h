@@ -77,6 +77,9 @@ enum status write_row_key_of_entry(struct write_env *w, const struct index *ix, 
 /* Raises 23505 for the row's key in this index. */
 enum status write_duplicate(const struct write_env *w, const struct index *ix,
                             const struct datum *row, struct err *err) MRD_CHECKED;
+/* Adds the table to a unique violation, and "Key (a)=(1) <verdict>." if the role may see that. */
+enum status write_show_key(const struct write_env *w, const struct index *ix,
+                           const struct datum *row, const char *verdict, struct err *err);
 
 /* Of a deferrable key without NULL: does another row have it, as the row's own entry is there? Who asks next waits until this
  * transaction has ended. */

@@ -1,4 +1,5 @@
 /* DO and CALL: their transaction and its retries, and COMMIT and ROLLBACK inside them. */
+#include "base/reason.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/limits.h"
@@ -223,8 +224,9 @@ static enum status check_outputs(struct pl_sink *sink, const struct bx *call, st
     for (size_t i = 0; same && i < n; i++)
         same = columns[i].value.type == p->cols[i].type;
     return same ? ST_OK
-                : err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                          "cached plan must not change result type");
+                : err_set_for(err, REASON_RESULT_TYPE_CHANGED, ST_REJECT,
+                              SQLSTATE_FEATURE_NOT_SUPPORTED,
+                              "cached plan must not change result type");
 }
 
 static enum status hold_row(struct pl_sink *sink, const struct datum *values, struct err *err)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/reason.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/session/route_key.h"
@@ -260,8 +261,8 @@ static enum status check_columns(const struct prepared *p, struct err *err)
         same = p->shown_types[i] == p->cols[i].type;
     if (same)
         return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                   "cached plan must not change result type");
+    return err_set_for(err, REASON_RESULT_TYPE_CHANGED, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "cached plan must not change result type");
 }
 
 static bool is_being_read(const struct session *s, const struct prepared *p)

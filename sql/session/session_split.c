@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
@@ -79,15 +80,9 @@ out:
     return st;
 }
 
-/* The checkpoint that an attempt has started goes on, so the next one has less to wait for. */
-static bool is_worth_retrying(const struct err *why)
-{
-    return strstr(why->msg, "hold locks") != NULL || strstr(why->msg, "read leases") != NULL ||
-           strstr(why->msg, "did not persist") != NULL;
-}
-
 /* A merge waits for the right tablet's lock holders and read leases, and for a checkpoint.
- * It pauses between its attempts, because each keeps new transactions out for a moment. */
+ * It pauses between its attempts, because each keeps new transactions out for a moment. The
+ * checkpoint that an attempt has started goes on, so the next one has less to wait for. */
 static enum status merge_when_free(struct session *s, struct bytes at,
                                    const struct txn_patience *how, struct err *err)
 {
@@ -99,7 +94,7 @@ static enum status merge_when_free(struct session *s, struct bytes at,
         enum status st = txn_merge(s->db->opts.space, at, how, err);
         int64_t next = mono_now() + MERGE_PAUSE_MS * (int64_t)NS_PER_MS;
 
-        if (st != ST_RETRY || next >= until || !is_worth_retrying(err))
+        if (st != ST_RETRY || next >= until || err->reason != REASON_MERGE_BLOCKED)
             return st;
         mono_sleep_until(next);
     }
@@ -111,7 +106,7 @@ static enum status split_at(struct session *s, struct bytes at, const struct txn
 {
     enum status st = txn_split(s->db->opts.space, at, true, how, err);
 
-    if (st != ST_RETRY || strstr(err->msg, "that the job needs") == NULL ||
+    if (st != ST_RETRY || err->reason != REASON_PARKED_AT_DEADLINE ||
         (how->deadline_mono_ns != 0 && mono_now() >= how->deadline_mono_ns))
         return st;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "storage/group/ask.h"
 #include "storage/group/group_int.h"
 #include "storage/group/members_int.h"
@@ -54,10 +55,14 @@ enum status members_pause(struct group *g, const struct members_wait *wait, int6
     if (group_is_over(g))
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "tablet %llu was merged",
                        (unsigned long long)g->number);
-    if (canceled || mono_now() >= wait->deadline_mono_ns)
-        return err_set(err, ST_RETRY, SQLSTATE_QUERY_CANCELED,
-                       "%s for tablet %llu: %s; it goes on from there when the command is repeated",
-                       canceled ? "canceled" : "timed out", (unsigned long long)g->number, what);
+    if (canceled || mono_now() >= wait->deadline_mono_ns) {
+        (void)err_set_for(
+            err, REASON_MEMBERS_PENDING, ST_RETRY, SQLSTATE_QUERY_CANCELED,
+            "%s for tablet %llu: %s; it goes on from there when the command is repeated",
+            canceled ? "canceled" : "timed out", (unsigned long long)g->number, what);
+        (void)err_detail(err, "%s", what);
+        return ST_RETRY;
+    }
     if (wait->waits != NULL)
         wait->waits(wait->waits_arg, g->number, what);
     *io_pause_ns = *io_pause_ns == 0 ? AGAIN_MIN_NS : 2 * *io_pause_ns;

@@ -73,13 +73,14 @@ struct mrd_conn {
     struct mrd_rows *open; /* rows that are not closed: the connection is theirs */
     struct mrd_error error;
     struct session_state session;
-    bool settling;      /* the outcome of a commit is being queried, which needs no session state */
-    bool was_in_txn;    /* when the last statement was sent */
-    bool deallocated;   /* the session has dropped all prepared statements */
-    bool ended;         /* the server has said that it ends the connection */
-    int64_t after_ns;   /* mrd_read_after; 0 none */
-    int64_t settled_ns; /* timestamp of the last commit that had to be asked for; 0 none */
-    uint64_t chance;    /* state of the generator for pauses */
+    bool settling;   /* the outcome of a commit is being queried, which needs no session state */
+    bool was_in_txn; /* when the last statement was sent */
+    bool result_changed; /* the last 0A000 was about a prepared statement's result type */
+    bool deallocated;    /* the session has dropped all prepared statements */
+    bool ended;          /* the server has said that it ends the connection */
+    int64_t after_ns;    /* mrd_read_after; 0 none */
+    int64_t settled_ns;  /* timestamp of the last commit that had to be asked for; 0 none */
+    uint64_t chance;     /* state of the generator for pauses */
     void (*notice)(void *arg, const struct mrd_error *notice);
     void *notice_arg;
     PGnotify *notified; /* owned, or NULL: `notification` points into it */

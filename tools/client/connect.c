@@ -5,6 +5,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "connect_failure.h"
+
 #define QUOTE(x)   #x
 #define TEXT_OF(x) QUOTE(x)
 
@@ -60,6 +62,11 @@ enum mrd_status conn_failed(struct mrd_conn *c, const PGresult *res)
     *e = (struct mrd_error){.status = MRD_ERROR};
     if (res != NULL)
         error_from_result(e, res);
+    if (strcmp(e->sqlstate, "0A000") == 0) { /* PostgreSQL's other drivers do the same */
+        const char *routine = PQresultErrorField(res, PG_DIAG_SOURCE_FUNCTION);
+
+        c->result_changed = routine != NULL && strcmp(routine, "RevalidateCachedQuery") == 0;
+    }
     if (e->message[0] == '\0') {
         copy(e->message, sizeof e->message, PQerrorMessage(c->pg));
         e->message[strcspn(e->message, "\n")] = '\0';
@@ -185,16 +192,35 @@ static PGconn *dial_once(const struct mrd_conn *c)
     return pg;
 }
 
-/* libpq has no code for this failure, only its text. */
-static bool was_cut_off(const PGconn *pg)
+static bool is_malformed(const char *where)
 {
-    static const char *const signs[] = {"server closed the connection unexpectedly",
-                                        "Connection reset by peer", "SSL SYSCALL error"};
+    PQconninfoOption *options = PQconninfoParse(where, NULL);
+    bool is_database_name = strchr(where, '=') == NULL && strstr(where, "://") == NULL;
 
-    for (size_t i = 0; PQstatus(pg) == CONNECTION_BAD && i < sizeof signs / sizeof signs[0]; i++)
-        if (strstr(PQerrorMessage(pg), signs[i]) != NULL)
-            return true;
-    return false;
+    PQconninfoFree(options);
+    return options == NULL && !is_database_name;
+}
+
+/* libpq has no codes for most failures to connect, so this is the one reader of its texts. */
+static enum connect_failure failure_of(const PGconn *pg)
+{
+    static const struct {
+        const char *text;
+        enum connect_failure failure;
+    } signs[] = {{"server closed the connection unexpectedly", CONNECT_CUT_OFF},
+                 {"Connection reset by peer", CONNECT_CUT_OFF},
+                 {"SSL SYSCALL error", CONNECT_CUT_OFF},
+                 {"password authentication failed", CONNECT_WRONG_PASSWORD},
+                 {"timeout expired", CONNECT_TIMED_OUT}};
+
+    if (PQstatus(pg) != CONNECTION_BAD)
+        return CONNECT_OK;
+    if (PQconnectionNeedsPassword(pg))
+        return CONNECT_NO_PASSWORD;
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
+        if (strstr(PQerrorMessage(pg), signs[i].text) != NULL)
+            return signs[i].failure;
+    return CONNECT_OTHER;
 }
 
 /* libpq tries no further host once one has accepted the TCP connection. A node that stops at that
@@ -203,7 +229,7 @@ static PGconn *dial(const struct mrd_conn *c)
 {
     PGconn *pg = dial_once(c);
 
-    for (int n = 0; n < REFUSED_MAX && was_cut_off(pg); n++) {
+    for (int n = 0; n < REFUSED_MAX && failure_of(pg) == CONNECT_CUT_OFF; n++) {
         PQfinish(pg);
         pg = dial_once(c);
     }
@@ -239,7 +265,7 @@ static bool is_misspelled_url(const char *text)
 
 static enum mrd_status open_conn(const char *where, const struct node_address *avoided,
                                  const struct node_address *only, struct mrd_conn **out,
-                                 struct mrd_error *err)
+                                 enum connect_failure *out_failure, struct mrd_error *err)
 {
     struct mrd_conn *c = calloc(1, sizeof *c);
     struct timespec now = {0};
@@ -262,6 +288,8 @@ static enum mrd_status open_conn(const char *where, const struct node_address *a
         c->pg = dial(c);
         c->only = NULL;
         st = attach(c);
+        if (st != MRD_OK && out_failure != NULL)
+            *out_failure = is_malformed(c->where) ? CONNECT_MALFORMED : failure_of(c->pg);
     }
     if (err != NULL)
         *err = c->error;
@@ -277,16 +305,25 @@ enum mrd_status mrd_connect_v2(const char *where, struct mrd_conn **out, struct 
     return conn_open(where, &(struct node_address){0}, out, err);
 }
 
+enum connect_failure conn_try(const char *where, struct mrd_conn **out, struct mrd_error *err)
+{
+    enum connect_failure failure = CONNECT_OK;
+
+    if (open_conn(where, &(struct node_address){0}, NULL, out, &failure, err) == MRD_OK)
+        return CONNECT_OK;
+    return failure == CONNECT_OK ? CONNECT_OTHER : failure;
+}
+
 enum mrd_status conn_open(const char *where, const struct node_address *avoided,
                           struct mrd_conn **out, struct mrd_error *err)
 {
-    return open_conn(where, avoided, NULL, out, err);
+    return open_conn(where, avoided, NULL, out, NULL, err);
 }
 
 enum mrd_status conn_open_at(const char *where, const struct node_address *node,
                              struct mrd_conn **out, struct mrd_error *err)
 {
-    return open_conn(where, node, node, out, err);
+    return open_conn(where, node, node, out, NULL, err);
 }
 
 void mrd_close(struct mrd_conn *c)

@@ -92,8 +92,10 @@ static void run_calls(struct mrd_pool *pool, uint32_t leader, struct pool_call *
         if (call->st != MRD_OK && (pool_conn_is_outdated(pc) || pool_conn_is_cut_off(pc)))
             telling = call->err;
     }
-    if (telling != NULL)
+    if (telling != NULL) {
         pc->conn->error = *telling;
+        pc->conn->result_changed = true; /* if it is a 0A000 at all */
+    }
     mrd_pool_release(pc->conn);
 }
 

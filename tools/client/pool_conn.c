@@ -144,10 +144,7 @@ static bool has_changed_session(const struct mrd_conn *c, const struct mrd_rows 
 
 bool pool_conn_is_outdated(const struct pool_conn *pc)
 {
-    const struct mrd_error *e = &pc->conn->error;
-
-    return strcmp(e->sqlstate, "0A000") == 0 &&
-           strcmp(e->message, "cached plan must not change result type") == 0;
+    return strcmp(pc->conn->error.sqlstate, "0A000") == 0 && pc->conn->result_changed;
 }
 
 bool pool_conn_is_cut_off(const struct pool_conn *pc)

@@ -17,6 +17,7 @@ struct batch_row {
     int64_t line;
     const char *reason; /* why the row is rejected, without values; NULL if it is not */
     const char *detail; /* the server's message, or NULL if the conversion rejected the row */
+    bool is_duplicate;  /* the server rejected it for a duplicate key */
 };
 
 struct batch {

@@ -69,6 +69,7 @@ static void reject_row(struct batch *b, struct batch_row *row, const struct mrd_
 
     detail[text_valid_length(bytes_str(detail))] = '\0'; /* the driver may cut a character */
     row->detail = detail;
+    row->is_duplicate = strcmp(e->sqlstate, SQLSTATE_UNIQUE_VIOLATION) == 0;
     if (e->sqlstate[0] != '2' || e->sqlstate[1] != '2') {
         row->reason = arena_strdup(&b->mem, e->message);
     } else if (column != NULL && (values == NULL || column < values)) {
@@ -83,16 +84,16 @@ static void reject_row(struct batch *b, struct batch_row *row, const struct mrd_
 static enum status count_reject(struct commit *c, size_t i, struct err *err)
 {
     const struct batch *b = c->batch;
-    const char *reason = b->rows.items[i].reason;
+    const struct batch_row *row = &b->rows.items[i];
 
     if (++c->result.n_rejected <= c->rejects_allowed)
         return ST_OK;
     (void)import_error(err, "more than %" PRId64 " rows are rejected",
                        c->plan->options->max_rejects);
     (void)err_detail(err, "The last one is row %" PRId64 " of table %s: %s.",
-                     b->first_row + (int64_t)i, b->stream->name, reason);
+                     b->first_row + (int64_t)i, b->stream->name, row->reason);
     (void)err_hint(err, "%s, or continue with a higher --max-rejects.",
-                   strstr(reason, "duplicate key") != NULL && c->plan->options->sources.n > 1
+                   row->is_duplicate && c->plan->options->sources.n > 1
                        ? "If the shards use the same keys, drop the tables and use --shard-column"
                        : "Correct the source or the table");
     return err_context(err, "%s", b->stream->source->name);

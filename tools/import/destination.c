@@ -34,14 +34,14 @@ enum status destination_status(struct mrd_conn *c, enum mrd_status result, struc
     return err_hint(err, "%s", e->hint);
 }
 
-/* libpq quotes a malformed URL, and takes the rest of a password with "@" or "/" for a host. */
+/* libpq takes a URL of another scheme for the name of a database, and the rest of a password with
+ * "@" or "/" for a host. */
 static bool may_reveal_password(const char *url, const char *message)
 {
     const char *authority = url != NULL ? strstr(url, "://") : NULL;
     const char *last_at = authority != NULL ? strrchr(authority, '@') : NULL;
 
-    if (strstr(message, "://") != NULL || strstr(message, "percent-encoded") != NULL ||
-        strstr(message, "connection info string") != NULL)
+    if (strstr(message, "://") != NULL)
         return true;
     return last_at != NULL && authority + 3 + strcspn(authority + 3, "@/") != last_at;
 }
@@ -50,17 +50,17 @@ enum status destination_connect(const char *url, struct mrd_conn **out, struct e
 {
     struct buf where = {0};
     struct mrd_error e;
-    enum mrd_status result;
+    enum connect_failure failure;
+    bool asked = false;
 
     where_put(&(struct where){.url = url}, &where);
-    result = mrd_connect((const char *)where.ptr, out, &e);
-    if (result != MRD_OK && strstr(e.message, "no password supplied") && password_ask())
-        result = mrd_connect((const char *)where.ptr, out, &e);
+    failure = password_connect((const char *)where.ptr, &asked, out, &e);
     buf_fini(&where);
-    if (result == MRD_OK)
+    if (failure == CONNECT_OK)
         return destination_run(*out, err, "%s", session_settings);
     *out = NULL;
-    if (may_reveal_password(url != NULL ? url : getenv("MERIDIAN_URL"), e.message))
+    if (failure == CONNECT_MALFORMED || /* libpq quotes it */
+        may_reveal_password(url != NULL ? url : getenv("MERIDIAN_URL"), e.message))
         (void)snprintf(e.message, sizeof e.message, "%s",
                        "its URL is malformed; write special characters as %XX");
     return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE,

@@ -174,16 +174,10 @@ static struct mrd_conn *connect_node(struct bundle *b, const char *where, const 
 {
     struct mrd_conn *conn = NULL;
     struct mrd_error err = {0};
-    enum mrd_status st = mrd_connect(where, &conn, &err);
 
-    if (st != MRD_OK && !b->password_asked && strstr(err.message, "no password supplied") != NULL) {
-        b->password_asked = true;
-        if (password_ask())
-            st = mrd_connect(where, &conn, &err);
-    }
-    if (st != MRD_OK)
+    if (password_connect(where, &b->password_asked, &conn, &err) != CONNECT_OK)
         warn(b, dir, err.message);
-    return st == MRD_OK ? conn : NULL;
+    return conn;
 }
 
 static void add_node(struct bundle *b, const struct where *node, size_t position)

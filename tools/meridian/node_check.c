@@ -93,19 +93,16 @@ static bool parse_flags(struct run *r, struct where *where, int argc, char **arg
 static bool connect_once(struct run *r)
 {
     struct mrd_error err = {0};
-    enum mrd_status st = mrd_connect((const char *)r->where.ptr, &r->conn, &err);
+    enum connect_failure failure =
+        password_connect((const char *)r->where.ptr, &r->password_asked, &r->conn, &err);
 
-    if (st != MRD_OK && strstr(err.message, "no password supplied") != NULL && !r->password_asked) {
-        r->password_asked = true;
-        if (password_ask())
-            st = mrd_connect((const char *)r->where.ptr, &r->conn, &err);
-    }
-    if (st != MRD_OK) {
+    if (failure == CONNECT_NO_PASSWORD || failure == CONNECT_WRONG_PASSWORD)
+        r->timeout_ns = 0;
+    if (failure != CONNECT_OK) {
         r->conn = NULL;
-        r->timeout_ns = strstr(err.message, "password") != NULL ? 0 : r->timeout_ns;
         buf_printf(&r->reasons, "%s\n", err.message);
     }
-    return st == MRD_OK;
+    return failure == CONNECT_OK;
 }
 
 static bool may_be_starting(struct run *r, const struct node_status *n)

@@ -48,6 +48,17 @@ bool password_ask(void)
     return got;
 }
 
+enum connect_failure password_connect(const char *where, bool *io_asked, struct mrd_conn **out,
+                                      struct mrd_error *err)
+{
+    enum connect_failure failure = conn_try(where, out, err);
+
+    if (failure != CONNECT_NO_PASSWORD || *io_asked)
+        return failure;
+    *io_asked = true;
+    return password_ask() ? conn_try(where, out, err) : failure;
+}
+
 const char *password_ask_new(char out_verifier[SCRAM_VERIFIER_MAX])
 {
     char first[PASSWORD_MAX], second[PASSWORD_MAX];

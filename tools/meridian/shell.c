@@ -183,19 +183,17 @@ bool shell_connect(struct shell *sh, const char *where)
 {
     struct mrd_conn *conn = NULL;
     struct mrd_error err = {0};
+    enum connect_failure failure = conn_try(where, &conn, &err);
 
-    enum mrd_status st = mrd_connect(where, &conn, &err);
-
-    if (st != MRD_OK &&
-        (strstr(err.message, "no password supplied") != NULL ||
-         (sh->password_typed && strstr(err.message, "password authentication failed") != NULL)) &&
+    if ((failure == CONNECT_NO_PASSWORD ||
+         (sh->password_typed && failure == CONNECT_WRONG_PASSWORD)) &&
         password_ask()) {
         sh->password_typed = true;
-        st = mrd_connect(where, &conn, &err);
+        failure = conn_try(where, &conn, &err);
     }
-    if (st != MRD_OK) {
+    if (failure != CONNECT_OK) {
         (void)fprintf(stderr, "meridian: %s\n", err.message);
-        if (strstr(err.message, "timeout expired") != NULL)
+        if (failure == CONNECT_TIMED_OUT)
             (void)fputs("hint: A node without a majority may need 10 s to say so. Try "
                         "PGCONNECT_TIMEOUT=15.\n",
                         stderr);

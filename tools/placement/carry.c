@@ -77,23 +77,21 @@ static void tell_done(const struct carrier *c, const struct step *s)
     (void)fflush(stdout);
 }
 
-/* The server's words, without those around the reason. */
-static void tell_waiting(struct carrier *c, const struct step *s, const char *message)
+/* The server sends what a step waits for as the error's detail. */
+static void tell_waiting(struct carrier *c, const struct step *s, const struct mrd_error *e)
 {
-    const char *why = strstr(message, ": "), *end = strstr(message, "; it goes on");
-    int len = why == NULL || end == NULL ? (int)strlen(message) : (int)(end - why) - 2;
+    const char *why = e->detail[0] != '\0' ? e->detail : e->message;
     struct json j = {0};
 
-    why = why == NULL || end == NULL ? message : why + 2;
     pthread_mutex_lock(&c->mu);
     if (c->w->json) {
         json_open(&j, NULL, '{');
         json_text(&j, "statement", s->statement);
-        json_text(&j, "waits_for", arena_strndup(&c->w->mem, why, (size_t)len));
+        json_text(&j, "waits_for", why);
         json_close(&j, '}');
         (void)putchar('\n');
     } else {
-        (void)printf("%s waits: %.*s\n", s->statement, len, why);
+        (void)printf("%s waits: %s\n", s->statement, why);
     }
     (void)fflush(stdout);
     pthread_mutex_unlock(&c->mu);
@@ -176,7 +174,7 @@ static bool take_step(struct mover *m, const struct step *s)
             return true;
         if (late) {
             heard = mono_now();
-            tell_waiting(m->c, s, e.message);
+            tell_waiting(m->c, s, &e);
         }
         if (is_stopped(m->c, 2))
             return false;

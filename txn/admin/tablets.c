@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/keycodec.h"
+#include "base/reason.h"
 #include "base/system_tables.h"
 #include "storage/group/group_erase.h"
 #include "storage/protected_history.h"
@@ -234,8 +235,9 @@ static enum status try_merge(struct txn_space *s, struct bytes at, const struct 
     own.deadline_mono_ns = space_mono(s) + (most < frozen_max_ns(s) ? most : frozen_max_ns(s));
     st = freeze(s, at, &left, &own, &right, err);
     if (st == ST_RETRY && space_mono(s) >= own.deadline_mono_ns)
-        st = err_set(err, st, SQLSTATE_OBJECT_IN_USE,
-                     "cannot merge the tablets now: their nodes did not persist the merge in time");
+        st = err_set_for(
+            err, REASON_MERGE_BLOCKED, st, SQLSTATE_OBJECT_IN_USE,
+            "cannot merge the tablets now: their nodes did not persist the merge in time");
     if (st == ST_REJECT && memcmp(err->sqlstate, SQLSTATE_OBJECT_IN_USE, 5) == 0)
         st = err->st = ST_RETRY; /* lock holders; the request itself is not to be repeated */
     own.deadline_mono_ns += most / 2;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/frame.h"
+#include "base/reason.h"
 
 enum {
     /* Grants stay suspended for so long after the last lease ends, so that an operation which has
@@ -188,8 +189,9 @@ enum status leader_freeze_awaits_leases_locked(struct leader *l, struct leader_w
     l->leases_patience_mono = 0;
     if (until == 0)
         return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                   "cannot merge the tablets now: client caches hold read leases on one of them");
+    return err_set_for(
+        err, REASON_MERGE_BLOCKED, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+        "cannot merge the tablets now: client caches hold read leases on one of them");
 }
 
 bool leader_transfer_awaits_leases_locked(struct leader *l, enum yield_need need)

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "txn/commit/commit_retry.h"
 #include "txn/space_int.h"
 
@@ -439,8 +440,8 @@ static bool is_aborted(const struct many *m)
 static void explain_abort(struct many *m)
 {
     if (m->why.st == ST_OK)
-        (void)err_set(&m->why, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                      "could not serialize access: the transaction lost its locks or was aborted");
+        (void)err_abort_for(&m->why, REASON_ATTEMPT_ABORTED,
+                            "the transaction lost its locks or was aborted");
     if (m->why.st == ST_UNKNOWN)
         m->why.st = ST_ABORT;
 }

@@ -1,35 +1,28 @@
 #include "txn/commit/commit_retry.h"
 
 #include "base/check.h"
+#include "base/reason.h"
 #include "txn/space_int.h"
 
 enum { SLICE_BYTES = 64 * 1024 };
-
-/* Leaders of the previous release give their reasons only as text. */
-static bool says(const struct err *why, const char *text)
-{
-    return strstr(why->msg, text) != NULL;
-}
-
-/* The attempt met a new tablet boundary, or an abort record that its own gateway or the recovery of
- * another participant had logged. Neither is a conflict with another transaction. */
-static bool was_overtaken(const struct err *why)
-{
-    return says(why, "was split") || (says(why, "was aborted") && !says(why, "lock conflict"));
-}
 
 bool commit_may_retry(const struct txn *t, const struct err *why)
 {
     if (why->st != ST_ABORT || t->n_retries_left == 0 || t->lost_locks)
         return false;
-    if (leader_means_schema(why))
+    if (why->reason == REASON_SCHEMA_CHANGED)
         return t->renew != NULL;
     if (t->own_id)
         return false;
-    if (leader_means_late(why) || leader_means_split(why))
+    if (why->reason == REASON_COMMIT_TOO_LATE || why->reason == REASON_LOCKS_CARRIED)
         return true;
+    if (t->n_ahead != 0)
+        return false;
     /* An id that has an abort record cannot commit, and one that the client knows must stay. */
-    return was_overtaken(why) && t->n_ahead == 0 && !(t->named && says(why, "before it committed"));
+    if (why->reason == REASON_ID_ABORTED)
+        return !t->named;
+    /* Neither of these is a conflict with another transaction. */
+    return why->reason == REASON_BOUNDARY_CHANGED || why->reason == REASON_ATTEMPT_ABORTED;
 }
 
 /* Half of the retries are kept, so that a series of schema changes cannot fail a commit. */
@@ -91,12 +84,12 @@ static enum status remove_cause(struct txn *t, struct err *io_err)
     tstamp now;
     enum status st;
 
-    if (leader_means_schema(io_err))
+    if (err_is_abort(io_err, REASON_SCHEMA_CHANGED))
         return t->renew(t->renew_arg, io_err);
     for (struct txn_part *p = &t->part; p != NULL; p = p->more) { /* the commit checks new ones */
         st = p->at == 0 || p->term == 0 ? ST_OK : txn_check_locks(p, &why);
-        if (st != ST_OK &&
-            (st != ST_ABORT || leader_means_split(io_err) || says(&why, "leader change")))
+        if (st != ST_OK && (st != ST_ABORT || err_is_abort(io_err, REASON_LOCKS_CARRIED) ||
+                            why.reason == REASON_LEADER_CHANGED))
             *io_err = why; /* otherwise the locks went with the attempt, for its reason */
         TRY(st);
     }

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "txn/admin/admin.h"
 #include "txn/commit/commit_hook.h"
 #include "txn/commit/commit_many.h"
@@ -99,8 +100,7 @@ enum status txn_schema_until(struct txn *t, group_id group, tstamp latest, tstam
         return ST_OK;
     }
     space_commit_ended(t->s, &pass, 0);
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "could not serialize access: the schema has changed");
+    return err_abort_for(err, REASON_SCHEMA_CHANGED, "the schema has changed");
 }
 
 static enum status prepare(struct txn *t, bool *out_several, struct err *err)
@@ -443,7 +443,7 @@ static enum status prepare_anew(struct txn *t, bool *out_several, struct err *er
         st = prepare(t, out_several, &own);
         if (st == ST_OK)
             return ST_OK;
-        if (i == RENEWALS_MAX || !leader_means_schema(&own) || t->renew == NULL ||
+        if (i == RENEWALS_MAX || !err_is_abort(&own, REASON_SCHEMA_CHANGED) || t->renew == NULL ||
             t->renew(t->renew_arg, NULL) != ST_OK)
             break;
     }

@@ -1,6 +1,7 @@
 #include "txn/gateway/carried.h"
 
 #include "base/check.h"
+#include "base/reason.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
@@ -23,9 +24,8 @@ static enum status add_child(struct txn *t, const struct txn_part *parent, struc
     struct txn_part *child = find_part(t, op->a.carried.to);
 
     if (child != NULL && child->term != 0 && child->first_hold != parent->hold)
-        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "could not serialize access: the transaction lost its locks in a leader "
-                       "change during a split");
+        return err_abort_for(err, REASON_LEADER_CHANGED,
+                             "the transaction lost its locks in a leader change during a split");
     if (child != NULL && child->term != 0)
         return ST_OK;
     op->rq.group = op->a.carried.to;

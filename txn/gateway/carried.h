@@ -10,7 +10,7 @@
 
 struct txn;
 
-/* Call after a request to `group` has failed with leader_means_split(), and txn_take_part().
+/* Call after a request to `group` has failed with REASON_LOCKS_CARRIED, and txn_take_part().
  * ST_OK: the transaction knows of one more tablet with its locks, and may repeat the request. */
 enum status txn_follow_split(struct txn *t, group_id group, struct err *err) MRD_CHECKED;
 

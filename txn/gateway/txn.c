@@ -1,4 +1,5 @@
 #include "txn/txn.h"
+#include "base/reason.h"
 
 #include <stdlib.h>
 
@@ -199,10 +200,7 @@ bool txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
     if (t->read_ts >= lease->from && t->read_ts < lease->until &&
         (lease->until == TSTAMP_MAX || gate_take(&t->s->gate, lease, t->read_ts)))
         return true;
-    (void)txn_fail(t,
-                   err_set(&err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                           "could not serialize access: the schema has changed"),
-                   &err);
+    (void)txn_fail(t, err_abort_for(&err, REASON_SCHEMA_CHANGED, "the schema has changed"), &err);
     return false;
 }
 
@@ -403,8 +401,8 @@ static bool renews(struct txn *t, struct op *op, const struct err *why)
 {
     tstamp before = t->ref.schema_from;
 
-    if (t->renew == NULL || !leader_means_schema(why) || t->renew(t->renew_arg, NULL) != ST_OK ||
-        t->ref.schema_from == before)
+    if (t->renew == NULL || !err_is_abort(why, REASON_SCHEMA_CHANGED) ||
+        t->renew(t->renew_arg, NULL) != ST_OK || t->ref.schema_from == before)
         return false;
     op->rq.ref.schema_from = t->ref.schema_from;
     return true;
@@ -465,7 +463,7 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
             op->moved = false;
             st = txn_fail_lost_locks(t, &own);
         }
-        if (st == ST_ABORT && leader_means_split(&own)) {
+        if (st == ST_ABORT && err_is_abort(&own, REASON_LOCKS_CARRIED)) {
             st = txn_follow_split(t, op->rq.group, &own);
             op->moved = st == ST_OK;
         }
@@ -972,7 +970,7 @@ enum status txn_check_locks(struct txn_part *p, struct err *err)
         if (st == ST_RETRY && op.moved)
             st = txn_say_tablet_gone(err);
         op_fini(&op);
-        if (st != ST_ABORT || !leader_means_split(err))
+        if (st != ST_ABORT || !err_is_abort(err, REASON_LOCKS_CARRIED))
             return st;
         st = txn_follow_split(p->txn, p->group, err);
         if (st != ST_OK)

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "storage/group_scan.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/core/lock_budget.h"
@@ -315,37 +316,19 @@ enum status leader_leading_locked(struct leader *l, struct err *err)
     return ST_OK;
 }
 
-static enum status over(struct err *err, const char *why)
-{
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, "could not serialize access: %s",
-                   why);
-}
-
-static const char other_schema[] = "the schema has changed";
-
-bool leader_means_schema(const struct err *err)
-{
-    return err->st == ST_ABORT && strstr(err->msg, other_schema) != NULL;
-}
-
-static const char too_late[] = "the commit waited too long for a lock or for another node";
-
 enum status leader_say_late(struct err *err)
 {
-    return over(err, too_late);
-}
-
-bool leader_means_late(const struct err *err)
-{
-    return err->st == ST_ABORT && strstr(err->msg, too_late) != NULL;
+    return err_abort_for(err, REASON_COMMIT_TOO_LATE,
+                         "the commit waited too long for a lock or for another node");
 }
 
 enum status leader_say_circle(bool weak, const struct conflict *lost, struct err *err)
 {
     enum status st =
-        weak
-            ? err_set(err, ST_ABORT, SQLSTATE_DEADLOCK_DETECTED, "deadlock detected")
-            : over(err, "the transaction was aborted by a lock conflict with an older transaction");
+        weak ? err_set(err, ST_ABORT, SQLSTATE_DEADLOCK_DETECTED, "deadlock detected")
+             : err_abort_for(
+                   err, REASON_NONE,
+                   "the transaction was aborted by a lock conflict with an older transaction");
 
     return conflict_say(err, st, lost);
 }
@@ -353,13 +336,13 @@ enum status leader_say_circle(bool weak, const struct conflict *lost, struct err
 static enum status wounded(const struct ltxn *x, struct err *err)
 {
     if (x->resolved)
-        return over(err, "the transaction was aborted by a query for its outcome");
-    return x->moved
-               ? conflict_say(
-                     err,
-                     over(err, "a tablet in which the transaction held locks was split or merged"),
-                     &x->owner.lost)
-               : leader_say_circle(x->weak, &x->owner.lost, err);
+        return err_abort_for(err, REASON_ATTEMPT_ABORTED,
+                             "the transaction was aborted by a query for its outcome");
+    if (!x->moved)
+        return leader_say_circle(x->weak, &x->owner.lost, err);
+    (void)err_abort_for(err, REASON_BOUNDARY_CHANGED,
+                        "a tablet in which the transaction held locks was split or merged");
+    return conflict_say(err, ST_ABORT, &x->owner.lost);
 }
 
 /* Where it stands if it has ended: in one of LEADER_ENDED_WAYS places, the latest first, so that another gateway's ids do not push it out at once. */
@@ -432,11 +415,12 @@ enum status leader_find_locked(struct leader *l, struct leader_ref *ref, struct 
     if (TXN_MUTATED(&l->o, locks_of_another_term))
         ref->term = 0;
     if (ref->term != 0 && term == 0 && (ref->term <= l->lost_term || group_is_over(l->o.group)))
-        return over(err, "the transaction lost its locks in a leader change");
+        return err_abort_for(err, REASON_LEADER_CHANGED,
+                             "the transaction lost its locks in a leader change");
     TRY(leader_leading_locked(l, err));
     if (l->has_catalog && ref->schema_from >= 0 && ref->schema_from != l->schema.from &&
         !TXN_MUTATED(&l->o, schema_not_compared))
-        return over(err, other_schema);
+        return err_abort_for(err, REASON_SCHEMA_CHANGED, "the schema has changed");
     n = idmap_get(&l->txns, ref->id);
     if (n == NULL && idmap_get(&l->flight, ref->id) != NULL) /* its locks were handed on: T11 */
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
@@ -444,12 +428,14 @@ enum status leader_find_locked(struct leader *l, struct leader_ref *ref, struct 
     if (n != NULL)
         TRY(leader_check_carried_locked(l, KEYTREE_OWNER(n, struct ltxn, node), ref, err));
     if (ref->term != 0 && !has_kept(ref, n))
-        return over(err,
-                    ref->term != term
-                        ? "the transaction lost its locks in a leader change"
-                        : "the transaction's locks expired because its gateway stopped responding");
+        return ref->term != term
+                   ? err_abort_for(err, REASON_LEADER_CHANGED,
+                                   "the transaction lost its locks in a leader change")
+                   : err_abort_for(
+                         err, REASON_NONE,
+                         "the transaction's locks expired because its gateway stopped responding");
     if (n == NULL && has_ended(l, ref->id))
-        return over(err, "the transaction has already ended");
+        return err_abort_for(err, REASON_NONE, "the transaction has already ended");
     if (n == NULL && leader_is_draining_locked(l))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "the tablet is being merged with an adjacent tablet");

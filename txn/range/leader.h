@@ -164,15 +164,8 @@ enum status leader_lock(struct leader *l, struct leader_ref *ref, struct bytes s
  */
 enum status leader_lock_row(struct leader *l, struct leader_ref *ref, struct bytes key,
                             struct leader_wait *w, struct arena *mem, struct err *err) MRD_CHECKED;
-/* What it says (40001) to a transaction that was planned under another schema than the one in force. */
-bool leader_means_schema(const struct err *err);
-/* The ST_ABORT of a commit whose timestamp would not be below its bound, and a test for it. A
- * leader that refuses a commit in this way keeps the transaction's locks. */
+/* Raises REASON_COMMIT_TOO_LATE. */
 enum status leader_say_late(struct err *err);
-bool leader_means_late(const struct err *err);
-/* Tests for the ST_ABORT that refuses a lock epoch from before a split (T31). No lock is lost: the
- * gateway calls leader_carried() and repeats its request. */
-bool leader_means_split(const struct err *err);
 struct leader_carried {
     group_id to;        /* has the locks of the split-off keys, under ref's epoch; 0: no split */
     uint64_t next_hold; /* replaces ref's epoch in this tablet */

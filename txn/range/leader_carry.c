@@ -10,16 +10,10 @@
  * The old tablet's table keeps its copies of the locks. No request can reach them.
  */
 #include "base/check.h"
+#include "base/reason.h"
 #include "storage/group/group_origin.h"
 #include "txn/range/leader_int.h"
 #include "txn/txn.h"
-
-static const char was_split[] = "a tablet in which the transaction held locks was split meanwhile";
-
-bool leader_means_split(const struct err *err)
-{
-    return err->st == ST_ABORT && strstr(err->msg, was_split) != NULL;
-}
 
 /* The split. */
 
@@ -147,8 +141,8 @@ enum status leader_check_carried_locked(struct leader *l, const struct ltxn *x,
         ref->term = atomic_load(&l->term);
         ref->hold = missed->hold;
     }
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, "could not serialize access: %s",
-                   was_split);
+    return err_abort_for(err, REASON_LOCKS_CARRIED,
+                         "a tablet in which the transaction held locks was split meanwhile");
 }
 
 static enum status report_locked(struct leader *l, struct leader_ref *ref, struct leader_wait *w,

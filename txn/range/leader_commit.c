@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
@@ -352,7 +353,7 @@ static enum status find_locked(struct leader *l, struct leader_ref *ref, bool bl
     st = leader_find_locked(l, ref, out, err);
     if (st == ST_OK && l->last_hold != last_hold) /* it is new here */
         (*out)->blind = blind;
-    if (st != ST_ABORT || !blind || leader_means_split(err))
+    if (st != ST_ABORT || !blind || err_is_abort(err, REASON_LOCKS_CARRIED))
         return st;
     if (l->has_catalog && ref->schema_from >= 0 && ref->schema_from != l->schema.from &&
         l->term != 0)
@@ -378,9 +379,8 @@ enum status leader_take_locks(struct leader *l, struct leader_ref *ref, struct l
         if (st == ST_OK && x->owner.state == LOCK_OWNER_PROTECTED && x->commit == NULL) {
             if (!(c->schema && l->has_catalog) &&
                 c->n_writes > 0) /* it was asked for its vote as if it only read here */
-                st = err_set(
-                    err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                    "could not serialize access: a tablet was split during the transaction");
+                st = err_abort_for(err, REASON_BOUNDARY_CHANGED,
+                                   "a tablet was split during the transaction");
             c->n_locked = c->n_writes; /* a schema change, frozen meanwhile, has all its locks */
         }
         for (int i = 0;
@@ -498,8 +498,7 @@ static enum status still_open_locked(struct leader *l, const struct leader_commi
         return err_set(err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
                        "a transaction with the same id has already committed");
     if (tablet_outcome(tablet, c->id, &s) == ST_OK)
-        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "could not serialize access: the transaction was aborted");
+        return err_abort_for(err, REASON_ATTEMPT_ABORTED, "the transaction was aborted");
     if (is_too_old(l, c))
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                        "could not serialize access: the transaction's id was requested more than "
@@ -776,9 +775,8 @@ static enum status outcome_locked(struct leader *l, struct txn_id id, bool look,
         return st == ST_OK ? ST_NOTFOUND : st;
     }
     if (s == 0)
-        return err_set(
-            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-            "could not serialize access: the transaction was aborted before it committed");
+        return err_abort_for(err, REASON_ID_ABORTED,
+                             "the transaction was aborted before it committed");
     /* The answer acknowledges the commit: a majority of clocks must have passed s, whoever led then. */
     st = leader_passed_locked(l, s, &passed, err);
     if (st == ST_OK && !passed)

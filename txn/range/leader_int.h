@@ -390,7 +390,7 @@ void leader_drop_parcels_locked(struct leader *l, group_id child, int64_t before
 void leader_forget_parcels_locked(struct leader *l, struct txn_id id);
 /* At the start of a term, without l->mu: appends what leader_take_txns_locked() may adopt. */
 void leader_collect_parcels(struct leader *l, struct buf *out);
-/* Returns the error of leader_means_split() if the request's gateway has missed a split. */
+/* Raises REASON_LOCKS_CARRIED if the request's gateway has missed a split. */
 enum status leader_check_carried_locked(struct leader *l, const struct ltxn *x,
                                         struct leader_ref *ref, struct err *err) MRD_CHECKED;
 void leader_list_carried_locked(const struct ltxn *x, struct forwards *io);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/reason.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
@@ -27,12 +28,6 @@ enum {
 static struct tablet *tablet_of(const struct leader *l)
 {
     return group_tablet(l->o.group);
-}
-
-static enum status aborted(struct err *err, const char *why)
-{
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, "could not serialize access: %s",
-                   why);
 }
 
 struct lcommit *leader_find_part(struct leader *l, struct txn_id id, uint32_t part,
@@ -173,8 +168,9 @@ static enum status known_alias_locked(struct leader *l, const struct leader_part
     st = tablet_outcome(tablet_of(l), p->alias, &s);
     if (st != ST_OK && (c->guarded || p->alias.start >= tablet_outcome_floor(tablet_of(l))))
         return ST_NOTFOUND;
-    if (st != ST_OK || s == 0) /* T32: by these words the gateway knows that a retry is futile */
-        return aborted(err, "the transaction was aborted before it committed");
+    if (st != ST_OK || s == 0) /* T32: by this reason the gateway knows that a retry is futile */
+        return err_abort_for(err, REASON_ID_ABORTED,
+                             "the transaction was aborted before it committed");
     TRY(leader_passed_locked(l, s, &passed, err));
     if (!passed)
         leader_park_event_locked(l, w, 0);
@@ -276,12 +272,13 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
                                   tablet_outcome(tablet_of(l), p->alias, &s) == ST_OK)))) {
         if (x->blind) /* otherwise its gateway releases them, or retries with them */
             leader_drop_locked(l, x);
-        st = aborted(err, "the transaction was aborted");
+        st = err_abort_for(err, REASON_ATTEMPT_ABORTED, "the transaction was aborted");
         goto out;
     }
     if (leader_check_writes_locked(l, c, w, err) != ST_OK) {
         w->moved = false;
-        st = aborted(err, "a tablet was split during the transaction");
+        st = err_abort_for(err, REASON_BOUNDARY_CHANGED,
+                           "a tablet was split during the transaction");
         goto out;
     }
     TRY(leader_check_ahead_locked(l, ref, x, c, err));
@@ -402,13 +399,16 @@ enum status leader_prepare(struct leader *l, struct leader_ref *ref, const struc
     if (st != ST_NOTFOUND)
         return st;
     if (!tt_is_void(now) && now.latest > p->since + REMEMBERED_NS)
-        return aborted(err, "the commit is older than the retained commit records");
+        return err_abort_for(err, REASON_NONE,
+                             "the commit is older than the retained commit records");
     if (meets_own_participant(l, ref, p, c))
-        return aborted(err, "a tablet was split or merged during the transaction");
+        return err_abort_for(err, REASON_BOUNDARY_CHANGED,
+                             "a tablet was split or merged during the transaction");
     st = leader_take_locks(l, ref, c, w, err);
     if (st != ST_OK && w->moved) {
         w->moved = false;
-        return aborted(err, "a tablet was split or merged during the transaction");
+        return err_abort_for(err, REASON_BOUNDARY_CHANGED,
+                             "a tablet was split or merged during the transaction");
     }
     if (st == ST_OK && w->parked)
         note_waiting(l, ref, p);

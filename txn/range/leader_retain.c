@@ -2,6 +2,7 @@
  * Locks that outlast a commit attempt (T32), and a merge that waits for lock holders (T18).
  */
 #include "base/check.h"
+#include "base/reason.h"
 #include "txn/range/leader_int.h"
 
 enum {
@@ -115,8 +116,8 @@ enum status leader_drain_locked(struct leader *l, struct leader_wait *w, struct 
         return ST_OK;
     }
     l->drain_mono = 0;
-    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                  "cannot merge the tablets now: open transactions hold locks in tablet %llu",
-                  (unsigned long long)group_number(l->o.group));
+    (void)err_set_for(err, REASON_MERGE_BLOCKED, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                      "cannot merge the tablets now: open transactions hold locks in tablet %llu",
+                      (unsigned long long)group_number(l->o.group));
     return err_hint(err, "Try again when they have ended. SHOW LOCKS lists them.");
 }

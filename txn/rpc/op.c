@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "txn/admin/map.h"
 #include "txn/rpc/op_reply.h"
 #include "txn/rpc/op_time.h"
@@ -179,8 +180,7 @@ static bool bind_schema(struct op *op)
     else
         space_commit_ended(op->s, &pass, 0);
     if (!good || tt_is_void(now)) {
-        end(op, err_set(&op->err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                        "could not serialize access: the schema has changed"));
+        end(op, err_abort_for(&op->err, REASON_SCHEMA_CHANGED, "the schema has changed"));
         return false;
     }
     op->rq.commit.versioned = false;
@@ -647,9 +647,11 @@ static enum status check_wanted(const struct op *op, int64_t now, struct err *er
         return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
                        "canceling statement due to user request");
     if (op->deadline_mono_ns != 0 && now >= op->deadline_mono_ns) {
-        (void)err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                      op->phase == OP_PARKED ? "another transaction holds a lock that the job needs"
-                                             : "the operation did not finish before its deadline");
+        (void)err_set_for(err, op->phase == OP_PARKED ? REASON_PARKED_AT_DEADLINE : REASON_NONE,
+                          ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                          op->phase == OP_PARKED
+                              ? "another transaction holds a lock that the job needs"
+                              : "the operation did not finish before its deadline");
         return op_say_cause(op, now, err);
     }
     /* While a call is out, the leader says when it has waited long enough. */

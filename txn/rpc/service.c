@@ -9,6 +9,7 @@
 #include "base/rpc_types.h"
 #include "storage/engine/engine_warm.h"
 #include "txn/admin/map.h"
+#include "txn/admin/version.h"
 #include "txn/changes/quiet_check.h"
 #include "txn/gateway/probe.h"
 #include "txn/rpc/wire.h"
@@ -90,7 +91,7 @@ static void answer(struct served *x, enum wire_what what, enum status st, const 
 
     if (!x->wants_reply)
         return;
-    wire_put_answer(&b, &x->rq, what, st, &x->a, err);
+    wire_put_answer(&b, &x->rq, what, st, &x->a, err, txn_cluster_version(x->v->s));
     space_reply(x->v->s, x->token, ST_OK, buf_bytes(&b), NULL);
     buf_fini(&b);
 }

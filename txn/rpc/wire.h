@@ -7,6 +7,7 @@
 #define MRD_TXN_WIRE_H
 
 #include "base/rpc_types.h"
+#include "base/version.h"
 #include "txn/rpc/request.h"
 #include "txn/txn.h"
 
@@ -52,9 +53,10 @@ enum wire_what { WIRE_ENDED, WIRE_WAITS, WIRE_ELSEWHERE, WIRE_BROKEN };
 
 /* st: how it ended, with err if it failed. ref's term goes with it. */
 void wire_put_answer(struct buf *b, const struct request *rq, enum wire_what what, enum status st,
-                     const struct answer *a, const struct err *err);
+                     const struct answer *a, const struct err *err,
+                     const struct cluster_version *version);
 /* Returns the status that was sent, or what was wrong with the bytes. Rows pass rq's filter. Sets
- * rq->ref.term. */
+ * rq->ref.term. err must not be NULL. */
 enum status wire_get_answer(struct bytes in, struct request *rq, enum wire_what *out_what,
                             struct answer *a, struct err *err) MRD_CHECKED;
 

@@ -1,4 +1,6 @@
 /* The encoding of answers to requests. */
+#include "base/check.h"
+#include "base/err_wire.h"
 #include "txn/admin/admin.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/rpc/wire_int.h"
@@ -9,34 +11,17 @@ enum { SQLSTATE_LEN = 5 };
 static void put_error(struct buf *b, const struct err *err)
 {
     buf_put(b, err->sqlstate, SQLSTATE_LEN);
-    buf_put_bytes(b, bytes_str(err->msg));
-    buf_put_bytes(b, bytes_str(err->detail));
-    buf_put_bytes(b, bytes_str(err->hint));
+    err_put_texts(b, err);
 }
 
-static void get_text(struct rd *rd, char *out, size_t size)
-{
-    struct bytes text = rd_bytes(rd);
-    size_t n = text.len < size ? text.len : size - 1;
-
-    if (n > 0)
-        memcpy(out, text.ptr, n);
-    out[n] = '\0';
-}
-
-static void get_error(struct rd *rd, enum status st, struct err *err)
+static void get_error(struct rd *rd, enum status st, struct err *out)
 {
     struct bytes code = rd_raw(rd, SQLSTATE_LEN);
-    struct err got;
 
-    (void)err_set(&got, st, SQLSTATE_INTERNAL_ERROR, "from another node");
+    (void)err_set(out, st, SQLSTATE_INTERNAL_ERROR, "from another node");
     if (!rd->bad)
-        memcpy(got.sqlstate, code.ptr, SQLSTATE_LEN);
-    get_text(rd, got.msg, sizeof got.msg);
-    get_text(rd, got.detail, sizeof got.detail);
-    get_text(rd, got.hint, sizeof got.hint);
-    if (err != NULL)
-        *err = got;
+        memcpy(out->sqlstate, code.ptr, SQLSTATE_LEN);
+    err_read_texts(rd, out);
 }
 
 void wire_put_wounded(struct buf *b, struct txn_id id, const struct err *why)
@@ -45,6 +30,7 @@ void wire_put_wounded(struct buf *b, struct txn_id id, const struct err *why)
     buf_put_u8(b, WIRE_VERSION);
     wire_put_id(b, id);
     put_error(b, why);
+    err_put_reason(b, why); /* earlier releases ignore it here */
 }
 
 bool wire_get_wounded(struct bytes in, struct txn_id *out_id, struct err *out_why)
@@ -55,6 +41,7 @@ bool wire_get_wounded(struct bytes in, struct txn_id *out_id, struct err *out_wh
         return false;
     *out_id = wire_get_id(&rd);
     get_error(&rd, ST_ABORT, out_why);
+    err_read_reason(&rd, out_why);
     return !rd.bad;
 }
 
@@ -516,7 +503,7 @@ static void get_proof(struct rd *rd, struct part_proof *out)
     p.now.latest = (tstamp)rd_u64(rd);
     p.lease_end = (tstamp)rd_u64(rd);
     p.passed = (tstamp)rd_u64(rd);
-    get_text(rd, p.clock, sizeof p.clock);
+    err_read_text(rd, p.clock, sizeof p.clock);
     if (p.term != 0)
         *out = p;
 }
@@ -543,8 +530,18 @@ static bool has_body(enum wire_what what, enum status st)
     return what == WIRE_ENDED && (st == ST_OK || st == ST_NOTFOUND);
 }
 
+/* Earlier releases reject an answer with a reason, and derive it from the message. */
+static void put_reason(struct buf *b, const struct err *err, const struct cluster_version *version)
+{
+    if (version_allows(version, FEATURE_ERROR_REASONS))
+        err_put_reason(b, err);
+    else
+        DCHECK(err_released_reason(err) == err->reason);
+}
+
 void wire_put_answer(struct buf *b, const struct request *rq, enum wire_what what, enum status st,
-                     const struct answer *a, const struct err *err)
+                     const struct answer *a, const struct err *err,
+                     const struct cluster_version *version)
 {
     buf_put_u8(b, WIRE_VERSION);
     buf_put_u8(b, (uint8_t)what);
@@ -567,6 +564,8 @@ void wire_put_answer(struct buf *b, const struct request *rq, enum wire_what wha
     }
     if (what == WIRE_ENDED && rq->kind == REQUEST_OUTCOME) /* however it ended */
         put_rest(b, a);
+    if (what == WIRE_ENDED && !has_body(what, st))
+        put_reason(b, err, version);
 }
 
 static void get_seen(struct rd *rd, struct mvcc_read *seen)
@@ -612,6 +611,8 @@ enum status wire_get_answer(struct bytes in, struct request *rq, enum wire_what 
     }
     if (what == WIRE_ENDED && rq->kind == REQUEST_OUTCOME)
         get_rest(&rd, a);
+    if (what == WIRE_ENDED && !has_body(WIRE_ENDED, st))
+        err_read_reason(&rd, err);
     if (rd.bad || rd_left(&rd) != 0)
         return wire_malformed(err);
     *out_what = (enum wire_what)what;

@@ -60,7 +60,7 @@ static void nothing_is_sent_that_nobody_wants(void **state)
     (void)state;
     arena_init(&mem, 0);
     wire_put_request(&plain, &rq, 5);
-    wire_put_answer(&short_answer, &rq, WIRE_ENDED, ST_OK, &a, NULL);
+    wire_put_answer(&short_answer, &rq, WIRE_ENDED, ST_OK, &a, NULL, NULL);
     assert_int_equal(wire_get_request(buf_bytes(&plain), &mem, &got, &wait_ms, &err), ST_OK);
     assert_null(got.proof);
     rq.proof = &at_gateway;
@@ -69,7 +69,7 @@ static void nothing_is_sent_that_nobody_wants(void **state)
     assert_int_equal(wire_get_request(buf_bytes(&asking), &mem, &got, &wait_ms, &err), ST_OK);
     assert_non_null(got.proof);
     *got.proof = at_leader;
-    wire_put_answer(&answer, &got, WIRE_ENDED, ST_OK, &a, NULL);
+    wire_put_answer(&answer, &got, WIRE_ENDED, ST_OK, &a, NULL, NULL);
     assert_true(answer.len > short_answer.len);
 
     /* A node that knows nothing of proofs answers as ever. */

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/reason.h"
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
 
@@ -141,9 +142,8 @@ static void put_number_field(struct wire *w, char field, int value)
 /* Where PostgreSQL's source raised it. Drivers know one by heart: they prepare the statement anew. */
 static const char *routine(const struct err *err)
 {
-    return strcmp(err->msg, "cached plan must not change result type") == 0
-               ? "RevalidateCachedQuery"
-               : sqlstate_name(err->sqlstate);
+    return err->reason == REASON_RESULT_TYPE_CHANGED ? "RevalidateCachedQuery"
+                                                     : sqlstate_name(err->sqlstate);
 }
 
 static void put_report(struct wire *w, char type, const char *severity, const struct err *err)
