@@ -101,16 +101,8 @@ static struct drive *drive_of(struct driver *d, const struct job *job)
 
 static enum status save(void *arg, struct job_slice *s, struct err *err)
 {
-    struct txn *t = NULL;
-    enum status st;
-
     (void)arg;
-    TRY(job_begin(s, &t, err));
-    TRY(job_save(s, t, err));
-    TRY(txn_commit_wait(t, NULL, err));
-out:
-    txn_free(t);
-    return st;
+    return job_save_alone(s, err);
 }
 
 /* Once the lease in the row has passed another node may drive, whatever the runner here believes. */

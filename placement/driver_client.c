@@ -174,7 +174,7 @@ static enum status change_placement(struct txn *t, void *arg, struct err *err)
         goto out;
     if (is == NULL) {
         TRY(job_create(io->driver->o.jobs, t, &order, &io->job, err));
-        TRY(job_read(t, io->job, TXN_LOCK_EXCLUSIVE, &io->mem, &job, NULL, err));
+        TRY(job_read(t, io->job, TXN_LOCK_EXCLUSIVE, &io->mem, &job, err));
     } else {
         job = *is;
     }

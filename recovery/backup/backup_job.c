@@ -359,8 +359,8 @@ out:
 
 void backup_job_register(struct backups *b)
 {
-    job_task_register(
-        b->o.jobs, &(struct job_task_kind){.name = backup_kind, .arg = b, .run = run, .end = end});
+    jobs_register(b->o.jobs,
+                  &(struct job_kind){.name = backup_kind, .arg = b, .run = run, .end = end});
 }
 
 /* Creating */

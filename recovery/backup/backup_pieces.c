@@ -256,6 +256,6 @@ out:
 
 void backup_cleanup_register(struct backups *b)
 {
-    job_task_register(b->o.jobs,
-                      &(struct job_task_kind){.name = cleanup_kind, .arg = b, .run = run_cleanup});
+    jobs_register(b->o.jobs,
+                  &(struct job_kind){.name = cleanup_kind, .arg = b, .run = run_cleanup});
 }

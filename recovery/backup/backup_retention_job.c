@@ -123,8 +123,7 @@ out:
 
 void backup_retention_register(struct backups *b)
 {
-    job_task_register(b->o.jobs,
-                      &(struct job_task_kind){.name = retention_kind, .arg = b, .run = run});
+    jobs_register(b->o.jobs, &(struct job_kind){.name = retention_kind, .arg = b, .run = run});
 }
 
 enum status backup_retention_create(struct backups *b, struct txn *t, const char *destination,

@@ -13,8 +13,9 @@
 #include "txn/admin/protection.h"
 
 enum {
-    RETRY_S = 10,       /* at most, after a failure */
-    FULL_RETRY_S = 600, /* at most, between full backups that fail or are found damaged */
+    SCHEDULES_PER_NODE = 1000, /* their jobs never end, so none may wait for another */
+    RETRY_S = 10,              /* at most, after a failure */
+    FULL_RETRY_S = 600,        /* at most, between full backups that fail or are found damaged */
     AWAIT_FULL_MS = 500,
     DIGESTS_EVERY_S = 24 * 3600,
     RETENTION_EVERY_S = 3600,
@@ -408,7 +409,9 @@ static enum status end(void *arg, const struct job *job, struct txn *t, struct e
 
 void backup_schedule_register(struct backups *b)
 {
-    job_task_register(
-        b->o.jobs,
-        &(struct job_task_kind){.name = BACKUP_SCHEDULE_KIND, .arg = b, .run = run, .end = end});
+    jobs_register(b->o.jobs, &(struct job_kind){.name = BACKUP_SCHEDULE_KIND,
+                                                .arg = b,
+                                                .run = run,
+                                                .end = end,
+                                                .tasks_max = SCHEDULES_PER_NODE});
 }

@@ -263,8 +263,7 @@ out:
 
 void backup_verify_register(struct backups *b)
 {
-    job_task_register(b->o.jobs,
-                      &(struct job_task_kind){.name = verify_kind, .arg = b, .run = run});
+    jobs_register(b->o.jobs, &(struct job_kind){.name = verify_kind, .arg = b, .run = run});
 }
 
 enum status backup_verify_create(struct backups *b, struct txn *txn,

@@ -262,9 +262,8 @@ enum status scrub_open(const struct scrub_options *opts, struct scrub **out, str
         free(s);
         return st;
     }
-    job_task_register(
-        opts->jobs,
-        &(struct job_task_kind){.name = kind_name, .arg = s, .run = scrub_run, .end = end_job});
+    jobs_register(opts->jobs, &(struct job_kind){
+                                  .name = kind_name, .arg = s, .run = scrub_run, .end = end_job});
     *out = s;
     return ST_OK;
 }

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
@@ -498,6 +499,37 @@ enum status ddl_fill_all(struct change *c, const struct table *t, const struct i
     return fill_in_change(c, t, ix, SIZE_MAX, &done, err);
 }
 
+/* What a chunk was planned with. */
+struct chunk_schema {
+    const struct build *build;
+    const struct catalog *catalog;
+    struct txn *txn;
+};
+
+/* A slow row may outlast its schema lease, and changes of other objects. */
+static enum status renew_schema(void *arg, struct err *err)
+{
+    const struct chunk_schema *was = arg;
+    const struct build *b = was->build;
+    const struct txn_patience how = {.cancel = b->slice->stop};
+    struct txn_schema_lease lease;
+    struct catalog *now = NULL;
+    const struct table *table;
+    enum status st;
+
+    TRY(catalog_cache_current(b->env->cache, &how, &lease, &now, err));
+    table = catalog_table_by_id(now, b->table_id);
+    if (table == NULL || catalog_mode(now).kind != catalog_mode(was->catalog).kind ||
+        table->version != catalog_table_by_id(was->catalog, b->table_id)->version)
+        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                     "could not serialize access: the table has changed during its backfill");
+    else
+        txn_set_schema(was->txn, &lease);
+out:
+    catalog_unref(now);
+    return st;
+}
+
 /* One transaction. The catalog is that of now: other changes may run beside the filling. */
 static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct err *err)
 {
@@ -510,6 +542,7 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     const struct index *ix;
     struct arena row_mem;
     struct chunk k = {.mem = &row_mem};
+    struct chunk_schema schema;
 
     arena_init(&row_mem, 0);
     TRY(catalog_cache_current(b->env->cache, &how, &lease, &catalog, err));
@@ -524,12 +557,17 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     TRY(job_begin(s, &k.txn, err));
     TRY(chunk_init(&k, catalog, table, ix, s->mem, err));
     txn_set_schema(k.txn, &lease);
+    schema = (struct chunk_schema){b, catalog, k.txn};
+    if (s->deadline_mono_ns == 0)
+        txn_on_schema(k.txn, renew_schema, &schema);
     txn_in_background(k.txn);
     k.env.cancel = s->stop;
     k.env.deadline_mono_ns = s->deadline_mono_ns;
     st = ddl_retry_if_interrupted(fill_from(&k, s, err), err);
     place_hide_values(catalog, b->table_id, st, err);
     TRY(st);
+    if (s->deadline_mono_ns == 0)
+        TRY(renew_schema(&schema, err));
     s->job.at = arena_copy(s->mem, buf_bytes(&k.next));
     s->job.n_done += k.n_rows;
     TRY(job_save(s, k.txn, err));
@@ -561,6 +599,8 @@ enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint3
     /* Chunks shrink towards a row that stays locked, until that one is waited for alone. */
     if (s->pace > 1 && s->lock_timeout_ns > CHUNK_WAIT_MS * NS_PER_MS)
         s->lock_timeout_ns = CHUNK_WAIT_MS * NS_PER_MS;
+    if (s->pace == 1) /* one row takes as long as it needs */
+        s->deadline_mono_ns = 0;
     st = fill_chunk(&b, &n_bytes, err);
     if (st == ST_OK)
         s->pace = pace_after_commit(s->pace, n_bytes, mono_now() - began,
@@ -569,10 +609,10 @@ enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint3
         s->pace /= 2;
     else if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0)
         s->pace = (s->pace + 3) / 4;
-    else if (st == ST_RETRY && strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0)
-        s->pace = (s->pace + 3) / 4; /* the expressions of this chunk outlasted the slice */
     else if (st == ST_RETRY && s->pace > PACE_ROWS_MAX)
         s->pace /= 2; /* a slow link may not carry such a chunk within the slice */
+    else if (st == ST_RETRY && mono_now() >= s->deadline_mono_ns)
+        s->pace = (s->pace + 3) / 4; /* its expressions or its commit outlasted the slice */
     return st;
 }
 

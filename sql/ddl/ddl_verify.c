@@ -308,8 +308,6 @@ static enum status validate_paced(const struct verify *v, struct ask *a, struct 
     struct job_slice *s = v->slice;
     enum status st;
 
-    if (s->pace == 0 || s->pace > SLICE_ROWS)
-        s->pace = SLICE_ROWS;
     st = ddl_retry_if_interrupted(ask_rows(v, a, err), err);
     if (st == ST_OK)
         s->pace += s->pace / 4 + 1;
@@ -377,6 +375,10 @@ static enum status step_verify(void *arg, struct job_slice *s, struct err *err)
 
     if (s->job.at.len > 0 && s->job.at.ptr[0] == PHASE_VALID)
         return change(&v, change_valid, err);
+    if (s->pace == 0 || s->pace > SLICE_ROWS)
+        s->pace = SLICE_ROWS;
+    if (s->pace == 1) /* one row takes as long as it needs */
+        s->deadline_mono_ns = 0;
     TRY(ask_slice(&v, err));
     TRY(job_begin(s, &t, err));
     TRY(job_save(s, t, err));

@@ -145,10 +145,10 @@ out:
 
 void table_restore_register(struct sql_database *db)
 {
-    job_task_register(db->opts.jobs, &(struct job_task_kind){.name = TABLE_RESTORE_JOB_KIND,
-                                                             .arg = db,
-                                                             .run = run_attempt,
-                                                             .end = end_job,
-                                                             .may_take = may_take,
-                                                             .changes_data = true});
+    jobs_register(db->opts.jobs, &(struct job_kind){.name = TABLE_RESTORE_JOB_KIND,
+                                                    .arg = db,
+                                                    .run = run_attempt,
+                                                    .end = end_job,
+                                                    .may_take = may_take,
+                                                    .changes_data = true});
 }

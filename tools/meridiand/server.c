@@ -314,6 +314,7 @@ static void open_jobs(struct server *sv, const struct options *o, struct logger 
     struct jobs_options opts = {.space = sv->space,
                                 .tt = sv->tt,
                                 .log = log,
+                                .memory = &sv->sql_memory,
                                 .node = o->node,
                                 .incarnation = store_incarnation(sv->store)};
 
@@ -361,9 +362,7 @@ static void *run_jobs(void *arg)
     struct server *sv = arg;
 
     (void)pthread_setname_np(pthread_self(), "mrd-jobs");
-    memory_pool_attach(&sv->sql_memory); /* backfills evaluate the users' expressions */
     jobs_run(sv->jobs);
-    memory_pool_attach(NULL);
     return NULL;
 }
 

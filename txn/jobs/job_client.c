@@ -55,28 +55,42 @@ static enum status no_such_job(uint64_t id, struct err *err)
 
 /* Waiting. */
 
-static enum status read_job(struct jobs *j, uint64_t id, struct arena *mem, struct job *out,
-                            struct err *err)
+static enum status get(struct jobs *j, uint64_t id, struct txn_patience how, struct arena *mem,
+                       struct job *out, struct err *err)
 {
-    int64_t wait_ns =
-        READ_WAIT_MS * (int64_t)NS_PER_MS + READ_ROUND_TRIPS * txn_farthest_rtt_ns(j->o.space);
-    struct txn_options opts = {.mode = TXN_READ_ONLY, .deadline_mono_ns = mono_now() + wait_ns};
+    const struct txn_options opts = {
+        .mode = TXN_READ_ONLY, .deadline_mono_ns = how.deadline_mono_ns, .cancel = how.cancel};
     struct txn *t = NULL;
     enum status st;
 
     TRY(txn_begin(j->o.space, &opts, &t, err));
-    TRY(job_read(t, id, TXN_LOCK_NONE, mem, out, NULL, err));
+    TRY(job_read(t, id, TXN_LOCK_NONE, mem, out, err));
     TRY(txn_answer(t, err));
 out:
     txn_free(t);
     return st;
 }
 
+enum status job_get(struct jobs *j, uint64_t id, const bool *cancel, struct arena *mem,
+                    struct job *out, struct err *err)
+{
+    return get(j, id, (struct txn_patience){.cancel = cancel}, mem, out, err);
+}
+
+static enum status read_job(struct jobs *j, uint64_t id, struct arena *mem, struct job *out,
+                            struct err *err)
+{
+    int64_t wait_ns =
+        READ_WAIT_MS * (int64_t)NS_PER_MS + READ_ROUND_TRIPS * txn_farthest_rtt_ns(j->o.space);
+
+    return get(j, id, (struct txn_patience){mono_now() + wait_ns, NULL}, mem, out, err);
+}
+
 /* Where no thread runs jobs, those who wait do it. */
 static void run_here(struct jobs *j)
 {
     pthread_mutex_lock(&j->mu);
-    if (j->busy) {
+    if (j->busy || j->threaded) {
         struct timespec until = cond_deadline(NAP_MS * (int64_t)NS_PER_MS);
 
         (void)pthread_cond_timedwait(&j->changed, &j->mu, &until); /* the caller looks again */
@@ -88,6 +102,7 @@ static void run_here(struct jobs *j)
     (void)jobs_round(j);
     pthread_mutex_lock(&j->mu);
     j->busy = false;
+    pthread_cond_broadcast(&j->changed);
     pthread_mutex_unlock(&j->mu);
 }
 
@@ -242,7 +257,7 @@ static enum status change(struct jobs *j, struct job *job, enum job_wish wish, s
     case JOB_CANCEL:
         if (job_ended(job))
             return not_now(job, "cancelled", err);
-        if (kind != NULL && kind->undo == NULL) {
+        if (kind != NULL && kind->undo == NULL && kind->run == NULL) {
             (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                           "job %llu cannot be cancelled: it performs required maintenance",
                           (unsigned long long)job->id);
@@ -287,7 +302,7 @@ static enum status ask(struct txn *t, void *arg, struct err *err)
     txn_set_lock_timeout(t, a->lock_timeout_ns);
     if (a->wish != JOB_RESUME)
         txn_frees_room(t);
-    st = job_read(t, a->id, TXN_LOCK_EXCLUSIVE, &mem, &job, NULL, err);
+    st = job_read(t, a->id, TXN_LOCK_EXCLUSIVE, &mem, &job, err);
     if (st == ST_NOTFOUND)
         st = no_such_job(a->id, err);
     TRY(refuse(t, st, err));

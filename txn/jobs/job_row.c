@@ -130,7 +130,7 @@ enum status job_decode(struct bytes row, struct arena *mem, struct job *out, str
 }
 
 enum status job_read(struct txn *t, uint64_t id, enum txn_lock lock, struct arena *mem,
-                     struct job *out, struct bytes *out_row, struct err *err)
+                     struct job *out, struct err *err)
 {
     struct buf key = {0};
     struct bytes row;
@@ -140,8 +140,6 @@ enum status job_read(struct txn *t, uint64_t id, enum txn_lock lock, struct aren
     TRY(txn_get(t, buf_bytes(&key), lock, mem, &row, NULL, err));
     TRY(job_decode(row, mem, out, err));
     out->id = id;
-    if (out_row != NULL)
-        *out_row = row;
 out:
     buf_fini(&key);
     return st;

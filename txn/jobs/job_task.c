@@ -5,9 +5,7 @@
  */
 #include "txn/jobs/job_task.h"
 
-#include <stddef.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -18,35 +16,6 @@
 
 /* Index ids; 1 is the job's own row. The last is there only after job_task_finish(). */
 enum task_row { ROW_ATTEMPT = 2, ROW_CHECKPOINT = 3, ROW_RESULT = 4 };
-
-struct job_task {
-    /* Immutable once the thread runs. */
-    struct jobs *jobs;
-    const struct job_task_kind *kind;
-    struct arena mem;
-    struct job job;
-    struct bytes checkpoint;
-    uint64_t attempt;
-    pthread_t thread;
-
-    /* The task's, until `returned` is set; then the runner's. */
-    enum status st;
-    struct err err;
-    struct buf result;
-    _Atomic bool returned;
-
-    /* The runner's. */
-    bool noticed;
-    struct job_task *next;
-
-    bool stop;          /* set under mu, read atomically */
-    pthread_mutex_t mu; /* a leaf; guards what follows */
-    pthread_cond_t wake;
-    uint64_t n_done;
-    char status[256];
-    void (*on_stop)(void *arg);
-    void *on_stop_arg;
-};
 
 /* Rows */
 
@@ -92,7 +61,7 @@ enum status job_task_save(struct job_task *task, struct txn *t, struct bytes che
     enum status st;
 
     arena_init(&mem, 0);
-    st = txn_put(t, row_key(ROW_CHECKPOINT, task->job.id, &mem), checkpoint, err);
+    st = txn_put(t, row_key(ROW_CHECKPOINT, task->id, &mem), checkpoint, err);
     arena_fini(&mem);
     return st;
 }
@@ -104,7 +73,7 @@ enum status job_task_finish(struct job_task *task, struct txn *t, struct bytes r
     enum status st;
 
     arena_init(&mem, 0);
-    st = txn_put(t, row_key(ROW_RESULT, task->job.id, &mem), result, err);
+    st = txn_put(t, row_key(ROW_RESULT, task->id, &mem), result, err);
     arena_fini(&mem);
     return st;
 }
@@ -125,26 +94,11 @@ enum status job_task_fence(struct txn *t, uint64_t job, uint64_t attempt, struct
     return st;
 }
 
-enum status job_get(struct jobs *j, uint64_t id, const bool *cancel, struct arena *mem,
-                    struct job *out, struct err *err)
-{
-    const struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = cancel};
-    struct txn *t = NULL;
-    enum status st;
-
-    TRY(txn_begin(j->o.space, &opts, &t, err));
-    TRY(job_read(t, id, TXN_LOCK_NONE, mem, out, NULL, err));
-    st = txn_answer(t, err);
-out:
-    txn_free(t);
-    return st;
-}
-
 /* The task's side */
 
 const struct job *job_task_job(const struct job_task *task)
 {
-    return &task->job;
+    return &task->s.job;
 }
 
 struct bytes job_task_checkpoint(const struct job_task *task)
@@ -172,10 +126,10 @@ void job_task_on_stop(struct job_task *task, void (*fn)(void *arg), void *arg)
 
 enum status job_task_check(const struct job_task *task, struct err *err)
 {
-    if (!__atomic_load_n(&task->stop, __ATOMIC_RELAXED))
+    if (!job_task_is_stopped(task))
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED, "job %llu no longer runs on node %u",
-                   (unsigned long long)task->job.id, task->jobs->o.node);
+                   (unsigned long long)task->id, task->jobs->o.node);
 }
 
 enum status job_task_sleep(struct job_task *task, int64_t ns, struct err *err)
@@ -189,7 +143,7 @@ enum status job_task_sleep(struct job_task *task, int64_t ns, struct err *err)
     return job_task_check(task, err);
 }
 
-static void set_status(struct job_task *task, const char *status)
+void job_task_set_status(struct job_task *task, const char *status)
 {
     pthread_mutex_lock(&task->mu);
     (void)snprintf(task->status, sizeof task->status, "%s", status);
@@ -198,10 +152,8 @@ static void set_status(struct job_task *task, const char *status)
 
 void job_task_progress(struct job_task *task, uint64_t n_done, const char *status)
 {
-    pthread_mutex_lock(&task->mu);
-    task->n_done = n_done;
-    pthread_mutex_unlock(&task->mu);
-    set_status(task, status);
+    atomic_store(&task->n_done, n_done);
+    job_task_set_status(task, status);
 }
 
 void job_task_set_result(struct job_task *task, struct bytes result)
@@ -218,7 +170,7 @@ struct fenced {
 static enum status run_fenced(struct txn *t, void *arg, struct err *err)
 {
     const struct fenced *f = arg;
-    enum status st = job_task_fence(t, f->task->job.id, f->task->attempt, err);
+    enum status st = job_task_fence(t, f->task->id, f->task->attempt, err);
 
     return st == ST_OK ? f->fn(f->arg, t, err) : st;
 }
@@ -233,166 +185,43 @@ enum status job_task_transact(struct job_task *task,
                    &(struct txn_patience){.cancel = &task->stop}, err);
 }
 
-static bool wants_retry(const struct job_task *task)
+/* Attempts */
+
+static enum status begin_attempt(struct job_task *task, struct err *err)
 {
-    return jobs_is_transient(task->st, &task->err) ||
-           (task->st != ST_OK && strcmp(task->err.sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0);
-}
-
-static void *run(void *arg)
-{
-    struct job_task *task = arg;
-
-    (void)pthread_setname_np(pthread_self(), "mrd-job-task");
-    err_clear(&task->err);
-    task->st = task->kind->run(task->kind->arg, task, &task->err);
-    if (wants_retry(task)) {
-        set_status(task, task->err.msg);
-        (void)!job_task_sleep(task, task->jobs->o.lease_ns / 3, NULL); /* it ends either way */
-    }
-    atomic_store(&task->returned, true);
-    jobs_kick(task->jobs);
-    return NULL;
-}
-
-/* The runner's side */
-
-static struct held *held_of(struct job_slice *s)
-{
-    return (struct held *)(void *)((char *)s - offsetof(struct held, s));
-}
-
-static struct job_task *task_new(struct jobs *j, const struct job_task_kind *kind)
-{
-    struct job_task *task = xcalloc(1, sizeof *task);
-    pthread_condattr_t attr;
-
-    task->jobs = j;
-    task->kind = kind;
-    arena_init(&task->mem, 0);
-    pthread_mutex_init(&task->mu, NULL);
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&task->wake, &attr);
-    pthread_condattr_destroy(&attr);
-    return task;
-}
-
-static void task_free(struct job_task *task)
-{
-    pthread_cond_destroy(&task->wake);
-    pthread_mutex_destroy(&task->mu);
-    buf_fini(&task->result);
-    arena_fini(&task->mem);
-    free(task);
-}
-
-/* Frees the detached tasks that have returned or, if `wait`, all of them. */
-static void reap(struct jobs *j, bool wait)
-{
-    for (struct job_task **at = &j->stopped_tasks; *at != NULL;) {
-        struct job_task *task = *at;
-
-        if (!wait && !atomic_load(&task->returned)) {
-            at = &task->next;
-            continue;
-        }
-        *at = task->next;
-        pthread_join(task->thread, NULL);
-        ASSERT(atomic_load(&task->returned));
-        task_free(task);
-    }
-}
-
-void job_tasks_join(struct jobs *j)
-{
-    reap(j, true);
-}
-
-void job_task_detach(struct jobs *j, struct held *h)
-{
-    struct job_task *task = h->task;
-
-    if (task == NULL)
-        return;
-    pthread_mutex_lock(&task->mu);
-    __atomic_store_n(&task->stop, true, __ATOMIC_RELAXED);
-    if (task->on_stop != NULL)
-        task->on_stop(task->on_stop_arg);
-    pthread_cond_broadcast(&task->wake);
-    pthread_mutex_unlock(&task->mu);
-    h->task = NULL;
-    task->next = j->stopped_tasks;
-    j->stopped_tasks = task;
-    reap(j, false);
-}
-
-bool job_task_has_news(struct held *h)
-{
-    if (h->task == NULL || h->task->noticed || !atomic_load(&h->task->returned))
-        return false;
-    h->task->noticed = true;
-    return true;
-}
-
-static enum status begin_attempt(struct job_slice *s, struct job_task *task, struct err *err)
-{
+    struct job_slice *s = &task->s;
     uint8_t row[sizeof task->attempt];
     struct txn *t = NULL;
     enum status st;
 
+    s->job.waits_for = arena_strdup(s->mem, task->err.msg); /* of the attempt before, if any */
     TRY(job_begin(s, &t, err));
     txn_frees_room(t);
-    TRY(read_attempt(t, s->job.id, TXN_LOCK_EXCLUSIVE, s->mem, &task->attempt, err));
-    ASSERT(held_of(s)->task == NULL); /* a node runs one attempt of a job at a time */
+    TRY(read_attempt(t, task->id, TXN_LOCK_EXCLUSIVE, s->mem, &task->attempt, err));
     be64_put(row, ++task->attempt);
-    TRY(txn_put(t, row_key(ROW_ATTEMPT, s->job.id, s->mem), bytes_of(row, sizeof row), err));
-    TRY(job_task_read_checkpoint(t, s->job.id, TXN_LOCK_SHARED, &task->mem, &task->checkpoint,
-                                 err));
+    TRY(txn_put(t, row_key(ROW_ATTEMPT, task->id, s->mem), bytes_of(row, sizeof row), err));
+    TRY(job_task_read_checkpoint(t, task->id, TXN_LOCK_SHARED, s->mem, &task->checkpoint, err));
     TRY(job_save(s, t, err));
-    TRY(job_decode(buf_bytes(&s->next), &task->mem, &task->job, err));
-    task->job.id = s->job.id;
-    task->n_done = s->job.n_done;
     st = txn_commit_wait(t, NULL, err);
 out:
     txn_free(t);
     return st;
 }
 
-static enum status start(const struct job_task_kind *kind, struct job_slice *s, struct err *err)
+void job_attempts_run(struct job_task *task)
 {
-    struct job_task *task = task_new(s->jobs, kind);
-    enum status st = begin_attempt(s, task, err);
+    const struct err *err = &task->err;
 
-    if (st != ST_OK) {
-        task_free(task);
-        return st;
-    }
-    /* The attempt is committed, so this slice has succeeded. Without a thread, the next one starts
-     * another attempt. */
-    if (pthread_create(&task->thread, NULL, run, task) == 0)
-        held_of(s)->task = task;
-    else
-        task_free(task);
-    return ST_OK;
-}
-
-static enum status save_progress(struct job_slice *s, struct job_task *task, struct err *err)
-{
-    struct txn *t = NULL;
-    enum status st;
-
-    pthread_mutex_lock(&task->mu);
-    s->job.n_done = task->n_done;
-    s->job.waits_for = arena_strdup(s->mem, task->status);
-    pthread_mutex_unlock(&task->mu);
-    TRY(job_begin(s, &t, err));
-    txn_frees_room(t);
-    TRY(job_save(s, t, err));
-    st = txn_commit_wait(t, NULL, err);
-out:
-    txn_free(t);
-    return st;
+    err_clear(&task->err);
+    buf_reset(&task->result);
+    job_task_set_status(task, "");
+    task->st = task->kind->run(task->kind->arg, task, &task->err);
+    task->returned = task->st == ST_OK || (!jobs_is_transient(task->st, err) &&
+                                           strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0);
+    if (task->returned)
+        return;
+    job_task_set_status(task, err->msg);
+    task->due_mono = mono_now() + task->jobs->o.lease_ns / 3;
 }
 
 /* Work that job_task_finish() has committed cannot be undone by a later cancellation. */
@@ -409,15 +238,14 @@ static enum status take_finished(struct job_slice *s, struct txn *t, struct err 
     return txn_delete(t, key, err);
 }
 
-static enum status end_job(void *arg, struct job_slice *s, struct err *err)
+enum status job_attempts_end(struct job_task *task, struct err *err)
 {
-    const struct job_task_kind *kind = arg;
+    const struct job_kind *kind = task->kind;
+    struct job_slice *s = &task->s;
     struct bytes attempt = row_key(ROW_ATTEMPT, s->job.id, s->mem);
     struct txn *t = NULL;
     enum status st;
 
-    if (s->job.state == JOB_CANCELLED)
-        job_task_detach(s->jobs, held_of(s));
     TRY(job_begin(s, &t, err));
     txn_frees_room(t);
     TRY(txn_lock_key(t, attempt, TXN_LOCK_EXCLUSIVE, err));
@@ -433,47 +261,15 @@ out:
     return st;
 }
 
-static enum status step(void *arg, struct job_slice *s, struct err *err)
+enum status job_attempts_step(struct job_task *task, struct err *err)
 {
-    struct held *h = held_of(s);
-    struct job_task *task = h->task;
-
-    h->pause_ns = s->jobs->o.lease_ns / 5;
-    if (task == NULL)
-        return start(arg, s, err);
-    if (!atomic_load(&task->returned))
-        return save_progress(s, task, err);
-    if (wants_retry(task)) {
-        s->job.waits_for = arena_strdup(s->mem, task->err.msg);
-        job_task_detach(s->jobs, h);
-        return start(arg, s, err);
-    }
+    if (!task->returned)
+        return begin_attempt(task, err);
     if (task->st != ST_OK) {
         *err = task->err;
         return ST_REJECT;
     }
-    s->job.state = JOB_DONE;
-    s->job.n_done = task->n_done;
-    s->job.at = buf_bytes(&task->result);
-    return end_job(arg, s, err);
-}
-
-static bool may_take(void *arg, const struct job *job)
-{
-    const struct job_task_kind *kind = arg;
-
-    return kind->may_take == NULL || kind->may_take(kind->arg, job);
-}
-
-void job_task_register(struct jobs *j, const struct job_task_kind *kind)
-{
-    struct job_task_kind *copy = &j->task_kinds[j->n_kinds];
-
-    jobs_register(j, &(struct job_kind){.name = kind->name,
-                                        .arg = copy,
-                                        .step = step,
-                                        .undo = end_job,
-                                        .may_take = may_take,
-                                        .changes_data = kind->changes_data});
-    *copy = *kind;
+    task->s.job.state = JOB_DONE;
+    task->s.job.at = buf_bytes(&task->result);
+    return job_attempts_end(task, err);
 }

@@ -1,11 +1,10 @@
 /*
- * job_task.h - jobs whose work is straight-line, blocking code on a thread of its own.
+ * job_task.h - for kinds of jobs whose work is straight-line, blocking code (job_kind.run).
  *
- * The steps of an ordinary job kind (jobs.h) must be short. A task may wait for other nodes or for
- * a backup destination for as long as it likes: the runner renews the job's lease meanwhile, and
- * stores the progress that the task reports.
+ * It may wait for other nodes or for a backup destination for as long as it likes: the runner
+ * renews the job's lease meanwhile, and stores the progress that the task reports.
  *
- * Each start of a task is a new *attempt*: after a crash, a takeover, a retry or RESUME JOB.
+ * Each call of `run` is a new *attempt*: after a crash, a takeover, a retry or RESUME JOB.
  * The task of an older attempt is told to stop, but it may still be running on a stalled node. So
  * a task writes only in transactions that have passed job_task_fence(), and `run` must be able to
  * continue from whatever an earlier attempt committed.
@@ -16,26 +15,6 @@
 #define MRD_PLACEMENT_JOB_TASK_H
 
 #include "txn/jobs/jobs.h"
-
-struct job_task;
-
-struct job_task_kind {
-    const char *name;
-    void *arg;
-    /* Does the work. ST_OK: the job is done. ST_RETRY, ST_ABORT, ST_UNKNOWN: a new attempt starts
-     * after a pause, as after a lock timeout or a lack of resources (class 53). Any other error
-     * fails the job. The result of a stopped task is ignored. */
-    enum status (*run)(void *arg, struct job_task *task, struct err *err);
-    /* Adds its writes to the transaction that ends the job, whose job->state is JOB_DONE,
-     * JOB_FAILED or JOB_CANCELLED. It runs on the runner's thread and must be short. No fence
-     * passes after that transaction. May be NULL. */
-    enum status (*end)(void *arg, const struct job *job, struct txn *t, struct err *err);
-    bool (*may_take)(void *arg, const struct job *job); /* as in struct job_kind */
-    bool changes_data; /* as in struct job_kind; it keeps attempts from starting */
-};
-
-/* Like jobs_register(). Jobs of the kind are created and awaited like all others. */
-void job_task_register(struct jobs *j, const struct job_task_kind *kind);
 
 /* The job as it was when this attempt started. */
 const struct job *job_task_job(const struct job_task *task);

@@ -1,17 +1,18 @@
-/* The runner: looks for jobs, and does a slice of each that it has. */
-#include <stdio.h>
+/* The runner: looks for jobs, starts and stops their tasks, and renews their leases. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/memory_pool.h"
 #include "txn/admin/distance.h"
 #include "txn/jobs/jobs_int.h"
+#include "txn/run.h"
 
 enum {
-    BACKOFF_MS = 2, /* doubled with each failure in a row */
-    BACKOFF_MAX_MS = 1000,
+    RENEWALS_PER_LEASE = 5,
+    RENEWAL_WAITS_PER_LEASE = 50, /* a slice that has locked the row is about to renew it */
     LEASE_ROUND_TRIPS = 120, /* a slice has a quarter of them, and may commit a schema change */
     RELEASE_MS = 500         /* for giving jobs back when the node stops */
 };
@@ -26,10 +27,10 @@ struct jobs *jobs_new(const struct jobs_options *opts)
         j->o.lease_ns = JOBS_LEASE_MS * (int64_t)NS_PER_MS;
     if (j->o.look_ns == 0)
         j->o.look_ns = JOBS_LOOK_MS * (int64_t)NS_PER_MS;
+    arena_init(&j->mem, 0);
     pthread_mutex_init(&j->mu, NULL);
     pthread_condattr_init(&attr);
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&j->wake, &attr);
     pthread_cond_init(&j->changed, &attr);
     pthread_condattr_destroy(&attr);
     return j;
@@ -42,9 +43,15 @@ int64_t jobs_lease_ns(const struct jobs *j)
     return distant_ns > j->o.lease_ns ? distant_ns : j->o.lease_ns;
 }
 
+int64_t jobs_slice_deadline(const struct jobs *j)
+{
+    return mono_now() + jobs_lease_ns(j) / 4;
+}
+
 void jobs_register(struct jobs *j, const struct job_kind *kind)
 {
     ASSERT(j->n_kinds < JOBS_KINDS_MAX && jobs_kind(j, kind->name) == NULL);
+    ASSERT((kind->step == NULL) != (kind->run == NULL));
     j->kinds[j->n_kinds++] = *kind;
 }
 
@@ -79,31 +86,13 @@ void jobs_kick(struct jobs *j)
 {
     pthread_mutex_lock(&j->mu);
     j->kicked = true;
-    pthread_cond_signal(&j->wake);
+    pthread_cond_broadcast(&j->changed);
     pthread_mutex_unlock(&j->mu);
 }
 
-/* A slice's transaction. */
+/* Leases */
 
-enum status job_begin(struct job_slice *s, struct txn **out, struct err *err)
-{
-    struct txn_options opts = {.mode = TXN_READ_WRITE,
-                               .age = s->age,
-                               .deadline_mono_ns = s->deadline_mono_ns,
-                               .cancel = s->stop};
-    enum status st = txn_begin(s->jobs->o.space, &opts, out, err);
-
-    if (st != ST_OK)
-        return st;
-    txn_set_lock_timeout(*out, s->lock_timeout_ns);
-    if (s->job.state != JOB_RUNNING) /* it is being undone */
-        txn_frees_room(*out);
-    s->age = txn_id_of(*out).start;
-    return ST_OK;
-}
-
-/* Whose the job is from now on. */
-static enum status sign(struct jobs *j, struct job *job, struct err *err)
+enum status jobs_sign(struct jobs *j, struct job *job, struct err *err)
 {
     struct tt_interval now = tt_now(j->o.tt);
 
@@ -124,96 +113,13 @@ static enum status sign(struct jobs *j, struct job *job, struct err *err)
     return ST_OK;
 }
 
-enum status job_save(struct job_slice *s, struct txn *t, struct err *err)
+void jobs_note_lease(struct job_task *task, tstamp lease)
 {
-    struct buf key = {0};
-    struct bytes stands;
-    enum status st;
-
-    job_key(&key, s->job.id);
-    st = txn_get(t, buf_bytes(&key), TXN_LOCK_EXCLUSIVE, s->mem, &stands, NULL, err);
-    if (st == ST_NOTFOUND || (st == ST_OK && !bytes_eq(stands, buf_bytes(&s->row)))) {
-        s->lost = true;
-        st = err_set(
-            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-            "could not serialize access: job %llu was changed or taken over by another node",
-            (unsigned long long)s->job.id);
-    }
-    TRY(st);
-    TRY(sign(s->jobs, &s->job, err));
-    job_encode(&s->next, &s->job);
-    TRY(txn_put(t, buf_bytes(&key), buf_bytes(&s->next), err));
-out:
-    buf_fini(&key);
-    return st;
+    atomic_store(&task->lease, lease);
+    atomic_store(&task->renew_mono, mono_now() + task->jobs->o.lease_ns / RENEWALS_PER_LEASE);
 }
 
-/* Only the row. */
-static enum status save_alone(void *arg, struct job_slice *s, struct err *err)
-{
-    struct txn *t = NULL;
-    enum status st;
-
-    (void)arg;
-    TRY(job_begin(s, &t, err));
-    txn_frees_room(
-        t); /* the job may: it must not be lost, and people want to know what it waits for */
-    TRY(job_save(s, t, err));
-    TRY(txn_commit_wait(t, NULL, err));
-out:
-    txn_free(t);
-    return st;
-}
-
-/* Jobs at hand. */
-
-/* The job as its row has it: what a slice that came to nothing has changed is forgotten. */
-static enum status restore(struct held *h, struct err *err)
-{
-    uint64_t id = h->s.job.id;
-    enum status st;
-
-    arena_reset(&h->mem);
-    st = job_decode(buf_bytes(&h->s.row), &h->mem, &h->s.job, err);
-    h->s.job.id = id;
-    buf_reset(&h->s.next);
-    return st;
-}
-
-static struct held *hold(struct jobs *j, const struct job *job)
-{
-    struct held *h = xcalloc(1, sizeof *h);
-    struct held **at = &j->held;
-
-    arena_init(&h->mem, 0);
-    h->s.mem = &h->mem;
-    h->s.jobs = j;
-    h->s.stop = &j->stop;
-    h->s.job.id = job->id;
-    job_encode(&h->s.row, job);
-    h->saved_mono = mono_now();
-    while (*at != NULL)
-        at = &(*at)->next;
-    *at = h;
-    return h;
-}
-
-static void let_go(struct jobs *j, struct held *h)
-{
-    struct held **at = &j->held;
-
-    while (*at != h)
-        at = &(*at)->next;
-    *at = h->next;
-    job_task_detach(j, h);
-    buf_fini(&h->s.row);
-    buf_fini(&h->s.next);
-    arena_fini(&h->mem);
-    free(h);
-    jobs_note_saved(j);
-}
-
-static bool is_mine(const struct jobs *j, const struct job *job)
+bool jobs_owns(const struct jobs *j, const struct job *job)
 {
     return job->node == j->o.node && job->incarnation == j->o.incarnation;
 }
@@ -223,299 +129,192 @@ static bool is_work(const struct job *job)
     return job->state == JOB_RUNNING || job->state == JOB_CANCELLING;
 }
 
-/* What stands in the row now? False: it is no job of ours any more, or cannot be read. */
-static enum status look_again(struct jobs *j, struct held *h, bool *out_ours, struct err *err)
-{
-    struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = &j->stop};
-    struct txn *t = NULL;
-    struct bytes row;
-    struct job job;
-    enum status st;
-
-    arena_reset(&h->mem);
-    TRY(txn_begin(j->o.space, &opts, &t, err));
-    st = job_read(t, h->s.job.id, TXN_LOCK_NONE, &h->mem, &job, &row, err);
-    *out_ours = st == ST_OK && is_mine(j, &job) && is_work(&job);
-    if (st == ST_NOTFOUND)
-        st = ST_OK;
-    if (st == ST_OK && *out_ours) {
-        buf_assign(&h->s.row, row);
-        h->s.lost = false;
-    }
-out:
-    txn_free(t);
-    return st;
-}
-
-/* It may succeed later. A step that exceeds its memory budget would do so again. */
-bool jobs_is_transient(enum status st, const struct err *err)
-{
-    return st == ST_RETRY || st == ST_ABORT || st == ST_UNKNOWN ||
-           (st == ST_REJECT && strncmp(err->sqlstate, "53", 2) == 0 &&
-            strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) != 0);
-}
-
-/* How long the next slice may wait for a lock: others have their turn meanwhile, and the job may not have all day. */
-static int64_t lock_timeout(const struct jobs *j, const struct held *h)
-{
-    int64_t ns = jobs_lease_ns(j) / 8, left;
-
-    if (h->s.job.lock_timeout_ns == 0)
-        return ns;
-    left = h->s.job.lock_timeout_ns - (h->blocked_mono == 0 ? 0 : mono_now() - h->blocked_mono);
-    if (left < NS_PER_MS)
-        left = NS_PER_MS;
-    return left < ns ? left : ns;
-}
-
-/* A slice has ended with st. True: others have held a lock that it needs, and the job may go on waiting. */
-static bool waits_for_lock(struct held *h, enum status st, struct err *err)
-{
-    int64_t now = mono_now();
-
-    if (st != ST_REJECT || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0) {
-        if (st != ST_RETRY) /* it may have had no time to come to its lock */
-            h->blocked_mono = 0;
-        return false;
-    }
-    if (h->blocked_mono == 0)
-        h->blocked_mono = now - h->s.lock_timeout_ns;
-    if (h->s.job.lock_timeout_ns != 0 && now - h->blocked_mono >= h->s.job.lock_timeout_ns)
-        return false;
-    (void)err_set(err, ST_RETRY, SQLSTATE_LOCK_NOT_AVAILABLE,
-                  "another transaction holds a lock that the job needs");
-    return true;
-}
-
-static enum status undo(struct held *h, const struct job_kind *kind, enum job_state end,
-                        const struct err *why, struct err *err)
-{
-    struct err cause;
-    enum status st;
-
-    if (why != NULL)
-        cause = *why;
-    TRY(restore(h, err));
-    h->s.deadline_mono_ns = mono_now() + jobs_lease_ns(h->s.jobs) / 4;
-    h->s.lock_timeout_ns = 0;
-    h->s.job.state = end;
-    h->s.job.waits_for = "";
-    if (why != NULL)
-        h->s.job.error = cause;
-    st = kind->undo != NULL ? kind->undo(kind->arg, &h->s, err) : save_alone(NULL, &h->s, err);
-out:
-    return st;
-}
-
-static enum status do_slice(struct jobs *j, struct held *h, struct err *err)
-{
-    const struct job_kind *kind;
-    struct err why;
-    enum status st;
-
-    TRY(restore(h, err));
-    kind = jobs_kind(j, h->s.job.kind);
-    ASSERT(kind != NULL);
-    h->s.now = tt_now(j->o.tt).latest; /* void: it cannot be saved */
-    h->s.deadline_mono_ns = mono_now() + jobs_lease_ns(j) / 4;
-    h->s.lock_timeout_ns = lock_timeout(j, h);
-    h->s.job.waits_for = "";
-    h->s.job.not_before = 0;
-    if (kind->changes_data && j->gate.fn != NULL)
-        TRY(j->gate.fn(j->gate.arg, &(struct txn_patience){h->s.deadline_mono_ns, &j->stop}, err));
-    if (h->s.job.state == JOB_CANCELLING)
-        return undo(h, kind, JOB_CANCELLED, NULL, err);
-    err_clear(err);
-    st = kind->step(kind->arg, &h->s, err);
-    if (waits_for_lock(h, st, err))
-        return ST_RETRY;
-    if (st == ST_OK || jobs_is_transient(st, err) || h->s.lost || jobs_stopping(j))
-        return st;
-    why = *err;
-    return undo(h, kind, JOB_FAILED, &why, err);
-out:
-    return st;
-}
-
-/* The message of a data exception (class 22) may quote a row's value, which must not be logged. */
-static void log_end(struct jobs *j, const struct job *job)
-{
-    bool quotes_data = strncmp(job->error.sqlstate, "22", 2) == 0;
-
-    log_event(j->o.log, job->state == JOB_FAILED ? LOG_WARN : LOG_INFO, "job.ended",
-              "job=%llu kind=\"%s\" what=\"%s\" state=%s done=%llu error=\"%s\"",
-              (unsigned long long)job->id, job->kind, job->what, job_state_name(job->state),
-              (unsigned long long)job->n_done,
-              quotes_data ? sqlstate_name(job->error.sqlstate) : job->error.msg);
-}
-
-/* The slice is in the key space. */
-static void succeeded(struct jobs *j, struct held *h)
-{
-    struct buf was = h->s.row;
-
-    ASSERT(h->s.next.len > 0); /* a slice that succeeds has saved */
-    h->s.row = h->s.next;
-    h->s.next = was;
-    h->s.age = 0;
-    h->fails = 0;
-    h->due_mono = h->pause_ns == 0 ? 0 : mono_now() + h->pause_ns;
-    h->saved_mono = mono_now();
-    if (job_ended(&h->s.job))
-        log_end(j, &h->s.job);
-    if (!is_mine(j, &h->s.job)) {
-        if (h->s.job.not_before != 0)
-            j->look_mono = 0; /* to learn when it is due */
-        let_go(j, h);
-    }
-}
-
-/* Nothing was done, or nobody knows. Others must not believe that this node is dead, and people want to know. */
-static void failed(struct jobs *j, struct held *h, enum status st, const struct err *why)
-{
-    int64_t pause = (int64_t)BACKOFF_MS << (h->fails < 9 ? h->fails : 9);
-    struct err err;
-
-    h->s.lost |= st == ST_UNKNOWN;
-    h->fails++;
-    h->due_mono =
-        mono_now() + (pause > BACKOFF_MAX_MS ? BACKOFF_MAX_MS : pause) * (int64_t)NS_PER_MS;
-    if (h->blocked_mono != 0 && h->s.job.lock_timeout_ns != 0 &&
-        h->blocked_mono + h->s.job.lock_timeout_ns < h->due_mono)
-        h->due_mono = h->blocked_mono + h->s.job.lock_timeout_ns;
-    (void)snprintf(h->why, sizeof h->why, "%.*s", (int)sizeof h->why - 1, why->msg);
-    if (h->s.lost || mono_now() - h->saved_mono < jobs_lease_ns(j) / 3 || restore(h, &err) != ST_OK)
-        return;
-    h->s.job.waits_for = h->why;
-    h->s.deadline_mono_ns = mono_now() + jobs_lease_ns(j) / 4;
-    st = save_alone(NULL, &h->s, &err);
-    if (st == ST_OK) {
-        struct buf was = h->s.row;
-
-        h->s.row = h->s.next;
-        h->s.next = was;
-        h->saved_mono = mono_now();
-    }
-    h->s.lost |= st == ST_UNKNOWN;
-}
-
-static void work_on(struct jobs *j, struct held *h)
-{
-    struct err err;
-    bool ours = true;
-    enum status st = ST_OK;
-
-    err_clear(&err);
-    if (h->s.lost) {
-        st = look_again(j, h, &ours, &err);
-        if (st == ST_OK && !ours) {
-            let_go(j, h);
-            return;
-        }
-    }
-    if (st == ST_OK)
-        st = do_slice(j, h, &err);
-    if (st == ST_OK)
-        succeeded(j, h);
-    else
-        failed(j, h, st, &err);
-}
-
-/* Looking for jobs. */
-
-static struct held *find_held(struct jobs *j, uint64_t id)
-{
-    struct held *h = j->held;
-
-    while (h != NULL && h->s.job.id != id)
-        h = h->next;
-    return h;
-}
-
 /* Nobody else runs it: its node is silent, has started anew, or there is none. */
 static bool is_free(const struct jobs *j, const struct job *job, struct tt_interval now)
 {
     return job->node == 0 || job->node == j->o.node || tt_passed(now, job->lease);
 }
 
-static bool may_take(const struct jobs *j, const struct job *job)
+static bool is_due(const struct job *job, struct tt_interval now)
 {
-    const struct job_kind *kind = jobs_kind(j, job->kind);
+    return job->not_before <= now.latest || job->state == JOB_CANCELLING;
+}
 
-    return job->state == JOB_CANCELLING || kind->may_take == NULL || kind->may_take(kind->arg, job);
+/* A transaction of the runner. Its body fails with ST_NOTFOUND if it is no longer called for. */
+struct change {
+    struct jobs *jobs;
+    struct job_task *task;       /* whose lease is renewed */
+    const struct job_kind *kind; /* of a job that is wanted */
+    const struct job *all;       /* as the last look saw them */
+    size_t n_all;
+    uint64_t id;
+    struct job job; /* as written */
+};
+
+/* It is short, so that renewals stay on time. After a failure, a later round tries again. */
+static enum status run_change(struct change *c, txn_body *body)
+{
+    const struct txn_patience how = {jobs_slice_deadline(c->jobs), &c->jobs->stop};
+    struct err err;
+
+    return txn_run(c->jobs->o.space, (struct txn_work){body, c, .idempotent = true}, &how, &err);
+}
+
+static enum status take_lease(struct txn *t, void *arg, struct err *err)
+{
+    struct change *c = arg;
+    struct tt_interval now = tt_now(c->jobs->o.tt);
+    enum status st;
+
+    txn_frees_room(t); /* a job must not be lost, and people want to know what it waits for */
+    TRY(job_read(t, c->id, TXN_LOCK_EXCLUSIVE, &c->jobs->mem, &c->job, err));
+    if (tt_is_void(now) || !is_work(&c->job) || !is_due(&c->job, now) ||
+        !is_free(c->jobs, &c->job, now))
+        return ST_NOTFOUND;
+    c->job.not_before = 0;
+    TRY(jobs_sign(c->jobs, &c->job, err));
+    TRY(job_write(t, &c->job, err));
+out:
+    return st;
+}
+
+static enum status lock_own_job(struct txn *t, struct change *c, struct err *err)
+{
+    enum status st = job_read(t, c->id, TXN_LOCK_EXCLUSIVE, &c->jobs->mem, &c->job, err);
+
+    txn_frees_room(t);
+    return st == ST_OK && !(is_work(&c->job) && jobs_owns(c->jobs, &c->job)) ? ST_NOTFOUND : st;
+}
+
+static enum status renew_lease(struct txn *t, void *arg, struct err *err)
+{
+    struct change *c = arg;
+    enum status st;
+
+    txn_set_lock_timeout(t, jobs_lease_ns(c->jobs) / RENEWAL_WAITS_PER_LEASE);
+    TRY(lock_own_job(t, c, err));
+    if (c->task->kind->run != NULL)
+        c->job.n_done = atomic_load(&c->task->n_done);
+    pthread_mutex_lock(&c->task->mu);
+    c->job.waits_for = arena_strdup(&c->jobs->mem, c->task->status);
+    pthread_mutex_unlock(&c->task->mu);
+    TRY(jobs_sign(c->jobs, &c->job, err));
+    TRY(job_write(t, &c->job, err));
+out:
+    return st;
+}
+
+static enum status release_lease(struct txn *t, void *arg, struct err *err)
+{
+    struct change *c = arg;
+    enum status st = lock_own_job(t, c, err);
+
+    c->job.node = 0;
+    return st == ST_OK ? job_write(t, &c->job, err) : st;
+}
+
+/* This is also where a task learns that its job was paused or cancelled on another node. */
+static void renew(struct jobs *j, struct job_task *task)
+{
+    struct change c = {.jobs = j, .task = task, .id = task->id};
+    enum status st = run_change(&c, renew_lease);
+
+    jobs_note_lease(task, st == ST_OK ? c.job.lease : atomic_load(&task->lease));
+    if (st == ST_NOTFOUND || (st == ST_OK && c.job.state != task->state)) {
+        job_task_stop(task);
+        j->look_mono = 0;
+    }
+}
+
+/* Looking for jobs. */
+
+/* Stops the job's task if the row has outdated it. Returns whether a task keeps another from
+ * starting. A stopped `run` does not, since it may be blocked for long, and J5 fences it. */
+static bool review_tasks(struct jobs *j, const struct job *job)
+{
+    bool has_task = false;
+
+    for (struct job_task *task = j->tasks; task != NULL; task = task->next) {
+        if (task->id != job->id)
+            continue;
+        if (!jobs_owns(j, job) || job->state != task->state)
+            job_task_stop(task);
+        has_task |= task->kind->run == NULL || !job_task_is_stopped(task);
+    }
+    return has_task;
+}
+
+static bool has_room(struct jobs *j, const struct job_kind *kind)
+{
+    size_t n = 0;
+
+    for (const struct job_task *task = j->tasks; task != NULL; task = task->next)
+        n += task->kind == kind;
+    if (n < (kind->tasks_max != 0 ? kind->tasks_max : JOBS_TASKS_PER_KIND))
+        return true;
+    j->has_backlog = true;
+    return false;
+}
+
+static void add_task(struct jobs *j, const struct job *job)
+{
+    struct job_task **at = &j->tasks;
+
+    while (*at != NULL)
+        at = &(*at)->next;
+    *at = job_task_new(j, job);
 }
 
 static void take_over(struct jobs *j, const struct job *job)
 {
-    struct held *h = hold(j, job);
-    struct err err;
-    enum status st;
+    struct change c = {.jobs = j, .id = job->id};
 
-    h->s.deadline_mono_ns = mono_now() + jobs_lease_ns(j) / 4;
-    TRY(restore(h, &err));
-    h->s.job.not_before = 0;
-    TRY(save_alone(NULL, &h->s, &err));
+    if (run_change(&c, take_lease) != ST_OK)
+        return; /* another node was faster; if not, the next look finds it */
     log_event(j->o.log, LOG_INFO, "job.taken", "job=%llu kind=\"%s\" what=\"%s\" from=%u",
               (unsigned long long)job->id, job->kind, job->what, job->node);
-    succeeded(j, h);
-    return;
-out:
-    (void)st; /* another node was faster; if not, the next look finds it */
-    let_go(j, h);
+    add_task(j, &c.job);
 }
 
 static void consider(struct jobs *j, const struct job *job, struct tt_interval now)
 {
-    struct held *h = find_held(j, job->id);
-    struct buf row = {0};
+    const struct job_kind *kind;
+    bool undoes = job->state == JOB_CANCELLING;
 
-    if (h != NULL) { /* somebody may have changed it */
-        job_encode(&row, job);
-        h->s.lost |= !bytes_eq(buf_bytes(&row), buf_bytes(&h->s.row));
-        if (h->s.lost)
-            h->due_mono = 0;
-        buf_fini(&row);
+    if (review_tasks(j, job) || !is_work(job) || (kind = jobs_kind(j, job->kind)) == NULL)
         return;
-    }
-    if (!is_work(job) || jobs_kind(j, job->kind) == NULL)
-        return;
-    if (job->not_before > now.latest && job->state != JOB_CANCELLING) {
+    if (!is_due(job, now)) {
         int64_t due = mono_now() + (job->not_before - now.latest);
 
         if (due < j->look_mono)
             j->look_mono = due;
         return;
     }
-    if (is_mine(j, job))
-        (void)hold(j, job);
-    else if (is_free(j, job, now) && may_take(j, job))
+    /* Undoing is short, and a job that waits for a thread must be able to end. */
+    if (!is_free(j, job, now) || (!undoes && !has_room(j, kind)))
+        return;
+    if (jobs_owns(j, job))
+        add_task(j, job);
+    else if (undoes || kind->may_take == NULL || kind->may_take(kind->arg, job))
         take_over(j, job);
 }
 
 /* The oldest ended jobs are forgotten. */
-static void forget_old(struct jobs *j, const struct job *jobs, size_t n, size_t n_ended)
+static enum status forget_old(struct txn *t, void *arg, struct err *err)
 {
-    struct txn_options opts = {.mode = TXN_READ_WRITE, .cancel = &j->stop};
-    struct txn *t = NULL;
+    const struct change *c = arg;
     struct buf key = {0};
-    struct err err;
-    enum status st;
+    size_t n_ended = 0;
+    enum status st = ST_OK;
 
-    if (n_ended <= JOBS_ENDED_MAX + JOBS_ENDED_MAX / 4)
-        return;
-    TRY(txn_begin(j->o.space, &opts, &t, &err));
-    for (size_t i = 0; i < n && n_ended > JOBS_ENDED_MAX; i++) {
-        if (!job_ended(&jobs[i]))
+    for (size_t i = c->n_all; st == ST_OK && i-- > 0;) {
+        if (!job_ended(&c->all[i]) || ++n_ended <= JOBS_ENDED_MAX)
             continue;
-        n_ended--;
-        job_key(&key, jobs[i].id);
-        TRY(txn_delete(t, buf_bytes(&key), &err));
+        job_key(&key, c->all[i].id);
+        st = txn_delete(t, buf_bytes(&key), err);
     }
-    TRY(txn_commit_wait(t, NULL, &err));
-out:
-    (void)st; /* the next look tries again */
-    txn_free(t);
     buf_fini(&key);
+    return st;
 }
 
 static bool has_active(const struct job *jobs, size_t n, const char *kind)
@@ -528,31 +327,20 @@ static bool has_active(const struct job *jobs, size_t n, const char *kind)
 }
 
 /* Under a lock on all jobs: several nodes may see the same need. */
-static void make_wanted(struct jobs *j, const struct job_kind *kind)
+static enum status make_wanted(struct txn *t, void *arg, struct err *err)
 {
-    struct txn_options opts = {.mode = TXN_READ_WRITE, .cancel = &j->stop};
-    struct txn *t = NULL;
-    struct arena mem;
+    struct change *c = arg;
+    const struct job_order order = {.kind = c->kind->name, .what = c->kind->wanted_what};
     struct job *jobs;
     size_t n;
-    uint64_t id;
-    struct err err;
     enum status st;
 
-    arena_init(&mem, 0);
-    TRY(txn_begin(j->o.space, &opts, &t, &err));
     txn_frees_room(t); /* as the work itself may */
-    TRY(jobs_list(t, TXN_LOCK_SHARED, &mem, &jobs, &n, &err));
-    if (!has_active(jobs, n, kind->name)) {
-        TRY(job_create(j, t, &(struct job_order){.kind = kind->name, .what = kind->wanted_what},
-                       &id, &err));
-        TRY(txn_commit_wait(t, NULL, &err));
-        j->look_mono = 0;
-    }
+    TRY(jobs_list(t, TXN_LOCK_SHARED, &c->jobs->mem, &jobs, &n, err));
+    st =
+        has_active(jobs, n, order.kind) ? ST_NOTFOUND : job_create(c->jobs, t, &order, &c->id, err);
 out:
-    (void)st; /* the next look tries again */
-    txn_free(t);
-    arena_fini(&mem);
+    return st;
 }
 
 static void look(struct jobs *j)
@@ -561,114 +349,149 @@ static void look(struct jobs *j)
     struct tt_interval now = tt_now(j->o.tt);
     bool wanted[JOBS_KINDS_MAX] = {false};
     struct txn *t = NULL;
-    struct arena mem;
     struct job *jobs;
     size_t n, n_ended = 0;
     struct err err;
     enum status st;
 
-    arena_init(&mem, 0);
     TRY(txn_begin(j->o.space, &opts, &t, &err));
-    TRY(jobs_list(t, TXN_LOCK_NONE, &mem, &jobs, &n, &err));
+    TRY(jobs_list(t, TXN_LOCK_NONE, &j->mem, &jobs, &n, &err));
     for (size_t i = 0; i < j->n_kinds; i++) {
         const struct job_kind *kind = &j->kinds[i];
 
         if (kind->wanted != NULL && !has_active(jobs, n, kind->name))
             TRY(kind->wanted(kind->arg, t, &wanted[i], &err));
     }
+    j->has_backlog = false;
     for (size_t i = 0; i < n; i++) {
         n_ended += job_ended(&jobs[i]);
         if (!tt_is_void(now))
             consider(j, &jobs[i], now);
     }
-    forget_old(j, jobs, n, n_ended);
+    if (n_ended > JOBS_ENDED_MAX + JOBS_ENDED_MAX / 4)
+        (void)run_change(&(struct change){j, .all = jobs, .n_all = n}, forget_old);
     for (size_t i = 0; i < j->n_kinds; i++) {
-        if (wanted[i])
-            make_wanted(j, &j->kinds[i]);
+        if (wanted[i] &&
+            run_change(&(struct change){j, .kind = &j->kinds[i]}, make_wanted) == ST_OK)
+            j->look_mono = 0;
     }
 out:
     if (st != ST_OK && !jobs_stopping(j))
         log_event(j->o.log, LOG_DEBUG, "job.unseen", "error=\"%s\"", err.msg);
     txn_free(t);
-    arena_fini(&mem);
+}
+
+/* Frees the tasks that are over. It must precede a look, which then sees all that they wrote. */
+static void reap(struct jobs *j)
+{
+    for (struct job_task **at = &j->tasks, *task; (task = *at) != NULL;) {
+        if (!atomic_load(&task->over)) {
+            at = &task->next;
+            continue;
+        }
+        if (!task->has_ended_job || j->has_backlog)
+            j->look_mono = 0;
+        *at = task->next;
+        job_task_free(task);
+    }
+}
+
+/* Starts the task's thread, or without a runner does a slice. A failed start is repeated. */
+static void start(struct job_task *task, bool threaded)
+{
+    if (threaded || task->kind->run != NULL)
+        task->has_thread = pthread_create(&task->thread, NULL, job_task_thread, task) == 0;
+    else if (task->due_mono <= mono_now() && !job_task_work(task))
+        job_task_leave(task);
 }
 
 int64_t jobs_round(struct jobs *j)
 {
-    struct held *next;
-    int64_t due, now;
-    bool kicked;
+    bool kicked, threaded;
+    int64_t due = INT64_MAX;
 
     pthread_mutex_lock(&j->mu);
     kicked = j->kicked;
+    threaded = j->threaded;
     j->kicked = false;
     pthread_mutex_unlock(&j->mu);
+    reap(j);
     if (kicked || mono_now() >= j->look_mono) {
         j->look_mono = mono_now() + j->o.look_ns;
         look(j);
     }
-    now = mono_now();
-    for (struct held *h = j->held; h != NULL && !jobs_stopping(j); h = next) {
-        next = h->next;
-        if (job_task_has_news(h) || h->due_mono <= now)
-            work_on(j, h);
+    for (struct job_task *task = j->tasks; task != NULL; task = task->next) {
+        if (!task->has_thread)
+            start(task, threaded);
     }
-    due = j->look_mono;
-    for (const struct held *h = j->held; h != NULL; h = h->next)
-        due = h->due_mono < due ? h->due_mono : due;
-    return due;
+    for (struct job_task *task = j->tasks; task != NULL; task = task->next) {
+        if (atomic_load(&task->over) || job_task_is_stopped(task))
+            continue;
+        if (atomic_load(&task->renew_mono) <= mono_now())
+            renew(j, task);
+        if (atomic_load(&task->renew_mono) < due)
+            due = atomic_load(&task->renew_mono);
+    }
+    arena_reset(&j->mem);
+    return j->look_mono < due ? j->look_mono : due;
 }
 
-/* So that another node need not wait for the leases to pass. */
-static void give_back(struct jobs *j)
+/* So that another node need not wait for the lease to pass. */
+static void give_back(struct jobs *j, struct job_task *task)
 {
+    const struct txn_patience how = {.deadline_mono_ns =
+                                         mono_now() + RELEASE_MS * (int64_t)NS_PER_MS};
+    struct change c = {.jobs = j, .id = task->id};
     struct err err;
+    enum status st =
+        txn_run(j->o.space, (struct txn_work){release_lease, &c, .idempotent = true}, &how, &err);
 
-    while (j->held != NULL) {
-        struct held *h = j->held;
-        struct txn *t = NULL;
-        bool ours;
+    if (st != ST_OK && st != ST_NOTFOUND) /* until its lease passes */
+        log_event(j->o.log, LOG_DEBUG, "job.kept", "job=%llu", (unsigned long long)task->id);
+}
 
-        h->s.stop = NULL;
-        h->s.deadline_mono_ns = mono_now() + RELEASE_MS * (int64_t)NS_PER_MS;
-        ours = !h->s.lost && restore(h, &err) == ST_OK && job_begin(&h->s, &t, &err) == ST_OK &&
-               job_save(&h->s, t, &err) == ST_OK;
-        if (ours)
-            txn_frees_room(t);
-        h->s.job.node = 0;
-        if (!ours || job_write(t, &h->s.job, &err) != ST_OK ||
-            txn_commit_wait(t, NULL, &err) != ST_OK)
-            log_event(j->o.log, LOG_DEBUG, "job.kept", "job=%llu", /* until its lease passes */
-                      (unsigned long long)h->s.job.id);
-        txn_free(t);
-        let_go(j, h);
+static void free_tasks(struct jobs *j)
+{
+    for (struct job_task *task; (task = j->tasks) != NULL;) {
+        j->tasks = task->next;
+        job_task_stop(task);
+        job_task_free(task);
     }
 }
 
 void jobs_run(struct jobs *j)
 {
+    memory_pool_attach(j->o.memory);
     pthread_mutex_lock(&j->mu);
     j->threaded = true;
-    pthread_mutex_unlock(&j->mu);
+    while (j->busy)
+        pthread_cond_wait(&j->changed, &j->mu);
     while (!jobs_stopping(j)) {
-        int64_t due = jobs_round(j);
-        struct timespec until = cond_deadline(due - mono_now());
+        uint64_t seen = j->saves;
+        struct timespec until;
+        int64_t due;
 
-        pthread_mutex_lock(&j->mu);
-        while (!j->kicked && !jobs_stopping(j) && due > mono_now() &&
-               pthread_cond_timedwait(&j->wake, &j->mu, &until) == 0)
-            ;
         pthread_mutex_unlock(&j->mu);
+        due = jobs_round(j);
+        until = cond_deadline(due - mono_now());
+        pthread_mutex_lock(&j->mu);
+        while (!j->kicked && j->saves == seen && !jobs_stopping(j) && due > mono_now() &&
+               pthread_cond_timedwait(&j->changed, &j->mu, &until) == 0)
+            continue;
     }
-    give_back(j);
-    job_tasks_join(j);
+    pthread_mutex_unlock(&j->mu);
+    for (struct job_task *task = j->tasks; task != NULL; task = task->next)
+        job_task_stop(task);
+    for (struct job_task *task = j->tasks; task != NULL; task = task->next)
+        give_back(j, task);
+    free_tasks(j);
+    memory_pool_attach(NULL);
 }
 
 void jobs_stop(struct jobs *j)
 {
     pthread_mutex_lock(&j->mu);
     __atomic_store_n(&j->stop, true, __ATOMIC_RELAXED);
-    pthread_cond_broadcast(&j->wake);
     pthread_cond_broadcast(&j->changed);
     pthread_mutex_unlock(&j->mu);
 }
@@ -677,10 +500,8 @@ void jobs_free(struct jobs *j)
 {
     if (j == NULL)
         return;
-    while (j->held != NULL)
-        let_go(j, j->held);
-    job_tasks_join(j);
-    pthread_cond_destroy(&j->wake);
+    free_tasks(j);
+    arena_fini(&j->mem);
     pthread_cond_destroy(&j->changed);
     pthread_mutex_destroy(&j->mu);
     free(j);

@@ -3,15 +3,16 @@
  *
  * A job is a row of the system tables: what is to be done, how far it is, which node runs it and until when that is
  * sure (its lease, a TrueTime timestamp). Work is done in slices of some milliseconds, each a transaction that writes
- * its results and the job's row together, and only if the row still is as this runner left it: whoever lost the job,
+ * its results and the job's row together, and only if the row still is as this task left it: whoever lost the job,
  * because it slept, or because somebody paused or cancelled it, changes nothing. So any node may take over a job
  * whose lease has passed, and every slice may be tried twice.
  *
- * What a job does is known to the floors above, which register kinds. One runner a node deals with its jobs in turn,
- * slice by slice: a small one does not wait for a large one.
+ * What a job does is known to the layers above, which register kinds. Each running job has a thread
+ * of its own, its *task*, so a slow job delays no other. One runner thread for each node starts and
+ * stops the tasks, and renews their leases however long a slice takes.
  *
- * Threads: one thread runs jobs_run() (or, where there is none, whoever waits for a job runs them); all other calls
- * come from any thread and may block it, as those of txn.h do.
+ * Threads: the runner is jobs_run(). Without one, whoever waits for a job does its slices. All other
+ * calls come from any thread and may block it, as those of txn.h do.
  */
 #ifndef MRD_PLACEMENT_JOBS_H
 #define MRD_PLACEMENT_JOBS_H
@@ -28,6 +29,9 @@
 
 enum {
     JOBS_KINDS_MAX = 32,
+    /* Tasks of one kind on a node. More jobs wait, or go to other nodes. Each kind has its own
+     * bound, so that backfills, say, cannot hold up placement, finalization or backups. */
+    JOBS_TASKS_PER_KIND = 16,
     JOBS_LEASE_MS = 5000, /* after that a silent node's jobs are taken over */
     JOBS_LOOK_MS = 3000,  /* how often a node looks for jobs that nobody told it of */
     JOBS_ENDED_MAX = 100  /* ended ones that are remembered */
@@ -65,6 +69,8 @@ bool job_ended(const struct job *job);
 const char *job_state_name(enum job_state state); /* "running", "paused" ... */
 
 struct jobs;
+struct job_task;
+struct memory_pool;
 
 /* A slice of work on a job. */
 struct job_slice {
@@ -72,15 +78,17 @@ struct job_slice {
     struct arena *mem; /* lives as long as the slice */
     tstamp now;        /* when it began: at or above true time then */
     uint32_t pace;     /* the kind's, kept from slice to slice in memory: 0 at first */
-    tstamp age;       /* of the first attempt at this slice: it grows older until it gets through */
-    const bool *stop; /* the node stops: for txn_options.cancel */
-    int64_t deadline_mono_ns; /* of its operations: nothing may hold up the other jobs for long */
-    int64_t lock_timeout_ns;  /* of each of their waits for a lock: 55P03 */
-    struct buf row, next;     /* jobs': the row as it stands, and as a save leaves it */
-    struct jobs *jobs;        /* jobs' */
-    bool lost;                /* jobs': the row is no longer ours */
+    tstamp age; /* of the first attempt at this slice: it grows older until it gets through */
+    /* For txn_options.cancel: the job was paused, cancelled or taken over, or the node stops. */
+    const bool *stop;
+    /* Keeps the slice from holding its locks for long. Work that cannot be divided may clear it. */
+    int64_t deadline_mono_ns;
+    int64_t lock_timeout_ns; /* of each wait for a lock: 55P03 */
+    struct job_task *task;
 };
 
+/* A kind has either `step` and perhaps `undo`, or `run` and perhaps `end`. Several jobs of a kind
+ * may be in these at once. */
 struct job_kind {
     const char *name; /* "index build" */
     void *arg;
@@ -90,11 +98,19 @@ struct job_kind {
     /* Takes back all that was done, in one transaction with job_save(); job.state already says how the job ends. NULL: it cannot be cancelled,
      * and nothing has to be taken back. */
     enum status (*undo)(void *arg, struct job_slice *s, struct err *err);
+    /* Does all the work, as blocking code (job_task.h). ST_OK: the job is done. After an error that
+     * would repeat a step, a new attempt starts. Any other error fails the job. The result of a
+     * stopped task is ignored. */
+    enum status (*run)(void *arg, struct job_task *task, struct err *err);
+    /* Adds its writes to the transaction that ends the job, whose job->state is JOB_DONE,
+     * JOB_FAILED or JOB_CANCELLED. It must be short. No fence passes after that transaction. */
+    enum status (*end)(void *arg, const struct job *job, struct txn *t, struct err *err);
     /* Asked now and then while no job of the kind is there: is there work for one? `t` reads only. May be NULL. */
     enum status (*wanted)(void *arg, struct txn *t, bool *out, struct err *err);
     /* Whether this node may take the job. Any node may undo a cancelled one. NULL: it may. */
     bool (*may_take)(void *arg, const struct job *job);
     const char *wanted_what; /* of such a job */
+    size_t tasks_max;        /* 0: JOBS_TASKS_PER_KIND */
     bool changes_data;       /* it writes rows or the schema, so it must pass the gate */
     bool restored;           /* a cluster restore continues the source's jobs of this kind */
 };
@@ -103,6 +119,7 @@ struct jobs_options {
     struct txn_space *space; /* borrowed, as all below */
     struct tt *tt;
     struct logger *log;
+    struct memory_pool *memory; /* is charged for the work of steps; may be NULL */
     node_id node;
     uint64_t incarnation; /* larger at each start of the node */
     int64_t lease_ns;     /* 0: JOBS_LEASE_MS */
@@ -122,9 +139,11 @@ void jobs_free(struct jobs *j); /* NULL is fine; after the thread has ended */
 
 /* A slice's transaction: read-write, with its age and deadline. */
 enum status job_begin(struct job_slice *s, struct txn **out, struct err *err) MRD_CHECKED;
-/* Into the slice's transaction: the job as it is now, with a new lease. Not ST_OK if the job is not this runner's any
+/* Into the slice's transaction: the job as it is now, with a new lease. Not ST_OK if the job is not this task's any
  * more: then nothing of the transaction may be committed. */
 enum status job_save(struct job_slice *s, struct txn *t, struct err *err) MRD_CHECKED;
+/* A whole slice that writes only the job. It also commits while disks are full. */
+enum status job_save_alone(struct job_slice *s, struct err *err) MRD_CHECKED;
 
 /* What a new job begins with: see struct job. */
 struct job_order {

@@ -298,11 +298,11 @@ static enum status end_job(void *arg, const struct job *job, struct txn *t, stru
 
 void restore_register_jobs(struct cluster_restore *r)
 {
-    const struct job_task_kind first = {
+    const struct job_kind first = {
         .name = RESTORE_JOB_KIND, .arg = r, .run = run_restore, .end = end_job};
-    const struct job_task_kind standby = {
+    const struct job_kind standby = {
         .name = STANDBY_JOB_KIND, .arg = r, .run = run_standby, .end = end_job};
 
-    job_task_register(r->o.jobs, &first);
-    job_task_register(r->o.jobs, &standby);
+    jobs_register(r->o.jobs, &first);
+    jobs_register(r->o.jobs, &standby);
 }

@@ -125,6 +125,29 @@ out:
     return st;
 }
 
+/* Jobs that block in their only slice, until `unblocked` is set or they are told to stop. */
+static _Atomic int n_blocked, n_blocks_begun;
+static _Atomic bool unblocked;
+
+static enum status block(void *arg, struct job_slice *s, struct err *err)
+{
+    (void)arg;
+    n_blocks_begun++;
+    n_blocked++;
+    while (!unblocked && !__atomic_load_n(s->stop, __ATOMIC_RELAXED))
+        mono_sleep_until(mono_now() + 10 * NS_PER_MS);
+    n_blocked--;
+    s->deadline_mono_ns = 0;
+    s->job.state = JOB_DONE;
+    return job_save_alone(s, err);
+}
+
+static enum status unblock(void *arg, struct job_slice *s, struct err *err)
+{
+    (void)arg;
+    return job_save_alone(s, err);
+}
+
 static void *run(void *arg)
 {
     jobs_run(((struct runner *)arg)->jobs);
@@ -150,6 +173,8 @@ static void start(size_t i)
                                               .step = chore,
                                               .wanted = chore_wanted,
                                               .wanted_what = "what stands about"});
+    jobs_register(r->jobs, &(struct job_kind){
+                               .name = "block", .step = block, .undo = unblock, .tasks_max = 1});
     ASSERT(pthread_create(&r->thread, NULL, run, r) == 0);
     r->running = true;
 }
@@ -186,10 +211,11 @@ static int teardown(void **state)
 }
 
 /* A job made at node i: counts `key` up to n. */
-static uint64_t make_patient(size_t i, const char *key, uint64_t n, int64_t lock_timeout_ns)
+static uint64_t make_of_kind(size_t i, const char *kind, const char *key, uint64_t n,
+                             int64_t lock_timeout_ns)
 {
     struct buf args = {0};
-    struct job_order order = {.kind = "count", .what = key, .lock_timeout_ns = lock_timeout_ns};
+    struct job_order order = {.kind = kind, .what = key, .lock_timeout_ns = lock_timeout_ns};
     struct err err;
     uint64_t id = 0;
     enum status st = ST_ABORT;
@@ -212,7 +238,7 @@ static uint64_t make_patient(size_t i, const char *key, uint64_t n, int64_t lock
 
 static uint64_t make(size_t i, const char *key, uint64_t n)
 {
-    return make_patient(i, key, n, 0);
+    return make_of_kind(i, "count", key, n, 0);
 }
 
 static enum status wait_for(size_t i, uint64_t id, struct err *err)
@@ -284,7 +310,7 @@ static bool has_begun(void *arg)
     return value(0, arg) > 0;
 }
 
-/* Its node dies, and then the one that took it over is asleep for longer than the lease. */
+/* Its node dies, and then the one that took it over has a slice that outlasts the lease. */
 static void job_is_taken_over_from_the_dead_and_the_sleeping(void **state)
 {
     size_t dead = (world_leader(&w) + 1) % WORLD_NODES, asleep = (dead + 1) % WORLD_NODES,
@@ -435,7 +461,7 @@ static bool wait_for_a_lock(size_t i)
     for (size_t k = 0; k < WORLD_NODES; k++) /* another node may take it over */
         atomic_store(&runners[k].locks, true);
     other = make(i, "g", 3);
-    id = make_patient(i, "f", 3, patience);
+    id = make_of_kind(i, "count", "f", 3, patience);
     st = wait_for(i, id, &why);
     state = look_at(i, id, &mem).state;
     other_state = look_at(i, other, &mem).state;
@@ -503,6 +529,81 @@ static void job_that_nobody_asked_for_is_made_waits_and_ends(void **state)
     arena_fini(&mem);
 }
 
+static bool are_blocked(void *n)
+{
+    return n_blocked == *(int *)n;
+}
+
+static void wait_until_blocked(int n)
+{
+    world_wait(are_blocked, &n, "so many jobs are blocked");
+}
+
+static void job_that_blocks_delays_no_other_and_keeps_its_lease(void **state)
+{
+    struct arena mem;
+    struct err err;
+    struct job job;
+    uint64_t id;
+
+    (void)state;
+    arena_init(&mem, 0);
+    unblocked = false;
+    n_blocks_begun = 0;
+    id = make_of_kind(0, "block", "", 0, 0);
+    wait_until_blocked(1);
+    must(wait_for(0, make(0, "j", 5), &err), &err);
+    do {
+        mono_sleep_until(mono_now() + LOOK_MS * (int64_t)NS_PER_MS);
+        job = look_at(1, id, &mem);
+    } while (tt_now(w.tt).earliest < job.created + 3 * LEASE_MS * (int64_t)NS_PER_MS);
+    assert_int_equal(job.node, w.node[0].id);
+    unblocked = true;
+    must(wait_for(0, id, &err), &err);
+    assert_int_equal(n_blocks_begun, 1);
+    arena_fini(&mem);
+}
+
+static void job_that_blocks_is_reached_by_pause_and_cancel(void **state)
+{
+    struct err err;
+    uint64_t id;
+
+    (void)state;
+    unblocked = false;
+    id = make_of_kind(0, "block", "", 0, 0);
+    wait_until_blocked(1);
+    must(job_ask(runners[1].jobs, id, JOB_PAUSE, NULL, &err), &err);
+    wait_until_blocked(0);
+    must(job_ask(runners[1].jobs, id, JOB_RESUME, NULL, &err), &err);
+    wait_until_blocked(1);
+    must(job_ask(runners[2].jobs, id, JOB_CANCEL, NULL, &err), &err);
+    assert_int_equal(wait_for(2, id, &err), ST_REJECT);
+    assert_string_equal(err.sqlstate, SQLSTATE_QUERY_CANCELED);
+    wait_until_blocked(0);
+}
+
+/* Each node has one thread for the kind, so two of these jobs wait. */
+static void jobs_beyond_the_bound_wait_and_other_kinds_do_not(void **state)
+{
+    uint64_t ids[WORLD_NODES + 2];
+    struct err err;
+
+    (void)state;
+    unblocked = false;
+    n_blocks_begun = 0;
+    for (size_t i = 0; i < WORLD_NODES + 2; i++)
+        ids[i] = make_of_kind(0, "block", "", 0, 0);
+    wait_until_blocked(WORLD_NODES);
+    must(wait_for(0, make(0, "k", 5), &err), &err);
+    must(job_ask(runners[0].jobs, ids[WORLD_NODES + 1], JOB_CANCEL, NULL, &err), &err);
+    assert_int_equal(wait_for(0, ids[WORLD_NODES + 1], &err), ST_REJECT);
+    assert_int_equal(n_blocks_begun, WORLD_NODES);
+    unblocked = true;
+    for (size_t i = 0; i <= WORLD_NODES; i++)
+        must(wait_for(0, ids[i], &err), &err);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -514,6 +615,9 @@ int main(void)
         cmocka_unit_test(job_of_a_cancelled_wait_is_cancelled),
         cmocka_unit_test(job_waits_for_a_lock_as_long_as_it_may),
         cmocka_unit_test(job_that_nobody_asked_for_is_made_waits_and_ends),
+        cmocka_unit_test(job_that_blocks_delays_no_other_and_keeps_its_lease),
+        cmocka_unit_test(job_that_blocks_is_reached_by_pause_and_cancel),
+        cmocka_unit_test(jobs_beyond_the_bound_wait_and_other_kinds_do_not),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);
