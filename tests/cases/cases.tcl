@@ -57,7 +57,7 @@ set patterns [lassign $argv folder]
 if {$patterns eq ""} {
     set patterns *
 }
-set paths [lsort [glob -nocomplain {*}[lmap p $patterns {file join $folder $p.sql}]]]
+set paths [lsort [concat {*}[lmap p $patterns {glob [file join $folder $p.sql]}]]]
 if {[info exists env(SHARD)]} {
     lassign [split $env(SHARD) /] shard n_shards
     set i 0

@@ -3,10 +3,13 @@
 namespace eval campaign {
     variable broken 0
     variable n_loads 0
+    variable n_expectations 0
+    variable records_commits 0 ;# and they are not checked yet
 }
 
 # cluster::create, with nodes that record what each commit went by.
 proc campaign::create {args} {
+    variable records_commits 1
     set flags {}
     catch {set flags [dict get $args -flags]}
     cluster::create {*}$args -flags [concat $flags {--record-commits %r/commits.%n}]
@@ -14,6 +17,7 @@ proc campaign::create {args} {
 
 # The commits of all nodes have kept the rules of time (tests/check).
 proc campaign::check_commits {} {
+    variable records_commits 0
     after 200 ;# nodes append ten times a second
     set failed [catch {exec $::env(CHAOS_BIN)/../check/meridian-check commits {*}[glob [cluster::root]/commits.*] 2>@1} said]
     puts [string map {"\nchild process exited abnormally" ""} $said]
@@ -24,12 +28,19 @@ proc campaign::check_commits {} {
 # Runs BODY, then judges the commits of the cluster that is left; whatever happens, that is taken down, and kept on failure. Ends the process.
 proc campaign::run {body} {
     variable broken
-    if {[catch {uplevel 1 $body} message options]} {
+    variable n_expectations
+    variable records_commits
+    if {[catch {
+        uplevel 1 $body
+        expect "something was judged" {$n_expectations > 0}
+        if {$records_commits} {
+            check_commits
+        }
+    } message options]} {
         puts "FAILED: $message\n[dict get $options -errorinfo]"
         set broken 1
-    } elseif {[glob -nocomplain [cluster::root]/commits.*] ne ""} {
-        check_commits
     }
+    expect "no complaints: [cluster::complaints]" {[cluster::complaints] eq ""}
     cluster::destroy -keep $broken
     puts [expr {$broken ? "campaign: BROKEN" : "campaign: every promise was kept"}]
     exit $broken
@@ -41,6 +52,7 @@ proc campaign::expect {what condition} {
         puts "BROKEN: $what"
         set broken 1
     }
+    incr ::campaign::n_expectations
 }
 
 # CLOCK_MONOTONIC_RAW has no Tcl reader: the load prints it, so its clock is asked for through the load's own stamps.
@@ -62,10 +74,10 @@ proc campaign::begin_split {table values {how SPLIT}} {
     set to "host=[cluster::host $i] port=[cluster::pg $i] user=test dbname=meridian sslmode=disable"
     return [open "|[list psql -Xq $to -c "ALTER TABLE $table $how AT VALUES ([join $values {, }])"] 2>@1" r]
 }
-# However it ended.
+# Returns whether it has succeeded.
 proc campaign::end_split {asked} {
     catch {read $asked}
-    catch {close $asked}
+    return [expr {![catch {close $asked}]}]
 }
 # In the tables of the load, at any place.
 proc campaign::begin_any_split {clients} {
@@ -157,7 +169,9 @@ proc campaign::check_replicas {} {
 # Every index holds what the rows say.
 proc campaign::check_tables {} {
     set node [cluster::wait_writable]
-    foreach table [cluster::sql $node "SELECT table_name FROM meridian.tables"] {
+    set tables [cluster::sql $node "SELECT table_name FROM meridian.tables"]
+    expect "there are tables to check" {$tables ne ""}
+    foreach table $tables {
         set faults [cluster::sql $node "CHECK TABLE [lindex $table 0]"]
         expect "the indexes of [lindex $table 0] are sound: [lrange $faults 0 5]" {$faults eq ""}
     }

@@ -103,7 +103,6 @@ proc play {cases rounds clients seed} {
     history::stop $history
     puts "history: [history::judge $history]"
     campaign::check_replicas
-    campaign::expect "no complaints" {[cluster::complaints] eq ""}
     foreach i [cluster::nodes] {
         cluster::stop $i
     }
@@ -132,12 +131,18 @@ proc stage {cases rounds clients seed options before after} {
 
 lassign $argv rounds clients seed
 set wanted [lrange $argv 3 end]
+set known [concat $network $kernel $disk full_disk]
 if {$wanted eq ""} {
-    set wanted [concat $network $kernel $disk full_disk]
+    set wanted $known
+}
+foreach case $wanted {
+    if {$case ni $known} {
+        error "there is no case $case"
+    }
 }
 foreach {cases may} {{kernel kernel_out} may_make_namespaces full_disk may_mount} {
     if {[lmap c $wanted {if {$c ni $cases} continue; set c}] ne "" && ![$may]} {
-        puts "left out, for it may not be done here: $cases"
+        puts "++++ $cases SKIPPED: $may"
         set wanted [lmap c $wanted {if {$c in $cases} continue; set c}]
     }
 }

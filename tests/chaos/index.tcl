@@ -12,21 +12,31 @@ set builds {SELECT node FROM meridian.jobs WHERE state = 'running' AND kind = 'i
 proc make_index {how node} {
     set asked [open "|[list psql -X -h [cluster::host $node] -p [cluster::pg $node] -U test -d meridian \
         -c {CREATE UNIQUE INDEX index_k ON index_rows (k)} 2>@1]" r]
+    set said [set builder ""]
     if {$how ne "wait"} {
-        after [expr {int(rand() * 1500)}]
-    }
-    if {$how eq "interrupt"} {
-        catch {exec kill -INT [pid $asked]}
-    } elseif {$how eq "kill"} {
-        set builder [cluster::sql $node $::builds]
-        if {$builder eq ""} {
-            set builder [cluster::wait_leader]
+        fconfigure $asked -blocking 0
+        cluster::wait "the build to begin" 60000 {
+            append said [read $asked]
+            expr {[eof $asked] || [set builder [cluster::sql $node $::builds]] ne ""}
         }
+        fconfigure $asked -blocking 1
+    }
+    if {$builder ne ""} {
+        # Until the fault has met a build, it comes at once.
+        after [expr {$how in $::untried ? 0 : int(rand() * 1500)}]
+        set builder [cluster::sql $node $::builds]
+    }
+    if {$builder ne "" || $how eq "wait"} {
+        set ::untried [lsearch -all -inline -not $::untried $how]
+    }
+    if {$builder ne "" && $how eq "interrupt"} {
+        catch {exec kill -INT [pid $asked]}
+    } elseif {$builder ne ""} {
         cluster::kill $builder
         after $::lease_ms
         cluster::start $builder
     }
-    set said [read $asked]
+    append said [read $asked]
     catch {close $asked}
     return $said
 }
@@ -38,7 +48,8 @@ proc make_indexes {node end upsets} {
     cluster::sql $node {ALTER TABLE index_rows SPLIT AT VALUES (7000), (14000)}
     set chan [open "|[list $::env(CHAOS_BIN)/chaos_index [cluster::hosts] [expr {($end - [cluster::now]) / 1000}] 2>@1]" r]
     array set n {made 0 gone 0}
-    for {set round 0} {[cluster::now] < $end || ($n(made) == 0 && $round < 20)} {incr round} {
+    set ::untried $upsets
+    for {set round 0} {[cluster::now] < $end || (($n(made) == 0 || $::untried ne "") && $round < 20)} {incr round} {
         set how [lindex $upsets [expr {$round % [llength $upsets]}]]
         set split [campaign::begin_split index_rows [expr {int(rand() * 20000)}]]
         set said [make_index $how [expr {$round % 3 + 1}]]
@@ -57,6 +68,7 @@ proc make_indexes {node end upsets} {
     campaign::expect "the clients did something: $said" {![catch {close $chan}] && [regexp {writes=[1-9]} $said]}
     puts "unique indexes: $n(made) made, $n(gone) refused or given up"
     campaign::expect "some indexes were made" {$n(made) > 0}
+    campaign::expect "each fault has met a build, also: $::untried" {$::untried eq ""}
 }
 
 campaign::run {

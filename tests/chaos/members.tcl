@@ -29,7 +29,8 @@ proc change {what node statement} {
     upvar #0 pause_max_ms max
     set from [history::now]
     set ms [lindex [time {cluster::sql $node "ALTER CLUSTER $statement"}] 0]
-    lassign [longest_pause $from [history::now]] gap one n
+    # The window ends with a write, or a pause that lasts until its end would not be seen.
+    lassign [longest_pause $from [history::first_ack_after $::history [history::now] 20000]] gap one n
     puts [format "%s: %.0f ms; %d writes meanwhile, the longest pause %s ms, the longest write %s ms" $what [expr {$ms / 1000.0}] $n $gap $one]
     campaign::expect "$what: no write takes $max ms" {$gap < $max && $one < $max}
 }
@@ -97,5 +98,4 @@ campaign::run {
     campaign::expect "three replicas hold the same bytes" \
         {[llength $digests] == 3 && [llength [lsort -unique [lmap row $digests {lindex $row 1}]]] == 1}
     campaign::check_tables
-    campaign::expect "no complaints" {[cluster::complaints] eq ""}
 }

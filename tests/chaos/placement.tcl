@@ -91,6 +91,7 @@ proc load_stop {load} {
     set said [read $chan]
     campaign::expect "no transaction fails: $said" {![catch {close $chan}] && [regexp {failed transactions: 0 } $said]}
     set done [split [exec awk {$3 != "failed" { printf "%.1f %.2f\n", $5 * 1000 + $6 / 1000, ($3 - $7) / 1000 }} {*}[glob $name.\[0-9\]*]] \n]
+    campaign::expect "the clients did something" {$done ne ""}
     if {[string match UPDATE* $statement]} {
         incr ::acknowledged [llength $done]
     }
@@ -109,7 +110,6 @@ proc describe {done} {
 proc check_sum {node} {
     set sum [value $node "SELECT sum(n) FROM items"]
     campaign::expect "$::acknowledged writes were acknowledged, and $sum are there" {$sum == $::acknowledged}
-    campaign::expect "no complaints" {[cluster::complaints] eq ""}
 }
 
 # ---- what moves ----

@@ -74,6 +74,9 @@ campaign::run {
     }
     if {$nosync eq "nosync"} {
         campaign::expect "nodes that never sync lose acknowledged writes" {$lost}
+        # Replicas whose disks have lied may also fail assertions.
+        cluster::destroy -keep $campaign::broken
+        set cluster::s(complaints) {}
     } else {
         campaign::check_replicas
     }

@@ -45,13 +45,14 @@ campaign::run {
     set load [campaign::load_start $clients]
     set done 0
     set refused 0
-    for {set until [expr {[cluster::now] + $seconds * 1000}]} {[cluster::now] < $until} {} {
+    for {set until [expr {[cluster::now] + $seconds * 1000}]} {[cluster::now] < $until + ($done == 0 ? 60000 : 0)} {} {
         foreach asked [lmap statement [list [any_change] [any_change] [any_change]] {begin $statement}] {
             read $asked
             incr [expr {[catch {close $asked}] ? "refused" : "done"}]
         }
     }
     puts "$done changes, $refused refused"
+    campaign::expect "some changes were made" {$done > 0}
     campaign::load_stop $load
     set rows [cluster::sql 1 {SELECT count(*) FROM chaos_log}]
     # Moves that were refused half way, or whose tablet was split meanwhile, have left learners.
@@ -66,5 +67,4 @@ campaign::run {
         }
     }
     campaign::check_tables
-    campaign::expect "no complaints" {[cluster::complaints] eq ""}
 }

@@ -2,14 +2,16 @@
 #
 # A planned restart (SIGTERM): no client sees an error, the median of the pauses is under 300 ms, and none above 1 s. With
 # `kill` it is kill -9: no error either, and no pause above the lease and 1 s. After all, what was acknowledged is there, once.
-# Pauses are judged in rounds before and in which nobody had to wait for the machine itself: a disk
-# that discards the files of an earlier test can stall every sync for hundreds of milliseconds.
+# A disk that discards the files of an earlier test can stall every sync for hundreds of
+# milliseconds. A round in which a probe outside the cluster has met such a stall says nothing about
+# pauses, so another one is played. The campaign fails unless ROUNDS of them were judged.
 source [file join [file dirname [info script]] .. harness cluster.tcl]
 source [file join [file dirname [info script]] campaign.tcl]
 
 lassign $argv rounds clients how
 lassign [expr {$how eq "kill" ? {3000 3000} : {300 1000}}] median_max longest_max
-set calm_max 100
+set stall_max [expr {$median_max / 3}]
+set rounds_max [expr {2 * $rounds + 20}]
 set stall 0
 
 # What the clients have met since they were last asked: pause in ms, errors, acknowledgements.
@@ -34,8 +36,7 @@ proc clients_go_on {} {
 
 proc judge {what pauses} {
     if {$pauses eq ""} {
-        puts "$what: the machine was too busy to tell how long the pauses are"
-        return
+        error "$what: the machine stalled in every round, so no pause was judged"
     }
     set sorted [lsort -real $pauses]
     set median [lindex $sorted [expr {[llength $sorted] / 2}]]
@@ -51,13 +52,12 @@ campaign::run {
     set load [open "|[list $::env(CHAOS_BIN)/chaos_restart postgresql://chaos@[cluster::hosts]/meridian $clients [cluster::root]/probe 2>[cluster::root]/restart.err]" r+]
     set errors 0
     clients_go_on
-    set errors 0
-    set away [set back {}]
-    for {set round 1} {$round <= $rounds} {incr round} {
+    set away [set back [set before {}]]
+    for {set round 1} {[llength $away] < $rounds && $round <= $rounds_max} {incr round} {
         set leader [cluster::wait_leader]
+        set stall 0
         clients_go_on
         set calm $pause
-        set stall 0
         set code [cluster::[expr {$how eq "kill" ? "kill" : "stop"}] $leader]
         clients_go_on
         set gone $pause
@@ -67,11 +67,14 @@ campaign::run {
         puts [format "round %d: node %d ended with %d: %.0f ms; came back: %.0f ms; before: %.0f ms; stall: %.0f ms; %d errors" $round $leader \
             $code $gone $pause $calm $stall $errors]
         campaign::expect "a planned stop ends with 0" {$how eq "kill" || $code == 0}
-        if {max($calm, $stall) <= $calm_max} {
+        if {$stall <= $stall_max} {
+            lappend before $calm
             lappend away $gone
             lappend back $pause
         }
     }
+    campaign::expect "$rounds rounds without a stall, not [llength $away]" {[llength $away] == $rounds}
+    judge "all nodes ran" $before
     judge "the leader ended" $away
     judge "it came back" $back
     campaign::expect "no client saw an error" {$errors == 0}

@@ -117,6 +117,7 @@ proc kill {statement} {
     set node [expr {$leader % 3 + 1}]
     set asked [ask $node $statement]
     cluster::wait "the job to get on" 120000 {expr {[set done [job $leader done]] > 0 || [is_answered $asked]}}
+    set ::missed [expr {!($done > 0)}]
     set victim [expr {[incr ::n_kills] % 2 ? $node : $leader}]
     cluster::kill $victim
     cluster::start $victim
@@ -127,13 +128,16 @@ proc kill {statement} {
 }
 proc lead {statement} {
     set asked [ask 1 $statement]
+    set n_changes 0
     for {set n 0} {![is_answered $asked]} {incr n} {
         set tablets [cluster::sql 1 {SELECT tablet_id FROM meridian.tablets}]
-        catch {cluster::sql 1 "ALTER CLUSTER GROUP [lindex $tablets [expr {int(rand() * [llength $tablets])}]] SET LEADER [expr {$n % 3 + 1}]"}
+        set tablet [lindex $tablets [expr {int(rand() * [llength $tablets])}]]
+        incr n_changes [expr {![catch {cluster::sql 1 "ALTER CLUSTER GROUP $tablet SET LEADER [expr {$n % 3 + 1}]"}]}]
         after 200
     }
     catch {close $asked}
-    return "$n changes of leader"
+    set ::missed [expr {$n_changes == 0}]
+    return "$n_changes changes of leader"
 }
 
 # ---- a round ----
@@ -186,15 +190,21 @@ campaign::run {
     fill [cluster::wait_writable]
     foreach round $rounds {
         lassign [split $round :] fault which
-        foreach change [expr {$which eq "" ? [dict keys $changes] : $which}] {
-            endure $fault $change
+        set missed_all 1
+        for {set try 0} {$missed_all && $try < 8} {incr try} {
+            foreach change [expr {$which eq "" ? [dict keys $changes] : $which}] {
+                set missed 0
+                endure $fault $change
+                set missed_all [expr {$missed_all && $missed}]
+            }
         }
+        campaign::expect "$round: the fault has met a change under way" {!$missed_all}
     }
     lassign [lindex [cluster::sql [cluster::wait_writable] {SELECT count(*), sum(balance) = 0, sum(moves) / 2 FROM big WHERE id >= 0}] 0] n even moved
     puts "$moved amounts were moved; $total(moved) acknowledged, $total(doubtful) in doubt"
+    campaign::expect "amounts were moved" {$total(moved) > 0}
     campaign::expect "all rows are there, and add up" {$n == $rows && $even eq "t"}
     campaign::expect "what was acknowledged is there, once" {$moved >= $total(moved) && $moved <= $total(moved) + $total(doubtful)}
     campaign::expect "reads of the past saw whole pairs" {$total(wrong) == 0}
     campaign::check_replicas
-    campaign::expect "no complaints" {[cluster::complaints] eq ""}
 }

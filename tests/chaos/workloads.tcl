@@ -44,7 +44,7 @@ proc a_leader {} {
     return [lindex [any $rows] 0]
 }
 
-# ---- one blow of each fault; who struck has healed it when it returns ----
+# ---- one blow of each fault; who struck has healed it when it returns. One that changed nothing returns "missed". ----
 
 proc calm {} { after 200 }
 proc kill {} {
@@ -81,8 +81,11 @@ proc flap {} {
 }
 proc lead {} {
     # Refused where the node cannot lead at this moment: then the next one may.
-    catch {cluster::sql [any [cluster::nodes]] "ALTER CLUSTER SET LEADER TO NODE [any [cluster::nodes]]"}
+    set from [cluster::leader]
+    set to [any [cluster::nodes]]
+    set refused [catch {cluster::sql [any [cluster::nodes]] "ALTER CLUSTER SET LEADER TO NODE $to"}]
     pause 0 200
+    return [expr {$refused || $to == $from ? "missed" : ""}]
 }
 
 # Below a key that is there, or will be soon. An empty table begins a tablet at 1.
@@ -100,9 +103,8 @@ proc begin_split {} {
     return [campaign::begin_split $table [border $table]]
 }
 proc cut_tablet {} {
-    foreach split [lmap i {1 2 3 4 5 6} {begin_split}] {
-        campaign::end_split $split
-    }
+    set done [lmap split [lmap i {1 2 3 4 5 6} {begin_split}] {campaign::end_split $split}]
+    return [expr {1 in $done ? "" : "missed"}]
 }
 proc cut_kill {} {
     set victims [expr {rand() < 0.7 ? [a_leader] : [cluster::nodes]}]
@@ -162,8 +164,15 @@ proc endure {fault} {
         split_tables
     }
     set end [expr {[cluster::now] + $seconds * 1000}]
-    for {set blows 0} {[cluster::now] < $end} {incr blows} {
-        $fault
+    set blows 0
+    while {[cluster::now] < $end + ($blows == 0 ? 30000 : 0)} {
+        incr blows [expr {[$fault] ne "missed"}]
+    }
+    campaign::expect "$fault has happened" {$blows > 0}
+    # A history that ends before the first fault would be judged in vain.
+    set healed [history::now]
+    foreach h $histories {
+        history::first_ack_after $h $healed 60000
     }
     foreach h $histories {
         history::stop $h
@@ -200,5 +209,4 @@ campaign::run {
     }
     print_table
     campaign::check_replicas
-    campaign::expect "no complaints" {[cluster::complaints] eq ""}
 }

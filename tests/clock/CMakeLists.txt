@@ -35,7 +35,7 @@ if(NOT MRD_SANITIZE)
   clock_test(faketime OFF)
   clock_test(faults ON)
   clock_test(timed OFF)
-  set_tests_properties(clock.chrony clock.faketime clock.timed PROPERTIES COST 100) # the campaigns wait for them
+  set_tests_properties(clock.chrony clock.faketime clock.timed PROPERTIES COST 100) # the longest begin first
   add_test(NAME clock.campaign COMMAND ${TCLSH} ${CMAKE_CURRENT_SOURCE_DIR}/campaign.tcl 4 7)
   set_tests_properties(clock.campaign PROPERTIES TIMEOUT 300 RUN_SERIAL ON LABELS chaos
     ENVIRONMENT "BIN=${CMAKE_BINARY_DIR}/tools;CLOCK_BIN=${CMAKE_CURRENT_BINARY_DIR}")

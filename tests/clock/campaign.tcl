@@ -66,6 +66,7 @@ campaign::run {
         campaign::expect "the history can have happened" {[dict get $v violations] == 0}
         campaign::expect "each operation ended with a SQLSTATE" {[dict get $v unexplained] == 0}
     }
+    campaign::expect "some lie had to be found" {$times ne ""}
     campaign::check_replicas
     puts "found after (ms): [lsort -integer $times]"
 }

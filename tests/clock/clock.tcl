@@ -114,6 +114,9 @@ proc clock::judge {{bound_us 0}} {
     if {![dict exists $verdict violations]} {
         error "no verdict: $out"
     }
+    if {[dict get $verdict acked] == 0 || [dict get $verdict reads] == 0} {
+        error "the history lacks writes or reads to judge: $out"
+    }
     return $verdict
 }
 

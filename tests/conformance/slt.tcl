@@ -19,5 +19,9 @@ if {[catch {
 } message]} {
     puts "error: $message"
 }
+foreach line [cluster::complaints] {
+    puts "COMPLAINT $line"
+    set failed 1
+}
 cluster::destroy -keep $failed
 exit $failed

@@ -124,6 +124,8 @@ class Terminal:
 
 
 def run_pages(args, paths, setup=None):
+    if not any(pages.examples(path.read_text()) for path in paths):
+        raise Failure(f"no examples to run in {[path.name for path in paths]}")
     terminal = Terminal(args)
     try:
         if setup:
@@ -158,7 +160,11 @@ def main():
     elif args.suite == "lost-majority":
         run_pages(args, [LOST_MAJORITY])
     elif args.suite == "sql":
-        for path in sorted(DOCS.glob(f"sql/{args.page}.md")):
+        paths = [path for path in sorted(DOCS.glob(f"sql/{args.page}.md"))
+                 if pages.examples(path.read_text())]
+        if not paths:
+            raise Failure(f"no examples to run in sql/{args.page}.md")
+        for path in paths:
             run_pages(args, [path], setup="start_single_node 5433\n")
     else:
         ordered = [DOCS / f"operations/{name}.md" for name in OPERATIONS_ORDER]

@@ -28,7 +28,7 @@
 
 namespace eval cluster {
     variable s
-    array set s {dir "" nodes {} namespaces 0}
+    array set s {dir "" nodes {} namespaces 0 complaints {}}
     set s(tests) [file dirname [file dirname [file normalize [info script]]]]
 }
 
@@ -359,6 +359,7 @@ proc cluster::destroy {args} {
             kill $i
         }
     }
+    set s(complaints) [complaints]
     if {[info exists s(bridge)]} {
         drop_namespaces
         unset s(bridge)
@@ -374,10 +375,11 @@ proc cluster::destroy {args} {
     set s(nodes) {}
 }
 
-# What sanitizers and assertions said in the nodes' logs: lines, empty if all is well.
+# What sanitizers and assertions said in the nodes' logs, also in clusters that were destroyed:
+# lines, empty if all is well.
 proc cluster::complaints {} {
     variable s
-    set lines {}
+    set lines $s(complaints)
     foreach i $s(nodes) {
         if {![catch {exec grep -aE {(Address|Thread|Leak)Sanitizer: |runtime error: |check assertion } [log $i]} text]} {
             lappend lines "node $i: $text"

@@ -31,9 +31,6 @@ proc recover::cut {plan} {
 }
 
 proc recover::new_cluster {args} {
-    if {[cluster::complaints] ne ""} {
-        error [cluster::complaints]
-    }
     cluster::destroy
     cluster::create -nodes 1 -flags [list --cluster successor {*}$args]
     cluster::start

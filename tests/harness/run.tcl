@@ -1,7 +1,7 @@
 # run.tcl FILE.test ?tcltest options? - runs one test file and turns its result into an exit status.
 #
 # tcltest only prints its counts; here a failure, an error, and a file without a single test all fail. When a test
-# failed, the file's cluster is kept with its logs.
+# failed, the file's cluster is kept with its logs. A file whose tests were all skipped ends with 77.
 package require tcltest 2.5
 namespace import ::tcltest::test
 set harness_dir [file dirname [file normalize [info script]]]
@@ -74,6 +74,10 @@ proc harness::main {argv} {
     if {[catch {cluster::destroy -keep $bad} message]} {
         puts "cluster: $message"
         set bad 1
+    }
+    if {!$bad && $counts(Passed) == 0} {
+        puts "all cases were skipped, so nothing was judged"
+        exit 77
     }
     exit $bad
 }

@@ -136,7 +136,7 @@ def main():
             wrong += 1
             print(f'{x[1]} | {y[1]}: {problem}', flush=True)
     print(f'{len(pairs)} pairs, {wrong} wrong')
-    return int(wrong > 0)
+    return int(wrong > 0 or not pairs)
 
 
 if __name__ == '__main__':

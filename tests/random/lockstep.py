@@ -50,7 +50,7 @@ def main():
         if seed % 20 == 0:
             print(f"{seed * QUERIES_PER_SEED} so far, {n_differ} differ", flush=True)
     print(f"{n_seeds * QUERIES_PER_SEED} queries ({n_errors} of them errors in PostgreSQL), {n_differ} answers differ")
-    sys.exit(n_differ > 0)
+    sys.exit(n_differ > 0 or 2 * n_errors >= n_seeds * QUERIES_PER_SEED)
 
 
 main()

@@ -195,13 +195,13 @@ def create_database(port, options):
     server.close()
 
 
-def warn_of_old_oracle(port):
+def refuse_old_oracle(port):
     server = Connection(port, "postgres")
     (version,) = server.run("SHOW server_version_num")
     server.close()
     if int(version) < ORACLE_VERSION_MIN:
-        print("This PostgreSQL is older than 15.20, which has fixes for upserts and MERGE that "
-              "these statements need. See docs/internals/testing.md.")
+        sys.exit("This PostgreSQL is older than 15.20, which has fixes for upserts and MERGE that "
+                 "these statements need. See docs/internals/testing.md.")
 
 
 def main():
@@ -213,6 +213,9 @@ def main():
     parser.add_argument("--verbose", action="store_true",
                         help="print the statements, and compare the tables after every write")
     args = parser.parse_args()
+    if len(args.ports) < 2:
+        parser.error("a comparison needs two ports")
+    refuse_old_oracle(args.ports[0])
     create_database(args.ports[0], "TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'")
     for port in args.ports[1:]:
         create_database(port, "")
@@ -225,11 +228,9 @@ def main():
             counts["differ"] += 1
             print(f"seed {seed}, {difference}\n", flush=True)
         run.close()
-    if counts["differ"]:
-        warn_of_old_oracle(args.ports[0])
     print(f"{counts['statements']} statements; {counts['failed']} failed on all servers, "
           f"{counts['other error']} of them for different rows; {counts['differ']} seeds differ")
-    return int(counts["differ"] > 0)
+    return int(counts["differ"] > 0 or 2 * counts["failed"] >= counts["statements"])
 
 
 if __name__ == "__main__":

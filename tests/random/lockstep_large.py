@@ -277,6 +277,8 @@ def run_seed(seed, args):
         return True
     drop = "DROP SCHEMA lockstep CASCADE"
     want = answers(args.postgres, statements + [drop])[:-1]
+    if len(want) != len(statements) or 2 * sum(w.startswith("ERROR") for w in want) > len(want):
+        sys.exit(f"seed {seed}: PostgreSQL has not answered, or mostly with errors")
     check = "" if script.temp else f"CHECK TABLE {script.t}"  # it does not see temporary tables
     for _ in range(TRIES):
         got = answers(args.meridian, statements + [check, drop])

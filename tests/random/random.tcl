@@ -274,6 +274,7 @@ proc comparable {answer exact} {
     return [lsort [split [string trim [expr {$exact ? $answer : [regsub -all -line {ERROR: .*$} $answer ERROR]}]] \n]]
 }
 proc compare {seed one other steps exact} {
+    incr ::n_steps [llength $steps]
     set known {}
     foreach step $steps b [ask $other "[join $steps "\n\\echo '#'\n"]\n"] {
         if {$step eq [lindex $steps 0] || ![regexp {0A000|55000|42P17} $b]} {
@@ -285,6 +286,7 @@ proc compare {seed one other steps exact} {
         if {[regexp 55006 $a$b]} { ;# not the same checks wait, and not for the same tables
             return 0
         }
+        incr ::n_compared
         if {[comparable $a $exact] ne [comparable $b $exact]} {
             puts "seed $seed: $step\n--- $one:$a--- $other:$b"
             return 1
@@ -306,7 +308,7 @@ proc compare_values {seed one other steps} {
     return 0
 }
 
-set failed 0
+lassign {0 0 0} failed n_steps n_compared
 foreach seed [lassign $argv one other] {
     expr {srand($seed)}
     set steps [list "drop table if exists t1, t2, t3 cascade;\n[tables]"]
@@ -336,5 +338,5 @@ foreach seed [lassign $argv one other] {
     }
     incr failed [expr {[compare_values $seed $one $other $steps] || $differs}]
 }
-puts "[expr {$argc - 2 - $failed}] seeds agree, $failed do not"
-exit [expr {$failed > 0}]
+puts "[expr {$argc - 2 - $failed}] seeds agree, $failed do not; $n_compared of $n_steps steps were compared"
+exit [expr {$failed > 0 || 2 * $n_compared <= $n_steps}]

@@ -101,7 +101,7 @@ def main():
             failed += 1
             print(f"seed {seed}: {'; '.join(found)}\n  " + VALUE.sub(r"\1", query), flush=True)
     print(f"{count} queries, {failed} failed")
-    sys.exit(failed > 0)
+    sys.exit(failed > 0 or count < 1)
 
 
 if __name__ == "__main__":
