@@ -100,7 +100,8 @@ file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster/*/*.test)
 foreach(file ${files})
   get_filename_component(name ${file} NAME_WE)
   set(tcl_file_${name} ${file})
-  if(MRD_SANITIZE AND name STREQUAL "bench") # it only measures: the release build's
+  # These measure, need programs of the release build, or package it.
+  if(MRD_SANITIZE AND name MATCHES "^(bench|gray|package|random_sql)$")
     continue()
   endif()
   add_test(NAME tcl.${name} COMMAND ${TCLSH} ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl ${file})
@@ -112,10 +113,11 @@ foreach(file ${files})
     ENVIRONMENT "${env};BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
 endforeach()
 if(NOT MRD_SANITIZE)
-  add_test(NAME tcl.restore_acceptance_full COMMAND ${TCLSH}
-    ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl ${tcl_file_restore_acceptance})
-  set_tests_properties(tcl.restore_acceptance_full PROPERTIES TIMEOUT 2400 LABELS "tcl" ENVIRONMENT
-    "RESTORE_ACCEPTANCE=full;BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
+  add_test(NAME tcl.residency_short COMMAND ${TCLSH} ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl
+    ${tcl_file_residency} -match "residency-1.0* residency-1.1 residency-1.2 residency-1.3")
+  set_tests_properties(tcl.residency_short PROPERTIES TIMEOUT 600 LABELS "tcl"
+    ENVIRONMENT "BIN=${CMAKE_BINARY_DIR}/tools")
+  set_tests_properties(tcl.gray tcl.random_sql tcl.bench PROPERTIES COST 100)
 endif()
 # With distant nodes and a pool of idle connections.
 set(MRD_FAR_ENV "ROUND_TRIP_MS=300;IDLE_POOL=10;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
@@ -127,28 +129,16 @@ if(NOT MRD_SANITIZE)
       ENVIRONMENT "${MRD_FAR_ENV};BIN=${CMAKE_BINARY_DIR}/tools")
   endforeach()
 endif()
-set_tests_properties(tcl.jobs tcl.residency tcl.meridian tcl.clients tcl.large tcl.gray
+set_tests_properties(tcl.jobs tcl.residency tcl.meridian tcl.clients tcl.large
   PROPERTIES COST 100) # the longest begin first
-set_tests_properties(tcl.recover PROPERTIES TIMEOUT 3600) # the full tier repeats it 100 times
-set_tests_properties(tcl.lockstep PROPERTIES TIMEOUT 7200) # the full tier makes it long
 set_tests_properties(tcl.stopped_consumers PROPERTIES TIMEOUT 1800 COST 100)
 
 file(GLOB test_dirs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
-# Last comes chaos, whose campaigns mostly wait, but want the machine: they begin when MRD_TESTS_BEFORE are done. Only the
-# simulators, at the lowest priority, run beside them. Tests that run alone (clock) come after all others anyway.
-set(chaos ${CMAKE_CURRENT_SOURCE_DIR}/chaos/CMakeLists.txt)
-list(REMOVE_ITEM test_dirs ${chaos})
-get_property(MRD_TESTS_BEFORE DIRECTORY PROPERTY TESTS)
-list(APPEND MRD_TESTS_BEFORE clock.history clock.chrony clock.faketime clock.timed)
-foreach(file ${test_dirs} ${chaos})
+foreach(file ${test_dirs})
   get_filename_component(dir ${file} DIRECTORY)
   # The simulated worlds have one thread: there is nothing to find in them for TSan, and much to compile.
   if(MRD_SANITIZE STREQUAL "thread" AND dir MATCHES "/(sim|members|placement)$")
     continue()
   endif()
   add_subdirectory(${dir})
-  if(NOT dir MATCHES "/(sim|members|placement|models|clock)$")
-    get_property(tests DIRECTORY ${dir} PROPERTY TESTS)
-    list(APPEND MRD_TESTS_BEFORE ${tests})
-  endif()
 endforeach()

@@ -73,6 +73,9 @@ CHAPTERS = {
 }
 # As docs/sql/compatibility.md lists them.
 LEFT_OUT = re.compile(r"text @@")
+# Released with the result types of docs/reference/functions.md: text and bigint.
+OWN_RESULTS = {'pg_catalog."inet_client_addr"()': 25, 'pg_catalog."inet_server_addr"()': 25,
+               'pg_catalog."pg_current_xact_id"()': 20, 'pg_catalog."pg_current_xact_id_if_assigned"()': 20}
 # What stands for a polymorphic type.
 STAND_INS = {'"any"': "integer", "anyelement": "integer", "anynonarray": "integer", "anycompatible": "integer",
              "anyarray": "integer[]", "anycompatiblearray": "integer[]", "anyenum": "some_enum"}
@@ -134,6 +137,7 @@ def main():
     counts, refused = collections.defaultdict(collections.Counter), set()
     for chapter, call, types in calls(postgres):
         want, got = (result_type(cursor, call) for cursor in servers)
+        want = OWN_RESULTS.get(call, want)
         lacking = {t for t in types if t not in ("void", "record")
                    and result_type(meridian, nulls([t])[0]) in ("0A000", "42704")} if want != got else set()
         refused |= lacking
@@ -148,7 +152,7 @@ def main():
     print("types that Meridian refuses:", ", ".join(sorted(refused)))
     for chapter, n in counts.items():
         print(f"{chapter}: {n['alike']} alike, {n['differ']} differ, {n['left out']} left out, {n['of other types']} of other types")
-    sys.exit(any(n["differ"] for n in counts.values()))
+    sys.exit(not counts or any(n["differ"] or not n["alike"] for n in counts.values()))
 
 
 main()

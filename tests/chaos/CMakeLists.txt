@@ -24,11 +24,10 @@ target_compile_options(chaos_workload PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)
 target_link_libraries(chaos_workload PRIVATE harness_link Threads::Threads)
 mrd_release_only(chaos_load chaos_restart chaos_index chaos_schema chaos_workload)
 
-# A few rounds of each campaign; README.md has the long runs.
+# A few rounds of each campaign; tools/dev/campaign has the long runs.
 function(chaos_test name)
   add_test(NAME chaos.${name} COMMAND tclsh ${ARGN} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(chaos.${name} PROPERTIES TIMEOUT 300 LABELS chaos
-    RESOURCE_LOCK campaign DEPENDS "${MRD_TESTS_BEFORE}" COST 1000
+  set_tests_properties(chaos.${name} PROPERTIES TIMEOUT 300 LABELS chaos RUN_SERIAL ON
     ENVIRONMENT "BIN=${CMAKE_BINARY_DIR}/tools;CHAOS_BIN=${CMAKE_CURRENT_BINARY_DIR};FAULT_BIN=${CMAKE_BINARY_DIR}/tests/fault")
 endfunction()
 
@@ -47,10 +46,12 @@ if(NOT MRD_SANITIZE)
   set_property(TEST chaos.workloads.far APPEND PROPERTY ENVIRONMENT "${MRD_FAR_ENV}")
   chaos_test(index index.tcl 15)
   chaos_test(index_upset index.tcl 20 upset)
-  chaos_test(schema schema.tcl 12000 "calm:column calm:index calm:foreign kill:type")
+  chaos_test(schema schema.tcl 12000 "calm:column calm:index calm:foreign kill:type" 2000)
   chaos_test(faults faults.tcl 1 8 1 cut_out loss kernel bad_disk full_disk)
   chaos_test(members members.tcl 1 8 1 3000)
   chaos_test(reshape reshape.tcl 5 1)
   chaos_test(power power.tcl 3 8 1)
   chaos_test(power_nosync power.tcl 5 8 1 nosync)
+  chaos_test(placement placement.tcl driver)
+  chaos_test(loads ../harness/run.tcl loads.test -match loads-1.*)
 endif()

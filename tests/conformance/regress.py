@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""regress.py RUNNER FOLDER POSTGRES_PORT MERIDIAN_PORT [--failures]
+"""regress.py RUNNER FOLDER POSTGRES_PORT MERIDIAN_PORT [--failures] [--at-least=N]
 
 Scores Meridian on PostgreSQL's regression records: all of them, and those that need nothing from
 the list for later (docs/sql/compatibility.md).
@@ -7,7 +7,8 @@ the list for later (docs/sql/compatibility.md).
 Meridian has no say in which records those are. Statements that name a feature of the list are
 replaced by one that fails, and PostgreSQL 15 runs what is left: a record that it still passes needs
 none of them, not even through a table or a transaction. Meridian runs the files as they are.
-Both servers should be new: some files leave objects behind.
+Both servers should be new: some files leave objects behind. With --at-least, exits with 1 unless
+Meridian passes so many records.
 """
 import collections
 import os
@@ -110,6 +111,8 @@ def main():
           ", ".join(f"{name} {n}" for name, n in collections.Counter(named.values()).most_common()))
     share("all records", len(passed), len(passed | failed))
     share("those that need nothing for later", len(free & passed), len(free))
+    floors = [int(word.split("=")[1]) for word in sys.argv[5:] if word.startswith("--at-least=")]
+    sys.exit(any(len(passed) < floor for floor in floors))
 
 
 main()

@@ -81,7 +81,7 @@ def main(meridian, port, seed, count):
     for _ in range(int(count)):
         text = make(rng, regions)
         error = by_sql(conn, text)
-        tool = subprocess.run([meridian, "placement", "check", "-", "-p", port, "-U", "test"], input=text, capture_output=True, text=True, errors="replace")
+        tool = subprocess.run([meridian, "placement", "check", "-", "-h", "127.0.0.1", "-p", port, "-U", "test"], input=text, capture_output=True, text=True, errors="replace")
         seen[error.pgcode if error else "taken"] += 1
         wrong = judge(text, error, tool)
         if wrong:
@@ -89,7 +89,7 @@ def main(meridian, port, seed, count):
             print(f"{wrong}: {text!r}\n{error}\n{tool.stderr}")
     changed = before != [rows(cur, q) for q in state]
     print(dict(seen), f"{n_wrong} wrong;", "SOMETHING HAS CHANGED" if changed else "nothing has changed")
-    return 1 if n_wrong or changed else 0
+    return 1 if n_wrong or changed or not 0 < seen["taken"] < int(count) else 0
 
 
 if __name__ == "__main__":

@@ -100,6 +100,8 @@ def same(theirs, ours, form):
         return True
     if len(theirs) != 5 or len(ours) != 5:
         return False
+    if theirs == (*ours[:3], None, None):  # sql/copy/copy_diagnose.c adds a detail and a hint
+        return True
     return "binary" in form or "22021" in (theirs[0], ours[0]) or (theirs[0] == ours[0] and "json" in theirs[1])
 
 
@@ -136,6 +138,8 @@ def run(pg, us, seed):
 
 
 def main():
+    if len(sys.argv) < 4:
+        return __doc__
     pg, us = connect(sys.argv[1]), connect(sys.argv[2])
     differ = sum(run(pg, us, int(seed)) for seed in sys.argv[3:])
     print(f"{len(sys.argv) - 3} seeds, {differ} answers differ")

@@ -26,7 +26,7 @@ class Session:
     """A connection with a thread of its own, which does one statement after the other."""
 
     def __init__(self, port):
-        self.connection = psycopg2.connect(host='127.0.0.1', port=port, user='root', dbname='postgres')
+        self.connection = psycopg2.connect(host='127.0.0.1', port=port, user='postgres', dbname='postgres')
         self.connection.autocommit = True
         self.pid = self.connection.get_backend_pid()
         self.todo = queue.Queue()
@@ -217,7 +217,9 @@ def main():
     for one, want, answer in zip(steps, wanted, got):
         if 'ERROR 40P01' not in want and want != answer:
             show(one, want, answer)
-    print('%d schedules, %d differ' % (len(steps), sum(w != a for w, a in zip(wanted, got) if 'ERROR 40P01' not in w)))
+    differs = [w != a for w, a in zip(wanted, got) if 'ERROR 40P01' not in w]
+    print('%d schedules, %d differ' % (len(steps), sum(differs)))
+    sys.exit(any(differs) or 2 * len(differs) <= len(steps))
 
 
 main()
