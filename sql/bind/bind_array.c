@@ -6,11 +6,6 @@
 
 enum { SUBSCRIPTS_MAX = ARRAY_DIMS_MAX };
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 static enum status call_array_func(struct binder *b, const struct func *f, enum sql_type result,
                                    struct bx **args, size_t n, int pos, struct bx **out,
                                    struct err *err)
@@ -63,7 +58,7 @@ enum status bind_array(struct binder *b, struct block *k, const struct expr *e, 
         if (err != NULL)
             (void)err_hint(err, "Explicitly cast to the desired type, for example "
                                 "ARRAY[]::integer[].");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     if (n == 0) {
         *out = bx_new(b, BX_CONST, want, e->pos);
@@ -91,7 +86,7 @@ static enum status bind_bound(struct binder *b, struct block *k, const struct ex
         cast_find((*out)->type, TYPE_INT4, CAST_ASSIGNMENT) == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                       "array subscript must have type integer");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     TRY(coerce(b, *out, TYPE_INT4, CAST_ASSIGNMENT, out, err));
 out:
@@ -108,7 +103,7 @@ static enum status bind_json_key(struct binder *b, struct block *k, const struct
     if (subscript->subscript.slice) {
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                       "jsonb subscript does not support slices");
-        return at(err, subscript->pos);
+        return err_position(err, subscript->pos);
     }
     TRY(bind_expr(b, k, e, out, err));
     *out_integer = (*out)->type == TYPE_INT2 || (*out)->type == TYPE_INT4;
@@ -118,7 +113,7 @@ static enum status bind_json_key(struct binder *b, struct block *k, const struct
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH, "subscript type %s is not supported",
                   type_called((*out)->type).s);
-    st = at(err, e->pos);
+    st = err_position(err, e->pos);
 out:
     return st;
 }
@@ -172,7 +167,7 @@ static enum status no_subscripts(const struct bx *of, int pos, struct err *err)
     (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                   "cannot subscript type %s because it does not support subscripting",
                   type_called(of->type).s);
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
 /* Behind the *io_n arguments that are there. Among slices a[2] is a[1:2]. */
@@ -276,7 +271,7 @@ static enum status wrong_any(const char *why, int pos, struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "op ANY/ALL (array) requires %s",
                   why);
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
 /* A parameter that has been used before has its type by now. */

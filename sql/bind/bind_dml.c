@@ -3,18 +3,13 @@
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 static enum status no_column(const struct ident *id, const struct dml *d, struct err *err)
 {
     if (shown_called(d->view, id->name) != NULL)
         return bind_only_read(d->kind, d->name, id->name, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                   "column \"%s\" of relation \"%s\" does not exist", id->name, d->name);
-    return at(err, id->pos);
+    return err_position(err, id->pos);
 }
 
 static enum status insert_generated(const struct column *c, struct err *err)
@@ -122,7 +117,7 @@ static enum status find_target(struct binder *b, struct block *k, const struct q
     if (r->table == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
                       name->name);
-        return at(err, name->pos);
+        return err_position(err, name->pos);
     }
     d->columns = arena_alloc(b->mem, r->n_columns * sizeof *d->columns);
     for (uint16_t i = 0; i < r->n_columns; i++) {
@@ -206,7 +201,7 @@ enum status insert_columns(struct binder *b, const struct insert_stmt *s, const 
             if (map[j] == c) {
                 (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
                               "column \"%s\" specified more than once", id->name);
-                return at(err, id->pos);
+                return err_position(err, id->pos);
             }
         }
         map[n++] = (uint16_t)c;
@@ -232,7 +227,7 @@ static enum status check_width(const struct insert_stmt *s, const struct dml *d,
                       "INSERT has more target columns than expressions");
     else
         return ST_OK;
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
 /* VALUES of an INSERT: each item is bound for its column, and DEFAULT is a word. */
@@ -528,7 +523,7 @@ enum status bind_set(struct binder *b, struct block *k, const struct set_list *s
         if (values[c] != NULL && (item->part == NULL || !in_parts[c])) {
             (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                           "multiple assignments to same column \"%s\"", item->column.name);
-            return at(err, item->column.pos);
+            return err_position(err, item->column.pos);
         }
         in_parts[c] = item->part != NULL;
         d->query->rtes[0]->uses[c] |= RIGHT_UPDATE;
@@ -590,7 +585,7 @@ static enum status infer_column(const struct dml *d, const struct expr *e, struc
     if (column < 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
                       e->column.names[0]);
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     io->named[column] = true;
     d->query->rtes[0]->uses[column] |= RIGHT_SELECT;
@@ -654,7 +649,7 @@ static enum status bind_arbiter(struct binder *b, struct block *k, const struct 
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                   "ON CONFLICT DO UPDATE requires inference specification or constraint name");
-    return at(err, c->pos);
+    return err_position(err, c->pos);
 }
 
 static void add_excluded(struct binder *b, struct block *k, const struct dml *d)

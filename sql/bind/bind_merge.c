@@ -4,11 +4,6 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 /* One behind another without a condition is never taken. */
 static enum status check_reachable(const struct merge_stmt *s, struct err *err)
 {
@@ -20,7 +15,7 @@ static enum status check_reachable(const struct merge_stmt *s, struct err *err)
         if (all[w->matched]) {
             (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                           "unreachable WHEN clause specified after unconditional WHEN clause");
-            return at(err, w->pos);
+            return err_position(err, w->pos);
         }
         all[w->matched] = w->cond == NULL;
     }

@@ -1,16 +1,12 @@
 /* Query blocks: SELECT, VALUES, set operations. */
 #include <stdio.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
-
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
 
 unsigned query_slots(struct query *q, size_t n)
 {
@@ -27,15 +23,7 @@ struct query *query_new(struct binder *b)
 
 void bx_append(struct binder *b, struct bx ***list, size_t *n, struct bx *e)
 {
-    /* Grown at powers of two. */
-    if ((*n & (*n - 1)) == 0) {
-        size_t cap = *n == 0 ? 1 : *n * 2;
-        struct bx **grown = arena_alloc(b->mem, cap * sizeof *grown);
-
-        if (*n > 0)
-            memcpy(grown, *list, *n * sizeof *grown);
-        *list = grown;
-    }
+    ARENA_EXTEND(b->mem, *list, *n);
     (*list)[(*n)++] = e;
 }
 
@@ -141,14 +129,14 @@ static enum status check_not_constant(const struct expr *e, const char *clause, 
     if (e->kind != EXPR_CONST)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "non-integer constant in %s", clause);
-    return at(err, e->pos);
+    return err_position(err, e->pos);
 }
 
 static enum status bad_ordinal(const char *clause, int64_t n, int pos, struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
                   "%s position %lld is not in select list", clause, (long long)n);
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
 /* A bare name that is an output column's; -1 none, -2 more than one, of different meaning. */
@@ -200,7 +188,7 @@ static enum status sort_target(struct binder *b, struct block *k, const struct e
     if (named == -2) {
         (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_COLUMN, "%s \"%s\" is ambiguous", clause,
                       e->column.names[0]);
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     if (named >= 0) {
         *out = (unsigned)named;
@@ -208,7 +196,7 @@ static enum status sort_target(struct binder *b, struct block *k, const struct e
     }
     if (e->kind == EXPR_CONST && !e->konst.value.null && e->konst.value.type != TYPE_UNKNOWN) {
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "non-integer constant in %s", clause);
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     TRY(bind_expr(b, k, e, &bound, err));
     TRY(settle_unknown(b, bound, &bound, err));
@@ -222,7 +210,7 @@ static enum status sort_target(struct binder *b, struct block *k, const struct e
     if (q->distinct) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
                       "for SELECT DISTINCT, ORDER BY expressions must appear in select list");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     *out = (unsigned)add_hidden_target(b, q, bound);
 out:
@@ -317,7 +305,7 @@ static enum status check_locked(const struct query *q, const struct locking *l, 
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                           "relation \"%s\" in FOR UPDATE clause not found in FROM clause",
                           l->of.items[o].name);
-            return at(err, l->of.items[o].pos);
+            return err_position(err, l->of.items[o].pos);
         }
     }
     return ST_OK;
@@ -470,12 +458,12 @@ enum status bind_group_key(struct binder *b, struct block *k, const struct expr 
     if (aggregates) {
         (void)err_set(err, ST_REJECT, SQLSTATE_GROUPING_ERROR,
                       "aggregate functions are not allowed in GROUP BY");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     if (has_window(q, *out)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WINDOWING_ERROR,
                       "window functions are not allowed in GROUP BY");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     st = settle_unknown(b, *out, out, err);
 out:
@@ -555,7 +543,7 @@ static enum status bind_plain(struct binder *b, struct block *k, const struct se
 
     if (s->into != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "SELECT ... INTO is not allowed here");
-        return at(err, s->into->pos);
+        return err_position(err, s->into->pos);
     }
     q->distinct = s->distinct == DISTINCT_YES;
     TRY(bind_from(b, k, &s->from, &q->from, err));
@@ -663,7 +651,7 @@ static enum status unify_outputs(struct binder *b, struct query *q, const struct
     if (l->n_visible != r->n_visible) {
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                       "each %s query must have the same number of columns", words[s->setop]);
-        return at(err, s->right->pos);
+        return err_position(err, s->right->pos);
     }
     q->n_targets = q->n_visible = l->n_visible;
     q->names = l->names;
@@ -777,7 +765,7 @@ static enum status bind_setop(struct binder *b, struct block *k, const struct se
             else
                 (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                               "invalid UNION/INTERSECT/EXCEPT ORDER BY clause");
-            return at(err, e->pos);
+            return err_position(err, e->pos);
         }
     }
     TRY(bind_order(b, k, &s->order_by, err));
@@ -880,7 +868,7 @@ static enum status check_loose(const struct binder *b, struct err *err)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_PARAMETER,
                       "could not determine data type of parameter $%u", p->param + 1);
-        return at(err, p->pos);
+        return err_position(err, p->pos);
     }
     return ST_OK;
 }

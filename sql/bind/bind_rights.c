@@ -2,6 +2,7 @@
  * May the statement look at, and change, what it names? Asked when all is bound, as only then it is known whether a target is read as well. What a
  * view looks at, it looks at for its owner.
  */
+#include "base/text.h"
 #include "sql/bind/bind_access.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
@@ -175,11 +176,6 @@ static bool showed_more(const struct bind_access *a, const struct object *now)
             return true;
     }
     return then->table->indexes[0].id != now->table->indexes[0].id;
-}
-
-static bool same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
 /* A call by name reaches another function after a rename, so that counts as a replacement. */

@@ -3,11 +3,6 @@
 
 #include "sql/bind/bind_int.h"
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 bool compares_rows(const struct expr *e)
 {
     switch ((int)e->kind) {
@@ -68,7 +63,7 @@ static enum status unequal(int pos, struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                   "unequal number of entries in row expressions");
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
 /* The other side, which has to be a row of n values. */
@@ -100,7 +95,7 @@ static enum status bind_row_op(struct binder *b, struct block *k, const struct e
     if (n == 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot compare rows of zero length");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     if (strcmp(op, "=") == 0) {
         TRY(row_equal(b, ls, rs, n, e->pos, out, err));

@@ -1,6 +1,7 @@
 /* Names of columns and relations: FROM clauses, scopes, stars. */
 #include <stdio.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
@@ -23,15 +24,7 @@ struct bx *bx_var(struct binder *b, unsigned level, unsigned slot, enum sql_type
 
 struct scope_column *scope_push(struct binder *b, struct scope *s)
 {
-    if (s->n == s->cap) {
-        size_t cap = s->cap == 0 ? 16 : s->cap * 2;
-        struct scope_column *cols = arena_alloc(b->mem, cap * sizeof *cols);
-
-        if (s->n > 0)
-            memcpy(cols, s->cols, s->n * sizeof *cols);
-        s->cols = cols;
-        s->cap = cap;
-    }
+    ARENA_RESERVE(b->mem, s->cols, s->n, s->cap, 16);
     s->cols[s->n] = (struct scope_column){0};
     return &s->cols[s->n++];
 }
@@ -532,16 +525,10 @@ enum status rte_add(struct block *k, struct rte *r, int pos, struct err *err)
 void bind_note_use(struct binder *b, struct bind_use use)
 {
     struct bind_uses *u = b->opts->uses;
-    struct bind_use *grown;
 
     if (u == NULL)
         return;
-    if ((u->n & (u->n - 1)) == 0) { /* grown at powers of two */
-        grown = arena_alloc(b->mem, (u->n == 0 ? 1 : u->n * 2) * sizeof *grown);
-        if (u->n > 0)
-            memcpy(grown, u->items, u->n * sizeof *grown);
-        u->items = grown;
-    }
+    ARENA_EXTEND(b->mem, u->items, u->n);
     u->items[u->n++] = use;
 }
 

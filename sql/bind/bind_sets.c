@@ -2,6 +2,7 @@
  * GROUP BY as sets of keys: a plain list is one set, GROUPING SETS, ROLLUP and CUBE are several, and items side by side are all their combinations.
  * GROUPING(a, b) stands for a call that is made once the sets are known: it picks a number by the set of the group.
  */
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
@@ -25,15 +26,7 @@ static enum status add_set(struct binder *b, struct sets *s, uint64_t set, int p
     if (s->n == SETS_MAX)
         return refuse(err, SQLSTATE_STATEMENT_TOO_COMPLEX,
                       "too many grouping sets present (maximum 4096)", pos);
-    if (s->n == s->cap) {
-        size_t cap = s->cap == 0 ? 4 : s->cap * 2;
-        uint64_t *grown = arena_alloc(b->mem, cap * sizeof *grown);
-
-        if (s->n > 0)
-            memcpy(grown, s->items, s->n * sizeof *grown);
-        s->items = grown;
-        s->cap = cap;
-    }
+    ARENA_RESERVE(b->mem, s->items, s->n, s->cap, 4);
     s->items[s->n++] = set;
     return ST_OK;
 }

@@ -17,11 +17,6 @@ struct window_spec {
     bool framed; /* a frame was written */
 };
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 static const struct window_spec *find_spec(const struct block *k, const char *name)
 {
     for (size_t i = 0; i < k->n_windows; i++) {
@@ -51,7 +46,7 @@ static enum status copy_spec(const struct window_def *w, const struct window_spe
         return ST_OK;
     if (w->order_by.n == 0 && w->partition_by.n == 0 && w->frame == NULL)
         (void)err_hint(err, "Omit the parentheses in this OVER clause.");
-    return at(err, w->pos);
+    return err_position(err, w->pos);
 }
 
 /* Frames */
@@ -91,7 +86,7 @@ static enum status bind_range_offset(struct binder *b, const struct bx_sort *ord
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s",
                       type_info(key)->name);
-        return at(err, pos);
+        return err_position(err, pos);
     }
     if (type != TYPE_UNKNOWN && cast_find(type, want, CAST_IMPLICIT) == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -99,7 +94,7 @@ static enum status bind_range_offset(struct binder *b, const struct bx_sort *ord
                       "and offset type %s",
                       type_info(key)->name, type_info(type)->name);
         (void)err_hint(err, "Cast the offset value to an appropriate type.");
-        return at(err, pos);
+        return err_position(err, pos);
     }
     TRY(coerce(b, io->offset, want, CAST_IMPLICIT, &io->offset, err));
     TRY(oper_resolve(NULL, back ? "-" : "+", key == TYPE_DATE ? TYPE_TIMESTAMP : key, want, pos,
@@ -142,7 +137,7 @@ static enum status bind_edge(struct binder *b, struct block *k, const struct fra
     if (variable != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
                       "argument of %s must not contain variables", modes[f->mode]);
-        return at(err, variable->pos);
+        return err_position(err, variable->pos);
     }
 out:
     return st;
@@ -165,12 +160,12 @@ static enum status bind_frame(struct binder *b, struct block *k, const struct wi
     if (f->mode == FRAME_GROUPS && spec->n_order == 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WINDOWING_ERROR,
                       "GROUPS mode requires an ORDER BY clause");
-        return at(err, w->pos);
+        return err_position(err, w->pos);
     }
     if (f->mode == FRAME_RANGE && offsets && spec->n_order != 1) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WINDOWING_ERROR,
                       "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column");
-        return at(err, w->pos);
+        return err_position(err, w->pos);
     }
     TRY(bind_edge(b, k, f, &f->start, spec, &frame->start, err));
     TRY(bind_edge(b, k, f, &f->end, spec, &frame->end, err));
@@ -211,7 +206,7 @@ static enum status bind_spec(struct binder *b, struct block *k, const struct win
         if (from == NULL) {
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "window \"%s\" does not exist",
                           w->name);
-            st = at(err, w->pos);
+            st = err_position(err, w->pos);
             goto out;
         }
         TRY(copy_spec(w, from, &spec, err));
@@ -291,7 +286,7 @@ enum status bind_windows(struct binder *b, struct block *k, const struct select_
         if (find_spec(k, name->name) != NULL) {
             (void)err_set(err, ST_REJECT, SQLSTATE_WINDOWING_ERROR,
                           "window \"%s\" is already defined", name->name);
-            return at(err, name->pos);
+            return err_position(err, name->pos);
         }
         TRY(bind_spec(b, k, s->windows[i].def, spec, err));
         spec->name = name->name;
@@ -321,7 +316,7 @@ static enum status over_place(const struct block *k, const struct expr *e, struc
                       clause_name(c == CLAUSE_FRAME ? CLAUSE_WINDOW : c));
     else
         return ST_OK;
-    return at(err, e->pos);
+    return err_position(err, e->pos);
 }
 
 /* What may stand in a call, but not before OVER. */
@@ -342,7 +337,7 @@ static enum status over_form(const struct expr *e, bool aggregate, struct err *e
     else
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "FILTER is not implemented for non-aggregate window functions");
-    return at(err, e->pos);
+    return err_position(err, e->pos);
 }
 
 static enum status bind_window_func(struct binder *b, const struct expr *e, struct bx **args,
@@ -362,7 +357,7 @@ static enum status bind_window_func(struct binder *b, const struct expr *e, stru
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                       "OVER specified, but %s is not a window function nor an aggregate function",
                       f->name);
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     TRY(bind_func_call(b, func, args, f->args.n, e->pos, &call, err));
     out->func = func;

@@ -1,32 +1,21 @@
 /* WITH: each query is bound once, where it stands, and mentioned by relations of FROM. */
 #include <stdio.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/limits.h"
 #include "sql/types/type_name.h"
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 static enum status unsupported(const char *what, int pos, struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", what);
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
-/* Grown at powers of two. */
 static void append(struct binder *b, struct with_query ***list, size_t n, struct with_query *w)
 {
-    if ((n & (n - 1)) == 0) {
-        struct with_query **grown = arena_alloc(b->mem, (n == 0 ? 1 : n * 2) * sizeof *grown);
-
-        if (n > 0)
-            memcpy(grown, *list, n * sizeof *grown);
-        *list = grown;
-    }
+    ARENA_EXTEND(b->mem, *list, n);
     (*list)[n] = w;
 }
 
@@ -49,7 +38,7 @@ static enum status bind_columns(struct binder *b, struct with_query *w, const st
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
                       "WITH query \"%s\" has %zu columns available but %zu columns specified",
                       w->name, q->n_visible, cte->columns.n);
-        return at(err, cte->name.pos);
+        return err_position(err, cte->name.pos);
     }
     w->names = arena_alloc(b->mem, (q->n_visible + 1) * sizeof *w->names);
     for (size_t i = 0; i < q->n_visible; i++)
@@ -63,7 +52,7 @@ static enum status bad_recursion(const char *name, const char *where, int pos, s
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_RECURSION,
                   "recursive reference to query \"%s\" must not appear %s", name, where);
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
 /* NULL: it may stand around a recursion. */
@@ -98,7 +87,7 @@ static enum status type_differs(struct binder *b, const struct with_query *w, si
                   w->name, column + 1, type_name_format(first->type, first->typmod, b->mem),
                   type_name_format(type, typmod, b->mem));
     (void)err_hint(err, "Cast the output of the non-recursive term to the correct type.");
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
 /* What recurs has the types of its first rows. */
@@ -111,7 +100,7 @@ static enum status fit_step(struct binder *b, struct with_query *w, const struct
     if (q->n_visible != step->n_visible) {
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                       "each UNION query must have the same number of columns");
-        return at(err, s->right->pos);
+        return err_position(err, s->right->pos);
     }
     for (size_t i = 0; i < q->n_visible; i++) {
         const struct bx *first = q->out_vars[i], *more = step->out_vars[i];
@@ -154,7 +143,7 @@ static enum status check_tracked(const struct cte *c, const struct with_query *w
 {
     if (w->step == NULL || w->once) {
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "WITH query is not recursive");
-        return at(err, c->name.pos);
+        return err_position(err, c->name.pos);
     }
     if (w->step->kind != QUERY_SELECT)
         return err_set(
@@ -253,7 +242,7 @@ static enum status check_new(const struct with_clause *with, size_t i, struct er
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_ALIAS,
                       "WITH query name \"%s\" specified more than once", name->name);
-        return at(err, name->pos);
+        return err_position(err, name->pos);
     }
     return ST_OK;
 }
@@ -361,7 +350,7 @@ static enum status check_self(const struct binder *b, const struct bind_cte *c, 
             "recursive query \"%s\" does not have the form non-recursive-term UNION [ALL] "
             "recursive-term",
             c->name);
-        return at(err, c->cte->name.pos);
+        return err_position(err, c->cte->name.pos);
     }
     unfit = unfit_form(c->cte->stmt->select, &unfit_pos);
     if (unfit != NULL)
@@ -382,7 +371,7 @@ enum status check_self_grouped(const struct query *q, struct err *err)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_RECURSION,
                       "aggregate functions are not allowed in a recursive query's recursive term");
-        return at(err, q->aggs[0]->ast->pos);
+        return err_position(err, q->aggs[0]->ast->pos);
     }
     return ST_OK;
 }
@@ -406,7 +395,7 @@ enum status bind_with_mention(struct binder *b, struct block *k, const struct fr
     if (w->dml != NULL && !w->dml->returning) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "WITH query \"%s\" does not have a RETURNING clause", w->name);
-        return at(err, item->pos);
+        return err_position(err, item->pos);
     }
     if (cte->cte->materialized == CTE_NOT_MATERIALIZED && !w->keep && w->n_mentions > 0)
         TRY(bind_again(b, home, cte, &w, err));

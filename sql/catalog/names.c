@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/text.h"
 #include "sql/catalog/function.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/utf8.h"
@@ -293,16 +294,13 @@ out:
 static const char *show(const char *schema, const char *name, struct arena *mem)
 {
     struct buf out = {0};
-    const char *copy;
 
     if (schema != NULL) {
         deparse_ident(&out, schema);
         buf_put_u8(&out, '.');
     }
     deparse_ident(&out, name);
-    copy = arena_strndup(mem, (const char *)out.ptr, out.len);
-    buf_fini(&out);
-    return copy;
+    return buf_finish(&out, mem);
 }
 
 struct qual_name names_shown(const struct catalog *c, const struct search_path *path,

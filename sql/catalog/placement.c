@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "placement/core/policy.h"
 #include "sql/catalog/row.h"
 #include "sql/parse/deparse.h"
@@ -163,15 +164,12 @@ const char *place_rows_text(const struct table *t, const struct placed_value *va
     struct rd r = rd_of(value->value);
     struct buf out = {0};
     struct datum v;
-    const char *copy;
 
     row_get_part(&r, column->type, KEY_ASC, &v, mem);
     deparse_ident(&out, column->name);
     buf_printf(&out, " = ");
     deparse_literal(&out, &(struct datum){.type = TYPE_TEXT, .s = datum_output(&v, env, mem)});
-    copy = arena_strndup(mem, (const char *)out.ptr, out.len);
-    buf_fini(&out);
-    return copy;
+    return buf_finish(&out, mem);
 }
 
 void place_hide_values(const struct catalog *c, uint32_t table_id, enum status st, struct err *err)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/left.h"
@@ -40,15 +41,7 @@ static const char *full_name(const struct ranges *r, const struct place *p)
 
 static struct wanted_range *new_range(struct ranges *r)
 {
-    struct wanted_range *grown;
-
-    if (r->n == r->cap) {
-        r->cap = r->cap == 0 ? 16 : 2 * r->cap;
-        grown = arena_alloc(r->mem, r->cap * sizeof *grown);
-        if (r->n > 0)
-            memcpy(grown, r->items, r->n * sizeof *grown);
-        r->items = grown;
-    }
+    ARENA_RESERVE(r->mem, r->items, r->n, r->cap, 16);
     return &r->items[r->n++];
 }
 

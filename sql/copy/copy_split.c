@@ -1,15 +1,8 @@
 /* The fields of one line. */
 #include "base/check.h"
+#include "base/text.h"
 #include "sql/copy/copy_int.h"
 #include "sql/types/utf8.h"
-
-static int hex_digit(uint8_t c)
-{
-    return c >= '0' && c <= '9'   ? c - '0'
-           : c >= 'a' && c <= 'f' ? c - 'a' + 10
-           : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                  : -1;
-}
 
 /* Up to `max` digits of a number in base 8 or 16. */
 static unsigned digits(const uint8_t **io_at, const uint8_t *end, int base, int max)
@@ -17,7 +10,7 @@ static unsigned digits(const uint8_t **io_at, const uint8_t *end, int base, int 
     unsigned v = 0;
 
     for (int n = 0; n < max && *io_at < end; n++, (*io_at)++) {
-        int d = hex_digit(**io_at);
+        int d = hex_value(**io_at);
 
         if (d < 0 || d >= base)
             break;
@@ -31,7 +24,7 @@ static uint8_t unescape(const uint8_t **io_at, const uint8_t *end, bool *out_num
 {
     uint8_t c = *(*io_at)++;
 
-    *out_number = (c >= '0' && c <= '7') || (c == 'x' && *io_at < end && hex_digit(**io_at) >= 0);
+    *out_number = (c >= '0' && c <= '7') || (c == 'x' && *io_at < end && hex_value(**io_at) >= 0);
     if (*out_number && c == 'x')
         return (uint8_t)digits(io_at, end, 16, 2);
     if (*out_number) {

@@ -10,11 +10,6 @@
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/parse.h"
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 enum status alter_no_column(const struct alter *a, const char *name, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
@@ -500,7 +495,7 @@ static enum status apply(struct alter *a, const struct alter_action *x, struct e
     }
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                   "this ALTER TABLE is not supported");
-    return at(err, x->pos);
+    return err_position(err, x->pos);
 }
 
 /* The table's copy, with room for what the actions add. */

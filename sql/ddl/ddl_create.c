@@ -10,11 +10,6 @@
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/ast_walk.h"
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 static enum status check_key_columns(const struct building *b, const struct ident_list *names,
                                      struct index_part *out, struct err *err)
 {
@@ -24,18 +19,18 @@ static enum status check_key_columns(const struct building *b, const struct iden
         if (col < 0) {
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                           "column \"%s\" named in key does not exist", names->items[i].name);
-            return at(err, names->items[i].pos);
+            return err_position(err, names->items[i].pos);
         }
         for (size_t j = 0; j < i; j++) {
             if (out[j].column == col) {
                 (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
                               "column \"%s\" appears twice in primary key constraint",
                               names->items[i].name);
-                return at(err, names->items[i].pos);
+                return err_position(err, names->items[i].pos);
             }
         }
         if (row_check_key_type(&b->t->columns[col], err) != ST_OK)
-            return at(err, names->items[i].pos);
+            return err_position(err, names->items[i].pos);
         out[i] = (struct index_part){(uint16_t)col, KEY_ASC};
     }
     return ST_OK;
@@ -47,7 +42,7 @@ static enum status check_one_key(const struct building *b, bool primary, int pos
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                   "multiple primary keys for table \"%s\" are not allowed", b->t->name);
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
 static enum status included_columns(const struct building *b, const struct ident_list *names,
@@ -61,7 +56,7 @@ static enum status included_columns(const struct building *b, const struct ident
         if (column < 0) {
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                           "column \"%s\" named in key does not exist", names->items[i].name);
-            return at(err, names->items[i].pos);
+            return err_position(err, names->items[i].pos);
         }
         included[i] = (uint16_t)column;
     }
@@ -106,7 +101,7 @@ enum status ddl_add_key(struct building *b, const struct key_def *def, struct er
         (void)err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                       "a table may have at most %d indexes of at most %d columns",
                       CATALOG_INDEXES_MAX, CATALOG_KEY_PARTS_MAX);
-        return at(err, def->pos);
+        return err_position(err, def->pos);
     }
     if (b->t->version == 0) /* a new table */
         TRY(check_one_key(b, def->primary, def->pos, err));
@@ -152,7 +147,7 @@ enum status ddl_set_default(struct building *b, struct column *c, struct expr *e
     if (has_column) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot use column reference in DEFAULT expression");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     return kept_value(&opts, e, c->type, c->typmod, &c->default_sql, err);
 }
@@ -191,7 +186,7 @@ enum status ddl_check_column(const char *table, const struct column_def *def, st
         if (why != NULL) {
             (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                           "%s for column \"%s\" of table \"%s\"", why, def->name.name, table);
-            return at(err, serial ? 0 : k->pos);
+            return err_position(err, serial ? 0 : k->pos);
         }
         said = null ? k->kind : said;
     }
@@ -261,7 +256,7 @@ enum status ddl_add_column(struct building *b, const struct column_def *def, str
     if (table_column(b->t, def->name.name) >= 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
                       "column \"%s\" specified more than once", def->name.name);
-        return at(err, def->name.pos);
+        return err_position(err, def->name.pos);
     }
     *c = (struct column){.id = b->t->next_column_id++, .name = def->name.name, .typmod = -1};
     if (ddl_serial_type(&def->type, &c->type))
@@ -271,7 +266,7 @@ enum status ddl_add_column(struct building *b, const struct column_def *def, str
     if (c->type == TYPE_UNKNOWN) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                       "column \"%s\" has pseudo-type unknown", c->name);
-        return at(err, def->type.pos);
+        return err_position(err, def->type.pos);
     }
     b->t->n_columns++;
     for (size_t i = 0; i < def->n_constraints; i++)
@@ -464,7 +459,7 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
         TRY(ddl_check_column(s->table.name, &s->columns[i], err));
     st = ddl_check_new(c, &s->table, s->if_not_exists, &skip, err);
     if (st != ST_OK && c->schema == 0)
-        return at(err, s->table.pos);
+        return err_position(err, s->table.pos);
     TRY(st);
     if (skip)
         return ST_OK;

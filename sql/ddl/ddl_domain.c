@@ -6,11 +6,6 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 /* A domain that is being made or changed: its checks are our own, with room for more. */
 struct work {
     struct change *c;
@@ -77,7 +72,7 @@ static enum status refuse(const struct column_constraint *k, const char *sqlstat
                           struct err *err)
 {
     (void)err_set(err, ST_REJECT, sqlstate, "%s", why);
-    return at(err, k->pos);
+    return err_position(err, k->pos);
 }
 
 /* What CREATE DOMAIN says, but for CHECK. */
@@ -279,7 +274,7 @@ static enum status add_constraint(struct work *w, uint32_t id, const struct tabl
     if (k->kind != TABLE_CHECK) {
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                       "only CHECK constraints are possible for domains");
-        return at(err, k->pos);
+        return err_position(err, k->pos);
     }
     TRY(add_check(w, k->name, k->expr, k->options.not_valid, err));
     if (!k->options.not_valid)

@@ -5,11 +5,6 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/types/type_name.h"
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 static enum status invalid(struct err *err, const char *why)
 {
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_FOREIGN_KEY, "%s", why);
@@ -229,7 +224,7 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
     if (r->match == MATCH_PARTIAL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "MATCH PARTIAL not yet implemented");
-        return at(err, def->pos);
+        return err_position(err, def->pos);
     }
     if (def->name != NULL)
         TRY(ddl_constraint_name_free(b->t, def->name, err));

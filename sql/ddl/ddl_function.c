@@ -1,6 +1,7 @@
 /* Functions that are written in SQL: CREATE, ALTER, DROP, and what is said of them. */
 #include <strings.h>
 
+#include "base/text.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/routine.h"
@@ -489,11 +490,6 @@ static enum status set_options(const struct change *c, const struct function_stm
     return set_settings(c, s, io, err) == ST_OK ? check_form(c, io, err) : ST_REJECT;
 }
 
-static bool same_name(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 static bool same_outputs(const struct function_def *a, const struct function_def *b)
 {
     size_t n = function_count(a, function_arg_goes_out), k = 0;
@@ -507,7 +503,7 @@ static bool same_outputs(const struct function_def *a, const struct function_def
             continue;
         while (!function_arg_goes_out(&b->args[k]))
             k++;
-        if (!same_name(a->args[i].name, b->args[k].name) ||
+        if (!same_text(a->args[i].name, b->args[k].name) ||
             !function_types_equal(&a->args[i].type, &b->args[k++].type))
             return false;
     }
@@ -538,7 +534,7 @@ static enum status check_replacement(const struct change *c, const struct object
         !same_outputs(was, f))
         return invalid("cannot change return type of existing function", err);
     for (size_t i = 0; (a = function_input(was, i)) != NULL; i++) {
-        if (a->name != NULL && !same_name(a->name, function_input(f, i)->name))
+        if (a->name != NULL && !same_text(a->name, function_input(f, i)->name))
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION,
                            "cannot change name of input parameter \"%s\"", a->name);
         if (a->default_sql != NULL && function_input(f, i)->default_sql == NULL)

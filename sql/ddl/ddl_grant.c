@@ -1,4 +1,5 @@
 /* GRANT and REVOKE on objects, and to whom they belong: ALTER ... OWNER TO, REASSIGN OWNED, DROP OWNED. */
+#include "base/arena_array.h"
 #include "sql/catalog/change.h"
 #include "sql/catalog/grant_chains.h"
 #include "sql/catalog/names.h"
@@ -42,17 +43,11 @@ static struct acl_item *find_item(struct list *l, uint32_t grantee, uint32_t gra
 static struct acl_item *need_item(struct change *c, struct list *l, uint32_t grantee,
                                   uint32_t grantor)
 {
-    struct acl_item *a = find_item(l, grantee, grantor), *grown;
+    struct acl_item *a = find_item(l, grantee, grantor);
 
     if (a != NULL)
         return a;
-    if (l->n == l->cap) {
-        l->cap = l->cap * 2 + 4;
-        grown = arena_alloc(c->mem, l->cap * sizeof *grown);
-        if (l->n > 0)
-            memcpy(grown, l->items, l->n * sizeof *grown);
-        l->items = grown;
-    }
+    ARENA_RESERVE(c->mem, l->items, l->n, l->cap, 4);
     a = &l->items[l->n++];
     *a = (struct acl_item){grantee, grantor, 0, 0};
     return a;

@@ -14,11 +14,6 @@
 
 enum { NOTICE_FIRST_S = 2, NOTICE_S = 5 }; /* how often a client hears of progress */
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 /* What CREATE INDEX and ALTER TABLE ADD UNIQUE ask for. */
 struct request {
     const struct create_index_stmt *s;
@@ -106,7 +101,7 @@ static enum status find_table(struct change *c, const struct create_index_stmt *
     if (o == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
                       s->table.name);
-        return at(err, s->table.pos);
+        return err_position(err, s->table.pos);
     }
     if (o->table == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,

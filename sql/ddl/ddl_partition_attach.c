@@ -1,4 +1,5 @@
 /* ATTACH PARTITION, of tables and of indexes, and DETACH PARTITION. */
+#include "base/text.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_partition.h"
@@ -9,11 +10,6 @@ static enum status mismatch(const char *format, const char *name, const struct t
 {
     return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH, "table \"%s\" %s \"%s\"", t->name,
                    format, name);
-}
-
-static bool same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
 static enum status check_column(const struct table *t, const struct column *wanted, struct err *err)

@@ -10,11 +10,6 @@
 
 enum { LOCKED_ROWS = 10000 };
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 static enum status duplicate(const char *name, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
@@ -206,7 +201,7 @@ static enum status find_relation(struct change *c, const struct alter_table_stmt
         return st;
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
                   s->table.name);
-    return at(err, s->table.pos);
+    return err_position(err, s->table.pos);
 }
 
 /* A statement, and whether it can be left to a job. */

@@ -1,18 +1,11 @@
 /* Rows that are kept: copies, order, hashing. */
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/exec/exec_int.h"
 
 void store_add(struct row_store *s, struct arena *mem, struct datum *row)
 {
-    if (s->n == s->cap) {
-        size_t cap = s->cap == 0 ? 32 : s->cap * 2;
-        struct datum **grown = arena_alloc(mem, cap * sizeof *grown);
-
-        if (s->n > 0)
-            memcpy(grown, s->rows, s->n * sizeof *grown);
-        s->rows = grown;
-        s->cap = cap;
-    }
+    ARENA_RESERVE(mem, s->rows, s->n, s->cap, 32);
     s->rows[s->n++] = row;
 }
 

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/arena_array.h"
 #include "sql/func/func_int.h"
 #include "sql/types/json.h"
 #include "sql/types/jsonpath.h"
@@ -77,15 +78,7 @@ static enum found fail(struct walk *w, const char *sqlstate, const char *fmt, ..
 
 static void add(struct walk *w, struct items *to, struct bytes v)
 {
-    if (to->n == to->cap) {
-        size_t cap = to->cap == 0 ? 4 : to->cap * 2;
-        struct bytes *grown = arena_alloc(w->mem, cap * sizeof *grown);
-
-        if (to->n > 0)
-            memcpy(grown, to->items, to->n * sizeof *grown);
-        to->items = grown;
-        to->cap = cap;
-    }
+    ARENA_RESERVE(w->mem, to->items, to->n, to->cap, 4);
     to->items[to->n++] = v;
 }
 

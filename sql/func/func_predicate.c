@@ -1,6 +1,7 @@
 /* What stands behind OVERLAPS and SIMILAR TO; counting NULLs; translate(). */
 #include <string.h>
 
+#include "base/text.h"
 #include "sql/func/func_int.h"
 #include "sql/func/like.h"
 #include "sql/types/utf8.h"
@@ -58,11 +59,6 @@ out:
 
 /* SIMILAR TO */
 
-static void put(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 /* The position within a bracket expression, in which % and _ stand for themselves. */
 struct brackets {
     unsigned depth;                                  /* 2 within [[:alpha:]]; 0 outside */
@@ -77,13 +73,13 @@ static void put_similar(struct bytes c, struct brackets *set, struct buf *out)
         set->depth += first == '[';
         set->depth -= first == ']' && set->at == AFTER_MEMBER;
         set->at = first == '^' && set->at == AT_START ? AFTER_CARET : AFTER_MEMBER;
-        put(out, first == '\\' ? "\\" : "");
+        buf_put_str(out, first == '\\' ? "\\" : "");
     } else if (first == '%' || first == '_' || first == '(') {
-        put(out, first == '%' ? ".*" : first == '_' ? "." : "(?:");
+        buf_put_str(out, first == '%' ? ".*" : first == '_' ? "." : "(?:");
         return;
     } else {
         *set = (struct brackets){.depth = first == '[', .at = AT_START};
-        put(out, strchr("\\.^$", first) != NULL ? "\\" : "");
+        buf_put_str(out, strchr("\\.^$", first) != NULL ? "\\" : "");
     }
     buf_put(out, c.ptr, c.len);
 }
@@ -127,7 +123,7 @@ static enum status read_similar(const struct func_env *env, struct bytes pattern
                             "escape-double-quote separators"));
             end_part(&made, mem, out);
         } else if (escaped) {
-            put(&made, "\\");
+            buf_put_str(&made, "\\");
             buf_put(&made, c.ptr, c.len);
             set.at = AFTER_MEMBER;
         } else if (!bytes_eq(c, escape)) {

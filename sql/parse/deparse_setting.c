@@ -1,12 +1,12 @@
 #include <strings.h>
 
+#include "base/text.h"
 #include "sql/parse/deparse.h"
 
 const char *deparse_setting(const char *name, const struct expr_list *values, struct arena *mem)
 {
     bool names = strcasecmp(name, "search_path") == 0;
     struct buf out = {0};
-    const char *copy;
 
     for (size_t i = 0; i < values->n; i++) {
         const struct expr *e = values->items[i];
@@ -30,7 +30,5 @@ const char *deparse_setting(const char *name, const struct expr_list *values, st
             buf_put(&out, t, strlen(t));
         }
     }
-    copy = arena_strndup(mem, (const char *)out.ptr, out.len);
-    buf_fini(&out);
-    return copy;
+    return buf_finish(&out, mem);
 }

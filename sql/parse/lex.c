@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "lemon/parse.h"
 #include "sql/parse/internal_names.h"
 #include "sql/parse/keyword.h"
@@ -257,17 +258,6 @@ static enum status lex_param(struct lexer *lx, struct token *out, struct err *er
 }
 
 /* ---- strings ---- */
-
-static int hex_value(int c)
-{
-    if (is_digit(c))
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
-}
 
 /* What a backslash means in a string. */
 enum escapes { ESCAPES_NONE, ESCAPES_C };

@@ -37,14 +37,6 @@ static void expect_kind(struct words *w, int kind)
         words_refuse(w);
 }
 
-static bool accept_two(struct words *w, const char *word, const char *second)
-{
-    bool is = words_are(w, word, second);
-
-    w->at += is ? 2 : 0;
-    return is;
-}
-
 static bool says_function(const struct words *w)
 {
     return words_are(w, "function", NULL) || words_are(w, "routine", NULL) ||
@@ -64,7 +56,7 @@ bool function_stmt_begins(struct parser *p, const struct token *first, struct le
         w.list.n++;
     w.at = 1;
     if (!on) {
-        (void)accept_two(&w, "or", "replace");
+        (void)words_accept_both(&w, "or", "replace");
         return says_function(&w);
     }
     while (w.at < w.list.n && !accept_kind(&w, TK_ON))
@@ -188,7 +180,7 @@ static struct expr *take_expr(struct words *w, size_t end)
 
 static bool accept_mode(struct words *w, enum function_mode *out)
 {
-    if (accept_two(w, "in", "out") || words_accept(w, "inout"))
+    if (words_accept_both(w, "in", "out") || words_accept(w, "inout"))
         *out = MODE_INOUT;
     else if (words_accept(w, "out"))
         *out = MODE_OUT;
@@ -337,7 +329,7 @@ static size_t setting_end(const struct words *w)
     bool resets = words_accept(&ahead, "reset");
 
     ahead.at += !resets;
-    if (accept_two(&ahead, "time", "zone") || (!resets && words_accept(&ahead, "schema")))
+    if (words_accept_both(&ahead, "time", "zone") || (!resets && words_accept(&ahead, "schema")))
         return ahead.at + !resets;
     do
         ahead.at++;
@@ -361,7 +353,7 @@ static bool take_setting(struct words *w, struct function_stmt *s)
     const struct set_stmt *set = NULL;
     struct stmt_list list;
 
-    clause.from_current = words_are(w, "set", NULL) && accept_two(&after, "from", "current");
+    clause.from_current = words_are(w, "set", NULL) && words_accept_both(&after, "from", "current");
     if (clause.from_current)
         text = bytes_str(arena_printf(w->p->mem, "%s TO DEFAULT", (const char *)text.ptr));
     if (sql_parse(text, w->p->mem, &list, NULL) == ST_OK && list.n == 1 &&
@@ -391,13 +383,13 @@ static bool accept_option(struct words *w, struct function_stmt *s)
         return set_letter(w, &o->volatility, first);
     if (words_accept(w, "strict"))
         return set_letter(w, &o->strict, 't');
-    if (words_accept(w, "called") || accept_two(w, "returns", "null")) {
+    if (words_accept(w, "called") || words_accept_both(w, "returns", "null")) {
         words_expect(w, "on");
         words_expect(w, "null");
         words_expect(w, "input");
         return set_letter(w, &o->strict, called ? 'f' : 't');
     }
-    if (words_accept(w, "leakproof") || accept_two(w, "not", "leakproof"))
+    if (words_accept(w, "leakproof") || words_accept_both(w, "not", "leakproof"))
         return set_letter(w, &o->leakproof, first == 'l' ? 't' : 'f');
     if (words_accept(w, "parallel"))
         return set_parallel(w, &o->parallel);
@@ -406,13 +398,13 @@ static bool accept_option(struct words *w, struct function_stmt *s)
     if (words_accept(w, "rows"))
         return set_number(w, "ROWS", &o->rows);
     (void)words_accept(w, "external");
-    if (accept_two(w, "security", "definer"))
+    if (words_accept_both(w, "security", "definer"))
         return set_letter(w, &o->definer, 't');
     if (words_are(w, "set", NULL) || words_are(w, "reset", NULL))
         return take_setting(w, s);
     if (words_are(w, "support", NULL) || words_are(w, "window", NULL))
         return refuse_option(w, "SUPPORT or WINDOW");
-    return accept_two(w, "security", "invoker") && set_letter(w, &o->definer, 'f');
+    return words_accept_both(w, "security", "invoker") && set_letter(w, &o->definer, 'f');
 }
 
 /* CREATE */
@@ -594,7 +586,7 @@ static void take_alter(struct words *w, struct function_stmt *s)
         s->act = words_are(w, "rename", "to") ? FUNCTION_RENAME : FUNCTION_MOVE;
         w->at += 2;
         s->text = take_name(w).name;
-    } else if (accept_two(w, "owner", "to")) {
+    } else if (words_accept_both(w, "owner", "to")) {
         s->act = FUNCTION_OWNER;
         s->owner = words_role(w, false);
     } else {
@@ -607,7 +599,7 @@ static void take_alter(struct words *w, struct function_stmt *s)
 
 static void take_drop(struct words *w, struct function_stmt *s)
 {
-    s->if_exists = accept_two(w, "if", "exists");
+    s->if_exists = words_accept_both(w, "if", "exists");
     function_names(w, s);
     s->cascade = words_accept(w, "cascade");
     if (!s->cascade)
@@ -633,7 +625,7 @@ static void take_stmt(struct words *w, struct function_stmt *s)
         s->grant = grant_on_functions(w, verb == TK_REVOKE, s);
         return;
     }
-    s->replace = verb == TK_CREATE && accept_two(w, "or", "replace");
+    s->replace = verb == TK_CREATE && words_accept_both(w, "or", "replace");
     if (verb == TK_COMMENT)
         words_expect(w, "on");
     s->routine = verb != TK_CREATE && words_accept(w, "routine");

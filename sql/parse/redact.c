@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "lemon/parse.h"
 #include "sql/parse/lex.h"
 
@@ -36,7 +37,6 @@ const char *sql_redact_passwords(const char *text, struct arena *mem)
     struct token t;
     size_t done = 0; /* bytes of the text that `out` stands for */
     bool is_password = false, at_start = true, in_do = false;
-    const char *shown;
     enum status st;
 
     if (after_keyword(text) == 0)
@@ -58,7 +58,5 @@ const char *sql_redact_passwords(const char *text, struct arena *mem)
         buf_put(&out, text + done, strlen(text + done));
     else
         put_unreadable(&out, text + done, is_password);
-    shown = arena_strndup(mem, (const char *)out.ptr, out.len);
-    buf_fini(&out);
-    return shown;
+    return buf_finish(&out, mem);
 }

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/text.h"
 #include "sql/parse/deparse.h"
 #include "sql/plan/explain_node.h"
 
@@ -22,11 +23,6 @@ struct edge {
     const char *subplan;      /* its name, or NULL */
 };
 
-static void put_str(struct buf *out, const char *s)
-{
-    buf_put(out, s, strlen(s));
-}
-
 /* The result is valid until the next call. */
 static const char *with_type_names(struct printer *p, const char *text)
 {
@@ -41,9 +37,9 @@ static void emit(struct printer *p, int depth, struct buf *text, bool detail)
     for (int i = 0; i < depth * 6 - (detail ? 0 : 4); i++)
         buf_put_u8(&line, ' ');
     if (!detail && depth > 0)
-        put_str(&line, "->  ");
+        buf_put_str(&line, "->  ");
     if (detail)
-        put_str(&line, "  ");
+        buf_put_str(&line, "  ");
     buf_put(&line, text->ptr, text->len);
     buf_put_u8(&line, 0);
     p->opts->line(p->opts->arg, with_type_names(p, (const char *)line.ptr));
@@ -85,7 +81,7 @@ static void print_list(struct printer *p, int depth, const char *label, struct b
     if (p->json != NULL) {
         json_writer_close(p->json, ']');
     } else {
-        put_str(&joined, items->len == 0 ? "()" : "");
+        buf_put_str(&joined, items->len == 0 ? "()" : "");
         print_detail(p, depth, label, &joined);
     }
     buf_fini(items);
@@ -108,7 +104,7 @@ static void put_relation(struct buf *out, const struct rte *r, const char *name)
 {
     deparse_ident(out, name);
     if (strcmp(r->alias, name) != 0) {
-        put_str(out, " ");
+        buf_put_str(out, " ");
         deparse_ident(out, r->alias);
     }
 }
@@ -118,14 +114,14 @@ static void put_scan(struct buf *out, const struct plan *n)
     const struct rte *r = n->scan.rte;
 
     if (plan_is_seq_scan(n)) {
-        put_str(out, "Seq Scan on ");
+        buf_put_str(out, "Seq Scan on ");
     } else {
-        put_str(out, n->scan.point        ? "Point Get"
-                     : n->scan.index_only ? "Index Only Scan"
-                                          : "Index Scan");
-        put_str(out, n->scan.reverse ? " Backward using " : " using ");
+        buf_put_str(out, n->scan.point        ? "Point Get"
+                         : n->scan.index_only ? "Index Only Scan"
+                                              : "Index Scan");
+        buf_put_str(out, n->scan.reverse ? " Backward using " : " using ");
         deparse_ident(out, n->scan.index->name);
-        put_str(out, " on ");
+        buf_put_str(out, " on ");
     }
     put_relation(out, r, r->table->name);
 }
@@ -133,24 +129,24 @@ static void put_scan(struct buf *out, const struct plan *n)
 static void put_join(struct buf *out, const struct plan *n)
 {
     if (n->kind == PLAN_MERGEJOIN) {
-        put_str(out, "Merge Join");
+        buf_put_str(out, "Merge Join");
         return;
     }
-    put_str(out, n->kind == PLAN_NESTLOOP ? "Nested Loop"
-                 : n->join.n_keys > 0     ? "Hash"
-                                          : "Nested Loop over Rows");
+    buf_put_str(out, n->kind == PLAN_NESTLOOP ? "Nested Loop"
+                     : n->join.n_keys > 0     ? "Hash"
+                                              : "Nested Loop over Rows");
     if (n->join.join == JTREE_LEFT)
-        put_str(out, n->join.swapped ? " Right" : " Left");
+        buf_put_str(out, n->join.swapped ? " Right" : " Left");
     if (n->join.join == JTREE_FULL)
-        put_str(out, " Full");
+        buf_put_str(out, " Full");
     if (n->join.join == JTREE_SEMI || n->join.join == JTREE_ANTI)
-        put_str(out, n->join.swapped ? " Right" : "");
+        buf_put_str(out, n->join.swapped ? " Right" : "");
     if (n->join.join == JTREE_SEMI)
-        put_str(out, " Semi");
+        buf_put_str(out, " Semi");
     if (n->join.join == JTREE_ANTI)
-        put_str(out, " Anti");
+        buf_put_str(out, " Anti");
     if (n->kind == PLAN_HASHJOIN || n->join.join != JTREE_INNER)
-        put_str(out, " Join");
+        buf_put_str(out, " Join");
 }
 
 static const char *setop_name(const struct plan *n)
@@ -199,23 +195,24 @@ static void put_title(struct buf *out, const struct plan *n)
         put_scan(out, n);
         return;
     case PLAN_PARTITIONS:
-        put_str(out, n->partitions.n_keys > 0 ? "Merge Append" : "Append");
+        buf_put_str(out, n->partitions.n_keys > 0 ? "Merge Append" : "Append");
         return;
     case PLAN_QUERY:
-        put_str(out, "Subquery Scan on ");
+        buf_put_str(out, "Subquery Scan on ");
         deparse_ident(out, n->query.rte->alias);
         return;
     case PLAN_WITH:
-        put_str(out, "CTE Scan on ");
+        buf_put_str(out, "CTE Scan on ");
         put_relation(out, n->rel.rte, n->rel.rte->with->name);
         return;
     case PLAN_CALLS:
-        put_str(out, "Function Scan on ");
-        put_str(out, n->rel.rte->calls[0]->kind == BX_FUNC ? n->rel.rte->calls[0]->func.func->name
-                                                           : n->rel.rte->alias);
+        buf_put_str(out, "Function Scan on ");
+        buf_put_str(out, n->rel.rte->calls[0]->kind == BX_FUNC
+                             ? n->rel.rte->calls[0]->func.func->name
+                             : n->rel.rte->alias);
         return;
     case PLAN_VIRTUAL:
-        put_str(out, "Virtual Scan on ");
+        buf_put_str(out, "Virtual Scan on ");
         put_relation(out, n->rel.rte, n->rel.rte->virt->name);
         return;
     case PLAN_NESTLOOP:
@@ -224,15 +221,15 @@ static void put_title(struct buf *out, const struct plan *n)
         put_join(out, n);
         return;
     case PLAN_AGG:
-        put_str(out, n->agg.query->n_group_keys == 0                    ? "Aggregate"
-                     : n->agg.query->n_group_keys == n->agg.n_presorted ? "GroupAggregate"
-                                                                        : "HashAggregate");
+        buf_put_str(out, n->agg.query->n_group_keys == 0                    ? "Aggregate"
+                         : n->agg.query->n_group_keys == n->agg.n_presorted ? "GroupAggregate"
+                                                                            : "HashAggregate");
         return;
     case PLAN_SETOP:
-        put_str(out, setop_name(n));
+        buf_put_str(out, setop_name(n));
         return;
     case PLAN_DML:
-        put_str(out, dml_name(n));
+        buf_put_str(out, dml_name(n));
         deparse_ident(out, n->dml.dml->table->name);
         return;
     case PLAN_RESULT:
@@ -248,7 +245,7 @@ static void put_title(struct buf *out, const struct plan *n)
     case PLAN_SORT:
     case PLAN_LOCK:
     case PLAN_LIMIT:
-        put_str(out, titles[n->kind]);
+        buf_put_str(out, titles[n->kind]);
         return;
     }
 }
@@ -263,12 +260,12 @@ static void put_numbers(struct printer *p, struct buf *out, const struct plan *n
     } else if (p->opts->costs) {
         (void)snprintf(text, sizeof text, "  (cost=%.0f rows=%.0f)", n->cost,
                        n->rows < 1 ? 1 : n->rows);
-        put_str(out, text);
+        buf_put_str(out, text);
     }
     if (p->opts->stats == NULL)
         return;
     if (p->opts->stats[n->id].loops == 0) {
-        put_str(out, " (never executed)");
+        buf_put_str(out, " (never executed)");
         return;
     }
     if (p->opts->timing)
@@ -280,7 +277,7 @@ static void put_numbers(struct printer *p, struct buf *out, const struct plan *n
         (void)snprintf(text, sizeof text, " (actual rows=%llu loops=%llu)",
                        (unsigned long long)p->opts->stats[n->id].rows,
                        (unsigned long long)p->opts->stats[n->id].loops);
-    put_str(out, text);
+    buf_put_str(out, text);
 }
 
 static void print_conds(struct printer *p, int depth, const char *label, struct bx *const *conds,
@@ -290,12 +287,12 @@ static void print_conds(struct printer *p, int depth, const char *label, struct 
 
     if (n == 0)
         return;
-    put_str(&text, n > 1 ? "(" : "");
+    buf_put_str(&text, n > 1 ? "(" : "");
     for (size_t i = 0; i < n; i++) {
-        put_str(&text, i > 0 ? " AND " : "");
+        buf_put_str(&text, i > 0 ? " AND " : "");
         bx_print(conds[i], &(struct bx_text){&text, p->qualified});
     }
-    put_str(&text, n > 1 ? ")" : "");
+    buf_put_str(&text, n > 1 ? ")" : "");
     print_detail(p, depth, label, &text);
 }
 
@@ -307,11 +304,11 @@ static void print_keys(struct printer *p, int depth, const char *label, const st
     if (n == 0)
         return;
     for (size_t i = 0; i < n; i++) {
-        put_str(&text, i > 0 ? " AND (" : null_aware ? "((" : "(");
+        buf_put_str(&text, i > 0 ? " AND (" : null_aware ? "((" : "(");
         bx_print(keys[i].outer, &(struct bx_text){&text, p->qualified});
-        put_str(&text, " = ");
+        buf_put_str(&text, " = ");
         bx_print(keys[i].inner, &(struct bx_text){&text, p->qualified});
-        put_str(&text, null_aware ? ") IS NOT FALSE)" : ")");
+        buf_put_str(&text, null_aware ? ") IS NOT FALSE)" : ")");
     }
     print_detail(p, depth, label, &text);
 }
@@ -320,9 +317,9 @@ static void print_keys(struct printer *p, int depth, const char *label, const st
 static void put_sort_key(struct printer *p, struct buf *text, const struct bx_sort *s)
 {
     bx_print(s->key, &(struct bx_text){text, p->qualified});
-    put_str(text, s->desc ? " DESC" : "");
+    buf_put_str(text, s->desc ? " DESC" : "");
     if (s->nulls_first != s->desc)
-        put_str(text, s->nulls_first ? " NULLS FIRST" : " NULLS LAST");
+        buf_put_str(text, s->nulls_first ? " NULLS FIRST" : " NULLS LAST");
     buf_put_u8(text, 0);
 }
 
@@ -528,7 +525,7 @@ static void print_subplans(struct printer *p)
 
         if (b->withs[i]->plan == NULL)
             continue;
-        put_str(&name, "CTE ");
+        buf_put_str(&name, "CTE ");
         deparse_ident(&name, b->withs[i]->name);
         print_subplan(p, &name, "InitPlan", b->withs[i]->plan, b->withs[i]->step_plan);
     }

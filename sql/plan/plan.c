@@ -1,5 +1,6 @@
 #include "sql/plan/plan.h"
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/limits.h"
 #include "sql/plan/plan_int.h"
@@ -47,15 +48,7 @@ rel_set plan_mask(const struct query *q, const struct bx *e)
 
 void pool_add(struct planner *p, struct pool *pool, const struct query *q, struct bx *e)
 {
-    if (pool->n == pool->cap) {
-        size_t cap = pool->cap == 0 ? 8 : pool->cap * 2;
-        struct cond *grown = arena_alloc(p->mem, cap * sizeof *grown);
-
-        if (pool->n > 0)
-            memcpy(grown, pool->items, pool->n * sizeof *grown);
-        pool->items = grown;
-        pool->cap = cap;
-    }
+    ARENA_RESERVE(p->mem, pool->items, pool->n, pool->cap, 8);
     pool->items[pool->n++] = (struct cond){.e = e, .mask = plan_mask(q, e)};
 }
 

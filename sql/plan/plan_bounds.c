@@ -3,6 +3,7 @@
  * the leading parts of an index bound a stretch of it. An OR bounds one stretch for each of its sides: the rows are in their
  * union. Pages by key, (a, b) > (1, 2), come as a > 1 OR (a = 1 AND b > 2): stretches that touch.
  */
+#include "base/arena_array.h"
 #include "sql/func/func_array.h"
 #include "sql/limits.h"
 #include "sql/plan/plan_int.h"
@@ -216,15 +217,7 @@ static bool add_side(struct planner *p, struct sides *s, struct side side)
 {
     if (s->n == OR_SIDES_MAX)
         return false;
-    if (s->n == s->cap) {
-        size_t cap = s->cap == 0 ? 4 : s->cap * 2;
-        struct side *grown = arena_alloc(p->mem, cap * sizeof *grown);
-
-        if (s->n > 0)
-            memcpy(grown, s->items, s->n * sizeof *grown);
-        s->items = grown;
-        s->cap = cap;
-    }
+    ARENA_RESERVE(p->mem, s->items, s->n, s->cap, 4);
     s->items[s->n++] = side;
     return true;
 }

@@ -2,6 +2,7 @@
  * From FROM to nodes. Inner joins of a block are one list of units, whose order plan_order.c chooses. Outer joins stay where they were written, with
  * the cheaper kind of join.
  */
+#include "base/arena_array.h"
 #include "sql/plan/plan_move.h"
 #include "sql/plan/plan_virtual.h"
 
@@ -89,13 +90,7 @@ static enum status plan_rte(struct planner *p, const struct query *q, unsigned r
 
 void slots_add(struct planner *p, struct slot_set *s, unsigned slot)
 {
-    if ((s->n & (s->n - 1)) == 0) {
-        unsigned *grown = arena_alloc(p->mem, (s->n == 0 ? 1 : s->n * 2) * sizeof *grown);
-
-        if (s->n > 0)
-            memcpy(grown, s->slots, s->n * sizeof *grown);
-        s->slots = grown;
-    }
+    ARENA_EXTEND(p->mem, s->slots, s->n);
     s->slots[s->n++] = slot;
 }
 

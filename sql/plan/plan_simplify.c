@@ -5,6 +5,7 @@
  *
  * Subtrees may be shared, so a node is changed in place only if it keeps its value, NULL included.
  */
+#include "base/arena_array.h"
 #include "sql/plan/plan_int.h"
 
 static struct bx *simplify(struct planner *p, struct bx *e);
@@ -438,12 +439,7 @@ static void add_condition(struct planner *p, struct conditions *all, struct bx *
     }
     if (is_bool(e, true))
         return;
-    if (all->n == all->cap) {
-        struct bx **grown = arena_alloc(p->mem, 2 * all->cap * sizeof *grown);
-
-        all->items = memcpy(grown, all->items, all->n * sizeof *grown);
-        all->cap *= 2;
-    }
+    ARENA_RESERVE(p->mem, all->items, all->n, all->cap, 1);
     all->items[all->n++] = e;
 }
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "sql/types/type_enum.h"
 
 bool objects_are_equal(const struct object *a, const struct object *b)
@@ -43,11 +44,6 @@ bool table_has_reference(const struct table *t, const struct reference *r)
         if (t->references[i].child == r->child && t->references[i].constraint == r->constraint)
             return true;
     return false;
-}
-
-static bool same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
 static bool stores_same_values(const struct column *was, const struct column *is)

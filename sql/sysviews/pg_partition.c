@@ -5,18 +5,11 @@
 #include <stdlib.h>
 
 #include "base/array.h"
+#include "base/text.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/cast.h"
-
-static const char *take_text(struct buf *text_take, struct arena *mem)
-{
-    const char *copy = arena_strndup(mem, (const char *)text_take->ptr, text_take->len);
-
-    buf_fini(text_take);
-    return copy;
-}
 
 /* Keys and bounds */
 
@@ -39,7 +32,7 @@ const char *pg_partition_key_text(const struct pg_text_source *from, const struc
     for (size_t i = 0; i < p->n_columns; i++)
         buf_printf(&out, "%s%s", i == 0 ? " (" : ", ", key_text(from, t, i));
     buf_put_u8(&out, ')');
-    return take_text(&out, from->mem);
+    return buf_finish(&out, from->mem);
 }
 
 static void put_value(const struct pg_text_source *from, struct buf *out,
@@ -94,7 +87,7 @@ const char *pg_partition_bound_text(const struct pg_text_source *from, const str
         put_values(from, &out, "FOR VALUES FROM", m->values, p->n_columns);
         put_values(from, &out, " TO", m->values + p->n_columns, p->n_columns);
     }
-    return take_text(&out, from->mem);
+    return buf_finish(&out, from->mem);
 }
 
 /* Partition constraints. They are only shown; rows are checked by routing them. */
@@ -110,7 +103,7 @@ struct conditions {
 static void add_condition(struct conditions *c, struct buf *sql_take)
 {
     struct bytes text =
-        pg_expr_text_again(c->from, c->parent, bytes_str(take_text(sql_take, c->from->mem)));
+        pg_expr_text_again(c->from, c->parent, bytes_str(buf_finish(sql_take, c->from->mem)));
 
     buf_printf(&c->text, "%s%.*s", c->n++ > 0 ? " AND " : "", (int)text.len,
                (const char *)text.ptr);
@@ -194,7 +187,7 @@ static void add_lists(struct conditions *c, const struct partition *lists, size_
     if (sql.len > 0)
         buf_put_u8(&sql, ')');
     if (has_null) {
-        const char *list = take_text(&sql, c->from->mem);
+        const char *list = buf_finish(&sql, c->from->mem);
 
         sql = (struct buf){0};
         buf_printf(&sql, "%s IS NULL%s%s", key, list[0] != '\0' ? " OR " : "", list);
@@ -206,7 +199,7 @@ static void add_lists(struct conditions *c, const struct partition *lists, size_
 
 static const char *all_of(struct conditions *c)
 {
-    const char *text = take_text(&c->text, c->from->mem);
+    const char *text = buf_finish(&c->text, c->from->mem);
 
     return c->n == 0 ? NULL : c->n == 1 ? text : arena_printf(c->from->mem, "(%s)", text);
 }
@@ -437,7 +430,7 @@ static void put_partitioned(const struct pg_text_source *from, struct virtual_ro
     pg_put_numbers(&row[pg_partitioned_table_partclass], classes, p->n_columns, out->mem);
     pg_put_numbers(&row[pg_partitioned_table_partcollation], collations, p->n_columns, out->mem);
     if (expressions.len > 0)
-        pg_put_text(&row[pg_partitioned_table_partexprs], take_text(&expressions, out->mem));
+        pg_put_text(&row[pg_partitioned_table_partexprs], buf_finish(&expressions, out->mem));
 }
 
 static enum status fill_partitioned_table(const struct virtual_source *from,

@@ -1,6 +1,7 @@
 /* pg_policy, pg_policies, and a policy as CREATE POLICY. */
 #include <stdlib.h>
 
+#include "base/text.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
@@ -29,7 +30,6 @@ const char *pg_policy_text(const struct pg_text_source *from, const struct objec
     const struct row_policy *p = o->policy;
     const struct object *table = catalog_object_by_id(from->catalog, o->schema);
     struct buf out = {0};
-    const char *text;
 
     buf_printf(&out, "CREATE POLICY ");
     deparse_ident(&out, row_policy_name(o));
@@ -45,9 +45,7 @@ const char *pg_policy_text(const struct pg_text_source *from, const struct objec
         buf_printf(&out, " USING (%s)", condition_text(from, o, p->using));
     if (p->check != NULL)
         buf_printf(&out, " WITH CHECK (%s)", condition_text(from, o, p->check));
-    text = arena_strndup(from->mem, (const char *)out.ptr, out.len);
-    buf_fini(&out);
-    return text;
+    return buf_finish(&out, from->mem);
 }
 
 PG_TABLE(policy, PG_POLICY);

@@ -1,4 +1,5 @@
 /* Expressions and definitions as pg_get_expr(), pg_get_constraintdef() and pg_get_indexdef() write them. */
+#include "base/text.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/term_class.h"
@@ -7,19 +8,6 @@
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_pg.h"
-
-static void put_str(struct buf *out, const char *s)
-{
-    buf_put(out, s, strlen(s));
-}
-
-static const char *take(struct buf *text, struct arena *mem)
-{
-    const char *copy = arena_strndup(mem, (const char *)text->ptr, text->len);
-
-    buf_fini(text);
-    return copy;
-}
 
 /* It was bound before, in the same way. NULL: that fails all the same. */
 static const char *print_tree(const struct pg_text_source *from, const struct table *t,
@@ -42,7 +30,7 @@ static const char *print_tree(const struct pg_text_source *from, const struct ta
     *out_call = rule_is_call(bound) || bound->kind == BX_COALESCE || bound->kind == BX_NULLIF ||
                 bound->kind == BX_MINMAX;
     arena_cut(from->mem, &unbound); /* binding takes memory for every column of the table */
-    return names_show_types(from->catalog, from->env->path, take(&out, from->mem), from->mem);
+    return names_show_types(from->catalog, from->env->path, buf_finish(&out, from->mem), from->mem);
 }
 
 /* A kept text that cannot be read is shown as it is kept. */
@@ -98,16 +86,16 @@ static const char *table_name(const struct pg_text_source *from, const struct ta
 static void put_columns(struct buf *out, const struct table *t, const uint32_t *ids, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        put_str(out, i > 0 ? ", " : "(");
+        buf_put_str(out, i > 0 ? ", " : "(");
         deparse_ident(out, t->columns[table_column_of_id(t, ids[i])].name);
     }
-    put_str(out, ")");
+    buf_put_str(out, ")");
 }
 
 static void put_deferrable(struct buf *out, bool deferrable, bool deferred)
 {
-    put_str(out, deferrable ? " DEFERRABLE" : "");
-    put_str(out, deferred ? " INITIALLY DEFERRED" : "");
+    buf_put_str(out, deferrable ? " DEFERRABLE" : "");
+    buf_put_str(out, deferred ? " INITIALLY DEFERRED" : "");
 }
 
 void pg_put_foreign_key(struct buf *out, const struct table *t, const struct foreign_key *f,
@@ -119,22 +107,22 @@ void pg_put_foreign_key(struct buf *out, const struct table *t, const struct for
                                           [FK_SET_NULL] = "SET NULL",
                                           [FK_SET_DEFAULT] = "SET DEFAULT"};
 
-    put_str(out, "FOREIGN KEY ");
+    buf_put_str(out, "FOREIGN KEY ");
     put_columns(out, t, f->columns, f->n);
-    put_str(out, " REFERENCES ");
-    put_str(out, parent_name);
+    buf_put_str(out, " REFERENCES ");
+    buf_put_str(out, parent_name);
     put_columns(out, parent, f->parent_columns, f->n);
-    put_str(out, f->match == MATCH_FULL ? " MATCH FULL" : "");
+    buf_put_str(out, f->match == MATCH_FULL ? " MATCH FULL" : "");
     if (actions[f->on_update] != NULL) {
-        put_str(out, " ON UPDATE ");
-        put_str(out, actions[f->on_update]);
+        buf_put_str(out, " ON UPDATE ");
+        buf_put_str(out, actions[f->on_update]);
     }
     if (actions[f->on_delete] != NULL) {
-        put_str(out, " ON DELETE ");
-        put_str(out, actions[f->on_delete]);
+        buf_put_str(out, " ON DELETE ");
+        buf_put_str(out, actions[f->on_delete]);
     }
     if (f->n_set > 0) {
-        put_str(out, " ");
+        buf_put_str(out, " ");
         put_columns(out, t, f->set_columns, f->n_set);
     }
     put_deferrable(out, f->deferrable, f->deferred);
@@ -150,12 +138,12 @@ const char *pg_constraint_text(const struct pg_text_source *from, const struct t
 
         pg_put_foreign_key(&out, t, k->foreign, parent, table_name(from, parent, true));
     } else {
-        put_str(&out, "CHECK (");
-        put_str(&out, print(from, t, k->check_sql, TYPE_BOOL, -1));
-        put_str(&out, ")");
+        buf_put_str(&out, "CHECK (");
+        buf_put_str(&out, print(from, t, k->check_sql, TYPE_BOOL, -1));
+        buf_put_str(&out, ")");
     }
-    put_str(&out, k->not_valid ? " NOT VALID" : "");
-    return take(&out, from->mem);
+    buf_put_str(&out, k->not_valid ? " NOT VALID" : "");
+    return buf_finish(&out, from->mem);
 }
 
 const char *pg_domain_check_text(const struct pg_text_source *from, const struct domain *d,
@@ -187,7 +175,7 @@ const char *pg_column_text(const struct pg_text_source *from, const struct table
 
     if (c->computed_sql == NULL) {
         deparse_ident(&out, c->name);
-        return take(&out, from->mem);
+        return buf_finish(&out, from->mem);
     }
     text = print_noting(from, t, c->computed_sql, TYPE_UNKNOWN, -1, &call);
     return call ? text : arena_printf(from->mem, "(%s)", text);
@@ -196,14 +184,15 @@ const char *pg_column_text(const struct pg_text_source *from, const struct table
 static void put_parts(const struct pg_text_source *from, struct buf *out, const struct table *t,
                       const struct index *ix, bool directions)
 {
-    put_str(out, "(");
+    buf_put_str(out, "(");
     for (size_t i = 0; i < ix->n_parts; i++) {
-        put_str(out, i > 0 ? ", " : "");
-        put_str(out, pg_column_text(from, t, ix->parts[i].column));
-        put_str(out, term_class_text(from->catalog, from->env->path, ix->classes[i], from->mem));
-        put_str(out, directions ? index_order_text(ix->parts[i].dir) : "");
+        buf_put_str(out, i > 0 ? ", " : "");
+        buf_put_str(out, pg_column_text(from, t, ix->parts[i].column));
+        buf_put_str(out,
+                    term_class_text(from->catalog, from->env->path, ix->classes[i], from->mem));
+        buf_put_str(out, directions ? index_order_text(ix->parts[i].dir) : "");
     }
-    put_str(out, ")");
+    buf_put_str(out, ")");
 }
 
 const char *pg_condition_text(const struct pg_text_source *from, const struct table *t,
@@ -215,10 +204,10 @@ const char *pg_condition_text(const struct pg_text_source *from, const struct ta
 static void put_included(struct buf *out, const struct table *t, const struct index *ix)
 {
     for (size_t i = 0; i < ix->n_included; i++) {
-        put_str(out, i > 0 ? ", " : " INCLUDE (");
+        buf_put_str(out, i > 0 ? ", " : " INCLUDE (");
         deparse_ident(out, t->columns[ix->included[i]].name);
     }
-    put_str(out, ix->n_included > 0 ? ")" : "");
+    buf_put_str(out, ix->n_included > 0 ? ")" : "");
 }
 
 const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
@@ -226,12 +215,12 @@ const char *pg_key_text(const struct pg_text_source *from, const struct table *t
 {
     struct buf out = {0};
 
-    put_str(&out, ix == table_primary_key(t) ? "PRIMARY KEY " : "UNIQUE ");
-    put_str(&out, ix->nulls_same ? "NULLS NOT DISTINCT " : "");
+    buf_put_str(&out, ix == table_primary_key(t) ? "PRIMARY KEY " : "UNIQUE ");
+    buf_put_str(&out, ix->nulls_same ? "NULLS NOT DISTINCT " : "");
     put_parts(from, &out, t, ix, false);
     put_included(&out, t, ix);
     put_deferrable(&out, ix->deferrable, ix->deferred);
-    return take(&out, from->mem);
+    return buf_finish(&out, from->mem);
 }
 
 static const char *part_name(const struct column *c, struct arena *mem)
@@ -278,19 +267,19 @@ const char *pg_index_text(const struct pg_text_source *from, const struct table 
 
     if (part > 0)
         return pg_column_text(from, t, index_column(ix, part - 1));
-    put_str(&out, index_is_unique(ix) ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
+    buf_put_str(&out, index_is_unique(ix) ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
     deparse_ident(&out, ix->name);
-    put_str(&out, t->partitioning != NULL ? " ON ONLY " : " ON ");
-    put_str(&out, table_name(from, t, from->pretty));
+    buf_put_str(&out, t->partitioning != NULL ? " ON ONLY " : " ON ");
+    buf_put_str(&out, table_name(from, t, from->pretty));
     buf_printf(&out, " USING %s ", index_method_name(ix));
     put_parts(from, &out, t, ix, true);
     put_included(&out, t, ix);
-    put_str(&out, ix->nulls_same ? " NULLS NOT DISTINCT" : "");
+    buf_put_str(&out, ix->nulls_same ? " NULLS NOT DISTINCT" : "");
     if (pg_creates_indexes(from->catalog, from->env, t))
-        put_str(&out, " WITH (" OPTION_CREATED_WITH_TABLE "='true')");
+        buf_put_str(&out, " WITH (" OPTION_CREATED_WITH_TABLE "='true')");
     if (ix->partial) {
-        put_str(&out, " WHERE ");
-        put_str(&out, pg_condition_text(from, t, ix));
+        buf_put_str(&out, " WHERE ");
+        buf_put_str(&out, pg_condition_text(from, t, ix));
     }
-    return take(&out, from->mem);
+    return buf_finish(&out, from->mem);
 }

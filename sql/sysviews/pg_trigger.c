@@ -1,4 +1,5 @@
 /* pg_trigger, information_schema.triggers and pg_get_triggerdef(). */
+#include "base/text.h"
 #include "sql/bind/triggers.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
@@ -10,14 +11,6 @@
 
 static const enum trigger_event all_events[] = {TRIGGER_INSERT, TRIGGER_DELETE, TRIGGER_UPDATE,
                                                 TRIGGER_TRUNCATE};
-
-static const char *take_text(struct buf *text_take, struct arena *mem)
-{
-    const char *copy = arena_strndup(mem, (const char *)text_take->ptr, text_take->len);
-
-    buf_fini(text_take);
-    return copy;
-}
 
 static const char *row_name(void *arg, const struct bx *var)
 {
@@ -41,7 +34,7 @@ static const char *condition_text(const struct pg_text_source *from, const struc
     env.enums = NULL; /* labels get their names together with the types */
     rule_print(bound, &(struct rule_text){
                           .buf = &out, .env = &env, .pretty = from->pretty, .table = row_name});
-    return names_show_types(c, from->env->path, take_text(&out, from->mem), from->mem);
+    return names_show_types(c, from->env->path, buf_finish(&out, from->mem), from->mem);
 }
 
 static const char *call_text(const struct pg_text_source *from, const struct trigger *t)
@@ -58,7 +51,7 @@ static const char *call_text(const struct pg_text_source *from, const struct tri
         deparse_literal(&out, &(struct datum){.type = TYPE_UNKNOWN, .s = bytes_str(t->args[i])});
     }
     buf_put_u8(&out, ')');
-    return take_text(&out, from->mem);
+    return buf_finish(&out, from->mem);
 }
 
 static void put_events(struct buf *out, const struct trigger *t, const struct table *table)
@@ -115,7 +108,7 @@ const char *pg_trigger_text(const struct pg_text_source *from, const struct obje
     if (t->when_sql != NULL)
         buf_printf(&out, " WHEN (%s)", condition_text(from, o));
     buf_printf(&out, " %s", call_text(from, t));
-    return take_text(&out, from->mem);
+    return buf_finish(&out, from->mem);
 }
 
 /* pg_trigger */

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "base/arena_array.h"
+#include "base/text.h"
 #include "placement/driver.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
@@ -24,64 +26,48 @@ enum status virtual_fill(const struct virtual_table *t, const struct virtual_sou
 
 struct datum *virtual_row(struct virtual_rows *out)
 {
-    if (out->n == out->cap) {
-        size_t cap = out->cap == 0 ? 32 : out->cap * 2;
-        struct datum **grown = arena_alloc(out->mem, cap * sizeof *grown);
-
-        if (out->n > 0)
-            memcpy(grown, out->rows, out->n * sizeof *grown);
-        out->rows = grown;
-        out->cap = cap;
-    }
+    ARENA_RESERVE(out->mem, out->rows, out->n, out->cap, 32);
     out->rows[out->n] = arena_zalloc(out->mem, (out->n_columns + 1) * sizeof **out->rows);
     return out->rows[out->n++];
 }
 
-static void put_str(struct buf *out, const char *s)
-{
-    buf_put(out, s, strlen(s));
-}
-
 static void put_parts(struct buf *out, const struct table *t, const struct index *ix)
 {
-    put_str(out, "(");
+    buf_put_str(out, "(");
     for (size_t i = 0; i < ix->n_parts; i++) {
-        put_str(out, i > 0 ? ", " : "");
+        buf_put_str(out, i > 0 ? ", " : "");
         if (t->columns[ix->parts[i].column].computed_sql != NULL)
-            put_str(out, t->columns[ix->parts[i].column].name);
+            buf_put_str(out, t->columns[ix->parts[i].column].name);
         else
             deparse_ident(out, t->columns[ix->parts[i].column].name);
-        put_str(out, index_order_text(ix->parts[i].dir));
+        buf_put_str(out, index_order_text(ix->parts[i].dir));
     }
-    put_str(out, ")");
+    buf_put_str(out, ")");
 }
 
 static void put_rest(struct buf *out, const struct table *t, const struct index *ix)
 {
     for (size_t i = 0; i < ix->n_included; i++) {
-        put_str(out, i > 0 ? ", " : " INCLUDE (");
+        buf_put_str(out, i > 0 ? ", " : " INCLUDE (");
         deparse_ident(out, t->columns[ix->included[i]].name);
     }
-    put_str(out, ix->n_included > 0 ? ")" : "");
-    put_str(out, ix->partial ? " WHERE " : "");
-    put_str(out, ix->partial ? t->columns[ix->where].name : "");
+    buf_put_str(out, ix->n_included > 0 ? ")" : "");
+    buf_put_str(out, ix->partial ? " WHERE " : "");
+    buf_put_str(out, ix->partial ? t->columns[ix->where].name : "");
 }
 
 const char *index_definition(const struct table *t, const struct index *ix, struct arena *mem)
 {
     struct buf out = {0};
-    const char *copy;
 
-    put_str(&out, index_is_unique(ix) ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
+    buf_put_str(&out, index_is_unique(ix) ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
     deparse_ident(&out, ix->name);
-    put_str(&out, " ON ");
+    buf_put_str(&out, " ON ");
     deparse_ident(&out, t->name);
-    put_str(&out, " ");
+    buf_put_str(&out, " ");
     put_parts(&out, t, ix);
     put_rest(&out, t, ix);
-    copy = arena_strndup(mem, (const char *)out.ptr, out.len);
-    buf_fini(&out);
-    return copy;
+    return buf_finish(&out, mem);
 }
 
 const char *index_column_list(const struct table *t, const struct index *ix, struct arena *mem)
@@ -232,7 +218,6 @@ const char *constraint_definition(const struct catalog *c, const struct table *t
                                   const struct constraint *k, struct arena *mem)
 {
     struct buf out = {0};
-    const char *copy;
 
     if (k->kind == CONSTRAINT_FOREIGN_KEY) {
         const struct table *parent = catalog_table_by_id(c, k->foreign->parent);
@@ -247,14 +232,12 @@ const char *constraint_definition(const struct catalog *c, const struct table *t
             pg_put_foreign_key(&out, t, k->foreign, parent, (const char *)name.ptr);
         buf_fini(&name);
     } else {
-        put_str(&out, "CHECK (");
-        put_str(&out, names_show_types(c, NULL, k->check_sql, mem));
-        put_str(&out, ")");
+        buf_put_str(&out, "CHECK (");
+        buf_put_str(&out, names_show_types(c, NULL, k->check_sql, mem));
+        buf_put_str(&out, ")");
     }
-    put_str(&out, k->not_valid ? " NOT VALID" : "");
-    copy = arena_strndup(mem, (const char *)out.ptr, out.len);
-    buf_fini(&out);
-    return copy;
+    buf_put_str(&out, k->not_valid ? " NOT VALID" : "");
+    return buf_finish(&out, mem);
 }
 
 static enum status fill_constraints(const struct virtual_source *from, struct virtual_rows *out,
@@ -360,7 +343,7 @@ static const char *owner_of(const struct catalog *c, const struct sequence *s, s
         if (t->columns[i].id != s->owner_column)
             continue;
         deparse_ident(&out, t->name);
-        put_str(&out, ".");
+        buf_put_str(&out, ".");
         deparse_ident(&out, t->columns[i].name);
         copy = arena_strndup(mem, (const char *)out.ptr, out.len);
         buf_fini(&out);

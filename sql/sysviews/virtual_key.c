@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/keycodec.h"
+#include "base/text.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/row.h"
@@ -11,11 +12,6 @@
 #include "sql/types/type_ops.h"
 
 enum { CODE_SHOWN = 12 }; /* bytes */
-
-static void put_str(struct buf *out, const char *s)
-{
-    buf_put(out, s, strlen(s));
-}
 
 /* Keys are values of rows: for those who may read the table. */
 static bool shows_rows(const struct virtual_source *from, const struct table *t)
@@ -78,7 +74,7 @@ static void put_parts(struct buf *out, const struct func_env *env, const struct 
             part_text(&r, k->table->columns[ix->parts[i].column].type, ix->parts[i].dir, env, mem);
 
         row_skip_levels(&r, k->table, ix, i);
-        put_str(out, i == 0 ? "(" : ",");
+        buf_put_str(out, i == 0 ? "(" : ",");
         buf_put(out, s.ptr, s.len);
     }
 }
@@ -90,7 +86,7 @@ static void put_values(struct buf *out, const struct virtual_source *from,
     if (k->index == NULL || rd_left(&k->rest) == 0 || !shows_rows(from, k->table))
         return;
     put_parts(out, from->env, k, mem);
-    put_str(out, ")");
+    buf_put_str(out, ")");
 }
 
 /* Of a table or an index that has been dropped nobody knows the columns. */
@@ -102,39 +98,31 @@ static void put_code(struct buf *out, const struct virtual_source *from,
 
     if (rd_left(&r) == 0 || (user != NULL && !user->superuser))
         return;
-    put_str(out, "(0x");
+    buf_put_str(out, "(0x");
     for (int i = 0; i < CODE_SHOWN && rd_left(&r) > 0; i++)
-        put_str(out, arena_printf(mem, "%02x", rd_u8(&r)));
-    put_str(out, rd_left(&r) > 0 ? "...)" : ")");
+        buf_put_str(out, arena_printf(mem, "%02x", rd_u8(&r)));
+    buf_put_str(out, rd_left(&r) > 0 ? "...)" : ")");
 }
 
 static void put_place(struct buf *out, const struct virtual_source *from,
                       const struct virtual_key *k, struct arena *mem)
 {
     if (k->table == NULL) {
-        put_str(out,
-                arena_printf(mem, "%llu/%llu/%llu", (unsigned long long)k->database,
-                             (unsigned long long)k->table_id, (unsigned long long)k->index_id));
+        buf_put_str(out,
+                    arena_printf(mem, "%llu/%llu/%llu", (unsigned long long)k->database,
+                                 (unsigned long long)k->table_id, (unsigned long long)k->index_id));
         put_code(out, from, k, mem);
         return;
     }
-    put_str(out, names_show(from->catalog, from->env->path,
-                            catalog_object_by_id(from->catalog, k->table->id), mem));
+    buf_put_str(out, names_show(from->catalog, from->env->path,
+                                catalog_object_by_id(from->catalog, k->table->id), mem));
     if (k->index != NULL && !k->index->primary) {
-        put_str(out, "@");
+        buf_put_str(out, "@");
         deparse_ident(out, k->index->name);
     } else if (k->index == NULL && k->index_id != 0) {
-        put_str(out, arena_printf(mem, "@%llu", (unsigned long long)k->index_id));
+        buf_put_str(out, arena_printf(mem, "@%llu", (unsigned long long)k->index_id));
         put_code(out, from, k, mem);
     }
-}
-
-static const char *take_text(struct buf *out, struct arena *mem)
-{
-    const char *copy = arena_strndup(mem, (const char *)out->ptr, out->len);
-
-    buf_fini(out);
-    return copy;
 }
 
 /* What a schema change has locked: sql/catalog/change.h. */
@@ -163,7 +151,7 @@ const char *virtual_key_text(const struct virtual_source *from, struct bytes key
         return claim_text(from, k.rest, mem);
     put_place(&out, from, &k, mem);
     put_values(&out, from, &k, mem);
-    return take_text(&out, mem);
+    return buf_finish(&out, mem);
 }
 
 const char *virtual_range_text(const struct virtual_source *from, struct bytes start,
@@ -176,10 +164,10 @@ const char *virtual_range_text(const struct virtual_source *from, struct bytes s
 
     put_place(&out, from, &a, mem);
     if (a.index == NULL || !(begins || ends) || !shows_rows(from, a.table))
-        return take_text(&out, mem);
+        return buf_finish(&out, mem);
     put_values(&out, from, &a, mem);
-    put_str(&out, "..");
+    buf_put_str(&out, "..");
     if (ends)
         put_values(&out, from, &b, mem);
-    return take_text(&out, mem);
+    return buf_finish(&out, mem);
 }

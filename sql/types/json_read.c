@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/arena_array.h"
 #include "sql/limits.h"
 #include "sql/types/json.h"
 #include "sql/types/numeric.h"
@@ -235,13 +236,7 @@ static void sort_members(struct reader *r, size_t start, struct member *m, size_
 static void add_member(struct reader *r, struct member **io_m, size_t n, struct bytes key,
                        size_t at)
 {
-    if ((n & (n - 1)) == 0) { /* full: grows at each power of two */
-        struct member *grown = arena_alloc(r->mem, (n == 0 ? 1 : 2 * n) * sizeof *grown);
-
-        if (n > 0)
-            memcpy(grown, *io_m, n * sizeof *grown);
-        *io_m = grown;
-    }
+    ARENA_EXTEND(r->mem, *io_m, n);
     (*io_m)[n] = (struct member){key, at, r->out->len - at, n};
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/arena_array.h"
 #include "sql/limits.h"
 #include "sql/types/json.h"
 #include "sql/types/numeric.h"
@@ -540,14 +541,7 @@ static enum status parse_subscripts(struct parser *p, struct jsonpath **out)
     }
     p->subscripts++;
     for (bool more = true; more;) {
-        if ((n->n_items & (n->n_items - 1)) == 0) {
-            struct jsonpath_range *grown =
-                arena_alloc(p->mem, (n->n_items == 0 ? 1 : n->n_items * 2) * sizeof *grown);
-
-            if (n->n_items > 0)
-                memcpy(grown, n->items, n->n_items * sizeof *grown);
-            n->items = grown;
-        }
+        ARENA_EXTEND(p->mem, n->items, n->n_items);
         TRY(parse_range(p, &n->items[n->n_items++]));
         more = sees(p, ",");
         if (more)

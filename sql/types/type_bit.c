@@ -1,6 +1,7 @@
 /* bit(n), of just so many bits, and bit varying(n), of at most so many. */
 #include <string.h>
 
+#include "base/text.h"
 #include "sql/types/bits.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
@@ -59,14 +60,6 @@ static enum status bad_digit(struct bytes text, size_t at, const char *kind, str
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_TEXT_REPRESENTATION,
                    "\"%.*s\" is not a valid %s digit", (int)utf8_step(text, at),
                    (const char *)text.ptr + at, kind);
-}
-
-static int hex_value(uint8_t c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
 /* 0101, b0101, or x5. */

@@ -1,6 +1,7 @@
 /* bytea: strings of bytes. */
 #include <ctype.h>
 
+#include "base/text.h"
 #include "sql/types/env.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
@@ -49,14 +50,6 @@ static struct bytes bytea_out(const struct datum *d, const struct func_env *env,
                                                                          : bytea_text(d->s, mem);
 }
 
-static int hex_digit(uint8_t c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c = (uint8_t)tolower(c);
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 static enum status bytea_hex_in(struct bytes t, struct arena *mem, struct bytes *out,
                                 struct err *err)
 {
@@ -69,7 +62,7 @@ static enum status bytea_hex_in(struct bytes t, struct arena *mem, struct bytes 
 
         if (isspace(t.ptr[i]))
             continue;
-        hi = hex_digit(t.ptr[i]);
+        hi = hex_value(t.ptr[i]);
         if (hi < 0)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "invalid hexadecimal digit: \"%.*s\"", (int)utf8_step(t, i),
@@ -77,7 +70,7 @@ static enum status bytea_hex_in(struct bytes t, struct arena *mem, struct bytes 
         if (++i == t.len)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "invalid hexadecimal data: odd number of digits");
-        lo = hex_digit(t.ptr[i]);
+        lo = hex_value(t.ptr[i]);
         if (lo < 0)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "invalid hexadecimal digit: \"%.*s\"", (int)utf8_step(t, i),

@@ -2,15 +2,8 @@
 #include <string.h>
 #include <xxhash.h>
 
+#include "base/text.h"
 #include "sql/types/type_ops.h"
-
-static int hex_value(uint8_t c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 /* 32 digits; a hyphen may follow each group of four, and braces may stand around all. */
 static enum status uuid_in(const struct type_input *in, struct datum *out, struct err *err)

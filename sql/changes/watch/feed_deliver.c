@@ -1,6 +1,7 @@
 /* Turns the events of a feed into messages in its watchers' outboxes. */
 #include "base/check.h"
 #include "base/memory_guard.h"
+#include "base/text.h"
 #include "sql/catalog/names.h"
 #include "sql/changes/stream/stream_json.h"
 #include "sql/changes/stream/stream_token.h"
@@ -11,11 +12,6 @@
 enum { BATCHED_BYTES_MAX = 1024 * 1024 }; /* of one feed */
 
 /* Messages. */
-
-static void put_text(struct buf *text, const char *s)
-{
-    buf_put(text, s, strlen(s));
-}
 
 /* `token` is the timestamp of the payload's token, or 0. */
 static void post(struct watcher *w, struct bytes payload, tstamp token)
@@ -39,14 +35,14 @@ static void post_batch(struct watcher *w, bool is_last)
         return;
     buf_printf(&text, "{\"commit_ts\":\"%lld\",", (long long)w->event_ts);
     if (is_last) {
-        put_text(&text, "\"token\":\"");
+        buf_put_str(&text, "\"token\":\"");
         stream_token_put(&text, w->event_ts, &w->subscriber->o.cluster);
-        put_text(&text, "\",\"changes\":[");
+        buf_put_str(&text, "\",\"changes\":[");
     } else {
-        put_text(&text, "\"more\":true,\"changes\":[");
+        buf_put_str(&text, "\"more\":true,\"changes\":[");
     }
     buf_put(&text, w->batch.ptr, w->batch.len);
-    put_text(&text, "]}");
+    buf_put_str(&text, "]}");
     post(w, buf_bytes(&text), is_last ? w->event_ts : 0);
     w->is_begun = !is_last;
     ASSERT(w->feed->batched_bytes >= w->batch.len); /* WA3 */
@@ -114,7 +110,7 @@ void watcher_fail(struct watcher *w, const struct err *why)
     }
     buf_printf(&text, "{\"error\":{\"sqlstate\":\"%s\",\"message\":", why->sqlstate);
     json_put_string(&text, bytes_str(why->msg));
-    put_text(&text, "}}");
+    buf_put_str(&text, "}}");
     pthread_mutex_lock(&h->mu);
     w->failed = true;
     if (!w->removed)
@@ -154,7 +150,7 @@ static void put_member(struct buf *text, const char *before, const struct datum 
 {
     struct bytes value = jsonb->null ? bytes_str("null") : jsonb->s;
 
-    put_text(text, before);
+    buf_put_str(text, before);
     buf_put(text, value.ptr, value.len);
 }
 
@@ -170,9 +166,9 @@ static enum status encode_change(void *arg)
     enum status st;
 
     TRY(stream_event_json(e, &x->hub->env, mem, &json, &x->err));
-    put_text(&text, "{\"op\":\"");
-    put_text(&text, stream_op_name(e->op));
-    put_text(&text, "\",\"table_name\":");
+    buf_put_str(&text, "{\"op\":\"");
+    buf_put_str(&text, stream_op_name(e->op));
+    buf_put_str(&text, "\",\"table_name\":");
     json_put_string(&text, bytes_str(table));
     put_member(&text, ",\"key\":", &json.key);
     put_member(&text, ",\"old\":", &json.old);

@@ -1,5 +1,6 @@
 #include "sql/recovery/restore/check.h"
 
+#include "base/text.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
@@ -237,11 +238,6 @@ static enum status check_name(const struct restore_check *c, size_t i, struct er
                   name.name);
     return err_hint(err, "Restore the table AS another name, or overwrite its rows with WITH "
                          "(replace).");
-}
-
-static bool same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
 static bool same_policies(const struct catalog *a, const struct table *of_a,

@@ -1,6 +1,7 @@
 /* Statistics as rows: one for a table, one for each of its columns. */
 #include "sql/services/stats/stats.h"
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/catalog/row.h"
 #include "sql/expr/expr_wire.h"
@@ -233,15 +234,7 @@ static enum status load_column(void *arg, struct bytes key, struct bytes value, 
     struct table_stats *s = l->out;
     struct rd id = rd_of(key);
 
-    if (s->n_columns == l->cap) {
-        size_t cap = l->cap == 0 ? 8 : 2 * l->cap;
-        struct column_stats *grown = arena_alloc(l->mem, cap * sizeof *grown);
-
-        if (s->n_columns > 0)
-            memcpy(grown, s->columns, s->n_columns * sizeof *grown);
-        s->columns = grown;
-        l->cap = cap;
-    }
+    ARENA_RESERVE(l->mem, s->columns, s->n_columns, l->cap, 8);
     s->columns[s->n_columns] = (struct column_stats){.column = (uint32_t)key_get_int(&id, KEY_ASC)};
     if (id.bad)
         return damaged(err);

@@ -1,0 +1,34 @@
+/*
+ * arena_array.h - arrays that grow by doubling in an arena. array.h has those on the heap.
+ *
+ * Both macros make room for items[n]. Growth moves the items and leaves the old copy in the arena.
+ * The macros evaluate their arguments more than once.
+ */
+#ifndef MRD_BASE_ARENA_ARRAY_H
+#define MRD_BASE_ARENA_ARRAY_H
+
+#include <string.h>
+
+#include "base/arena.h"
+
+/* For an array with a capacity, which grows from 0 to `first`. */
+#define ARENA_RESERVE(mem, items, n, cap, first)                                           \
+    ((n) != (cap) ? (void)0                                                                \
+                  : (void)((items) = arena_doubled(mem, items, n, first, sizeof *(items)), \
+                           (cap) = (n) == 0 ? (first) : 2 * (n)))
+
+/* For an array without one. It counts as full whenever n is 0 or a power of two, so it must have
+ * been built by this macro alone. */
+#define ARENA_EXTEND(mem, items, n) \
+    (((n) & ((n)-1)) != 0 ? (void)0 \
+                          : (void)((items) = arena_doubled(mem, items, n, 1, sizeof *(items))))
+
+static inline void *arena_doubled(struct arena *mem, const void *items, size_t n, size_t first,
+                                  size_t item_size)
+{
+    void *grown = arena_alloc(mem, (n == 0 ? first : 2 * n) * item_size);
+
+    return n == 0 ? grown : memcpy(grown, items, n * item_size);
+}
+
+#endif
