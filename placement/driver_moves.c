@@ -1,7 +1,7 @@
 /* Steps of a plan, carried out bit by bit by asking the leaders of their tablets. */
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "placement/driver_int.h"
-#include "placement/mutant.h"
 
 enum { PATIENCE_MS = 20 };
 
@@ -66,8 +66,8 @@ enum status driver_push(struct driver *d, struct far_groups *io_far, const struc
     struct members_wait wait = {.deadline_mono_ns = mono_now() + PATIENCE_MS * (int64_t)NS_PER_MS,
                                 .cancel = &d->stop,
                                 .guard = guard,
-                                .mark = PLACE_MUTATED(begun_without_mark) ? MEMBERS_UNMARKED
-                                                                          : MEMBERS_BY_DRIVER};
+                                .mark = MUTATED(begun_without_mark) ? MEMBERS_UNMARKED
+                                                                    : MEMBERS_BY_DRIVER};
     struct group *own = store_group(d->o.store, m->group);
 
     if (own != NULL && group_is_over(own))

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "base/rpc_types.h"
 #include "storage/clock_limit.h"
 #include "storage/cluster/clocks.h"
@@ -393,7 +394,7 @@ enum status store_open(const struct store_options *opts, struct store **out, str
     TRY(check_refused(s, err));
     TRY(identity_open(s->engine, &s->identity, &s->identities, err));
     TRY(name_cluster(s, opts, err));
-    if (MUTATED(opts, incarnation_reused))
+    if (MUTATED(incarnation_reused))
         s->identity.incarnation = 1;
     if (opts->addr != NULL) {
         (void)snprintf(s->addr, sizeof s->addr, "%s", opts->addr); /* rpc checks it */

@@ -17,7 +17,6 @@
 #include "base/rpc.h"
 #include "storage/engine/engine.h"
 #include "storage/group/group.h"
-#include "storage/mutant.h"
 #include "timesvc/tt.h"
 #include "timesvc/tt_suspect.h"
 
@@ -70,8 +69,7 @@ struct store_options {
     /* The last run stopped cleanly and had no peers, so no lease of it is left to wait for. It is
      * ignored if the store knows another node. */
     bool stopped_alone;
-    bool campaign_at_start; /* without an election timeout: for a node that has no peers */
-    MUTANT_FIELD
+    bool campaign_at_start;        /* without an election timeout: for a node that has no peers */
     const struct store_hand *hand; /* the simulator: no threads, see store_step.h; NULL */
     struct tt *tt;                 /* borrowed, as all below */
     struct logger *log;

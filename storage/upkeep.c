@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/group/group_erase.h"
 #include "storage/group/group_int.h"
 #include "storage/mvcc/mvcc_changes.h"
@@ -388,7 +389,7 @@ static void drop_head(struct upkeep *u, struct group *g)
     pthread_mutex_unlock(&u->checkpoint_mu);
     if (upto < least(unwanted_bound(u, g), tablet_applied(g->tablet)))
         want_checkpoint(u);
-    if (MUTATED(&u->store->o, truncate_before_checkpoint))
+    if (MUTATED(truncate_before_checkpoint))
         upto = tablet_applied(g->tablet);
     hold = atomic_load(&g->snapshot_hold);
     if (hold != 0) /* whoever is installing needs what follows */
@@ -581,13 +582,11 @@ static bool begin_pass(struct upkeep *u, struct group *g)
 
     if (tablet_is_witness(t) || !look_at_keeps(u))
         return false;
-    if (MUTATED(&u->store->o, horizon_passes_intents))
-        unmoved = TSTAMP_MAX;
     look_at_writes(c, t);
     look_at_border(c, tablet_range(t)->end);
     limit = protection_limit(u); /* after look_at_keeps: it must be at least as recent */
     next = keeps_raise(&u->keeps, c->pass, now < u->keeps_ts ? now : u->keeps_ts,
-                       limit < unmoved ? limit : unmoved - 1);
+                       limit < unmoved || MUTATED(horizon_passes_intents) ? limit : unmoved - 1);
     publish_gc_due(u, g, next);
     if (!horizons_eq(c->pass, next) && has_work(u, g, next)) {
         st = start_pass(u, g, next, &err);

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/cpu_load.h"
+#include "base/mutant.h"
 #include "base/neighbours.h"
 #include "base/rpc_batch.h"
 #include "storage/cluster/clocks.h"
@@ -56,7 +57,6 @@ struct worker *worker_new(struct store *s, const node_id *peers, size_t n_peers,
         others[opts.n_peers++] = peers[i];
         w->peers[w->n_peers++].node = peers[i];
     }
-    MUTANT_COPY(&opts, &s->o);
     w->support = support_new(&opts, now, mono);
     support_want(w->support, false);
     w->support_wake_mono = mono;
@@ -263,7 +263,7 @@ static bool wake_resting(struct worker *w, bool all)
     for (size_t i = 0; i < w->n_peers; i++)
         turned |= support_turned(w, &w->peers[i], now);
     watch_lapse(w, now, mono);
-    if (MUTATED(&w->store->o, rest_through_lapse))
+    if (MUTATED(rest_through_lapse))
         return turned;
     if (turned && shard_set_count_quiescent(&w->shards) > 0)
         for (struct group *g = NULL; (g = registry_next(w->store->groups, g)) != NULL;)

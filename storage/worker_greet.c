@@ -18,6 +18,7 @@
  */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/group/group_int.h"
 #include "storage/store_int.h"
 #include "storage/worker_int.h"
@@ -202,7 +203,7 @@ static enum greet meet(struct worker *w, const struct arrival *a, uint64_t tag, 
     if (!get_logs(w, a->from, item, &forgot) || starts.n == 0 || starts.start[0] != start)
         return GREET_MALFORMED;
     verdict = identity_judge(k, a->from, &starts);
-    if (MUTATED(&w->store->o, copy_is_heard)) {
+    if (MUTATED(copy_is_heard)) {
         forgot = false;
     } else if (verdict == LINEAGE_FORKED) {
         refuse_fork(w, a->from, tag, start, "it has no record of its last start"); /* K9 */

@@ -5,6 +5,7 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "txn/admin/lock_memory.h"
 #include "txn/admin/space_admission.h"
 #include "txn/admin/version.h"
@@ -422,7 +423,6 @@ static void make_leader(void *arg, struct group *g)
     struct group_upcalls up;
     struct leader *l;
 
-    TXN_MUTANT_COPY(&lo, &s->o);
     l = leader_new(&lo);
     leader_upcalls(l, &up);
     group_set_upcalls(g, &up);
@@ -505,7 +505,6 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     pthread_cond_init(&s->wake, &monotonic);
     pthread_condattr_destroy(&monotonic);
     gate_init(&s->gate);
-    TXN_MUTANT_COPY(&s->gate, opts);
     make_metrics(s);
     lock_budget_init(&s->lock_budget, opts->metrics);
     s->caches = cache_relay_new(opts->metrics);
@@ -646,7 +645,7 @@ struct group *space_applied_at(struct txn_space *s, struct bytes start, struct b
     if (g == NULL)
         return NULL;
     safe = tablet_safe_ts(group_tablet(g));
-    if (TXN_MUTATED(&s->o, follower_reads_ahead))
+    if (MUTATED(follower_reads_ahead))
         safe += 100 * (tstamp)NS_PER_MS;
     if (safe < t || !group_keeps(g, t, start, end))
         return NULL;
@@ -677,7 +676,7 @@ struct leader *space_leads(struct txn_space *s, struct bytes key)
 bool space_may_take(const struct txn_space *s, const struct leader *l, const struct request *rq)
 {
     return rq->kind != REQUEST_COMMIT || !rq->commit.versioned || l == s->system ||
-           TXN_MUTATED(&s->o, version_not_looked_at);
+           MUTATED(version_not_looked_at);
 }
 
 /* Whatever it reads is here, whoever leads. */

@@ -29,7 +29,6 @@
 #include "txn/core/load.h"
 #include "txn/core/scope.h"
 #include "txn/core/wants.h"
-#include "txn/mutant.h"
 
 enum { TXN_SCHEMA_LEASE_MS = 8000 };
 
@@ -103,7 +102,6 @@ struct txn_space_options {
     size_t writes_memory;
     /* The simulator: no threads and no rpc, see txn_step.h; NULL. */
     const struct txn_hand *hand;
-    TXN_MUTANT_FIELD
 };
 
 /* Registers its rpc types and its group upcalls: before store_start. */

@@ -1,6 +1,6 @@
 #include "placement/core/absence.h"
 
-#include "placement/mutant.h"
+#include "base/mutant.h"
 
 static int64_t since(struct absences *a, node_id node, bool away, int64_t now)
 {
@@ -30,7 +30,7 @@ void absences_judge(struct absences *a, int64_t now_mono, int64_t lost_after_ns,
         bool gone = n->state != NODE_UP;
 
         if (now_mono - since(a, n->node, gone, now_mono) < lost_after_ns && gone &&
-            n->state != NODE_REFUSED && !PLACE_MUTATED(lost_at_once))
+            n->state != NODE_REFUSED && !MUTATED(lost_at_once))
             n->state = NODE_AWAY;
     }
 }

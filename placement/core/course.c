@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "placement/mutant.h"
+#include "base/mutant.h"
 
 enum { PUSH_MS = 500 /* a round takes no longer, or not much */ };
 
@@ -133,7 +133,7 @@ void course_looked(struct course *c, const struct view *v)
     ASSERT(c->next == COURSE_LOOK);
     c->next = COURSE_REST;
     c->moves.stale |=
-        (view_hash(v) != c->hash || has_lost(v, &c->moves)) && !PLACE_MUTATED(old_plan_goes_on);
+        (view_hash(v) != c->hash || has_lost(v, &c->moves)) && !MUTATED(old_plan_goes_on);
     c->moves.stale |= c->drains == 0 && c->settled && v->t.unsettled; /* people go first */
 }
 
@@ -154,7 +154,7 @@ static void end_drain(struct course *c, int64_t now, const struct view *v)
                        (unsigned long long)stays->group);
     } else {
         c->leave = v->t.nodes[at].state == NODE_DRAINING ? COURSE_STOP_NODE : COURSE_REMOVE_NODE;
-        c->next = PLACE_MUTATED(node_ends_unconfirmed) ? c->leave : COURSE_CONFIRM;
+        c->next = MUTATED(node_ends_unconfirmed) ? c->leave : COURSE_CONFIRM;
     }
 }
 

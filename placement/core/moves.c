@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/reason.h"
-#include "placement/mutant.h"
 
 /* Making */
 
@@ -32,7 +32,7 @@ static void make(const struct view *v, const struct plan_step *s, struct move *o
 /* What was begun, and the plan does not want: it goes first, as long as the tablet is this job's. */
 static void make_drops(const struct view *v, struct moves *out)
 {
-    for (size_t i = 0; i < v->n_begun && !PLACE_MUTATED(begun_in_vain_stays); i++) {
+    for (size_t i = 0; i < v->n_begun && !MUTATED(begun_in_vain_stays); i++) {
         const struct plan_tablet *tb = &v->tablets[v->begun[i].tablet];
         node_id node = number(v, v->begun[i].node);
 
@@ -72,7 +72,7 @@ bool moves_over(const struct moves *m)
 /* An earlier one of the same tablet is under way. */
 static bool has_to_wait(const struct moves *m, size_t i)
 {
-    for (size_t k = m->first; k < i && !PLACE_MUTATED(steps_out_of_order); k++)
+    for (size_t k = m->first; k < i && !MUTATED(steps_out_of_order); k++)
         if (!m->all[k].done && m->all[k].group == m->all[i].group)
             return true;
     return false;

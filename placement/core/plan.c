@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "placement/core/hotspots.h"
 #include "placement/core/places.h"
-#include "placement/mutant.h"
 
 enum {
     SHARE = 10, /* a difference of one in so many is no reason to move anything */
@@ -219,7 +219,7 @@ static void change(struct planner *pl, size_t tablet, const struct layout *to,
 static bool is_safe(const struct planner *pl, const struct policy *p, const struct layout *now,
                     const struct layout *to, const struct layout *end)
 {
-    for (int d = DOMAIN_NODE; d <= DOMAIN_REGION && !PLACE_MUTATED(step_that_survives_less); d++) {
+    for (int d = DOMAIN_NODE; d <= DOMAIN_REGION && !MUTATED(step_that_survives_less); d++) {
         struct failure f;
         size_t then = survive_most(&pl->undrained, p, to, (enum failure_domain)d, &f);
 
@@ -318,7 +318,7 @@ static bool keeps_more(const struct planner *pl, const struct policy *p, const s
                        const struct layout *end)
 {
     return is_allowed(pl, p, now) && keeps_promise(pl, p, now) && !keeps_promise(pl, p, end) &&
-           !PLACE_MUTATED(regions_before_promise);
+           !MUTATED(regions_before_promise);
 }
 
 static bool has_away(const struct planner *pl, const struct layout *l)
@@ -348,8 +348,7 @@ static void aim(struct planner *pl, size_t tablet)
         pl->plan->n_stuck += !tb->by_default;
         return;
     } else {
-        waits = has_away(pl, tb->by_default ? &tb->is.now : &end) &&
-                !PLACE_MUTATED(away_counts_as_there);
+        waits = has_away(pl, tb->by_default ? &tb->is.now : &end) && !MUTATED(away_counts_as_there);
     }
     if (layout_same(&tb->is.now, &end))
         return;
@@ -713,7 +712,7 @@ void plan_make(const struct topology *t, struct plan_tablet *tablets, size_t n, 
         count_leader(&pl, &tablets[i], 1);
     }
     drain_leaders(&pl);
-    balances = sees_all(&pl) || PLACE_MUTATED(balance_in_the_dark);
+    balances = sees_all(&pl) || MUTATED(balance_in_the_dark);
     for (size_t i = 0; i < n; i++)
         aim(&pl, i);
     if (balances && !t->unmeasured)

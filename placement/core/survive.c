@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "placement/mutant.h"
+#include "base/mutant.h"
 
 /* Where replicas go */
 
@@ -76,9 +76,9 @@ static struct cost cost_of(const struct chooser *c, size_t node, enum replica_ki
     const struct topology_node *n = &c->t->nodes[node];
     const struct replica *has = c->is == NULL ? NULL : layout_find(&c->is->now, node);
     struct cost cost = {.away = !node_state_counts(n->state),
-                        .change = PLACE_MUTATED(places_forgotten) ? 0
-                                  : has == NULL                   ? 2
-                                                                  : has->kind != kind,
+                        .change = MUTATED(places_forgotten) ? 0
+                                  : has == NULL             ? 2
+                                                            : has->kind != kind,
                         .used = c->used != NULL ? c->used[node] : n->replicas};
 
     cost.full = has == NULL && !node_has_room(n, c->used != NULL ? c->used[node] : n->bytes, 1);
@@ -120,11 +120,11 @@ static enum use use_of(const struct chooser *c, size_t node)
     }
     if (layout_find(&c->l, node) != NULL ||
         (has == NULL && c->t->nodes[node].state != NODE_UP &&
-         !(PLACE_MUTATED(drained_node_gets_replicas) && c->t->nodes[node].state == NODE_DRAINING)))
+         !(MUTATED(drained_node_gets_replicas) && c->t->nodes[node].state == NODE_DRAINING)))
         return USE_NONE;
-    return had == NULL || PLACE_MUTATED(witness_gets_rows) ? USE_ANY
-           : had->kind == REPLICA_WITNESS                  ? USE_WITNESS
-                                                           : USE_ROWS;
+    return had == NULL || MUTATED(witness_gets_rows) ? USE_ANY
+           : had->kind == REPLICA_WITNESS            ? USE_WITNESS
+                                                     : USE_ROWS;
 }
 
 static enum use use_for(enum replica_kind kind)

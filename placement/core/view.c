@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "placement/mutant.h"
+#include "base/mutant.h"
 
 void view_init(struct view *v)
 {
@@ -63,7 +63,7 @@ static void add_replica(struct view *v, const struct topology_replica *r)
     if (tb == NULL || node == v->t.n)
         return;
     /* While people are at work, what they have begun counts as a read replica that they want. */
-    if (r->comes && !(r->asked && v->t.unsettled) && !PLACE_MUTATED(begun_counts_as_placed)) {
+    if (r->comes && !(r->asked && v->t.unsettled) && !MUTATED(begun_counts_as_placed)) {
         v->begun[v->n_begun++] = (struct beginning){(size_t)(tb - v->tablets), (uint32_t)node};
         return;
     }
@@ -226,7 +226,7 @@ static int by_range(const void *key, const void *range)
 
 static bool is_pinned(const struct view *v, struct bytes key)
 {
-    return v->n_pinned > 0 && !PLACE_MUTATED(pins_forgotten) &&
+    return v->n_pinned > 0 && !MUTATED(pins_forgotten) &&
            bsearch(&key, v->pinned, v->n_pinned, sizeof *v->pinned, by_range) != NULL;
 }
 
@@ -263,7 +263,7 @@ static void place(struct view *v, struct shapes *w, node_id drains, size_t i,
     tb->policy = wanted_at(v->wanted, v->n_wanted, v->t.tablets[i].start);
     tb->stays = drains != 0; /* once it has left that node it is another job's */
     tb->by_default = drains == 0 && tb->policy == NULL;
-    if ((drained_from(v, tb) == drains || PLACE_MUTATED(drained_by_two)) &&
+    if ((drained_from(v, tb) == drains || MUTATED(drained_by_two)) &&
         (!tb->by_default || is_placed_by_default(v, i, tb))) {
         if (tb->policy == NULL || lacks_cut(v, i) || would_leak(v, &v->t.tablets[i])) /* L10, L13 */
             tb->policy = shape_of(v, w, tb);

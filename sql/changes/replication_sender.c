@@ -4,12 +4,12 @@
  */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/changes/copy_both.h"
 #include "sql/changes/replication/pgoutput.h"
 #include "sql/changes/replication/ticks.h"
 #include "sql/changes/session_replication.h"
 #include "sql/limits.h"
-#include "sql/mutant.h"
 #include "sql/types/type_ops.h"
 #include "txn/admin/shown.h"
 
@@ -53,7 +53,7 @@ static void put_time(struct sender *x)
 static void write_keepalive(struct sender *x)
 {
     bool wants_reply = x->timeout_ns > 0 && mono_now() - x->heard_mono > x->timeout_ns / 2;
-    tstamp sent = SQL_MUTATED(keepalive_carries_clock) ? clock_of(x) : decoder_position(x->decoder);
+    tstamp sent = MUTATED(keepalive_carries_clock) ? clock_of(x) : decoder_position(x->decoder);
 
     buf_reset(&x->head);
     buf_put_u8(&x->head, 'k');
@@ -70,7 +70,7 @@ static size_t write_message(struct sender *x, const struct decoded_message *m)
     buf_reset(&x->head);
     buf_put_u8(&x->head, 'w');
     put_be(&x->head, (uint64_t)m->lsn, 8);
-    put_be(&x->head, (uint64_t)(SQL_MUTATED(data_carries_clock) ? clock_of(x) : m->lsn), 8);
+    put_be(&x->head, (uint64_t)(MUTATED(data_carries_clock) ? clock_of(x) : m->lsn), 8);
     put_time(x);
     if (m->ends_transaction)
         x->to_confirm = m->lsn;
@@ -119,8 +119,8 @@ static void note_progress(struct sender *x)
     struct slot_row *row = &x->slot->row;
 
     row->sent = decoder_position(x->decoder);
-    ASSERT(x->to_confirm <= row->sent);                                         /* LR3 */
-    if (row->confirmed >= x->to_confirm || SQL_MUTATED(slot_skips_unconfirmed)) /* LR7 */
+    ASSERT(x->to_confirm <= row->sent);                                     /* LR3 */
+    if (row->confirmed >= x->to_confirm || MUTATED(slot_skips_unconfirmed)) /* LR7 */
         row->quiet = row->sent;
 }
 
@@ -234,7 +234,7 @@ static enum status stream(struct sender *x, struct err *err)
     enum status st;
 
     x->client->begin(x->client_arg);
-    if (SQL_MUTATED(keepalive_late))
+    if (MUTATED(keepalive_late))
         TRY(flush(x, err));
     write_keepalive(x); /* LR3: in the same write */
     TRY(flush(x, err));

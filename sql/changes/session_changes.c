@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
@@ -10,7 +11,6 @@
 #include "sql/changes/stream/stream_privileges.h"
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/watch_hub.h"
-#include "sql/mutant.h"
 #include "sql/session/session_int.h"
 #include "sql/types/cast.h"
 #include "sql/types/interval.h"
@@ -305,7 +305,7 @@ static enum status reopen_stream(struct poll *p, struct err *err)
     TRY(stream_open(&o, &fresh, err));
     stream_close(p->stream);
     p->stream = fresh;
-    for (uint64_t i = 0; i < p->n_at_last_ts && !SQL_MUTATED(retry_repeats_rows); i++)
+    for (uint64_t i = 0; i < p->n_at_last_ts && !MUTATED(retry_repeats_rows); i++)
         TRY(stream_next(p->stream, p->last_ts, &returned, err));
 out:
     ASSERT(st != ST_NOTFOUND);

@@ -2,11 +2,11 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/changes/session_watch.h"
 #include "sql/changes/watch/notify_log.h"
 #include "sql/changes/watch/subscriber.h"
-#include "sql/mutant.h"
 #include "sql/session/session_mode.h"
 #include "txn/changes/change_waiter.h"
 #include "txn/core/keytree.h"
@@ -63,7 +63,7 @@ void session_notify_go_back(struct session *s, size_t mark)
 {
     struct notify_actions *q = s->notifies;
 
-    if (mark > 0 && SQL_MUTATED(notify_survives_rollback))
+    if (mark > 0 && MUTATED(notify_survives_rollback))
         return;
     while (q != NULL && q->n > mark) {
         struct action *a = q->items[--q->n];

@@ -4,10 +4,10 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/roles.h"
 #include "sql/changes/replication/ticks.h"
-#include "sql/mutant.h"
 #include "txn/changes/change_waiter.h"
 
 enum { RELEASE_WAIT_S = 1, HANDOVER_WAIT_S = 2, HANDOVER_POLL_MS = 5 };
@@ -118,7 +118,7 @@ static enum status try_lock(struct session *s, const char *name, bool wait, stru
     s->slots = h;
     s->batch.kept = true; /* the statement must not be run again */
     st = advisory_hold(s->db->advisory, &lock, &h->holder, false, &how, &got, err);
-    *out = st == ST_OK && (got || SQL_MUTATED(slot_shared)) ? h : NULL;
+    *out = st == ST_OK && (got || MUTATED(slot_shared)) ? h : NULL;
     if (*out == NULL)
         unlock(s, h);
     return st;
@@ -335,7 +335,7 @@ static enum status write_new(struct session *s, struct held_slot *h, bool tempor
     enum status st;
 
     TRY(session_current_lsn(s, &lsn, err));
-    lsn += SQL_MUTATED(slot_starts_early) ? -1024 * TICK_NS : TICK_NS;
+    lsn += MUTATED(slot_starts_early) ? -1024 * TICK_NS : TICK_NS;
     h->row = (struct slot_row){.name = h->row.name,
                                .publications.database = s->database,
                                .temporary = temporary,

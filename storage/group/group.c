@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/group/group_erase.h"
 #include "storage/group/group_int.h"
 #include "storage/shard.h"
@@ -59,7 +60,6 @@ static struct paxos *make_paxos(struct group *g, const node_id *voters, size_t n
         .chosen = chosen,
     };
 
-    MUTANT_COPY(&opts, o);
     if (o->hand != NULL) {
         opts.seed += o->hand->seed;
         opts.run = o->hand->seed % BALLOT_RUNS;
@@ -146,9 +146,6 @@ enum status group_open(struct store *s, struct worker *w, group_id number,
     tablet_set_host(g->tablet, &host);
     if (first->range != NULL)
         tablet_begin_with(g->tablet, first->range);
-#ifdef MRD_MUTANTS
-    tablet_mutate(g->tablet, s->o.mutant);
-#endif
     TRY(plog_load(s->engine, number, &log, err));
     g->view.apply =
         log.first - 1; /* what is dropped was applied, by whatever the tablet was then */
@@ -428,7 +425,7 @@ void group_lead_if_ready(struct group *g)
     tstamp floor = tablet_applied_ts(g->tablet);
 
     if (g->won_term == 0 || g->stage != GROUP_SERVING ||
-        (tablet_applied(g->tablet) < g->won_slot && !MUTATED(&g->store->o, serve_before_recovered)))
+        (tablet_applied(g->tablet) < g->won_slot && !MUTATED(serve_before_recovered)))
         return;
     ASSERT(g->up_term == 0 && g->flight.head == NULL);
     g->up_term = g->won_term;
@@ -475,7 +472,7 @@ static void fail_all(struct group *g)
 
     group_shut_term(g);
     while ((c = command_pop(&g->flight)) != NULL)
-        c->done(c, MUTATED(&g->store->o, lost_means_never) ? ST_RETRY : ST_UNKNOWN);
+        c->done(c, MUTATED(lost_means_never) ? ST_RETRY : ST_UNKNOWN);
     g->done_wake_mono = 0;
     g->wait_slot = 0;
 }

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/store_int.h"
 
 enum { APPLY_RETRY_NS = 100 * NS_PER_MS, MOVE_WAIT_NS = 10 * NS_PER_MS };
@@ -160,7 +161,7 @@ void group_watch_frozen(struct group *g)
 static bool waits_for_intents(struct group *g, const struct bytes *payloads, size_t n)
 {
     if (n == 0 || !record_wants_rest(payloads[0]) || !tablet_has_intents(g->tablet) ||
-        MUTATED(&g->store->o, split_beside_intents))
+        MUTATED(split_beside_intents))
         return false;
     atomic_store(&g->awaits_move, true);
     upkeep_call(g->store->upkeep);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/snapshot/snapshot.h"
 #include "storage/snapshot/snapshot_shell.h"
 #include "storage/store_int.h"
@@ -115,8 +116,7 @@ static void offer(struct group *g, node_id to)
     }
     if (slot == 0 || config == NULL || !snapshots_claim(sh, to, g->number))
         return;
-    encode_config(&bytes, config_slot,
-                  MUTATED(&g->store->o, snapshot_without_config) ? &no_config : config);
+    encode_config(&bytes, config_slot, MUTATED(snapshot_without_config) ? &no_config : config);
     reader = m->witness
                  ? snapshot_take_for_witness(g->tablet, slot, paxos_ballot_of(g->paxos, slot),
                                              buf_bytes(&bytes))

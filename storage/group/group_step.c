@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/shard.h"
 #include "storage/store_int.h"
 
@@ -41,7 +42,7 @@ static void take_write(struct group *g, const struct paxos_out *out)
 
     if (out->write_seq == 0)
         return;
-    if (out->hard != NULL && MUTATED(&g->store->o, promise_not_written))
+    if (out->hard != NULL && MUTATED(promise_not_written))
         plog_add_mark(&batch->rows, 0);
     else if (out->hard != NULL)
         plog_add_hard(&batch->rows, g->number, out->hard);
@@ -79,7 +80,7 @@ static void take_view(struct group *g, const struct paxos_out *out, int64_t mono
     struct group_view *v = &g->view;
 
     ASSERT((out->apply >= v->apply && out->apply <= out->chosen) ||
-           MUTATED(&g->store->o, apply_beyond_chosen)); /* M3 */
+           MUTATED(apply_beyond_chosen)); /* M3 */
     g->shard->roster.n_wanting += (out->role != PAXOS_FOLLOWER) - (v->role != PAXOS_FOLLOWER);
     *v = (struct group_view){
         .role = out->role,
@@ -156,7 +157,7 @@ void group_step(struct group *g, struct paxos_in *in)
     for (size_t i = 0; i < out.n_send; i++) {
         if (out.role != PAXOS_FOLLOWER)
             worker_needs(g->worker, out.send[i].msg.to);
-        if (out.send[i].after_write > g->durable_seen && !MUTATED(&g->store->o, sent_before_write))
+        if (out.send[i].after_write > g->durable_seen && !MUTATED(sent_before_write))
             hold(g, &out.send[i]);
         else
             worker_send(g->worker, &out.send[i].msg);

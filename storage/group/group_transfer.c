@@ -8,6 +8,7 @@
  */
 #include "storage/group/group_int.h"
 
+#include "base/mutant.h"
 #include "storage/store_int.h"
 
 /* Between two hand-overs for what is wrong with this node: where all disks are full each would hand on to the next, for ever. */
@@ -106,7 +107,7 @@ static void transfer(struct group *g)
                          : 0; /* whoever likes */
     if (g->up.promised != NULL)
         in.transfer.used = g->up.promised(g->up.arg, g->handed_term);
-    if (MUTATED(&g->store->o, hand_over_forgets_reads))
+    if (MUTATED(hand_over_forgets_reads))
         in.transfer.used = tablet_applied_ts(g->tablet);
     group_step(g, &in);
     group_settle_role(g);

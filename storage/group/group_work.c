@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/pacer.h"
 #include "storage/shard.h"
 #include "storage/store_int.h"
@@ -194,11 +195,11 @@ static void acknowledge(struct group *g)
     struct command *c, *first = g->flight.head;
 
     g->done_wake_mono = 0;
-    while ((c = g->flight.head) != NULL &&
-           (c->slot <= v->chosen || MUTATED(&g->store->o, done_before_chosen)) && v->agreed != 0) {
+    while ((c = g->flight.head) != NULL && (c->slot <= v->chosen || MUTATED(done_before_chosen)) &&
+           v->agreed != 0) {
         int64_t left = c->ts - agreed;
 
-        if (left >= 0 && !MUTATED(&g->store->o, done_before_agreed)) {
+        if (left >= 0 && !MUTATED(done_before_agreed)) {
             if (g->wait_slot != c->slot) {
                 g->wait_slot = c->slot;
                 g->wait_mono = mono;
@@ -250,7 +251,7 @@ static slot_no may_drop(const struct group *g, slot_no wanted)
         limit = g->view.kept_all;
     else if (paxos_witness_votes(g->paxos))
         limit = g->view.everywhere;
-    return wanted < limit || MUTATED(&g->store->o, log_cut_before_absent) ? wanted : limit;
+    return wanted < limit || MUTATED(log_cut_before_absent) ? wanted : limit;
 }
 
 /* Paxos forgets first, and writes where the log begins now; once that is durable upkeep drops the rows. */

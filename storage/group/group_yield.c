@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/store_int.h"
 
 enum {
@@ -116,7 +117,7 @@ struct bytes group_last_words(struct group *g)
     slot_no slot = paxos_lead_first(g->paxos) - 1;
     struct bytes words = words_in(g, slot);
 
-    while (MUTATED(&g->store->o, last_words_of_long_ago) && words.len == 0 && slot > g->view.first)
+    while (MUTATED(last_words_of_long_ago) && words.len == 0 && slot > g->view.first)
         words = words_in(g, --slot);
     return words;
 }

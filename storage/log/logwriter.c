@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/log/plog.h"
 #include "storage/store_int.h"
 
@@ -145,7 +146,7 @@ bool logwriter_take(struct logwriter *lw)
         swap(&lw->waiting, &lw->writing);
     pthread_mutex_unlock(&lw->mu);
     ASSERT(lw->writing.rows.len > 0 || lw->writing.n_marks == 0);
-    if (MUTATED(&lw->store->o, durable_before_write))
+    if (MUTATED(durable_before_write))
         publish(&lw->writing);
     return lw->writing.rows.len > 0;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 enum {
@@ -27,7 +28,7 @@ struct paxos *paxos_new(const struct paxos_options *opts, const struct paxos_sta
     plog_init(&p->log, start);
     ASSERT(start->chosen + 1 >= p->log.first && start->chosen <= p->log.last); /* P2 */
     px_config_init(p, opts, start);
-    if (MUTATED(opts, forget_promise_over_restart)) {
+    if (MUTATED(forget_promise_over_restart)) {
         p->hard.promised = plog_ballot(&p->log, p->log.last);
         p->hard.released = (struct ballot){0, 0};
     }
@@ -160,7 +161,7 @@ void px_note_round(struct paxos *p, struct ballot b)
 
 uint64_t px_after(const struct paxos *p, slot_no slot)
 {
-    if (MUTATED(&p->o, ack_before_sync))
+    if (MUTATED(ack_before_sync))
         return 0;
     if (slot > p->durable)
         return p->write_seq; /* writes are in order: the last one covers all before it */
@@ -473,9 +474,8 @@ static void finish_step(struct paxos *p, struct paxos_out *out)
     finish_write(p, out);
     list_snapshots(p, out);
     out->chosen = p->chosen;
-    out->apply =
-        p->chosen < p->durable || MUTATED(&p->o, apply_before_durable) ? p->chosen : p->durable;
-    if (MUTATED(&p->o, apply_beyond_chosen))
+    out->apply = p->chosen < p->durable || MUTATED(apply_before_durable) ? p->chosen : p->durable;
+    if (MUTATED(apply_beyond_chosen))
         out->apply = p->durable;
     out->apply = least(out->apply, px_config_apply_limit(p));
     out->first = p->log.first;

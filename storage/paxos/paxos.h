@@ -28,7 +28,6 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "storage/engine/reserve.h"
-#include "storage/mutant.h"
 #include "storage/paxos/config.h"
 #include "storage/paxos/support.h"
 #include "timesvc/tt.h"
@@ -185,7 +184,6 @@ struct paxos_options {
     struct arena *mem;
     void (*trace)(void *arg, const char *line); /* NULL: none */
     void *trace_arg;
-    MUTANT_FIELD
 };
 
 /* What the log and the last run left. */

@@ -5,6 +5,7 @@
  * that does not answer gets heartbeats only, until it does.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 enum {
@@ -349,7 +350,7 @@ static slot_no quorum_match(const struct paxos *p)
 
     for (size_t i = 0; i < p->n_peers; i++)
         match[i] = (int64_t)p->peers[i].match;
-    return (slot_no)px_quorum(p, match, MUTATED(&p->o, choose_with_minority));
+    return (slot_no)px_quorum(p, match, MUTATED(choose_with_minority));
 }
 
 static void count_data(const struct peer *peer, slot_no *all, slot_no *kept)
@@ -377,7 +378,7 @@ static void count_everywhere(struct paxos *p)
     for (size_t i = p->n_configs - 1; i > 0 && p->configs[i].slot > p->chosen; i--) {
         const struct paxos_config *before = &p->configs[i - 1].config;
 
-        if (MUTATED(&p->o, removed_before_chosen))
+        if (MUTATED(removed_before_chosen))
             break;
         for (size_t k = 0; k < before->n; k++)
             if (!before->members[k].witness && paxos_config_votes(before, before->members[k].node))
@@ -394,10 +395,10 @@ static void count_chosen(struct paxos *p)
     slot_no slot;
 
     p->self->kept = p->checkpointed;
-    p->self->match = MUTATED(&p->o, ack_before_sync) ? p->log.last : p->durable;
+    p->self->match = MUTATED(ack_before_sync) ? p->log.last : p->durable;
     slot = quorum_match(p);
     /* P7: an older entry counts only once one of the own ballot behind it does. */
-    if (slot > p->chosen && (slot >= p->own_first || MUTATED(&p->o, older_entry_counts))) {
+    if (slot > p->chosen && (slot >= p->own_first || MUTATED(older_entry_counts))) {
         ASSERT(same_ballot(plog_ballot(&p->log, slot), p->ballot)); /* P7 */
         p->chosen = slot;
     }
@@ -409,8 +410,8 @@ static void begin_lease(struct paxos *p)
     px_set_role(p, PAXOS_LEADER, "leads");
     p->led_mono = p->mono;
     /* A quorum promised when all earlier leases had surely passed, so this is above every one of them. */
-    p->lease_start = MUTATED(&p->o, lease_start_at_earliest) ? p->now.earliest : p->now.latest;
-    ASSERT(p->lease_start > p->lease_max || MUTATED(&p->o, lease_start_at_earliest)); /* P9 */
+    p->lease_start = MUTATED(lease_start_at_earliest) ? p->now.earliest : p->now.latest;
+    ASSERT(p->lease_start > p->lease_max || MUTATED(lease_start_at_earliest)); /* P9 */
     px_lease(p);
 }
 
@@ -429,8 +430,8 @@ static void watch_stop(struct paxos *p)
 {
     if (!(p->stopping || p->handing) || p->chosen < p->log.last)
         return;
-    if (MUTATED(&p->o, release_before_used_passed) ||
-        (p->handing && MUTATED(&p->o, hand_over_before_used_passed)))
+    if (MUTATED(release_before_used_passed) ||
+        (p->handing && MUTATED(hand_over_before_used_passed)))
         p->lease_max = 1;
     if (p->stop_used != 0 && p->stop_used < p->lease_max)
         p->lease_max = p->stop_used; /* nothing above it was assigned or promised */
@@ -522,7 +523,7 @@ static bool takes_accept(struct paxos *p, const struct paxos_msg *m)
     int64_t retry_ns = 0;
     int c = ballot_cmp(m->ballot, p->hard.promised);
 
-    if (c < 0 && MUTATED(&p->o, accept_without_promise_check) && p->role == PAXOS_FOLLOWER)
+    if (c < 0 && MUTATED(accept_without_promise_check) && p->role == PAXOS_FOLLOWER)
         return true;
     if (!px_may_promise(p, m->ballot, &retry_ns)) {
         px_refuse(p, m->from, m->ballot, retry_ns);
@@ -585,7 +586,7 @@ void px_on_accept(struct paxos *p, const struct paxos_msg *m)
     /* Below the window everything was chosen, so it is equal. */
     if (prev + 1 >= p->log.first &&
         (!plog_has(&p->log, prev) || (!same_ballot(plog_ballot(&p->log, prev), m->prev_ballot) &&
-                                      !MUTATED(&p->o, accept_without_predecessor_check)))) {
+                                      !MUTATED(accept_without_predecessor_check)))) {
         if (prev <= p->chosen && plog_has(&p->log, prev))
             p->replaced = prev;
         answer_accept(p, m, PAXOS_NACK, px_back(p, prev, p->chosen));
@@ -594,7 +595,7 @@ void px_on_accept(struct paxos *p, const struct paxos_msg *m)
     }
     if (!px_adopt(p, m->entries, m->n_entries))
         return;
-    known = MUTATED(&p->o, chosen_beyond_matched) ? p->log.last : matched;
+    known = MUTATED(chosen_beyond_matched) ? p->log.last : matched;
     known = m->chosen < known ? m->chosen : known;
     if (known > p->chosen)
         p->chosen = known;

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 /* Who leads for less long than this is not asked to hand over again. */
@@ -51,8 +52,8 @@ static bool is_voter_of(const struct paxos_config *c, const struct peer *peer)
 
 static bool settled(const struct paxos *p)
 {
-    return (px_config_slot(p) <= p->chosen || MUTATED(&p->o, change_before_the_last_is_chosen)) &&
-           (p->told_before == 0 || MUTATED(&p->o, change_before_lease_reaches));
+    return (px_config_slot(p) <= p->chosen || MUTATED(change_before_the_last_is_chosen)) &&
+           (p->told_before == 0 || MUTATED(change_before_lease_reaches));
 }
 
 bool px_change_waits(const struct paxos *p)
@@ -174,15 +175,15 @@ static enum paxos_verdict judge(struct paxos *p, const struct paxos_config *want
             return PAXOS_BEHIND;
         peer->nominated = old->part != PAXOS_PART_VOTER && !m->witness;
         if (old->part != PAXOS_PART_VOTER && !m->witness && !spares_witnesses(p, peer) &&
-            !MUTATED(&p->o, promote_before_catch_up))
+            !MUTATED(promote_before_catch_up))
             return PAXOS_BEHIND;
         if (old->part != PAXOS_PART_VOTER && !has_caught_up(p, peer, catch_up) &&
-            !MUTATED(&p->o, promote_before_catch_up))
+            !MUTATED(promote_before_catch_up))
             return PAXOS_BEHIND;
-        up += keeps_up(p, peer, catch_up) || MUTATED(&p->o, promote_before_catch_up);
+        up += keeps_up(p, peer, catch_up) || MUTATED(promote_before_catch_up);
     }
     if (count_changes(have, want) > 0 && !spares_data(p, want, catch_up) &&
-        !MUTATED(&p->o, witness_beside_laggard))
+        !MUTATED(witness_beside_laggard))
         return PAXOS_BEHIND;
     return up > paxos_config_voters(want) / 2 ? PAXOS_TAKEN : PAXOS_BEHIND;
 }
@@ -329,7 +330,7 @@ void px_change_step(struct paxos *p)
         somebody_can_lead(p, px_config(p)))
         leave_joint(p);
     if (px_change_waits(p) &&
-        (p->chosen == p->log.last || MUTATED(&p->o, change_before_the_last_is_chosen)))
+        (p->chosen == p->log.last || MUTATED(change_before_the_last_is_chosen)))
         propose_change(p);
     p->yield_to = better_leader(p);
 }

@@ -1,5 +1,6 @@
 /* The invariants of a replica, at the end of every step. Numbers as in README.md. */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 static void check_log(const struct paxos *p)
@@ -10,14 +11,14 @@ static void check_log(const struct paxos *p)
     ASSERT(p->chosen + 1 >= l->first && p->chosen <= l->last);       /* P2 */
     ASSERT(p->durable <= l->last && p->durable_seq <= p->write_seq); /* P2 */
     /* The slot of a snapshot may be of a ballot that this replica did not promise. */
-    ASSERT(l->n == 0 || MUTATED(&p->o, accept_without_promise_check) ||
+    ASSERT(l->n == 0 || MUTATED(accept_without_promise_check) ||
            ballot_cmp(plog_ballot(l, l->last), p->hard.promised) <= 0); /* P1 */
     ASSERT(p->n_configs > 0 && px_config_slot(p) <= l->last);           /* P12 */
     ASSERT(p->configs[0].slot <= p->hard.config_slot);                  /* P12 */
 #ifndef NDEBUG
     /* The last few are enough: every older pair was checked when it was young. */
     for (slot_no s = l->last; s >= l->first && s + 8 > l->last; s--)
-        ASSERT(MUTATED(&p->o, adopt_slot_by_slot) ||
+        ASSERT(MUTATED(adopt_slot_by_slot) ||
                ballot_cmp(plog_ballot(l, s - 1), plog_ballot(l, s)) <= 0); /* P1 */
 #endif
 }
@@ -65,12 +66,12 @@ static void check_sends(const struct paxos *p, const struct paxos_out *out)
         switch (s->msg.kind) {
         case PAXOS_ACK:
             ASSERT(s->msg.slot <= p->durable || s->msg.slot < p->log.first || s->after_write != 0 ||
-                   MUTATED(&p->o, ack_before_sync));
+                   MUTATED(ack_before_sync));
             break;
         case PAXOS_PROMISE:
         case PAXOS_PREPARE:
             ASSERT(p->hard_seq <= p->durable_seq || s->after_write >= p->hard_seq ||
-                   MUTATED(&p->o, ack_before_sync) || MUTATED(&p->o, prepare_before_own_sync));
+                   MUTATED(ack_before_sync) || MUTATED(prepare_before_own_sync));
             break;
         case PAXOS_ACCEPT:
             /* It may have ceased to lead since, in the same step. */

@@ -6,6 +6,7 @@
  * nothing: it asks again when the log has brought it that one.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 static void forget_answers(struct paxos *p)
@@ -70,7 +71,7 @@ static bool answered(struct paxos *p)
     }
     if (later && p->mono - p->confirm_mono >= p->o.resend_ns)
         forget_answers(p);
-    return !later && px_quorum(p, told, MUTATED(&p->o, confirm_by_one) ? PEERS_MAX : 0) != 0;
+    return !later && px_quorum(p, told, MUTATED(confirm_by_one) ? PEERS_MAX : 0) != 0;
 }
 
 void px_confirm_step(struct paxos *p)

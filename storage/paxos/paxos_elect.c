@@ -6,6 +6,7 @@
  * yeses it promises itself, has that synced, and only then prepares.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 enum { VOID_RETRY_NS = 100 * NS_PER_MS, UNSURE_RETRY_NS = 50 * NS_PER_MS };
@@ -21,7 +22,7 @@ static bool same_ballot(struct ballot a, struct ballot b)
 bool px_own_lapsed(const struct paxos *p)
 {
     return p->lease_max == 0 || tt_passed(p->now, p->lease_max) ||
-           MUTATED(&p->o, promise_while_own_lease_stands);
+           MUTATED(promise_while_own_lease_stands);
 }
 
 bool px_free(const struct paxos *p)
@@ -111,7 +112,7 @@ bool px_may_promise(struct paxos *p, struct ballot b, int64_t *out_retry_ns)
     else
         may = px_own_lapsed(p) &&
               (support_lapsed(p->sup, has.node, p->bound_epoch, p->now, p->mono) ||
-               MUTATED(&p->o, promise_while_support_stands));
+               MUTATED(promise_while_support_stands));
     if (!may)
         *out_retry_ns = until_passed(p, bound_until(p));
     return may;
@@ -251,8 +252,7 @@ void px_follow(struct paxos *p)
     struct ballot next = px_next_ballot(p);
     bool eligible, is_due;
 
-    if (p->to_release &&
-        (own_past_over(p) || (MUTATED(&p->o, release_at_restart) && p->lease_max == 0)))
+    if (p->to_release && (own_past_over(p) || (MUTATED(release_at_restart) && p->lease_max == 0)))
         release_voters(p);
     else if (p->stopping && px_lingers(p) && p->mono - p->released_mono >= p->o.resend_ns)
         say_release(p);
@@ -311,13 +311,13 @@ bool px_quorum_willing(const struct paxos *p)
 
     for (size_t i = 0; i < p->n_peers; i++)
         willing[i] = p->peers[i].willing;
-    return px_quorum(p, willing, MUTATED(&p->o, elect_with_minority)) != 0;
+    return px_quorum(p, willing, MUTATED(elect_with_minority)) != 0;
 }
 
 /* P19: up to which ballot this voter surely remembers what it promised before it promised b. */
 static struct ballot remembers(const struct paxos *p, struct ballot b)
 {
-    return support_quiet(p->sup, p->now) && !MUTATED(&p->o, copy_promises_anew) ? p->remembers : b;
+    return support_quiet(p->sup, p->now) && !MUTATED(copy_promises_anew) ? p->remembers : b;
 }
 
 /* A store that came back from a copy of its disk may have promised another ballot since, whose owner relies on its support.
@@ -392,9 +392,9 @@ static void take_best_log(struct paxos *p)
         struct peer *peer = &p->peers[i];
         int c = ballot_cmp(peer->last_ballot, best->last_ballot);
 
-        if (MUTATED(&p->o, adopt_longest_log))
+        if (MUTATED(adopt_longest_log))
             c = 0;
-        else if (MUTATED(&p->o, adopt_lowest_ballot))
+        else if (MUTATED(adopt_lowest_ballot))
             c = -c;
 
         if (peer->willing && (c > 0 || (c == 0 && peer->last > best->last)))
@@ -448,7 +448,7 @@ static void ask_voters(struct paxos *p)
                           .promised = p->hard.released};
     uint64_t after = p->phase == PHASE_PREPARE && p->hard_seq > p->durable_seq ? p->hard_seq : 0;
 
-    if (MUTATED(&p->o, prepare_before_own_sync))
+    if (MUTATED(prepare_before_own_sync))
         after = 0;
     if (after != 0 && p->hard_seq != p->step_write)
         return; /* they wait for the sync already */
@@ -485,7 +485,7 @@ void px_campaign(struct paxos *p)
         begin_prepare(p);
     if (p->role == PAXOS_CANDIDATE && p->phase == PHASE_PREPARE) {
         /* P5: own promise counts once synced */
-        p->self->willing = p->hard_seq <= p->durable_seq || MUTATED(&p->o, prepare_before_own_sync);
+        p->self->willing = p->hard_seq <= p->durable_seq || MUTATED(prepare_before_own_sync);
         p->self->remembers = remembers(p, p->ballot);
         doubt_promises(p);
         if (px_quorum_willing(p))
@@ -566,7 +566,7 @@ void px_on_prepare(struct paxos *p, const struct paxos_msg *m)
     /* The owner's word may reach the next candidate first. */
     if (p->role == PAXOS_FOLLOWER && p->hard.promised.node != p->o.self && !px_free(p) &&
         (same_ballot(m->promised, p->hard.promised) ||
-         (m->promised.round != 0 && MUTATED(&p->o, release_claimed_for_any_ballot))))
+         (m->promised.round != 0 && MUTATED(release_claimed_for_any_ballot))))
         note_released(p);
     if (px_contradicts(p, m->time) || !px_may_promise(p, m->ballot, &retry_ns)) {
         px_refuse(p, m->from, m->ballot, retry_ns);
@@ -737,7 +737,7 @@ void px_on_log(struct paxos *p, const struct paxos_msg *m)
         send_fetch(p);
         return;
     }
-    while (MUTATED(&p->o, adopt_slot_by_slot) && n > 0 && entries[0].slot <= p->log.last) {
+    while (MUTATED(adopt_slot_by_slot) && n > 0 && entries[0].slot <= p->log.last) {
         entries++;
         n--;
     }
@@ -751,8 +751,8 @@ void px_on_log(struct paxos *p, const struct paxos_msg *m)
         send_fetch(p);
         return;
     }
-    ASSERT(p->log.last == end || MUTATED(&p->o, adopt_slot_by_slot)); /* P6 */
-    if (MUTATED(&p->o, adopt_slot_by_slot) || MUTATED(&p->o, config_found_is_not_asked)) {
+    ASSERT(p->log.last == end || MUTATED(adopt_slot_by_slot)); /* P6 */
+    if (MUTATED(adopt_slot_by_slot) || MUTATED(config_found_is_not_asked)) {
         px_lead_begin(p);
         return;
     }
@@ -763,8 +763,8 @@ void px_on_log(struct paxos *p, const struct paxos_msg *m)
 void px_on_release(struct paxos *p, const struct paxos_msg *m)
 {
     if (m->from != m->ballot.node || px_free(p) ||
-        (MUTATED(&p->o, release_of_older_ballot_frees) ? m->ballot.node != p->hard.promised.node
-                                                       : !same_ballot(m->ballot, p->hard.promised)))
+        (MUTATED(release_of_older_ballot_frees) ? m->ballot.node != p->hard.promised.node
+                                                : !same_ballot(m->ballot, p->hard.promised)))
         return;
     px_trace(p, "n%u is released from %llu.%u", p->o.self, (unsigned long long)m->ballot.round,
              m->ballot.node);

@@ -9,6 +9,7 @@
  * log that agrees a snapshot's head takes no more than a truncation would.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 static slot_no least(slot_no a, slot_no b)
@@ -29,10 +30,8 @@ void px_truncate(struct paxos *p, slot_no slot)
     slot = least(slot, least(p->chosen, p->durable));
     /* A configuration goes only after the hard state that carries it is durable. */
     slot = least(slot, px_config_apply_limit(p));
-    if (p->self->witness &&
-        !MUTATED(
-            &p->o,
-            truncate_witness_early)) /* P15: what a voter with data may still need to replay, others must have */
+    /* P15: what a voter with data may still need to replay, others must have */
+    if (p->self->witness && !MUTATED(truncate_witness_early))
         slot = least(slot, p->kept_all);
     if (slot < p->log.first)
         return;
@@ -53,7 +52,7 @@ static void lift_durable(struct paxos *p, slot_no slot)
 static void begin_behind(struct paxos *p, slot_no slot, struct ballot ballot)
 {
     if (plog_has(&p->log, slot) && ballot_cmp(plog_ballot(&p->log, slot), ballot) == 0) {
-        if (p->self->witness && slot <= p->durable && !MUTATED(&p->o, head_covers_witness_log))
+        if (p->self->witness && slot <= p->durable && !MUTATED(head_covers_witness_log))
             slot = least(slot, p->kept_all); /* P15 */
         if (slot >= p->log.first)
             plog_truncate(&p->log, slot);

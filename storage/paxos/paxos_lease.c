@@ -10,6 +10,7 @@
  * clock's latest, is above E.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 enum {
@@ -81,7 +82,7 @@ static tstamp support_until(const struct paxos *p, const struct peer *peer)
     if (!support_received(p->sup, peer->node, &epoch, &until))
         return 0;
     if (peer == p->self || epoch == peer->epochs[0] || epoch == peer->epochs[1] ||
-        MUTATED(&p->o, voter_in_any_epoch))
+        MUTATED(voter_in_any_epoch))
         return until;
     return 0;
 }
@@ -117,7 +118,7 @@ void px_lease(struct paxos *p)
             clocks[i] = aged(p, peer);
     }
     /* L8: the own support ends when this node cannot sync, and the lease with it. */
-    counted = px_quorum(p, ends, MUTATED(&p->o, lease_by_minority));
+    counted = px_quorum(p, ends, MUTATED(lease_by_minority));
     p->lease_end = counted < own ? counted : own;
     p->agreed = px_quorum(p, clocks, 0);
     cap_lease(p);

@@ -17,6 +17,7 @@
  * that is gone for good, or that this voter cannot reach, would block a group that needs both.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 enum {
@@ -64,7 +65,7 @@ static node_id next_lender(const struct paxos *p, const struct peer *peer)
 /* Beside a witness every voter's data and log may be needed. Not a log of which every voter with data has all; and not for ever. */
 static bool needs_lender(const struct paxos *p, const struct peer *peer)
 {
-    if (MUTATED(&p->o, snapshot_though_lent) || MUTATED(&p->o, log_cut_before_absent))
+    if (MUTATED(snapshot_though_lent) || MUTATED(log_cut_before_absent))
         return false;
     return paxos_witness_votes(p) && px_votes_since_chosen(p, peer->node) &&
            (peer->witness || !peer->no_data) &&
@@ -168,7 +169,7 @@ void px_lend_step(struct paxos *p)
 
 bool paxos_may_give_head(const struct paxos *p, node_id witness, slot_no slot)
 {
-    if (MUTATED(&p->o, head_covers_witness_log))
+    if (MUTATED(head_covers_witness_log))
         return true;
     for (size_t i = 0; i < p->n_peers; i++) {
         const struct peer *peer = &p->peers[i];

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/paxos/paxos_int.h"
 
 enum { LEFT_ELECTIONS = 10 }; /* election times in which a leader still tells who has left */
@@ -29,7 +30,7 @@ bool px_votes(const struct peer *peer)
 
 bool px_can_lead(const struct paxos *p)
 {
-    return px_votes(p->self) && !p->no_data && (!p->self->witness || MUTATED(&p->o, witness_leads));
+    return px_votes(p->self) && !p->no_data && (!p->self->witness || MUTATED(witness_leads));
 }
 
 struct peer *px_peer(struct paxos *p, node_id node)
@@ -262,7 +263,7 @@ bool paxos_witness_votes(const struct paxos *p)
     for (size_t i = p->n_configs; i > 0; i--) {
         if (paxos_config_has_witness(&p->configs[i - 1].config))
             return true;
-        if (p->configs[i - 1].slot <= p->chosen || MUTATED(&p->o, removed_before_chosen))
+        if (p->configs[i - 1].slot <= p->chosen || MUTATED(removed_before_chosen))
             return false;
     }
     return false;
@@ -288,8 +289,7 @@ static int64_t half(const struct paxos *p, const int64_t *values, size_t short_b
         enum paxos_part part = old ? p->peers[i].old_part : p->peers[i].part;
         size_t j = n;
 
-        if (part != PAXOS_PART_VOTER &&
-            !(part == PAXOS_PART_LEARNER && MUTATED(&p->o, learner_counts)))
+        if (part != PAXOS_PART_VOTER && !(part == PAXOS_PART_LEARNER && MUTATED(learner_counts)))
             continue;
         for (; j > 0 && sorted[j - 1] < values[i]; j--)
             sorted[j] = sorted[j - 1];
@@ -303,7 +303,7 @@ int64_t px_quorum(const struct paxos *p, const int64_t *values, size_t short_by)
 {
     int64_t now = half(p, values, short_by, false), was;
 
-    if (!px_config(p)->joint || MUTATED(&p->o, joint_counts_one_side))
+    if (!px_config(p)->joint || MUTATED(joint_counts_one_side))
         return now;
     was = half(p, values, short_by, true);
     return was < now ? was : now;

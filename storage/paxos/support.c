@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "base/neighbours.h"
 
 enum {
@@ -85,7 +86,7 @@ struct support *support_new(const struct support_options *opts, struct tt_interv
     }
     s->synced_mono = mono_ns;
     s->wanted = true;
-    s->quiet_until = opts->store_is_new || MUTATED(opts, no_restart_wait) ? 0 : TSTAMP_MAX;
+    s->quiet_until = opts->store_is_new || MUTATED(no_restart_wait) ? 0 : TSTAMP_MAX;
     begin_quiet(s, now);
     return s;
 }
@@ -98,7 +99,7 @@ void support_free(struct support *s)
 /* Epochs of this start are above all of earlier ones. */
 static uint64_t epochs_from(const struct support *s)
 {
-    return MUTATED(&s->o, epochs_begin_anew) ? 0 : s->o.incarnation << EPOCH_INCARNATION_SHIFT;
+    return MUTATED(epochs_begin_anew) ? 0 : s->o.incarnation << EPOCH_INCARNATION_SHIFT;
 }
 
 static struct peer *find(struct support *s, node_id node)
@@ -128,7 +129,7 @@ bool support_add_peer(struct support *s, node_id node)
 
 static bool synced_lately(const struct support *s, int64_t mono_ns)
 {
-    return MUTATED(&s->o, renew_without_sync) ||
+    return MUTATED(renew_without_sync) ||
            (s->synced_ever && mono_ns - s->synced_mono <= s->o.sync_age_max_ns);
 }
 
@@ -161,9 +162,9 @@ static void ask(struct support *s, struct peer *p, struct tt_interval now, int64
 }
 
 /* True if the epoch given to p goes on. A lapse that is seen here ends it for good (S3). */
-static bool still_live(const struct support *s, struct peer *p, struct tt_interval now)
+static bool still_live(struct peer *p, struct tt_interval now)
 {
-    if (p->live && tt_passed(now, p->end) && !MUTATED(&s->o, extended_after_lapse))
+    if (p->live && tt_passed(now, p->end) && !MUTATED(extended_after_lapse))
         p->live = false;
     return p->live;
 }
@@ -174,7 +175,7 @@ static void grant(struct support *s, struct peer *p, struct tt_interval now, int
     tstamp end = now.latest + s->o.lease_ns;
     int64_t end_mono = mono_ns + s->o.lease_ns + (s->o.lease_ns >> DRIFT_SHIFT);
 
-    if (!still_live(s, p, now)) {
+    if (!still_live(p, now)) {
         p->old_end = p->end > p->old_end ? p->end : p->old_end;
         p->old_end_mono = p->end_mono > p->old_end_mono ? p->end_mono : p->old_end_mono;
         p->end = 0;
@@ -229,9 +230,9 @@ static void on_grant(struct support *s, struct peer *p, const struct support_msg
     if (m->lease_ns <= 0 || m->lease_ns > s->o.longest_lease_ns || m->epoch < p->got_epoch)
         return;
     until = a->earliest + m->lease_ns; /* S2 */
-    if (MUTATED(&s->o, lease_from_receive_time))
+    if (MUTATED(lease_from_receive_time))
         until = now.earliest + m->lease_ns;
-    if (MUTATED(&s->o, lease_too_long))
+    if (MUTATED(lease_too_long))
         until += m->lease_ns;
     if (m->epoch > p->got_epoch) {
         p->got_epoch = m->epoch;
@@ -306,7 +307,7 @@ static bool relied_on(struct support *s, struct tt_interval now)
     bool is = s->wanted;
 
     for (size_t i = 0; i < s->n_peers; i++)
-        is = still_live(s, &s->peers[i], now) || s->peers[i].owed != 0 || is;
+        is = still_live(&s->peers[i], now) || s->peers[i].owed != 0 || is;
     return is;
 }
 
@@ -363,7 +364,7 @@ bool support_given(struct support *s, node_id peer, struct tt_interval now, uint
         return s->self_until != 0;
     }
     p = find(s, peer);
-    if (p == NULL || !usable(s, now) || !still_live(s, p, now))
+    if (p == NULL || !usable(s, now) || !still_live(p, now))
         return false;
     *out_epoch = p->epoch;
     return true;
@@ -388,8 +389,7 @@ bool support_lapsed(struct support *s, node_id peer, uint64_t epoch, struct tt_i
         return false;
     if (p == NULL || epoch == 0)
         return true;
-    (void)still_live(s, p,
-                     now); /* whoever acts upon the answer may rely on it: the epoch is over */
+    (void)still_live(p, now); /* whoever acts upon the answer may rely on it: the epoch is over */
     return tt_passed(now, end_of(p, epoch)) && mono_ns >= end_mono_of(p, epoch); /* S7 */
 }
 

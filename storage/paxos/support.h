@@ -22,7 +22,6 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "storage/mutant.h"
 #include "timesvc/tt.h"
 
 enum { SUPPORT_PEERS_MAX = CLUSTER_SIZE_MAX - 1 };
@@ -40,7 +39,6 @@ struct support_options {
     bool store_is_new;        /* never ran before: it can have given nothing, so it is not quiet */
     int64_t longest_lease_ns; /* longest that this cluster was ever configured with */
     int64_t bound_cap_ns;     /* largest clock bound that is accepted at all */
-    MUTANT_FIELD
 };
 
 enum support_kind { SUPPORT_REQUEST = 1, SUPPORT_GRANT };

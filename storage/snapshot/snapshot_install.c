@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/snapshot/snapshot_int.h"
@@ -201,7 +202,7 @@ static enum status put_rows(struct snapshot_install *in, struct engine_txn *x, s
             !good_xact_row(in, key, value) && !good_intents_row(in, key, value))
             return no_sense(in->tablet, "it contains a row outside the tablet", err);
         TRY(engine_put(x, ENGINE_DATA, key, value, err));
-        if (!MUTATED(in->tablet, stream_snapshot_not_indexed))
+        if (!MUTATED(stream_snapshot_not_indexed))
             TRY(mvcc_index_copied(x, key, value, err)); /* CS2 */
         snapshot_sum_add(sum, key, value);
         last = key;
@@ -278,9 +279,8 @@ out:
 
 static enum status finish(struct snapshot_install *in, struct bytes horizons, struct err *err)
 {
-    struct horizons *h = MUTATED(in->tablet, stream_install_raises_horizon)
-                             ? horizons_of(in->head.ts)
-                             : horizons_decode(horizons);
+    struct horizons *h = MUTATED(stream_install_raises_horizon) ? horizons_of(in->head.ts)
+                                                                : horizons_decode(horizons);
     enum status st;
 
     if (h == NULL)

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/snapshot/snapshot_int.h"
 
@@ -315,7 +316,7 @@ static void copy_intents(struct snapshot_reader *r, struct tablet *t)
     keys = xcalloc(n + 1, sizeof *keys);
     n = 0;
     for (const struct intents *x = t->intents.first; x != NULL; x = x->next)
-        if (x->state != INTENTS_DROPPED && !MUTATED(t, snapshot_without_intents))
+        if (x->state != INTENTS_DROPPED && !MUTATED(snapshot_without_intents))
             keys[n++] = tablet_intents_key(t->group, x->id, 0);
     qsort(keys, n, sizeof *keys, by_key);
     for (size_t i = 0; i < n; i++) {
@@ -362,7 +363,7 @@ static struct snapshot_reader *reader_new(struct tablet *t, const struct tablet_
     }
     r->walk.xacts = &r->xacts;
     r->walk.intents = &r->intents;
-    if (MUTATED(t, snapshot_without_outcomes))
+    if (MUTATED(snapshot_without_outcomes))
         to_versions(&r->walk);
     return r;
 }

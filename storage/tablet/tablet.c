@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/mvcc_dead.h"
 #include "storage/tablet/span_share.h"
@@ -320,7 +321,7 @@ static void fini(struct tablet *t)
 /* How far the replica can be read, when so much is applied. */
 static void publish_safe_locked(struct tablet *t, tstamp applied_ts)
 {
-    bool reached = applied_ts >= t->closed.last || MUTATED(t, closed_before_applied);
+    bool reached = applied_ts >= t->closed.last || MUTATED(closed_before_applied);
     tstamp safe = t->closed.ts > applied_ts && reached ? t->closed.ts : applied_ts;
 
     atomic_store(&t->safe_ts, t->closed.prepared <= safe ? t->closed.prepared - 1 : safe);
@@ -405,7 +406,7 @@ enum status tablet_load(struct tablet *t, struct err *err)
     usable = atomic_load(&f.usable);
     witness = atomic_load(&f.witness);
     /* The horizon first: nobody may believe what is below it. */
-    if (!usable || (witness && !MUTATED(t, witness_answers_reads)))
+    if (!usable || (witness && !MUTATED(witness_answers_reads)))
         tablet_set_horizons(t, horizons_of(TSTAMP_MAX));
     else
         tablet_set_horizons(t, horizons_copy(f.horizons));
@@ -440,13 +441,6 @@ out:
     tablet_close(t);
     return st;
 }
-
-#ifdef MRD_MUTANTS
-void tablet_mutate(struct tablet *t, enum mutant mutant)
-{
-    t->mutant = mutant;
-}
-#endif
 
 void tablet_close(struct tablet *t)
 {
@@ -582,8 +576,8 @@ tstamp tablet_outcome_floor(struct tablet *t)
 void tablet_set_witness(struct tablet *t, bool witness)
 {
     ASSERT(t->state.applied == 0 && atomic_load(&t->usable));
-    tablet_set_horizons(
-        t, horizons_of(witness && !MUTATED(t, witness_answers_reads) ? TSTAMP_MAX : 0));
+    tablet_set_horizons(t,
+                        horizons_of(witness && !MUTATED(witness_answers_reads) ? TSTAMP_MAX : 0));
     atomic_store(&t->witness, witness);
 }
 

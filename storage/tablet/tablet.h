@@ -16,7 +16,6 @@
 #include "base/arena.h"
 #include "base/ids.h"
 #include "storage/engine/engine.h"
-#include "storage/mutant.h"
 #include "storage/mvcc/horizons.h"
 #include "storage/paxos/paxos.h"
 #include "storage/tablet/range.h"
@@ -33,9 +32,6 @@ enum status tablet_open(struct engine *e, group_id group, struct tablet **out,
 void tablet_close(struct tablet *t);
 /* Gives back the memory that only applying needs. The worker's. */
 void tablet_trim(struct tablet *t);
-#ifdef MRD_MUTANTS
-void tablet_mutate(struct tablet *t, enum mutant mutant);
-#endif
 
 /* A witness's tablet notes how far it is and up to which timestamp, and keeps neither rows nor outcomes: its horizon is
  * TSTAMP_MAX, so that every read is refused. The worker says so before anything is applied; it is durable with the first

@@ -1,6 +1,7 @@
 /* What of the past is here, and what goes. */
 #include <stdlib.h>
 
+#include "base/mutant.h"
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/mvcc_dead.h"
 #include "storage/tablet/tablet_int.h"
@@ -95,7 +96,7 @@ static tstamp allowed(struct tablet *t, const struct tablet_collect *how, struct
     pthread_mutex_lock(&t->mu);
     least = horizons_least(t->horizons, start, end);
     pthread_mutex_unlock(&t->mu);
-    if (MUTATED(t, history_of_all_alike))
+    if (MUTATED(history_of_all_alike))
         return tablet_horizon(t);
     return how->horizon < least ? how->horizon : least; /* M9 */
 }

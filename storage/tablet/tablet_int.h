@@ -63,7 +63,6 @@ struct held_range {
 struct tablet {
     struct engine *engine; /* borrowed */
     group_id group;
-    MUTANT_FIELD
 
     /* Published after each commit; written by the worker. */
     _Atomic uint64_t applied;

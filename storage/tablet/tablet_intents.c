@@ -1,6 +1,7 @@
 /* What went ahead of its commit (intents.h): applied, made into versions, or dropped. */
 #include "base/check.h"
 #include "base/key_span.h"
+#include "base/mutant.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/tablet/tablet_int.h"
 
@@ -246,7 +247,7 @@ static enum status put_versions(struct tablet *t, struct engine_txn *x, const st
     for (size_t i = 0; i < rec->n_writes; i++) {
         const struct record_write *w = &rec->writes[i];
 
-        TRY(MUTATED(t, stream_intents_not_indexed) && !w->tombstone
+        TRY(MUTATED(stream_intents_not_indexed) && !w->tombstone
                 ? mvcc_put(x, w->key, ts, w->value, err)
                 : tablet_put_version(x, w, ts, err));
         bytes += w->key.len + MVCC_SUFFIX + 1 + w->value.len;
@@ -282,7 +283,7 @@ static enum status move_part(struct tablet *t, const struct picked *p, struct er
 {
     struct state_key key = tablet_intents_key(t->group, p->id, p->number);
     struct state_key whole = tablet_intents_key(t->group, p->id, 0);
-    bool goes = atomic_load(&t->holds) == 0 || MUTATED(t, intents_gone_from_snapshot);
+    bool goes = atomic_load(&t->holds) == 0 || MUTATED(intents_gone_from_snapshot);
     struct engine_txn *x = NULL;
     struct arena mem;
     struct record rec;
@@ -350,7 +351,7 @@ enum status tablet_expose(struct tablet *t, tstamp ts, bool reverse, struct byte
     struct picked p = {0};
     enum status st = ST_OK;
 
-    if (atomic_load(&t->n_unmoved) == 0 || MUTATED(t, intents_not_exposed))
+    if (atomic_load(&t->n_unmoved) == 0 || MUTATED(intents_not_exposed))
         return ST_OK;
     pthread_mutex_lock(&t->sweep_mu);
     for (int n = 0; tablet_usable(t) && pick_in(t, ts, reverse, *io_start, *io_end, &p); n++) {
@@ -370,7 +371,7 @@ enum status tablet_expose_key(struct tablet *t, tstamp ts, struct bytes key, str
     struct buf end = {0};
     enum status st = ST_OK;
 
-    if (atomic_load(&t->n_unmoved) == 0 || MUTATED(t, intents_not_exposed))
+    if (atomic_load(&t->n_unmoved) == 0 || MUTATED(intents_not_exposed))
         return ST_OK;
     buf_put(&end, key.ptr, key.len);
     buf_put_u8(&end, 0x00);

@@ -23,7 +23,7 @@
 #   cluster::free_ports N          for whoever a test starts itself
 #   cluster::now                   milliseconds that nobody moves, in steps of ten: for limits
 #
-# One cluster per interpreter. Environment: BIN (the build's tools folder), KEEP, TEST_TMP (where directories go), TABLETS (of each new
+# One cluster per interpreter. Environment: BIN (the build's tools folder), MERIDIAND (another server), KEEP, TEST_TMP (where directories go), TABLETS (of each new
 # table and index), ROUND_TRIP_MS (between nodes), IDLE_POOL (connections of idle_pool.tcl).
 
 namespace eval cluster {
@@ -186,7 +186,11 @@ proc cluster::hosts {{which {}}} {
 
 proc cluster::command {i} {
     variable s
-    set cmd [list $s(bin,$i)/meridiand/meridiand --node $i --cluster test --data [dir $i] \
+    set server $s(bin,$i)/meridiand/meridiand
+    if {[info exists ::env(MERIDIAND)] && $s(bin,$i) eq $::env(BIN)} {
+        set server $::env(MERIDIAND)
+    }
+    set cmd [list $server --node $i --cluster test --data [dir $i] \
         --listen-pg [host $i]:$s(pg,$i) --listen-rpc [host $i]:$s(rpc,$i) --time $s(time) \
         --cache 256MB]
     set known [lmap j $s(nodes) {if {$j == $i || $j > $s(found)} continue; set j}]

@@ -2,7 +2,7 @@
 file(GLOB members CONFIGURE_DEPENDS *.c)
 add_executable(members-sim ${members})
 target_compile_options(members-sim PRIVATE ${MRD_WARNINGS})
-target_link_libraries(members-sim PRIVATE mrd_mutable)
+target_link_libraries(members-sim PRIVATE mutant_choose mutated_storage)
 
 if(MRD_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   set(MEMBERS_SEEDS 1..40)
@@ -13,8 +13,4 @@ else()
 endif()
 add_test(NAME members.seeds COMMAND nice -n 19 $<TARGET_FILE:members-sim> --seeds ${MEMBERS_SEEDS})
 add_test(NAME members.more_seeds COMMAND nice -n 19 $<TARGET_FILE:members-sim> --seeds ${MEMBERS_MORE_SEEDS})
-if(NOT MRD_SANITIZE) # a deliberate bug is found or not, whatever watches
-  add_test(NAME members.mutants COMMAND nice -n 19 $<TARGET_FILE:members-sim> --mutants --seeds 1..2000)
-  set_tests_properties(members.mutants PROPERTIES TIMEOUT 900 LABELS sim)
-endif()
 set_tests_properties(members.seeds members.more_seeds PROPERTIES TIMEOUT 900 LABELS sim)

@@ -1,4 +1,4 @@
-/* members-sim: runs seeds, finds planted bugs, replays a failure. */
+/* members-sim: runs seeds, and replays a failure. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "tests/members/members.h"
+#include "tests/mutants/choose.h"
 
 struct args {
     uint64_t from, to;
-    enum mutant mutant;
-    bool trace, mutants;
+    bool trace;
 };
 
 struct result {
@@ -21,17 +21,6 @@ struct result {
     uint64_t hash, slots, leads, changes, transfers, installs, confirms, crashes;
 };
 
-static const char *const names[] = {
-#define MUTANT(name, what) #name,
-#include "storage/mutant_members.def"
-#undef MUTANT
-};
-
-static const char *mutant_name(enum mutant m)
-{
-    return names[m - MUTANT_COUNT - 1];
-}
-
 static void run_here(const struct args *a, uint64_t seed, struct result *r)
 {
     struct world *w = calloc(1, sizeof *w);
@@ -39,7 +28,6 @@ static void run_here(const struct args *a, uint64_t seed, struct result *r)
     if (w == NULL)
         exit(2);
     w->seed = seed;
-    w->mutant = a->mutant;
     w->trace = a->trace;
     world_run(w);
     *r = (struct result){.failed = w->failed,
@@ -89,8 +77,9 @@ static int run_seeds(const struct args *a)
         struct result r = {0};
 
         if (!run_child(a, seed, &r)) {
-            printf("seed %" PRIu64 " FAILED: %s\nreplay: members-sim --seed %" PRIu64 " --trace\n",
-                   seed, r.why, seed);
+            printf("seed %" PRIu64 " FAILED: %s\nreplay: members-sim --seed %" PRIu64
+                   "%s --trace\n",
+                   seed, r.why, seed, mutant_option());
             return 1;
         }
         sum.hash = sum.hash * 31 + r.hash;
@@ -110,26 +99,6 @@ static int run_seeds(const struct args *a)
     return 0;
 }
 
-static int run_mutants(struct args *a)
-{
-    int survived = 0;
-
-    for (enum mutant m = MUTANT_COUNT + 1; m < MUTANT_END; m++) {
-        struct result r = {0};
-        uint64_t seed = a->from;
-
-        a->mutant = m;
-        while (seed <= a->to && run_child(a, seed, &r))
-            seed++;
-        if (seed <= a->to)
-            printf("%-32s found by seed %" PRIu64 ": %s\n", mutant_name(m), seed, r.why);
-        else
-            printf("%-32s SURVIVED\n", mutant_name(m));
-        survived += seed > a->to;
-    }
-    return survived == 0 ? 0 : 1;
-}
-
 static bool parse_seeds(const char *s, struct args *a)
 {
     char *end;
@@ -140,17 +109,6 @@ static bool parse_seeds(const char *s, struct args *a)
     return end != s && *end == '\0' && a->to >= a->from;
 }
 
-static bool parse_mutant(const char *s, struct args *a)
-{
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strcmp(s, names[i]) == 0) {
-            a->mutant = (enum mutant)(MUTANT_COUNT + 1 + i);
-            return true;
-        }
-    }
-    return false;
-}
-
 int main(int argc, char **argv)
 {
     struct args a = {.from = 1, .to = 1};
@@ -159,19 +117,15 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--trace") == 0) {
             a.trace = true;
-        } else if (strcmp(argv[i], "--mutants") == 0) {
-            a.mutants = true;
         } else if (i + 1 < argc && strncmp(argv[i], "--seed", 6) == 0) {
             if (!parse_seeds(argv[++i], &a))
                 return 2;
         } else if (i + 1 < argc && strcmp(argv[i], "--mutant") == 0) {
-            if (!parse_mutant(argv[++i], &a))
-                return 2;
+            mutant_choose(argv[++i]);
         } else {
-            fputs("usage: members-sim [--seeds A..B] [--trace] [--mutant NAME] [--mutants]\n",
-                  stderr);
+            fputs("usage: members-sim [--seeds A..B] [--trace] [--mutant NAME]\n", stderr);
             return 2;
         }
     }
-    return a.mutants ? run_mutants(&a) : run_seeds(&a);
+    return run_seeds(&a);
 }

@@ -119,7 +119,6 @@ struct mevent {
 
 struct world {
     uint64_t seed;
-    MUTANT_FIELD
     bool trace;
     struct arena *mem;
     struct rng rng;

@@ -3,6 +3,7 @@
 
 #include "base/arena.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "tests/members/members.h"
 
 enum { CACHE_BYTES = 64, CATCH_UP = 3 };
@@ -285,7 +286,6 @@ static void start_paxos(struct world *w, struct mnode *n)
                               .resend_ns = LEASE_NS / 20,
                               .catch_up_slots = CATCH_UP,
                               .cache_bytes = CACHE_BYTES,
-                              .mutant = w->mutant,
                               .trace = w->trace ? trace_line : NULL,
                               .trace_arg = w};
     struct paxos_start st = {.hard = l->hard,
@@ -335,10 +335,9 @@ void node_start(struct world *w, struct mnode *n)
                                 .sync_age_max_ns = LEASE_NS,
                                 .store_is_new = n->incarnation == 1,
                                 .longest_lease_ns = LEASE_NS,
-                                .bound_cap_ns = 100 * NS_PER_MS,
-                                .mutant = w->mutant};
+                                .bound_cap_ns = 100 * NS_PER_MS};
 
-    if (w->mutant == MUTANT_wiped_store_votes && n->life > 0 && rng_chance(&w->rng, 0.3)) {
+    if (MUTATED(wiped_store_votes) && n->life > 0 && rng_chance(&w->rng, 0.3)) {
         wipe(n);
         o.store_is_new = true;
     }

@@ -1,11 +1,10 @@
-# Planner and driver under faults: what decides, compiled once more with the deliberate bugs of placement/mutant.def, which no other program holds.
+# Planner and driver under faults: what decides, compiled once more with its mutants.
 file(GLOB placement CONFIGURE_DEPENDS *.c ${CMAKE_SOURCE_DIR}/placement/core/*.c)
 list(FILTER placement EXCLUDE REGEX /plan_bench.c$)
 add_executable(placement-sim ${placement} ${CMAKE_SOURCE_DIR}/placement/driver_moves.c
   ${CMAKE_SOURCE_DIR}/storage/group/members.c ${CMAKE_SOURCE_DIR}/storage/paxos/config.c)
 target_compile_options(placement-sim PRIVATE ${MRD_WARNINGS})
-target_compile_definitions(placement-sim PRIVATE MRD_MUTANTS=1 MRD_PLACEMENT_MUTANTS=1)
-target_link_libraries(placement-sim PRIVATE mrd_base m)
+target_link_libraries(placement-sim PRIVATE mutant_choose mrd_base m)
 
 if(MRD_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   set(PLACEMENT_SEEDS 1..20)
@@ -13,10 +12,6 @@ else()
   set(PLACEMENT_SEEDS 1..300)
 endif()
 add_test(NAME placement.seeds COMMAND nice -n 19 $<TARGET_FILE:placement-sim> --seeds ${PLACEMENT_SEEDS})
-if(NOT MRD_SANITIZE) # a deliberate bug is found or not, whatever watches
-  add_test(NAME placement.mutants COMMAND nice -n 19 $<TARGET_FILE:placement-sim> --mutants --seeds 1..3000)
-  set_tests_properties(placement.mutants PROPERTIES TIMEOUT 900 LABELS sim)
-endif()
 set_tests_properties(placement.seeds PROPERTIES TIMEOUT 900 LABELS sim)
 
 # How long the planner takes for a large cluster. No test runs it.

@@ -1,4 +1,4 @@
-/* placement-sim: runs seeds, finds planted bugs, replays a failure. */
+/* placement-sim: runs seeds, and replays a failure. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -7,26 +7,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/mutants/choose.h"
 #include "tests/placement/world.h"
-
-enum place_mutant place_mutant;
 
 struct args {
     uint64_t from, to;
-    bool trace, mutants;
+    bool trace;
 };
 
 struct result {
     bool failed;
     char why[256];
     uint64_t hash, changes, plans, crashes, takeovers, drained, policies;
-};
-
-static const char *const names[] = {
-    "none",
-#define MUTANT(name, what) #name,
-#include "placement/mutant.def"
-#undef MUTANT
 };
 
 static void run_here(const struct args *a, uint64_t seed, struct result *r)
@@ -85,8 +77,8 @@ static int run_seeds(const struct args *a)
 
         if (!run_child(a, seed, &r)) {
             printf("seed %" PRIu64 " FAILED: %s\nreplay: placement-sim --seed %" PRIu64
-                   " --trace\n",
-                   seed, r.why, seed);
+                   "%s --trace\n",
+                   seed, r.why, seed, mutant_option());
             return 1;
         }
         sum.hash = sum.hash * 31 + r.hash;
@@ -105,26 +97,6 @@ static int run_seeds(const struct args *a)
     return 0;
 }
 
-static int run_mutants(const struct args *a)
-{
-    int survived = 0;
-
-    for (int m = PLACE_MUTANT_NONE + 1; m < PLACE_MUTANT_COUNT; m++) {
-        struct result r = {0};
-        uint64_t seed = a->from;
-
-        place_mutant = (enum place_mutant)m;
-        while (seed <= a->to && run_child(a, seed, &r))
-            seed++;
-        if (seed <= a->to)
-            printf("%-32s found by seed %" PRIu64 ": %s\n", names[m], seed, r.why);
-        else
-            printf("%-32s SURVIVED\n", names[m]);
-        survived += seed > a->to;
-    }
-    return survived == 0 ? 0 : 1;
-}
-
 static bool parse_seeds(const char *s, struct args *a)
 {
     char *end;
@@ -135,14 +107,6 @@ static bool parse_seeds(const char *s, struct args *a)
     return end != s && *end == '\0' && a->to >= a->from;
 }
 
-static bool parse_mutant(const char *s)
-{
-    for (int m = PLACE_MUTANT_NONE + 1; m < PLACE_MUTANT_COUNT; m++)
-        if (strcmp(s, names[m]) == 0)
-            place_mutant = (enum place_mutant)m;
-    return place_mutant != PLACE_MUTANT_NONE;
-}
-
 int main(int argc, char **argv)
 {
     struct args a = {.from = 1, .to = 1};
@@ -151,19 +115,15 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--trace") == 0) {
             a.trace = true;
-        } else if (strcmp(argv[i], "--mutants") == 0) {
-            a.mutants = true;
         } else if (i + 1 < argc && strncmp(argv[i], "--seed", 6) == 0) {
             if (!parse_seeds(argv[++i], &a))
                 return 2;
         } else if (i + 1 < argc && strcmp(argv[i], "--mutant") == 0) {
-            if (!parse_mutant(argv[++i]))
-                return 2;
+            mutant_choose(argv[++i]);
         } else {
-            fputs("usage: placement-sim [--seeds A..B] [--trace] [--mutant NAME] [--mutants]\n",
-                  stderr);
+            fputs("usage: placement-sim [--seeds A..B] [--trace] [--mutant NAME]\n", stderr);
             return 2;
         }
     }
-    return a.mutants ? run_mutants(&a) : run_seeds(&a);
+    return run_seeds(&a);
 }

@@ -12,7 +12,6 @@
 #include "base/rng.h"
 #include "placement/core/course.h"
 #include "placement/driver_int.h"
-#include "placement/mutant.h"
 #include "storage/paxos/config.h"
 #include "storage/store_int.h"
 

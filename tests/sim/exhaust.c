@@ -14,6 +14,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "tests/mutants/choose.h"
 
 enum { ACTIONS_MAX = 2 * XPACKETS + 4 * XNODES + 8, DEPTH_BITS = 6 };
 
@@ -127,12 +128,12 @@ static bool search(struct search *s, const struct xworld *w, unsigned left)
     return true;
 }
 
-static void run_child(const struct config *c, unsigned depth, enum mutant mutant, struct shared *sh)
+static void run_child(const struct config *c, unsigned depth, struct shared *sh)
 {
     struct search s = {.sh = sh};
     struct xworld w;
 
-    xworld_begin(&w, c->scene, c->budget, mutant);
+    xworld_begin(&w, c->scene, c->budget);
     (void)visit(&s.seen, xworld_fingerprint(&w), depth);
     sh->failed = w.why[0] != '\0' || !search(&s, &w, depth);
     sh->n_states = s.seen.n;
@@ -141,12 +142,12 @@ static void run_child(const struct config *c, unsigned depth, enum mutant mutant
     free(s.seen.t);
 }
 
-static void print_path(const struct config *c, enum mutant mutant, const struct shared *sh)
+static void print_path(const struct config *c, const struct shared *sh)
 {
     struct xworld w;
     char line[200];
 
-    xworld_begin(&w, c->scene, c->budget, mutant);
+    xworld_begin(&w, c->scene, c->budget);
     for (unsigned i = 0; i < sh->depth; i++) {
         xaction_describe(&w, sh->path[i], line, sizeof line);
         printf("  %2u %s\n", i + 1, line);
@@ -157,8 +158,7 @@ static void print_path(const struct config *c, enum mutant mutant, const struct 
 }
 
 /* True if all held. */
-static bool run_config(const struct config *c, unsigned depth, enum mutant mutant,
-                       struct shared *sh)
+static bool run_config(const struct config *c, unsigned depth, struct shared *sh)
 {
     int status = 0;
     pid_t pid;
@@ -168,7 +168,7 @@ static bool run_config(const struct config *c, unsigned depth, enum mutant mutan
     pid = fork();
     ASSERT(pid >= 0);
     if (pid == 0) {
-        run_child(c, depth, mutant, sh);
+        run_child(c, depth, sh);
         exit(0);
     }
     ASSERT(waitpid(pid, &status, 0) == pid);
@@ -192,20 +192,6 @@ static struct shared *share(void)
     return sh;
 }
 
-bool exhaust_finds(unsigned depth_cut, enum mutant mutant, char *out_why, size_t len,
-                   unsigned *out_steps)
-{
-    struct shared *sh = share();
-    bool found = false;
-
-    for (size_t i = 0; !found && i < sizeof configs / sizeof configs[0]; i++)
-        found = !run_config(&configs[i], depth_of(&configs[i], depth_cut), mutant, sh);
-    snprintf(out_why, len, "%s", sh->why);
-    *out_steps = sh->depth;
-    munmap(sh, sizeof *sh);
-    return found;
-}
-
 static void print_config(const struct config *c, unsigned depth, const struct shared *sh, double s)
 {
     printf("%-9s depth %2u, campaigns %u values %u crashes %u lapses %u renewals %u ticks %u "
@@ -216,7 +202,7 @@ static void print_config(const struct config *c, unsigned depth, const struct sh
            sh->done && !sh->failed ? "" : " FAILED: ", sh->why);
 }
 
-int exhaust_run(unsigned depth_cut, enum mutant mutant)
+int exhaust_run(unsigned depth_cut)
 {
     struct shared *sh = share();
     uint64_t n_states = 0;
@@ -226,13 +212,13 @@ int exhaust_run(unsigned depth_cut, enum mutant mutant)
         const struct config *c = &configs[i];
         int64_t began = mono_now();
 
-        good = run_config(c, depth_of(c, depth_cut), mutant, sh);
+        good = run_config(c, depth_of(c, depth_cut), sh);
         print_config(c, depth_of(c, depth_cut), sh, (double)(mono_now() - began) / 1e9);
         n_states += sh->n_states;
         if (!good)
-            print_path(c, mutant, sh);
+            print_path(c, sh);
     }
     printf("%llu states%s\n", (unsigned long long)n_states, good ? ", all holds in each" : "");
     munmap(sh, sizeof *sh);
-    return good == (mutant == MUTANT_NONE) ? 0 : 1;
+    return good == (mutant_option()[0] == '\0') ? 0 : 1;
 }

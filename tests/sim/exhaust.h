@@ -12,7 +12,6 @@
 #define MRD_MUTANTS 1 /* as all that it is linked with is compiled */
 #endif
 
-#include "storage/mutant.h"
 #include "storage/paxos/paxos.h"
 
 enum {
@@ -104,7 +103,6 @@ struct xworld {
     uint8_t truth[XSLOTS]; /* 1 + value that somebody holds as chosen; 0 unknown */
     struct xlead leads[XLEADS];
     size_t n_leads;
-    enum mutant mutant;
     char why[200]; /* what does not hold; empty: all does */
 };
 
@@ -126,7 +124,7 @@ struct xaction {
 
 enum xscene { XSCENE_COLD, XSCENE_LED, XSCENE_DIVERGED, XSCENES };
 
-void xworld_begin(struct xworld *w, enum xscene scene, struct xbudget budget, enum mutant mutant);
+void xworld_begin(struct xworld *w, enum xscene scene, struct xbudget budget);
 void xworld_copy(struct xworld *to, const struct xworld *from);
 void xworld_drop(struct xworld *w);
 uint64_t xworld_fingerprint(struct xworld *w);
@@ -140,9 +138,6 @@ const char *xscene_name(enum xscene scene);
 
 /* depth_cut is taken off each scene's depth, 0: the full search. Returns the process's exit code: 0 all holds (or, with a
  * mutant, it was found). */
-int exhaust_run(unsigned depth_cut, enum mutant mutant);
-/* Without a word on the way. True: something does not hold; out_why says what, out_steps after how many actions. */
-bool exhaust_finds(unsigned depth_cut, enum mutant mutant, char *out_why, size_t len,
-                   unsigned *out_steps);
+int exhaust_run(unsigned depth_cut);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "tests/sim/exhaust.h"
 
 enum { LEASE_MS = 2000, CAP_MS = 10, TICK_MS = 150 };
@@ -58,7 +59,7 @@ static void fail(struct xworld *w, const char *what, const struct xnode *n, uint
 
 static void start_cores(struct xworld *w, struct xnode *n, bool fresh)
 {
-    uint64_t incarnation = w->mutant == MUTANT_incarnation_reused ? 1 : ++n->incarnation;
+    uint64_t incarnation = MUTATED(incarnation_reused) ? 1 : ++n->incarnation;
     node_id peers[XNODES], voters[XNODES];
     struct support_options so = {.self = n->id,
                                  .incarnation = incarnation,
@@ -68,8 +69,7 @@ static void start_cores(struct xworld *w, struct xnode *n, bool fresh)
                                  .sync_age_max_ns = 1000LL * NS_PER_S,
                                  .store_is_new = fresh,
                                  .longest_lease_ns = LEASE_MS * (int64_t)NS_PER_MS,
-                                 .bound_cap_ns = CAP_MS * (int64_t)NS_PER_MS,
-                                 .mutant = w->mutant};
+                                 .bound_cap_ns = CAP_MS * (int64_t)NS_PER_MS};
     struct paxos_options po = {.group = 1,
                                .self = n->id,
                                .voters = voters,
@@ -79,8 +79,7 @@ static void start_cores(struct xworld *w, struct xnode *n, bool fresh)
                                .election_max_ns = 300LL * NS_PER_MS,
                                .heartbeat_ns = 250LL * NS_PER_MS,
                                .resend_ns = 100LL * NS_PER_MS,
-                               .cache_bytes = 1 << 20,
-                               .mutant = w->mutant};
+                               .cache_bytes = 1 << 20};
     struct paxos_entry entries[XSLOTS];
     struct paxos_start ps = {
         .hard = n->cur.hard, .first = 1, .entries = entries, .n_entries = n->cur.n};
@@ -535,11 +534,10 @@ static void play(struct xworld *w, enum xscene scene)
     w->now += (LEASE_MS + 2 * CAP_MS + TICK_MS) * (int64_t)NS_PER_MS;
 }
 
-void xworld_begin(struct xworld *w, enum xscene scene, struct xbudget budget, enum mutant mutant)
+void xworld_begin(struct xworld *w, enum xscene scene, struct xbudget budget)
 {
     memset(w, 0, sizeof *w);
     w->now = epoch;
-    w->mutant = mutant;
     w->left = budget;
     for (size_t i = 0; i < XNODES; i++) {
         w->nodes[i] = xcalloc(1, sizeof *w->nodes[i]);

@@ -1,4 +1,4 @@
-/* meridian-sim: runs seeds, finds planted bugs, replays a failure. */
+/* meridian-sim: runs seeds, and replays a failure. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,27 +12,23 @@
 struct args {
     uint64_t from, to;
     struct sim_options o;
-    bool until_failure, mutants, exhaust, minimize;
+    bool until_failure, exhaust, minimize, runs_twice;
     uint8_t faults[256]; /* those that happen */
     uint64_t cut;        /* of the depth of an exhaustive search */
-    const char *known;   /* file with a seed for each mutant, to be tried first; NULL: none */
 };
 
 static void usage(void)
 {
     fputs(
         "usage: meridian-sim [--seed N | --seeds A..B] [--nodes 3|4|5] [--trace] [--mutant NAME]\n"
-        "                    [--until-failure] [--mutants [--known FILE]]\n"
+        "                    [--until-failure] [--world SETTING,...]\n"
         "       meridian-sim --exhaust [--cut DEPTH] [--mutant NAME]\n"
-        "       meridian-sim --minimize --seed N [--nodes 3|4|5] [--mutant NAME]\n"
+        "       meridian-sim --minimize --seed N [--nodes 3|4|5] [--world ...] [--mutant NAME]\n"
         "       meridian-sim --seed N [--salt N] [--clients N] [--plain-network] [--good-clocks]\n"
         "                    [--faults N,N,...]: as --minimize printed them\n"
         "  --only-commits   judge nothing but what the nodes recorded of their commits\n"
-        "  --dormant        the world of --mutant, without its bug\n"
         "  --until-failure  go on from the first seed until one fails\n"
-        "  --mutants        find every deliberate bug within the seeds, or in a small world; fails "
-        "if one survives\n"
-        "  --known FILE     what that has printed before: those seeds first\n",
+        "  --world          replace choices of the seed, as in merges,preempt=0.3 (sim_world.c)\n",
         stderr);
 }
 
@@ -43,11 +39,9 @@ static void print_replay(FILE *f, const struct sim_options *o, uint64_t seed)
         fprintf(f, " --nodes %zu", o->n_nodes);
     if (o->only_proofs)
         fputs(" --only-commits", f);
-    if (sim_mutant_any(o->mutant))
-        fprintf(f, " --mutant %s", sim_mutant_name(o->mutant));
-    if (o->dormant)
-        fputs(" --dormant", f);
-    fputs(" --trace\n", f);
+    if (o->world != NULL)
+        fprintf(f, " --world %s", o->world);
+    fprintf(f, "%s --trace\n", mutant_option());
 }
 
 static double seconds(void)
@@ -150,7 +144,7 @@ static int run_seeds(const struct args *a)
             print_replay(stdout, &a->o, seed);
             return 1;
         }
-        if (a->from == a->to && !run_again(&o, &r))
+        if (a->runs_twice && !run_again(&o, &r))
             return 1;
         if (a->from == a->to)
             printf("seed %" PRIu64 " ok: trace hash %016" PRIx64 "\n", seed, r.hash);
@@ -159,79 +153,6 @@ static int run_seeds(const struct args *a)
     }
     print_sum(&sum, n, seconds() - begun);
     return 0;
-}
-
-/* What has found a mutant before: a seed, a unit test, or neither. */
-struct known {
-    uint64_t seed;
-    char test[128];
-};
-
-static struct known look_up(const char *file, const char *name)
-{
-    FILE *f = file == NULL ? NULL : fopen(file, "r");
-    struct known k = {0};
-    char line[512], word[64];
-
-    while (f != NULL && fgets(line, sizeof line, f) != NULL)
-        if (sscanf(line, "%63s", word) == 1 && strcmp(word, name) == 0 &&
-            (sscanf(line, "%*s found by seed %" SCNu64, &k.seed) == 1 ||
-             sscanf(line, "%*s found by test %127s", k.test) == 1))
-            break;
-    if (f != NULL)
-        (void)fclose(f);
-    return k;
-}
-
-static bool finds_mutant(const struct args *a, struct sim_mutant m, uint64_t seed)
-{
-    struct sim_options o = a->o;
-    struct sim_result r = {0};
-
-    o.seed = seed;
-    o.mutant = m;
-    if (sim_child(&o, &r))
-        return false;
-    printf("%-34s found by seed %" PRIu64 ": %s\n", sim_mutant_name(m), seed, r.why);
-    return true;
-}
-
-static bool find_mutant(const struct args *a, struct sim_mutant m)
-{
-    struct known known = look_up(a->known, sim_mutant_name(m));
-
-    if (known.test[0] != '\0') { /* unit_mutants.sh runs it */
-        printf("%-34s found by test %s\n", sim_mutant_name(m), known.test);
-        return true;
-    }
-    if (known.seed != 0 && finds_mutant(a, m, known.seed))
-        return true;
-    for (uint64_t seed = a->from; seed <= a->to; seed++)
-        if (finds_mutant(a, m, seed))
-            return true;
-    return false;
-}
-
-static int run_mutants(const struct args *a)
-{
-    uint64_t survived = 0;
-    struct sim_mutant m;
-    unsigned steps;
-    char why[200];
-
-    for (size_t i = 0; sim_mutant_at(i, &m); i++) {
-        if (find_mutant(a, m))
-            continue;
-        if (m.storage != MUTANT_NONE && exhaust_finds(2, m.storage, why, sizeof why, &steps)) {
-            printf("%-34s found in a small world, after %u actions: %s\n", sim_mutant_name(m),
-                   steps, why);
-            continue;
-        }
-        printf("%-34s SURVIVED seeds %" PRIu64 "..%" PRIu64 "\n", sim_mutant_name(m), a->from,
-               a->to);
-        survived++;
-    }
-    return survived == 0 ? 0 : 1;
 }
 
 static bool parse_seeds(const char *s, struct args *a)
@@ -249,19 +170,6 @@ static bool parse_seeds(const char *s, struct args *a)
             return false;
     }
     return *end == '\0' && a->to >= a->from;
-}
-
-static bool parse_mutant(const char *name, struct args *a)
-{
-    struct sim_mutant m;
-
-    for (size_t i = 0; sim_mutant_at(i, &m); i++) {
-        if (strcmp(name, sim_mutant_name(m)) == 0) {
-            a->o.mutant = m;
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Faults by number, with commas between; "none". */
@@ -307,6 +215,10 @@ static bool parse_world(const char *arg, const char *value, struct args *a, int 
         a->o.n_clients = (size_t)strtoull(value, NULL, 10);
         return a->o.n_clients <= CLIENTS_MAX;
     }
+    if (strcmp(arg, "--world") == 0) {
+        a->o.world = value;
+        return world_apply(&(struct profile){0}, value);
+    }
     if (strcmp(arg, "--faults") == 0)
         return parse_faults(value, a);
     (*i)--;
@@ -325,22 +237,19 @@ static bool parse(int argc, char **argv, struct args *a)
             a->o.trace = true;
         } else if (strcmp(arg, "--only-commits") == 0) {
             a->o.only_proofs = true;
-        } else if (strcmp(arg, "--dormant") == 0) {
-            a->o.dormant = true;
         } else if (strcmp(arg, "--until-failure") == 0) {
             a->until_failure = true;
         } else if (strcmp(arg, "--minimize") == 0) {
             a->minimize = true;
         } else if (strcmp(arg, "--exhaust") == 0) {
             a->exhaust = true;
-        } else if (strcmp(arg, "--mutants") == 0) {
-            a->mutants = true;
         } else if (value == NULL) {
             return false;
         } else if (strcmp(arg, "--seed") == 0 || strcmp(arg, "--seeds") == 0) {
             i++;
             if (!parse_seeds(value, a))
                 return false;
+            a->runs_twice = strcmp(arg, "--seed") == 0;
         } else if (strcmp(arg, "--nodes") == 0) {
             i++;
             if (strlen(value) != 1 || value[0] < '3' || value[0] > '0' + NODES_MAX)
@@ -349,13 +258,9 @@ static bool parse(int argc, char **argv, struct args *a)
         } else if (strcmp(arg, "--cut") == 0) {
             i++;
             a->cut = strtoull(value, NULL, 10);
-        } else if (strcmp(arg, "--known") == 0) {
-            i++;
-            a->known = value;
         } else if (strcmp(arg, "--mutant") == 0) {
             i++;
-            if (!parse_mutant(value, a))
-                return false;
+            mutant_choose(value);
         } else {
             return false;
         }
@@ -377,6 +282,6 @@ int main(int argc, char **argv)
         return sim_minimize(&a.o);
     }
     if (a.exhaust)
-        return exhaust_run((unsigned)a.cut, a.o.mutant.storage);
-    return a.mutants ? run_mutants(&a) : run_seeds(&a);
+        return exhaust_run((unsigned)a.cut);
+    return run_seeds(&a);
 }

@@ -119,8 +119,9 @@ static void print_best(const struct shrink *s)
         printf(" --good-clocks");
     if (s->best.only_proofs)
         printf(" --only-commits");
-    if (sim_mutant_any(s->best.mutant))
-        printf(" --mutant %s", sim_mutant_name(s->best.mutant));
+    if (s->best.world != NULL)
+        printf(" --world %s", s->best.world);
+    fputs(mutant_option(), stdout);
     printf(" --faults ");
     for (size_t i = 0; i < s->n_on; i++) {
         if (s->on[i] != 0) {

@@ -169,6 +169,8 @@ static size_t choose_nodes(struct world *w)
 {
     if (w->o.n_nodes != 0)
         return w->o.n_nodes;
+    if (w->prof.n_nodes != 0)
+        return w->prof.n_nodes;
     if (rng_chance(&w->rng, 0.4))
         return 5;
     return rng_chance(&w->rng, 0.4) ? 4 : 3;
@@ -182,8 +184,6 @@ static void setup(struct world *w, const struct sim_options *opts)
     arena_init(&w->mem, 0);
     rng_seed(&w->rng, opts->seed);
     fault_profile(w);
-    if (opts->dormant)
-        w->o.mutant = (struct sim_mutant){0};
     w->n_nodes = choose_nodes(w);
     w->n_clients = 3 + rng_below(&w->rng, CLIENTS_MAX - 2);
     w->n_founders = w->n_nodes == NODES_MAX && rng_chance(&w->rng, 0.4) ? NODES_MAX : 3;
@@ -308,37 +308,4 @@ void sim_run(const struct sim_options *opts, struct sim_result *out)
     buf_fini(&w->proofs);
     free(w->released);
     free(w);
-}
-
-static const struct named {
-    struct sim_mutant mutant;
-    const char *name, *what;
-} mutants[] = {
-#define MUTANT(name, what) {{.storage = MUTANT_##name}, #name, what},
-#include "storage/mutant.def"
-#undef MUTANT
-#define MUTANT(name, what) {{.txn = TXN_MUTANT_##name}, #name, what},
-#include "txn/mutant.def"
-#undef MUTANT
-};
-
-bool sim_mutant_at(size_t i, struct sim_mutant *out)
-{
-    if (i >= sizeof mutants / sizeof mutants[0])
-        return false;
-    *out = mutants[i].mutant;
-    return true;
-}
-
-const char *sim_mutant_name(struct sim_mutant m)
-{
-    for (size_t i = 0; i < sizeof mutants / sizeof mutants[0]; i++)
-        if (mutants[i].mutant.storage == m.storage && mutants[i].mutant.txn == m.txn)
-            return mutants[i].name;
-    return "none";
-}
-
-bool sim_mutant_any(struct sim_mutant m)
-{
-    return m.storage != MUTANT_NONE || m.txn != TXN_MUTANT_NONE;
 }

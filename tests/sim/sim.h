@@ -32,11 +32,10 @@
 #include "placement/splits.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/group/group.h"
-#include "storage/mutant.h"
 #include "storage/store.h"
 #include "storage/store_step.h"
+#include "tests/mutants/choose.h"
 #include "txn/admin/admin.h"
-#include "txn/mutant.h"
 #include "txn/txn.h"
 #include "txn/txn_step.h"
 
@@ -51,21 +50,14 @@ enum {
     LAG_NONE = 1000000
 };
 
-/* A deliberate bug of one of the floors; all zero: none. */
 /* A schema change writes this with the number of its object behind it; SIM_OBJECTS: it is about all. */
 #define SIM_CHANGED "object"
 enum { SIM_OBJECTS = 3 };
 
-struct sim_mutant {
-    enum mutant storage;
-    enum txn_mutant txn;
-};
-
 struct sim_options {
     uint64_t seed;
-    size_t n_nodes; /* 0: the seed chooses */
-    struct sim_mutant mutant;
-    bool dormant; /* the mutant shapes the world, but its bug is off */
+    size_t n_nodes;    /* 0: the seed chooses */
+    const char *world; /* settings that replace the seed's choices (sim_world.c); may be NULL */
     bool trace;
     /* Of the faults, in the order in which they come, only those whose bit is set happen; NULL: all. For --minimize. */
     const uint8_t *faults_on;
@@ -104,10 +96,6 @@ void sim_run(const struct sim_options *opts, struct sim_result *out);
 /* The same in a child process; true if nothing failed. */
 bool sim_child(const struct sim_options *opts, struct sim_result *out);
 int sim_minimize(const struct sim_options *opts); /* prints; an exit code */
-/* The i-th of all floors, from 0. False: behind the last. */
-bool sim_mutant_at(size_t i, struct sim_mutant *out);
-const char *sim_mutant_name(struct sim_mutant m);
-bool sim_mutant_any(struct sim_mutant m);
 
 /* -------- events -------- */
 
@@ -330,6 +318,8 @@ struct leadership {
 };
 
 struct profile {
+    uint64_t n_nodes;         /* 0: the seed chooses */
+    double transfers, copies; /* the shares of faults that are these, beside the usual mix */
     uint32_t cluster_version; /* 0: the latest */
     bool streams;             /* writes are tracked, and clients read change streams */
     bool caches;              /* clients have caches */
@@ -350,7 +340,7 @@ struct profile {
     bool splits;              /* clients split tablets */
     bool merges;              /* ... and join them again */
     struct txn_limits limits; /* above which tablets split by themselves; none: they do not */
-    uint32_t n_cuts;          /* the keys begin as so many tablets more than one */
+    uint64_t n_cuts;          /* the keys begin as so many tablets more than one */
     double preempt;           /* how often another thread runs where it may matter */
     double schema;            /* how many writes of clients change the schema */
     bool objects;             /* most changes and plans are about one of its objects */
@@ -507,6 +497,9 @@ void space_set_time(struct world *w, struct sim_node *n);
 void client_event(struct world *w, uint32_t client, uint64_t generation);
 void client_answer(struct world *w, uint32_t client,
                    const struct sim_txn *x); /* NULL: the gateway is gone */
+
+/* sim_world.c: false if a setting is unknown or has a bad value. */
+bool world_apply(struct profile *p, const char *text);
 
 /* sim_fault.c */
 void fault_profile(struct world *w);

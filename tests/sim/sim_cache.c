@@ -37,35 +37,6 @@ struct message {
     const char *text;
 };
 
-void caches_choose(struct world *w)
-{
-    enum txn_mutant m = w->o.mutant.txn;
-    bool mutated =
-        m >= TXN_MUTANT_cache_grant_ignores_versions && m <= TXN_MUTANT_cache_any_catalog_version;
-
-    w->prof.caches =
-        mutated || (w->o.seed % 7 < 2 && !sim_mutant_any(w->o.mutant) && !w->prof.lying_clock);
-    if (w->prof.caches) { /* with more faults and locks, hardly a lease would be granted */
-        w->prof.fault_gap_ns *= 3;
-        w->prof.think_ns *= 2;
-    }
-    if (!mutated)
-        return;
-    w->prof.lying_clock = false;
-    if (m == TXN_MUTANT_cache_prepare_does_not_wait)
-        w->prof.n_cuts = 2;
-    if (m == TXN_MUTANT_cache_lease_entered_last)
-        w->prof.preempt = 0.3;
-    if (m == TXN_MUTANT_cache_split_does_not_wait || m == TXN_MUTANT_cache_freeze_does_not_wait) {
-        w->prof.splits = w->prof.merges = true;
-        w->prof.limits = (struct txn_limits){0};
-        w->n_splits = 0;
-    }
-    if (m == TXN_MUTANT_cache_grant_ignores_catalog || m == TXN_MUTANT_cache_schema_does_not_wait ||
-        m == TXN_MUTANT_cache_any_catalog_version)
-        w->prof.schema = 0.1;
-}
-
 static int64_t clock_of(const struct sim_cache *c)
 {
     return NS_PER_S + (int64_t)((double)(c->world->now - c->world->now_zero) * c->rate);
@@ -234,8 +205,7 @@ static void keep_in_world(void *result)
 
 void caches_start(struct world *w)
 {
-    const struct cache_table_options options = {
-        .bytes_max = 1800, .release = keep_in_world, .mutant = w->o.mutant.txn};
+    const struct cache_table_options options = {.bytes_max = 1800, .release = keep_in_world};
 
     if (!w->prof.caches)
         return;

@@ -15,8 +15,6 @@ struct sim_cached {
     const struct sim_cached *next;
 };
 
-/* Decides whether the world has caches, and suits it to their mutants. */
-void caches_choose(struct world *w);
 void caches_start(struct world *w);
 void caches_event(struct world *w, const struct event *e);
 void caches_free(struct world *w);

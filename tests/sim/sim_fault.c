@@ -2,7 +2,6 @@
 #include "sim.h"
 
 #include "base/version.h"
-#include "sim_cache.h"
 #include "storage/group/group_int.h"
 #include "txn/admin/admin.h"
 
@@ -30,63 +29,18 @@ static void choose_merges(struct world *w)
     w->prof.merges = w->prof.splits && w->n_splits == 0 && rng_chance(&r, 0.8);
 }
 
-/* A deliberate bug that shows only where a transaction meets several tablets, or another thread at the wrong moment, gets no world without them. */
-static void suit_mutant(struct world *w)
+/* The features that only some seeds have. A world with settings has just those that it names. */
+static void choose_features(struct profile *p, uint64_t seed)
 {
-    enum txn_mutant m = w->o.mutant.txn;
-
-    if ((m >= TXN_MUTANT_vote_that_is_not_firm && m <= TXN_MUTANT_thawed_by_the_clock) ||
-        (m >= TXN_MUTANT_split_keeps_epoch && m <= TXN_MUTANT_retry_forgets_epochs) ||
-        m == TXN_MUTANT_version_not_looked_at) {
-        w->prof.splits = w->prof.merges = true;
-        w->prof.limits = (struct txn_limits){0};
-        w->n_splits = 0;
-    }
-    if (m == TXN_MUTANT_version_not_looked_at || m == TXN_MUTANT_wounded_on_its_way)
-        w->prof.schema = m == TXN_MUTANT_version_not_looked_at ? 0.5 : 0.2;
-    if (m == TXN_MUTANT_version_not_looked_at || m == TXN_MUTANT_prepared_after_burial)
-        w->prof.late = 0.2;
-    if (m == TXN_MUTANT_earlier_recall_forgotten || m == TXN_MUTANT_rest_outlasts_recall ||
-        m == TXN_MUTANT_rest_forgotten) {
-        w->prof.objects = true;
-        w->prof.schema = 0.5;
-    }
-    if (m == TXN_MUTANT_locked_read_without_recheck)
-        w->prof.preempt = 0.3;
-    if (m == TXN_MUTANT_fence_at_gateway_clock || m == TXN_MUTANT_fence_without_lock)
-        w->prof.references = true;
-    if (m == TXN_MUTANT_split_keeps_epoch || m == TXN_MUTANT_carried_locks_unchecked)
-        w->prof.splits_under_locks = true;
-}
-
-/* In one of four worlds without a mutant, and with every mutant of change streams. */
-static void choose_streams(struct world *w)
-{
-    enum txn_mutant m = w->o.mutant.txn;
-    enum mutant stored = w->o.mutant.storage;
-    bool of_snapshots = stored == MUTANT_stream_snapshot_not_indexed ||
-                        stored == MUTANT_stream_install_raises_horizon;
-    bool mutated = of_snapshots || stored == MUTANT_stream_intents_not_indexed ||
-                   (m >= TXN_MUTANT_stream_ignores_in_flight && m <= TXN_MUTANT_stream_no_promise);
-
-    w->prof.streams =
-        mutated || (w->o.seed % 4 == 3 && !sim_mutant_any(w->o.mutant) && !w->prof.lying_clock);
-    if (mutated)
-        w->prof.lying_clock = false;
-    if (m == TXN_MUTANT_stream_ignores_prepared)
-        w->prof.n_cuts = 2;
-    if (m == TXN_MUTANT_stream_cut_skips)
-        w->prof.splits = true;
-    if (m == TXN_MUTANT_stream_ignores_horizon)
-        w->prof.history_ns = 200 * NS_PER_MS;
-    if (m == TXN_MUTANT_stream_intents_before_bound || m == TXN_MUTANT_stream_bound_after_read)
-        w->prof.preempt = 0.3;
-    if (of_snapshots) {
-        w->prof.history_ns = 0;
-        w->prof.keep_slots = 4;
-        w->prof.lag_slots = 5;
-        w->prof.checkpoint_ns = 300 * NS_PER_MS;
-    }
+    p->objects = seed % 2 == 1;
+    if (p->schema > 0 && seed % 4 == 1)
+        p->schema = 0.3; /* one change follows another before the gateways have a new lease */
+    if (seed % 8 == 6)
+        p->cluster_version = VERSION_OLDEST;
+    p->references = seed % 5 == 2;
+    p->skip_scans = seed % 3 == 0;
+    p->streams = seed % 4 == 3 && !p->lying_clock;
+    p->caches = seed % 7 < 2 && !p->lying_clock;
 }
 
 void fault_profile(struct world *w)
@@ -119,22 +73,24 @@ void fault_profile(struct world *w)
     p->history_ns = rng_chance(r, 0.6) ? 0 : rng_between(r, 200 * NS_PER_MS, 2LL * NS_PER_S);
     p->preempt = rng_chance(r, 0.3) ? 0 : rng_unit(r) * 0.3;
     p->schema = rng_chance(r, 0.5) ? 0.03 : 0;
-    p->objects = w->o.seed % 2 == 1 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0;
-    if (p->objects && p->schema > 0 && w->o.seed % 4 == 1)
-        p->schema = 0.3; /* one change follows another before the gateways have a new lease */
     p->may_rest = rng_chance(r, 0.5);
-    p->lying_clock = rng_chance(r, 0.1) && !w->o.good_clocks;
+    p->lying_clock = rng_chance(r, 0.1) && !w->o.good_clocks && w->o.world == NULL;
     p->n_cuts = rng_chance(r, 0.5) ? 0 : 1 + (uint32_t)rng_below(r, 2);
     p->splits = rng_chance(r, 0.3);
-    if (w->o.seed % 8 == 6 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0)
-        p->cluster_version = VERSION_OLDEST;
-    p->references = w->o.seed % 5 == 2 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0;
-    p->skip_scans = w->o.seed % 3 == 0 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0;
-    choose_limits(w);
-    choose_merges(w);
-    suit_mutant(w);
-    choose_streams(w);
-    caches_choose(w);
+    p->copies = 0.15;
+    if (w->o.world == NULL)
+        choose_features(p, w->o.seed);
+    else
+        (void)world_apply(p, w->o.world); /* main.c has checked it */
+    p->splits |= p->merges;
+    if (!p->merges) {
+        choose_limits(w);
+        choose_merges(w);
+    }
+    if (p->caches) { /* with more faults and locks, hardly a lease would be granted */
+        p->fault_gap_ns *= 3;
+        p->think_ns *= 2;
+    }
     if (w->o.plain_network)
         p->loss = p->duplicate = p->reorder = p->late = 0;
 }
@@ -356,8 +312,12 @@ static void one_fault(struct world *w)
     struct sim_node *n = victim(w);
 
     /* Who is refused is gone for good, so only where no other member is to go or to come. */
-    if (w->n_founders == w->n_nodes && rng_chance(&w->chance, 0.15) && copy_fault(w, n))
+    if (w->n_founders == w->n_nodes && rng_chance(&w->chance, w->prof.copies) && copy_fault(w, n))
         return;
+    if (w->prof.transfers > 0 && rng_chance(&w->chance, w->prof.transfers)) {
+        change_leader(w);
+        return;
+    }
     switch (rng_below(&w->chance, w->n_founders < w->n_nodes ? 28 : 22)) {
     case 0:
     case 1:

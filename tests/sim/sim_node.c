@@ -167,7 +167,6 @@ void node_start(struct world *w, struct sim_node *n)
                               .workers = 1 + n->id % 3,
                               .hand = &n->hand,
                               .tt = n->tt,
-                              .mutant = w->o.mutant.storage,
                               .faults = n->faults,
                               .on_fatal = on_fatal,
                               .on_fatal_arg = n};

@@ -3,16 +3,10 @@ if(MRD_SANITIZE)
   return()
 endif()
 
-# The sources with the bugs of sql/mutant.def are compiled once more, and replace those of mrd_sql.
-set(mutable stream/stream.c replication/apply_order.c replication/decoder.c replication/slot_rows.c
-  replication_sender.c slots.c session_changes.c session_notify.c
-  watch/feed_members.c watch/subscriber.c)
-list(TRANSFORM mutable PREPEND ${CMAKE_SOURCE_DIR}/sql/changes/)
 file(GLOB sources CONFIGURE_DEPENDS *.c)
-add_executable(sql-sim ${sources} ${mutable})
+add_executable(sql-sim ${sources})
 target_compile_options(sql-sim PRIVATE ${MRD_WARNINGS})
-target_compile_definitions(sql-sim PRIVATE MRD_SQL_MUTANTS=1)
-target_link_libraries(sql-sim PRIVATE mrd_sql)
+target_link_libraries(sql-sim PRIVATE mutant_choose mutated_sql)
 set_source_files_properties(fibers.c PROPERTIES COMPILE_OPTIONS -Wno-missing-prototypes)
 foreach(source cpu_load.c failed_reads.c fibers.c session_seed.c)
   mrd_link_wrappers(sql-sim ${CMAKE_CURRENT_SOURCE_DIR}/${source})
@@ -24,8 +18,6 @@ add_test(NAME sqlsim.replay COMMAND sh -c
   [[test "$("$0" --seeds 1..2 | tail -n 1)" = "$("$0" --seeds 2 --trace 2>/dev/null)"]]
   $<TARGET_FILE:sql-sim>)
 add_test(NAME sqlsim.more_seeds COMMAND sql-sim --seeds 21..120)
-add_test(NAME sqlsim.mutants COMMAND sql-sim --seeds 1..300 --mutants)
 # The program limits the CPU time of each run, so these limits need not be near.
 set_tests_properties(sqlsim.seeds sqlsim.replay PROPERTIES TIMEOUT 1800 LABELS sim)
-set_tests_properties(sqlsim.more_seeds sqlsim.mutants
-  PROPERTIES TIMEOUT 10800 LABELS sim COST 800)
+set_tests_properties(sqlsim.more_seeds PROPERTIES TIMEOUT 10800 LABELS sim COST 800)

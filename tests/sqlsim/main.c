@@ -1,8 +1,4 @@
 /* The options of sql-sim. Each run has a child process, so that a crash is a finding. */
-#ifndef MRD_SQL_MUTANTS
-#define MRD_SQL_MUTANTS 1 /* as in the sources that it is linked with */
-#endif
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,23 +6,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sql/mutant.h"
+#include "tests/mutants/choose.h"
 #include "tests/sqlsim/world.h"
 
 enum { OUTPUT_BYTES = 2048, RUN_CPU_MAX_S = 120, EXIT_USAGE = 64 };
 
-enum sql_mutant sql_mutant;
-
-static const char *const mutant_names[] = {
-    "none",
-#define MUTANT(name, what) #name,
-#include "sql/mutant.def"
-#undef MUTANT
-};
-
 struct arguments {
     uint64_t first, last;
-    bool traces, finds_mutants;
+    bool traces;
 };
 
 /* Returns true if the run passed. What it printed is in `output`. */
@@ -63,36 +50,11 @@ static bool run_seeds(const struct arguments *a)
     char output[OUTPUT_BYTES];
     bool all_passed = true;
 
-    for (uint64_t seed = a->first; seed <= a->last; seed++) {
-        all_passed &= run_child(seed, a->traces, output);
+    for (uint64_t seed = a->first; seed <= a->last && all_passed; seed++) {
+        all_passed = run_child(seed, a->traces, output);
         printf("seed %" PRIu64 ": %s", seed, output);
     }
     return all_passed;
-}
-
-static bool find_mutant(const struct arguments *a)
-{
-    char output[OUTPUT_BYTES];
-
-    for (uint64_t seed = a->first; seed <= a->last; seed++) {
-        if (!run_child(seed, false, output)) {
-            printf("%-28s found by seed %" PRIu64 ": %s", mutant_names[sql_mutant], seed, output);
-            return true;
-        }
-    }
-    printf("%-28s SURVIVED\n", mutant_names[sql_mutant]);
-    return false;
-}
-
-static bool find_mutants(const struct arguments *a)
-{
-    bool all_found = true;
-
-    if (sql_mutant != SQL_MUTANT_NONE)
-        return find_mutant(a);
-    while (++sql_mutant < SQL_MUTANT_COUNT)
-        all_found &= find_mutant(a);
-    return all_found;
 }
 
 static bool parse_seeds(const char *text, struct arguments *a)
@@ -105,13 +67,6 @@ static bool parse_seeds(const char *text, struct arguments *a)
     return *end == '\0' && a->first > 0 && a->first <= a->last;
 }
 
-static bool parse_mutant(const char *name)
-{
-    while (sql_mutant < SQL_MUTANT_COUNT && strcmp(mutant_names[sql_mutant], name) != 0)
-        sql_mutant++;
-    return sql_mutant < SQL_MUTANT_COUNT;
-}
-
 int main(int argc, char **argv)
 {
     struct arguments a = {0};
@@ -121,17 +76,16 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc && is_valid; i++) {
         if (strcmp(argv[i], "--trace") == 0)
             a.traces = true;
-        else if (strcmp(argv[i], "--mutants") == 0)
-            a.finds_mutants = true;
+        else if (strcmp(argv[i], "--mutant") == 0 && i + 1 < argc)
+            mutant_choose(argv[++i]);
         else if (strcmp(argv[i], "--seeds") == 0 && i + 1 < argc)
             is_valid = parse_seeds(argv[++i], &a);
         else
-            is_valid = strcmp(argv[i], "--mutant") == 0 && ++i < argc && parse_mutant(argv[i]);
+            is_valid = false;
     }
     if (!is_valid || a.first == 0) {
-        (void)fputs("usage: sql-sim --seeds A[..B] [--trace] [--mutant NAME] [--mutants]\n",
-                    stderr);
+        (void)fputs("usage: sql-sim --seeds A[..B] [--trace] [--mutant NAME]\n", stderr);
         return EXIT_USAGE;
     }
-    return (a.finds_mutants ? find_mutants(&a) : run_seeds(&a)) ? 0 : 1;
+    return run_seeds(&a) ? 0 : 1;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mutant.h"
 #include "cache_holders.h"
 
 #define BACKOFF_MIN_NS  ((int64_t)1000000000)
@@ -282,7 +283,7 @@ void *cache_table_get(struct cache_table *t, struct cache_key key, int64_t now,
     struct entry *e = find(t, key, hash_of(t, key));
 
     if (e == NULL || e->result == NULL || !is_leased(e, now) || !cache_table_has_catalog(t, now) ||
-        (e->catalog != t->catalog->catalog && !TXN_MUTATED(&t->o, cache_any_catalog_version))) {
+        (e->catalog != t->catalog->catalog && !MUTATED(cache_any_catalog_version))) {
         *out_wants_lease = t->o.bytes_max > 0 && (e == NULL || now >= e->backoff_until);
         t->counts.misses++;
         return NULL;
@@ -341,7 +342,7 @@ static bool take_grant(struct cache_table *t, struct entry *e, struct cache_read
 static struct entry *take_grants(struct cache_table *t, struct cache_fill *fill, const char *grants,
                                  struct cache_key key, int64_t now)
 {
-    int64_t began = TXN_MUTATED(&t->o, cache_counted_from_receipt) ? now : fill->began;
+    int64_t began = MUTATED(cache_counted_from_receipt) ? now : fill->began;
     struct cache_reader message = {grants, grants + strlen(grants)}, record;
     size_t n = count_grants(message);
     struct cache_fill **at = &t->fills;
@@ -368,8 +369,7 @@ static struct entry *take_grants(struct cache_table *t, struct cache_fill *fill,
         complete |= kind == CACHE_KEEP;
     }
     note_use(e, now);
-    if (granted && complete &&
-        (fill->revoked_id < e->id || TXN_MUTATED(&t->o, cache_grant_after_revocation)))
+    if (granted && complete && (fill->revoked_id < e->id || MUTATED(cache_grant_after_revocation)))
         return e;
     discard(t, e, false);
     return NULL;
@@ -483,7 +483,7 @@ static void take_record(struct cache_table *t, char kind, struct cache_reader *r
         holders_drop(&t->holders, h, id, true);
     }
     if (kind == CACHE_EXTENDED && record->at == record->end && renewal[0] <= (uint64_t)now) {
-        int64_t began = TXN_MUTATED(&t->o, cache_counted_from_receipt) ? now : (int64_t)renewal[0];
+        int64_t began = MUTATED(cache_counted_from_receipt) ? now : (int64_t)renewal[0];
         int64_t duration = less_drift(renewal[1]);
 
         if (h->until < began + duration)

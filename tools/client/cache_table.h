@@ -9,7 +9,6 @@
 #define MRD_TOOLS_CLIENT_CACHE_TABLE_H
 
 #include "txn/cache/cache_protocol.h"
-#include "txn/mutant.h"
 
 #pragma GCC visibility push(hidden)
 
@@ -18,7 +17,6 @@ struct cache_table;
 struct cache_table_options {
     size_t bytes_max;
     void (*release)(void *result); /* takes each result that leaves the table */
-    TXN_MUTANT_FIELD
 };
 
 struct cache_counts {

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/keycodec.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "base/system_tables.h"
 #include "storage/group/group_erase.h"
@@ -132,7 +133,7 @@ static void take_back(struct txn_space *s, struct bytes at, uint64_t generation)
     struct leader_border left = {0};
     struct err err;
 
-    if (TXN_MUTATED(&s->o, thawed_by_the_clock))
+    if (MUTATED(thawed_by_the_clock))
         left.right = group_number(store_group_at(s->o.store, at));
     else if (ask_border(s, REQUEST_VOID, at, generation, &own, &left, &err) != ST_OK)
         return; /* txn_tend_frozen comes back to it, or it is done */

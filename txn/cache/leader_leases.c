@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/frame.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 
 enum {
@@ -19,7 +20,7 @@ int64_t leader_extend_holder_locked(struct leader *l, struct lease_holder *h)
     tstamp limit = group_lease_end(l->o.group, atomic_load(&l->term));
 
     return leases_extend(h, leader_lease_clock(l),
-                         TXN_MUTATED(&l->o, cache_beyond_paxos_lease) ? TSTAMP_MAX : limit);
+                         MUTATED(cache_beyond_paxos_lease) ? TSTAMP_MAX : limit);
 }
 
 static void put_holder(const struct leader *l, enum cache_record kind, const struct lease_holder *h,
@@ -38,7 +39,7 @@ static void notify_caches_locked(struct leader *l)
         buf_reset(&text);
         put_holder(l, h->revoked ? CACHE_ENDED : CACHE_REVOKED, h, &text);
         if (!h->revoked)
-            leases_put_revoked(l->leases, h, &text);
+            leases_put_revoked(h, &text);
         buf_put_u8(&text, ';');
         l->o.notify_cache(l->o.recall_arg, h->gateway, &h->cache, buf_bytes(&text));
     }
@@ -71,7 +72,7 @@ static int64_t revoke_keys_locked(struct leader *l, const struct lcommit *c)
 
     for (size_t i = 0; i < c->mark.n; i++)
         leases_revoke(l->leases, c->keys[i].node.key, c->keys[i].node.key, clock, &until);
-    for (size_t i = 0; i < c->mark.n_spans && !TXN_MUTATED(&l->o, cache_ignores_intents); i++)
+    for (size_t i = 0; i < c->mark.n_spans && !MUTATED(cache_ignores_intents); i++)
         leases_revoke(l->leases, c->mark.spans[i].first, c->mark.spans[i].last, clock, &until);
     notify_caches_locked(l);
     return until;
@@ -102,8 +103,8 @@ static bool park_writer_locked(struct leader *l, struct ltxn *x, int64_t until, 
 bool leader_revoke_for_write_locked(struct leader *l, struct ltxn *x, const struct lcommit *c,
                                     struct leader_wait *w)
 {
-    bool skips = (c->kind == RECORD_PREPARE && TXN_MUTATED(&l->o, cache_prepare_does_not_wait)) ||
-                 (c->kind == RECORD_COMMIT && TXN_MUTATED(&l->o, cache_commit_does_not_wait));
+    bool skips = (c->kind == RECORD_PREPARE && MUTATED(cache_prepare_does_not_wait)) ||
+                 (c->kind == RECORD_COMMIT && MUTATED(cache_commit_does_not_wait));
     int64_t until = l->leases == NULL || skips ? 0 : revoke_keys_locked(l, c);
 
     return park_writer_locked(l, x, until, c->mark.n_spans > 0, w);
@@ -115,7 +116,7 @@ bool leader_batch_awaits_leases_locked(struct leader *l, struct ltxn *x,
     int64_t until = 0;
     uint32_t name;
 
-    if (l->leases != NULL && !TXN_MUTATED(&l->o, cache_ignores_intents)) {
+    if (l->leases != NULL && !MUTATED(cache_ignores_intents)) {
         leases_revoke(l->leases, batch->writes[0].key, batch->writes[batch->n_writes - 1].key,
                       leader_lease_clock(l), &until);
         notify_caches_locked(l);
@@ -135,7 +136,7 @@ bool leader_awaits_catalog_leases(struct leader *l, struct leader_wait *w)
     int64_t until = 0;
 
     leader_lock_mu(l);
-    if (l->leases != NULL && !TXN_MUTATED(&l->o, cache_schema_does_not_wait)) {
+    if (l->leases != NULL && !MUTATED(cache_schema_does_not_wait)) {
         leases_revoke(l->leases, leader_schema_key(), leader_schema_key(), leader_lease_clock(l),
                       &until);
         notify_caches_locked(l);
@@ -177,7 +178,7 @@ bool leader_awaits_all_leases_locked(struct leader *l, struct leader_wait *w)
 enum status leader_freeze_awaits_leases_locked(struct leader *l, struct leader_wait *w,
                                                struct err *err)
 {
-    int64_t until = TXN_MUTATED(&l->o, cache_freeze_does_not_wait) ? 0 : revoke_all_locked(l);
+    int64_t until = MUTATED(cache_freeze_does_not_wait) ? 0 : revoke_all_locked(l);
 
     if (until != 0 && l->leases_patience_mono == 0)
         l->leases_patience_mono = leader_mono(l) + FREEZE_PATIENCE_MS * (int64_t)NS_PER_MS;
@@ -196,7 +197,7 @@ enum status leader_freeze_awaits_leases_locked(struct leader *l, struct leader_w
 
 bool leader_transfer_awaits_leases_locked(struct leader *l, enum yield_need need)
 {
-    if (TXN_MUTATED(&l->o, cache_transfer_does_not_wait) || revoke_all_locked(l) == 0)
+    if (MUTATED(cache_transfer_does_not_wait) || revoke_all_locked(l) == 0)
         return false;
     if (need == YIELD_OPTIONAL)
         return true;
@@ -210,7 +211,7 @@ tstamp leader_leases_end_locked(const struct leader *l)
 {
     tstamp end = l->leases == NULL ? 0 : leases_end(l->leases);
 
-    if (TXN_MUTATED(&l->o, cache_transfer_does_not_wait))
+    if (MUTATED(cache_transfer_does_not_wait))
         return 0;
     return end > l->leases_end ? end : l->leases_end;
 }
@@ -247,8 +248,8 @@ static bool renew_locked(struct leader *l, struct lease_holder *h, struct holder
         return true;
     put_holder(l, CACHE_EXTENDED, h, answer);
     buf_printf(answer, " %" PRIu64 " %" PRId64, token, leader_extend_holder_locked(l, h));
-    if (!TXN_MUTATED(&l->o, cache_renewal_omits_revoked))
-        leases_put_revoked(l->leases, h, answer);
+    if (!MUTATED(cache_renewal_omits_revoked))
+        leases_put_revoked(h, answer);
     buf_put_u8(answer, ';');
     return true;
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/cache/leader_leases.h"
 
 enum { EXTRA_SLICES_MAX = 8 }; /* that one request reads to find newer versions */
@@ -52,7 +53,7 @@ static bool has_writer_locked(struct leader *l, const struct key_span *s)
 {
     struct lock_owner youngest = {.age = TSTAMP_MAX};
 
-    if (TXN_MUTATED(&l->o, cache_grant_beside_writer))
+    if (MUTATED(cache_grant_beside_writer))
         return false;
     return !lock_is_free(l->locks, &youngest, s->start,
                          key_span_is_single(*s) ? bytes_of(NULL, 0) : s->end, LOCK_SHARED);
@@ -60,7 +61,7 @@ static bool has_writer_locked(struct leader *l, const struct key_span *s)
 
 static bool has_pending_write(struct leader *l, const struct key_span *s)
 {
-    if (TXN_MUTATED(&l->o, cache_grant_ignores_pending))
+    if (MUTATED(cache_grant_ignores_pending))
         return false;
     return key_span_is_single(*s)
                ? readmark_blocked(l->marks, s->start, TSTAMP_MAX, NULL)
@@ -73,7 +74,7 @@ static bool may_grant_locked(struct leader *l, const struct grant *g)
         metric_get(l->o.lease_metrics->bytes) >= LEASE_MEMORY_MAX)
         return false;
     if (is_catalog(g) && (l->schema.change != CHANGE_NONE || l->schema.from != g->rq->t) &&
-        !TXN_MUTATED(&l->o, cache_grant_ignores_catalog))
+        !MUTATED(cache_grant_ignores_catalog))
         return false;
     for (size_t i = 0; i < g->n_spans; i++)
         if (has_writer_locked(l, &g->spans[i]) || has_pending_write(l, &g->spans[i]))
@@ -88,13 +89,12 @@ static void enter_locked(struct leader *l, struct grant *g)
 
     if (l->leases == NULL) {
         l->leases = lease_table_new(l->o.lease_metrics);
-        TXN_MUTANT_COPY(l->leases, &l->o);
     }
     h = leases_open_holder(l->leases, &wanted->cache, wanted->duration_ns);
     if (h == NULL) {
         uint64_t number = ++l->last_hold; /* RL3: no leader of the tablet issues it again */
 
-        if (TXN_MUTATED(&l->o, cache_holder_reused) &&
+        if (MUTATED(cache_holder_reused) &&
             leases_find_holder(l->leases, &wanted->cache, (uint64_t)wanted->duration_ns) == NULL)
             number = (uint64_t)wanted->duration_ns;
         h = leases_add_holder(l->leases, &wanted->cache, number, wanted->duration_ns);
@@ -124,7 +124,7 @@ static bool is_unchanged(struct leader *l, const struct grant *g, struct arena *
     tstamp t = g->rq->t;
 
     if (is_catalog(g) || tablet_applied_ts(group_tablet(l->o.group)) <= t ||
-        TXN_MUTATED(&l->o, cache_grant_ignores_versions))
+        MUTATED(cache_grant_ignores_versions))
         return true;
     for (size_t i = 0; i < g->n_spans; i++) {
         const struct key_span *span = &g->spans[i];
@@ -150,7 +150,7 @@ static bool is_unchanged(struct leader *l, const struct grant *g, struct arena *
 enum status request_run_cache_lease(struct leader *l, const struct request *rq, struct answer *a,
                                     struct leader_wait *w, struct err *err)
 {
-    const bool enters_last = TXN_MUTATED(&l->o, cache_lease_entered_last);
+    const bool enters_last = MUTATED(cache_lease_entered_last);
     struct grant g = {.rq = rq};
     bool granted;
     enum status st;

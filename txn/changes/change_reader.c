@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/heap.h"
+#include "base/mutant.h"
 #include "txn/changes/change_request.h"
 #include "txn/changes/change_waiter.h"
 #include "txn/changes/quiet_check.h"
@@ -133,7 +134,7 @@ static void ask(struct change_reader *r, struct span *p, tstamp want)
     a->op.rq.start = arena_copy(&a->mem, p->start);
     a->op.rq.end = arena_copy(&a->mem, p->end);
     a->op.rq.t = p->head.at.ts;
-    if (!TXN_MUTATED(&r->s->o, stream_repeats_changes))
+    if (!MUTATED(stream_repeats_changes))
         a->op.rq.changes.key = arena_copy(&a->mem, p->head.at.key);
     a->op.rq.changes.want = want;
     a->op.rq.limit = share < ANSWER_MIN_BYTES      ? ANSWER_MIN_BYTES
@@ -285,7 +286,7 @@ static enum status take_answers(struct change_reader *r, bool *out_any, struct e
         if (st == ST_OK && has_answer(p))
             st = take_answer(p, &from, &cut, err);
         if (st == ST_OK && !bytes_eq(cut, p->end)) {
-            add_span(r, cut, p->end, TXN_MUTATED(&r->s->o, stream_cut_skips) ? p->head.at : from);
+            add_span(r, cut, p->end, MUTATED(stream_cut_skips) ? p->head.at : from);
             p->end = arena_copy(&r->mem, cut);
         }
         heap_push(&r->spans, p);
@@ -327,7 +328,7 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
 
     skip_returned(r);
     r->pending = false;
-    if (through > r->passed && !TXN_MUTATED(&r->s->o, stream_delivers_early)) { /* CS8 */
+    if (through > r->passed && !MUTATED(stream_delivers_early)) { /* CS8 */
         TRY(change_clock_wait(r->s, through, err));
         r->passed = through;
     }
@@ -338,7 +339,7 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
             *out = p->head;
             return ST_OK;
         }
-        if (TXN_MUTATED(&r->s->o, stream_token_inside_commit) && p->head.at.ts == through &&
+        if (MUTATED(stream_token_inside_commit) && p->head.at.ts == through &&
             p->head.at.key.len > 0)
             break;
         TRY(check_patience(r, how, err));

@@ -1,6 +1,7 @@
 #include "txn/changes/change_request.h"
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/tablet/changed_keys.h"
 #include "txn/range/leader_int.h"
 
@@ -56,9 +57,9 @@ static tstamp first_pending_locked(struct leader *l)
     tstamp in_flight = l->ts.n > 0 ? tsalloc_quiet(&l->ts) + 1 : TSTAMP_MAX;
     tstamp prepared = tablet_first_prepared(group_tablet(l->o.group));
 
-    if (TXN_MUTATED(&l->o, stream_ignores_in_flight))
+    if (MUTATED(stream_ignores_in_flight))
         return prepared;
-    if (TXN_MUTATED(&l->o, stream_ignores_prepared))
+    if (MUTATED(stream_ignores_prepared))
         return in_flight;
     return in_flight < prepared ? in_flight : prepared;
 }
@@ -80,17 +81,16 @@ static enum status resolve(struct leader *l, struct bytes start, struct bytes en
                                .held = tablet_range(t),
                                .end = end};
     TRY(leader_leading_locked(l, err));
-    served = TXN_MUTATED(&l->o, stream_of_frozen_keys) ? out->held : leader_range(l);
+    served = MUTATED(stream_of_frozen_keys) ? out->held : leader_range(l);
     if (!range_holds(served, start) || !range_cut(served, &start, &out->end))
         TRY(leader_moved(l, w, err));
     if (tt_is_void(now) || atomic_load(&l->yields) ||
-        !tsalloc_promise(&l->ts, TXN_MUTATED(&l->o, stream_no_promise) ? 0 : now.latest,
-                         TXN_MUTATED(&l->o, stream_beyond_lease)
-                             ? TSTAMP_MAX
-                             : group_lease_end(l->o.group, out->term)))
+        !tsalloc_promise(&l->ts, MUTATED(stream_no_promise) ? 0 : now.latest,
+                         MUTATED(stream_beyond_lease) ? TSTAMP_MAX
+                                                      : group_lease_end(l->o.group, out->term)))
         TRY(err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                     "the leader's lease does not cover the change stream's timestamp"));
-    if (TXN_MUTATED(&l->o, stream_two_sections)) {
+    if (MUTATED(stream_two_sections)) {
         leader_unlock_mu(l);
         leader_lock_mu(l);
     }
@@ -111,7 +111,7 @@ tstamp change_quiet_through(struct leader *l, struct bytes start, struct bytes e
 
     if (resolve(l, start, end, &unused, &r, &ignored) != ST_OK || !bytes_eq(r.end, end))
         return 0;
-    return r.written < from || TXN_MUTATED(&l->o, stream_quiet_ignores_writes) ? r.through : 0;
+    return r.written < from || MUTATED(stream_quiet_ignores_writes) ? r.through : 0;
 }
 
 /* Resolves the span's committed intents, also those before the position: they are old rows. */
@@ -122,9 +122,9 @@ static enum status resolve_intents(struct leader *l, const struct request *rq,
     struct bytes start = rq->start;
     enum status st = ST_OK;
 
-    *out_done = TXN_MUTATED(&l->o, stream_skips_intents) ||
-                (TXN_MUTATED(&l->o, stream_skips_old_intents) &&
-                 tablet_unmoved_ts(group_tablet(l->o.group)) < rq->t);
+    *out_done =
+        MUTATED(stream_skips_intents) ||
+        (MUTATED(stream_skips_old_intents) && tablet_unmoved_ts(group_tablet(l->o.group)) < rq->t);
     for (int i = 0; i < RESOLVE_STEPS_MAX && !*out_done; i++) {
         struct bytes end = r->end;
 
@@ -142,14 +142,13 @@ static enum status check_read(struct leader *l, const struct request *rq,
                               struct err *err)
 {
     struct tablet *t = group_tablet(l->o.group);
-    bool kept = TXN_MUTATED(&l->o, stream_horizon_checked_first) ||
+    bool kept = MUTATED(stream_horizon_checked_first) ||
                 group_keeps(l->o.group, rq->t - 1, rq->start, r->end);
 
-    if ((!tablet_same_epoch(t, r->epoch) && !TXN_MUTATED(&l->o, stream_epoch_not_rechecked)) ||
-        !tablet_usable(t) ||
-        (tablet_range(t) != r->held && !TXN_MUTATED(&l->o, stream_range_not_rechecked)))
+    if ((!tablet_same_epoch(t, r->epoch) && !MUTATED(stream_epoch_not_rechecked)) ||
+        !tablet_usable(t) || (tablet_range(t) != r->held && !MUTATED(stream_range_not_rechecked)))
         return leader_moved(l, w, err);
-    if (st == ST_NOTFOUND || (!kept && !TXN_MUTATED(&l->o, stream_ignores_horizon)))
+    if (st == ST_NOTFOUND || (!kept && !MUTATED(stream_ignores_horizon)))
         return err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
                        "tablet %llu no longer has the requested changes",
                        (unsigned long long)group_number(l->o.group));
@@ -185,11 +184,11 @@ enum status request_run_changes(struct leader *l, struct request *rq, struct ans
     TRY(resolve(l, rq->start, rq->end, w, &r, err));
     txn_preempt(l->o.hand);
     TRY(resolve_intents(l, rq, &r, a->mem, &resolved, err));
-    if (TXN_MUTATED(&l->o, stream_intents_before_bound)) {
+    if (MUTATED(stream_intents_before_bound)) {
         txn_preempt(l->o.hand);
         TRY(resolve(l, rq->start, rq->end, w, &r, err));
     }
-    if (TXN_MUTATED(&l->o, stream_horizon_checked_first) &&
+    if (MUTATED(stream_horizon_checked_first) &&
         !group_keeps(l->o.group, rq->t - 1, rq->start, r.end))
         TRY(check_read(l, rq, &r, ST_NOTFOUND, w, err));
     if (r.through >= rq->t && r.written < rq->t) {
@@ -206,16 +205,16 @@ enum status request_run_changes(struct leader *l, struct request *rq, struct ans
             .arg = &batch};
 
         st = mvcc_read_changes(l->o.engine, &what, a->mem, &last.at, err);
-        if (st == ST_NOTFOUND && TXN_MUTATED(&l->o, stream_ignores_floor)) {
+        if (st == ST_NOTFOUND && MUTATED(stream_ignores_floor)) {
             last.at = (struct change_position){.ts = r.through + 1};
             st = ST_OK;
         }
-        if (TXN_MUTATED(&l->o, stream_full_answer_skips))
+        if (MUTATED(stream_full_answer_skips))
             last.at = (struct change_position){.ts = r.through + 1};
     }
     txn_preempt(l->o.hand);
     TRY(check_read(l, rq, &r, st, w, err));
-    if (TXN_MUTATED(&l->o, stream_bound_after_read) && last.at.ts == r.through + 1) {
+    if (MUTATED(stream_bound_after_read) && last.at.ts == r.through + 1) {
         TRY(resolve(l, rq->start, rq->end, w, &r, err));
         last.at.ts = r.through >= last.at.ts ? r.through + 1 : last.at.ts;
     }

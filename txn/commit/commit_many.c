@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/commit/commit_retry.h"
 #include "txn/space_int.h"
@@ -298,7 +299,7 @@ static void plan(struct many *m)
         if (p->at == 0)
             continue;
         if (p->term == 0 && p->released_by_attempt && p->ahead.count == 0 &&
-            !TXN_MUTATED(&m->s->o, retried_participant_claims_locks))
+            !MUTATED(retried_participant_claims_locks))
             continue; /* T32: a participant without locks must say so, in case it is rerouted */
         for (size_t i = 0; i < m->n_writers && g == NULL; i++)
             if (m->legs[i]->group == p->group)
@@ -421,12 +422,11 @@ static bool decide(struct many *m)
         s = g->fate.ts > s ? g->fate.ts : s;
         until = g->fate.until < until ? g->fate.until : until;
     }
-    if (!all && !TXN_MUTATED(&m->s->o, decided_by_some))
+    if (!all && !MUTATED(decided_by_some))
         return false;
     /* T13: above everything that was read. Recovery of an ended part has no participants left. */
-    ASSERT(!all || m->n_writers == 0 || s >= m->since ||
-           TXN_MUTATED(&m->s->o, timestamp_below_latest));
-    m->s_end = s < until || TXN_MUTATED(&m->s->o, bounds_not_compared) ? s : 0;
+    ASSERT(!all || m->n_writers == 0 || s >= m->since || MUTATED(timestamp_below_latest));
+    m->s_end = s < until || MUTATED(bounds_not_compared) ? s : 0;
     if (m->s_end == 0 && m->why.st == ST_OK)
         (void)leader_say_late(&m->why);
     return true;
@@ -498,7 +498,7 @@ static void after_revoke(struct many *m)
         struct err err = g->err;
 
         m->earlier = g->st == ST_OK ? g->op.a.ts : 0; /* an earlier attempt with the caller's id */
-        ASSERT(g->st != ST_OK || m->t->own_id || TXN_MUTATED(&m->s->o, bounds_not_compared));
+        ASSERT(g->st != ST_OK || m->t->own_id || MUTATED(bounds_not_compared));
         tell(m, g->st, &err);
         many_free(m);
         return;

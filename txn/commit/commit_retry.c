@@ -1,6 +1,7 @@
 #include "txn/commit/commit_retry.h"
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/space_int.h"
 
@@ -71,7 +72,7 @@ static void reopen(struct txn *t)
     t->state = TXN_OPEN;
     t->n_retries_left--;
     for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
-        if (!p->held_before_commit || TXN_MUTATED(&t->s->o, retry_forgets_epochs))
+        if (!p->held_before_commit || MUTATED(retry_forgets_epochs))
             p->term = 0;
         p->released_by_attempt = !p->held_before_commit;
         txn_list(p);

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/admin/admin.h"
 #include "txn/commit/commit_hook.h"
@@ -378,7 +379,7 @@ static enum status amend_writes(struct txn *t, struct err *err)
             return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                            "could not serialize access: an index was created during the commit of "
                            "a large transaction");
-        if (!TXN_MUTATED(&t->s->o, amended_writes_not_staged))
+        if (!MUTATED(amended_writes_not_staged))
             TRY(send_ahead(t, err));
     }
 out:

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 
 struct lease_span {
     struct keynode node;  /* first; its key is the start */
@@ -251,12 +252,12 @@ bool leases_remove(struct lease_table *t, struct lease_holder *h, uint64_t id, u
     return awaited;
 }
 
-void leases_put_revoked(const struct lease_table *t, const struct lease_holder *h, struct buf *out)
+void leases_put_revoked(const struct lease_holder *h, struct buf *out)
 {
     for (size_t i = 0; i < h->unacknowledged.n; i++) {
         const struct lease *lease = h->unacknowledged.items[i];
 
-        if (!lease->timed_out || !TXN_MUTATED(t, cache_revocation_forgotten))
+        if (!lease->timed_out || !MUTATED(cache_revocation_forgotten))
             buf_printf(out, " %" PRIu64, be64_get(lease->id));
     }
 }
@@ -316,9 +317,7 @@ static void revoke_lease(const struct revocation *r, struct lease *lease)
         metric_add(r->table->metrics->revocations, 1);
         add_news(r->table, h);
     }
-    deadline = lease->revoked && !TXN_MUTATED(r->table, cache_renewal_moves_deadline)
-                   ? lease->deadline
-                   : h->end;
+    deadline = lease->revoked && !MUTATED(cache_renewal_moves_deadline) ? lease->deadline : h->end;
     if (!has_passed(deadline, r->clock)) {
         wait_until(deadline, r->clock, r->until_mono);
     } else if (lease->revoked && !lease->timed_out) {

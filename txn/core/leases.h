@@ -16,7 +16,6 @@
 #include "timesvc/tt.h"
 #include "txn/cache/cache_protocol.h"
 #include "txn/core/keytree.h"
-#include "txn/mutant.h"
 
 enum {
     LEASE_MEMORY_MAX = 64 * 1024 * 1024, /* of all tables of a node */
@@ -71,7 +70,6 @@ struct lease_table {
     struct keytree spans; /* an interval tree */
     struct lease_holder *news;
     uint64_t last_rank;
-    TXN_MUTANT_FIELD
 };
 
 struct lease_table *lease_table_new(const struct lease_metrics *metrics);
@@ -98,7 +96,7 @@ uint64_t leases_add(struct lease_table *t, struct lease_holder *h, uint64_t id,
  * true if a writer may be waiting for that. */
 bool leases_remove(struct lease_table *t, struct lease_holder *h, uint64_t id, uint64_t serial);
 /* Appends the ids of the holder's unacknowledged revocations, as numbers of a record. */
-void leases_put_revoked(const struct lease_table *t, const struct lease_holder *h, struct buf *out);
+void leases_put_revoked(const struct lease_holder *h, struct buf *out);
 
 /* Revokes the leases that contain a key from `first` to `last`, both included. If the writer has to
  * wait for one, raises *io_until_mono to the time at which that wait is over at the latest. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/core/idmap.h"
 #include "txn/core/lock_budget.h"
 #include "txn/core/lock_int.h"
@@ -53,13 +54,6 @@ void lock_table_free(struct lock_table *t)
     buf_fini(&t->key);
     free(t);
 }
-
-#ifdef MRD_MUTANTS
-void lock_mutate(struct lock_table *t, enum txn_mutant mutant)
-{
-    t->mutant = mutant;
-}
-#endif
 
 static void push(struct lock_list *list, struct lock *l)
 {
@@ -132,7 +126,7 @@ static void event(struct lock_owner **list, struct lock_owner *o)
 static struct lock *lock_new(struct lock_table *t, struct lock_owner *o, struct bytes start,
                              struct bytes end, enum lock_mode mode)
 {
-    bool point = end.ptr == NULL || TXN_MUTATED(t, range_locks_its_start);
+    bool point = end.ptr == NULL || MUTATED(range_locks_its_start);
     struct lock *l = xmalloc(sizeof *l + start.len + (point ? 1 : end.len));
 
     *l = (struct lock){.owner = o, .mode = mode, .point = point};
@@ -154,7 +148,7 @@ static struct lock *lock_new(struct lock_table *t, struct lock_owner *o, struct 
 /* Waiters that overlap what is going away are looked at again. */
 static void note_candidates(struct lock_table *t, const struct lock *gone)
 {
-    if (t->waiting.n == 0 || TXN_MUTATED(t, waiter_forgotten))
+    if (t->waiting.n == 0 || MUTATED(waiter_forgotten))
         return;
     find(t, &t->waiting, gone);
     for (size_t i = 0; i < t->found.n; i++) {
@@ -294,7 +288,7 @@ static struct holders holders_of(struct lock_table *t, const struct lock *want)
         h.upgrades |= t->found.at[i]->owner == want->owner;
         h.conflicts |= conflict(t->found.at[i], want);
     }
-    if (TXN_MUTATED(t, shared_beside_exclusive) && want->mode == LOCK_SHARED)
+    if (MUTATED(shared_beside_exclusive) && want->mode == LOCK_SHARED)
         h.conflicts = false;
     return h;
 }

@@ -20,15 +20,10 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "txn/core/conflict.h"
-#include "txn/mutant.h"
 
 struct lock_budget;
 struct lock_table;
 struct lock;
-
-#ifdef MRD_MUTANTS
-void lock_mutate(struct lock_table *t, enum txn_mutant mutant); /* the simulator's */
-#endif
 
 enum lock_mode { LOCK_SHARED = 1, LOCK_EXCLUSIVE };
 enum { LOCK_SINGLES = 1024 };

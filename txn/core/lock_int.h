@@ -60,7 +60,6 @@ struct lock_table {
     } * met;
     size_t n_met, cap_met;
     struct lock_stats stats;
-    TXN_MUTANT_FIELD
 };
 
 static inline struct lock *lock_of(struct keynode *n)

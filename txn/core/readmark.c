@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 
 enum { POINTS_MIN = 1 << 6, POINTS_MAX = 1 << 14, GROWTH = 8, POINTS_PER_COUNTER = 4 };
 
@@ -21,7 +22,6 @@ struct readmark {
     _Atomic tstamp range;
     _Atomic size_t n_pending;
     _Atomic size_t n_wide; /* writes with spans */
-    TXN_MUTANT_FIELD
     pthread_mutex_t mu;
     struct keytree keys; /* guarded by mu, as what follows */
     struct readmark_write *wide;
@@ -75,13 +75,6 @@ void readmark_free(struct readmark *rm)
     free(rm);
 }
 
-#ifdef MRD_MUTANTS
-void readmark_mutate(struct readmark *rm, enum txn_mutant mutant)
-{
-    rm->mutant = mutant;
-}
-#endif
-
 /*
  * All atomics here are sequentially consistent, and must be: the reader stores a mark and then loads a counter,
  * the writer stores a counter and then loads a mark. With anything weaker both could miss the other.
@@ -99,7 +92,7 @@ void readmark_raise(struct readmark *rm, struct bytes key, tstamp t)
 {
     struct slots *s;
 
-    if (TXN_MUTATED(rm, read_mark_forgotten))
+    if (MUTATED(read_mark_forgotten))
         return;
     do {
         s = atomic_load(&rm->slots);
@@ -109,7 +102,7 @@ void readmark_raise(struct readmark *rm, struct bytes key, tstamp t)
 
 void readmark_raise_range(struct readmark *rm, tstamp t)
 {
-    if (!TXN_MUTATED(rm, read_mark_forgotten))
+    if (!MUTATED(read_mark_forgotten))
         raise_to(&rm->range, t);
 }
 
@@ -162,7 +155,7 @@ static void wake(struct readmark_waiter *r)
 
 static bool has_wide(struct readmark *rm)
 {
-    return atomic_load(&rm->n_wide) != 0 && !TXN_MUTATED(rm, large_commit_not_seen);
+    return atomic_load(&rm->n_wide) != 0 && !MUTATED(large_commit_not_seen);
 }
 
 /* Does one of its spans have a key at or above `first`, and up to `last` (end: below it)? */
@@ -196,7 +189,7 @@ bool readmark_blocked(struct readmark *rm, struct bytes key, tstamp t, struct re
 {
     struct readmark_write *last = NULL;
 
-    if ((!is_pending(rm, key) && !has_wide(rm)) || TXN_MUTATED(rm, pending_forgotten))
+    if ((!is_pending(rm, key) && !has_wide(rm)) || MUTATED(pending_forgotten))
         return false;
     pthread_mutex_lock(&rm->mu);
     for (struct keynode *n = keytree_find(&rm->keys, key); n != NULL && bytes_eq(n->key, key);
@@ -325,7 +318,7 @@ tstamp readmark_write_floor(struct readmark *rm, const struct readmark_write *w)
 {
     tstamp floor = w->n == 0 ? 0 : atomic_load(&rm->range);
 
-    if (w->n_spans > 0 && !TXN_MUTATED(rm, large_commit_below_marks))
+    if (w->n_spans > 0 && !MUTATED(large_commit_below_marks))
         return readmark_highest(
             rm); /* cheaper than to ask for each key, and it costs nobody anything */
     for (size_t i = 0; i < w->n; i++) {

@@ -22,16 +22,11 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "txn/core/keytree.h"
-#include "txn/mutant.h"
 
 struct readmark;
 
 struct readmark *readmark_new(void);
 void readmark_free(struct readmark *rm); /* NULL is fine; nothing may be pending */
-
-#ifdef MRD_MUTANTS
-void readmark_mutate(struct readmark *rm, enum txn_mutant mutant); /* the simulator's */
-#endif
 
 /* A reader that has to wait. fn runs once, under the mutex: it signals somebody and returns. */
 struct readmark_waiter {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 
 void tsalloc_init(struct tsalloc *a)
 {
@@ -47,15 +48,15 @@ bool tsalloc_take(struct tsalloc *a, const struct tsalloc_ask *ask, tstamp *out_
 {
     tstamp s = max_ts(a->used, max_ts(a->promised, ask->above)) + 1;
 
-    if (TXN_MUTATED(a, timestamp_below_read_mark))
+    if (MUTATED(timestamp_below_read_mark))
         s = max_ts(a->used, a->promised) + 1;
-    if (!TXN_MUTATED(a, timestamp_below_latest))
+    if (!MUTATED(timestamp_below_latest))
         s = max_ts(s, max_ts(ask->latest, ask->at_least));
-    if (s > ask->lease_end && !TXN_MUTATED(a, timestamp_above_lease_end))
+    if (s > ask->lease_end && !MUTATED(timestamp_above_lease_end))
         return false;
     ASSERT(s > a->used && s > a->promised); /* T4 */
-    ASSERT((s > ask->above || TXN_MUTATED(a, timestamp_below_read_mark)) &&
-           (s >= ask->latest || TXN_MUTATED(a, timestamp_below_latest))); /* T4 */
+    ASSERT((s > ask->above || MUTATED(timestamp_below_read_mark)) &&
+           (s >= ask->latest || MUTATED(timestamp_below_latest))); /* T4 */
     a->used = s;
     push(a, s);
     *out_ts = s;

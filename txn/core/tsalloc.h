@@ -15,7 +15,6 @@
 #include <stddef.h>
 
 #include "base/ids.h"
-#include "txn/mutant.h"
 
 struct tsalloc {
     tstamp
@@ -26,7 +25,6 @@ struct tsalloc {
         bool settled;
     } * flight; /* ring, in order of ts; owned */
     size_t head, n, cap;
-    TXN_MUTANT_FIELD
 };
 
 void tsalloc_init(struct tsalloc *a); /* before the first leadership: takes nothing yet */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/gateway/async_op.h"
 
 enum {
@@ -98,7 +99,7 @@ static void finish_parallel(const struct bulk *b, struct op *op, tstamp asked)
     struct txn *t = b->t;
     size_t n_got;
 
-    if (!TXN_MUTATED(&t->s->o, parallel_locks_forgotten))
+    if (!MUTATED(parallel_locks_forgotten))
         txn_take_part(t, op);
     txn_saw(t, &op->a.seen);
     txn_tell_meter(t, op->rq.group, op->n_calls);

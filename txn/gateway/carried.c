@@ -1,6 +1,7 @@
 #include "txn/gateway/carried.h"
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
@@ -52,7 +53,7 @@ enum status txn_follow_split(struct txn *t, group_id group, struct err *err)
     txn_take_part(t, &op);
     if (st == ST_RETRY && op.moved)
         st = txn_say_tablet_gone(err);
-    if (st == ST_OK && op.a.carried.to != 0 && !TXN_MUTATED(&t->s->o, carried_locks_unchecked))
+    if (st == ST_OK && op.a.carried.to != 0 && !MUTATED(carried_locks_unchecked))
         st = add_child(t, p, &op, err);
     if (st == ST_OK)
         p->hold = op.a.carried.next_hold;

@@ -1,6 +1,7 @@
 #include "txn/gateway/key_fence.h"
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/admin/version.h"
 #include "txn/space_int.h"
 
@@ -22,7 +23,7 @@ static enum status lock_some(struct txn *t, struct mvcc_item *keys, size_t n, si
     op.rq.n_items = n;
     TRY(txn_op_run(t, &op, err));
     *out_n = op.a.n_got;
-    if (op.a.ts > *io_ts && !TXN_MUTATED(&t->s->o, fence_at_gateway_clock))
+    if (op.a.ts > *io_ts && !MUTATED(fence_at_gateway_clock))
         *io_ts = op.a.ts;
 out:
     op_fini(&op);
@@ -41,7 +42,7 @@ enum status txn_fence_keys(struct txn *t, struct mvcc_item *keys, size_t n, stru
     TRY(txn_validate(t, err));
     for (size_t i = 0; i < n; i++) {
         TRY(txn_check_key(keys[i].key, err));
-        if (needs_lock(t, keys[i].key) && !TXN_MUTATED(&t->s->o, fence_without_lock))
+        if (needs_lock(t, keys[i].key) && !MUTATED(fence_without_lock))
             keys[n_shared++] = keys[i];
     }
     for (size_t at = 0, got; at < n_shared; at += got) {

@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/admin/version.h"
 #include "txn/core/keytree.h"
 #include "txn/gateway/prefetch_cache.h"
@@ -236,7 +237,7 @@ bool txn_prefetch_stop_recording(struct txn *t)
 
 static void op_for(struct txn *t, const struct read_kind *kind, struct op *op)
 {
-    int mode = TXN_MUTATED(&t->s->o, prefetch_without_locks) ? 0 : kind->mode;
+    int mode = MUTATED(prefetch_without_locks) ? 0 : kind->mode;
 
     txn_op_init(t, op, kind->scan ? REQUEST_SCANS : REQUEST_GETS, mode);
     op->rq.visible = kind->visible;

@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/commit/txn_name.h"
 #include "txn/gateway/async_op.h"
 #include "txn/gateway/bulk_reads.h"
@@ -306,7 +307,7 @@ static void queue_spill(struct txn *t)
     free(writes);
     /* T33: a generation has each key once. If the spill fails, the next write reports that. */
     if (wbuf_spill(&t->writes, &why) != ST_OK ||
-        (t->writes.n_respilled > 0 && !TXN_MUTATED(&t->s->o, rewritten_key_staged_twice)))
+        (t->writes.n_respilled > 0 && !MUTATED(rewritten_key_staged_twice)))
         discard(t);
     g->upto = wspill_upto(t->writes.spill);
 }
@@ -329,7 +330,7 @@ enum status staging_spill(struct txn *t, struct err *err)
 void staging_undo(struct txn *t, uint64_t seq)
 {
     if (t->staging != NULL && t->staging->is_current && seq < t->staging->upto &&
-        !TXN_MUTATED(&t->s->o, undone_writes_stay_staged))
+        !MUTATED(undone_writes_stay_staged))
         discard(t);
 }
 
@@ -369,7 +370,7 @@ static enum status stage_whole_buffer(struct txn *t, struct err *err)
                        err));
         if (n == 0)
             break;
-        queue_writes(t, writes, n - (n > 2 && TXN_MUTATED(&t->s->o, last_part_not_awaited)));
+        queue_writes(t, writes, n - (n > 2 && MUTATED(last_part_not_awaited)));
         buf_assign(&from, writes[n - 1].key);
         buf_put_u8(&from, 0x00);
         arena_reset(&mem);

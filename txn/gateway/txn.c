@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "txn/changes/tracked.h"
 #include "txn/gateway/carried.h"
 #include "txn/gateway/prefetch_cache.h"
@@ -391,7 +392,7 @@ static enum status on_waits(void *arg, struct op *op, struct err *err)
     if (st != ST_OK || !has_locks_elsewhere(t, op))
         return st;
     probe_waits(t, op);
-    if (!TXN_MUTATED(&t->s->o, circles_not_looked_for))
+    if (!MUTATED(circles_not_looked_for))
         probe_begin(t, op);
     return lasts ? say_stuck(t, op, err) : ST_OK;
 }
@@ -515,8 +516,7 @@ bool txn_replica_read_is_valid(const struct txn *t, struct group *g, uint64_t ep
     /* The replica may have lost keys between the caller's lookup and its taking the epoch. */
     if (!range_holds(range, start) || key_end_below(range->end, end))
         return false;
-    return (TXN_MUTATED(&t->s->o, horizon_not_looked_at) ||
-            group_keeps(g, t->read_ts, start, end)) &&
+    return (MUTATED(horizon_not_looked_at) || group_keeps(g, t->read_ts, start, end)) &&
            tablet_same_epoch(group_tablet(g), epoch);
 }
 
@@ -986,8 +986,7 @@ static enum status check_stands(struct txn *t, struct txn_part *p, struct err *e
 {
     enum status st;
 
-    if (p->at == 0 || p->term == 0 || p->stood >= t->seen.newest ||
-        TXN_MUTATED(&t->s->o, shown_without_locks))
+    if (p->at == 0 || p->term == 0 || p->stood >= t->seen.newest || MUTATED(shown_without_locks))
         return ST_OK;
     st = txn_check_locks(p, err);
     if (st == ST_OK)
@@ -1029,7 +1028,7 @@ enum status txn_pass(struct txn *t, struct err *err)
     for (struct txn_part *p = &t->part; p != NULL; p = p->more)
         if (p->rests != 0)
             TRY(wait_chosen(t, p, err));
-    if (t->seen.newest <= t->answered || TXN_MUTATED(&s->o, answered_before_passed))
+    if (t->seen.newest <= t->answered || MUTATED(answered_before_passed))
         return ST_OK;
     if (!tt_after(s->o.tt, t->seen.newest)) {
         if (deadline == 0)

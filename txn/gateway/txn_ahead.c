@@ -1,5 +1,6 @@
 /* A transaction that is too large for one entry of the log sends its writes ahead of its commit, in parts: T20. */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/cluster/store_version.h"
 #include "txn/gateway/staging.h"
 #include "txn/space_int.h"
@@ -70,7 +71,7 @@ static enum status send_one_by_one(struct txn *t, struct err *err)
         arena_reset(&mem);
         TRY(wbuf_slice(&t->writes, buf_bytes(&from), s->part_bytes, s->part_keys, &mem, &writes, &n,
                        err));
-        if (n == 0 || (TXN_MUTATED(&t->s->o, last_part_not_awaited) && t->n_ahead > 1))
+        if (n == 0 || (MUTATED(last_part_not_awaited) && t->n_ahead > 1))
             break;
         TRY(send_part(t, writes, n, &mem, &taken, err));
         ASSERT(taken > 0 && taken <= n);

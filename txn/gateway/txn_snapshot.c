@@ -1,6 +1,7 @@
 /* Reads of read-write transactions that take no locks, and the moment when these are made up for: T19. */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "txn/gateway/unchanged.h"
 #include "txn/space_int.h"
 
@@ -182,7 +183,7 @@ enum status txn_validate(struct txn *t, struct err *err)
     if (!t->lockless || t->isolation != TXN_SERIALIZABLE)
         return ST_OK;
     t->lockless = false;
-    if (TXN_MUTATED(&t->s->o, written_before_validated))
+    if (MUTATED(written_before_validated))
         t->reads.n = 0;
     return t->reads.n == 0 ? ST_OK : validate_reads(t, &t->reads, err);
 }

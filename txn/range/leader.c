@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "storage/group_scan.h"
 #include "txn/cache/leader_leases.h"
@@ -46,11 +47,6 @@ struct leader *leader_new(const struct leader_options *opts)
     idmap_init(&l->txns);
     idmap_init(&l->flight);
     idmap_init(&l->parts);
-#ifdef MRD_MUTANTS
-    l->ts.mutant = opts->mutant;
-    readmark_mutate(l->marks, opts->mutant);
-    lock_mutate(l->locks, opts->mutant);
-#endif
     l->m_commits =
         metrics_counter(m, "meridian_txn_commits_total", "Commits proposed by this node.");
     l->m_aborts = metrics_counter(m, "meridian_txn_aborts_total",
@@ -130,7 +126,7 @@ const struct tablet_range *leader_range(const struct leader *l)
     if (served != NULL)
         return served;
     held = tablet_range(group_tablet(l->o.group));
-    return held->frozen != 0 && !TXN_MUTATED(&l->o, frozen_tablet_answers) ? &nothing : held;
+    return held->frozen != 0 && !MUTATED(frozen_tablet_answers) ? &nothing : held;
 }
 
 enum status leader_moved(const struct leader *l, struct leader_wait *w, struct err *err)
@@ -310,7 +306,7 @@ enum status leader_leading_locked(struct leader *l, struct err *err)
     if (l->stopped)
         return err_set(err, ST_RETRY, SQLSTATE_ADMIN_SHUTDOWN, "the node is shutting down");
     if (atomic_load(&l->term) == 0 ||
-        (atomic_load(&l->yields) && !TXN_MUTATED(&l->o, grants_after_last_words)))
+        (atomic_load(&l->yields) && !MUTATED(grants_after_last_words)))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "node %u is not the leader of the tablet", l->o.node);
     return ST_OK;
@@ -378,8 +374,7 @@ void leader_note_ended_locked(struct leader *l, struct txn_id id)
 
 static bool has_ended(struct leader *l, struct txn_id id)
 {
-    return l->ended != NULL && is_in(ended_set(l, id), id) &&
-           !TXN_MUTATED(&l->o, locks_after_the_end);
+    return l->ended != NULL && is_in(ended_set(l, id), id) && !MUTATED(locks_after_the_end);
 }
 
 struct ltxn *leader_new_txn_locked(struct leader *l, const struct leader_ref *ref)
@@ -412,14 +407,14 @@ enum status leader_find_locked(struct leader *l, struct leader_ref *ref, struct 
     enum status st = ST_OK;
 
     *out = NULL;
-    if (TXN_MUTATED(&l->o, locks_of_another_term))
+    if (MUTATED(locks_of_another_term))
         ref->term = 0;
     if (ref->term != 0 && term == 0 && (ref->term <= l->lost_term || group_is_over(l->o.group)))
         return err_abort_for(err, REASON_LEADER_CHANGED,
                              "the transaction lost its locks in a leader change");
     TRY(leader_leading_locked(l, err));
     if (l->has_catalog && ref->schema_from >= 0 && ref->schema_from != l->schema.from &&
-        !TXN_MUTATED(&l->o, schema_not_compared))
+        !MUTATED(schema_not_compared))
         return err_abort_for(err, REASON_SCHEMA_CHANGED, "the schema has changed");
     n = idmap_get(&l->txns, ref->id);
     if (n == NULL && idmap_get(&l->flight, ref->id) != NULL) /* its locks were handed on: T11 */
@@ -574,7 +569,7 @@ void leader_forget(struct leader *l, struct leader_ref *ref)
     x = n != NULL ? KEYTREE_OWNER(n, struct ltxn, node) : NULL;
     /* A request that was routed by a stale boundary can meet the locks of earlier ones. */
     if (x != NULL && x->commit == NULL && x->owner.waiting == NULL &&
-        (x->first_hold == ref->created_hold || TXN_MUTATED(&l->o, misrouted_request_releases_all)))
+        (x->first_hold == ref->created_hold || MUTATED(misrouted_request_releases_all)))
         leader_drop_locked(l, x);
     leader_unlock_mu(l);
     ref->term = 0;
@@ -622,7 +617,7 @@ bool leader_rollback(struct leader *l, struct txn_id id)
     away = leader_is_away(l);
     leader_unlock_mu(l);
     leader_forward(l, LEADER_RELEASED, &forwards);
-    return !away || TXN_MUTATED(&l->o, release_not_passed_on);
+    return !away || MUTATED(release_not_passed_on);
 }
 
 enum status leader_waits_elsewhere(struct leader *l, struct txn_id id, struct err *err)
@@ -740,7 +735,7 @@ tstamp leader_promised_locked(struct leader *l)
     highest = leased > highest ? leased : highest; /* RL8 */
     highest = l->ts.used > highest ? l->ts.used : highest;
     highest = l->ts.promised > highest ? l->ts.promised : highest;
-    return l->firm > highest && !TXN_MUTATED(&l->o, votes_not_awaited) ? l->firm : highest;
+    return l->firm > highest && !MUTATED(votes_not_awaited) ? l->firm : highest;
 }
 
 static tstamp on_promised(void *arg, uint64_t term)
@@ -820,7 +815,7 @@ static void end_hindrance(void *arg, struct idnode *n)
 
     x->owner.elsewhere =
         x->stuck_mono != 0 && s->mono_ns - x->stuck_mono < LEADER_STUCK_MS * (int64_t)NS_PER_MS;
-    if (x->owner.state != LOCK_OWNER_ACTIVE || TXN_MUTATED(&s->l->o, circles_not_looked_for))
+    if (x->owner.state != LOCK_OWNER_ACTIVE || MUTATED(circles_not_looked_for))
         return;
     /* A distributed commit may wait in another tablet. Recovery ends that wait, and T32 retries. */
     if (x->weak && (x->part.start == 0 || leader_retains_locks(s->l))) {

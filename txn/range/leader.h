@@ -27,7 +27,6 @@
 #include "txn/core/readmark.h"
 #include "txn/core/readset.h"
 #include "txn/core/scope.h"
-#include "txn/mutant.h"
 
 struct cache_id;
 struct leader;
@@ -77,7 +76,6 @@ struct leader_options {
     const _Atomic int64_t *farthest_rtt_ns; /* the longest round trip to another node; NULL: 0 */
     struct load_options load;
     const struct txn_hand *hand; /* the simulator: see txn_step.h; NULL */
-    TXN_MUTANT_FIELD
 };
 
 struct leader *leader_new(const struct leader_options *opts);

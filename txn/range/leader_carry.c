@@ -10,6 +10,7 @@
  * The old tablet's table keeps its copies of the locks. No request can reach them.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "storage/group/group_origin.h"
 #include "txn/range/leader_int.h"
@@ -58,7 +59,7 @@ static void carry_txn(void *arg, struct idnode *n)
     }
     *ARRAY_PUSH(&l->parcels) = parcel;
     *ARRAY_PUSH(&x->carried) = (struct carried){.hold = x->hold, .to = split->child};
-    if (!TXN_MUTATED(&l->o, split_keeps_epoch))
+    if (!MUTATED(split_keeps_epoch))
         x->hold = ++l->last_hold;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
@@ -80,7 +81,7 @@ void lcommit_end_locked(struct leader *l, struct lcommit *c)
             leader_drop_locked(l, x); /* its gateway may send the same commit again */
     } else if (c->has_id && c->state == LCOMMIT_CHOSEN &&
                (c->kind != RECORD_PREPARE || c->decided != 0 || /* T32: an abort may be retried */
-                TXN_MUTATED(&l->o, aborted_participant_ends_transaction))) {
+                MUTATED(aborted_participant_ends_transaction))) {
         leader_note_ended_locked(l, c->node.id);
     }
 }
@@ -273,13 +274,12 @@ enum status lcommit_propose_locked(struct leader *l, struct lcommit *c, struct r
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "a leadership transfer is in progress");
     if ((l->freezing || tablet_range(group_tablet(l->o.group))->frozen != 0) &&
-        rec->kind != RECORD_THAW && !TXN_MUTATED(&l->o, frozen_tablet_answers))
+        rec->kind != RECORD_THAW && !MUTATED(frozen_tablet_answers))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "the tablet is being merged with an adjacent tablet");
     ask.lease_end = group_lease_end(l->o.group, term);
     ask.above = readmark_write_floor(l->marks, &c->mark); /* T5: after the keys were entered */
-    if (TXN_MUTATED(&l->o, mark_read_before_pending))
-        ask.above = c->cmd.ts;
+    ask.above = MUTATED(mark_read_before_pending) ? c->cmd.ts : ask.above;
     if (!tsalloc_take(&l->ts, &ask, &rec->ts))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "the leader's lease does not cover the commit timestamp");
@@ -488,7 +488,7 @@ static enum status still_open_locked(struct leader *l, const struct leader_commi
     struct tablet *tablet = group_tablet(l->o.group);
     tstamp s;
 
-    if (TXN_MUTATED(&l->o, commit_without_outcome))
+    if (MUTATED(commit_without_outcome))
         return ST_OK;
     if (idmap_get(&l->flight, c->id) != NULL)
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
@@ -515,7 +515,7 @@ static tstamp until_of(const struct leader *l, const struct leader_ref *ref,
                        ? l->schema.cap
                        : c->until;
 
-    return c->firm_until != 0 && c->firm_until < until && !TXN_MUTATED(&l->o, bounds_not_compared)
+    return c->firm_until != 0 && c->firm_until < until && !MUTATED(bounds_not_compared)
                ? c->firm_until
                : until;
 }
@@ -559,7 +559,7 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, stru
         leader_drop_locked(l, x); /* T11 */
         goto out;
     }
-    if (x->owner.state == LOCK_OWNER_ACTIVE && !TXN_MUTATED(&l->o, wounded_on_its_way))
+    if (x->owner.state == LOCK_OWNER_ACTIVE && !MUTATED(wounded_on_its_way))
         lock_protect(&x->owner); /* T2: from here on it is never wounded */
     x->commit = lc;
     lc->txn = x;
@@ -586,7 +586,7 @@ static enum status leader_commit_writes(struct leader *l, struct leader_ref *ref
     lc = commit_new(l, c, c->blind);
     if (c->ahead.count != 0)
         lcommit_add_spans(lc, leader_ahead_id(ref, c->ahead.last));
-    if (TXN_MUTATED(&l->o, mark_read_before_pending)) {
+    if (MUTATED(mark_read_before_pending)) {
         lc->cmd.ts = readmark_write_floor(l->marks, &lc->mark);
         txn_preempt(l->o.hand);
     }
@@ -740,7 +740,7 @@ static void wound_if_named(void *arg, struct idnode *n)
     struct lock_events ev;
 
     if (x->owner.state != LOCK_OWNER_ACTIVE || !leader_is_name_of(r->name, n->id) ||
-        txn_id_eq(r->asker, n->id) || TXN_MUTATED(&r->l->o, reported_abort_keeps_locks))
+        txn_id_eq(r->asker, n->id) || MUTATED(reported_abort_keeps_locks))
         return;
     x->resolved = true;
     lock_wound(r->l->locks, &x->owner, &ev);
@@ -767,7 +767,7 @@ static enum status outcome_locked(struct leader *l, struct txn_id id, bool look,
         if (id.start < tablet_outcome_floor(tablet))
             return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
                            "the transaction is older than the retained commit records");
-        if (TXN_MUTATED(&l->o, outcome_without_tombstone))
+        if (MUTATED(outcome_without_tombstone))
             return err_set(
                 err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                 "could not serialize access: the leader has no record of the transaction");

@@ -1,4 +1,5 @@
 /* Which gateways are there: their signs of life, and what ends with their processes. Who is silent for too long is seen to by the tick (leader.c). */
+#include "base/mutant.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
@@ -54,7 +55,7 @@ void leader_gateway_lost(struct leader *l, node_id gateway, uint64_t process)
 
     leader_lock_mu(l);
     idmap_each(&l->txns, drop_of_gateway, &lost);
-    if (TXN_MUTATED(&l->o, cache_lost_gateway_frees))
+    if (MUTATED(cache_lost_gateway_frees))
         leader_end_leases_locked(l);
     for (struct lcommit *c = l->commits; c != NULL; c = c->next) {
         if (!is_orphan(c, &lost))

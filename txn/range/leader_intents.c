@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
@@ -156,8 +157,7 @@ enum status leader_intents(struct leader *l, struct leader_ref *ref, uint32_t nu
     leader_unlock_mu(l);
     if (st != ST_NOTFOUND)
         return st;
-    st = TXN_MUTATED(&l->o, intents_without_locks) ? ST_OK
-                                                   : leader_take_locks(l, ref, &here, w, err);
+    st = MUTATED(intents_without_locks) ? ST_OK : leader_take_locks(l, ref, &here, w, err);
     if (st != ST_OK || w->parked)
         return st;
     txn_preempt(l->o.hand);
@@ -233,8 +233,7 @@ void lcommit_add_spans(struct lcommit *c, struct txn_id id)
     tablet_intents_spans(t, id, gather_span, &g);
     ASSERT(g.n * sizeof *g.spans <= n); /* no intent was added between the two passes */
     c->mark.spans = g.spans;
-    c->mark.n_spans =
-        TXN_MUTATED(&c->l->o, staged_spans_unsorted) ? g.n : unite_spans(g.spans, g.n);
+    c->mark.n_spans = MUTATED(staged_spans_unsorted) ? g.n : unite_spans(g.spans, g.n);
 }
 
 /* Who has them, and who only comes under the same name, is told by the transaction as this leader knows it: its locks have been here all the while. */

@@ -6,6 +6,7 @@
  * (storage/tablet/tablet_merge.c).
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
@@ -76,7 +77,7 @@ static enum status propose_freeze_locked(struct leader *l, uint64_t generation, 
     struct bytes start = held_by(l)->start;
     enum status st;
 
-    ASSERT((l->parts.n == 0 && l->n_firm == 0) || TXN_MUTATED(&l->o, split_beside_parts)); /* T18 */
+    ASSERT((l->parts.n == 0 && l->n_firm == 0) || MUTATED(split_beside_parts)); /* T18 */
     /* First nobody is answered any more: so all that was is in the marks. */
     leader_serve_up_to_locked(l, start);
     leader_wound_range_locked(l, start, leader_end_of(held_by(l)->end));
@@ -102,7 +103,7 @@ static enum status freeze_locked(struct leader *l, struct bytes at, uint64_t gen
     }
     describe(l, out, &plain, &kept);
     if (held->frozen == generation) {
-        if (kept < held->since && !TXN_MUTATED(&l->o, merge_before_checkpoint))
+        if (kept < held->since && !MUTATED(merge_before_checkpoint))
             leader_park_event_locked(l, w, leader_mono(l) + KEPT_LOOK_MS * (int64_t)NS_PER_MS);
         goto out;
     }
@@ -256,7 +257,7 @@ static enum status merge_locked(struct leader *l, struct bytes at, uint64_t gene
         st = ST_NOTFOUND;
         goto out;
     }
-    if (TXN_MUTATED(&l->o, merge_of_an_old_freeze))
+    if (MUTATED(merge_of_an_old_freeze))
         generation = held->generation;
     if (held->generation != generation || held->right != right->group) {
         st = err_set(err, ST_ABORT, SQLSTATE_OBJECT_IN_USE,

@@ -10,6 +10,7 @@
  */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "txn/range/leader_int.h"
 
 enum { REFUSED_MS = 5 /* so long nobody asks again */ };
@@ -42,7 +43,7 @@ enum status leader_point(struct leader *l, struct bytes key, tstamp t, struct le
     txn_preempt(l->o.hand);
     leader_lock_mu(l);
     parts = l->parts.n > 0;
-    under_way = TXN_MUTATED(&l->o, closed_beside_pending) ? 0 : last_under_way_locked(l);
+    under_way = MUTATED(closed_beside_pending) ? 0 : last_under_way_locked(l);
     leader_unlock_mu(l);
     *out_last = tablet_applied_ts(group_tablet(l->o.group));
     if (under_way > *out_last)

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
@@ -93,7 +94,7 @@ static bool awaits_inherited_locked(struct leader *l, struct leader_wait *w)
     int64_t left_ns = tt_is_void(now) ? NS_PER_MS : l->inherited - now.earliest + 1;
 
     if (l->inherited <= l->agreed || tt_passed(now, l->inherited) ||
-        TXN_MUTATED(&l->o, vote_before_inherited_passed))
+        MUTATED(vote_before_inherited_passed))
         return false;
     leader_park_event_locked(l, w, leader_mono(l) + left_ns);
     return true;
@@ -124,7 +125,7 @@ enum status leader_vote(struct leader *l, struct leader_ref *ref, struct leader_
     TRY(leader_chosen_locked(l, ref, w, err)); /* T11: a vote tells what was read */
     if (w->parked || awaits_inherited_locked(l, w) || leader_waits_for_quiet_locked(l, w))
         goto out;
-    if (x->owner.state == LOCK_OWNER_ACTIVE && !TXN_MUTATED(&l->o, vote_that_is_not_firm))
+    if (x->owner.state == LOCK_OWNER_ACTIVE && !MUTATED(vote_that_is_not_firm))
         lock_protect(&x->owner);
     l->n_firm += x->firm_until == 0;
     x->firm_until = *out_until;
@@ -266,7 +267,7 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
             "could not serialize access: another operation of the transaction is in progress");
         goto out;
     }
-    if (!TXN_MUTATED(&l->o, prepared_after_burial) &&
+    if (!MUTATED(prepared_after_burial) &&
         (tablet_xact(tablet_of(l), p->id, p->part, NULL, &known) == ST_OK ||
          (p->alias.start != 0 && (idmap_get(&l->flight, p->alias) != NULL ||
                                   tablet_outcome(tablet_of(l), p->alias, &s) == ST_OK)))) {
@@ -285,8 +286,7 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
     if (leader_awaits_leases_locked(l, x, lc, w))
         goto out;
     rec.ahead = c->ahead;
-    if (!c->blind && !locks_outlast_the_lease(x, c) &&
-        !TXN_MUTATED(&l->o, prepared_without_read_locks)) {
+    if (!c->blind && !locks_outlast_the_lease(x, c) && !MUTATED(prepared_without_read_locks)) {
         TRY(refresh_lease_locked(l, x, err));
         lc->firm_until = firm_until(l, NULL);
         if (lc->firm_until < rec.until)
@@ -298,7 +298,7 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
     }
     lc->until = rec.until;
     TRY(lcommit_propose_locked(l, lc, &rec, at_least, err));
-    ASSERT(lc->cmd.ts >= p->since || TXN_MUTATED(&l->o, timestamp_below_latest)); /* T13 */
+    ASSERT(lc->cmd.ts >= p->since || MUTATED(timestamp_below_latest)); /* T13 */
     if (lc->schema)
         l->schema.change = CHANGE_PROPOSED;
     metric_add(l->m_commits, 1);
@@ -630,7 +630,7 @@ static enum status fate_locked(struct leader *l, const struct leader_part *p, st
         st = ST_OK;
         goto out;
     }
-    if (TXN_MUTATED(&l->o, fate_without_burial)) {
+    if (MUTATED(fate_without_burial)) {
         *out = (struct leader_fate){.state = XACT_ABORTED};
         st = ST_OK;
         goto out;
@@ -697,7 +697,7 @@ static void recover_part(void *arg, const struct xact *a)
     }
     if (rec.ahead.count != 0)
         lcommit_add_spans(c, rec.ahead.id);
-    if (!TXN_MUTATED(&l->o, prepared_locks_forgotten)) { /* T14: nobody else was let in between */
+    if (!MUTATED(prepared_locks_forgotten)) { /* T14: nobody else was let in between */
         for (size_t i = 0; i < rec.n_writes; i++)
             lock_restore(l->locks, &x->owner, rec.writes[i].key, bytes_of(NULL, 0));
         for (size_t i = 0; i < c->mark.n_spans; i++)

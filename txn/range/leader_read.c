@@ -1,4 +1,5 @@
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/range/leader_int.h"
 #include "txn/txn.h"
 
@@ -43,7 +44,7 @@ enum status leader_stands(struct leader *l, struct leader_ref *ref, struct err *
     enum status st;
     struct tt_interval now = tt_now(l->o.tt);
 
-    if (TXN_MUTATED(&l->o, locked_read_without_recheck))
+    if (MUTATED(locked_read_without_recheck))
         return ST_OK;
     txn_preempt(l->o.hand);
     leader_lock_mu(l);
@@ -140,7 +141,7 @@ enum status leader_locked_get(struct leader *l, struct leader_ref *ref, struct b
     if (st != ST_OK || w->parked)
         return st;
     txn_preempt(l->o.hand);
-    st = TXN_MUTATED(&l->o, handed_value_forgotten)
+    st = MUTATED(handed_value_forgotten)
              ? ST_RETRY
              : handed_value(l, ref, key, w, mem, out_value, out_ts, io_seen);
     if (w->parked)
@@ -431,7 +432,7 @@ static enum status changed(struct err *err)
 /* A write that is pending above t will be a change, unless it comes to nothing; one at or below t has surely been read. */
 static bool is_pending(struct leader *l, const struct key_span *s)
 {
-    if (TXN_MUTATED(&l->o, validated_beside_pending))
+    if (MUTATED(validated_beside_pending))
         return false;
     return key_span_is_single(*s)
                ? readmark_blocked(l->marks, s->start, TSTAMP_MAX, NULL)
@@ -447,7 +448,7 @@ enum status leader_newest_in(struct leader *l, const struct key_span *s, struct 
                                .max_rows = VALIDATED_ROWS,
                                .max_ns = txn_slice_ns(l->o.hand),
                                .row = count_row};
-    const tstamp exposed = TXN_MUTATED(&l->o, cache_grant_skips_intents) ? 0 : TSTAMP_MAX;
+    const tstamp exposed = MUTATED(cache_grant_skips_intents) ? 0 : TSTAMP_MAX;
     struct mvcc_read seen = {0};
     struct bytes value;
     tstamp ts;
@@ -482,7 +483,7 @@ static enum status validate_one(struct leader *l, struct leader_ref *ref,
 
     if (!point && !range_cut(leader_range(l), &s.start, &s.end))
         return leader_moved(l, w, err);
-    if (!TXN_MUTATED(&l->o, validated_without_lock))
+    if (!MUTATED(validated_without_lock))
         TRY(leader_lock(l, ref, s.start, point ? bytes_of(NULL, 0) : s.end, LOCK_SHARED, w, err));
     if (w->parked)
         goto out;
@@ -492,7 +493,7 @@ static enum status validate_one(struct leader *l, struct leader_ref *ref,
     if (is_pending(l, &s))
         return changed(err);
     TRY(leader_newest_in(l, &s, mem, &newest, out_resume, err));
-    if (newest > t && !TXN_MUTATED(&l->o, validated_without_look))
+    if (newest > t && !MUTATED(validated_without_look))
         return changed(err);
     if (out_resume->len == 0 && !bytes_eq(s.end, span->end))
         *out_resume = arena_copy(mem, s.end);
@@ -584,11 +585,11 @@ static enum status still_covers(struct leader *l, struct read_start began, tstam
     enum status st = ST_OK;
 
     txn_preempt(l->o.hand);
-    if (!TXN_MUTATED(&l->o, read_without_recheck))
+    if (!MUTATED(read_without_recheck))
         st = leader_covers(l, began.term, t, err);
     if (st == ST_OK)
         st = leader_check_range(l, start, end, w, err);
-    if (st == ST_OK && !TXN_MUTATED(&l->o, horizon_not_looked_at))
+    if (st == ST_OK && !MUTATED(horizon_not_looked_at))
         st = leader_check_history(l, t, start, end.ptr == NULL ? start : end, err);
     /* Last, because the horizon means nothing while a snapshot is installed. */
     return leader_check_epoch(l, began.epoch, err) == ST_OK ? st : ST_RETRY;
@@ -672,8 +673,7 @@ enum status leader_gets_at(struct leader *l, struct mvcc_item *items, size_t n, 
     TRY(mvcc_get_many(l->o.engine, items, n, t, LEADER_GETS_BYTES, mem, &done, io_seen, err));
     TRY(still_covers(l, began, t, items[0].key, bytes_of(NULL, 0), w, err));
     TRY(leader_check_range(l, items[done - 1].key, bytes_of(NULL, 0), w, err));
-    if (!TXN_MUTATED(
-            &l->o, horizon_not_looked_at)) /* the keys may lie in tables with different histories */
+    if (!MUTATED(horizon_not_looked_at)) /* the keys may lie in tables with different histories */
         TRY(leader_check_items(l, t, items, done, err));
     *out_n = done;
 out:

@@ -2,6 +2,7 @@
  * Locks that outlast a commit attempt (T32), and a merge that waits for lock holders (T18).
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/range/leader_int.h"
 
@@ -27,7 +28,7 @@ static void reactivate_locked(struct leader *l, struct ltxn *x)
     x->owner.state = LOCK_OWNER_ACTIVE;
     x->part = (struct txn_id){0};
     x->hinders = x->refreshed_lease = false;
-    if (TXN_MUTATED(&l->o, retry_without_locks)) {
+    if (MUTATED(retry_without_locks)) {
         lock_release(l->locks, &x->owner, &ev);
         leader_publish_locked(l, &ev);
     }

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
@@ -121,7 +122,7 @@ void leader_schema_take_locked(struct leader *l, struct rd *r)
         node_id gateway = rd_u32(r);
         tstamp until = (tstamp)rd_u64(r);
 
-        if (!r->bad && !TXN_MUTATED(&l->o, leases_not_handed_on) &&
+        if (!r->bad && !MUTATED(leases_not_handed_on) &&
             note_grant_locked(l, gateway, until, &err) != ST_OK)
             return; /* the cap bounds them all */
     }
@@ -219,7 +220,7 @@ void leader_schema_changed_locked(struct leader *l, tstamp s)
     l->schema.change = CHANGE_NONE;
     /* What reaches beyond the change is the rest of a lease. The leader before may have prepared it: which rows it was about is not known here. */
     for (size_t i = 0; i < l->schema.n_grants; i++)
-        if (l->schema.grants[i].until > s && !TXN_MUTATED(&l->o, rest_forgotten))
+        if (l->schema.grants[i].until > s && !MUTATED(rest_forgotten))
             l->schema.grants[n++] = l->schema.grants[i];
     l->schema.n_grants = n;
     forget_recalls_locked(l);
@@ -451,7 +452,7 @@ static enum status change_locked(struct leader *l, struct leader_ref *ref,
     ASSERT(txn_id_eq(l->schema.changer, ref->id)); /* T8: the lock on the schema sees to that */
     if (l->schema.change == CHANGE_ANNOUNCED && all_there_locked(l)) {
         /* It has all its locks, and all others wait for it from here on. */
-        if (x->owner.state == LOCK_OWNER_ACTIVE && !TXN_MUTATED(&l->o, wounded_on_its_way))
+        if (x->owner.state == LOCK_OWNER_ACTIVE && !MUTATED(wounded_on_its_way))
             lock_protect(&x->owner);
         l->schema.change = CHANGE_FROZEN;
         l->schema.thaw_mono = thaw_time_locked(l);
@@ -512,7 +513,7 @@ enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref,
         if (reach_of(g) > *out_at_least)
             *out_at_least = reach_of(g);
     }
-    if (TXN_MUTATED(&l->o, schema_leases_not_awaited)) {
+    if (MUTATED(schema_leases_not_awaited)) {
         w->parked = false;
         *out_at_least = 0;
     }

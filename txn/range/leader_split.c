@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
@@ -52,11 +53,11 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
 
     ASSERT(!l->moving); /* one change of the range at a time */
     ASSERT(range_holds(tablet_range(tablet_of(l)), at));
-    ASSERT((l->parts.n == 0 && l->n_firm == 0) || TXN_MUTATED(&l->o, split_beside_parts)); /* T17 */
+    ASSERT((l->parts.n == 0 && l->n_firm == 0) || MUTATED(split_beside_parts)); /* T17 */
     right.start = at;
     /* First nobody is answered there any more: so all that was is in the marks. */
     leader_serve_up_to_locked(l, at);
-    if (!carries && !TXN_MUTATED(&l->o, split_keeps_locks)) {
+    if (!carries && !MUTATED(split_keeps_locks)) {
         leader_wound_range_locked(l, at, leader_end_of(tablet_range(tablet_of(l))->end));
     }
     promised = readmark_highest(l->marks) + 1;
@@ -65,7 +66,7 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
     ASSERT(st != ST_OK || c->cmd.ts >= promised); /* T17: above every read that was served */
     l->moving = st == ST_OK;
     if (st == ST_OK) {
-        if (carries && !TXN_MUTATED(&l->o, split_keeps_locks))
+        if (carries && !MUTATED(split_keeps_locks))
             leader_carry_locked(l, &right, cut->child);
         atomic_store(&l->o.pause->since_mono, l->held_mono);
         atomic_store(&l->o.pause->child, cut->child);
@@ -81,7 +82,7 @@ static bool is_quiet(struct leader *l)
 {
     return (l->parts.n == 0 && l->n_firm == 0 && !leader_has_ahead_locked(l) &&
             l->schema.change != CHANGE_ANNOUNCED && l->schema.change != CHANGE_FROZEN) ||
-           TXN_MUTATED(&l->o, split_beside_parts);
+           MUTATED(split_beside_parts);
 }
 
 enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w, struct err *err)
@@ -149,13 +150,13 @@ static enum status split_locked(struct leader *l, const struct leader_cut *cut,
                      "a tablet already starts at that key");
         goto out;
     }
-    if (held->generation != cut->generation && !TXN_MUTATED(&l->o, split_again)) {
+    if (held->generation != cut->generation && !MUTATED(split_again)) {
         st = err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                      "the tablet's boundaries have changed");
         goto out;
     }
     TRY(check_few_locks(l, err));
-    if (!TXN_MUTATED(&l->o, cache_split_does_not_wait) && leader_awaits_all_leases_locked(l, w))
+    if (!MUTATED(cache_split_does_not_wait) && leader_awaits_all_leases_locked(l, w))
         goto out;
     if (cut->stays)
         leader_evict_staged_locked(l);

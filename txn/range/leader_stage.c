@@ -6,6 +6,7 @@
  * it proposes them. The log gets the same INTENTS records as from leader_intents.c.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/range/leader_int.h"
 
 enum { LOCKS_PER_SECTION = 256 }; /* acquired without releasing the mutex */
@@ -157,7 +158,7 @@ enum status leader_stage(struct leader *l, struct leader_ref *ref, const struct 
     leader_unlock_mu(l);
     if (st != ST_NOTFOUND)
         return st;
-    if (!TXN_MUTATED(&l->o, intents_without_locks))
+    if (!MUTATED(intents_without_locks))
         TRY(b->may_wait ? leader_take_locks(l, ref, &here, w, err)
                         : try_locks(l, ref, b->generation, &here, w, err));
     if (w->parked)

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 #include "txn/rpc/wire.h"
@@ -73,7 +74,7 @@ static void put_lock(void *arg, const struct lock_view *v)
 
 static bool is_handed(const struct leader *l, const struct ltxn *x)
 {
-    if (x->owner.state == LOCK_OWNER_WOUNDED && TXN_MUTATED(&l->o, wounded_are_handed_on))
+    if (x->owner.state == LOCK_OWNER_WOUNDED && MUTATED(wounded_are_handed_on))
         return true;
     /* The next term begins after the bound of a vote, so pinned locks become ordinary ones. */
     return x->commit == NULL && x->owner.state != LOCK_OWNER_WOUNDED &&
@@ -276,7 +277,7 @@ static enum yield_answer yield_locked(struct leader *l, enum yield_need need)
     if (need == YIELD_INQUIRY)
         return endangers_locks_locked(l, &n_txns) ? YIELD_DEFERRED : YIELD_SOON;
     if (need == YIELD_OPTIONAL && endangers_locks_locked(l, &n_txns) &&
-        !TXN_MUTATED(&l->o, transfer_not_deferred))
+        !MUTATED(transfer_not_deferred))
         return defer_locked(l);
     if (leader_transfer_awaits_leases_locked(l, need) || awaits_firm_locks_locked(l, need))
         return YIELD_SOON;
@@ -350,7 +351,7 @@ static bool take_lock(struct leader *l, struct ltxn *x, const struct word *w, in
     struct lock_events ev;
     enum lock_answer got;
 
-    if (w->mode == LOCK_SHARED && TXN_MUTATED(&l->o, shared_locks_not_handed_on))
+    if (w->mode == LOCK_SHARED && MUTATED(shared_locks_not_handed_on))
         return true;
     x->owner.asked_mono = now - w->held_ns;
     got = lock_acquire(l->locks, &x->owner, w->start, w->end, w->mode, &ev);

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 
 /* A lease that ends sooner is no use to a transaction that only begins. */
 #define LEASE_LEAST_NS (50 * (int64_t)NS_PER_MS)
@@ -215,10 +216,10 @@ static void tear_locked(struct schema_gate *g, const struct schema_scope *rows)
         g->rest = 0;
         return;
     }
-    if (whole || TXN_MUTATED(g, earlier_recall_forgotten))
+    if (whole || MUTATED(earlier_recall_forgotten))
         g->recalled = (struct schema_scope){0};
     scope_join(&g->recalled, rows);
-    if (whole || !TXN_MUTATED(g, rest_outlasts_recall))
+    if (whole || !MUTATED(rest_outlasts_recall))
         g->rest = ++g->n_rests;
     g->lacked[g->rest % GATE_RESTS_KEPT] = g->recalled;
 }
@@ -238,14 +239,14 @@ void gate_recall(struct schema_gate *g, const struct schema_scope *rows, struct 
         g->fence_term = io->term;
         g->fence = io->fence;
     }
-    if (!TXN_MUTATED(g, lease_kept_on_recall))
+    if (!MUTATED(lease_kept_on_recall))
         tear_locked(g, rows);
     await_commits_locked(g);
     io->bound = bound_now(g, io->bound); /* T9: after the lease was taken away */
     if (g->revoked_from == atomic_load(&g->from) && g->revoked_bound > io->bound)
         io->bound = g->revoked_bound;
     g->owed_least = io->bound;
-    g->owed = g->awaited > 0 && !TXN_MUTATED(g, commits_not_awaited) ? io->leader : 0;
+    g->owed = g->awaited > 0 && !MUTATED(commits_not_awaited) ? io->leader : 0;
     if (g->owed != 0 && atomic_load(&g->commits_until) > io->bound)
         io->bound = atomic_load(&g->commits_until);
     /* Of a torn lease some rows may have changed below the bound. */

@@ -45,7 +45,6 @@ struct schema_gate {
     uint32_t awaited;  /* commits under way that began before the last recall */
     node_id owed;      /* the leader that is to hear when they have ended; 0: nobody */
     tstamp owed_least; /* the bound without them */
-    TXN_MUTANT_FIELD
 };
 
 void gate_init(struct schema_gate *g);

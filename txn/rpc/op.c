@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/admin/map.h"
 #include "txn/rpc/op_reply.h"
@@ -49,7 +50,7 @@ static void ask_outcome(struct op *op);
 static void end(struct op *op, enum status st)
 {
     /* An earlier copy of the commit may have done better. */
-    if (op->repeated && st != ST_OK && !TXN_MUTATED(&op->s->o, last_copy_counts)) {
+    if (op->repeated && st != ST_OK && !MUTATED(last_copy_counts)) {
         ask_outcome(op);
         return;
     }
@@ -122,8 +123,7 @@ static void settle(struct op *op, enum status st)
         end(op, ST_RETRY);
         return;
     }
-    if (op->rq.kind == REQUEST_COMMIT && st == ST_UNKNOWN &&
-        TXN_MUTATED(&op->s->o, doubt_means_aborted))
+    if (op->rq.kind == REQUEST_COMMIT && st == ST_UNKNOWN && MUTATED(doubt_means_aborted))
         end(op, ST_ABORT);
     else if (op->rq.kind == REQUEST_COMMIT && st == ST_UNKNOWN)
         ask_outcome(op);

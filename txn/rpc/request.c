@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/group/group_erase.h"
 #include "txn/admin/admin.h"
 #include "txn/cache/lease_request.h"
@@ -85,7 +86,7 @@ static enum status lock_visible(struct leader *l, struct request *rq, struct mvc
     /* Whoever has locks here hears from the lock table that they are lost. */
     if (st == ST_RETRY && !w->parked && !w->moved && rq->ref.term != 0)
         st = rq->mode == REQUEST_KEY_SHARED ? unless_lost(l, rq, err) : ST_OK;
-    if (st == ST_OK && !w->parked && !TXN_MUTATED(&l->o, row_of_the_snapshot))
+    if (st == ST_OK && !w->parked && !MUTATED(row_of_the_snapshot))
         st = lock_seen(l, rq, item, a, w, &seen, err);
     if (item->moved.len > 0)
         item->ts = seen.newest;

@@ -3,9 +3,9 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/catalog/row.h"
 #include "sql/changes/replication/row_keys.h"
-#include "sql/mutant.h"
 
 enum { KEEP_ALIVE_EVENTS = 256 };
 
@@ -174,7 +174,7 @@ static bool deletes_and_inserts(const struct touched *t)
 /* LR4: several updates may trade unique keys, which no order of updates can apply. */
 static bool splits_key_updates(const struct touched *t)
 {
-    return t->n_key_updates > 1 && deletes_and_inserts(t) && !SQL_MUTATED(key_updates_not_split);
+    return t->n_key_updates > 1 && deletes_and_inserts(t) && !MUTATED(key_updates_not_split);
 }
 
 /* Returns a bit for each pass that sends the event. */
@@ -183,7 +183,7 @@ static unsigned passes_of(const struct commit *c, const struct row_event *e)
     const struct touched *t = &c->tables.items[e->table];
 
     if (e->op == STREAM_DELETE && (t->actions & PUBLISH_DELETE) != 0)
-        return 1U << (SQL_MUTATED(deletes_last) ? PASS_INSERT : PASS_DELETE);
+        return 1U << (MUTATED(deletes_last) ? PASS_INSERT : PASS_DELETE);
     if (e->op == STREAM_INSERT && (t->actions & PUBLISH_INSERT) != 0)
         return 1U << PASS_INSERT;
     if (e->op != STREAM_UPDATE || (t->actions & PUBLISH_UPDATE) == 0)
@@ -209,7 +209,7 @@ static enum status note_replaced(struct apply_order *a, struct touched *t, struc
         if ((t->actions & PUBLISH_TRUNCATE) != 0)
             *ARRAY_PUSH(&c->truncated) = t->table;
     } else if (deletes_and_inserts(t) && !table_had_lone_rewrite(c->catalog, t->table)) {
-        t->rewritten = SQL_MUTATED(rewrite_keeps_old_rows) ? NULL : was;
+        t->rewritten = MUTATED(rewrite_keeps_old_rows) ? NULL : was;
         c->needed |= 1U << PASS_OLD_ROWS;
     } else {
         t->actions = 0; /* the subscriber keeps its rows, as with PostgreSQL */
@@ -372,7 +372,7 @@ static enum status next_row(struct apply_order *a, struct applied_change *io, st
     io->action = c->pass == PASS_DELETE   ? PUBLISH_DELETE
                  : c->pass == PASS_UPDATE ? PUBLISH_UPDATE
                                           : PUBLISH_INSERT;
-    if (SQL_MUTATED(deletes_last) && e.op == STREAM_DELETE)
+    if (MUTATED(deletes_last) && e.op == STREAM_DELETE)
         io->action = PUBLISH_DELETE;
     io->tables = &c->tables.items[e.table].table;
     io->key = e.key;

@@ -2,9 +2,9 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/changes/replication/pgoutput.h"
 #include "sql/changes/replication/ticks.h"
-#include "sql/mutant.h"
 
 enum { BUFFER_KEEP_BYTES = 256 * 1024 };
 
@@ -73,7 +73,7 @@ static bool note_described(struct decoder *d, const struct catalog *c, uint32_t 
 {
     size_t low = 0, high;
 
-    if (d->described_in != c->from && !SQL_MUTATED(relation_sent_once))
+    if (d->described_in != c->from && !MUTATED(relation_sent_once))
         d->described.n = 0;
     d->described_in = c->from;
     for (high = d->described.n; low < high;) {
@@ -118,7 +118,7 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
                              err));
     if (d->tick <= d->position) {
         d->tick = tick_end(c->ts);
-        if (!SQL_MUTATED(lsn_differs_on_replay))
+        if (!MUTATED(lsn_differs_on_replay))
             d->n_changes = 0;
         pgoutput_begin(&d->bytes, d->tick);
         end_message(d, tick_begin_lsn(d->tick));
@@ -126,7 +126,7 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
     for (size_t i = 0; i < c->n_tables; i++)
         describe(d, c->catalog, c->tables[i]);
     TRY(pgoutput_change(&d->format, &d->bytes, c, err));
-    end_message(d, tick_change_lsn(d->tick, SQL_MUTATED(lsn_shared) ? 0 : d->n_changes++));
+    end_message(d, tick_change_lsn(d->tick, MUTATED(lsn_shared) ? 0 : d->n_changes++));
 out:
     return st;
 }
@@ -134,7 +134,7 @@ out:
 /* CS12: replaces a source that has failed, and skips the changes that were already returned. */
 static enum status reopen_source(struct decoder *d, struct err *err)
 {
-    bool skips = d->tick > d->position && !SQL_MUTATED(retry_repeats_messages);
+    bool skips = d->tick > d->position && !MUTATED(retry_repeats_messages);
     struct applied_change returned;
     enum status st;
 

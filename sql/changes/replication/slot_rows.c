@@ -2,9 +2,9 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/changes/replication/command.h"
-#include "sql/mutant.h"
 #include "txn/run.h"
 
 enum { SLOT_FORMAT = 1 };
@@ -216,7 +216,7 @@ static enum status lock_claimed(struct txn *t, const struct work *w, struct err 
     struct slot_row stored;
     enum status st = lock_row(t, w->row.name, w->mem, &stored, err);
 
-    if (SQL_MUTATED(slot_claim_unchecked))
+    if (MUTATED(slot_claim_unchecked))
         return st;
     return st == ST_OK && stored.claim != w->row.claim ? ST_NOTFOUND : st;
 }

@@ -2,10 +2,10 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/row.h"
 #include "sql/func/func_json.h"
-#include "sql/mutant.h"
 #include "sql/types/json.h"
 #include "txn/changes/change_reader.h"
 
@@ -58,7 +58,7 @@ static enum status find_table(const struct catalog *c, const struct table *wante
 
     if (stream_check_mode(c, ts, err) != ST_OK)
         return ST_REJECT;
-    if (t == NULL || (!t->changes && !SQL_MUTATED(catalog_ignores_off))) {
+    if (t == NULL || (!t->changes && !MUTATED(catalog_ignores_off))) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "table \"%s\" %s at timestamp %lld", wanted->name,
                       t == NULL ? "does not exist" : "has changes off", (long long)ts);
@@ -305,7 +305,7 @@ static enum status find_versions(struct stream *s, tstamp through, struct err *e
 
     for (tstamp ts = through; ts > s->known; ts = version - 1) {
         TRY(version_at(s, ts, &version, err));
-        if (version > s->known && (ts == through || !SQL_MUTATED(catalog_skips_versions)))
+        if (version > s->known && (ts == through || !MUTATED(catalog_skips_versions)))
             *ARRAY_PUSH(&s->versions) = version;
     }
     s->known = through;
@@ -361,7 +361,7 @@ static enum status take_version(struct stream *s, struct err *err)
             f->replaced = true;
             f->reload = RELOAD_ROWS;
         }
-        new_spans |= f->replaced && !SQL_MUTATED(catalog_keeps_spans);
+        new_spans |= f->replaced && !MUTATED(catalog_keeps_spans);
     }
     if (new_spans)
         st = open_reader(s, err);
@@ -423,7 +423,7 @@ static enum status announce(struct stream *s, struct stream_event *out, struct e
             return ST_OK;
         }
         if (f->reload == RELOAD_TRUNCATE) {
-            f->reload = SQL_MUTATED(catalog_skips_reload) ? RELOAD_NONE : RELOAD_ROWS;
+            f->reload = MUTATED(catalog_skips_reload) ? RELOAD_NONE : RELOAD_ROWS;
             return ST_OK;
         }
         st = f->reload == RELOAD_ROWS ? reload_row(s, f, out, err) : ST_NOTFOUND;

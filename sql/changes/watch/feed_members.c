@@ -1,9 +1,9 @@
 /* The watchers of a feed: joining and leaving, their key spans, and finding those of an event. */
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "base/mutant.h"
 #include "sql/changes/watch/notify_log.h"
 #include "sql/changes/watch/watch_int.h"
-#include "sql/mutant.h"
 #include "txn/changes/change_reader.h"
 
 static struct watcher *watcher_of(struct keynode *node)
@@ -115,7 +115,7 @@ bool feed_admit(struct feed *f)
         struct watcher *w = f->joining.items[i];
 
         keeps_reader = keeps_reader && /* WA2 */
-                       (w->after >= f->resolved || SQL_MUTATED(feed_ahead_of_member)) &&
+                       (w->after >= f->resolved || MUTATED(feed_ahead_of_member)) &&
                        make_prefix(f, w, &ignored) == ST_OK && is_covered(f, w->by_prefix.key);
     }
     if (!keeps_reader)

@@ -3,8 +3,8 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/changes/watch/watch_int.h"
-#include "sql/mutant.h"
 
 enum { SYNC_WAIT_MS = 1000, CANCEL_POLL_MS = 20 };
 
@@ -182,7 +182,7 @@ enum status subscriber_listen(struct subscriber *s, const char *channel, struct 
     TRY(change_clock_now(s->hub->space, &now, err));
     c = xcalloc(1, sizeof *c + size);
     c->by_name.key = bytes_str(memcpy(c->name, channel, size));
-    c->after = SQL_MUTATED(listen_gets_earlier) ? 0 : now;
+    c->after = MUTATED(listen_gets_earlier) ? 0 : now;
     c->is_new = true;
     keytree_insert(&s->channels, &c->by_name);
     *ARRAY_PUSH(&s->channel_list) = c;
@@ -270,6 +270,6 @@ void subscriber_settle(struct subscriber *s, const bool *cancel)
     if (s->newest_start != 0 &&
         change_clock_wait(s->hub->space, s->newest_start, &ignored) == ST_OK)
         s->newest_start = 0;
-    if (s->listener != NULL && !SQL_MUTATED(listen_not_flushed))
+    if (s->listener != NULL && !MUTATED(listen_not_flushed))
         sync_listener(s, cancel);
 }
