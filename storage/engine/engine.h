@@ -120,7 +120,7 @@ enum {
 };
 
 /* Returns the store's format and its row about the cluster (storage/cluster/store_version.h),
- * which is empty if there is none. The memory engine keeps neither. Any thread. */
+ * which is empty if there is none. Any thread. */
 enum status engine_meta_read(struct engine *e, uint32_t *out_format, struct buf *out_row,
                              struct err *err) MRD_CHECKED;
 /* Replaces both at once, and syncs. One thread at a time. */

@@ -23,6 +23,8 @@ struct memdisk {
     struct memnode *log_synced;             /* the least that LOG is after a crash */
     struct memnode *unsynced[UNSYNCED_MAX]; /* LOG after each later commit */
     size_t n_unsynced;
+    uint32_t format; /* with `meta`, durable as soon as it is written */
+    struct buf meta;
 };
 
 struct mem_engine {
@@ -44,6 +46,7 @@ struct memdisk *memdisk_new(uint64_t seed)
 
     pthread_mutex_init(&d->mu, NULL);
     rng_seed(&d->rng, seed);
+    d->format = ENGINE_FORMAT_BASE;
     return d;
 }
 
@@ -72,6 +75,7 @@ void memdisk_free(struct memdisk *d)
         memtree_unref(d->now[t]);
     memtree_unref(d->data_checkpoint);
     memtree_unref(d->log_synced);
+    buf_fini(&d->meta);
     pthread_mutex_destroy(&d->mu);
     free(d);
 }
@@ -83,6 +87,8 @@ struct memdisk *memdisk_copy(struct memdisk *d, uint64_t seed)
     pthread_mutex_lock(&d->mu);
     set_tree(&copy->log_synced, d->log_synced);
     set_tree(&copy->data_checkpoint, d->data_checkpoint);
+    copy->format = d->format;
+    buf_assign(&copy->meta, buf_bytes(&d->meta));
     pthread_mutex_unlock(&d->mu);
     set_tree(&copy->now[ENGINE_LOG], copy->log_synced);
     set_tree(&copy->now[ENGINE_DATA], copy->data_checkpoint);
@@ -277,6 +283,32 @@ static void mem_close(struct engine *base)
     free(base);
 }
 
+static enum status mem_meta_read(struct engine *base, uint32_t *out_format, struct buf *out_row,
+                                 struct err *err)
+{
+    struct memdisk *d = mem(base)->disk;
+
+    (void)err;
+    pthread_mutex_lock(&d->mu);
+    *out_format = d->format;
+    buf_assign(out_row, buf_bytes(&d->meta));
+    pthread_mutex_unlock(&d->mu);
+    return ST_OK;
+}
+
+static enum status mem_meta_write(struct engine *base, uint32_t format, struct bytes row,
+                                  struct err *err)
+{
+    struct memdisk *d = lock_disk(mem(base), err);
+
+    if (d == NULL)
+        return ST_FATAL;
+    d->format = format;
+    buf_assign(&d->meta, row);
+    pthread_mutex_unlock(&d->mu);
+    return ST_OK;
+}
+
 static const struct engine_ops mem_ops = {
     .close = mem_close,
     .apply = mem_apply,
@@ -285,6 +317,8 @@ static const struct engine_ops mem_ops = {
     .cursor_close = mem_cursor_close,
     .move = mem_move,
     .checkpoint = mem_checkpoint,
+    .meta_read = mem_meta_read,
+    .meta_write = mem_meta_write,
     .stats = mem_stats,
 };
 

@@ -5,6 +5,7 @@ add_executable(meridian-sim ${sim}
 target_compile_options(meridian-sim PRIVATE ${MRD_WARNINGS})
 target_link_libraries(meridian-sim PRIVATE mutant_choose mutated_storage mutated_txn
   mutated_placement check_lib)
+mrd_link_wrappers(meridian-sim ${CMAKE_CURRENT_SOURCE_DIR}/sim_upgrade.c)
 
 # A plain debug build and the sanitizers take several times as long per seed.
 if(MRD_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")

@@ -102,6 +102,7 @@ static void add_result(struct sim_result *sum, const struct sim_result *r)
     sum->n_rests += r->n_rests;
     sum->n_cached += r->n_cached;
     sum->n_hits += r->n_hits;
+    sum->n_finalized += r->n_finalized;
 }
 
 static void print_sum(const struct sim_result *sum, uint64_t n, double took)
@@ -124,6 +125,7 @@ static void print_sum(const struct sim_result *sum, uint64_t n, double took)
            (double)sum->transfer_max_ns / 1e6);
     printf("%zu open transactions were handed on with their locks, %zu of them committed\n",
            sum->n_handed, sum->n_survived);
+    printf("%" PRIu64 " runs finalized a cluster version\n", sum->n_finalized);
     printf("client caches kept %" PRIu64 " results, which had %" PRIu64 " hits\n", sum->n_cached,
            sum->n_hits);
 }

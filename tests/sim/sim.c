@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "sim_cache.h"
+#include "sim_upgrade.h"
 
 static const int64_t true_epoch = INT64_C(1000000000) * NS_PER_S;
 
@@ -261,6 +262,8 @@ static bool is_over(const struct world *w, int64_t at)
 {
     if (at <= w->end_at)
         return false;
+    if (upgrades_laggard(w) != 0)
+        return at > w->end_at + LUCK_NS;
     for (size_t c = 0; c < w->n_clients; c++)
         if (w->clients[c].n_done_after_heal == 0)
             return at > w->end_at + LUCK_NS;
@@ -284,6 +287,9 @@ void sim_run(const struct sim_options *opts, struct sim_result *out)
         if (w->n_heap > UNDER_WAY_MAX)
             sim_fail(w, "storm: %zu messages and timers are under way", w->n_heap);
     }
+    if (upgrades_laggard(w) != 0)
+        sim_fail(w, "no progress: n%u never gets the latest version", upgrades_laggard(w));
+    w->r.n_finalized = w->prof.upgrades;
     if (!w->r.failed)
         check_end(w);
     if (!w->r.failed)

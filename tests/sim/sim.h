@@ -30,6 +30,7 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "placement/splits.h"
+#include "storage/cluster/store_version.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/group/group.h"
 #include "storage/store.h"
@@ -82,7 +83,8 @@ struct sim_result {
     int64_t transfer_ns, transfer_max_ns;
     uint64_t n_splits; /* of tablets, by themselves */
     uint64_t n_merges;
-    uint64_t n_rests; /* looks at idle times that found the whole group at rest */
+    uint64_t n_finalized; /* 1 if the run has raised the cluster version */
+    uint64_t n_rests;     /* looks at idle times that found the whole group at rest */
     uint64_t n_events, n_leaders, n_crashes, n_faults;
     /* Transactions that wrote, that read, changes of the schema; those that had to begin again, and in doubt. */
     uint64_t n_writes, n_reads, n_schemas, n_again, n_doubts;
@@ -216,6 +218,12 @@ struct sim_node {
     uint64_t term;   /* 0: does not lead */
     tstamp used;     /* of the last term: the highest that was used or promised */
     bool used_known; /* a clean stop has told it */
+    /* The cluster version: sim_upgrade.c. */
+    struct jobs *jobs;
+    struct upgrade *upgrade;         /* NULL: it is down, or the world has no upgrades */
+    struct version_state version;    /* as last seen; it outlasts a crash */
+    uint64_t greeted[NODES_MAX + 1]; /* packet.life of each peer's last handshake */
+    uint32_t announced;              /* the highest version in force in those handshakes */
 };
 
 /* -------- client -------- */
@@ -321,6 +329,7 @@ struct profile {
     uint64_t n_nodes;         /* 0: the seed chooses */
     double transfers, copies; /* the shares of faults that are these, beside the usual mix */
     uint32_t cluster_version; /* 0: the latest */
+    bool upgrades;            /* it is raised to the latest during the run */
     bool streams;             /* writes are tracked, and clients read change streams */
     bool caches;              /* clients have caches */
     bool splits_under_locks;  /* most splits carry locks (T31) */
@@ -366,6 +375,7 @@ struct world {
     bool cut[NODES_MAX + 1][NODES_MAX + 1];         /* from, to: nothing arrives */
     int64_t streamed[NODES_MAX + 1][NODES_MAX + 1]; /* ... when the last word of the stream does */
     bool healed;
+    bool is_finalizing; /* an operator has run SET VERSION */
     int64_t heal_at, end_at;
     int64_t idle_until; /* until then no client wants anything new */
     struct {            /* in calm times: who was asked to lead, and when */
@@ -443,6 +453,8 @@ struct packet {
     struct rpc_token token;  /* TXN: call 0: it wants no answer */
     enum status st;          /* ANSWER */
     const struct err *err;   /* ... unless st is ST_OK; in world.mem */
+    uint64_t life;           /* STORE: the sender's, from 1, and its versions */
+    uint32_t in_force, bootstrap;
 };
 struct packet *net_packet(struct world *w, enum packet_kind kind, node_id from, node_id to);
 void net_send(struct world *w, struct packet *p);
@@ -467,6 +479,7 @@ void node_stirred(struct world *w,
 /* sim_fiber.c */
 struct fiber *fiber_start(struct world *w, struct sim_node *n, void (*fn)(void *arg), void *arg);
 void fiber_event(struct world *w, struct fiber *f, uint64_t generation);
+struct sim_node *fiber_node(const struct fiber *f);
 /* On a fiber. w may be NULL; timeout_ns is true time, negative: none. */
 void fiber_sleep(struct world *w, struct waker *waker, int64_t timeout_ns);
 void fiber_preempt(struct world *w, int64_t for_ns);

@@ -18,6 +18,8 @@ void calm_begin(struct world *w)
 {
     if (w->prof.lying_clock)
         return; /* who started with a clock that ran ahead is quiet until that time has come */
+    if (w->prof.upgrades)
+        return; /* the job runners keep reading, and a finalization needs every node */
     if (w->copy.back != 0)
         return; /* with a voter that is gone for good no group rests */
     sim_event(w, w->now + settle_ns, EV_CALM, 0, 0, 0, NULL);

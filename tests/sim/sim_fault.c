@@ -38,6 +38,7 @@ static void choose_features(struct profile *p, uint64_t seed)
     if (seed % 8 == 6)
         p->cluster_version = VERSION_OLDEST;
     p->references = seed % 5 == 2;
+    p->upgrades = seed % 8 == 2 && !p->lying_clock;
     p->skip_scans = seed % 3 == 0;
     p->streams = seed % 4 == 3 && !p->lying_clock;
     p->caches = seed % 7 < 2 && !p->lying_clock;
@@ -82,6 +83,10 @@ void fault_profile(struct world *w)
         choose_features(p, w->o.seed);
     else
         (void)world_apply(p, w->o.world); /* main.c has checked it */
+    if (p->upgrades) {
+        p->cluster_version = (uint32_t)rng_between(r, VERSION_OLDEST, VERSION_LATEST - 1);
+        p->copies = 0; /* a store that is refused would hold the finalization up for good */
+    }
     p->splits |= p->merges;
     if (!p->merges) {
         choose_limits(w);

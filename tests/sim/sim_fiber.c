@@ -204,6 +204,11 @@ void fibers_drop(struct world *w)
 
 /* -------- whose turn it is -------- */
 
+struct sim_node *fiber_node(const struct fiber *f)
+{
+    return f->node;
+}
+
 void fiber_event(struct world *w, struct fiber *f, uint64_t generation)
 {
     (void)w;

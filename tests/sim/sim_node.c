@@ -1,5 +1,6 @@
 /* A node: its store, stepped by hand, and when which part of it has its turn, as the server's threads do it. */
 #include "sim.h"
+#include "sim_upgrade.h"
 
 #include <errno.h>
 
@@ -36,6 +37,7 @@ static void hand_send(void *arg, node_id to, enum rpc_channel ch, uint16_t type,
     p->type = type;
     p->time = clock_now(n->world, n);
     p->incarnation = 0;
+    upgrades_announce(n, p);
     p->body = arena_copy(&n->world->mem, payload);
     net_send(n->world, p);
 }
@@ -44,6 +46,8 @@ static void hand_stepped(void *arg, group_id group, const struct paxos_out *out)
 {
     struct sim_node *n = arg;
 
+    if (n->up && out->role != PAXOS_LEADER && out->n_append > 0)
+        upgrades_check_append(n->world, n);
     if (n->up && group == SIM_GROUP)
         check_stepped(n->world, n, out);
     else if (n->up)
@@ -196,6 +200,7 @@ void node_start(struct world *w, struct sim_node *n)
         copy_found(n);
     check_found(w, n);
     space_start(w, n);
+    upgrades_start(w, n);
     sim_trace(w, "n%u starts, incarnation %llu, applied %llu", n->id,
               (unsigned long long)store_incarnation(n->store), (unsigned long long)n->checked);
     node_poke(w, n);
@@ -401,6 +406,7 @@ static void deliver(struct world *w, struct sim_node *n, const struct packet *p)
 
     switch (p->kind) {
     case PACKET_STORE:
+        upgrades_greet(n, p);
         store_step_deliver(n->store, &m);
         if (p->type >= STORE_RPC_SNAPSHOT)
             call_snapshots(w, n, 0);
@@ -409,7 +415,8 @@ static void deliver(struct world *w, struct sim_node *n, const struct packet *p)
         break;
     case PACKET_TXN:
     case PACKET_ANSWER:
-        space_deliver(w, n, p);
+        if (!upgrades_serve(n, p))
+            space_deliver(w, n, p);
         break;
     }
 }
@@ -482,5 +489,6 @@ void node_event(struct world *w, struct sim_node *n, const struct event *e)
 {
     space_set_time(w, n);
     turn(w, n, e);
+    upgrades_check(w, n);
     node_stirred(w, n);
 }

@@ -1,5 +1,6 @@
 /* What the transaction space of a node has from its machine: clocks, messages, calls, threads; and what is seen of its leader. */
 #include "sim_session.h"
+#include "sim_upgrade.h"
 
 #include <stdlib.h>
 
@@ -404,6 +405,7 @@ void space_start(struct world *w, struct sim_node *n)
 
 void space_shut(struct sim_node *n)
 {
+    upgrades_shut(n);
     txn_space_stop(n->space);
 }
 
@@ -413,6 +415,7 @@ void space_end(struct sim_node *n)
     while (n->calls != NULL)
         call_fails(n, n->calls->id, ST_UNKNOWN);
     fibers_run(n->world, n, true);
+    upgrades_end(n);
     splits_free(n->splits);
     n->splits = NULL;
     txn_space_close(n->space);

@@ -23,6 +23,7 @@ struct setting {
 static const struct setting settings[] = {
     SETTING("streams", FLAG, streams),
     SETTING("caches", FLAG, caches),
+    SETTING("upgrades", FLAG, upgrades),
     SETTING("objects", FLAG, objects),
     SETTING("references", FLAG, references),
     SETTING("splits", FLAG, splits),
