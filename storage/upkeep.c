@@ -585,7 +585,8 @@ static bool begin_pass(struct upkeep *u, struct group *g)
     look_at_writes(c, t);
     look_at_border(c, tablet_range(t)->end);
     limit = protection_limit(u); /* after look_at_keeps: it must be at least as recent */
-    next = keeps_raise(&u->keeps, c->pass, now < u->keeps_ts ? now : u->keeps_ts,
+    next = keeps_raise(&u->keeps, c->pass,
+                       now < u->keeps_ts || MUTATED(collection_outruns_read) ? now : u->keeps_ts,
                        limit < unmoved || MUTATED(horizon_passes_intents) ? limit : unmoved - 1);
     publish_gc_due(u, g, next);
     if (!horizons_eq(c->pass, next) && has_work(u, g, next)) {

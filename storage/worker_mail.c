@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "base/neighbours.h"
 #include "base/rpc_batch.h"
 #include "base/rpc_types.h"
@@ -343,7 +344,7 @@ bool worker_on_bundle(struct worker *w, const struct arrival *a)
 {
     struct rd r = rd_of(a->payload);
 
-    if (!has_peers_version(w->store))
+    if (!MUTATED(entries_before_version) && !has_peers_version(w->store))
         return true;
     switch (greet_judge(w, a, &r)) {
     case GREET_HEAR:

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "placement/upgrade/upgrade_int.h"
 #include "txn/run.h"
@@ -70,7 +71,8 @@ static enum status raise_and_commit(struct upgrade *u, struct job_slice *s, uint
 
     TRY(hold_at(u, "version.check", err));
     TRY(ask_all(u, s, VERSION_OP_STATUS, version, err));
-    TRY(ask_all(u, s, VERSION_OP_RAISE, version, err)); /* U2, U3 */
+    if (!MUTATED(commit_before_minimums))
+        TRY(ask_all(u, s, VERSION_OP_RAISE, version, err)); /* U2, U3 */
     TRY(hold_at(u, "version.commit", err));
     s->job.at = bytes_of(committed, sizeof committed);
     TRY(save(s, version, err));
@@ -111,7 +113,7 @@ static enum status undo(void *arg, struct job_slice *s, struct err *err)
 {
     enum status st;
 
-    if (has_committed(&s->job)) {
+    if (has_committed(&s->job) && !MUTATED(reset_after_commit)) {
         s->job.state = JOB_RUNNING;
         err_clear(&s->job.error);
     } else if (s->job.state == JOB_FAILED) {

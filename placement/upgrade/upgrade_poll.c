@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "placement/upgrade/upgrade_int.h"
 #include "storage/store.h"
 
@@ -255,7 +256,7 @@ enum status version_poll_check(const struct version_poll *poll, uint32_t version
             TRY(check_willing(&poll->replies[i], version, err));
     for (size_t i = 0; i < poll->n; i++)
         TRY(check_done(&poll->replies[i], err));
-    if (poll->unasked != 0) {
+    if (poll->unasked != 0 && !MUTATED(unasked_node_ignored)) {
         st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                      "node %u, which node %u knows, has not announced itself to the cluster",
                      poll->unasked, poll->unasked_known_to);

@@ -1,6 +1,7 @@
 #include "recovery/backup/backup_assign.h"
 
 #include "base/check.h"
+#include "base/mutant.h"
 
 struct candidate {
     size_t index; /* in the survey */
@@ -82,11 +83,14 @@ static enum status choose(const struct backup_assignment *a, const struct work_s
         const struct surveyed_node *node = &a->survey->nodes[i];
         struct candidate c = {.index = i,
                               .replica = surveyed_replica_at(node, work->span.start),
-                              .is_exporter = node->node == exporter};
+                              .is_exporter = MUTATED(digest_from_exporter)
+                                                 ? exporter != 0 && node->node != exporter
+                                                 : node->node == exporter};
         const struct err *failed;
 
         if (c.replica == NULL || (c.is_exporter && !c.replica->alone && !a->allow_exporter) ||
-            (work->readers != NULL && policy_find(work->readers, node->region) == NULL))
+            (work->readers != NULL && policy_find(work->readers, node->region) == NULL &&
+             !MUTATED(export_ignores_residency)))
             continue;
         failed = count_failures(a->failures, node->node, work->span.start, &c.n_failures);
         c.wrong_role = c.replica->leads != a->prefer_leaders;

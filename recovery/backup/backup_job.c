@@ -4,6 +4,7 @@
  */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "recovery/backup/backup_pieces.h"
 #include "recovery/backup/backup_run.h"
 #include "recovery/backup/backup_scope.h"
@@ -344,7 +345,7 @@ static enum status end(void *arg, const struct job *job, struct txn *t, struct e
     cleanup.kept_plan = plan.publishing ? plan.number : 0;
     TRY(backup_pieces_end(b, t, &cleanup, err));
     TRY(protection_release(t, job_owner(job->id, &mem), err));
-    if (job->state != JOB_DONE)
+    if (job->state != JOB_DONE || MUTATED(backup_end_unprotected))
         goto out;
     if (!args.scheduled) {
         st = protect_chain(t, backup_chain_owner(args.order.destination, &mem), plan.to, err);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "recovery/format/container.h"
 #include "recovery/format/manifest_int.h"
 
@@ -97,6 +98,8 @@ static enum status check_file(const struct backup_folder *folder, const struct b
     uint64_t size = 0;
     enum status st = destination_size(f.at, f.path, &size, err);
 
+    if (MUTATED(manifest_files_unchecked))
+        return ST_OK;
     if (st == ST_NOTFOUND) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "backup file \"%s\" was written, but this node does not see it", f.path);

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/heap.h"
+#include "base/mutant.h"
 #include "recovery/destination/destination_int.h"
 #include "recovery/format/data_block.h"
 #include "recovery/format/manifest_int.h"
@@ -84,7 +85,7 @@ struct backup_scan *reader_scan_open(struct backup_reader *r, const struct reade
     s->o.span.start = arena_copy(&s->mem, o->span.start);
     s->o.span.end = arena_copy(&s->mem, o->span.end);
     s->heap.less = comes_first;
-    if (o->mode != BACKUP_SCAN_ALL)
+    if (o->mode != BACKUP_SCAN_ALL && !MUTATED(backup_revives_dropped))
         collect_dead(s);
     s->cursors = arena_alloc(&s->mem, r->lanes.n * sizeof *s->cursors);
     for (size_t i = 0; i < r->lanes.n; i++) {

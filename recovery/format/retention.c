@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "recovery/format/manifest_int.h"
 #include "recovery/format/verification_mark.h"
 
@@ -37,7 +38,7 @@ static tstamp oldest_needed(const struct backup_listing *l, tstamp cutoff)
         if (e->kind == BACKUP_FULL && e->verified != 0)
             verified = e->to;
     }
-    return base < verified ? base : verified;
+    return base < verified || MUTATED(verified_backup_expires) ? base : verified;
 }
 
 /* Whether a backup that has been there long enough, and is not known to be damaged, contains e. */

@@ -1,6 +1,7 @@
 /* Writes the data files of one survivor. */
 #include "recovery/salvage/export.h"
 
+#include "base/mutant.h"
 #include "recovery/format/fence.h"
 #include "recovery/salvage/part.h"
 #include "storage/mvcc/mvcc_export.h"
@@ -183,7 +184,8 @@ enum status recover_export_part(const struct recover_export *job, struct survivo
     arena_init(&mem, 0);
     /* The fence comes first, so that a destination that cannot be written costs no store. */
     TRY(backup_fence_write(folder, &fence, err));
-    TRY(survivor_bar(s, err)); /* G5 */
+    if (!MUTATED(salvage_leaves_store_usable))
+        TRY(survivor_bar(s, err)); /* G5 */
     x.files = &part.files;
     TRY(export_pieces(&x, survivor_node(s), &plan->pieces, err));
     x.files = &part.later;

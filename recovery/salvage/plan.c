@@ -2,6 +2,7 @@
 #include "recovery/salvage/plan.h"
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "recovery/salvage/plan_int.h"
 
 struct planner {
@@ -146,7 +147,7 @@ static const struct recover_table *lower_cut(struct planner *p, tstamp floor)
             ts = coverage_highest(&p->coverage, t->span, plan->survivors_cut, &limit);
             if (ts < floor)
                 return t;
-            if (ts == plan->survivors_cut)
+            if (ts == plan->survivors_cut || MUTATED(salvage_without_common_cut))
                 continue;
             plan->survivors_cut = ts; /* G4 */
             plan->limit.node = limit.node;

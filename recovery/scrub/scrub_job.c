@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/key_span.h"
+#include "base/mutant.h"
 #include "recovery/scrub/scrub_int.h"
 #include "storage/group/members.h"
 #include "txn/admin/admin.h"
@@ -88,9 +89,10 @@ static enum status check_nodes(const struct run *r, struct err *err)
     for (size_t i = 0; i < n; i++)
         if (nodes[i] != rpc_self(r->scrub->o.rpc) && !rpc_peer_up(r->scrub->o.rpc, nodes[i]))
             down = nodes[i];
-    return down == 0 ? ST_OK
-                     : err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                               "node %" PRIu32 " is down", down);
+    return down == 0 || MUTATED(scrub_ignores_down_node)
+               ? ST_OK
+               : err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "node %" PRIu32 " is down",
+                         down);
 }
 
 static enum status ask(struct run *r, node_id node, const struct scrub_request *rq,
@@ -191,7 +193,7 @@ static enum status compare(struct run *r, struct bytes limit, struct comparison 
     end_span_at(out, out->tablet.end);
     TRY(find_replicas(r, out, err));
     TRY(find_live_keys(r, out, &live, err));
-    if (!live || out->n < 2)
+    if ((!live && !MUTATED(scrub_compares_dropped)) || out->n < 2)
         out->n = 0;
     st = read_digests(r, out, err);
 out:
@@ -223,7 +225,8 @@ static bool is_in_majority(const struct comparison *c, node_id node)
 {
     for (size_t i = 0; i < c->n; i++)
         if (c->replicas[i].node == node)
-            return 2 * count_agreeing(c, i) > c->n;
+            return MUTATED(scrub_trusts_leader) ? node == c->tablet.leader
+                                                : 2 * count_agreeing(c, i) > c->n;
     return false;
 }
 
@@ -269,7 +272,8 @@ static enum status repair(struct run *r, const struct comparison *c, struct repa
     ASSERT(!is_in_majority(c, what.wrong)); /* C3 */
     ASSERT(r->n_repairs < REPAIRS_MAX);
     TRY(members_lead(g, what.source, &wait, err));
-    TRY(ask(r, what.wrong, &rq, &answer, err)); /* C4 */
+    if (!MUTATED(scrub_discards_unsaved))
+        TRY(ask(r, what.wrong, &rq, &answer, err)); /* C4 */
     rq.verb = SCRUB_DISCARD;
     do { /* a preferred leader takes the leadership back for as long as it has rows */
         wait = members_patience(r);
@@ -337,7 +341,7 @@ static enum status scrub_span(struct run *r, struct err *err)
 
     TRY(compare(r, bytes_of(NULL, 0), &first, err));
     c = first;
-    if (!all_agree(&first))
+    if (!all_agree(&first) && !MUTATED(scrub_compares_once))
         TRY(compare(r, first.end, &c, err)); /* C2 */
     if (!all_agree(&c)) {
         bool repairs = choose_repair(&first, &c, &what) && r->n_repairs < REPAIRS_MAX;

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/catalog/sequence_blocks_int.h"
 #include "sql/limits.h"
 #include "txn/admin/shown.h"
@@ -282,10 +283,12 @@ enum status sequence_ask_holder(struct sequence_blocks *b, const struct row_chan
     int64_t rest = leases->taker_until - txn_earliest(b->space);
 
     *out = (struct sequence_loan){0};
-    if (rest <= 0 || leases->taker.gateway == txn_node(b->space))
+    if (rest <= 0 || leases->taker.gateway == txn_node(b->space) ||
+        MUTATED(sequence_holder_not_asked))
         return ST_OK;
     if (b->peers.borrow(b->peers.arg, leases->taker.gateway, &request,
-                        sequence_peer_timeout(how, rest < longest ? rest : longest), out))
+                        sequence_peer_timeout(how, rest < longest ? rest : longest), out) ||
+        MUTATED(sequence_silence_not_awaited))
         return ST_OK;
     return wait_for_leases(leases->taker_until - txn_earliest(b->space), how, err);
 }

@@ -1,6 +1,7 @@
 /* nextval(): hands out the values of this node's block, refills it, and lends to other nodes. */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/catalog/sequence_blocks_int.h"
 
 enum {
@@ -243,7 +244,8 @@ static bool has_leased_values(const struct block *k, int64_t now)
 static bool is_usable(const struct block *k, const struct sequence_call *call, int64_t now)
 {
     return has_leased_values(k, now) && !call->uncached &&
-           (!k->borrowed || k->asked_ns >= call->demand->first_mono_ns);
+           (!k->borrowed || k->asked_ns >= call->demand->first_mono_ns ||
+            MUTATED(sequence_loan_served_late));
 }
 
 /* Returns the link that points to `q`; for NULL, the one at the end of the list. */

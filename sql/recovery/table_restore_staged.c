@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
@@ -263,7 +264,8 @@ static enum status save_position(void *arg, struct txn *t, struct bytes last_key
     job_task_progress(next.task, next.n_rows, load->status);
     next.after = last_key;
     next.n_rows = load->run->n_rows = load->n_rows_before + n_rows;
-    TRY(job_task_fence(t, next.job, job_task_attempt(next.task), err)); /* RT2 */
+    if (!MUTATED(table_restore_unfenced))
+        TRY(job_task_fence(t, next.job, job_task_attempt(next.task), err)); /* RT2 */
     TRY(restore_save(&next, t, PHASE_LOAD, err));
 out:
     return st;

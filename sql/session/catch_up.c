@@ -1,6 +1,7 @@
 #include "sql/session/catch_up.h"
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
@@ -22,7 +23,7 @@ void catch_up_note(struct catch_up *c, struct catalog *was, uint32_t table)
 
 void catch_up_again(struct catch_up *c)
 {
-    c->pending = c->n > 0;
+    c->pending = c->n > 0 && !MUTATED(catch_up_not_repeated);
     for (size_t i = 0; i < c->n; i++)
         c->items[i].is_current = false;
 }
@@ -155,7 +156,7 @@ static enum status retire_row(struct table_work *j, const struct txn_write *writ
     TRY(decode(j, write->key, value, &committed, err));
     if (!write->deletes)
         TRY(decode(j, write->key, write->value, &fresh, err));
-    if (has_new_values(j, committed))
+    if (has_new_values(j, committed) && !MUTATED(catch_up_erases_column))
         return conflict(j, "the transaction overwrote a value in a new column", err);
     if (j->removals != NULL)
         TRY(foreign_note(j->removals, &j->referenced, committed, fresh, err));
@@ -195,9 +196,10 @@ static enum status admit_row(struct table_work *j, const struct txn_write *write
     enum status st;
 
     TRY(decode(j, write->key, write->value, &row, err));
-    TRY(ask_row(&j->ask, row, err));
+    if (!MUTATED(catch_up_skips_constraints))
+        TRY(ask_row(&j->ask, row, err));
     for (size_t i = 0; i < j->is->n_indexes; i++) {
-        if (!is_new_index(j, i))
+        if (!is_new_index(j, i) || MUTATED(catch_up_skips_indexes))
             continue;
         TRY(write_fill(&j->w, &j->is->indexes[i], row, &owner, err));
         if (owner == ENTRY_OTHER)

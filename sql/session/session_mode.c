@@ -1,6 +1,7 @@
 #include "sql/session/session_mode.h"
 
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/bind/bind_access.h"
 
 enum { REFRESH_WAIT_MS = 500 };
@@ -95,7 +96,7 @@ enum status session_choose_consistent(struct session *s, struct txn_options *io,
                       "cannot read as of a time at which the cluster was being restored");
         return err_hint(err, "The history of a restored cluster begins at the end of the restore.");
     }
-    if (mode.kind != CLUSTER_MODE_STANDBY)
+    if (mode.kind != CLUSTER_MODE_STANDBY || MUTATED(standby_reads_present))
         return ST_OK;
     io->mode = TXN_READ_ONLY;
     io->read_ts = mode.read_ts; /* R5 */

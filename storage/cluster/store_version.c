@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/rpc.h"
 #include "storage/engine/engine.h"
 #include "storage/engine/engine_compress.h"
@@ -235,6 +236,8 @@ enum status store_version_start(struct store_version *v, uint64_t incarnation, b
         state.bootstrap = v->o.bootstrap > state.in_force ? v->o.bootstrap : 0;
     else
         state.bootstrap = 0;
+    if (MUTATED(start_raises_minimum))
+        state.minimum = VERSION_LATEST;
     if (was_bootstrapping || state.bootstrap != 0)
         TRY(write_state(v, &state, err));
     TRY(compress_if_allowed(v, err));
@@ -246,7 +249,8 @@ static bool is_outdated(const struct version_state *state, uint64_t attempt)
 {
     if (attempt == 0 && state->bootstrap == 0)
         return true;
-    return attempt < state->attempt || (attempt == state->attempt && state->attempt_was_reset);
+    return attempt < state->attempt ||
+           (attempt == state->attempt && state->attempt_was_reset && !MUTATED(late_raise_obeyed));
 }
 
 enum status store_version_raise(struct store_version *v, uint64_t attempt, uint32_t minimum,
@@ -277,7 +281,7 @@ enum status store_version_lower(struct store_version *v, uint64_t attempt, struc
 {
     struct version_state state = begin_change(v);
 
-    if (attempt >= state.attempt) {
+    if (attempt >= state.attempt || MUTATED(late_lower_obeyed)) {
         state.minimum = state.in_force;
         state.bootstrap = 0;
         state.attempt = attempt;

@@ -1,6 +1,7 @@
 #include "txn/admin/idle_close.h"
 
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "txn/space_int.h"
 
 enum {
@@ -43,7 +44,8 @@ static void choose_batch(struct idle_closer *c)
         struct tablet *t = group_tablet(g);
 
         if (group_term(g) == 0 || tablet_range(t)->none || tablet_range(t)->frozen != 0 ||
-            now - tablet_applied_ts(t) < IDLE_MS * (int64_t)NS_PER_MS)
+            now - tablet_applied_ts(t) < IDLE_MS * (int64_t)NS_PER_MS ||
+            MUTATED(idle_tablets_stay_open))
             continue;
         keep_oldest(c, ages, group_number(g), tablet_applied_ts(t));
         n_idle++;

@@ -5,6 +5,7 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/tablet/changed_keys.h"
 #include "txn/space_int.h"
 
@@ -163,9 +164,9 @@ static enum status check_slice(struct replica_export *x, struct bytes start, str
     tstamp oldest = x->what.from != 0 ? x->what.from : x->what.to;
     bool kept = group_keeps(x->group, oldest, start, x->what.end);
 
-    if (!is_unchanged(x))
+    if (!is_unchanged(x) && !MUTATED(export_ignores_split))
         return unavailable(x, "was split, merged or replaced", err);
-    if (!kept)
+    if (!kept && !MUTATED(export_ignores_horizon))
         return err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
                        "tablet %llu on node %u no longer has the required history",
                        (unsigned long long)group_number(x->group), x->s->o.node);
@@ -195,7 +196,9 @@ enum status replica_export_next(struct replica_export *x, struct err *err)
     TRY(attach(x, err));
     x->what.end = end;
     (void)range_cut(x->range, &start, &x->what.end); /* not empty: it holds the next key */
-    TRY(tablet_expose(group_tablet(x->group), x->what.to, false, &start, &x->what.end, &mem, err));
+    if (!MUTATED(export_skips_intents))
+        TRY(tablet_expose(group_tablet(x->group), x->what.to, false, &start, &x->what.end, &mem,
+                          err));
     stall_if_armed(x);
     TRY(mvcc_export_slice(store_engine(x->s->o.store), &x->what, &x->at, err));
     TRY(check_slice(x, start, err));

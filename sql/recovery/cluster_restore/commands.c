@@ -1,5 +1,6 @@
 /* RESTORE CLUSTER and ALTER CLUSTER PROMOTE: their checks, and the rows that start the work. */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "placement/upgrade/upgrade.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
@@ -102,7 +103,8 @@ static enum status check_name(const struct cluster_restore *r, const struct back
     const struct backup_manifest *manifests = backup_reader_manifests(reader, &n);
 
     ASSERT(n > 0); /* a chain begins with a full backup */
-    if (strcmp(manifests[n - 1].cluster_name, r->o.cluster_name) != 0)
+    if (strcmp(manifests[n - 1].cluster_name, r->o.cluster_name) != 0 ||
+        MUTATED(restore_into_same_name))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "this cluster has the same name as the source of the backup, \"%s\"",

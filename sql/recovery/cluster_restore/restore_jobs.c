@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "recovery/format/fence.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "txn/admin/shown.h"
@@ -68,7 +69,8 @@ enum status restore_check_successor(const struct cluster_restore *r,
     struct err ignored; /* reading the backups reports a destination that fails */
 
     if (backup_fence_read(source, mem, &fence, &ignored) != ST_OK || fence.successor == NULL ||
-        fence.successor[0] == '\0' || strcmp(fence.successor, r->o.cluster_name) == 0)
+        fence.successor[0] == '\0' || strcmp(fence.successor, r->o.cluster_name) == 0 ||
+        MUTATED(standby_ignores_successor))
         return ST_OK;
     *out_end = fence.restored_to;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -267,6 +269,8 @@ static enum status follow(struct coordinator *c, struct err *err)
     while (c->view.state.promotion != PROMOTION_DONE) {
         bool last = c->view.state.promotion == PROMOTION_REQUESTED; /* R8 */
 
+        if (last && MUTATED(promotion_skips_last_backup))
+            return promote(c, &(struct err){0}, err);
         TRY(try_catch_up(c, &missed, err));
         if (last)
             return promote(c, &missed, err);

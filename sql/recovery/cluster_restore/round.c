@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/catalog/left.h"
 #include "sql/catalog/wanted.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
@@ -134,7 +135,7 @@ static enum status await_clock(struct coordinator *c, tstamp source_ts, struct e
     char time[BACKUP_TIME_TEXT], status[128];
     enum status st = ST_OK;
 
-    while (st == ST_OK && txn_now(c->r->o.space) <= source_ts) {
+    while (st == ST_OK && txn_now(c->r->o.space) <= source_ts && !MUTATED(restore_ignores_clock)) {
         (void)snprintf(status, sizeof status, "this cluster's clock to pass %s",
                        backup_time_text(source_ts, time));
         job_task_progress(c->task, c->n_keys, status);

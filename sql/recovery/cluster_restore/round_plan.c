@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/catalog/wanted.h"
 #include "sql/exec/exec_residency.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
@@ -50,7 +51,7 @@ static enum status await_residency(struct round_planner *p, struct err *err)
     for (size_t i = 0; i < p->n_policies;) {
         node_id outside = 0;
 
-        if (p->policies[i].policy->residency.n > 0) {
+        if (p->policies[i].policy->residency.n > 0 && !MUTATED(restore_skips_placement)) {
             if (nodes.n == 0)
                 source->look(source->arg, &mem, &nodes);
             TRY(residency_find_outside(&probe, &p->policies[i], &outside, err));
