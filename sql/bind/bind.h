@@ -394,6 +394,7 @@ struct bind_use {
     const struct target_list *expansion; /* and are these without */
     const struct from_item *join;        /* its alias names columns by their places; */
     const struct ident_list *places;     /* those of now, NULL for a column that the text hides */
+    uint32_t missing; /* instead of `object`, when `as_written`: the id of a dropped one */
 };
 /* A literal that another session, or another day, may read otherwise: '2024-01-01' as a timestamptz, 'today', an enum's label, a type's name. */
 struct bind_literal {
@@ -476,6 +477,7 @@ struct bind_options {
     bool by_names;         /* the body of a function that is kept as a string */
     bool stored;     /* the body of a function whose result an index or a generated column holds */
     bool as_written; /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
+    bool lenient;    /* only `uses` are needed: an expression that fails counts as NULL */
 };
 
 /* SELECT, INSERT, UPDATE or DELETE. */

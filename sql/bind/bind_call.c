@@ -287,14 +287,14 @@ static bool takes_sequence(const struct expr_func *f)
     return false;
 }
 
-/* 's', or 's'::regclass; NULL: no literal. */
+/* 's', or 's'::regclass; NULL: no literal, or '-', which is the OID 0. */
 static const struct expr *name_literal(const struct expr *e)
 {
     if (e->kind == EXPR_CAST && strcmp(e->cast.type.name, "regclass") == 0)
         e = e->cast.arg;
-    return e->kind == EXPR_CONST && e->konst.value.type == TYPE_UNKNOWN && !e->konst.value.null
-               ? e
-               : NULL;
+    if (e->kind != EXPR_CONST || e->konst.value.type != TYPE_UNKNOWN || e->konst.value.null)
+        return NULL;
+    return bytes_eq(e->konst.value.s, bytes_str("-")) ? NULL : e;
 }
 
 static enum status bind_sequence(struct binder *b, const struct expr *name, struct bx **out,
@@ -302,18 +302,25 @@ static enum status bind_sequence(struct binder *b, const struct expr *name, stru
 {
     const struct expr *literal = name_literal(name);
     const struct object *o;
-    enum status st = ST_OK;
+    struct bytes text = literal->konst.value.s;
+    enum status st =
+        names_find_text(b->opts->catalog, b->opts->env->path, text, literal->pos, &o, err);
 
-    TRY(names_find_text(b->opts->catalog, b->opts->env->path, literal->konst.value.s, literal->pos,
-                        &o, err));
+    *out = bx_const(b, (struct datum){.type = TYPE_REGCLASS}, literal->pos);
+    /* Earlier releases could drop a sequence that was in use. Shown as '-', the call can be
+     * restored, and still fails when it runs. */
+    if (st != ST_OK && b->opts->as_written) {
+        bind_note_missing(b, arena_strndup(b->mem, (const char *)text.ptr, text.len));
+        return ST_OK;
+    }
+    TRY(st);
     if (o->kind != OBJECT_SEQUENCE)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
                        o->name);
-    if (!isdigit(literal->konst.value.s.ptr[0])) /* else it is a number */
+    if (!isdigit(text.ptr[0])) /* else it is a number */
         TRY(bind_check_usage(b, o, false, err));
     bind_note_use(b, (struct bind_use){.object = o, .name = name});
-    *out = bx_new(b, BX_CONST, TYPE_REGCLASS, literal->pos);
-    (*out)->konst = (struct datum){.type = TYPE_REGCLASS, .i = pg_oid(o->id)};
+    (*out)->konst.i = pg_oid(o->id);
 out:
     return st;
 }

@@ -81,7 +81,9 @@ static const struct object *object_meant(const struct catalog *c, const struct d
     if (o == NULL)
         return NULL;
     if (v->type == TYPE_REGCLASS)
-        return o->table != NULL || o->view != NULL || o->sequence != NULL ? o : NULL;
+        return o->table != NULL || o->view != NULL || o->sequence != NULL || o->composite != NULL
+                   ? o
+                   : NULL;
     if (v->type == TYPE_REGNAMESPACE)
         return o->kind == OBJECT_SCHEMA ? o : NULL;
     return o->function != NULL ? o : NULL;
@@ -123,16 +125,15 @@ static enum status kept_names(const struct binder *b, const struct datum *array,
 static enum status note_names(struct binder *b, const struct expr *at, const struct datum *v,
                               struct err *err)
 {
+    const struct object *o = v->type == TYPE_REGCLASS ? object_meant(b->opts->catalog, v) : NULL;
     struct datum text;
     enum status st = ST_OK;
 
     if (v->type == TYPE_REGROLE) /* a dump does not have the roles */
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "constant of the type regrole cannot be used here");
-    if (v->type == TYPE_REGCLASS && object_meant(b->opts->catalog, v) != NULL) {
-        bind_note_use(b, (struct bind_use){.object = object_meant(b->opts->catalog, v),
-                                           .name = at,
-                                           .as_oid = true});
+    if (o != NULL && o->composite == NULL) {
+        bind_note_use(b, (struct bind_use){.object = o, .name = at, .as_oid = true});
         return ST_OK;
     }
     if (type_is_array(v->type))

@@ -84,8 +84,11 @@ enum status bind_to_domain(struct binder *b, struct bx *e, const struct named_ty
                            struct bx **out, struct err *err)
 {
     struct bx *x = bx_new(b, BX_TYPMOD, e->type, e->pos);
-    enum status st = bind_domain(b->opts, to->domain, to->domain_items, &x->typmodded.domain, err);
+    struct bind_options opts = *b->opts;
+    enum status st;
 
+    opts.uses = NULL; /* what its checks need, the domain does */
+    st = bind_domain(&opts, to->domain, to->domain_items, &x->typmodded.domain, err);
     x->typmod = e->typmod;
     x->typmodded.arg = e;
     *out = x;

@@ -328,8 +328,11 @@ enum status bind_type(struct binder *b, const struct type_name *name, struct nam
                       struct err *err) MRD_CHECKED;
 /* mood('ok') as the cast that it is; NULL: it is none to a type of the users'. */
 const struct expr *call_of_type(struct binder *b, const struct expr *e);
-/* Is the cast an enum's value as a kept text has it? Then *out is that value. */
-bool bind_enum_code(struct binder *b, const struct expr *cast, enum sql_type type, struct bx **out);
+enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                      struct err *err) MRD_CHECKED;
+/* For a lenient binding: notes a dropped object by its id; replaces an expression that failed. */
+void bind_note_missing(struct binder *b, const char *id);
+enum status bind_as_null(struct binder *b, const struct expr *e, struct bx **out) MRD_CHECKED;
 
 /* bind_domain.c: e must obey the domain's rules. */
 enum status bind_to_domain(struct binder *b, struct bx *e, const struct named_type *to,

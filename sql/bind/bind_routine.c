@@ -564,6 +564,24 @@ out:
     return st == ST_OK ? ST_OK : err_position(err, 0);
 }
 
+enum status routine_bind_query(const struct bind_options *opts, const struct object *o,
+                               struct err *err)
+{
+    struct bind_options own = *opts;
+    struct declared d;
+    struct stmt_list list;
+    enum status st = ST_OK;
+
+    TRY(declared_init(&d, opts, o, err));
+    TRY(parse_body(o->function, opts->mem, &list, err));
+    own.params = &d.body.params;
+    own.shared = d.body.opts.shared;
+    for (size_t i = 0; i < list.n; i++)
+        TRY(bind_stmt(&own, list.items[i], &d.body.scratch, err));
+out:
+    return st;
+}
+
 const char *routine_query_text(const struct catalog *c, const struct func_env *session,
                                const struct object *o, struct arena *mem)
 {

@@ -235,7 +235,7 @@ enum bind_reach bind_column_reaches(const struct bind_options *opts, const struc
 
 enum status rte_compute(struct binder *b, struct rte *r, struct err *err)
 {
-    if (r->table == NULL || !table_has_computed(r->table))
+    if (r->table == NULL || !table_has_computed(r->table) || b->opts->as_written)
         return ST_OK;
     return bind_computed(b->opts, r->table, r->slot, &r->computed, &r->n_computed, err);
 }

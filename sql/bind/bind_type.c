@@ -1,4 +1,6 @@
 /* Types as written, and enums as the catalog keeps them in texts: by the ids of types and the codes of labels. */
+#include <stdlib.h>
+
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
@@ -16,9 +18,9 @@ enum status bind_type(struct binder *b, const struct type_name *name, struct nam
     uint32_t id = st != ST_OK ? 0 : out->domain != 0 ? out->domain : type_mark_id(out->type);
     struct bind_type_use *use;
 
-    if (id == 0 || is_by_id(name))
+    if (id == 0)
         return st;
-    if (extension_by_id(id) == NULL)
+    if (!is_by_id(name) && extension_by_id(id) == NULL)
         st = bind_check_usage(b, catalog_object_by_id(b->opts->catalog, id), false, err);
     if (st != ST_OK || b->opts->uses == NULL)
         return st;
@@ -50,7 +52,9 @@ const struct expr *call_of_type(struct binder *b, const struct expr *e)
     return cast;
 }
 
-bool bind_enum_code(struct binder *b, const struct expr *cast, enum sql_type type, struct bx **out)
+/* Is the cast an enum's value as a kept text has it? Then *out is that value. */
+static bool bind_enum_code(struct binder *b, const struct expr *cast, enum sql_type type,
+                           struct bx **out)
 {
     const struct expr *arg = cast->cast.arg;
     enum sql_type codes = type_is_array(type) ? type_array_of(TYPE_INT8) : TYPE_INT8;
@@ -64,4 +68,100 @@ bool bind_enum_code(struct binder *b, const struct expr *cast, enum sql_type typ
     *out = bx_new(b, BX_CONST, type, cast->pos);
     (*out)->konst = v;
     return true;
+}
+
+static bool is_null_cast(const struct expr *e)
+{
+    return e->cast.arg->kind == EXPR_CONST && e->cast.arg->konst.value.null;
+}
+
+/* The table or view t of x::t, where bind_row_cast() does the cast; else NULL. */
+static const struct object *relation_of_cast(struct binder *b, const struct expr *e)
+{
+    const struct bind_options *o = b->opts;
+    struct named_type type;
+    struct err unknown;
+    const struct object *relation;
+
+    if (names_type(o->catalog, o->env->path, &e->cast.type, &type, &unknown) != ST_OK)
+        return names_row_type(o->catalog, o->env->path, &e->cast.type);
+    if (!type_is_composite(type.type) || o->uses == NULL || !o->uses->of_query || !is_null_cast(e))
+        return NULL;
+    relation = catalog_object_by_id(o->catalog, type_user_id(type.type));
+    return relation->composite == NULL ? relation : NULL;
+}
+
+/* A cast to the rows of a temporary table, which have no type; or NULL::t in a stored query, which lets t get more columns. */
+static enum status bind_row_cast(struct binder *b, struct block *k, const struct expr *e,
+                                 const struct object *relation, struct bx **out, struct err *err)
+{
+    enum sql_type type = names_row_type_number(relation);
+    struct bx *arg;
+    int32_t shape;
+    enum status st = ST_OK;
+
+    if (b->opts->uses != NULL && !(b->opts->uses->of_query && is_null_cast(e)))
+        return bind_unsupported(err, e->pos,
+                                "a cast to the row type of a temporary table in a definition");
+    bind_note_use(b, (struct bind_use){.object = relation, .row_type = &e->cast.type});
+    TRY(shape_of_relation(b, relation, &shape, err));
+    TRY(bind_expr(b, k, e->cast.arg, &arg, err));
+    if (type != TYPE_UNKNOWN)
+        return coerce(b, arg, type, CAST_EXPLICIT, out, err);
+    TRY(coerce_record(b, arg, shape, CAST_EXPLICIT, out, err));
+out:
+    return st;
+}
+
+enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                      struct err *err)
+{
+    struct bx *arg;
+    struct named_type to;
+    const struct object *relation = relation_of_cast(b, e);
+    enum status st;
+
+    if (relation != NULL)
+        return bind_row_cast(b, k, e, relation, out, err);
+    st = bind_type(b, &e->cast.type, &to, err);
+    if (st != ST_OK && strcmp(e->cast.type.name, "unknown") == 0 && e->cast.arg->kind == EXPR_CONST)
+        return bind_expr(b, k, e->cast.arg, out,
+                         err); /* as PostgreSQL shows a NULL without a type */
+    if (st != ST_OK && b->opts->lenient && is_by_id(&e->cast.type)) {
+        bind_note_missing(b, e->cast.type.name);
+        return bind_expr(b, k, e->cast.arg, out, err);
+    }
+    TRY(st);
+    if (to.domain == 0 && bind_enum_code(b, e, to.type, out))
+        return ST_OK;
+    if (e->cast.arg->kind == EXPR_ARRAY && type_is_array(to.type))
+        TRY(bind_array(b, k, e->cast.arg, to.type, &arg, err));
+    else
+        TRY(bind_expr(b, k, e->cast.arg, &arg, err));
+    if (arg->literal != NULL && type_user_id(to.type) != 0 && to.domain == 0)
+        arg->literal = e; /* is kept with its type */
+    TRY(coerce_typmod(b, arg, to.type, to.typmod, CAST_EXPLICIT, out, err));
+    if ((*out)->kind == BX_VAR && to.typmod < 0 && !type_is_record(to.type)) {
+        *out = memcpy(arena_alloc(b->mem, sizeof **out), *out, sizeof **out);
+        (*out)->typmod = -1; /* varchar(5)::varchar has no limit */
+    }
+    if (to.domain != 0)
+        TRY(bind_to_domain(b, *out, &to, out, err));
+out:
+    return st;
+}
+
+void bind_note_missing(struct binder *b, const char *id)
+{
+    bind_note_use(b, (struct bind_use){.missing = (uint32_t)strtoul(id, NULL, 10)});
+}
+
+enum status bind_as_null(struct binder *b, const struct expr *e, struct bx **out)
+{
+    const char *schema = e->kind == EXPR_FUNC ? e->func.schema : NULL;
+
+    if (schema != NULL && strncmp(schema, NAMES_FUNCTION, strlen(NAMES_FUNCTION)) == 0)
+        bind_note_missing(b, schema + strlen(NAMES_FUNCTION));
+    *out = bx_const(b, datum_null(TYPE_UNKNOWN), e->pos);
+    return ST_OK;
 }

@@ -145,64 +145,6 @@ const char *kept_value_show(const struct catalog *c, const struct func_env *sess
     return names_show_types(c, path, deparse_expr(e, mem), mem);
 }
 
-static bool is_used(const struct bind_uses *uses, uint32_t id)
-{
-    for (size_t i = 0; i < uses->n; i++) {
-        if (uses->items[i].object->id == id)
-            return true;
-    }
-    return false;
-}
-
-bool kept_value_needs(const struct catalog *c, const char *text, uint32_t id)
-{
-    struct bind_uses uses = {0};
-    struct arena mem;
-    struct expr *e;
-    bool found = false;
-
-    if (text == NULL)
-        return false;
-    arena_init(&mem, 0);
-    found = read(c, NULL, text, &mem, &e, &uses) == ST_OK && is_used(&uses, id);
-    arena_fini(&mem);
-    return found;
-}
-
-/* A check of the rows of a table; without one, of the values of a type. */
-static bool check_needs(const struct catalog *c, const struct table *t, enum sql_type type,
-                        const char *text, uint32_t id)
-{
-    struct bind_uses uses = {0};
-    struct func_env env = {.enums = &c->enums};
-    struct arena mem;
-    struct bind_options opts = {.catalog = c, .env = &env, .mem = &mem, .uses = &uses};
-    struct expr *e;
-    struct bx *bound;
-    enum status st;
-    bool found;
-
-    arena_init(&mem, 0);
-    st = sql_parse_kept_expr(text, &mem, &e, NULL);
-    if (st == ST_OK)
-        st = t != NULL ? bind_check(&opts, t, e, NULL, &bound, NULL)
-                       : bind_value_check(&opts, type, e, &bound, NULL);
-    found = st == ST_OK && is_used(&uses, id);
-    arena_fini(&mem);
-    return found;
-}
-
-bool kept_check_needs(const struct catalog *c, const struct table *t, const char *text, uint32_t id)
-{
-    return check_needs(c, t, TYPE_UNKNOWN, text, id);
-}
-
-bool kept_value_check_needs(const struct catalog *c, enum sql_type type, const char *text,
-                            uint32_t id)
-{
-    return check_needs(c, NULL, type, text, id);
-}
-
 /* Queries */
 
 enum status kept_query_parse(const struct view_def *v, struct arena *mem,

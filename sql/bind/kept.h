@@ -22,14 +22,6 @@ void kept_settle(const struct bind_uses *uses, struct arena *mem);
 /* The same as people write it, with the names of today. */
 const char *kept_value_show(const struct catalog *c, const struct func_env *session,
                             const char *text, struct arena *mem);
-/* Does it mention the object? */
-bool kept_value_needs(const struct catalog *c, const char *text, uint32_t id);
-/* The same of a check of a domain over this type. */
-bool kept_value_check_needs(const struct catalog *c, enum sql_type type, const char *text,
-                            uint32_t id);
-/* The same of a check of this table. */
-bool kept_check_needs(const struct catalog *c, const struct table *t, const char *text,
-                      uint32_t id);
 
 /* CREATE VIEW's query: all of *out. columns: names that go before the query's own. */
 enum status kept_query(const struct bind_options *opts, const struct select_stmt *s,

@@ -25,6 +25,9 @@ enum status routine_check(const struct bind_options *opts, const struct object *
 /* The body of RETURN or BEGIN ATOMIC, which o has as it was written, as the catalog keeps it. */
 enum status routine_keep(const struct bind_options *opts, const struct object *o,
                          struct view_def *out, struct err *err) MRD_CHECKED;
+/* Binds such a body's query for the sake of opts->uses. */
+enum status routine_bind_query(const struct bind_options *opts, const struct object *o,
+                               struct err *err) MRD_CHECKED;
 /* Such a body's query with the names of today. */
 const char *routine_query_text(const struct catalog *c, const struct func_env *session,
                                const struct object *o, struct arena *mem);

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/memo.h"
 #include "sql/catalog/name_index.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/row_type.h"
@@ -20,6 +21,7 @@ struct shelf {
     pthread_mutex_t mu; /* guards mem */
     struct arena mem;
     size_t first_used; /* by the first version */
+    struct memo_pool memos;
 };
 
 /* A snapshot and everything that it points to. */
@@ -37,6 +39,8 @@ struct snapshot {
         base; /* whose memory it shares otherwise: a transaction's own, a watched one; a reference */
     struct catalog *under; /* of a part: the one of all databases; a reference, or NULL */
     struct name_index names;
+    struct memo memo;
+    struct memo_pool memos; /* for `memo`, and for the objects that are in `mem` */
 };
 
 static struct snapshot *snapshot_new(void)
@@ -45,6 +49,7 @@ static struct snapshot *snapshot_new(void)
 
     atomic_init(&s->refs, 1);
     arena_init(&s->mem, 0);
+    s->memo.pool = &s->memos;
     return s;
 }
 
@@ -60,6 +65,7 @@ static void shelf_unref(struct shelf *shelf)
 {
     if (shelf == NULL || atomic_fetch_sub_explicit(&shelf->refs, 1, memory_order_acq_rel) != 1)
         return;
+    memo_pool_fini(&shelf->memos);
     arena_fini(&shelf->mem);
     pthread_mutex_destroy(&shelf->mu);
     free(shelf);
@@ -83,6 +89,7 @@ void catalog_unref(struct catalog *c)
     catalog_unref(s->base);
     shelf_unref(s->shelf);
     name_index_fini(&s->names);
+    memo_pool_fini(&s->memos);
     arena_fini(&s->mem);
     free(s);
 }
@@ -98,12 +105,34 @@ struct catalog *catalog_watched(struct catalog *c, struct watch *w)
     return &s->pub;
 }
 
+/* Returns the snapshot that owns the array of objects. Its indexes are its only mutable parts. */
+static struct snapshot *indexed(const struct catalog *c)
+{
+    struct snapshot *s = (struct snapshot *)(uintptr_t)c;
+
+    return s->base != NULL && s->base->objects == c->objects ? indexed(s->base) : s;
+}
+
 struct name_index *catalog_name_index(const struct catalog *c)
 {
-    struct snapshot *s = (struct snapshot *)(uintptr_t)c; /* the index is its only mutable part */
+    return &indexed(c)->names;
+}
 
-    return s->base != NULL && s->base->objects == c->objects ? catalog_name_index(s->base)
-                                                             : &s->names;
+struct memo *catalog_memo(const struct catalog *c)
+{
+    return &indexed(c)->memo;
+}
+
+/* Decodes an object onto the snapshot's shelf if it has one, and otherwise into its own memory. */
+static enum status decode_into(struct snapshot *s, struct bytes row, struct object *out,
+                               struct err *err)
+{
+    struct arena *mem = s->shelf != NULL ? &s->shelf->mem : &s->mem;
+    enum status st = object_decode(row, mem, out, err);
+
+    out->refs = arena_zalloc(mem, sizeof *out->refs);
+    out->refs->pool = s->shelf != NULL ? &s->shelf->memos : &s->memos;
+    return st;
 }
 
 static struct uses *noted_in(const struct catalog *c)
@@ -477,7 +506,7 @@ enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog
             cap = cap == 0 ? 16 : cap * 2;
             objects = xrealloc(objects, cap * sizeof *objects);
         }
-        TRY(object_decode(value, &s->shelf->mem, &objects[n], err));
+        TRY(decode_into(s, value, &objects[n], err));
         s->row_bytes += value.len;
         n++;
     }
@@ -539,7 +568,7 @@ static void count_rows(struct snapshot *s, const struct snapshot *base,
 
 /* Into out, which has room for those of base and the edits. */
 static enum status edit_objects(const struct catalog *base, const struct catalog_edit *edits,
-                                size_t n_edits, struct arena *mem, struct object *out,
+                                size_t n_edits, struct snapshot *s, struct object *out,
                                 size_t *out_n, struct err *err)
 {
     enum status st = ST_OK;
@@ -551,7 +580,7 @@ static enum status edit_objects(const struct catalog *base, const struct catalog
             if (base->objects[i].id != edits[k].id)
                 out[(*out_n)++] = base->objects[i];
         if (!edits[k].gone)
-            TRY(object_decode(edits[k].row, mem, &out[(*out_n)++], err));
+            TRY(decode_into(s, edits[k].row, &out[(*out_n)++], err));
     }
     while (i < base->n_objects)
         out[(*out_n)++] = base->objects[i++];
@@ -603,7 +632,7 @@ enum status catalog_edited(struct catalog *base, const struct catalog_edit *edit
         s->pub.from = base->from;
         s->pub.version = base->version;
     }
-    st = edit_objects(base, edits, n_edits, mem, objects, &n, err);
+    st = edit_objects(base, edits, n_edits, s, objects, &n, err);
     if (st == ST_OK)
         follow_schemas(base, objects, n, mem);
     if (mark != NULL)
@@ -641,7 +670,7 @@ static void gather_local(void *arg, struct bytes value)
     struct gathering *g = arg;
 
     if (g->st == ST_OK)
-        g->st = object_decode(value, &g->s->mem, room_for_one(g), g->err);
+        g->st = decode_into(g->s, value, room_for_one(g), g->err);
 }
 
 static const struct object *gathered(const struct gathering *g, uint32_t id)
@@ -899,115 +928,4 @@ struct catalog *catalog_of_database(struct catalog *all, uint32_t database)
     arrange(s, all, g.objects, g.n);
     free(g.objects);
     return &s->pub;
-}
-
-enum status catalog_put_table(struct txn *t, const struct table *table, struct err *err)
-{
-    struct object o = object_of_table(table);
-
-    return catalog_put_object(t, &o, err);
-}
-
-enum status catalog_put_object(struct txn *t, const struct object *o, struct err *err)
-{
-    struct buf key = {0}, value = {0};
-    enum status st;
-
-    catalog_object_key(&key, o->id);
-    object_encode(&value, o);
-    st = txn_put(t, buf_bytes(&key), buf_bytes(&value), err);
-    buf_fini(&key);
-    buf_fini(&value);
-    return st;
-}
-
-enum status catalog_delete(struct txn *t, uint32_t id, struct err *err)
-{
-    struct buf key = {0};
-    enum status st;
-
-    catalog_object_key(&key, id);
-    st = txn_delete(t, buf_bytes(&key), err);
-    buf_fini(&key);
-    return st;
-}
-
-/* Ids of a database, from the first one to the last. */
-static enum status keep_ids(struct txn *t, uint32_t database, uint32_t first, uint32_t last,
-                            int64_t ns, struct err *err)
-{
-    struct buf start = {0}, end = {0};
-    enum status st;
-
-    key_put_id(&start, database);
-    key_put_id(&start, first);
-    key_put_id(&end, database);
-    key_put_id(&end, last);
-    ASSERT(key_prefix_end(&end));
-    st = txn_keep_history(t, buf_bytes(&start), buf_bytes(&end), ns, err);
-    buf_fini(&start);
-    buf_fini(&end);
-    return st;
-}
-
-enum status catalog_keep(struct txn *t, uint32_t table_id, int64_t history_ns, struct err *err)
-{
-    enum status st;
-
-    TRY(keep_ids(t, CATALOG_USER_DATABASE, table_id, table_id == 0 ? UINT32_MAX : table_id,
-                 history_ns, err));
-    TRY(keep_ids(t, CATALOG_DATABASE, CATALOG_TABLE_OBJECTS, CATALOG_TABLE_META, TXN_KEEP_LONGEST,
-                 err));
-out:
-    return st;
-}
-
-enum status catalog_forget(struct txn *t, uint32_t table_id, uint32_t index_id, struct err *err)
-{
-    struct buf start = {0}, end = {0};
-    enum status st;
-
-    key_put_id(&start, catalog_is_temp(table_id) ? CATALOG_LOCAL_DATABASE : CATALOG_USER_DATABASE);
-    key_put_id(&start, table_id);
-    if (index_id != 0)
-        key_put_id(&start, index_id);
-    buf_put(&end, start.ptr, start.len);
-    ASSERT(key_prefix_end(&end));
-    st = (catalog_is_temp(table_id) ? txn_clear_local : txn_forget_range)(t, buf_bytes(&start),
-                                                                          buf_bytes(&end), err);
-    buf_fini(&start);
-    buf_fini(&end);
-    return st;
-}
-
-enum status catalog_forget_old(struct txn *t, enum txn_lock lock, struct err *err)
-{
-    struct txn_scan_options opts = {.lock = lock, .limit = 1};
-    struct buf start = {0}, end = {0};
-    struct txn_scan *scan = NULL;
-    struct bytes key, value;
-    struct rd r;
-    int64_t table_id, index_id;
-    enum status st;
-
-    catalog_system_prefix(&start, CATALOG_TABLE_GARBAGE);
-    catalog_system_prefix(&end, CATALOG_TABLE_GARBAGE);
-    ASSERT(key_prefix_end(&end));
-    opts.start = buf_bytes(&start);
-    opts.end = buf_bytes(&end);
-    TRY(txn_scan_open(t, &opts, &scan, err));
-    TRY(txn_scan_next(scan, &key, &value, err));
-    if (lock == TXN_LOCK_NONE)
-        goto out;
-    r = rd_of(bytes_of(key.ptr + start.len, key.len - start.len));
-    table_id = key_get_int(&r, KEY_ASC);
-    index_id = key_get_int(&r, KEY_ASC);
-    buf_assign(&start, key); /* the scan's, until the next call */
-    TRY(catalog_forget(t, (uint32_t)table_id, (uint32_t)index_id, err));
-    TRY(txn_delete(t, buf_bytes(&start), err));
-out:
-    txn_scan_close(scan);
-    buf_fini(&start);
-    buf_fini(&end);
-    return st;
 }

@@ -503,6 +503,7 @@ struct object {
     const struct row_policy *policy;       /* see sql/catalog/policy.h */
     const char *
         comment; /* or the value of a setting, or a policy. A comment's name is the id of a column, "i" and that of an index, or empty */
+    struct memo *refs; /* see sql/bind/refs.h; only for an object of a snapshot */
 };
 
 struct catalog {

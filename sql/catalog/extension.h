@@ -27,10 +27,4 @@ bool extension_is_visible(const struct catalog *c, const struct search_path *pat
 enum sql_type extension_find_type(const struct catalog *c, const struct search_path *path,
                                   const struct qual_name *name);
 
-/* Returns the id by which stored SQL names the object: see marks.h. */
-static inline uint32_t object_mark_id(const struct object *o)
-{
-    return o->extension != NULL ? o->extension->of->id : o->id;
-}
-
 #endif

@@ -154,25 +154,6 @@ bool function_is_visible(const struct catalog *c, const struct search_path *path
     return first != NULL && first->id == o->id && !is_hidden_by_builtin(o);
 }
 
-static bool type_needs(const struct function_type *t, uint32_t id)
-{
-    return type_mark_id(t->type) == id || t->domain == id || t->rows_of == id;
-}
-
-bool function_needs(const struct function_def *f, uint32_t id)
-{
-    const struct aggregate_def *a = f->aggregate;
-
-    if (a != NULL && (a->step.id == id || a->final.id == id || type_needs(&a->state, id)))
-        return true;
-    for (size_t i = 0; i < f->n_args; i++) {
-        if (type_needs(&f->args[i].type, id) || names_mention_type(f->args[i].default_sql, id))
-            return true;
-    }
-    return type_needs(&f->result, id) ||
-           (f->form != BODY_STRING && names_mention_type(f->body.sql, id));
-}
-
 const char *function_type_text(const struct catalog *c, const struct search_path *path,
                                const struct function_type *t, struct arena *mem)
 {

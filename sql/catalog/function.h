@@ -1,5 +1,5 @@
 /*
- * function.h - functions that are written in SQL, as the catalog has them: which one a name means, what they need, how they are shown.
+ * function.h - functions that are written in SQL, as the catalog has them: which one a name means, how they are shown.
  *
  * Several functions of a schema may share a name; the types of the arguments that come in tell them apart. Pure functions over a
  * snapshot; no threads.
@@ -60,8 +60,6 @@ const struct object *function_find(const struct catalog *c, uint32_t schema, con
 /* Is it meant by its name without a schema? */
 bool function_is_visible(const struct catalog *c, const struct search_path *path,
                          const struct object *o);
-/* Does it rest on the type, table or function, by its parameters, its result or a kept body? */
-bool function_needs(const struct function_def *f, uint32_t id);
 
 /* As PostgreSQL writes them. */
 const char *function_type_text(const struct catalog *c, const struct search_path *path,

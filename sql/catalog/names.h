@@ -102,8 +102,6 @@ const char *names_show_types(const struct catalog *c, const struct search_path *
 void names_show_error(const struct catalog *c, const struct search_path *path, struct err *err);
 /* Writes the qualifier of a user-defined function in stored SQL (NAMES_FUNCTION). */
 void names_put_function(struct buf *out, uint32_t id); /* up to the last dot */
-/* Does a kept text mention the type, or the function? */
-bool names_mention_type(const char *text, uint32_t id);
 
 /* Is it the database that is always there? "postgres" means it, too. 3D000 */
 enum status names_check_database(const char *name, struct err *err) MRD_CHECKED;

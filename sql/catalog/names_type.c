@@ -297,14 +297,3 @@ void names_show_error(const struct catalog *c, const struct search_path *path, s
     show_in(c, path, err->detail, sizeof err->detail);
     show_in(c, path, err->hint, sizeof err->hint);
 }
-
-bool names_mention_type(const char *text, uint32_t id)
-{
-    struct mark m;
-
-    while (mark_next(&text, &m)) {
-        if (m.id == id)
-            return true;
-    }
-    return false;
-}

@@ -73,12 +73,6 @@ bool row_policy_lists(const struct row_policy *p, uint32_t role)
     return false;
 }
 
-bool row_policy_mentions(const struct row_policy *p, uint32_t id)
-{
-    return (p->using != NULL && names_mention_type(p->using->sql, id)) ||
-           (p->check != NULL && names_mention_type(p->check->sql, id));
-}
-
 /* Encoding */
 
 /* Its length, which is 0 if there is none, and then a view's encoding. */

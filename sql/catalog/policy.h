@@ -48,7 +48,5 @@ enum status row_security_refuse(const struct catalog *c, uint32_t role, const st
 /* Returns whether the policy applies to the role, directly or through a membership. */
 bool row_policy_is_for(const struct catalog *c, const struct row_policy *p, uint32_t role);
 bool row_policy_lists(const struct row_policy *p, uint32_t role);
-/* Returns whether one of its conditions names the function or type. */
-bool row_policy_mentions(const struct row_policy *p, uint32_t id);
 
 #endif

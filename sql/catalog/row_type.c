@@ -3,11 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sql/catalog/marks.h"
-#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/policy.h"
-#include "sql/catalog/trigger.h"
 
 struct record_field *row_type_fields(const struct object *o, struct arena *mem, size_t *out_n)
 {
@@ -96,61 +92,4 @@ const struct column *object_column_of_type(const struct object *o, uint32_t id)
             return &columns[i];
     }
     return NULL;
-}
-
-struct mark_search {
-    bool (*test)(const void *arg, uint32_t id);
-    const void *arg;
-    bool found;
-};
-
-static void search_sql(struct mark_search *s, const char *sql)
-{
-    struct mark m;
-
-    while (!s->found && mark_next(&sql, &m))
-        s->found = s->test(s->arg, m.id);
-}
-
-static void search_query(struct mark_search *s, const struct view_def *query)
-{
-    if (query != NULL)
-        search_sql(s, query->sql);
-}
-
-bool object_any_mark(const struct object *o, bool (*test)(const void *arg, uint32_t id),
-                     const void *arg)
-{
-    struct mark_search s = {test, arg, false};
-    const struct function_def *f = o->function;
-    size_t n;
-    const struct column *columns = object_columns(o, &n);
-
-    for (size_t i = 0; i < n; i++) {
-        search_sql(&s, columns[i].default_sql);
-        search_sql(&s, columns[i].generated_sql);
-        search_sql(&s, columns[i].computed_sql);
-    }
-    for (size_t i = 0; o->table != NULL && i < o->table->n_constraints; i++)
-        search_sql(&s, o->table->constraints[i].check_sql);
-    for (size_t i = 0; o->domain != NULL && i < o->domain->n_checks; i++)
-        search_sql(&s, o->domain->checks[i].sql);
-    for (size_t i = 0; f != NULL && i < f->n_args; i++)
-        search_sql(&s, f->args[i].default_sql);
-    search_query(&s, f != NULL && f->form != BODY_STRING ? &f->body : object_query(o));
-    search_sql(&s, o->domain != NULL ? o->domain->default_sql : NULL);
-    search_sql(&s, o->trigger != NULL ? o->trigger->when_sql : NULL);
-    search_query(&s, o->policy != NULL ? o->policy->using : NULL);
-    search_query(&s, o->policy != NULL ? o->policy->check : NULL);
-    return s.found;
-}
-
-static bool is_id(const void *wanted, uint32_t id)
-{
-    return *(const uint32_t *)wanted == id;
-}
-
-bool object_mentions(const struct object *o, uint32_t id)
-{
-    return object_any_mark(o, is_id, &id);
 }

@@ -24,9 +24,5 @@ bool row_type_contains(const struct catalog *c, enum sql_type type,
 
 /* The first column of the object that has the type of this id, or an array of it; or NULL. */
 const struct column *object_column_of_type(const struct object *o, uint32_t id);
-/* Does the test hold for an id by which the object's stored SQL names a type or a function? */
-bool object_any_mark(const struct object *o, bool (*test)(const void *arg, uint32_t id),
-                     const void *arg);
-bool object_mentions(const struct object *o, uint32_t id);
 
 #endif

@@ -48,25 +48,6 @@ const char *trigger_builtin_name(enum trigger_builtin builtin)
                                        : "tsvector_update_trigger_column";
 }
 
-bool trigger_needs(const struct trigger *t, uint32_t id)
-{
-    return t->function == id || names_mention_type(t->when_sql, id);
-}
-
-static bool has_id(struct column_ids ids, uint32_t id)
-{
-    for (size_t i = 0; i < ids.n; i++) {
-        if (ids.items[i] == id)
-            return true;
-    }
-    return false;
-}
-
-bool trigger_needs_column(const struct trigger *t, uint32_t column)
-{
-    return has_id(t->columns, column) || has_id(t->when_columns, column);
-}
-
 /* Encoding */
 
 static void put_ids(struct buf *out, struct column_ids ids)

@@ -66,9 +66,4 @@ const char *trigger_event_name(enum trigger_event event);    /* "INSERT" ... */
 const char *trigger_timing_name(enum trigger_timing timing); /* "BEFORE" ... */
 const char *trigger_builtin_name(enum trigger_builtin builtin);
 
-/* Returns whether it calls the function, or its condition names the function or type. */
-bool trigger_needs(const struct trigger *t, uint32_t id);
-/* Returns whether UPDATE OF or the condition names the column with this id. */
-bool trigger_needs_column(const struct trigger *t, uint32_t column);
-
 #endif

@@ -1,7 +1,9 @@
 /* ALTER TABLE ... DROP COLUMN, DROP CONSTRAINT: and what rests on them. */
 #include "base/check.h"
+#include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_alter.h"
+#include "sql/ddl/ddl_cascade.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/parse.h"
 
@@ -54,106 +56,64 @@ enum status alter_mentions(struct alter *a, const char *sql, const char *column,
     return st;
 }
 
-static enum status constraint_needs(struct alter *a, const struct constraint *k,
-                                    const struct column *c, bool *out, struct err *err)
+/* Drops a part's dependents. They may be in the table's copy, so positions in it change. */
+static enum status drop_dependents(struct alter *a, struct dropped_part part, struct err *err)
 {
-    *out = false;
-    for (size_t i = 0; k->kind == CONSTRAINT_FOREIGN_KEY && i < k->foreign->n; i++)
-        *out |= k->foreign->columns[i] == c->id;
-    if (k->kind == CONSTRAINT_FOREIGN_KEY)
-        return ST_OK;
-    return alter_mentions(a, k->check_sql, c->name, out, err);
+    part.table = a->b.t;
+    part.alter = a;
+    return ddl_drop_dependents(a->b.c, &part, err);
 }
 
-/* The column is in its key, in INCLUDE, or in an expression. */
-static enum status index_needs(struct alter *a, const struct index *ix, uint16_t column, bool *out,
-                               struct err *err)
-{
-    const struct table *t = a->b.t;
-    bool mentions;
-    enum status st = ST_OK;
-
-    *out = index_has_part(ix, column) || index_includes(ix, column);
-    for (uint16_t i = 0; i < t->n_columns && !*out; i++) {
-        if (t->columns[i].computed_sql == NULL ||
-            !(index_has_part(ix, i) || (ix->partial && ix->where == i)))
-            continue;
-        TRY(alter_mentions(a, t->columns[i].computed_sql, t->columns[column].name, &mentions, err));
-        *out = mentions;
-    }
-out:
-    return st;
-}
-
-/* The column, and all in its own table that rests on it. */
+/* The column, and its table's indexes and constraints on it. */
 static enum status take_out(struct alter *a, const char *name, bool cascade, struct err *err)
 {
+    struct change *c = a->b.c;
     struct table *t = a->b.t;
-    int column = table_column(t, name);
-    const char *what;
-    bool mentions;
-    enum status st = ST_OK;
+    const struct object *o = catalog_object_by_id(c->catalog, t->id);
+    const struct refs all = refs_of(c->catalog, o);
+    uint32_t id = t->columns[table_column(t, name)].id;
+    const char *what = arena_printf(c->mem, "column %s of table %s", name,
+                                    names_show(c->catalog, c->env->env->path, o, c->mem));
+    enum status st;
 
-    TRY(ddl_drop_column_users(a->b.c, t, t->columns[column].id, cascade, err));
-    for (size_t i = t->n_constraints; i-- > 0;) {
-        TRY(constraint_needs(a, &t->constraints[i], &t->columns[column], &mentions, err));
-        if (mentions)
-            drop_constraint_at(a, i);
+    TRY(drop_dependents(a, (struct dropped_part){.column = id, .what = what, .cascade = cascade},
+                        err));
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+
+        if (r->strength == REF_OWNER && r->column == id &&
+            (r->part == PART_CONSTRAINT || r->part == PART_INDEX))
+            TRY(alter_drop_part(a, r->part, ddl_part_name(o, r), err));
     }
-    for (size_t i = t->n_indexes; i-- > 0;) {
-        TRY(index_needs(a, &t->indexes[i], (uint16_t)column, &mentions, err));
-        if (mentions)
-            drop_index_at(a, i);
-    }
-    ddl_remove_column(a->b.c, t, (size_t)column);
-    ddl_forget_computed(a->b.c, t);
-    what = arena_printf(a->b.c->mem, "column %s of table %s", name, t->name);
-    TRY(ddl_drop_unfounded(a->b.c, &(struct dropping){what, what, cascade}, t, err));
+    ddl_remove_column(c, t, table_column_of_id(t, id));
+    TRY(ddl_drop_unfounded(c, &(struct dropping){what, what, cascade}, t, err));
 out:
     return st;
 }
 
-/* Columns that are generated from this one go with it, or keep it. */
-static enum status drop_generated(struct alter *a, const char *name, bool cascade, struct err *err)
+enum status alter_drop_part(struct alter *a, enum ref_part part, const char *name, struct err *err)
 {
-    struct arena *mem = a->b.c->mem;
     struct table *t = a->b.t;
-    const char **from = arena_alloc(mem, t->n_columns * sizeof *from);
-    const char *list = "";
-    size_t n = 0;
-    bool mentions;
-    enum status st = ST_OK;
+    const struct constraint *k = table_constraint(t, name);
+    const struct index *ix = table_index(t, name);
+    int column = table_column(t, name);
 
-    for (size_t i = 0; i < t->n_columns; i++) {
-        const struct column *c = &t->columns[i];
-
-        if (c->generated_sql == NULL)
-            continue;
-        TRY(alter_mentions(a, c->generated_sql, name, &mentions, err));
-        if (!mentions)
-            continue;
-        list = arena_printf(mem, "%s%scolumn %s of table %s depends on column %s of table %s", list,
-                            n > 0 ? "\n" : "", c->name, t->name, name, t->name);
-        from[n++] = c->name;
+    if (part == PART_CONSTRAINT && k != NULL) {
+        drop_constraint_at(a, (size_t)(k - t->constraints));
+    } else if (part == PART_INDEX && ix != NULL) {
+        drop_index_at(a, (size_t)(ix - t->indexes));
+        ddl_forget_computed(a->b.c, t);
+    } else if (part == PART_DEFAULT && column >= 0) {
+        a->b.columns[column].default_sql = NULL;
+    } else if ((part == PART_COLUMN || part == PART_GENERATED) && column >= 0) {
+        return take_out(a, name, true, err);
     }
-    if (n > 0 && !cascade)
-        return ddl_refuse_drop(arena_printf(mem, "column %s of table %s", name, t->name), list,
-                               err);
-    if (n == 1)
-        ddl_notice(a->b.c->env, SQLSTATE_OK, "NOTICE", "drop cascades to column %s of table %s",
-                   from[0], t->name);
-    else if (n > 0)
-        ddl_notice(a->b.c->env, SQLSTATE_OK, "NOTICE", "drop cascades to %zu other objects", n);
-    for (size_t i = 0; i < n; i++)
-        TRY(take_out(a, from[i], cascade, err));
-out:
-    return st;
+    return ST_OK;
 }
 
 enum status alter_drop_column(struct alter *a, const struct alter_action *x, struct err *err)
 {
     const struct table *t = a->b.t;
-    enum status st = ST_OK;
 
     if (table_column(t, x->name.name) < 0) {
         if (!x->if_exists)
@@ -163,10 +123,7 @@ enum status alter_drop_column(struct alter *a, const struct alter_action *x, str
                    t->name);
         return ST_OK;
     }
-    TRY(drop_generated(a, x->name.name, x->cascade, err));
-    TRY(take_out(a, x->name.name, x->cascade, err));
-out:
-    return st;
+    return take_out(a, x->name.name, x->cascade, err);
 }
 
 enum status alter_no_constraint(const struct alter *a, const char *name, struct err *err)
@@ -189,7 +146,7 @@ enum status alter_drop_constraint(struct alter *a, const struct alter_action *x,
     const struct constraint *k = table_constraint(t, x->name.name);
     const struct index *ix = table_index(t, x->name.name);
     struct dropping d = {.cascade = x->cascade};
-    enum status st;
+    enum status st = ST_OK;
 
     if (k != NULL && k->foreign != NULL && k->foreign->interleaved)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -205,12 +162,13 @@ enum status alter_drop_constraint(struct alter *a, const struct alter_action *x,
     } else if (ix != NULL && ix->constraint && (!ix->primary || a->b.has_pk)) {
         d.what = arena_printf(a->b.c->mem, "constraint %s on table %s", ix->name, t->name);
         d.needs = arena_printf(a->b.c->mem, "index %s", ix->name);
-        st =
-            ix->primary ? ddl_drop_column_users(a->b.c, t, VIEW_NEEDS_KEY, x->cascade, err) : ST_OK;
-        if (st != ST_OK)
-            return st;
-        drop_index_at(a, (size_t)(ix - t->indexes));
-        ddl_forget_computed(a->b.c, t);
+        TRY(drop_dependents(a,
+                            (struct dropped_part){.column = ix->primary ? VIEW_NEEDS_KEY : 0,
+                                                  .index = x->name.name,
+                                                  .what = d.what,
+                                                  .cascade = x->cascade},
+                            err));
+        TRY(alter_drop_part(a, PART_INDEX, x->name.name, err));
         return ddl_drop_unfounded(a->b.c, &d, t, err);
     } else if (x->if_exists) {
         ddl_notice(a->b.c->env, SQLSTATE_OK, "NOTICE",
@@ -219,5 +177,6 @@ enum status alter_drop_constraint(struct alter *a, const struct alter_action *x,
     } else {
         return alter_no_constraint(a, x->name.name, err);
     }
-    return ST_OK;
+out:
+    return st;
 }

@@ -1,8 +1,12 @@
 /* ALTER TABLE ... ALTER COLUMN ... TYPE. */
 #include "base/check.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
+#include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_alter.h"
+#include "sql/ddl/ddl_cascade.h"
+#include "sql/ddl/ddl_policy.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
@@ -87,25 +91,50 @@ out:
     return st;
 }
 
+enum status ddl_refuse_view_column(const struct change *c, const struct table *t,
+                                   const struct column *column, struct err *err)
+{
+    for (const struct ref_link *l = refs_to(c->catalog, t->id); l != NULL; l = l->next) {
+        const struct object *o = l->from;
+
+        if (l->ref->column != column->id || (l->ref->part != PART_QUERY && o->trigger == NULL))
+            continue;
+        if (o->policy != NULL) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                          "cannot alter type of a column used in a policy definition");
+            return err_detail(err, "%s depends on column \"%s\"", ddl_show_policy(c, o),
+                              column->name);
+        }
+        if (o->trigger != NULL) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                          "cannot alter type of a column used in a trigger definition");
+            return err_hint(err, "Drop trigger %s first.", trigger_name(o));
+        }
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "cannot alter type of a column used by a view or rule");
+        return err_detail(err, "rule _RETURN on %s %s depends on column \"%s\"",
+                          object_is_matview(o) ? "materialized view" : "view",
+                          names_show(c->catalog, c->env->env->path, o, c->mem), column->name);
+    }
+    return ST_OK;
+}
+
 static enum status refuse_source(struct alter *a, const struct column *c, struct err *err)
 {
     const struct table *t = a->b.t;
-    bool mentions;
 
-    for (size_t i = 0; i < t->n_columns; i++) {
-        enum status st = ST_OK;
+    for (const struct ref_link *l = refs_to(a->b.c->catalog, t->id); l != NULL; l = l->next) {
+        const struct ref *r = l->ref;
+        int at = r->part == PART_GENERATED && r->column == c->id && r->strength == REF_NORMAL
+                     ? table_column(t, ddl_part_name(l->from, r))
+                     : -1;
 
-        if (t->columns[i].generated_sql == NULL)
-            continue;
-        st = alter_mentions(a, t->columns[i].generated_sql, c->name, &mentions, err);
-        if (st != ST_OK)
-            return st;
-        if (!mentions)
+        if (at < 0 || t->columns[at].generated_sql == NULL) /* this statement may have dropped it */
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot alter type of a column used by a generated column");
         return err_detail(err, "Column \"%s\" is used by generated column \"%s\".", c->name,
-                          t->columns[i].name);
+                          t->columns[at].name);
     }
     return ST_OK;
 }

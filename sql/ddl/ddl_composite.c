@@ -1,9 +1,11 @@
 #include "sql/ddl/ddl_composite.h"
 
+#include "sql/bind/refs.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
+#include "sql/ddl/ddl_policy.h"
 #include "sql/types/type_name.h"
 
 /* Values may nest RECORD_DEPTH_MAX levels, and an array counts as one. */
@@ -224,70 +226,54 @@ static enum status check_column(const struct change *c, const struct object *o,
     return err_hint(err, "Create a composite type with the base types, or use jsonb.");
 }
 
-struct type_in {
-    const struct catalog *catalog;
-    uint32_t id;
-};
-
-static bool is_function_of(const void *arg, uint32_t id)
+static bool returns_rows_of(const struct function_def *f, uint32_t type)
 {
-    const struct type_in *type = arg;
-    const struct object *o = catalog_object_by_id(type->catalog, id);
-
-    return o != NULL && o->function != NULL && function_needs(o->function, type->id);
-}
-
-static bool returns_rows_of(const void *arg, uint32_t id)
-{
-    const struct type_in *type = arg;
-    const struct object *o = catalog_object_by_id(type->catalog, id);
-    const struct function_def *f = o != NULL ? o->function : NULL;
-
-    for (size_t i = 0; f != NULL && i < f->n_args; i++) {
-        if (f->args[i].mode != MODE_IN && type_user_id(f->args[i].type.type) == type->id)
+    for (size_t i = 0; i < f->n_args; i++) {
+        if (f->args[i].mode != MODE_IN && type_user_id(f->args[i].type.type) == type)
             return true;
     }
-    return f != NULL && type_user_id(f->result.type) == type->id;
+    return type_user_id(f->result.type) == type;
 }
 
-/* Queries list the columns whose fields they select, so only other expressions count. */
-static bool selects_unlisted_fields(const struct object *user, const struct type_in *type)
+/* Stored SQL selects the fields of a function's result by name. Queries list the columns of
+ * relations whose fields they select, so for a relation only other expressions count. */
+static const struct object *caller_with_fields(const struct catalog *c, const struct object *f,
+                                               const struct object *type)
 {
-    struct object without_body = *user;
-    struct function_def f;
-
-    if (user->policy != NULL || object_query(user) != NULL)
-        return false;
-    if (user->function != NULL) {
-        f = *user->function;
-        f.form = BODY_STRING;
-        without_body.function = &f;
+    if (type->composite == NULL && !returns_rows_of(f->function, type->id))
+        return NULL;
+    for (const struct ref_link *l = refs_to(c, f->id); l != NULL; l = l->next) {
+        if (l->ref->form == REF_CALL && (type->composite != NULL || l->ref->part != PART_QUERY))
+            return l->from;
     }
-    return object_any_mark(&without_body, returns_rows_of, type);
+    return NULL;
 }
 
-/* `appends`: the fields that there were stay as they are. */
-static bool pins_fields(const struct catalog *c, const struct object *user,
-                        const struct object *type, bool appends)
+/* Returns an object that keeps the fields from changing by this reference, or NULL. `appends`: the
+ * fields that there were stay as they are. */
+static const struct object *pinned_by(const struct catalog *c, const struct ref_link *l,
+                                      const struct object *type, bool appends)
 {
-    const struct type_in in = {c, type->id};
+    const struct object *user = NULL;
 
-    if (object_mentions(user, type->id) || object_column_of_type(user, type->id) != NULL)
-        return true;
-    /* Stored SQL selects the fields of a function's result by name. */
-    if (appends)
-        return false;
-    return type->composite != NULL ? object_any_mark(user, is_function_of, &in)
-                                   : selects_unlisted_fields(user, &in);
+    if (l->ref->form == REF_CAST || l->ref->part == PART_COLUMN)
+        return l->from;
+    if (l->from->function != NULL && !appends)
+        return caller_with_fields(c, l->from, type);
+    if (l->from->domain == NULL || l->ref->form != REF_TYPE)
+        return NULL;
+    for (l = refs_to(c, l->from->id); l != NULL && user == NULL; l = l->next)
+        user = pinned_by(c, l, type, appends);
+    return user;
 }
 
 static enum status check_unused(const struct change *c, const struct object *type, bool appends,
                                 struct err *err)
 {
-    for (size_t i = 0; i < c->catalog->n_objects; i++) {
-        const struct object *user = &c->catalog->objects[i];
+    for (const struct ref_link *l = refs_to(c->catalog, type->id); l != NULL; l = l->next) {
+        const struct object *user = pinned_by(c->catalog, l, type, appends);
 
-        if (!pins_fields(c->catalog, user, type, appends))
+        if (user == NULL)
             continue;
         if (user->trigger != NULL || user->policy != NULL)
             user = catalog_object_by_id(c->catalog, user->schema);
@@ -318,4 +304,24 @@ enum status ddl_check_row_types(const struct change *c, const struct object *o, 
         TRY(check_unused(c, was, n_same == row_type_count_fields(was), err));
 out:
     return st;
+}
+
+enum status ddl_check_name_free(const struct change *c, uint32_t relation, uint32_t column,
+                                struct err *err)
+{
+    for (const struct ref_link *l = refs_to(c->catalog, relation); l != NULL; l = l->next) {
+        const struct object *o = l->from;
+
+        if (l->ref->column != VIEW_NEEDS_NAMES ||
+            !refs_include(refs_of(c->catalog, o), relation, column))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "cannot rename a column of a row type that %s uses",
+                      o->policy != NULL
+                          ? ddl_show_policy(c, o)
+                          : arena_printf(c->mem, "%s %s", object_noun(o),
+                                         names_show(c->catalog, c->env->env->path, o, c->mem)));
+        return err_hint(err, "Drop it, rename the column and create it again in one transaction.");
+    }
+    return ST_OK;
 }

@@ -48,6 +48,7 @@ struct change {
     bool outdated;                 /* it has to run again, by a newer catalog */
     struct buf notices;            /* told once the run counts */
     bool authorized;               /* a privilege check has allowed it (ddl_rights.c) */
+    bool cascading;                /* a drop is removing parts whose dependents it has found */
     bool changed;
     bool truncates; /* no row is written under the ids that it takes */
     uint64_t job;   /* that does the rest; 0: nothing is left to be done */
@@ -161,7 +162,7 @@ enum status ddl_cut_new(const struct change *c, const struct table *was, const s
 enum status ddl_check_new(struct change *c, const struct qual_name *name, bool if_not_exists,
                           bool *out_skip, struct err *err) MRD_CHECKED;
 
-/* ddl_drop.c */
+/* ddl_drop.c, ddl_cascade.c */
 enum status ddl_drop(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 /* The same for objects that have been found. */
 enum status ddl_drop_objects(struct change *c, const struct object *const *objects, size_t n,
@@ -169,16 +170,13 @@ enum status ddl_drop_objects(struct change *c, const struct object *const *objec
 /* With what rests on it: 2BP01 without CASCADE. */
 enum status ddl_take_out_index(struct change *c, const struct table *t, const struct index *ix,
                                bool cascade, struct err *err) MRD_CHECKED;
-/* A column, or the primary key (VIEW_NEEDS_KEY), is about to go: views that need it go, too, or it is 2BP01; and its own sequence. */
-enum status ddl_drop_column_users(struct change *c, const struct table *t, uint32_t column,
-                                  bool cascade, struct err *err) MRD_CHECKED;
 /* The sequence of an identity column that stays as a plain one: 2BP01 if other columns take values from it. */
 enum status ddl_drop_identity_sequence(struct change *c, const struct object *sequence,
                                        struct err *err) MRD_CHECKED;
-/* 0A000 if a view looks at the column: its type is the view's. */
+/* ddl_alter_type.c: 0A000 if a stored query or a trigger uses the column. */
 enum status ddl_refuse_view_column(const struct change *c, const struct table *t,
                                    const struct column *column, struct err *err) MRD_CHECKED;
-/* 0A000 if a stored query knows the column by its name, as a field of the relation's row type. */
+/* ddl_composite.c: 0A000 if a stored query knows the column by name, as a field of a row type. */
 enum status ddl_check_name_free(const struct change *c, uint32_t relation, uint32_t column,
                                 struct err *err) MRD_CHECKED;
 
@@ -186,23 +184,6 @@ enum status ddl_check_name_free(const struct change *c, uint32_t relation, uint3
 enum status ddl_wrong_kind(enum drop_kind wanted, const char *name, const char *is,
                            struct err *err) MRD_CHECKED;
 bool ddl_is_kind(enum drop_kind wanted, const struct object *o);
-
-/* ddl_drop_type.c */
-/* What a table uses a type for, and what goes of it with the type. */
-struct type_use {
-    enum alter_kind kind; /* ALTER_DROP_COLUMN, _DEFAULT, _CONSTRAINT */
-    const char *name;
-    bool array; /* the column is of an array of the type */
-    bool index; /* it is an index, and kind says nothing */
-};
-size_t ddl_type_uses(const struct change *ch, const struct table *t, const struct object *o,
-                     struct type_use **out);
-/* Does the table's partition key need the type or function? */
-bool ddl_key_needs(const struct change *ch, const struct table *t, const struct object *o);
-/* "column m of table t" */
-const char *ddl_show_type_use(const struct type_use *u, const char *table, struct arena *mem);
-enum status ddl_drop_type_use(struct change *c, const struct table *t, const struct type_use *u,
-                              struct err *err) MRD_CHECKED;
 
 /* ddl_create_as.c */
 enum status ddl_create_as(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;

@@ -3,6 +3,7 @@
  * those of columns and checks. So do indexes that call a user's code, because index expressions run
  * as the partition's owner.
  */
+#include "sql/bind/refs.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_partition.h"
 
@@ -31,30 +32,15 @@ static bool changes_column_or_check(const struct table *t, const struct alter_ac
            x->kind != ALTER_CONSTRAINT;
 }
 
-/* A cast to a domain runs the domain's checks. */
-static bool calls_user_code(const struct catalog *c, const struct column *column)
+static bool index_calls_user_code(const struct change *c, const struct table *t, size_t i)
 {
-    for (size_t i = 0; column->computed_sql != NULL && i < c->n_objects; i++) {
-        const struct object *o = &c->objects[i];
+    const struct object o = object_of_table(t);
 
-        if ((o->kind == OBJECT_FUNCTION || o->kind == OBJECT_DOMAIN) &&
-            names_mention_type(column->computed_sql, object_mark_id(o)))
-            return true;
-    }
-    return false;
+    return refs_run_code(c->catalog,
+                         refs_of_part(refs_derive(c->catalog, &o, c->mem), PART_INDEX, i));
 }
 
-static bool index_calls_user_code(const struct catalog *c, const struct table *t,
-                                  const struct index *ix)
-{
-    bool calls = ix->partial && calls_user_code(c, &t->columns[ix->where]);
-
-    for (size_t i = 0; !calls && i < ix->n_parts; i++)
-        calls = calls_user_code(c, &t->columns[ix->parts[i].column]);
-    return calls;
-}
-
-static bool needs_owner(const struct catalog *c, const struct table *t,
+static bool needs_owner(const struct change *c, const struct table *t,
                         const struct alter_table_stmt *s, const struct table *parent,
                         uint32_t first)
 {
@@ -67,9 +53,7 @@ static bool needs_owner(const struct catalog *c, const struct table *t,
             return true;
     }
     for (size_t i = 0; i < parent->n_indexes; i++) {
-        const struct index *ix = &parent->indexes[i];
-
-        if (ix->link >= first && index_calls_user_code(c, parent, ix))
+        if (parent->indexes[i].link >= first && index_calls_user_code(c, parent, i))
             return true;
     }
     return !ddl_has_not_nulls_of(t, parent);
@@ -79,8 +63,7 @@ enum status ddl_check_member_change(const struct change *c, const struct table *
                                     const struct alter_table_stmt *s, const struct table *parent,
                                     uint32_t first, struct err *err)
 {
-    if (ddl_check_member_owner(c, t, NULL) == ST_OK ||
-        !needs_owner(c->catalog, t, s, parent, first))
+    if (ddl_check_member_owner(c, t, NULL) == ST_OK || !needs_owner(c, t, s, parent, first))
         return ST_OK;
     return ddl_check_member_owner(c, t, err);
 }

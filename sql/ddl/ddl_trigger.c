@@ -216,9 +216,11 @@ static enum status set_columns(struct change *c, const struct trigger_stmt *s,
         if (column < 0)
             return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                            "column \"%s\" of relation \"%s\" does not exist", name, relation->name);
-        if (trigger_needs_column(io, all.columns[column].id))
-            return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                           "column \"%s\" specified more than once", name);
+        for (size_t k = 0; k < i; k++) {
+            if (ids[k] == all.columns[column].id)
+                return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
+                               "column \"%s\" specified more than once", name);
+        }
         ids[io->columns.n++] = all.columns[column].id;
     }
     return ST_OK;

@@ -1,9 +1,11 @@
 /* The version gates of built-in types that release 0.1.0 cannot read in a descriptor. */
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/range.h"
+#include "txn/admin/version.h"
 
 static enum status require_type(const struct change *c, enum sql_type type, struct err *err)
 {
@@ -32,11 +34,19 @@ static enum status require_function_type(const struct change *c, const struct fu
     return t->rows_of != 0 ? ST_OK : require_type(c, t->type, err);
 }
 
-static bool is_row_type(const void *catalog, uint32_t id)
+static bool casts_to_row_type(const struct change *c, const struct object *o)
 {
-    const struct object *o = catalog_object_by_id(catalog, id);
+    struct refs all = refs_derive(c->catalog, o, c->mem);
 
-    return o != NULL && names_row_type_number(o) != TYPE_UNKNOWN;
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *type = all.items[i].form == REF_CAST
+                                        ? catalog_object_by_id(c->catalog, all.items[i].id)
+                                        : NULL;
+
+        if (type != NULL && names_row_type_number(type) != TYPE_UNKNOWN)
+            return true;
+    }
+    return false;
 }
 
 enum status ddl_require_types(const struct change *c, const struct object *o, struct err *err)
@@ -63,7 +73,8 @@ enum status ddl_require_types(const struct change *c, const struct object *o, st
         TRY(require_function_type(c, &f->result, err));
     if (f != NULL && f->aggregate != NULL)
         TRY(cluster_require(c->env->space, FEATURE_AGGREGATES, &how, err));
-    if (o->composite != NULL || object_any_mark(o, is_row_type, c->catalog))
+    if (!version_allows(txn_cluster_version(c->env->space), FEATURE_COMPOSITE_TYPES) &&
+        (o->composite != NULL || casts_to_row_type(c, o)))
         TRY(cluster_require(c->env->space, FEATURE_COMPOSITE_TYPES, &how, err));
 out:
     return st;

@@ -1,12 +1,10 @@
 #include "sql/sysviews/virtual_scope.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/array.h"
-#include "sql/catalog/matview.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/name_index.h"
-#include "sql/catalog/row_type.h"
 #include "sql/sysviews/virtual_pg.h"
 
 /* The fill function of each view that is named here must go through scope_object() and the like. */
@@ -217,55 +215,10 @@ static void add_name(struct builder *b, struct bytes name)
         add_not_null(b, name);
 }
 
-/* Stored SQL names a relation by its id or by its oid. */
-struct table_numbers {
-    char id[16], oid[16];
-};
-
-static bool may_name(const char *sql, const struct table_numbers *table)
-{
-    return sql != NULL && (strstr(sql, table->id) != NULL || strstr(sql, table->oid) != NULL);
-}
-
-static bool may_depend(const struct object *o, uint32_t id, const struct table_numbers *table)
-{
-    size_t n_columns;
-    const struct column *columns = object_columns(o, &n_columns);
-
-    if (o->sequence != NULL)
-        return o->sequence->owner == id;
-    if (object_column_of_type(o, id) != NULL)
-        return true;
-    if (o->function != NULL || o->domain != NULL || o->trigger != NULL || o->policy != NULL)
-        return true;
-    if (o->table != NULL && o->table->partition_of == id)
-        return true;
-    for (size_t i = 0; i < n_columns; i++) {
-        if (may_name(columns[i].default_sql, table) || may_name(columns[i].generated_sql, table))
-            return true;
-    }
-    for (size_t i = 0; o->table != NULL && i < o->table->n_constraints; i++) {
-        if (may_name(o->table->constraints[i].check_sql, table))
-            return true;
-    }
-    for (size_t i = 0; object_query(o) != NULL && i < object_query(o)->n_needs; i++) {
-        if (object_query(o)->needs[i].object == id)
-            return true;
-    }
-    return object_query(o) != NULL && may_name(object_query(o)->sql, table);
-}
-
-/* No list leads from a table to all that depends on it, so this takes a pass over the catalog. */
 static void add_dependents(struct builder *b, uint32_t id)
 {
-    struct table_numbers table;
-
-    (void)snprintf(table.id, sizeof table.id, "%u", id);
-    (void)snprintf(table.oid, sizeof table.oid, "%u", pg_oid(id));
-    for (size_t i = 0; i < b->catalog->n_objects; i++) {
-        if (may_depend(&b->catalog->objects[i], id, &table))
-            *ARRAY_PUSH(b) = &b->catalog->objects[i];
-    }
+    for (const struct ref_link *l = refs_to(b->catalog, id); l != NULL; l = l->next)
+        *ARRAY_PUSH(b) = l->from;
 }
 
 static bool can_narrow(const struct catalog *c, const struct virtual_wanted *w)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "sql/bind/refs.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
@@ -126,7 +127,58 @@ static struct dumper dumper_of(const struct dump_options *o)
                            .text = {.catalog = o->catalog, .env = o->env, .mem = o->mem},
                            .states = arena_zalloc(o->mem, n * sizeof(enum dump_state)),
                            .current = arena_zalloc(o->mem, sizeof(struct object *)),
-                           .postponed = arena_zalloc(o->mem, n * sizeof(bool *))};
+                           .postponed = arena_zalloc(o->mem, n * sizeof(bool *)),
+                           .indexes = arena_zalloc(o->mem, n * sizeof(uint64_t))};
+}
+
+/* What statements name */
+
+/* Returns the type, function or relation that the reference needs, or NULL. */
+static const struct object *needed_by(const struct catalog *c, const struct object *of,
+                                      const struct ref *r)
+{
+    const struct object *o = ref_target(c, of, r);
+    bool foreign_key = r->part == PART_CONSTRAINT && of->table != NULL &&
+                       of->table->constraints[r->at].foreign != NULL;
+
+    if (o == NULL || o->kind == OBJECT_SCHEMA || o->extension != NULL || foreign_key ||
+        r->part == PART_CONVERSION || (r->strength == REF_OWNER && of->trigger == NULL))
+        return NULL;
+    return o;
+}
+
+void dump_each_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,
+                    void *arg)
+{
+    const struct refs all = refs_of(o->catalog, of);
+    const struct trigger_list triggers = triggers_of(o->catalog, of->id);
+    const struct row_policies policies = row_policies_of(o->catalog, of->id);
+
+    for (size_t i = 0; i < policies.n; i++)
+        dump_each_need(o, policies.items[i], fn, arg);
+    for (size_t i = 0; i < triggers.n; i++)
+        dump_each_need(o, triggers.items[i], fn, arg);
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *needed = needed_by(o->catalog, of, &all.items[i]);
+
+        if (needed != NULL)
+            fn(arg, needed);
+    }
+}
+
+bool dump_is_ready(const struct dumper *d, const struct object *of, enum ref_part part, size_t at)
+{
+    const struct refs some = refs_of_part(refs_of(d->catalog, of), part, at);
+
+    for (size_t i = 0; i < some.n; i++) {
+        const struct object *o = needed_by(d->catalog, of, &some.items[i]);
+        enum dump_state state = o != NULL ? d->states[dump_index_of(d, o)] : DUMP_OUTSIDE;
+
+        if (state != DUMP_OUTSIDE &&
+            (state != DUMP_CREATED || some.items[i].form == REF_INDEX_NAME))
+            return false;
+    }
+    return true;
 }
 
 /* Creation, depth first. The stack is explicit because views can be nested to any depth. */
@@ -141,9 +193,8 @@ struct walk {
     struct pending *top;
 };
 
-static void push(void *arg, const struct object *o)
+static void push(struct walk *w, const struct object *o)
 {
-    struct walk *w = arg;
     struct pending *p;
 
     if (o->sequence != NULL && o->sequence->identity) /* its table creates it */
@@ -153,6 +204,54 @@ static void push(void *arg, const struct object *o)
     p = arena_alloc(w->d->mem, sizeof *p);
     *p = (struct pending){o, w->top};
     w->top = p;
+}
+
+/* Is the part in the object's CREATE statement, whatever is postponed? */
+static bool is_early(const struct ref *r)
+{
+    return r->part != PART_DEFAULT && r->part != PART_CONSTRAINT && r->part != PART_INDEX;
+}
+
+/* An index that a literal names is created early too, so what it needs comes first. */
+static void push_index_needs(struct walk *w, const struct object *table, const struct index *ix)
+{
+    const struct catalog *c = w->d->catalog;
+    const struct refs some =
+        refs_of_part(refs_of(c, table), PART_INDEX, (size_t)(ix - table->table->indexes));
+
+    for (size_t i = 0; i < some.n; i++) {
+        if (needed_by(c, table, &some.items[i]) != NULL)
+            push(w, needed_by(c, table, &some.items[i]));
+    }
+}
+
+static void push_needs(struct walk *w, const struct object *o)
+{
+    const struct catalog *c = w->d->catalog;
+    const struct refs all = refs_of(c, o);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+        const struct object *needed = is_early(r) ? needed_by(c, o, r) : NULL;
+
+        if (needed != NULL)
+            push(w, needed);
+        if (needed != NULL && ref_index(c, o, r) != NULL)
+            push_index_needs(w, needed, ref_index(c, o, r));
+    }
+    if (o->table != NULL && o->table->n_levels > 0)
+        push(w, catalog_object_by_id(c, o->table->levels[o->table->n_levels - 1].table));
+}
+
+void dump_named_indexes(const struct dumper *d, const struct object *of, struct refs refs,
+                        bool only_early)
+{
+    for (size_t i = 0; i < refs.n; i++) {
+        const struct index *ix = ref_index(d->catalog, of, &refs.items[i]);
+
+        if (ix != NULL && (is_early(&refs.items[i]) || !only_early))
+            dump_create_index(d, ref_target(d->catalog, of, &refs.items[i]), ix);
+    }
 }
 
 static void create_with_needs(const struct dumper *d, const struct object *first)
@@ -166,12 +265,13 @@ static void create_with_needs(const struct dumper *d, const struct object *first
 
         if (*state == DUMP_WAITING) {
             *state = DUMP_VISITING;
-            dump_each_early_need(d->o, o, push, &w);
+            push_needs(&w, o);
             continue;
         }
         w.top = w.top->below;
         if (*state == DUMP_CREATED)
             continue;
+        dump_named_indexes(d, o, refs_of(d->catalog, o), true);
         *d->current = o;
         if (o->table != NULL)
             dump_create_table(d, o);
@@ -204,6 +304,8 @@ static void create_all(const struct dumper *d)
 
 static void complete(const struct dumper *d, const struct object *o)
 {
+    dump_named_indexes(d, o, refs_of(d->catalog, o), false);
+    *d->current = o;
     if (o->table != NULL)
         dump_complete_table(d, o);
     else

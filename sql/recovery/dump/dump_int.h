@@ -4,6 +4,7 @@
 #ifndef MRD_SQL_DUMP_INT_H
 #define MRD_SQL_DUMP_INT_H
 
+#include "sql/bind/refs.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -20,11 +21,12 @@ struct dumper {
     const struct catalog *catalog;
     struct arena *mem;
     struct pg_text_source text;
-    /* These two have an item for each object of the catalog. */
+    /* These have an item for each object of the catalog. */
     enum dump_state *states;
     /* For a table or domain: its defaults, then its checks. True for those that need an object
      * which is created later, and so take a statement of their own. */
     bool **postponed;
+    uint64_t *indexes; /* bit i: index i of the table has been printed */
 };
 
 static inline size_t dump_index_of(const struct dumper *d, const struct object *o)
@@ -44,16 +46,16 @@ const char *dump_keyword(const struct object *o);
 const char *dump_type(const struct dumper *d, const struct column *c);
 /* The comment that is stored in object `id` under `key`, as a literal; NULL if there is none. */
 const char *dump_comment(const struct dumper *d, uint32_t id, const char *key);
-
-/* dump_needs.c */
-/* Reports what must exist before the object's CREATE statement, whatever is postponed. */
-void dump_each_early_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,
-                          void *arg);
-/* Does everything exist by now that a stored expression of the table or domain names? */
-bool dump_is_ready(const struct dumper *d, const struct object *of, const char *sql);
+/* Does everything exist by now that a default or a check of the table or domain names? */
+bool dump_is_ready(const struct dumper *d, const struct object *of, enum ref_part part, size_t at);
+/* Creates the indexes that the references name; `only_early`: those of a CREATE statement. */
+void dump_named_indexes(const struct dumper *d, const struct object *of, struct refs refs,
+                        bool only_early);
 
 /* dump_table.c, in the order of the script */
 void dump_create_table(const struct dumper *d, const struct object *o);
+/* Does nothing if the index exists by now, or its table does not. */
+void dump_create_index(const struct dumper *d, const struct object *table, const struct index *ix);
 void dump_complete_table(const struct dumper *d, const struct object *o);
 void dump_attach(const struct dumper *d, const struct object *o);
 void dump_foreign_keys(const struct dumper *d, const struct object *o);

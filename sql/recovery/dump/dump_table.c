@@ -89,7 +89,7 @@ static void put_column(const struct dumper *d, struct buf *out, const struct obj
     if (c->generated_sql != NULL) {
         buf_printf(out, " GENERATED ALWAYS AS (%s) STORED", pg_default_text(&d->text, t, c));
     } else if (c->default_sql != NULL) {
-        *postponed = !dump_is_ready(d, o, c->default_sql);
+        *postponed = !dump_is_ready(d, o, PART_DEFAULT, i);
         if (!*postponed)
             buf_printf(out, " DEFAULT %s", pg_default_text(&d->text, t, c));
     }
@@ -122,7 +122,7 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
         if (k->kind != CONSTRAINT_CHECK)
             continue;
         /* CREATE TABLE ignores NOT VALID. */
-        postponed[i] = k->not_valid || !dump_is_ready(d, o, k->check_sql);
+        postponed[i] = k->not_valid || !dump_is_ready(d, o, PART_CONSTRAINT, i);
         if (postponed[i])
             continue;
         begin_element(out);
@@ -258,13 +258,21 @@ static void add_constraint(const struct dumper *d, const struct object *o,
 }
 
 /* Unlike pg_index_text(), it carries no option for pg_dump. */
-static void put_index(const struct dumper *d, const struct object *o, const struct index *ix)
+void dump_create_index(const struct dumper *d, const struct object *table, const struct index *ix)
 {
-    const struct table *t = o->table;
+    const struct table *t = table->table;
+    size_t at = (size_t)(ix - t->indexes);
+    uint64_t *printed = &d->indexes[dump_index_of(d, table)];
     struct buf sql = {0};
 
+    if (d->states[dump_index_of(d, table)] != DUMP_CREATED || ix->state != INDEX_PUBLIC ||
+        is_key(t, ix) || (*printed >> at & 1) != 0)
+        return;
+    *printed |= UINT64_C(1) << at;
+    dump_named_indexes(d, table, refs_of_part(refs_of(d->catalog, table), PART_INDEX, at), false);
+    *d->current = table;
     buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
-               dump_ident(ix->name, d->mem), dump_name(d, o),
+               dump_ident(ix->name, d->mem), dump_name(d, table),
                index_is_inverted(ix) ? arena_printf(d->mem, "USING %s ", index_method_name(ix))
                                      : "");
     for (size_t i = 0; i < ix->n_parts; i++)
@@ -293,8 +301,8 @@ static void put_indexes(const struct dumper *d, const struct object *o)
             continue;
         if (is_key(t, ix))
             put_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
-        else
-            put_index(d, o, ix);
+        dump_create_index(d, o, ix);
+        *d->current = o;
         if (text != NULL)
             dump_emit(d, DUMP_DEFINITION, "COMMENT ON INDEX %s IS %s",
                       names_show_index(t, ix, d->mem), text);

@@ -1,5 +1,9 @@
 #include "sql/recovery/restore/rows.h"
 
+#include <inttypes.h>
+
+#include "sql/bind/bind.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/types/cast.h"
 
@@ -52,19 +56,44 @@ static int source_of(const struct mapping_options *o, size_t column)
     return table_column(o->from, c->name);
 }
 
+static enum status print_new_oid(void *oids, enum sql_type reg, int64_t oid, struct arena *mem,
+                                 struct bytes *out)
+{
+    *out = bytes_str(arena_printf(mem, "%" PRId64, oid_mapping_apply(oids, reg, oid, mem)));
+    return ST_OK;
+}
+
+/* Rows are loaded into the partition that they were in, so their range or hash must not change. */
+static bool decides_partition(const struct catalog *c, const struct table *t, const char *column)
+{
+    while ((t = partition_parent(c, t)) != NULL) {
+        int at = table_column(t, column);
+
+        if (t->partitioning->strategy != PARTITION_LIST && at >= 0 &&
+            partition_key_has(t, t->columns[at].id))
+            return true;
+    }
+    return false;
+}
+
 void row_mapping_init(struct row_mapping *m, const struct mapping_options *o, struct arena *mem)
 {
-    *m = (struct row_mapping){.from = o->from,
-                              .to = o->to,
-                              .same_ids = o->same_cluster,
-                              .from_env = {.enums = &o->from_catalog->enums},
-                              .to_env = {.enums = &o->to_catalog->enums},
-                              .sources = arena_alloc(mem, o->to->n_columns * sizeof(int)),
-                              .wanted = arena_zalloc(mem, o->from->n_columns * sizeof(bool)),
-                              .decoded =
-                                  arena_zalloc(mem, o->from->n_columns * sizeof(struct datum))};
+    *m = (struct row_mapping){
+        .from = o->from,
+        .to = o->to,
+        .same_ids = o->same_cluster,
+        .from_env = {.enums = &o->from_catalog->enums, .catalog = &m->new_oids},
+        .oids = {o->from_catalog, o->to_catalog, o->to->schema_name, o->same_cluster},
+        .new_oids = {.name_of = print_new_oid, .arg = &m->oids},
+        .has_oids = arena_alloc(mem, o->to->n_columns * sizeof(bool)),
+        .to_env = {.enums = &o->to_catalog->enums},
+        .sources = arena_alloc(mem, o->to->n_columns * sizeof(int)),
+        .wanted = arena_zalloc(mem, o->from->n_columns * sizeof(bool)),
+        .decoded = arena_zalloc(mem, o->from->n_columns * sizeof(struct datum))};
     for (size_t i = 0; i < o->to->n_columns; i++) {
         m->sources[i] = source_of(o, i);
+        m->has_oids[i] = bind_literal_names(o->to->columns[i].type) &&
+                         !decides_partition(o->to_catalog, o->to, o->to->columns[i].name);
         if (m->sources[i] >= 0)
             m->wanted[m->sources[i]] = true;
     }
@@ -74,6 +103,13 @@ enum status row_mapping_decode(struct row_mapping *m, struct bytes key, struct b
                                struct arena *mem, struct err *err)
 {
     return row_decode(m->from, &m->from->indexes[0], key, value, m->wanted, m->decoded, mem, err);
+}
+
+static enum status convert_text(const struct row_mapping *m, const struct datum *in,
+                                enum sql_type type, struct arena *mem, struct datum *out,
+                                struct err *err)
+{
+    return datum_input(type, datum_output(in, &m->from_env, mem), &m->to_env, mem, out, err);
 }
 
 /* By the cast that an INSERT would use, else through text, which is how enums keep their labels. */
@@ -86,7 +122,7 @@ static enum status convert(const struct row_mapping *m, const struct datum *in, 
 
     if (cast != NULL)
         return cast_run_to(type, cast, &m->to_env, in, mem, out, err);
-    return datum_input(type, datum_output(in, &m->from_env, mem), &m->to_env, mem, out, err);
+    return convert_text(m, in, type, mem, out, err);
 }
 
 enum status row_mapping_value(const struct row_mapping *m, size_t column, struct arena *mem,
@@ -101,8 +137,10 @@ enum status row_mapping_value(const struct row_mapping *m, size_t column, struct
         return ST_OK;
     }
     from = &m->from->columns[source];
-    if (from->type == to->type &&
-        (type_user_id(to->type) == 0 || (m->same_ids && !type_is_record(to->type))))
+    if (m->has_oids[column])
+        TRY(convert_text(m, &m->decoded[source], to->type, mem, out, err));
+    else if (from->type == to->type &&
+             (type_user_id(to->type) == 0 || (m->same_ids && !type_is_record(to->type))))
         *out = m->decoded[source];
     else
         TRY(convert(m, &m->decoded[source], to->type, mem, out, err));

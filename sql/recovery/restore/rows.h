@@ -8,6 +8,7 @@
 #define MRD_SQL_RECOVERY_RESTORE_ROWS_H
 
 #include "sql/func/func.h"
+#include "sql/recovery/restore/oid_mapping.h"
 #include "sql/recovery/restore/source.h"
 
 /* Puts the source's cursor on the table's rows: behind the key `after`, or if that is empty before
@@ -23,13 +24,16 @@ struct row_mapping {
     const struct table *from, *to;
     bool same_ids; /* types with equal ids are the same type */
     struct func_env from_env, to_env;
+    struct oid_mapping oids;
+    struct func_catalog new_oids; /* of from_env: prints a regclass and its like as the new OID */
+    bool *has_oids;               /* for each column of `to`: its values are translated */
     int *sources; /* for each column of `to`, its position in `from`; -1 if it has none */
     bool *wanted; /* for each column of `from` */
     struct datum *decoded;
 };
 
 /* Matches columns by id if both descriptors are of the same table, else by name. Hidden row ids
- * match each other. Everything is borrowed; the arrays are in mem. */
+ * match each other. Everything is borrowed; the arrays are in mem. *m must not move. */
 struct mapping_options {
     const struct catalog *from_catalog, *to_catalog;
     const struct table *from, *to;

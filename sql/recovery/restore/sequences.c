@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "sql/bind/kept.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/row.h"
 #include "sql/recovery/restore/rows.h"
 
@@ -77,6 +77,16 @@ static bool is_too_old(enum status st, const struct err *err)
     return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
 }
 
+/* Does the column's default, or else that of its domain, name the sequence? */
+static bool takes_values_from(const struct catalog *c, const struct table *t, size_t i,
+                              uint32_t sequence)
+{
+    bool own = t->columns[i].default_sql != NULL || t->columns[i].domain == 0;
+    const struct object *o = catalog_object_by_id(c, own ? t->id : t->columns[i].domain);
+
+    return refs_include(refs_of_part(refs_of(c, o), PART_DEFAULT, own ? i : 0), sequence, 0);
+}
+
 static enum status advance_past_table(struct restore_source *s, const struct catalog *c,
                                       const struct table *t, const struct object *sequence,
                                       struct sequence_state *io, struct err *err)
@@ -87,7 +97,7 @@ static enum status advance_past_table(struct restore_source *s, const struct cat
         enum sql_type type = t->columns[i].type;
 
         if ((type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8) &&
-            kept_value_needs(c, column_default_sql(c, &t->columns[i]), sequence->id))
+            takes_values_from(c, t, i, sequence->id))
             TRY(advance_past_column(s, t, i, sequence->sequence, io, err));
     }
 out:

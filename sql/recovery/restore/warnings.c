@@ -1,19 +1,11 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
+#include "sql/bind/refs.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
-
-static bool view_reads(const struct object *view, uint32_t table)
-{
-    for (size_t i = 0; object_query(view) != NULL && i < object_query(view)->n_needs; i++) {
-        if (object_query(view)->needs[i].object == table)
-            return true;
-    }
-    return false;
-}
 
 /* DROP TABLE ... CASCADE took them along, and they belong to other objects. */
 static void warn_of_dependents(const struct restore_check *c, const struct table *t)
@@ -29,8 +21,11 @@ static void warn_of_dependents(const struct restore_check *c, const struct table
             c->warn(c->arg, arena_printf(c->then->mem, "foreign key %s of table %s is not restored",
                                          k->name, check_shown(c, child)));
     }
-    for (const struct object *v = then->objects; v < then->objects + then->n_objects; v++) {
-        if (view_reads(v, t->id) && check_counterpart(c, v) == NULL)
+    for (const struct ref_link *l = refs_to(then, t->id); l != NULL; l = l->next) {
+        const struct object *v = l->from;
+
+        if (object_query(v) != NULL && (l->next == NULL || l->next->from != v) && v->id != t->id &&
+            check_counterpart(c, v) == NULL)
             c->warn(c->arg, arena_printf(c->then->mem, "%s %s is not restored", object_noun(v),
                                          check_shown(c, v)));
     }

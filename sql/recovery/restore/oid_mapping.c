@@ -1,0 +1,113 @@
+#include "sql/recovery/restore/oid_mapping.h"
+
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/function.h"
+#include "sql/catalog/oids.h"
+#include "sql/catalog/roles.h"
+
+/* Types are compared by their qualified names, since their ids change too. */
+static const struct object *find_function(const struct oid_mapping *m, uint32_t schema,
+                                          const struct object *was, struct arena *mem)
+{
+    const struct search_path none = {0};
+    const char *wanted = function_types_text(m->from, &none, was->function, ",", mem);
+    size_t n;
+    const struct object *const *all = catalog_functions(m->to, schema, was->name, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(function_types_text(m->to, &none, all[i]->function, ",", mem), wanted) == 0)
+            return all[i];
+    }
+    return NULL;
+}
+
+static const struct object *find_in(const struct oid_mapping *m, const char *schema_name,
+                                    const struct object *was, struct arena *mem)
+{
+    uint32_t schema = catalog_schema(m->to, schema_name);
+    const struct object *o;
+
+    if (schema == 0)
+        return NULL;
+    o = was->function != NULL ? find_function(m, schema, was, mem)
+                              : catalog_object(m->to, schema, was->name);
+    return o != NULL && o->kind == was->kind ? o : NULL;
+}
+
+static const struct object *counterpart(const struct oid_mapping *m, uint32_t id, struct arena *mem)
+{
+    const struct object *was = catalog_object_by_id(m->from, id);
+    const struct object *o = m->same_cluster ? catalog_object_by_id(m->to, id) : NULL;
+
+    if (was == NULL || o != NULL)
+        return o;
+    if (is_staging_name(m->schema)) { /* its name ends with the id of the source's schema */
+        int prefix = (int)(strrchr(m->schema, '_') - m->schema);
+
+        o = find_in(m, arena_printf(mem, "%.*s_%u", prefix, m->schema, was->schema), was, mem);
+    }
+    return o != NULL ? o : find_in(m, catalog_schema_name(m->from, was->schema), was, mem);
+}
+
+/* These return 0 if there is no such object. */
+
+static uint32_t map_index(const struct oid_mapping *m, int64_t oid, struct arena *mem)
+{
+    const struct table *t = NULL;
+    const struct index *ix = pg_index(m->from, oid, &t);
+    const struct object *o = ix != NULL ? counterpart(m, t->id, mem) : NULL;
+
+    ix = o != NULL && o->table != NULL ? table_index(o->table, ix->name) : NULL;
+    return ix != NULL ? pg_part_oid(m->to, o->table, ix->id) : 0;
+}
+
+static uint32_t map_type(const struct oid_mapping *m, int64_t oid, struct arena *mem)
+{
+    enum sql_type was = type_by_oid((uint32_t)oid);
+    const struct object *o = counterpart(m, type_user_id(was), mem);
+
+    if (o == NULL)
+        return 0;
+    return type_oid(type_is_array(was) ? type_array_of(object_type(o)) : object_type(o));
+}
+
+static uint32_t map_schema(const struct oid_mapping *m, uint32_t id)
+{
+    const struct object *was = catalog_object_by_id(m->from, id);
+    const struct object *same = m->same_cluster ? catalog_object_by_id(m->to, id) : NULL;
+
+    if ((same != NULL && same->name[0] != '\0') || (was == NULL && id != CATALOG_PUBLIC))
+        return 0;
+    return pg_oid(catalog_schema(m->to, catalog_schema_name(m->from, id)));
+}
+
+static uint32_t map_role(const struct oid_mapping *m, uint32_t id)
+{
+    const struct object *was = roles_by_id(m->from, id), *o;
+
+    if (was == NULL || (m->same_cluster && roles_by_id(m->to, id) != NULL))
+        return 0;
+    o = roles_find(m->to, NULL, was->name);
+    return o != NULL ? pg_role_oid(o->id) : 0;
+}
+
+int64_t oid_mapping_apply(const struct oid_mapping *m, enum sql_type reg, int64_t oid,
+                          struct arena *mem)
+{
+    const struct object *o;
+    uint32_t mapped = 0;
+
+    if (reg == TYPE_REGTYPE) {
+        mapped = map_type(m, oid, mem);
+    } else if (reg == TYPE_REGNAMESPACE) {
+        mapped = map_schema(m, pg_id(oid));
+    } else if (reg == TYPE_REGROLE) {
+        mapped = map_role(m, pg_id(oid));
+    } else if (reg == TYPE_REGCLASS && oid >= PG_OID_FIRST_PART) {
+        mapped = map_index(m, oid, mem);
+    } else if (reg == TYPE_REGCLASS || reg == TYPE_REGPROC || reg == TYPE_REGPROCEDURE) {
+        o = oid >= PG_OID_FIRST_OBJECT ? counterpart(m, pg_id(oid), mem) : NULL;
+        mapped = o != NULL ? pg_oid(o->id) : 0;
+    }
+    return mapped != 0 ? mapped : oid;
+}

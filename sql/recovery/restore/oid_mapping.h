@@ -1,0 +1,23 @@
+/*
+ * oid_mapping.h - translates values of regclass and the other alias types during a restore.
+ *
+ * Restored objects get new OIDs. A value keeps naming its object if that still exists, and else
+ * names the restored one, or today's object of that name. Thread: any; pure functions.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_OID_MAPPING_H
+#define MRD_SQL_RECOVERY_RESTORE_OID_MAPPING_H
+
+#include "sql/catalog/catalog.h"
+
+struct oid_mapping {
+    const struct catalog *from, *to;
+    const char *schema; /* of the table that receives the rows; it may be a staging schema */
+    bool same_cluster;
+};
+
+/* Returns the OID that a value of type `reg` has after the restore. Without an object for it, that
+ * is the same number. */
+int64_t oid_mapping_apply(const struct oid_mapping *m, enum sql_type reg, int64_t oid,
+                          struct arena *mem);
+
+#endif
