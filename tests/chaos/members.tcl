@@ -29,8 +29,11 @@ proc change {what node statement} {
     upvar #0 pause_max_ms max
     set from [history::now]
     set ms [lindex [time {cluster::sql $node "ALTER CLUSTER $statement"}] 0]
-    # The window ends with a write, or a pause that lasts until its end would not be seen.
-    lassign [longest_pause $from [history::first_ack_after $::history [history::now] 20000]] gap one n
+    lassign [longest_pause $from [history::now]] gap one n
+    # A pause that outlasts the change is not in that window. The clients cannot show it either, for
+    # all of them may be connected to a node that has just left.
+    set next_us [lindex [time {cluster::sql $node "UPDATE ballast SET v = v WHERE k IN (1, 19999)"}] 0]
+    campaign::expect "$what: the next write takes under $max ms" {$next_us < 1000 * $max}
     puts [format "%s: %.0f ms; %d writes meanwhile, the longest pause %s ms, the longest write %s ms" $what [expr {$ms / 1000.0}] $n $gap $one]
     campaign::expect "$what: no write takes $max ms" {$gap < $max && $one < $max}
 }

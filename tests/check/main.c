@@ -45,7 +45,7 @@ static int judge_history(const struct check_kind *kind, const char *name, enum l
 
     if (from == NULL)
         return 2;
-    r.unfit = !history_read(&h, from, stderr);
+    r.unfit = !history_read(&h, from, stderr) || h.n_ops == 0;
     if (!r.unfit)
         kind->check(&r);
     printf("%s: %zu operations, %ld anomalies%s", kind->name, h.n_ops, r.anomalies,
@@ -70,6 +70,7 @@ static int judge_commits(char **names)
         if (from != NULL)
             close_file(from);
     }
+    r.unfit |= c.n == 0;
     if (!r.unfit)
         commits_check(&c, &r);
     printf("commits: %zu in %zu parts, %zu lines cut, %" PRId64 " dropped, %ld anomalies%s\n", c.n,
