@@ -3,7 +3,6 @@
 starts one Meridian node and one PostgreSQL 15 on loopback, and gives them the same work in turns.
 With --baseline it also compares statements on a table without triggers with an older Meridian."""
 import argparse
-import os
 import random
 import re
 import statistics
@@ -14,8 +13,10 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1] / "harness"))
-from changes_speed import Servers, free_ports, heading, wait_for
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tools/bench/peers"))
+from changes_speed import heading
 from pg_client import Connection
+from servers import POSTGRES_BIN, POSTGRES_USER, Servers, free_ports, wait_for
 
 ROUTINES = """
 CREATE FUNCTION arithmetic(n int) RETURNS bigint LANGUAGE plpgsql AS $$
@@ -292,9 +293,9 @@ def main():
     parser.add_argument("--search-rows", type=int, default=1_000_000, help="of the larger table")
     parser.add_argument("--import-rows", type=int, default=200_000)
     parser.add_argument("--import-turns", type=int, default=3)
-    parser.add_argument("--postgres-bin", type=Path, default=Path("/usr/lib/postgresql/15/bin"))
+    parser.add_argument("--postgres-bin", type=Path, default=POSTGRES_BIN)
     args = parser.parse_args()
-    with Servers() as ours, Servers("postgres" if os.getuid() == 0 else None) as theirs:
+    with Servers() as ours, Servers(POSTGRES_USER) as theirs:
         finalized = "SELECT min(cluster_version) >= 2 FROM meridian.cluster_version"
         systems = [start_meridian(ours, args.build, finalized),
                    start_postgres(theirs, args.postgres_bin)]

@@ -5,25 +5,20 @@ which this script starts and stops, and syncs a write on two of them."""
 import argparse
 import asyncio
 import contextlib
-import os
 import random
-import re
-import shutil
-import signal
-import socket
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tools/bench/peers"))
 from etcd_client import Connection
+from servers import PATIENCE_S, POSTGRES_BIN, Etcd, Postgres
 
 PARTS = ["changes", "catchup", "watches"]
 SYSTEMS = ["meridian", "postgres", "etcd"]
-PATIENCE_S = 60
 # The defaults of `meridian bench`.
 WRITERS, VALUE_BYTES, RATE, CHANGES = 32, 100, 2000, 10_000
 WATCHES, WATCH_CONNECTIONS, WATCH_RATE = 10_000, 10, 1000
@@ -31,65 +26,8 @@ CATCH_UP_TURNS = 3
 LOAD_BATCH = 100
 
 
-def free_ports(n):
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
-                for _ in range(n)]
-
-
 def heading(text):
     print(f"\n== {text}\n", flush=True)
-
-
-def wait_for(what, is_done):
-    until = time.monotonic() + PATIENCE_S
-    while not is_done():
-        if time.monotonic() > until:
-            raise SystemExit(f"timed out waiting for {what}")
-        time.sleep(0.1)
-
-
-class Servers:
-    """Processes and their directory. They end with the `with` block, or with this script."""
-
-    def __init__(self, user=None):
-        self.dir = Path(tempfile.mkdtemp(dir=os.environ.get("TMPDIR", "/var/tmp")))
-        self.prefix = ["setpriv", "--pdeathsig", "QUIT"]
-        if user:
-            shutil.chown(self.dir, user)
-            self.prefix += ["--reuid", user, "--regid", user, "--clear-groups"]
-        self.processes = []
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, failure, *details):
-        for process in self.processes:
-            process.send_signal(signal.SIGQUIT)
-        for process in self.processes:
-            process.wait()
-        if failure:
-            print(f"data and logs are kept in {self.dir}")
-        else:
-            shutil.rmtree(self.dir)
-
-    def run(self, *command):
-        subprocess.run([*self.prefix, *command], cwd=self.dir, check=True,
-                       stdout=subprocess.DEVNULL)
-
-    def start(self, *command):
-        with open(self.dir / f"{len(self.processes)}.log", "w") as log:
-            self.processes.append(subprocess.Popen([*self.prefix, *command], cwd=self.dir,
-                                                   stdout=log, stderr=log))
-
-    def cpu_seconds(self):
-        stats = (Path(f"/proc/{p.pid}/stat").read_text().rsplit(")", 1)[1].split()
-                 for p in self.processes)
-        return sum(int(s[11]) + int(s[12]) for s in stats) / os.sysconf("SC_CLK_TCK")
-
-    def pss_bytes(self):
-        texts = (Path(f"/proc/{p.pid}/smaps_rollup").read_text() for p in self.processes)
-        return 1024 * sum(int(re.search(r"Pss:\s+(\d+)", text)[1]) for text in texts)
 
 
 # Meridian and PostgreSQL.
@@ -107,39 +45,12 @@ def measure_meridian(args):
         bench(args, part)
 
 
-def start_postgres(servers, bin_dir):
-    """Returns the primary's URL."""
-    ports = free_ports(3)
-    url = f"postgresql://postgres@127.0.0.1:{ports[0]}/postgres"
-
-    def start(i):
-        servers.start(bin_dir / "postgres", "-D", f"p{i}", "-p", str(ports[i]),
-                      "--listen_addresses=127.0.0.1", "--unix_socket_directories=",
-                      "--wal_level=logical", "--shared_buffers=512MB", "--max_wal_size=4GB",
-                      "--synchronous_standby_names=ANY 1 (s1, s2)", f"--cluster_name=s{i}")
-
-    def answer(sql):
-        return subprocess.run([bin_dir / "psql", url, "-XAtc", sql], capture_output=True,
-                              text=True, check=False).stdout.strip()
-
-    servers.run(bin_dir / "initdb", "-D", "p0", "-U", "postgres", "--auth=trust", "--no-locale",
-                "-E", "UTF8")
-    start(0)
-    wait_for("PostgreSQL", lambda: answer("SELECT 1") == "1")
-    for i in 1, 2:
-        servers.run(bin_dir / "pg_basebackup", "-D", f"p{i}", "-R", "-c", "fast", "-d", url)
-        start(i)
-    wait_for("the standbys", lambda: answer(
-        "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'") == "2")
-    return url
-
-
 def measure_postgres(args):
     parts = [part for part in args.only if part != "watches"]
     if not parts:
         return
-    with Servers("postgres" if os.getuid() == 0 else None) as servers:
-        url = start_postgres(servers, args.postgres_bin)
+    with Postgres("logical", args.postgres_bin) as servers:
+        url = servers.url()
         pids = ",".join(str(p.pid) for p in servers.processes)
         for part in parts:
             heading(f"PostgreSQL: {part}")
@@ -184,24 +95,12 @@ class Reader:
               f"{quantiles_ms(self.latencies)} ms to the watch")
 
 
-class Etcd:
-    """Three members, and writers on all of them."""
+class EtcdClients:
+    """Writers on all members."""
 
     def __init__(self, servers):
         self.servers, self.writers, self.rows = servers, [], 0
-        ports = free_ports(6)
-        self.ports = ports[:3]
-        peers = [f"http://127.0.0.1:{port}" for port in ports[3:]]
-        members = ",".join(f"e{i}={peer}" for i, peer in enumerate(peers))
-        for i, peer in enumerate(peers):
-            client = f"http://127.0.0.1:{self.ports[i]}"
-            servers.start("etcd", f"--name=e{i}", f"--data-dir=e{i}",
-                          f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
-                          f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
-                          f"--initial-cluster={members}", f"--quota-backend-bytes={8 << 30}",
-                          "--logger=zap")
-        wait_for("etcd", lambda: all("serving client traffic" in log.read_text()
-                                     for log in servers.dir.glob("*.log")))
+        self.ports = servers.ports[:3]
 
     async def connect(self, n):
         return [await Connection.open(self.ports[i % 3]) for i in range(n)]
@@ -302,8 +201,8 @@ async def etcd_watches(etcd, args):
 
 async def run_on_etcd(args, parts, rows):
     measure = {"changes": etcd_changes, "catchup": etcd_catch_up, "watches": etcd_watches}
-    with Servers() as servers:
-        etcd = Etcd(servers)
+    with Etcd() as servers:
+        etcd = EtcdClients(servers)
         await etcd.load(rows)
         for part in parts:
             heading(f"etcd: {part}")
@@ -326,7 +225,7 @@ def main():
     parser.add_argument("--turns", type=int, default=5, help="of the part `changes`")
     parser.add_argument("--seconds", type=float, default=3, help="of a run of `changes`")
     parser.add_argument("--idle-seconds", type=float, default=10, help="of a step of `watches`")
-    parser.add_argument("--postgres-bin", type=Path, default=Path("/usr/lib/postgresql/15/bin"))
+    parser.add_argument("--postgres-bin", type=Path, default=POSTGRES_BIN)
     args = parser.parse_args()
     measure = {"meridian": measure_meridian, "postgres": measure_postgres, "etcd": measure_etcd}
     for system in args.systems:

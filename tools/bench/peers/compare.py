@@ -1,0 +1,266 @@
+#!/usr/bin/python3
+"""Measures Meridian in turns with PostgreSQL, ZooKeeper and etcd, and prints the tables under
+"Compared with other systems" in docs/benchmarks.md. Each run is reported on standard error."""
+import argparse
+import asyncio
+import collections
+import contextlib
+import dataclasses
+import functools
+import os
+import random
+import re
+import shutil
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import AsyncIterator, Callable
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+import etcd_client
+import workloads
+import zookeeper_client
+from servers import (POSTGRES_BIN, ZOOKEEPER_JAR, Etcd, Meridian, Postgres, SqlSystem, System,
+                     ZooKeeper)
+
+ROOT = Path(__file__).resolve().parents[3]
+PACKAGES = {"postgresql-15": POSTGRES_BIN / "pgbench", "sysbench": shutil.which("sysbench"),
+            "etcd-server": shutil.which("etcd"), "libzookeeper-java": ZOOKEEPER_JAR,
+            "default-jre-headless": shutil.which("java")}
+ROWS_PER_COPY, KEYS_PER_LOAD = 250_000, 100
+VALUE = b"x" * workloads.VALUE_BYTES
+SERIALIZABLE = "The same under SERIALIZABLE"
+SYSBENCH = "sysbench `oltp_read_write`, READ COMMITTED"
+
+
+@dataclasses.dataclass
+class Sizes:
+    rounds: int = 5
+    seconds: int = 3
+    clients: int = 32
+    keys: int = 100_000
+    namespaces: int = 1000
+    tpcb_scale: int = 10
+    sysbench_rows: int = 50_000
+    large_rows: tuple[int, int] = (500_000, 5_000_000)
+    large_seconds: int = 8
+
+
+QUICK = Sizes(rounds=1, seconds=1, clients=4, keys=500, namespaces=10, tpcb_scale=1,
+              sysbench_rows=500, large_rows=(2000, 4000), large_seconds=1)
+
+# A run returns how many operations succeeded, and how many that was per second.
+Run = Callable[[], tuple[int, float]]
+
+
+def output_of(*command: str | Path, options: str = "") -> str:
+    return subprocess.run(command, env={**os.environ, "PGOPTIONS": options}, text=True,
+                          capture_output=True, check=True).stdout
+
+
+def number_after(label: str, text: str) -> float:
+    return float(re.findall(label + r"\s*([\d.]+)", text)[0])
+
+
+def pgbench(system: SqlSystem, scripts: workloads.Scripts, clients: int, seconds: int,
+            **variables: int) -> tuple[int, float]:
+    """Without scripts, it runs TPC-B."""
+    arguments = [f"--define={name}={value}" for name, value in variables.items()]
+    for i, (weight, script) in enumerate(scripts):
+        (system.dir / f"{i}.sql").write_text(script + "\n")
+        arguments.append(f"--file={system.dir}/{i}.sql@{weight}")
+    text = output_of(POSTGRES_BIN / "pgbench", "-n", "-Mprepared", f"-c{clients}", "-j2",
+                     f"-T{seconds}", "--max-tries=10", *arguments, system.url())
+    return int(number_after("actually processed:", text)), number_after("tps =", text)
+
+
+def sysbench(system: SqlSystem, sizes: Sizes, *arguments: str, options: str = "") -> str:
+    return output_of("sysbench", "oltp_read_write", "--db-driver=pgsql", "--pgsql-host=127.0.0.1",
+                     f"--pgsql-port={system.leader_port()}", "--pgsql-user=postgres", "--tables=4",
+                     f"--pgsql-db={system.database}", f"--table-size={sizes.sysbench_rows}",
+                     *arguments, options=options)
+
+
+def run_sysbench(system: SqlSystem, sizes: Sizes, isolation: str) -> tuple[int, float]:
+    text = sysbench(system, sizes, f"--threads={sizes.clients}", f"--time={sizes.seconds}", "run",
+                    options=f"-c default_transaction_isolation={isolation}")
+    done = number_after("transactions:", text)
+    return int(done), done / number_after("total time:", text)
+
+
+def prepare_sql(system: SqlSystem, sizes: Sizes) -> dict[str, Run]:
+    system.sql(*workloads.keys_table(sizes.keys), *workloads.metadata_tables(sizes.namespaces))
+    output_of(POSTGRES_BIN / "pgbench", "-iq", f"-s{sizes.tpcb_scale}", system.url())
+    sysbench(system, sizes, "prepare")
+    system.sql("VACUUM ANALYZE")
+    runs: dict[str, Run] = {
+        name: functools.partial(pgbench, system, scripts, sizes.clients, sizes.seconds,
+                                keys=sizes.keys, namespaces=sizes.namespaces)
+        for name, scripts in [("Upserts", workloads.UPSERT), ("Reads by key", workloads.READ),
+                              ("File-metadata mix", workloads.METADATA), ("TPC-B (`pgbench`)", [])]}
+    runs[SYSBENCH] = lambda: run_sysbench(system, sizes, r"read\ committed")
+    if isinstance(system, Meridian):
+        runs[SERIALIZABLE] = lambda: run_sysbench(system, sizes, "serializable")
+    return runs
+
+
+KeyValueClient = etcd_client.Connection | zookeeper_client.Connection
+
+
+@contextlib.asynccontextmanager
+async def clients_of(system: System, n: int) -> AsyncIterator[list[KeyValueClient]]:
+    port = system.leader_port()
+    clients: list[KeyValueClient] = [
+        await etcd_client.Connection.open(port) if isinstance(system, Etcd)
+        else await zookeeper_client.Connection.open(port) for _ in range(n)]
+    yield clients
+    for client in clients:
+        client.close()
+
+
+async def load_keys(system: System, sizes: Sizes) -> None:
+    async with clients_of(system, 1) as clients:
+        for first in range(0, sizes.keys, KEYS_PER_LOAD):
+            await clients[0].put_all((b"k%08d" % (first + i) for i in range(KEYS_PER_LOAD)), VALUE)
+
+
+async def use_keys(system: System, sizes: Sizes, *, write: bool) -> tuple[int, float]:
+    async def repeat(client: KeyValueClient, until: float) -> int:
+        done = 0
+        while time.monotonic() < until:
+            key = b"k%08d" % random.randrange(sizes.keys)
+            await (client.put(key, VALUE) if write else client.get(key))
+            done += 1
+        return done
+
+    async with clients_of(system, sizes.clients) as clients:
+        began = time.monotonic()
+        done = sum(await asyncio.gather(*(repeat(c, began + sizes.seconds) for c in clients)))
+        return done, done / (time.monotonic() - began)
+
+
+def prepare_keys(system: System, sizes: Sizes) -> dict[str, Run]:
+    asyncio.run(load_keys(system, sizes))
+    return {"Upserts": lambda: asyncio.run(use_keys(system, sizes, write=True)),
+            "Reads by key": lambda: asyncio.run(use_keys(system, sizes, write=False))}
+
+
+def measure(system: System, name: str, run: Run) -> tuple[float, float]:
+    """Returns the operations per second, and the servers' CPU for each in microseconds."""
+    before = system.cpu_seconds()
+    done, rate = run()
+    if done == 0:
+        raise SystemExit(f"{system.name} completed no operation of: {name}")
+    cpu_us = (system.cpu_seconds() - before) * 1e6 / done
+    print(f"{name}: {system.name} {rate:,.0f}/s, {cpu_us:.1f} µs of CPU each", file=sys.stderr)
+    return rate, cpu_us
+
+
+def print_table(title: str, rows: list[list[str]]) -> None:
+    head, *body = (f"| {' | '.join(row)} |" for row in rows)
+    print(f"### {title}\n", head, "|---" * len(rows[0]) + "|", *body, "", sep="\n", flush=True)
+
+
+def marked(text: str, *, misses_goal: bool) -> str:
+    return f"**{text}**" if misses_goal else text
+
+
+def compare_one_tablet(meridiand: Path, sizes: Sizes) -> None:
+    goals = {"Upserts": 2, "Reads by key": 1.6, "File-metadata mix": 2, "TPC-B (`pgbench`)": 2,
+             SYSBENCH: 1.3, SERIALIZABLE: 0.8}
+    rates: dict[str, dict[str, list[float]]] = {n: collections.defaultdict(list) for n in goals}
+    with contextlib.ExitStack() as stack:
+        runs = {}
+        for system in Meridian(meridiand), Postgres(), ZooKeeper(), Etcd():
+            stack.enter_context(system)
+            runs[system] = (prepare_sql(system, sizes) if isinstance(system, SqlSystem)
+                            else prepare_keys(system, sizes))
+        for name in list(goals) * sizes.rounds:
+            for system in (system for system in runs if name in runs[system]):
+                rates[name][system.name].append(measure(system, name, runs[system][name])[0])
+    rates[SERIALIZABLE][Postgres.name] = rates[SYSBENCH][Postgres.name]
+    rows = [["Workload", "Per second", "Best peer", "Ratio", "Goal"]]
+    for name, goal in goals.items():
+        medians = {system: statistics.median(each) for system, each in rates[name].items()}
+        own = medians.pop(Meridian.name)
+        best, peer = max((rate, system) for system, rate in medians.items())
+        rows.append([name, f"{own:,.0f}", "The same, under READ COMMITTED" if name == SERIALIZABLE
+                     else f"{peer}, {best:,.0f}",
+                     marked(f"{own / best:.2f}", misses_goal=own / best < goal), str(goal)])
+    print_table("One tablet", rows)
+
+
+def measure_large_table(system: SqlSystem, rows: int, seconds: int) -> dict[str, float]:
+    def load() -> tuple[int, float]:
+        began, port = time.monotonic(), system.leader_port()
+        for first in range(0, rows, ROWS_PER_COPY):
+            text = workloads.large_rows(range(first, min(rows, first + ROWS_PER_COPY)))
+            system.sql("COPY large FROM STDIN", port=port, stdin=text)
+        return rows, rows / (time.monotonic() - began)
+
+    def scan() -> tuple[int, float]:
+        began = time.monotonic()
+        found = system.sql("SELECT count(*), sum(size) FROM large WHERE rev > 0").split("|")[0]
+        if int(found) != rows:
+            raise SystemExit(f"{system.name} has {found} of {rows} rows")
+        return rows, rows / (time.monotonic() - began)
+
+    with system:
+        system.sql(*workloads.LARGE_TABLE)
+        figures = {"Load, per row": measure(system, "Load", load)[1]}
+        system.sql("ANALYZE large")
+        for name, scripts in workloads.LARGE_QUERIES.items():
+            run = functools.partial(pgbench, system, scripts, 16, seconds,
+                                    namespaces=rows // workloads.FILES_PER_NAMESPACE)
+            figures[name] = measure(system, name, run)[1]
+        figures["Scan, per row"] = measure(system, "Scan", scan)[1]
+        figures["Memory of all servers"] = system.pss_bytes() / 2**20
+        figures["Disk per row and replica"] = system.stop_and_count_bytes() / rows
+    return figures
+
+
+def compare_large_tables(meridiand: Path, sizes: Sizes) -> None:
+    # The format of each row, and its goal: a multiple of PostgreSQL's figure, or a fixed limit.
+    forms = {"Load, per row": ("{:.1f} µs", "2.5 times", 2.5, 0),
+             **dict.fromkeys(workloads.LARGE_QUERIES, ("{:,.0f} µs", "Equal", 1.0, 0)),
+             "Scan, per row": ("{:.2f} µs", "Equal", 1.0, 0),
+             "Disk per row and replica": ("{:,.0f} bytes", "150 bytes", 0.0, 150),
+             "Memory of all servers": ("{:,.0f} MiB", "Equal", 1.0, 0)}
+    head, body = ["Operation"], {name: [name] for name in forms}
+    for rows in sizes.large_rows:
+        own = measure_large_table(Meridian(meridiand), rows, sizes.large_seconds)
+        peer = measure_large_table(Postgres(), rows, sizes.large_seconds)
+        head += [f"Meridian, {rows:,} rows", "PostgreSQL"]
+        for name, (form, _, factor, limit) in forms.items():
+            misses_goal = own[name] > (limit or factor * peer[name])
+            body[name] += [marked(form.format(own[name]), misses_goal=misses_goal),
+                           form.format(peer[name])]
+    print_table("Large tables", [[*head, "Goal"], *([*body[n], forms[n][1]] for n in forms)])
+
+
+def main() -> None:
+    tables = {"one-tablet": compare_one_tablet, "large-tables": compare_large_tables}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", nargs="?", type=Path, default=ROOT / "build/release",
+                        help="a build directory (default: build/release)")
+    parser.add_argument("--only", choices=tables, help="print one of the tables")
+    parser.add_argument("--quick", action="store_true",
+                        help="try everything once, on too little data for meaningful figures")
+    args = parser.parse_args()
+    meridiand = args.build / "tools/meridiand/meridiand"
+    if not meridiand.exists():
+        raise SystemExit(f"{meridiand} does not exist. Build it with tools/dev/build.")
+    if missing := [name for name, file in PACKAGES.items() if not file or not Path(file).exists()]:
+        raise SystemExit(f"These Debian packages are missing: {' '.join(missing)}. "
+                         "Install them with: tools/dev/deps peers")
+    try:
+        for name in [args.only] if args.only else tables:
+            tables[name](meridiand, QUICK if args.quick else Sizes())
+    except subprocess.CalledProcessError as failure:
+        raise SystemExit(f"{failure}\n{failure.stdout or ''}{failure.stderr or ''}") from None
+
+
+if __name__ == "__main__":
+    main()
