@@ -9,6 +9,8 @@ import argparse
 import re
 import socket
 import sys
+import urllib.error
+import urllib.request
 from pathlib import Path
 
 from node import Node, run
@@ -124,15 +126,36 @@ def sql_names(node, recorded):
     yield from (f"shell | {name}" for name in re.findall(r"^ +(\\\S+)", shell_help, re.M))
 
 
+def http_names(node, recorded):
+    """The status tables of the JSON API are those of SHOW, so one of them stands for all."""
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    manual = (REFERENCE.parent / "operations/monitoring.md").read_text()
+    more = re.search(r"^## JSON API\n(.*?)^```", manual, re.M | re.S)[1]
+    paths = {*re.findall(r"^\| `(/\w*)` ", manual, re.M),
+             *(f"/api/v1/{name}" for name in ["nodes", *re.findall(r"^\| `(\w+)` ", more, re.M)]),
+             *(name.split(" | ")[1] for name in recorded if name.startswith("route | "))}
+    for path in sorted(paths):
+        try:
+            text = direct.open(f"http://{node.http}{path}", timeout=60).read().decode()
+        except urllib.error.HTTPError as error:
+            if error.code == 404:
+                continue
+            text = ""  # such as a probe that fails for now
+        yield f"route | {path}"
+        for name, kind in re.findall(r"^# TYPE (\S+) (\S+)$", text, re.M):
+            yield f"prometheus | {name} | {kind}"
+
+
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("tools", type=Path)
     parser.add_argument("--record", metavar="RELEASE")
     args = parser.parse_args()
     recorded = [line for line in RECORD.read_text().splitlines() if line and line[0] != "#"]
-    with Node(args.tools) as node:
+    with Node(args.tools, "--listen-http", "127.0.0.1:0") as node:
         present = dict.fromkeys([*server_names(node), *client_names(node),
-                                 *sql_names(node, recorded), *observed_exit_codes(node)])
+                                 *sql_names(node, recorded), *http_names(node, recorded),
+                                 *observed_exit_codes(node)])
     gone = [name for name in recorded if name not in present]
     for name in gone:
         print(f"released, but now missing or changed: {name}")

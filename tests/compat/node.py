@@ -29,10 +29,11 @@ class Node:
     def __enter__(self):
         self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *self.command],
                                         stdout=subprocess.PIPE, text=True)
-        ready = re.search(r" pg=(\S+)", self.process.stdout.readline())
+        ready = re.search(r" pg=(\S+)(?:.* http=(\S+))?", self.process.stdout.readline())
         if not ready:
             raise SystemExit("meridiand did not start")
         self.url = f"meridian://postgres@{ready[1]}/meridian"
+        self.http = ready[2]
         deadline = time.monotonic() + 60
         while self.query("CREATE TABLE IF NOT EXISTS probe (k int PRIMARY KEY)") is None:
             if time.monotonic() > deadline:

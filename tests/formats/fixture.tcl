@@ -18,6 +18,7 @@ proc fixture::create {release args} {
     array set options $args
     set options(-flags) [concat --lease 2s --cache 64MB $flags $options(-flags)]
     cluster::create -nodes 3 -found 2 {*}[array get options]
+    file mkdir [cluster::root]/backups ;# for a destination; it is not part of a fixture
 }
 
 proc fixture::psql {node args} {

@@ -72,6 +72,8 @@ def problems(files, entries, features):
     code = "".join(text for _, text in files)
     for constant, encoded in found.items():
         verdict, *rest = entries.get(constant) or ["missing"]
+        if verdict == "released" and rest[1:2] == ["gate"]:
+            verdict, *rest = rest[1:]
         if verdict == "gate":
             if not rest or rest[0].removeprefix("FEATURE_") not in features:
                 yield f"{constant}: its gate is not in base/version.def"

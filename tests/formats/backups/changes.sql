@@ -8,3 +8,5 @@ DELETE FROM wide WHERE k % 7 = 0;
 TRUNCATE truncated;
 INSERT INTO truncated VALUES (3);
 DROP TABLE dropped;
+UPDATE tracked SET v = 'second' WHERE k = 1;
+DELETE FROM events WHERE id = 4;

@@ -11,7 +11,7 @@ if {$argc != 3 || [file exists $here/[lindex $argv 0].tar.gz]} {
 lassign $argv name env(BIN) steady_page
 
 proc run {script} {
-    exec env PGTZ=UTC PGCLIENTENCODING=UTF8 psql -XAtq -v ON_ERROR_STOP=1 -f $::here/$script \
+    exec env PGTZ=UTC PGCLIENTENCODING=UTF8 psql -XAtq -v ON_ERROR_STOP=1 -f $script \
         "host=127.0.0.1 port=[cluster::pg 1] user=test dbname=meridian" 2>@stderr
 }
 
@@ -26,7 +26,7 @@ file mkdir $root/plain $root/encrypted
 cluster::start
 cluster::wait_writable
 foreach script {setup.sql changes.sql} {
-    run $script
+    run $here/$script
     foreach destination {plain encrypted} {
         cluster::sql 1 "BACKUP TO $destination WITH (digests)"
     }
@@ -34,7 +34,9 @@ foreach script {setup.sql changes.sql} {
 foreach destination {plain encrypted} {
     cluster::sql 1 "VERIFY BACKUP IN $destination"
 }
-exec cat << [run queries.sql]\n > $root/answers.out
+# The archive has all its queries in one file.
+exec cat $here/queries.sql {*}[lsort [glob $here/../*/object_queries.sql]] > $root/queries.sql
+exec cat << [run $root/queries.sql]\n > $root/answers.out
 exec tar -czf $here/$name.tar.gz --owner=0 --group=0 --numeric-owner \
-    -C $root plain encrypted key answers.out -C $here queries.sql
+    -C $root plain encrypted key answers.out queries.sql
 cluster::destroy

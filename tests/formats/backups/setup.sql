@@ -27,3 +27,5 @@ CREATE TABLE truncated (k int PRIMARY KEY);
 CREATE TABLE dropped (k int PRIMARY KEY);
 INSERT INTO truncated VALUES (1), (2);
 INSERT INTO dropped VALUES (1);
+
+\ir ../0.2.0/objects.sql

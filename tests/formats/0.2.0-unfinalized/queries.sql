@@ -1,0 +1,1 @@
+\ir ../ede7155b/queries.sql
