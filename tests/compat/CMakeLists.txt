@@ -11,11 +11,12 @@ foreach(name driver interface)
   set_tests_properties(compat.${name} PROPERTIES TIMEOUT 300 LABELS compat)
 endforeach()
 
-foreach(name old_clients old_server rolling)
+foreach(name old_clients old_server rolling rolling_short)
   add_test(NAME compat.${name} COMMAND ${TCLSH} ${PROJECT_SOURCE_DIR}/tests/harness/run.tcl
     ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test)
   set_tests_properties(compat.${name} PROPERTIES TIMEOUT 300 LABELS "tcl;compat"
     ENVIRONMENT "BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
 endforeach()
-set_tests_properties(compat.old_server compat.rolling PROPERTIES TIMEOUT 1800
-  RESOURCE_LOCK previous_release) # they may build it
+# These may have to build a release first.
+set_tests_properties(compat.old_server compat.rolling compat.rolling_short PROPERTIES TIMEOUT 1800)
+set_tests_properties(compat.rolling PROPERTIES RUN_SERIAL ON)

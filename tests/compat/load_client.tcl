@@ -1,4 +1,4 @@
-# load_client.tcl KIND ID URL - one client of rolling.test. It repeats the step of its KIND through
+# load_client.tcl KIND ID URL - one client of rolling.tcl. It repeats the step of its KIND through
 # libmeridian, and retries nothing itself.
 #
 # For each line on its standard input it prints a dict: the number of `steps` that were
@@ -24,10 +24,14 @@ proc insert {c n} {
     $c run {INSERT INTO journal (client, n) VALUES ($1, $2)} $::id $n
 }
 
-# A filter and an aggregate that other nodes evaluate. It is not in a READ ONLY block, because in
-# release 0.1.0 that can take locks and block a schema change for 1 s, with or without an upgrade.
+# A filter and an aggregate that other nodes evaluate, every other time in a READ ONLY block.
 proc audit {c n} {
-    set sum [$c rows {SELECT sum(balance) FROM account WHERE balance > -1000000}]
+    set query {SELECT sum(balance) FROM account WHERE balance > -1000000}
+    if {$n % 2} {
+        $c read {set sum [$c rows $query]}
+    } else {
+        set sum [$c rows $query]
+    }
     if {$sum != 0} {
         error "the balances add up to $sum"
     }

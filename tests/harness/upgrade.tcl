@@ -2,9 +2,23 @@
 
 namespace eval upgrade {
     variable meridian $::env(BIN)/meridian/meridian
-    # The cluster version that this build introduces, and that of the release before it.
+    # The cluster version that this build introduces.
     variable latest [lindex [exec $meridian --version] end]
-    variable previous [expr {$latest - 1}]
+}
+
+# Returns tools/ of a release (by default the previous one), which is built on first use. The
+# constraint git_history says whether this clone has it.
+proc upgrade::build_of {args} {
+    try {
+        set tools [exec $::tests_dir/compat/build-release {*}$args 2>@stderr]
+    } trap CHILDSTATUS {message options} {
+        if {[lindex [dict get $options -errorcode] 2] != 77} {
+            error "the release could not be built"
+        }
+        set tools ""
+    }
+    ::tcltest::testConstraint git_history [expr {$tools ne ""}]
+    return $tools
 }
 
 # Starts the nodes with these flags. A short lease keeps the pause after a restart short.
