@@ -39,7 +39,7 @@ proc write_stores {state archive} {
         lmap node [cluster::nodes] {cluster::reap $node}
     }
     exec env XZ_OPT=-9e tar -cJf $archive --owner=0 --group=0 --numeric-owner \
-        --sparse --hole-detection=raw -C [cluster::root] n1 n2 n3
+        -C [cluster::root] n1 n2 n3
     cluster::destroy
 }
 
