@@ -29,6 +29,7 @@ REFRESH MATERIALIZED VIEW CONCURRENTLY totals;
 SELECT * FROM totals;
 SELECT matviewname, ispopulated FROM pg_matviews ORDER BY 1;
 INSERT INTO unchecked VALUES (1, 99) RETURNING entry;
+DELETE FROM unchecked;
 
 INSERT INTO events VALUES ('2025-01-01', 'b', 5, 3), ('2025-01-01', 'A', 6, NULL);
 SELECT tableoid::regclass, * FROM events ORDER BY day, kind, id;
