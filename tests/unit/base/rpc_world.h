@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/reason.h"
 #include "base/rpc.h"
 
 enum { NODES = 3, ECHO = 100, COUNT = 101, HOLD = 102, FAIL = 103, ORDER = 104, NOBODY = 999 };
@@ -126,8 +127,8 @@ static inline void on_message(void *arg, const struct rpc_msg *msg)
         n->n_held++;
         break;
     case FAIL:
-        (void)err_set(&err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, "no luck with %zu bytes",
-                      msg->payload.len);
+        (void)err_set_for(&err, REASON_SCHEMA_CHANGED, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                          "no luck with %zu bytes", msg->payload.len);
         (void)err_hint(&err, "try again");
         rpc_reply(n->rpc, msg->token, ST_ABORT, bytes_of(NULL, 0), &err);
         break;

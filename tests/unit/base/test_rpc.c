@@ -99,6 +99,7 @@ static void call_failing_peer_passes_its_error(void **state)
     assert_string_equal(wait.err.sqlstate, "40001");
     assert_string_equal(wait.err.msg, "no luck with 5 bytes");
     assert_string_equal(wait.err.hint, "try again");
+    assert_int_equal(wait.err.reason, REASON_SCHEMA_CHANGED);
     waiter_fini(&wait);
     call_start(w, 0, 1, NOBODY, bytes_str(""), in_ms(20000), &wait);
     assert_int_equal(waiter_wait(&wait), ST_REJECT);
