@@ -892,16 +892,6 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->err.st = ST_OK;
 }
 
-void op_limit(struct op *op, const struct txn_patience *how)
-{
-    op->deadline_mono_ns = space_mono(op->s) + op->s->o.op_timeout_ns;
-    if (how == NULL)
-        return;
-    if (how->deadline_mono_ns != 0 && how->deadline_mono_ns < op->deadline_mono_ns)
-        op->deadline_mono_ns = how->deadline_mono_ns;
-    op->cancel = how->cancel;
-}
-
 int64_t op_lock_timeout_left(const struct op *op)
 {
     int64_t left = op->lock_timeout_ns - op->waited_ns;

@@ -72,3 +72,13 @@ void op_account_sleep(const struct op *op, int64_t from_mono)
     else
         account_call(op, from_mono, now);
 }
+
+void op_limit(struct op *op, const struct txn_patience *how)
+{
+    op->deadline_mono_ns = space_mono(op->s) + op->s->o.op_timeout_ns;
+    if (how == NULL)
+        return;
+    if (how->deadline_mono_ns != 0 && how->deadline_mono_ns < op->deadline_mono_ns)
+        op->deadline_mono_ns = how->deadline_mono_ns;
+    op->cancel = how->cancel;
+}

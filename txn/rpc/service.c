@@ -75,14 +75,15 @@ static void unlist(struct served *x)
     pthread_mutex_unlock(&v->mu);
 }
 
-static bool is_gone(struct service *v)
+/* Reads a flag that the mutex guards. */
+static bool is_set(struct service *v, const bool *flag)
 {
-    bool gone;
+    bool set;
 
     pthread_mutex_lock(&v->mu);
-    gone = v->gone;
+    set = *flag;
     pthread_mutex_unlock(&v->mu);
-    return gone;
+    return set;
 }
 
 static void answer(struct served *x, enum wire_what what, enum status st, const struct err *err)
@@ -102,7 +103,7 @@ static void on_committed(void *arg, enum status st, tstamp s, const struct err *
     struct served *x = arg;
 
     x->a.ts = s;
-    if (!is_gone(x->v))
+    if (!is_set(x->v, &x->v->gone))
         answer(x, WIRE_ENDED, st, err);
     served_unref(x);
 }
@@ -171,22 +172,12 @@ static enum status decode(struct served *x, struct err *err)
     return ST_OK;
 }
 
-static bool is_stopping(struct service *v)
-{
-    bool stopping;
-
-    pthread_mutex_lock(&v->mu);
-    stopping = v->stopping;
-    pthread_mutex_unlock(&v->mu);
-    return stopping;
-}
-
 /* True: it has time left, and is kicked when that is over. */
 static bool may_wait(struct served *x)
 {
     int64_t until = atomic_load(&x->wait_until), left = until - space_mono(x->v->s);
 
-    if (is_stopping(x->v) || left <= 0)
+    if (is_set(x->v, &x->v->stopping) || left <= 0)
         return false;
     if (left < (int64_t)SPACE_TICK_MS * NS_PER_MS / 2)
         space_alarm(x->v->s, until);
