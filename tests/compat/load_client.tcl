@@ -65,8 +65,11 @@ proc schema {c n} {
         }
         return refused
     } finally {
+        set took [expr {[cluster::now] - $began}]
+        if {$took > 1000} {
+            puts stderr "$took ms for: $statement"
+        }
         if {[string match *UNSPLIT* $statement]} {
-            set took [expr {[cluster::now] - $began}]
             dict set ::report merge [expr {max([dict get $::report merge], $took)}]
             incr ::last $took
         }

@@ -13,7 +13,8 @@ proc start_clients {} {
         5 audit {2 1 3}  6 schema {3 2 1}
     } {
         set url meridian://test@[cluster::hosts $order]/meridian
-        set ::client($id) [open |[list [info nameofexecutable] $::load_client $kind $id $url] r+]
+        set command [list [info nameofexecutable] $::load_client $kind $id $url]
+        set ::client($id) [open |[list {*}$command 2>@stderr] r+]
         fconfigure $::client($id) -buffering line
         set ::kind($id) $kind
         set ::steps($id) 0

@@ -7,7 +7,6 @@
 #                                  -namespaces 1: each node in a network namespace of its own, joined by a bridge (needs root)
 #                                  -found N: the first N found the cluster, the others join it when they are started
 #   cluster::founds {N ...} WITH   these nodes found a cluster of their own, with those in WITH, when they are started
-#   cluster::previous_release      tools/ of the previous release, built on first use; "" without git history
 #   cluster::use N ?BIN?           from its next start, node N runs the build in BIN (default: this one)
 #   cluster::start ?N ...?         starts nodes (all by default) and waits for their ready line
 #   cluster::wait_writable ?MS?    until some node commits a write; returns the node
@@ -215,18 +214,6 @@ proc cluster::command {i} {
 proc cluster::use {i {bin ""}} {
     variable s
     set s(bin,$i) [expr {$bin eq "" ? $::env(BIN) : $bin}]
-}
-
-proc cluster::previous_release {} {
-    variable s
-    try {
-        return [exec $s(tests)/compat/build-release 2>@stderr]
-    } trap CHILDSTATUS {message options} {
-        if {[lindex [dict get $options -errorcode] 2] != 77} {
-            error "the previous release could not be built"
-        }
-        return ""
-    }
 }
 
 proc cluster::founds {which with} {
