@@ -31,7 +31,10 @@ void err_put_reason(struct buf *out, const struct err *err)
 
 void err_read_reason(struct rd *in, struct err *io)
 {
-    io->reason = rd_left(in) > 0 ? rd_u16(in) : (uint16_t)err_released_reason(io);
+    if (rd_left(in) > 0)
+        io->reason = rd_u16(in);
+    else
+        io->reason = (uint16_t)err_released_reason(io);
 }
 
 enum reason err_released_reason(const struct err *err)

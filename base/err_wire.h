@@ -1,5 +1,5 @@
 /*
- * err_wire.h - the texts and the reason of an error in a message between nodes.
+ * err_wire.h - the texts and the reason of an error in a message between nodes, or in a row.
  *
  * Releases 0.1.0 and 0.2.0 send no reason, and 0.2.0 looks for phrases in the messages that it
  * receives. So the reason is optional and ends the message, and an error that is sent without it

@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err_wire.h"
 #include "base/mutant.h"
 #include "placement/upgrade/upgrade_int.h"
 #include "storage/store.h"
@@ -105,13 +106,6 @@ static void note_known(struct polling *p, node_id node, node_id known_to)
     p->poll.unasked_known_to = known_to;
 }
 
-static void get_text(struct rd *r, char *out, size_t size)
-{
-    struct bytes text = rd_bytes(r);
-
-    (void)snprintf(out, size, "%.*s", (int)text.len, text.len > 0 ? (const char *)text.ptr : "");
-}
-
 static void decode_answer(struct polling *p, struct bytes answer, struct poll_reply *out)
 {
     struct poll_reply reply = {.is = {.node = out->is.node, .answers = true}};
@@ -124,8 +118,8 @@ static void decode_answer(struct polling *p, struct bytes answer, struct poll_re
     reply.is.in_force = rd_u32(&r);
     reply.is.minimum = rd_u32(&r);
     reply.is.is_starting = rd_u8(&r) != 0;
-    get_text(&r, reply.is.release, sizeof reply.is.release);
-    get_text(&r, reply.is.commit, sizeof reply.is.commit);
+    err_read_text(&r, reply.is.release, sizeof reply.is.release);
+    err_read_text(&r, reply.is.commit, sizeof reply.is.commit);
     for (uint64_t n = rd_varint(&r); n > 0 && !r.bad; n--) {
         node_id node = rd_u32(&r);
 

@@ -11,6 +11,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err_wire.h"
 #include "base/rpc_types.h"
 
 enum { CANCEL_POLL_MS = 20 };
@@ -45,16 +46,7 @@ void backup_error_encode(struct buf *out, enum status st, const struct err *err)
     if (st == ST_OK)
         return;
     buf_put_bytes(out, bytes_str(err->sqlstate));
-    buf_put_bytes(out, bytes_str(err->msg));
-    buf_put_bytes(out, bytes_str(err->detail));
-    buf_put_bytes(out, bytes_str(err->hint));
-}
-
-static void read_field(struct rd *in, char *out, size_t size)
-{
-    struct bytes text = rd_bytes(in);
-
-    (void)snprintf(out, size, "%.*s", (int)text.len, text.len > 0 ? (const char *)text.ptr : "");
+    err_put_texts(out, err);
 }
 
 enum status backup_error_decode(struct rd *in, node_id node, struct err *out)
@@ -64,8 +56,8 @@ enum status backup_error_decode(struct rd *in, node_id node, struct err *out)
 
     if (st == ST_OK && !in->bad)
         return ST_OK;
-    read_field(in, sqlstate, sizeof sqlstate);
-    read_field(in, msg, sizeof msg);
+    err_read_text(in, sqlstate, sizeof sqlstate);
+    err_read_text(in, msg, sizeof msg);
     if (in->bad)
         return err_set(out, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                        "malformed backup reply from node %u", node);
@@ -77,8 +69,8 @@ enum status backup_error_decode(struct rd *in, node_id node, struct err *out)
     /* The caller's own replica or transaction is not affected by what happened on that node. */
     st = st == ST_RETRY || st == ST_ABORT || st == ST_UNKNOWN ? ST_RETRY : ST_REJECT;
     (void)err_set(out, st, sqlstate, "node %u: %s", node, msg);
-    read_field(in, out->detail, sizeof out->detail);
-    read_field(in, out->hint, sizeof out->hint);
+    err_read_text(in, out->detail, sizeof out->detail);
+    err_read_text(in, out->hint, sizeof out->hint);
     return st;
 }
 

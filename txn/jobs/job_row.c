@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/err_wire.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
 #include "txn/jobs/counter.h"
@@ -63,9 +64,7 @@ void job_encode(struct buf *out, const struct job *job)
     buf_put_u64(out, (uint64_t)job->created);
     buf_put_u64(out, (uint64_t)job->ended);
     buf_put_bytes(out, bytes_str(job->error.sqlstate));
-    buf_put_bytes(out, bytes_str(job->error.msg));
-    buf_put_bytes(out, bytes_str(job->error.detail));
-    buf_put_bytes(out, bytes_str(job->error.hint));
+    err_put_texts(out, &job->error);
     buf_put_bytes(out, bytes_str(job->error.schema));
     buf_put_bytes(out, bytes_str(job->error.table));
     buf_put_bytes(out, bytes_str(job->error.column));
@@ -78,13 +77,6 @@ static const char *get_text(struct rd *r, struct arena *mem)
     struct bytes b = rd_bytes(r);
 
     return arena_strndup(mem, (const char *)b.ptr, b.len);
-}
-
-static void get_into(struct rd *r, char *out, size_t size)
-{
-    struct bytes b = rd_bytes(r);
-
-    (void)snprintf(out, size, "%.*s", (int)b.len, b.len > 0 ? (const char *)b.ptr : "");
 }
 
 enum status job_decode(struct bytes row, struct arena *mem, struct job *out, struct err *err)
@@ -111,15 +103,13 @@ enum status job_decode(struct bytes row, struct arena *mem, struct job *out, str
     job.created = (tstamp)rd_u64(&r);
     job.ended = (tstamp)rd_u64(&r);
     err_clear(&job.error);
-    get_into(&r, job.error.sqlstate, sizeof job.error.sqlstate);
-    get_into(&r, job.error.msg, sizeof job.error.msg);
-    get_into(&r, job.error.detail, sizeof job.error.detail);
-    get_into(&r, job.error.hint, sizeof job.error.hint);
+    err_read_text(&r, job.error.sqlstate, sizeof job.error.sqlstate);
+    err_read_texts(&r, &job.error);
     if (format > 1) {
-        get_into(&r, job.error.schema, sizeof job.error.schema);
-        get_into(&r, job.error.table, sizeof job.error.table);
-        get_into(&r, job.error.column, sizeof job.error.column);
-        get_into(&r, job.error.constraint, sizeof job.error.constraint);
+        err_read_text(&r, job.error.schema, sizeof job.error.schema);
+        err_read_text(&r, job.error.table, sizeof job.error.table);
+        err_read_text(&r, job.error.column, sizeof job.error.column);
+        err_read_text(&r, job.error.constraint, sizeof job.error.constraint);
     }
     if (format > 2)
         job.lock_timeout_ns = (int64_t)rd_u64(&r);

@@ -508,7 +508,7 @@ static void get_proof(struct rd *rd, struct part_proof *out)
         *out = p;
 }
 
-/* What a request waits for. Only who asked for it gets it, as an older node would not know what it is. */
+/* What a request waits for. It is sent only on request, because an older node would reject it. */
 static void put_cause(struct buf *b, const struct conflict *c)
 {
     wire_put_id(b, c->by);

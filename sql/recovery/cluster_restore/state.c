@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/err_wire.h"
 #include "base/system_tables.h"
 #include "sql/catalog/catalog.h"
 #include "txn/core/idmap.h"
@@ -206,17 +207,8 @@ enum status restore_part_put(struct txn *t, const struct restore_part *part, str
     buf_put_varint(&value, part->takeovers);
     buf_put_u8(&value, (uint8_t)part->error.st);
     buf_put_bytes(&value, bytes_str(part->error.sqlstate));
-    buf_put_bytes(&value, bytes_str(part->error.msg));
-    buf_put_bytes(&value, bytes_str(part->error.detail));
-    buf_put_bytes(&value, bytes_str(part->error.hint));
+    err_put_texts(&value, &part->error);
     return put_row(t, &key, &value, err);
-}
-
-static void get_into(struct rd *r, char *out, size_t size)
-{
-    struct bytes b = rd_bytes(r);
-
-    (void)snprintf(out, size, "%.*s", (int)b.len, b.len > 0 ? (const char *)b.ptr : "");
 }
 
 static enum status decode_part(struct bytes value, struct arena *mem, struct restore_part *out,
@@ -226,8 +218,7 @@ static enum status decode_part(struct bytes value, struct arena *mem, struct res
     uint8_t format = rd_u8(&r);
 
     out->number = (uint32_t)rd_varint(&r);
-    out->span.start = arena_copy(mem, rd_bytes(&r));
-    out->span.end = arena_copy(mem, rd_bytes(&r));
+    out->span = key_span_copy(mem, key_span_read(&r));
     out->regions = get_text(&r, mem);
     out->done = get_enum(&r, ROUND_VERIFY);
     out->next = arena_copy(mem, rd_bytes(&r));
@@ -240,10 +231,8 @@ static enum status decode_part(struct bytes value, struct arena *mem, struct res
     out->takeovers = (uint32_t)rd_varint(&r);
     err_clear(&out->error);
     out->error.st = get_enum(&r, ST_FATAL);
-    get_into(&r, out->error.sqlstate, sizeof out->error.sqlstate);
-    get_into(&r, out->error.msg, sizeof out->error.msg);
-    get_into(&r, out->error.detail, sizeof out->error.detail);
-    get_into(&r, out->error.hint, sizeof out->error.hint);
+    err_read_text(&r, out->error.sqlstate, sizeof out->error.sqlstate);
+    err_read_texts(&r, &out->error);
     return check_decoded(&r, format, err);
 }
 
