@@ -64,7 +64,7 @@ static void show_last(struct scrub *s, const struct last_scrub *last)
     metric_set(s->m_failed, last->failed);
 }
 
-/* A node of the previous release cannot scrub, which says nothing about its replicas. */
+/* A node of release 0.1.0 cannot scrub, which says nothing about its replicas. */
 static bool was_refused(const struct job *job)
 {
     return job->state == JOB_FAILED &&
