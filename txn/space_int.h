@@ -178,7 +178,7 @@ struct txn {
     bool has_writes;      /* writes is in use */
     uint32_t n_ahead;     /* parts that have gone ahead of the commit; 0: it carries them itself */
     uint64_t view;        /* of own writes that reads see: 0 all, else up to number view - 1 */
-    tstamp commit_before; /* of one that has no lease: the bound of a batch (batches.c) */
+    tstamp commit_before; /* of one that has no lease: the bound of a batch (private.c) */
     struct staging *staging;   /* owned (staging.h); NULL: nothing was staged */
     struct privates *privates; /* owned (private.h); NULL: it has no such range */
     struct txn_local *local;   /* or NULL */

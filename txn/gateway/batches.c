@@ -2,43 +2,24 @@
 
 #include "base/check.h"
 #include "txn/gateway/bulk_reads.h"
+#include "txn/space_int.h"
 
 enum {
     /* Of one batch: it is an entry of the log, and small commits of others wait behind it. */
     BATCH_BYTES = 128 * 1024,
     BATCH_KEYS = 2000,
     BATCH_MEMORY = 8 * BATCH_BYTES, /* values that were overwritten take some, too */
-    /* A batch is committed within so long after its owner was seen to have its guard, or never. */
-    BATCH_VALID_S = 10,
     SENT_NEAR = 4, /* in flight in a local network; one more for every SCALE_PER_BATCH */
     SCALE_PER_BATCH = 4,
-    GUARD_MS_PER_SCALE = 5, /* the guard is confirmed once in ten round trips */
-    REPEAT_S = 30,          /* for so long one is sent again */
+    REPEAT_S = 30, /* for so long one is sent again */
     PAUSE_FIRST_MS = 2,
     PAUSE_MAX_MS = 200
 };
 
-/* Nobody knows which writes are committed: whatever was the reason, the owner cannot go on. */
-static enum status give_up(struct batches *b, enum status st, const struct err *why,
-                           struct err *err)
-{
-    struct err lost;
-
-    if (st == ST_RETRY || st == ST_UNKNOWN) {
-        st = err_set(&lost, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                     "could not serialize access: writing intents before the commit failed: %.180s",
-                     why->msg);
-        why = &lost;
-    }
-    (void)txn_fail(b->owner, st, why);
-    return txn_usable(b->owner, err);
-}
-
 /* It stays in memory, where it is looked into while it is committed. */
 static enum status begin_batch(const struct batches *b, struct txn **out, struct err *err)
 {
-    struct txn_options opts = {.mode = TXN_READ_WRITE, .age = b->owner->ref.age};
-    enum status st = txn_begin(b->owner->s, &opts, out, err);
+    enum status st = txn_begin(b->space, &b->options, out, err);
 
     if (st == ST_OK) {
         wbuf_init(&(*out)->writes);
@@ -52,37 +33,12 @@ static enum status add_write(struct txn *batch, const struct record_write *w, st
     return w->tombstone ? txn_delete(batch, w->key, err) : txn_put(batch, w->key, w->value, err);
 }
 
-/* Asks for a lock that the owner has, and so waits for nobody. The end of a statement must not interrupt it: that would end the transaction. */
-static enum status check_guard(struct batches *b, struct err *err)
-{
-    struct txn *t = b->owner;
-    const bool *cancel = t->cancel;
-    int64_t deadline_mono_ns = t->deadline_mono_ns;
-    enum status st;
-
-    t->cancel = NULL;
-    t->deadline_mono_ns = 0;
-    st = txn_lock_key(t, buf_bytes(&b->guard), TXN_LOCK_EXCLUSIVE, err);
-    t->cancel = cancel;
-    t->deadline_mono_ns = deadline_mono_ns;
-    return st;
-}
-
-/* The bound keeps a gateway that stood still for long from writing where all has been cleared away since. */
 static enum status start_commit(struct batches *b, struct batch *batch, struct err *err)
 {
-    tstamp now;
-    enum status st;
+    enum status st = b->fence(b->arg, batch->txn, err);
 
-    TRY(space_now(b->owner->s, &now, err));
-    if (now - b->guarded >=
-        (tstamp)(txn_batch_scale(b->owner) - 1) * GUARD_MS_PER_SCALE * NS_PER_MS) {
-        TRY(check_guard(b, err));
-        b->guarded = now;
-    }
-    batch->txn->commit_before = b->guarded + BATCH_VALID_S * (tstamp)NS_PER_S;
-    batch->commit = txn_commit_start(batch->txn);
-out:
+    if (st == ST_OK)
+        batch->commit = txn_commit_start(batch->txn);
     return st;
 }
 
@@ -117,31 +73,23 @@ out:
     return st;
 }
 
-static bool is_interrupted(const struct txn *t)
-{
-    return (t->cancel != NULL && __atomic_load_n(t->cancel, __ATOMIC_RELAXED)) ||
-           (t->deadline_mono_ns != 0 && space_mono(t->s) >= t->deadline_mono_ns) ||
-           atomic_load(&t->s->stopped);
-}
-
 /* Surely not committed, and there is a point in trying again. */
 static bool may_repeat(const struct batches *b, enum status st, int64_t since_mono)
 {
-    const struct txn *t = b->owner;
-
-    return (st == ST_ABORT || st == ST_RETRY) && t->over == NULL && !is_interrupted(t) &&
-           space_mono(t->s) - since_mono < REPEAT_S * (int64_t)NS_PER_S;
+    return (st == ST_ABORT || st == ST_RETRY) && b->may_resend(b->arg) &&
+           !atomic_load(&b->space->stopped) &&
+           space_mono(b->space) - since_mono < REPEAT_S * (int64_t)NS_PER_S;
 }
 
 static enum status await_oldest(struct batches *b, struct err *err)
 {
     struct batch *batch = &b->sent[0];
-    int64_t since_mono = space_mono(b->owner->s), pause_ms = PAUSE_FIRST_MS;
+    int64_t since_mono = space_mono(b->space), pause_ms = PAUSE_FIRST_MS;
     struct waker nobody = {0};
     enum status st = end_commit(b, batch, err);
 
     while (may_repeat(b, st, since_mono)) {
-        space_sleep(b->owner->s, &nobody, pause_ms * NS_PER_MS);
+        space_sleep(b->space, &nobody, pause_ms * NS_PER_MS);
         pause_ms = 2 * pause_ms < PAUSE_MAX_MS ? 2 * pause_ms : PAUSE_MAX_MS;
         st = send_again(b, batch, err);
     }
@@ -153,7 +101,7 @@ static enum status await_oldest(struct batches *b, struct err *err)
 static enum status send_filling(struct batches *b, struct err *err)
 {
     struct batch batch = {.txn = b->filling};
-    size_t window = SENT_NEAR + txn_batch_scale(b->owner) / SCALE_PER_BATCH;
+    size_t window = SENT_NEAR + txn_batch_scale(b->filling) / SCALE_PER_BATCH;
     enum status st = ST_OK;
 
     if (b->n_sent == BATCHES_SENT_MAX || b->n_sent >= window)
@@ -206,41 +154,41 @@ out:
     return st;
 }
 
-enum status batches_put_new(struct batches *b, const struct record_write *w, struct err *err)
+enum status batches_put_new(struct batches *b, const struct record_write *w)
 {
-    struct err why;
     enum status st;
 
-    TRY(make_room(b, w, &why));
-    TRY(add_write(b->filling, w, &why));
+    TRY(b->failure.st);
+    TRY(make_room(b, w, &b->failure));
+    TRY(add_write(b->filling, w, &b->failure));
 out:
-    return st == ST_OK ? ST_OK : give_up(b, st, &why, err);
+    return b->failure.st = st;
 }
 
-enum status batches_put(struct batches *b, const struct record_write *w, struct err *err)
+enum status batches_put(struct batches *b, const struct record_write *w)
 {
-    struct err why;
     enum status st;
 
-    TRY(make_room(b, w, &why));
+    TRY(b->failure.st);
+    TRY(make_room(b, w, &b->failure));
     while (find_sent(b, w->key) != NULL) /* batches may overtake each other */
-        TRY(await_oldest(b, &why));
-    TRY(add_write(b->filling, w, &why));
+        TRY(await_oldest(b, &b->failure));
+    TRY(add_write(b->filling, w, &b->failure));
 out:
-    return st == ST_OK ? ST_OK : give_up(b, st, &why, err);
+    return b->failure.st = st;
 }
 
-enum status batches_flush(struct batches *b, struct err *err)
+enum status batches_flush(struct batches *b)
 {
-    struct err why;
-    enum status st = ST_OK;
+    enum status st;
 
+    TRY(b->failure.st);
     if (b->filling != NULL)
-        TRY(send_filling(b, &why));
+        TRY(send_filling(b, &b->failure));
     while (b->n_sent > 0)
-        TRY(await_oldest(b, &why));
+        TRY(await_oldest(b, &b->failure));
 out:
-    return st == ST_OK ? ST_OK : give_up(b, st, &why, err);
+    return b->failure.st = st;
 }
 
 void batches_fini(struct batches *b)
@@ -250,5 +198,4 @@ void batches_fini(struct batches *b)
         txn_free(b->sent[i].txn);
     }
     txn_free(b->filling);
-    buf_fini(&b->guard);
 }

@@ -5,9 +5,16 @@
 #include "base/check.h"
 #include "txn/core/keyfilter.h"
 #include "txn/gateway/batches.h"
+#include "txn/gateway/bulk_reads.h"
+#include "txn/space_int.h"
 
 /* So much of a range is written as anywhere else before any goes ahead: a small table costs no commit of its own. */
 enum { BUFFERED_BYTES = 64 * 1024 };
+enum {
+    /* A batch is committed within so long after its owner was seen to have its guard, or never. */
+    BATCH_VALID_S = 10,
+    GUARD_MS_PER_SCALE = 5 /* the guard is confirmed once in ten round trips */
+};
 
 /* Views and scans of the writes up to number seq read the lower layer at ts. 0: it was empty. */
 struct past {
@@ -31,9 +38,73 @@ struct privates {
     struct private_range *ranges; /* by key */
     size_t n, cap;
     struct batches batches;
+    struct buf guard; /* a key that the owner has locked: no batch leaves once it has lost that */
+    tstamp guarded;   /* when the guard was last confirmed */
     struct keyfilter
         ahead; /* keys of the lower layer: most questions for a new one need no leader */
 };
+
+/* Batches. */
+
+/* Asks for a lock that the owner has, and so waits for nobody. The end of a statement must not interrupt it: that would end the transaction. */
+static enum status check_guard(struct txn *t, struct err *err)
+{
+    const bool *cancel = t->cancel;
+    int64_t deadline_mono_ns = t->deadline_mono_ns;
+    enum status st;
+
+    t->cancel = NULL;
+    t->deadline_mono_ns = 0;
+    st = txn_lock_key(t, buf_bytes(&t->privates->guard), TXN_LOCK_EXCLUSIVE, err);
+    t->cancel = cancel;
+    t->deadline_mono_ns = deadline_mono_ns;
+    return st;
+}
+
+/* The bound keeps a gateway that stood still for long from writing where all has been cleared away since. */
+static enum status fence_batch(void *owner, struct txn *batch, struct err *err)
+{
+    struct txn *t = owner;
+    struct privates *p = t->privates;
+    tstamp now;
+    enum status st;
+
+    TRY(space_now(t->s, &now, err));
+    if (now - p->guarded >= (tstamp)(txn_batch_scale(t) - 1) * GUARD_MS_PER_SCALE * NS_PER_MS) {
+        TRY(check_guard(t, err));
+        p->guarded = now;
+    }
+    batch->commit_before = p->guarded + BATCH_VALID_S * (tstamp)NS_PER_S;
+out:
+    return st;
+}
+
+static bool may_resend(void *owner)
+{
+    const struct txn *t = owner;
+
+    return t->over == NULL &&
+           (t->cancel == NULL || !__atomic_load_n(t->cancel, __ATOMIC_RELAXED)) &&
+           (t->deadline_mono_ns == 0 || space_mono(t->s) < t->deadline_mono_ns);
+}
+
+/* After a failure nobody knows which writes are committed, so the owner cannot go on. */
+static enum status or_give_up(struct txn *t, enum status st, struct err *err)
+{
+    const struct err *why = &t->privates->batches.failure;
+    struct err lost;
+
+    if (st == ST_OK)
+        return ST_OK;
+    if (st == ST_RETRY || st == ST_UNKNOWN) {
+        st = err_set(&lost, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                     "could not serialize access: writing intents before the commit failed: %.180s",
+                     why->msg);
+        why = &lost;
+    }
+    (void)txn_fail(t, st, why);
+    return txn_usable(t, err);
+}
 
 /* Ranges. */
 
@@ -76,7 +147,11 @@ void txn_make_private(struct txn *t, const struct txn_private *range)
     if (p == NULL) {
         p = t->privates = xcalloc(1, sizeof *p);
         arena_init(&p->mem, 0);
-        p->batches.owner = t;
+        p->batches = (struct batches){.space = t->s,
+                                      .options.age = t->ref.age,
+                                      .fence = fence_batch,
+                                      .may_resend = may_resend,
+                                      .arg = t};
     }
     at = count_upto(p, range->start);
     ASSERT(!txn_is_private(t, range->start));
@@ -145,7 +220,7 @@ enum status private_flush(struct txn *t, struct err *err)
     if (t->privates == NULL)
         return ST_OK;
     TRY(txn_usable(t, err));
-    TRY(batches_flush(&t->privates->batches, err));
+    TRY(or_give_up(t, batches_flush(&t->privates->batches), err));
 out:
     return st;
 }
@@ -158,6 +233,7 @@ void private_free(struct txn *t)
         return;
     t->privates = NULL;
     batches_fini(&p->batches);
+    buf_fini(&p->guard);
     keyfilter_fini(&p->ahead);
     for (size_t i = 0; i < p->n; i++)
         range_fini(&p->ranges[i]);
@@ -198,7 +274,7 @@ static enum status flush_range(struct txn *t, struct private_range *r, struct er
     if (r->unflushed < BUFFERED_BYTES)
         r->allowance = BUFFERED_BYTES;
     r->unflushed = 0;
-    return batches_flush(&t->privates->batches, err);
+    return or_give_up(t, batches_flush(&t->privates->batches), err);
 }
 
 /* The lower layer is about to change: open views and scans that see it as it is must go on doing so. */
@@ -231,10 +307,11 @@ static enum status leave_note(struct txn *t, struct private_range *r, struct err
     enum status st;
 
     TRY(txn_lock_key(t, r->is.guard, TXN_LOCK_EXCLUSIVE, err));
-    buf_assign(&b->guard, r->is.guard);
+    buf_assign(&t->privates->guard, r->is.guard);
     TRY(txn_delete(t, r->is.note, err));
-    TRY(batches_put(b, &(struct record_write){.key = r->is.note, .value = r->is.value}, err));
-    TRY(batches_flush(b, err));
+    TRY(or_give_up(
+        t, batches_put(b, &(struct record_write){.key = r->is.note, .value = r->is.value}), err));
+    TRY(or_give_up(t, batches_flush(b), err));
     r->noted = true;
 out:
     return st;
@@ -255,9 +332,9 @@ static enum status write_ahead(struct txn *t, struct private_range *r, const str
     if (!r->noted)
         TRY(leave_note(t, r, err));
     if (!is_above_all(r, w->key) && keyfilter_may_have(&p->ahead, w->key)) {
-        TRY(batches_put(&p->batches, w, err));
+        TRY(or_give_up(t, batches_put(&p->batches, w), err));
     } else {
-        TRY(batches_put_new(&p->batches, w, err));
+        TRY(or_give_up(t, batches_put_new(&p->batches, w), err));
         keyfilter_add(&p->ahead, w->key);
     }
     r->unflushed += w->key.len + w->value.len;

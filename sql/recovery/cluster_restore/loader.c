@@ -8,19 +8,22 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/recovery/cluster_restore/batches.h"
+#include "base/fault.h"
+#include "base/mutant.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "sql/recovery/cluster_restore/row_source.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "txn/admin/dropped_spans.h"
 #include "txn/admin/shown.h"
+#include "txn/gateway/batches.h"
 
 enum {
     CHECKPOINT_MS = 1000,
     CLAIM_S = 5,       /* doubled with each takeover, so that a slow destination ends no restore */
     DOUBLINGS_MAX = 7, /* about ten minutes */
     RELEASE_MS = 1000, /* for giving the part up, also while the node stops */
-    CLOCK_ROWS = 256   /* between two looks at the clock */
+    CLOCK_ROWS = 256,  /* between two looks at the clock */
+    CLOCK_BYTES = 128 * 1024 /* of values, likewise */
 };
 
 struct loader {
@@ -34,6 +37,7 @@ struct loader {
     struct own_rows target;
     int64_t checkpoint_mono; /* when the next one is due */
     bool releasing;
+    bool is_fenced_off; /* a batch has failed to confirm the claim */
 };
 
 /* Claims */
@@ -133,8 +137,44 @@ struct merge {
     struct row_source source, target;
     struct backup_record from_source, from_target;
     struct mvcc_digest digest; /* of the source's rows so far */
-    struct load_batches batches;
+    struct batches batches;
+    /* All keys below `mark` were given to the batches, and the source's have this digest. */
+    struct buf mark;
+    struct mvcc_digest mark_digest;
 };
+
+/* The fault point restore.stall pauses for ARG ms, as a stalled node would. */
+static void stall_if_armed(const struct cluster_restore *r)
+{
+    int64_t ms, until;
+
+    if (!faults_hit(r->o.faults, "restore.stall", &ms))
+        return;
+    until = mono_now() + ms * NS_PER_MS;
+    while (mono_now() < until && !__atomic_load_n(&r->stop, __ATOMIC_RELAXED))
+        mono_sleep_until(mono_now() + NS_PER_MS);
+}
+
+static enum status fence_batch(void *arg, struct txn *batch, struct err *err)
+{
+    struct loader *l = arg;
+    enum status st;
+
+    stall_if_armed(l->r);
+    txn_in_background(batch);
+    if (MUTATED(restore_batch_unfenced))
+        return ST_OK;
+    st = restore_part_fence(batch, &l->part, TXN_LOCK_SHARED, err); /* R3 */
+    l->is_fenced_off |= st == ST_RETRY;
+    return st;
+}
+
+static bool may_resend(void *arg)
+{
+    const struct loader *l = arg;
+
+    return !l->is_fenced_off && !__atomic_load_n(&l->r->stop, __ATOMIC_RELAXED);
+}
 
 static enum status open_source(struct loader *l, struct row_source *out, struct key_span span,
                                struct err *err)
@@ -167,10 +207,15 @@ static int merge_order(const struct merge *m)
 static enum status write_row(struct loader *l, struct merge *m, const struct backup_record *row,
                              struct err *err)
 {
+    const struct record_write write = {row->key, row->value, .tombstone = row->tombstone};
+
     if (FAULT(l->r->o.faults, "restore.lose_row"))
         return ST_OK;
     metric_add(l->r->m_keys, 1);
-    return load_batches_add(&m->batches, row, err);
+    if (batches_put_new(&m->batches, &write) == ST_OK)
+        return ST_OK;
+    *err = m->batches.failure;
+    return err->st;
 }
 
 /* Makes the lowest key equal on both sides, and moves past it. */
@@ -194,32 +239,43 @@ out:
     return st;
 }
 
-static void take_committed(struct loader *l, const struct load_batches *b)
+static void set_mark(struct merge *m, struct bytes next)
 {
-    advance(l, buf_bytes(&b->committed.next));
-    l->part.source = b->committed.digest;
+    buf_assign(&m->mark, next);
+    m->mark_digest = m->digest;
+}
+
+/* Waits for all batches, and then moves the part's position to the mark. */
+static enum status commit_to_mark(struct loader *l, struct merge *m, struct err *err)
+{
+    if (batches_flush(&m->batches) != ST_OK) {
+        *err = m->batches.failure;
+        return err->st;
+    }
+    advance(l, buf_bytes(&m->mark));
+    l->part.source = m->mark_digest;
+    return ST_OK;
 }
 
 static enum status merge_all(struct loader *l, struct merge *m, struct err *err)
 {
+    size_t n_bytes = 0;
     enum status st = ST_OK;
 
     for (uint64_t n = 1; m->from_source.key.len > 0 || m->from_target.key.len > 0; n++) {
         int order = merge_order(m);
-        bool full = load_batches_is_full(&m->batches), due = checkpoint_is_due(l, full ? 0 : n);
 
-        if (full || due)
-            TRY(load_batches_send(&m->batches, order > 0 ? m->from_target.key : m->from_source.key,
-                                  m->digest, err));
-        if (due) {
-            TRY(load_batches_drain(&m->batches, err));
-            take_committed(l, &m->batches);
-            TRY(checkpoint(l, err));
+        if (n % CLOCK_ROWS == 0 || (n_bytes += m->from_source.value.len) >= CLOCK_BYTES) {
+            n_bytes = 0;
+            set_mark(m, order > 0 ? m->from_target.key : m->from_source.key);
+            if (mono_now() >= l->checkpoint_mono) {
+                TRY(commit_to_mark(l, m, err));
+                TRY(checkpoint(l, err));
+            }
         }
         TRY(merge_key(l, m, order, err));
     }
-    TRY(load_batches_send(&m->batches, l->part.span.end, m->digest, err));
-    TRY(load_batches_drain(&m->batches, err));
+    set_mark(m, l->part.span.end);
 out:
     return st;
 }
@@ -229,12 +285,14 @@ static enum status load(struct loader *l, struct err *err)
     struct key_span rest = {arena_copy(&l->mem, l->part.next), l->part.span.end};
     struct merge m = {.digest = l->part.source,
                       .batches = {.space = l->r->o.space,
-                                  .cancel = &l->r->stop,
-                                  .faults = l->r->o.faults,
-                                  .part = &l->part}};
+                                  .options.cancel = &l->r->stop,
+                                  .fence = fence_batch,
+                                  .may_resend = may_resend,
+                                  .arg = l}};
+    struct err later;
     enum status st;
 
-    load_batches_init(&m.batches, rest.start, m.digest);
+    set_mark(&m, rest.start);
     TRY(open_source(l, &m.source, rest, err));
     TRY(row_source_next(&m.source, &m.from_source, err));
     if (l->state.round.method != ROUND_CHANGES) {
@@ -243,9 +301,11 @@ static enum status load(struct loader *l, struct err *err)
     }
     TRY(merge_all(l, &m, err));
 out:
-    load_batches_settle(&m.batches);
-    take_committed(l, &m.batches);
-    load_batches_fini(&m.batches);
+    /* After an error of the source, too, what was read before it need not be read again. */
+    if (commit_to_mark(l, &m, st == ST_OK ? err : &later) != ST_OK && st == ST_OK)
+        st = err->st;
+    batches_fini(&m.batches);
+    buf_fini(&m.mark);
     row_source_close(&m.source);
     row_source_close(&m.target);
     return st;
@@ -285,7 +345,8 @@ static enum status verify(struct loader *l, struct err *err)
     TRY(st);
     advance(l, l->part.span.end);
     l->part.target = digest;
-    TRY(compare_digests(&l->part, err)); /* R4 */
+    if (!MUTATED(restore_unverified))
+        TRY(compare_digests(&l->part, err)); /* R4 */
 out:
     row_source_close(&rows);
     return st;
