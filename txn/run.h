@@ -35,9 +35,9 @@ struct txn_work {
     tstamp *out_ts; /* gets the commit timestamp; may be NULL */
 };
 
-/* What the body has read may be shown to a client once this returns ST_OK. Fails with ST_ABORT after
- * TXN_RUN_ATTEMPTS, with ST_RETRY 57P03 at the deadline, and with 57014 when it is cancelled. `how`
- * may be NULL. */
+/* What the body has read may be shown to a client once it has committed. Fails with ST_ABORT after
+ * TXN_RUN_ATTEMPTS, with ST_RETRY 57P03 at the deadline, and with 57014 when it is cancelled.
+ * `how` may be NULL. */
 enum status txn_run(struct txn_space *space, struct txn_work work, const struct txn_patience *how,
                     struct err *err) MRD_CHECKED;
 
