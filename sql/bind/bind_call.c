@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <limits.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
@@ -9,11 +10,6 @@
 #include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
 #include "sql/types/type_ops.h"
-
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
 
 /* Aggregates */
 
@@ -62,7 +58,7 @@ static enum status agg_place(const struct block *k, const struct expr *e, struct
                       "aggregate function calls cannot be nested");
     else
         return ST_OK;
-    return at(err, e->pos);
+    return err_position(err, e->pos);
 }
 
 static bool same_agg(const struct bx_agg *a, const struct bx_agg *b)
@@ -372,7 +368,7 @@ static enum status bind_spread(struct binder *b, const struct expr *e, struct bx
     if (types[last] != TYPE_UNKNOWN && !type_is_array(types[last])) {
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                       "VARIADIC argument must be an array");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     if (types[last] != TYPE_UNKNOWN)
         types[last] = type_item_of(types[last]);
@@ -380,7 +376,7 @@ static enum status bind_spread(struct binder *b, const struct expr *e, struct bx
     if (!func->variadic || last + 2 < (size_t)func->n_args || last >= (size_t)func->n_args) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
                       "function %s does not take an array of arguments there", func->name);
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     x = bx_new(b, BX_FUNC, func->result, e->pos);
     x->func.func = func;
@@ -445,7 +441,7 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
         else
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION, "function %s does not exist",
                           f->name);
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     cast = call_of_type(b, e);
     if (cast != NULL)
@@ -465,7 +461,7 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
     if (func->window != WINDOW_NONE) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                       "window function %s requires an OVER clause", func->name);
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     if (func_is_setval(func))
         (void)bypass_sequence_cache(NULL, &args[1]); /* it never stops the walk */
@@ -513,7 +509,7 @@ static enum status subquery_width(const struct expr *e, size_t want, size_t have
     else
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "subquery has too %s columns",
                       have > want ? "many" : "few");
-    return at(err, e->pos);
+    return err_position(err, e->pos);
 }
 
 /* Both sides as the operator takes them, which must answer yes or no. */
@@ -526,7 +522,7 @@ static enum status fit_operands(struct binder *b, const struct func *op, int pos
     if (op->result != TYPE_BOOL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                       "row comparison operator must yield type boolean");
-        return at(err, pos);
+        return err_position(err, pos);
     }
     oper_sides(op, (*left)->type, (*right)->type, want);
     TRY(coerce(b, *left, want[0], CAST_IMPLICIT, left, err));
@@ -545,7 +541,7 @@ static enum status order_rows(struct subquery *s, struct arena *mem, int pos, st
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "could not determine interpretation of row comparison operator %s",
                       s->cmp[0]->name);
-        return at(err, pos);
+        return err_position(err, pos);
     }
     if (s->cmp[0]->cmp == CMP_EQ || s->cmp[0]->cmp == CMP_NE)
         return ST_OK;
@@ -597,15 +593,7 @@ static void remember_subquery(struct binder *b, struct subquery *s)
 {
     struct bound *o = b->out;
 
-    if (o->n_subqueries == b->cap_subqueries) {
-        size_t cap = b->cap_subqueries == 0 ? 8 : b->cap_subqueries * 2;
-        struct subquery **grown = arena_alloc(b->mem, cap * sizeof *grown);
-
-        if (o->n_subqueries > 0)
-            memcpy(grown, o->subqueries, o->n_subqueries * sizeof *grown);
-        o->subqueries = grown;
-        b->cap_subqueries = cap;
-    }
+    ARENA_RESERVE(b->mem, o->subqueries, o->n_subqueries, b->cap_subqueries, 8);
     s->id = o->n_subqueries;
     o->subqueries[o->n_subqueries++] = s;
 }
@@ -630,7 +618,7 @@ static enum status subquery_place(const struct block *k, const struct expr *e, s
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "cannot use subquery in %s",
                   where);
-    return at(err, e->pos);
+    return err_position(err, e->pos);
 }
 
 static enum status subquery_new(struct binder *b, struct block *k, const struct expr *e,
@@ -677,7 +665,7 @@ enum status bind_subquery_row(struct binder *b, struct block *k, const struct ex
     if (s->query->n_visible != n) {
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "subquery has too %s columns",
                       s->query->n_visible > n ? "many" : "few");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     s->row = true;
     s->in_turn = in_turn;

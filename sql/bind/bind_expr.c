@@ -8,15 +8,10 @@
 #include "sql/limits.h"
 #include "sql/types/type_name.h"
 
-static enum status at(struct err *err, int pos)
-{
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 enum status bind_unsupported(struct err *err, int pos, const char *what)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s is not supported", what);
-    return at(err, pos);
+    return err_position(err, pos);
 }
 
 struct bx *bx_const(struct binder *b, struct datum v, int pos)
@@ -165,7 +160,7 @@ static enum status need_bool(struct binder *b, struct bx *e, const char *what, s
         return coerce(b, e, TYPE_BOOL, CAST_IMPLICIT, out, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                   "argument of %s must be type boolean, not type %s", what, type_called(e->type).s);
-    return at(err, e->pos);
+    return err_position(err, e->pos);
 }
 
 enum status bind_condition(struct binder *b, struct block *k, const struct expr *e,
@@ -235,7 +230,7 @@ static enum status bind_param(struct binder *b, const struct expr *e, struct bx 
     if (p == NULL || e->param < 1 || (size_t)e->param > p->n) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_PARAMETER, "there is no parameter $%d",
                       e->param);
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     *out = bx_param(b, (unsigned)(e->param - 1), e->pos);
     return ST_OK;
@@ -435,7 +430,7 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
                           e->like.like == LIKE_ILIKE ? "~~*" : "~~", type_called(args[1]->type).s);
             (void)err_hint(err, "No operator matches the given name and argument types. You might "
                                 "need to add explicit type casts.");
-            return at(err, e->pos);
+            return err_position(err, e->pos);
         }
     }
     if (args[0]->type == TYPE_BPCHAR)
@@ -623,7 +618,7 @@ static enum status bind_star_value(struct binder *b, struct block *k, const stru
 {
     if (e->column.n_names == 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "\"*\" is not allowed here");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     }
     if (bind_whole_row(b, k, e, out, err) != ST_OK)
         return ST_REJECT;
@@ -634,7 +629,7 @@ static enum status bind_star_value(struct binder *b, struct block *k, const stru
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                   "missing FROM-clause entry for table \"%s\"",
                   e->column.names[e->column.n_names - 1]);
-    return at(err, e->pos);
+    return err_position(err, e->pos);
 }
 
 static enum status bind_node(struct binder *b, struct block *k, const struct expr *e,
@@ -684,7 +679,7 @@ static enum status bind_node(struct binder *b, struct block *k, const struct exp
     case EXPR_DEFAULT:
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                       "DEFAULT is not allowed in this context");
-        return at(err, e->pos);
+        return err_position(err, e->pos);
     case EXPR_ROW:
         return bind_row_value(b, k, e, out, err);
     case EXPR_ARRAY:

@@ -312,11 +312,6 @@ out:
 
 /* Children without a parent */
 
-static int by_key(const void *a, const void *b)
-{
-    return bytes_cmp(((const struct mvcc_item *)a)->key, ((const struct mvcc_item *)b)->key);
-}
-
 /* "(a, b)=(1, x)" */
 void shown_key(char *out, size_t size, const struct func_env *env, const struct table *t,
                const uint16_t *columns, const struct datum *values, size_t n)
@@ -454,7 +449,7 @@ enum status keep_parents(struct foreign *f, struct event *const *events, size_t 
         return ST_OK;
     TRY(st);
     TRY(find_parents(f, by_entry, n_entries, rows, &n_rows, err));
-    qsort(rows, n_rows, sizeof *rows, by_key);
+    qsort(rows, n_rows, sizeof *rows, items_by_key);
     for (size_t at = 0, got; at < n_rows; at += got)
         TRY(txn_get_many(f->e.txn, &rows[at], n_rows - at, TXN_LOCK_KEY_SHARE, f->e.row_mem, &got,
                          err));
@@ -494,7 +489,7 @@ static enum status settle_children(struct foreign *f, struct event *const *event
         if (!events[i]->mixed)
             items[n_items++] = (struct mvcc_item){.key = events[i]->parent_key};
     }
-    qsort(items, n_items, sizeof *items, by_key);
+    qsort(items, n_items, sizeof *items, items_by_key);
     for (size_t i = 0; i < n_items; i++) {
         if (n_keys == 0 || !bytes_eq(items[n_keys - 1].key, items[i].key))
             items[n_keys++] = items[i];
@@ -505,7 +500,7 @@ static enum status settle_children(struct foreign *f, struct event *const *event
     for (size_t i = 0; i < n; i++) {
         struct mvcc_item want = {.key = events[i]->parent_key};
         const struct mvcc_item *found =
-            events[i]->mixed ? NULL : bsearch(&want, items, n_keys, sizeof want, by_key);
+            events[i]->mixed ? NULL : bsearch(&want, items, n_keys, sizeof want, items_by_key);
         bool refers = true;
 
         if (found != NULL && found->found)

@@ -35,11 +35,6 @@ struct event_batch {
     size_t n_parents;
 };
 
-static int by_key(const void *a, const void *b)
-{
-    return bytes_cmp(((const struct mvcc_item *)a)->key, ((const struct mvcc_item *)b)->key);
-}
-
 static int link_cmp(const struct link *a, const struct link *b)
 {
     if (a->child->id != b->child->id)
@@ -111,7 +106,7 @@ static enum status lock_parents(struct foreign *f, struct event_batch *b, struct
         if (b->events[i]->e.kind == EVENT_PARENT)
             TRY(gone_key(f, &b->events[i]->e, &keys[n++].key, err));
     }
-    qsort(keys, n, sizeof *keys, by_key);
+    qsort(keys, n, sizeof *keys, items_by_key);
     if (n > 0)
         st = txn_fence_keys(f->e.txn, keys, n, f->e.row_mem, &b->ts, err);
 out:

@@ -123,17 +123,12 @@ enum status child_decode(struct foreign *f, const struct link *l, const struct m
     return row_decode(t, &t->indexes[0], item->key, item->value, all, *out, f->e.row_mem, err);
 }
 
-static int by_key(const void *a, const void *b)
-{
-    return bytes_cmp(((const struct mvcc_item *)a)->key, ((const struct mvcc_item *)b)->key);
-}
-
 static enum status get_rows(struct foreign *f, struct mvcc_item *items, size_t n,
                             enum txn_lock lock, struct err *err)
 {
     enum status st = ST_OK;
 
-    qsort(items, n, sizeof *items, by_key);
+    qsort(items, n, sizeof *items, items_by_key);
     for (size_t at = 0, got; at < n; at += got)
         TRY(txn_get_many(f->e.txn, &items[at], n - at, lock, f->e.row_mem, &got, err));
 out:

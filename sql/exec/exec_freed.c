@@ -2,16 +2,13 @@
 
 #include <stdlib.h>
 
-static int by_key(const void *a, const void *b)
-{
-    return bytes_cmp(((const struct mvcc_item *)a)->key, ((const struct mvcc_item *)b)->key);
-}
+#include "sql/exec/exec_write.h"
 
 enum status freed_lock(struct freed_keys *f, struct txn *t, struct err *err)
 {
     enum status st = ST_OK;
 
-    qsort(f->items, f->n, sizeof *f->items, by_key);
+    qsort(f->items, f->n, sizeof *f->items, items_by_key);
     for (size_t at = 0, got; at < f->n; at += got)
         TRY(txn_get_many(t, &f->items[at], f->n - at, f->lock, f->mem, &got, err));
     f->n = 0;

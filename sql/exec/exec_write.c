@@ -101,11 +101,6 @@ out:
     return st;
 }
 
-static int by_key(const void *a, const void *b)
-{
-    return bytes_cmp(((const struct mvcc_item *)a)->key, ((const struct mvcc_item *)b)->key);
-}
-
 /* What stands under a key, which is locked. */
 static enum status newest(struct write_env *w, struct bytes key, struct bytes *out_value,
                           struct err *err)
@@ -116,7 +111,7 @@ static enum status newest(struct write_env *w, struct bytes key, struct bytes *o
     enum status st = ST_OK;
 
     if (w->known != NULL && w->known->n > 0)
-        known = bsearch(&want, w->known->items, w->known->n, sizeof want, by_key);
+        known = bsearch(&want, w->known->items, w->known->n, sizeof want, items_by_key);
     if (known != NULL)
         TRY(txn_wrote_since(w->txn, TXN_VIEW_EMPTY, key, &wrote, err));
     if (known == NULL && w->yields) {
@@ -335,7 +330,7 @@ static enum status lock_rows_behind(struct write_env *w, const struct index *ix,
         TRY(entry_key(w, &w->pool->key, ix, rows[i], err));
         items[n_entries++] = (struct mvcc_item){.key = arena_copy(mem, buf_bytes(&w->pool->key))};
     }
-    qsort(items, n_entries, sizeof *items, by_key);
+    qsort(items, n_entries, sizeof *items, items_by_key);
     TRY(get_all(w, items, n_entries, TXN_LOCK_LOOSE, mem, err));
     for (size_t i = 0; i < n_entries; i++) {
         struct bytes key;
@@ -345,7 +340,7 @@ static enum status lock_rows_behind(struct write_env *w, const struct index *ix,
         TRY(write_row_key_of_entry(w, ix, items[i].key, items[i].value, &key, err));
         items[n_rows++] = (struct mvcc_item){.key = key};
     }
-    qsort(items, n_rows, sizeof *items, by_key);
+    qsort(items, n_rows, sizeof *items, items_by_key);
     st = get_all(w, items, n_rows, TXN_LOCK_EXCLUSIVE, mem, err);
 out:
     return st;
@@ -414,7 +409,7 @@ enum status write_look_ahead(struct write_env *w, struct datum *const *rows, siz
         own.table = w->tables != NULL ? w->tables[i] : w->table;
         TRY(add_wanted_keys(&own, rows[i], fresh, mem, out, err));
     }
-    qsort(out->items, out->n, sizeof *out->items, by_key);
+    qsort(out->items, out->n, sizeof *out->items, items_by_key);
     TRY(get_all(w, out->items, out->n, w->yields ? TXN_LOCK_PLAIN : TXN_LOCK_EXCLUSIVE, mem, err));
     if (w->yields)
         st = lock_missing(w, out, mem, err);
@@ -453,7 +448,7 @@ static enum status queue_conflict(struct write_env *w, const struct index *ix,
 
     TRY(entry_key(w, &w->pool->key, ix, row, err));
     entry = bsearch(&(struct mvcc_item){.key = buf_bytes(&w->pool->key)}, w->known->items,
-                    w->known->n, sizeof *entry, by_key);
+                    w->known->n, sizeof *entry, items_by_key);
     if (entry == NULL || !entry->found)
         return ST_OK;
     TRY(write_row_key_of_entry(w, ix, entry->key, entry->value, &row_key, err));

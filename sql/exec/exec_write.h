@@ -114,4 +114,10 @@ enum status write_remove_entry(struct write_env *w, const struct index *ix, cons
 enum status write_entry(struct write_env *w, const struct index *ix, const struct datum *row,
                         struct err *err) MRD_CHECKED;
 
+/* Orders an array of struct mvcc_item. */
+static inline int items_by_key(const void *a, const void *b)
+{
+    return bytes_cmp(((const struct mvcc_item *)a)->key, ((const struct mvcc_item *)b)->key);
+}
+
 #endif
