@@ -209,22 +209,46 @@ out:
     return st;
 }
 
-enum bind_reach bind_column_reaches(const struct bind_options *opts, const struct table *t,
-                                    const struct column *c, const struct object *f)
+/* Binds the column's expression for the routines that it calls. False: it has none, or that fails. */
+static bool bind_routines(const struct bind_options *opts, const struct table *t,
+                          const struct column *c, struct bind_shared *io)
 {
     const char *sql = c->computed_sql != NULL ? c->computed_sql : c->generated_sql;
-    struct bind_shared shared = {.created = f->function != NULL ? f : NULL, .watched = f->id};
     struct bind_options own = *opts;
-    enum bind_reach reach = REACH_NONE;
     struct row_binder r;
     struct expr *e;
     struct bx *value;
 
     if (sql == NULL || sql_parse_kept_expr(sql, own.mem, &e, NULL) != ST_OK)
-        return REACH_NONE;
-    own.shared = &shared;
+        return false;
+    own.shared = io;
     row_binder_init(&r, &own, t, CLAUSE_INDEX);
-    if (bind_expr(&r.b, &r.k, e, &value, NULL) != ST_OK)
+    return bind_expr(&r.b, &r.k, e, &value, NULL) == ST_OK;
+}
+
+bool bind_index_runs_statements(const struct bind_options *opts, const struct table *t,
+                                const struct index *ix)
+{
+    struct bind_shared shared = {0};
+
+    for (uint16_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].hidden && (index_has_part(ix, i) || (ix->partial && ix->where == i)))
+            (void)bind_routines(opts, t, &t->columns[i], &shared); /* those so far count */
+    }
+    for (const struct routine *called = shared.routines; called != NULL; called = called->next) {
+        if (called->value == NULL)
+            return true;
+    }
+    return false;
+}
+
+enum bind_reach bind_column_reaches(const struct bind_options *opts, const struct table *t,
+                                    const struct column *c, const struct object *f)
+{
+    struct bind_shared shared = {.created = f->function != NULL ? f : NULL, .watched = f->id};
+    enum bind_reach reach = REACH_NONE;
+
+    if (!bind_routines(opts, t, c, &shared))
         return REACH_NONE;
     for (const struct routine *called = shared.routines; called != NULL; called = called->next) {
         if (called->object->id == f->id && reach != REACH_BY_NAME)

@@ -18,6 +18,10 @@ struct routine_step {
     const struct statement_plan *plan; /* NULL: the body is one expression, or nothing can run it */
 };
 
+/* bind_rules.c: does the index come to call a function that is more than one expression? */
+bool bind_index_runs_statements(const struct bind_options *opts, const struct table *t,
+                                const struct index *ix);
+
 /* For CREATE FUNCTION; o need not be in the catalog yet. */
 /* Is the body sound? That of a polymorphic function is only parsed. */
 enum status routine_check(const struct bind_options *opts, const struct object *o,

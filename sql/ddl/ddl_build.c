@@ -232,6 +232,7 @@ struct row {
 
 struct chunk {
     struct txn *txn;
+    const struct catalog *catalog;
     const struct table *table;
     const struct index *index; /* the primary one: the table is rewritten */
     struct func_env env;       /* for messages, and computed columns */
@@ -339,7 +340,9 @@ static enum status take_row(struct chunk *k, struct bytes key, struct bytes valu
     *r = (struct row){.values = arena_zalloc(k->mem, k->table->n_columns * sizeof *r->values)};
     TRY(row_decode(k->table, &k->table->indexes[0], arena_copy(k->mem, key),
                    arena_copy(k->mem, value), k->want, r->values, k->mem, err));
-    TRY(rules_compute(&rules, r->values, err));
+    TRY(rules_apply_alone(rules_compute, &rules,
+                          (struct rules_source){k->catalog, k->txn, TXN_READ_WRITE}, r->values,
+                          err));
     if (index_takes(k->index, r->values)) {
         buf_reset(&k->pool.key);
         TRY(row_key(&k->pool.key, k->table, k->index, r->values, err));
@@ -423,7 +426,8 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
     bool computed = table_has_computed(t);
 
     k->owner = roles_owner_of(c, t, NULL);
-    k->env = (struct func_env){.enums = &c->enums, .user = &k->owner};
+    k->env = (struct func_env){.enums = &c->enums, .user = &k->owner, .executor = &executor};
+    k->catalog = c;
     k->bytes_max = CHUNK_BYTES;
     k->table = t;
     k->index = ix;

@@ -2,10 +2,9 @@
  * ALTER TABLE in a tree of partitions (PT1). A partitioned table is altered first. Each partition
  * then gets the actions on columns and existing constraints, and inherits what is new.
  */
+#include "sql/bind/refs.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_partition.h"
-#include "sql/parse/ast_walk.h"
-#include "sql/parse/parse.h"
 
 #define INHERITS_NOTHING UINT32_MAX
 
@@ -57,42 +56,18 @@ static enum status check_partition_action(const struct table *t, const struct ta
 
 /* What cannot be done to a partitioned table */
 
-struct mention {
-    const char *name;
-    bool found;
-};
-
-static void note_mention(void *arg, struct expr_column *e)
-{
-    struct mention *m = arg;
-
-    m->found |= strcmp(e->names[e->n_names - 1], m->name) == 0;
-}
-
 static enum status check_not_in_key(struct change *c, const struct table *t,
                                     const struct alter_action *x, struct err *err)
 {
-    struct mention m = {x->name.name, false};
-    struct expr *e;
-    enum status st = ST_OK;
+    const struct refs all = refs_of(c->catalog, catalog_object_by_id(c->catalog, t->id));
+    int column = table_column(t, x->name.name);
 
-    for (size_t i = 0; i < t->partitioning->n_columns; i++) {
-        const struct column *key = &t->columns[table_column_of_id(t, t->partitioning->columns[i])];
-
-        m.found |= !key->hidden && strcmp(key->name, m.name) == 0;
-        if (key->computed_sql == NULL)
-            continue;
-        TRY(sql_parse_kept_expr(key->computed_sql, c->mem, &e, err));
-        expr_each_column(e, note_mention, &m);
-    }
-    if (m.found)
-        return err_set(
-            err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
-            "cannot %s column \"%s\" because it is part of the partition key of relation "
-            "\"%s\"",
-            x->kind == ALTER_TYPE ? "alter" : "drop", m.name, t->name);
-out:
-    return st;
+    if (column < 0 || !refs_include(refs_of_part(all, PART_KEY, 0), t->id, t->columns[column].id))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                   "cannot %s column \"%s\" because it is part of the partition key of relation "
+                   "\"%s\"",
+                   x->kind == ALTER_TYPE ? "alter" : "drop", x->name.name, t->name);
 }
 
 static bool needs_sequence(const struct column_def *def)

@@ -159,7 +159,11 @@ static enum status new_row(struct row_walk *w, struct datum *old, struct datum *
             return st;
         out[i].type = c->type;
     }
-    return w->a->rewrite ? rules_complete(&rules, out, err) : ST_OK;
+    if (!w->a->rewrite)
+        return ST_OK;
+    return rules_apply_alone(rules_complete, &rules,
+                             (struct rules_source){w->ask.o.catalog, w->ask.o.txn, TXN_READ_WRITE},
+                             out, err);
 }
 
 static enum status write_anew(struct row_walk *w, const struct datum *row, struct err *err)

@@ -68,7 +68,9 @@ static enum status decode_row(struct checker *c, struct bytes key, struct bytes 
     enum status st = ST_OK;
 
     TRY(row_decode(c->t, &c->t->indexes[0], key, value, c->all, c->row, c->mem, err));
-    TRY(rules_compute(&rules, c->row, err));
+    TRY(rules_apply_alone(rules_compute, &rules,
+                          (struct rules_source){c->ask.o.catalog, c->txn, TXN_READ_ONLY}, c->row,
+                          err));
 out:
     return st;
 }

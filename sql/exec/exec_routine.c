@@ -5,6 +5,7 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/partition.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_rules.h"
 
 struct invocation {
     const struct routine *routine;
@@ -83,7 +84,7 @@ static enum status check_write(const struct invocation *v, const char *what, boo
     if (v->routine->func.volatility != FUNC_VOLATILE)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "%s is not allowed in a non-volatile function", what);
-    if (v->caller->o.read_only && !temporary)
+    if (v->caller->o.read_only && (!temporary || v->caller->o.row_seq == NULL))
         return err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                        "cannot execute %s in a read-only transaction", what);
     return ST_OK;
@@ -221,6 +222,38 @@ static enum status call_body(const struct func *f, const struct func_env *env,
     st = routine_rows(f, env, args, &results, err);
     if (st == ST_OK)
         *out = results.n > 0 ? *results.first.rows[0] : datum_null(f->result);
+    return st;
+}
+
+enum status rules_apply_alone(enum status (*apply)(const struct rules_env *, struct datum *,
+                                                   struct err *),
+                              const struct rules_env *e, struct rules_source source,
+                              struct datum *row, struct err *err)
+{
+    enum { BUDGET_BYTES = 64 * 1024 * 1024 };
+    static const struct bound no_statement;
+    struct func_env env;
+    struct run_pool pool;
+    struct run caller;
+    enum status st;
+
+    if (e->rules->n_computed == 0 || (e->env->runs != NULL && e->env->runs->running != NULL))
+        return apply(e, row, err);
+    env = *e->env;
+    env.runs = &pool;
+    caller = (struct run){.o = {.bound = &no_statement,
+                                .catalog = source.catalog,
+                                .txn = source.txn,
+                                .mode = source.mode,
+                                .env = &env,
+                                .pool = &pool,
+                                .cancel = env.cancel,
+                                .deadline_mono_ns = env.deadline_mono_ns,
+                                .read_only = true}};
+    run_pool_init(&pool, BUDGET_BYTES);
+    pool.running = &caller;
+    st = apply(&(struct rules_env){e->table, e->rules, &env, e->mem}, row, err);
+    run_pool_fini(&pool);
     return st;
 }
 

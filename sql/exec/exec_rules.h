@@ -17,6 +17,13 @@ struct rules_env {
     struct arena *mem; /* of the row */
 };
 
+/* What the statements of functions read. */
+struct rules_source {
+    const struct catalog *catalog;
+    struct txn *txn;
+    enum txn_mode mode;
+};
+
 /* A condition over the row alone. */
 enum status rule_holds(const struct rules_env *e, const struct bx *cond, const struct datum *row,
                        bool *out, struct err *err) MRD_CHECKED;
@@ -31,7 +38,13 @@ enum status rules_compute(const struct rules_env *e, struct datum *row,
 /* Fills in what is generated from the other columns, and what indexes want. */
 enum status rules_complete(const struct rules_env *e, struct datum *row,
                            struct err *err) MRD_CHECKED;
-/* The same for a row that ON CONFLICT may discard. An index expression that fails yields NULL and
+/* Calls one of these two outside any statement. SQL functions with statements of their own then run
+ * them in `source`, read-only. The rules must have been bound with func_env.executor. */
+enum status rules_apply_alone(enum status (*apply)(const struct rules_env *, struct datum *,
+                                                   struct err *),
+                              const struct rules_env *e, struct rules_source source,
+                              struct datum *row, struct err *err) MRD_CHECKED;
+/* rules_complete() for a row that ON CONFLICT may discard. An index expression that fails yields NULL and
  * sets *io_incomplete: the caller must then call rules_compute() before it inserts the row.
  * arbiters: bit i is index i; 0 means all. */
 enum status rules_complete_proposed(const struct rules_env *e, uint64_t arbiters, struct datum *row,

@@ -144,8 +144,13 @@ static struct virtual_source source_of(const struct node *n)
 static enum status fill(struct node *n, const struct virtual_source *from, struct virtual_rows *out,
                         struct err *err)
 {
-    enum status st = virtual_fill(n->plan->rel.rte->virt, from, out, err);
+    enum status st;
 
+    if (from->space == NULL && n->run->caller != NULL) /* see rules_apply_alone() */
+        return err_set(
+            err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "a function cannot read a system view or a sequence while an index is built");
+    st = virtual_fill(n->plan->rel.rte->virt, from, out, err);
     if (n->run->o.stats != NULL)
         n->run->o.stats[n->plan->id].n_generated += out->n;
     return st;

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/mutant.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
 #include "sql/exec/exec_write.h"
@@ -46,6 +47,8 @@ static enum stage stage_of(const struct staged *g, const struct dump_statement *
 
     if (statement->part == DUMP_EXPIRY || statement->part == DUMP_DATABASE)
         return WITH_NAME;
+    if (statement->part == DUMP_LATE_INDEX)
+        return AFTER_ROWS;
     if (statement->part == DUMP_FOREIGN_KEY &&
         (statement->constraint->not_valid ||
          restore_must_validate(&run->request, run->then, statement->constraint->foreign)))
@@ -159,14 +162,27 @@ out:
     return st;
 }
 
+static void warn_omitted(struct restore_run *run, const char *kind, const char *name,
+                         const struct err *why)
+{
+    const char *note;
+
+    if (run->warnings.len > WARNINGS_BYTES)
+        return;
+    note = arena_printf(&run->mem, "%.*s%s %s is not restored: %s\n", (int)run->warnings.len,
+                        (const char *)run->warnings.ptr, kind, name, why->msg);
+    if (strlen(note) > WARNINGS_BYTES)
+        note = arena_printf(&run->mem, "%sfurther objects that are not restored are not listed\n",
+                            note);
+    run->warnings = bytes_str(note);
+}
+
 /* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
  * must not keep the rows from coming back. Returns false if the error is of another kind. */
 static bool omit_failed(struct script_part *part, const struct err *why)
 {
     const struct staged *g = part->g;
     const struct object *o = part->failed != NULL ? part->failed->of : NULL;
-    struct restore_run *run = g->run;
-    const char *note;
 
     if (o == NULL || (o->view == NULL && o->function == NULL) ||
         strncmp(why->sqlstate, "42", 2) != 0)
@@ -177,15 +193,8 @@ static bool omit_failed(struct script_part *part, const struct err *why)
     }
     g->omitted[o - g->named->objects] = true;
     part->failed = NULL;
-    if (run->warnings.len > WARNINGS_BYTES)
-        return true;
-    note = arena_printf(&run->mem, "%.*s%s %s is not restored: %s\n", (int)run->warnings.len,
-                        (const char *)run->warnings.ptr, object_kind_name(o->kind),
-                        names_show_full(g->named, o, &run->mem), why->msg);
-    if (strlen(note) > WARNINGS_BYTES)
-        note = arena_printf(&run->mem, "%sfurther objects that are not restored are not listed\n",
-                            note);
-    run->warnings = bytes_str(note);
+    warn_omitted(g->run, object_kind_name(o->kind), names_show_full(g->named, o, &g->run->mem),
+                 why);
     return true;
 }
 
@@ -384,6 +393,46 @@ out:
     return st;
 }
 
+/* An index whose function needs a session cannot be built, and must not keep the rows from coming
+ * back. Its other statements are then skipped. */
+static enum status add_index(const struct staged *g, const struct dump_statement *statement,
+                             struct err *err)
+{
+    struct restore_run *run = g->run;
+    bool creates = strncmp(statement->sql, "CREATE", strlen("CREATE")) == 0;
+    const struct object *o;
+    enum status st = find_staged(g, statement->table->id, &o, err);
+
+    if (st != ST_OK || creates == (table_index(o->table, statement->index->name) != NULL))
+        return st;
+    st = restore_in_transaction(run, run_one, arena_strdup(&run->mem, statement->sql), err);
+    if (st != ST_REJECT || !creates || strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
+        return st;
+    warn_omitted(run, "index", statement->index->name, err);
+    return ST_OK;
+}
+
+/* Partitions come before their parents, which then attach the indexes under their own names. */
+static enum status add_indexes(const struct staged *g, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (int level = PARTITION_LEVELS_MAX; level >= 0; level--) {
+        for (const struct dump_statement *s = g->script.items; s < g->script.items + g->script.n;
+             s++) {
+            const struct table *t = s->part == DUMP_LATE_INDEX ? s->table : NULL;
+            int depth = -1;
+
+            for (; t != NULL; t = partition_parent(g->named, t))
+                depth++;
+            if (depth == level)
+                TRY(add_index(g, s, err));
+        }
+    }
+out:
+    return st;
+}
+
 /* Publishing */
 
 static enum status publish_tables(struct restore_run *run, void *part, struct err *err)
@@ -424,8 +473,10 @@ static enum status finish(const struct staged *g, struct err *err)
     struct script_part last = {.g = g, .stage = WITH_NAME, .to = g->script.n};
     enum status st;
 
+    TRY(add_indexes(g, err));
     for (size_t i = 0; i < g->script.n; i++) {
-        if (stage_of(g, &g->script.items[i]) == AFTER_ROWS)
+        if (g->script.items[i].part == DUMP_FOREIGN_KEY &&
+            stage_of(g, &g->script.items[i]) == AFTER_ROWS)
             TRY(add_foreign_key(g, &g->script.items[i], err));
     }
     if (run->request.kind == RESTORE_TABLES)

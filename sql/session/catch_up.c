@@ -76,7 +76,9 @@ static enum status decode(struct table_work *j, struct bytes key, struct bytes v
 
     *out = arena_zalloc(&j->row_mem, j->is->n_columns * sizeof **out);
     TRY(row_decode(j->is, &j->is->indexes[0], key, value, j->stored, *out, &j->row_mem, err));
-    TRY(rules_compute(&rules, *out, err));
+    TRY(rules_apply_alone(rules_compute, &rules,
+                          (struct rules_source){j->ask.o.catalog, j->s->txn, TXN_READ_WRITE}, *out,
+                          err));
 out:
     return st;
 }

@@ -305,7 +305,6 @@ static void create_all(const struct dumper *d)
 static void complete(const struct dumper *d, const struct object *o)
 {
     dump_named_indexes(d, o, refs_of(d->catalog, o), false);
-    *d->current = o;
     if (o->table != NULL)
         dump_complete_table(d, o);
     else

@@ -16,6 +16,7 @@
 enum dump_part {
     DUMP_DEFINITION,  /* everything that is not listed below */
     DUMP_FOREIGN_KEY, /* adds `constraint` to `table`, or comments on it */
+    DUMP_LATE_INDEX,  /* with `rows_follow`: of an `index` whose functions may read tables */
     DUMP_EXPIRY,      /* sets a table's ttl */
     DUMP_DATABASE     /* the database's own privileges, settings and publications */
 };
@@ -23,8 +24,9 @@ enum dump_part {
 struct dump_statement {
     const char *sql; /* without a semicolon */
     enum dump_part part;
-    const struct table *table; /* these two are set for DUMP_FOREIGN_KEY */
+    const struct table *table; /* set with one of the next two */
     const struct constraint *constraint;
+    const struct index *index;
     const struct object *of; /* what it creates or completes; may be NULL for other parts */
 };
 

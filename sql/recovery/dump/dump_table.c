@@ -1,5 +1,6 @@
 /* A table: its columns, keys, indexes, constraints, policies and options. */
 #include "placement/core/policy.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -257,6 +258,31 @@ static void add_constraint(const struct dumper *d, const struct object *o,
     d->o->emit(d->o->arg, &statement);
 }
 
+/* A restore computes most indexes while it loads rows, but a statement in a function must see all
+ * tables complete. */
+static bool is_late(const struct dumper *d, const struct object *o, const struct index *ix)
+{
+    const struct bind_options opts = {.catalog = d->catalog, .env = d->o->env, .mem = d->mem};
+    size_t at = (size_t)(ix - o->table->indexes);
+
+    return d->o->rows_follow &&
+           refs_run_code(d->catalog, refs_of_part(refs_of(d->catalog, o), PART_INDEX, at)) &&
+           bind_index_runs_statements(&opts, o->table, ix);
+}
+
+static void emit_for_index(const struct dumper *d, const struct object *o, const struct index *ix,
+                           const char *sql)
+{
+    const struct dump_statement statement = {.sql = sql,
+                                             .part = is_late(d, o, ix) ? DUMP_LATE_INDEX
+                                                                       : DUMP_DEFINITION,
+                                             .table = o->table,
+                                             .index = ix,
+                                             .of = o};
+
+    d->o->emit(d->o->arg, &statement);
+}
+
 /* Unlike pg_index_text(), it carries no option for pg_dump. */
 void dump_create_index(const struct dumper *d, const struct object *table, const struct index *ix)
 {
@@ -270,7 +296,6 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
         return;
     *printed |= UINT64_C(1) << at;
     dump_named_indexes(d, table, refs_of_part(refs_of(d->catalog, table), PART_INDEX, at), false);
-    *d->current = table;
     buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
                dump_ident(ix->name, d->mem), dump_name(d, table),
                index_is_inverted(ix) ? arena_printf(d->mem, "USING %s ", index_method_name(ix))
@@ -286,7 +311,8 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     buf_printf(&sql, ")%s", ix->nulls_same ? " NULLS NOT DISTINCT" : "");
     if (ix->partial)
         buf_printf(&sql, " WHERE %s", pg_condition_text(&d->text, t, ix));
-    dump_emit_buf(d, &sql);
+    emit_for_index(d, table, ix, arena_strndup(d->mem, (const char *)sql.ptr, sql.len));
+    buf_fini(&sql);
 }
 
 static void put_indexes(const struct dumper *d, const struct object *o)
@@ -302,10 +328,10 @@ static void put_indexes(const struct dumper *d, const struct object *o)
         if (is_key(t, ix))
             put_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
         dump_create_index(d, o, ix);
-        *d->current = o;
         if (text != NULL)
-            dump_emit(d, DUMP_DEFINITION, "COMMENT ON INDEX %s IS %s",
-                      names_show_index(t, ix, d->mem), text);
+            emit_for_index(d, o, ix,
+                           arena_printf(d->mem, "COMMENT ON INDEX %s IS %s",
+                                        names_show_index(t, ix, d->mem), text));
     }
 }
 
@@ -326,8 +352,9 @@ static void put_placement(const struct dumper *d, const struct object *o)
         own = place_own(d->catalog, &place);
         if (own != NULL && ix->state == INDEX_PUBLIC &&
             !place_drops_residency(d->catalog, &place, own))
-            dump_emit(d, DUMP_DEFINITION, "ALTER INDEX %s SET PLACEMENT (%s)",
-                      names_show_index(t, ix, d->mem), on_one_line(d, own));
+            emit_for_index(d, o, ix,
+                           arena_printf(d->mem, "ALTER INDEX %s SET PLACEMENT (%s)",
+                                        names_show_index(t, ix, d->mem), on_one_line(d, own)));
     }
     for (size_t i = 0; rows != NULL && i < rows->n; i++)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s SET PLACEMENT (%s) WHERE %s", dump_name(d, o),
