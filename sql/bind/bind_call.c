@@ -305,8 +305,10 @@ static enum status bind_sequence(struct binder *b, const struct expr *name, stru
     *out = bx_const(b, (struct datum){.type = TYPE_REGCLASS}, literal->pos);
     /* Earlier releases could drop a sequence that was in use. Shown as '-', the call can be
      * restored, and still fails when it runs. */
-    if (st != ST_OK && b->opts->as_written) {
+    if (st != ST_OK && (b->opts->as_written || b->opts->lenient)) {
         bind_note_missing(b, arena_strndup(b->mem, (const char *)text.ptr, text.len));
+        if (b->opts->uses != NULL)
+            b->opts->uses->items[b->opts->uses->n - 1].name = name;
         return ST_OK;
     }
     TRY(st);

@@ -209,7 +209,7 @@ out:
     return st;
 }
 
-/* Binds the column's expression for the routines that it calls. False: it has none, or that fails. */
+/* Binds the column's expression to find its routines. False: it has none, or that fails. */
 static bool bind_routines(const struct bind_options *opts, const struct table *t,
                           const struct column *c, struct bind_shared *io)
 {

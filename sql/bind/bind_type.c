@@ -160,8 +160,16 @@ enum status bind_as_null(struct binder *b, const struct expr *e, struct bx **out
 {
     const char *schema = e->kind == EXPR_FUNC ? e->func.schema : NULL;
 
-    if (schema != NULL && strncmp(schema, NAMES_FUNCTION, strlen(NAMES_FUNCTION)) == 0)
-        bind_note_missing(b, schema + strlen(NAMES_FUNCTION));
+    if (b->opts->uses != NULL && schema != NULL &&
+        strncmp(schema, NAMES_FUNCTION, strlen(NAMES_FUNCTION)) == 0) {
+        struct bind_type_use *use = arena_alloc(b->mem, sizeof *use);
+
+        *use = (struct bind_type_use){
+            .id = (uint32_t)strtoul(schema + strlen(NAMES_FUNCTION), NULL, 10),
+            .next = b->opts->uses->types,
+            .call = &e->func};
+        b->opts->uses->types = use;
+    }
     *out = bx_const(b, datum_null(TYPE_UNKNOWN), e->pos);
     return ST_OK;
 }

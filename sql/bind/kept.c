@@ -112,7 +112,9 @@ static void show_name(const struct catalog *c, const struct search_path *path,
     static const struct type_name regclass = {.name = "regclass"};
     struct expr *name = arena_alloc(mem, sizeof *name);
 
-    *name = literal(names_show(c, path, u->object, mem));
+    if (u->name == NULL) /* a dropped type */
+        return;
+    *name = literal(u->object != NULL ? names_show(c, path, u->object, mem) : "-");
     *own(u->name) =
         u->as_oid ? *name : (struct expr){.kind = EXPR_CAST, .depth = 2, .cast = {name, regclass}};
 }
@@ -572,6 +574,7 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
     struct stmt stmt = {.kind = STMT_SELECT};
     const struct select_stmt *s;
     struct bound bound;
+    struct err why;
     const char *sql;
     bool named;
 
@@ -579,8 +582,11 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
     if (kept_query_parse(v, mem, &s, NULL) != ST_OK)
         return v->sql;
     stmt.select = (struct select_stmt *)(uintptr_t)s;
-    if (bind_stmt(&opts, &stmt, &bound, NULL) != ST_OK)
-        return v->sql;
+    if (bind_stmt(&opts, &stmt, &bound, &why) != ST_OK) {
+        /* It may name a sequence that an earlier release has dropped. */
+        opts.lenient = !with->lenient && strcmp(why.sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0;
+        return opts.lenient ? kept_select_show(&opts, path, v) : v->sql;
+    }
     show_literals(&uses, with->env, mem);
     for (const struct bind_type_use *t = uses.types; t != NULL; t = t->next) {
         if (t->call != NULL)

@@ -44,8 +44,8 @@ enum status rules_apply_alone(enum status (*apply)(const struct rules_env *, str
                                                    struct err *),
                               const struct rules_env *e, struct rules_source source,
                               struct datum *row, struct err *err) MRD_CHECKED;
-/* rules_complete() for a row that ON CONFLICT may discard. An index expression that fails yields NULL and
- * sets *io_incomplete: the caller must then call rules_compute() before it inserts the row.
+/* rules_complete() for a row that ON CONFLICT may discard. An index expression that fails yields
+ * NULL and sets *io_incomplete: the caller must then call rules_compute() before inserting the row.
  * arbiters: bit i is index i; 0 means all. */
 enum status rules_complete_proposed(const struct rules_env *e, uint64_t arbiters, struct datum *row,
                                     bool *io_incomplete, struct err *err) MRD_CHECKED;

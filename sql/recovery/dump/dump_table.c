@@ -75,6 +75,20 @@ static void put_identity(const struct dumper *d, struct buf *out, const struct t
     buf_printf(out, ")");
 }
 
+/* Before release 0.3.0, DROP COLUMN ... CASCADE could drop a function, and only report that it had
+ * dropped the defaults and checks that call it. */
+static bool is_lost(const struct dumper *d, const struct object *o, enum ref_part part, size_t at)
+{
+    const struct refs some = refs_of_part(refs_of(d->catalog, o), part, at);
+
+    for (const struct ref *r = some.items; some.n > 0 && r < some.items + some.n; r++) {
+        if (r->form == REF_CALL && r->id >= CATALOG_FIRST_ID &&
+            ref_target(d->catalog, o, r) == NULL)
+            return true;
+    }
+    return false;
+}
+
 static void put_column(const struct dumper *d, struct buf *out, const struct object *o, size_t i)
 {
     const struct table *t = o->table;
@@ -89,7 +103,7 @@ static void put_column(const struct dumper *d, struct buf *out, const struct obj
     }
     if (c->generated_sql != NULL) {
         buf_printf(out, " GENERATED ALWAYS AS (%s) STORED", pg_default_text(&d->text, t, c));
-    } else if (c->default_sql != NULL) {
+    } else if (c->default_sql != NULL && !is_lost(d, o, PART_DEFAULT, i)) {
         *postponed = !dump_is_ready(d, o, PART_DEFAULT, i);
         if (!*postponed)
             buf_printf(out, " DEFAULT %s", pg_default_text(&d->text, t, c));
@@ -120,7 +134,7 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
     for (size_t i = 0; i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
 
-        if (k->kind != CONSTRAINT_CHECK)
+        if (k->kind != CONSTRAINT_CHECK || is_lost(d, o, PART_CONSTRAINT, i))
             continue;
         /* CREATE TABLE ignores NOT VALID. */
         postponed[i] = k->not_valid || !dump_is_ready(d, o, PART_CONSTRAINT, i);
@@ -391,7 +405,8 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
 
         if (postponed[t->n_columns + i])
             add_constraint(d, o, k, (struct dump_statement){0});
-        if (k->kind == CONSTRAINT_CHECK || k == interleaving(d, t))
+        if (k->kind == CONSTRAINT_CHECK ? !is_lost(d, o, PART_CONSTRAINT, i)
+                                        : k == interleaving(d, t))
             put_constraint_comment(d, o, k->id, k->name, (struct dump_statement){0});
     }
     put_indexes(d, o);
