@@ -81,9 +81,7 @@ static const struct object *object_meant(const struct catalog *c, const struct d
     if (o == NULL)
         return NULL;
     if (v->type == TYPE_REGCLASS)
-        return o->table != NULL || o->view != NULL || o->sequence != NULL || o->composite != NULL
-                   ? o
-                   : NULL;
+        return object_has(o, OBJECT_IS_RELATION) || o->composite != NULL ? o : NULL;
     if (v->type == TYPE_REGNAMESPACE)
         return o->kind == OBJECT_SCHEMA ? o : NULL;
     return o->function != NULL ? o : NULL;

@@ -4,6 +4,7 @@
 #include "base/memory_guard.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/memo.h"
+#include "sql/catalog/object_kinds.h"
 
 static const struct refs *copy_to_memo(struct memo *memo, struct refs all)
 {
@@ -86,9 +87,8 @@ bool refs_run_code(const struct catalog *c, struct refs all)
 static const struct object *find_named(const struct catalog *c, const struct object *from,
                                        const char *text, const struct index **out_index)
 {
-    const struct object *o = from->trigger != NULL || from->policy != NULL
-                                 ? catalog_object_by_id(c, from->schema)
-                                 : from;
+    const struct object *o =
+        object_has(from, OBJECT_IS_TABLE_RULE) ? catalog_object_by_id(c, from->schema) : from;
     const char *schemas[] = {catalog_schema_name(c, o->schema), CATALOG_SCHEMA};
     const struct search_path path = {.schemas = schemas, .n = 2};
     struct qual_name name;

@@ -432,37 +432,14 @@ static void add_trigger(struct walker *w, uint32_t relation, const struct trigge
 /* The schema that the object is in, or the object that it belongs to. */
 static void add_parent(struct walker *w, const struct object *o)
 {
-    switch (o->kind) {
-    case OBJECT_TABLE:
-    case OBJECT_SEQUENCE:
-    case OBJECT_VIEW:
-    case OBJECT_ENUM:
-    case OBJECT_DOMAIN:
-    case OBJECT_COMPOSITE:
-    case OBJECT_FUNCTION:
+    if (object_has(o, OBJECT_IN_SCHEMA))
         add(w, (struct ref){.id = o->schema});
-        break;
-    case OBJECT_COMMENT:
-    case OBJECT_COLUMN:
-    case OBJECT_PLACEMENT:
-    case OBJECT_PLACED_ROWS:
-    case OBJECT_TRIGGER:
-    case OBJECT_POLICY:
+    else if (object_has(o, OBJECT_IS_PART))
         add_owner(w, o->schema, 0);
-        break;
-    case OBJECT_DEFAULTS:
+    else if (o->kind == OBJECT_DEFAULTS)
         add_owner(w, catalog_defaults_scope(o), 0);
-        break;
-    case OBJECT_EXTENSION:
+    else if (o->kind == OBJECT_EXTENSION)
         add(w, (struct ref){.id = o->extension->schema});
-        break;
-    case OBJECT_SCHEMA:
-    case OBJECT_ROLE:
-    case OBJECT_DATABASE:
-    case OBJECT_SETTING:
-    case OBJECT_PUBLICATION: /* its readers skip members that are gone */
-        break;
-    }
 }
 
 static void add_object(struct walker *w, const struct object *o)

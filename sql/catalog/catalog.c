@@ -9,6 +9,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/memo.h"
 #include "sql/catalog/name_index.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/row_type.h"
 #include "sql/catalog/snapshot.h"
@@ -817,36 +818,19 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
 {
     const struct object *in;
 
-    switch (o->kind) {
-    case OBJECT_SCHEMA:
-        return o->schema == 0 ? CATALOG_THE_DATABASE : o->schema;
-    case OBJECT_ROLE:
-    case OBJECT_DATABASE:
-    case OBJECT_SETTING:
+    if (object_has(o, OBJECT_IS_SHARED))
         return 0;
-    case OBJECT_EXTENSION:
+    if (o->kind == OBJECT_SCHEMA)
+        return o->schema == 0 ? CATALOG_THE_DATABASE : o->schema;
+    if (o->kind == OBJECT_EXTENSION)
         return o->extension->database;
-    case OBJECT_PUBLICATION:
+    if (o->kind == OBJECT_PUBLICATION)
         return o->publication->database;
-    case OBJECT_DEFAULTS:
+    if (o->kind == OBJECT_DEFAULTS) {
         in = catalog_object_by_id(all, catalog_defaults_scope(o));
         return in == NULL                    ? CATALOG_THE_DATABASE
                : in->kind == OBJECT_DATABASE ? in->id
                                              : catalog_home(all, in);
-    case OBJECT_TABLE:
-    case OBJECT_SEQUENCE:
-    case OBJECT_VIEW:
-    case OBJECT_ENUM:
-    case OBJECT_DOMAIN:
-    case OBJECT_COMPOSITE:
-    case OBJECT_FUNCTION:
-    case OBJECT_COMMENT:
-    case OBJECT_COLUMN:
-    case OBJECT_PLACEMENT:
-    case OBJECT_TRIGGER:
-    case OBJECT_POLICY:
-    case OBJECT_PLACED_ROWS:
-        break;
     }
     in = catalog_object_by_id(all, o->schema); /* which stands in nothing of its own kind */
     return in != NULL                          ? catalog_home(all, in)

@@ -38,10 +38,12 @@ static void encode_sequence(struct buf *out, const struct sequence *s)
     buf_put_varint(out, s->owner_column);
 }
 
-static bool decode_sequence(struct rd *r, struct sequence *s)
+static bool decode_sequence(struct rd *r, struct arena *mem, struct object *o)
 {
+    struct sequence *s = arena_zalloc(mem, sizeof *s);
     uint8_t format = rd_u8(r), flags;
 
+    o->sequence = s;
     s->type = type_by_oid((uint32_t)rd_varint(r));
     s->start = get_signed(r);
     s->increment = get_signed(r);
@@ -238,12 +240,14 @@ static void encode_function(struct buf *out, const struct function_def *f)
     view_encode(out, &f->body);
 }
 
-static bool decode_function(struct rd *r, struct arena *mem, struct function_def *f)
+static bool decode_function(struct rd *r, struct arena *mem, struct object *o)
 {
+    struct function_def *f = arena_zalloc(mem, sizeof *f);
     uint8_t format = rd_u8(r);
     struct function_arg *args;
     uint64_t bits[2];
 
+    o->function = f;
     f->n_args = get_count(r, FUNCTION_ARGS_MAX);
     f->args = args = arena_zalloc(mem, (f->n_args + 1) * sizeof *args);
     for (size_t i = 0; i < f->n_args; i++) {
@@ -287,13 +291,15 @@ static void encode_enum(struct buf *out, const struct enum_def *e)
     }
 }
 
-static bool decode_enum(struct rd *r, uint32_t id, struct arena *mem, struct enum_def *e)
+static bool decode_enum(struct rd *r, struct arena *mem, struct object *o)
 {
+    struct enum_def *e = arena_zalloc(mem, sizeof *e);
     uint8_t format = rd_u8(r);
     struct enum_label *labels;
     bool ordered = true;
 
-    e->id = id;
+    o->labels = e;
+    e->id = o->id;
     e->n_labels = get_count(r, ENUM_LABELS_MAX);
     e->labels = labels = arena_alloc(mem, (e->n_labels + 1) * sizeof *labels);
     for (size_t i = 0; i < e->n_labels; i++) {
@@ -323,11 +329,13 @@ static void encode_domain(struct buf *out, const struct domain *d)
     }
 }
 
-static bool decode_domain(struct rd *r, struct arena *mem, struct domain *d)
+static bool decode_domain(struct rd *r, struct arena *mem, struct object *o)
 {
+    struct domain *d = arena_zalloc(mem, sizeof *d);
     uint8_t format = rd_u8(r), flags;
     struct domain_check *checks;
 
+    o->domain = d;
     d->base = type_by_oid((uint32_t)rd_varint(r));
     d->typmod = (int32_t)rd_u32(r);
     d->over = (uint32_t)rd_varint(r);
@@ -386,11 +394,13 @@ static void encode_role(struct buf *out, const struct role *r)
     }
 }
 
-static bool decode_role(struct rd *r, struct arena *mem, struct role *out)
+static bool decode_role(struct rd *r, struct arena *mem, struct object *o)
 {
+    struct role *out = arena_zalloc(mem, sizeof *out);
     uint8_t format = rd_u8(r), flags;
     struct role_membership *of;
 
+    o->role = out;
     out->attributes = (unsigned)rd_varint(r);
     out->connections = (int32_t)get_signed(r);
     flags = rd_u8(r);
@@ -417,6 +427,12 @@ static const char *get_policy(struct rd *r, struct arena *mem)
     return text;
 }
 
+static void encode_placement(struct buf *out, const char *policy)
+{
+    buf_put_u8(out, PLACEMENT_FORMAT);
+    put_string(out, policy);
+}
+
 static bool decode_placement(struct rd *r, struct arena *mem, struct object *o)
 {
     uint8_t format = rd_u8(r);
@@ -436,12 +452,14 @@ static void encode_placed_rows(struct buf *out, const struct placed_rows *p)
     }
 }
 
-static bool decode_placed_rows(struct rd *r, struct arena *mem, struct placed_rows *p)
+static bool decode_placed_rows(struct rd *r, struct arena *mem, struct object *o)
 {
+    struct placed_rows *p = arena_zalloc(mem, sizeof *p);
     uint8_t format = rd_u8(r);
     struct placed_value *values;
     bool ordered = true;
 
+    o->rows = p;
     p->column = (uint32_t)rd_varint(r);
     p->n = get_count(r, CATALOG_PLACED_VALUES_MAX);
     p->values = values = arena_alloc(mem, (p->n + 1) * sizeof *values);
@@ -453,123 +471,66 @@ static bool decode_placed_rows(struct rd *r, struct arena *mem, struct placed_ro
     return !r->bad && format == PLACED_ROWS_FORMAT && rd_left(r) == 0 && p->n > 0 && ordered;
 }
 
+static bool decode_table(struct rd *r, struct arena *mem, struct object *o)
+{
+    struct table *t = arena_zalloc(mem, sizeof *t);
+
+    o->table = t;
+    return table_decode(r, rd_u8(r), o, mem, t);
+}
+
+static bool decode_view(struct rd *r, struct arena *mem, struct object *o)
+{
+    struct view_def *v = arena_zalloc(mem, sizeof *v);
+
+    o->view = v;
+    return view_decode(r, mem, v);
+}
+
+static bool decode_nothing(struct rd *r, struct arena *mem, struct object *o)
+{
+    (void)mem;
+    (void)o;
+    return !r->bad && rd_left(r) == 0;
+}
+
+static bool decode_text(struct rd *r, struct arena *mem, struct object *o)
+{
+    o->comment = get_string(r, mem);
+    return decode_nothing(r, mem, o);
+}
+
+static bool decode_database(struct rd *r, struct arena *mem, struct object *o)
+{
+    return decode_nothing(r, mem, o) && o->schema == CATALOG_THE_DATABASE;
+}
+
+static bool decode_privileges(struct rd *r, struct arena *mem, struct object *o)
+{
+    return decode_nothing(r, mem, o) && o->acl != NULL;
+}
+
+/* These switches have no default, so the compiler reports a kind without a row. */
 void body_encode(struct buf *out, const struct object *o)
 {
     switch (o->kind) {
-    case OBJECT_TABLE:
-        table_encode(out, o->table);
+#define BODY(function, member) function(out, o->member)
+#define NO_BODY                (void)0
+#define OBJECT_KIND(kind, name, keyword, class, privileges, public, has, encode, decode, dump) \
+    case kind:                                                                                 \
+        encode;                                                                                \
         break;
-    case OBJECT_SEQUENCE:
-        encode_sequence(out, o->sequence);
-        break;
-    case OBJECT_VIEW:
-        view_encode(out, o->view);
-        break;
-    case OBJECT_SCHEMA:
-    case OBJECT_DATABASE:
-    case OBJECT_COLUMN:
-    case OBJECT_DEFAULTS:
-        break;
-    case OBJECT_COMMENT:
-    case OBJECT_SETTING:
-        put_string(out, o->comment);
-        break;
-    case OBJECT_PLACEMENT:
-        buf_put_u8(out, PLACEMENT_FORMAT);
-        put_string(out, o->comment);
-        break;
-    case OBJECT_PLACED_ROWS:
-        encode_placed_rows(out, o->rows);
-        break;
-    case OBJECT_ENUM:
-        encode_enum(out, o->labels);
-        break;
-    case OBJECT_DOMAIN:
-        encode_domain(out, o->domain);
-        break;
-    case OBJECT_COMPOSITE:
-        encode_composite(out, o->composite);
-        break;
-    case OBJECT_FUNCTION:
-        encode_function(out, o->function);
-        break;
-    case OBJECT_ROLE:
-        encode_role(out, o->role);
-        break;
-    case OBJECT_POLICY:
-        row_policy_encode(out, o->policy);
-        break;
-    case OBJECT_TRIGGER:
-        trigger_encode(out, o->trigger);
-        break;
-    case OBJECT_EXTENSION:
-        installation_encode(out, o->extension);
-        break;
-    case OBJECT_PUBLICATION:
-        publication_encode(out, o->publication);
-        break;
+#include "sql/catalog/object_kinds.def"
     }
 }
 
 bool body_decode(struct rd *r, struct object *o, struct arena *mem)
 {
-    struct sequence *sequence;
-    struct table *table;
-    struct view_def *view;
-    struct enum_def *labels;
-    struct domain *domain;
-    struct function_def *function;
-    struct role *role;
-    struct placed_rows *rows;
-
     switch (o->kind) {
-    case OBJECT_TABLE:
-        o->table = table = arena_zalloc(mem, sizeof *table);
-        return table_decode(r, rd_u8(r), o, mem, table);
-    case OBJECT_SEQUENCE:
-        o->sequence = sequence = arena_zalloc(mem, sizeof *sequence);
-        return decode_sequence(r, sequence);
-    case OBJECT_VIEW:
-        o->view = view = arena_zalloc(mem, sizeof *view);
-        return view_decode(r, mem, view);
-    case OBJECT_SCHEMA:
-        return !r->bad && rd_left(r) == 0;
-    case OBJECT_DATABASE:
-        return !r->bad && rd_left(r) == 0 && o->schema == CATALOG_THE_DATABASE;
-    case OBJECT_COLUMN:
-    case OBJECT_DEFAULTS:
-        return !r->bad && rd_left(r) == 0 && o->acl != NULL;
-    case OBJECT_COMMENT:
-    case OBJECT_SETTING:
-        o->comment = get_string(r, mem);
-        return !r->bad && rd_left(r) == 0;
-    case OBJECT_PLACEMENT:
-        return decode_placement(r, mem, o);
-    case OBJECT_PLACED_ROWS:
-        o->rows = rows = arena_zalloc(mem, sizeof *rows);
-        return decode_placed_rows(r, mem, rows);
-    case OBJECT_ENUM:
-        o->labels = labels = arena_zalloc(mem, sizeof *labels);
-        return decode_enum(r, o->id, mem, labels);
-    case OBJECT_DOMAIN:
-        o->domain = domain = arena_zalloc(mem, sizeof *domain);
-        return decode_domain(r, mem, domain);
-    case OBJECT_COMPOSITE:
-        return decode_composite(r, mem, o);
-    case OBJECT_FUNCTION:
-        o->function = function = arena_zalloc(mem, sizeof *function);
-        return decode_function(r, mem, function);
-    case OBJECT_ROLE:
-        o->role = role = arena_zalloc(mem, sizeof *role);
-        return decode_role(r, mem, role);
-    case OBJECT_POLICY:
-        return row_policy_decode(r, mem, o);
-    case OBJECT_TRIGGER:
-        return trigger_decode(r, mem, o);
-    case OBJECT_EXTENSION:
-        return installation_decode(r, mem, o);
-    case OBJECT_PUBLICATION:
-        return publication_decode(r, mem, o);
+#define OBJECT_KIND(kind, name, keyword, class, privileges, public, has, encode, decode, dump) \
+    case kind:                                                                                 \
+        return decode(r, mem, o);
+#include "sql/catalog/object_kinds.def"
     }
     return false;
 }

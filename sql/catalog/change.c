@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/snapshot.h"
 #include "txn/jobs/counter.h"
@@ -340,32 +341,8 @@ enum status catalog_with_writes(struct catalog *base, const struct catalog_write
 /* Whoever goes by such an object has looked it up, or its name. Those that are there from the start have no row, and are not new. */
 static bool is_looked_up(const struct object *o, bool is_new)
 {
-    switch (o->kind) {
-    case OBJECT_TABLE:
-    case OBJECT_VIEW:
-    case OBJECT_SEQUENCE:
-    case OBJECT_FUNCTION:
-    case OBJECT_COMMENT:
-    case OBJECT_PLACEMENT:
-    case OBJECT_TRIGGER:
-    case OBJECT_POLICY:
-    case OBJECT_PLACED_ROWS:
-    case OBJECT_PUBLICATION:
-        return true;
-    case OBJECT_SCHEMA:
-    case OBJECT_ENUM:
-    case OBJECT_DOMAIN:
-    case OBJECT_COMPOSITE:
-    case OBJECT_EXTENSION:
-    case OBJECT_ROLE:
-        return is_new && o->id >= CATALOG_FIRST_ID;
-    case OBJECT_DATABASE:
-    case OBJECT_SETTING:
-    case OBJECT_DEFAULTS:
-    case OBJECT_COLUMN:
-        break;
-    }
-    return false;
+    return object_has(o, OBJECT_LOOKED_UP) ||
+           (object_has(o, OBJECT_LOOKED_UP_IF_NEW) && is_new && o->id >= CATALOG_FIRST_ID);
 }
 
 static void note_new_names(const struct object *was, const struct object *o, struct uses *u)

@@ -104,11 +104,6 @@ uint32_t names_creation_schema(const struct catalog *c, const struct search_path
     return first == NULL ? 0 : catalog_schema(c, first);
 }
 
-bool object_is_type(const struct object *o)
-{
-    return o->kind == OBJECT_ENUM || o->kind == OBJECT_DOMAIN || o->kind == OBJECT_COMPOSITE;
-}
-
 /* Relations are looked for among the temporary ones first, unless the path says when. */
 static bool temp_comes_first(const struct catalog *c, const struct search_path *path,
                              const struct qual_name *name)
@@ -341,48 +336,4 @@ enum status names_check_database(const char *name, struct err *err)
                ? ST_OK
                : err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
                          "database \"%s\" does not exist", name);
-}
-
-const char *object_kind_name(enum object_kind kind)
-{
-    switch (kind) {
-    case OBJECT_TABLE:
-        return "table";
-    case OBJECT_SEQUENCE:
-        return "sequence";
-    case OBJECT_VIEW:
-        return "view";
-    case OBJECT_SCHEMA:
-        return "schema";
-    case OBJECT_COMMENT:
-        return "comment";
-    case OBJECT_PLACEMENT:
-    case OBJECT_PLACED_ROWS:
-        return "placement";
-    case OBJECT_DEFAULTS:
-        return "default";
-    case OBJECT_COLUMN:
-        return "column";
-    case OBJECT_SETTING:
-        return "setting";
-    case OBJECT_ENUM:
-    case OBJECT_DOMAIN:
-    case OBJECT_COMPOSITE:
-        return "type";
-    case OBJECT_FUNCTION:
-        return "function";
-    case OBJECT_POLICY:
-        return "policy";
-    case OBJECT_TRIGGER:
-        return "trigger";
-    case OBJECT_EXTENSION:
-        return "extension";
-    case OBJECT_PUBLICATION:
-        return "publication";
-    case OBJECT_ROLE:
-        return "role";
-    case OBJECT_DATABASE:
-        return "database";
-    }
-    return "object";
 }

@@ -9,6 +9,7 @@
 #define MRD_SQL_NAMES_H
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/parse/ast.h"
 #include "sql/parse/internal_names.h"
 
@@ -43,7 +44,6 @@ const struct object *names_find_type(const struct catalog *c, const struct searc
                                      const struct qual_name *name);
 const struct object *names_find_composite(const struct catalog *c, const struct search_path *path,
                                           const struct qual_name *name);
-bool object_is_type(const struct object *o);
 const struct table *names_find_index(const struct catalog *c, const struct search_path *path,
                                      const struct qual_name *name, const struct index **out);
 /* What PostgreSQL's regclass reads: 'a."B"', or a number, which is an id. 42602, 3F000, 42P01. pos: of the text, 0 unknown. */
@@ -105,8 +105,5 @@ void names_put_function(struct buf *out, uint32_t id); /* up to the last dot */
 
 /* Is it the database that is always there? "postgres" means it, too. 3D000 */
 enum status names_check_database(const char *name, struct err *err) MRD_CHECKED;
-
-/* "table", "sequence" ... */
-const char *object_kind_name(enum object_kind kind);
 
 #endif

@@ -10,51 +10,11 @@
 #include "sql/catalog/oids.h"
 #include "sql/parse/deparse.h"
 
-unsigned rights_of_kind(enum object_kind kind)
-{
-    switch (kind) {
-    case OBJECT_TABLE:
-    case OBJECT_VIEW:
-        return RIGHT_INSERT | RIGHT_SELECT | RIGHT_UPDATE | RIGHT_DELETE | RIGHT_TRUNCATE |
-               RIGHT_REFERENCES | RIGHT_TRIGGER;
-    case OBJECT_SEQUENCE:
-        return RIGHT_SELECT | RIGHT_UPDATE | RIGHT_USAGE;
-    case OBJECT_SCHEMA:
-        return RIGHT_USAGE | RIGHT_CREATE;
-    case OBJECT_DATABASE:
-        return RIGHT_CREATE | RIGHT_TEMP | RIGHT_CONNECT;
-    case OBJECT_FUNCTION:
-        return RIGHT_EXECUTE;
-    case OBJECT_ENUM:
-    case OBJECT_DOMAIN:
-    case OBJECT_COMPOSITE:
-        return RIGHT_USAGE;
-    case OBJECT_COLUMN:
-        return RIGHT_INSERT | RIGHT_SELECT | RIGHT_UPDATE | RIGHT_REFERENCES;
-    case OBJECT_DEFAULTS: /* any of those above: who changes them looks closer */
-        return rights_of_kind(OBJECT_TABLE) | rights_of_kind(OBJECT_SEQUENCE) |
-               rights_of_kind(OBJECT_SCHEMA) | rights_of_kind(OBJECT_FUNCTION);
-    case OBJECT_COMMENT:
-    case OBJECT_PLACEMENT:
-    case OBJECT_TRIGGER:
-    case OBJECT_POLICY:
-    case OBJECT_PLACED_ROWS:
-    case OBJECT_EXTENSION:
-    case OBJECT_PUBLICATION:
-    case OBJECT_SETTING:
-    case OBJECT_ROLE:
-        break;
-    }
-    return 0;
-}
-
 struct acl rights_list(const struct object *o, struct acl_item room[RIGHTS_DEFAULT_MAX])
 {
     unsigned all = rights_of_kind(o->kind);
-    unsigned everybody = o->kind == OBJECT_DATABASE                     ? RIGHT_TEMP | RIGHT_CONNECT
-                         : o->kind == OBJECT_FUNCTION                   ? RIGHT_EXECUTE
-                         : o->id == CATALOG_PUBLIC || object_is_type(o) ? RIGHT_USAGE
-                                                                        : 0;
+    unsigned everybody =
+        o->id == CATALOG_PUBLIC ? RIGHT_USAGE : object_kinds[o->kind].public_privileges;
     size_t n = 0;
 
     if (o->acl != NULL)

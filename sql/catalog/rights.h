@@ -7,13 +7,12 @@
 #ifndef MRD_SQL_RIGHTS_H
 #define MRD_SQL_RIGHTS_H
 
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/roles.h"
 #include "sql/parse/right_names.h"
 
 enum { RIGHTS_DEFAULT_MAX = 2 };
 
-/* All that there are for this kind of object; 0: it has none. */
-unsigned rights_of_kind(enum object_kind kind);
 /* Its list, or the default one in `room`. */
 struct acl rights_list(const struct object *o, struct acl_item room[RIGHTS_DEFAULT_MAX]);
 /* What the role has, by itself and by those that it is a member of. Superusers have all. grantable: what it may pass on. */

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "sql/catalog/left.h"
 #include "sql/catalog/new_ids.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/row.h"
 #include "sql/func/func.h"
 
@@ -273,8 +274,8 @@ static struct placed_tables find_placed(const struct ranges *r)
     for (size_t i = 0; i < r->c->n_objects; i++) {
         const struct object *o = r->c->by_name[i]; /* by the ids of what they stand in, first */
 
-        if ((o->kind == OBJECT_PLACEMENT || o->kind == OBJECT_PLACED_ROWS) &&
-            o->schema != CATALOG_THE_DATABASE && (p.n == 0 || p.ids[p.n - 1] != o->schema))
+        if (object_has(o, OBJECT_IS_PLACEMENT) && o->schema != CATALOG_THE_DATABASE &&
+            (p.n == 0 || p.ids[p.n - 1] != o->schema))
             p.ids[p.n++] = o->schema;
     }
     return p;

@@ -320,7 +320,7 @@ static bool is_covered(const struct drop_set *d, const struct dependent *f)
     struct refs of_part;
 
     if (!f->is_part)
-        return (o->trigger != NULL || o->policy != NULL) && goes(d, o->schema);
+        return object_has(o, OBJECT_IS_TABLE_RULE) && goes(d, o->schema);
     if (goes(d, o->id) || f->ref == NULL || o->table == NULL)
         return goes(d, o->id);
     if (is_column(f->ref))

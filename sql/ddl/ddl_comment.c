@@ -124,7 +124,7 @@ enum status ddl_put_in(struct change *c, struct object o, bool there, struct err
 
     if (!there && old == NULL)
         return ST_OK;
-    if (o.kind == OBJECT_PLACEMENT || o.kind == OBJECT_PLACED_ROWS) {
+    if (object_has(&o, OBJECT_IS_PLACEMENT)) {
         const struct table *t = catalog_table_by_id(c->catalog, o.schema);
         const struct table created = {.id = o.schema};
 

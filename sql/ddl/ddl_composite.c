@@ -275,7 +275,7 @@ static enum status check_unused(const struct change *c, const struct object *typ
 
         if (user == NULL)
             continue;
-        if (user->trigger != NULL || user->policy != NULL)
+        if (object_has(user, OBJECT_IS_TABLE_RULE))
             user = catalog_object_by_id(c->catalog, user->schema);
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot alter %s \"%s\" because %s \"%s\" uses its row type",

@@ -463,13 +463,7 @@ static struct object owned_object(const struct change *c, size_t i)
 {
     if (i == c->catalog->n_objects)
         return rights_database(c->catalog);
-    if (c->catalog->objects[i].kind == OBJECT_COMMENT ||
-        c->catalog->objects[i].kind == OBJECT_PLACEMENT ||
-        c->catalog->objects[i].kind == OBJECT_PLACED_ROWS ||
-        c->catalog->objects[i].kind == OBJECT_TRIGGER ||
-        c->catalog->objects[i].kind == OBJECT_POLICY ||
-        c->catalog->objects[i].kind == OBJECT_SETTING ||
-        c->catalog->objects[i].kind == OBJECT_ROLE ||
+    if (!object_has(&c->catalog->objects[i], OBJECT_HAS_OWNER) ||
         c->catalog->objects[i].kind == OBJECT_DATABASE)
         return (struct object){0};
     return c->catalog->objects[i];
@@ -561,7 +555,7 @@ static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n
 static bool is_dropped_alone(const struct object *o)
 {
     return o->name != NULL && o->name[0] != '\0' && !catalog_is_temp(o->id) &&
-           o->kind != OBJECT_COLUMN && o->kind != OBJECT_PUBLICATION &&
+           !object_has(o, OBJECT_IS_PART) && o->kind != OBJECT_PUBLICATION &&
            (o->sequence == NULL || o->sequence->owner == 0);
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/compatible.h"
@@ -283,33 +284,11 @@ static bool renames_written(const struct session *s, const struct object *was,
 static bool matters(const struct session *s, const struct ids *reach, const struct ids *typed,
                     const struct object *o)
 {
-    switch (o->kind) {
-    case OBJECT_TABLE:
-    case OBJECT_VIEW:
+    if (o->kind == OBJECT_TABLE || o->kind == OBJECT_VIEW)
         return is_among(reach, o->id);
-    case OBJECT_TRIGGER:
-    case OBJECT_POLICY:
+    if (object_has(o, OBJECT_IS_TABLE_RULE))
         return is_among(reach, o->schema);
-    case OBJECT_ENUM:
-    case OBJECT_DOMAIN:
-    case OBJECT_COMPOSITE:
-        return has_column_of(s->catalog, typed, o->id);
-    case OBJECT_FUNCTION:
-    case OBJECT_SEQUENCE:
-    case OBJECT_SCHEMA:
-    case OBJECT_COMMENT:
-    case OBJECT_PLACEMENT:
-    case OBJECT_PLACED_ROWS:
-    case OBJECT_EXTENSION:
-    case OBJECT_PUBLICATION:
-    case OBJECT_SETTING:
-    case OBJECT_COLUMN:
-    case OBJECT_DEFAULTS:
-    case OBJECT_ROLE:
-    case OBJECT_DATABASE:
-        return false;
-    }
-    return true;
+    return object_is_type(o) && has_column_of(s->catalog, typed, o->id);
 }
 
 /* Temporary objects are the session's own, and stand behind all others. */

@@ -142,7 +142,7 @@ static enum status find_relation(const struct session *s, const struct func_clai
                 : catalog_object_by_id(s->catalog, pg_id(q->object.oid));
     if (o == NULL && by_name)
         return names_missing(&(struct qual_name){.schema = name.schema, .name = name.name}, err);
-    if (o == NULL || (o->table == NULL && o->view == NULL && o->sequence == NULL))
+    if (o == NULL || !object_has(o, OBJECT_IS_RELATION))
         return ST_NOTFOUND;
     if (q->on == CLAIM_SEQUENCE && o->sequence == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",

@@ -38,14 +38,7 @@ static struct pg_place object_address(const struct object *o)
 {
     if (object_is_type(o))
         return type_address(object_type(o));
-    return address(o->table != NULL || o->view != NULL || o->sequence != NULL ? PG_OID_CLASS
-                   : o->function != NULL                                      ? PG_OID_PROC
-                   : o->trigger != NULL                                       ? PG_OID_TRIGGER
-                   : o->policy != NULL                                        ? PG_OID_POLICY
-                   : o->extension != NULL                                     ? PG_OID_EXTENSION
-                   : o->kind == OBJECT_SCHEMA                                 ? PG_OID_NAMESPACE
-                                                                              : 0,
-                   pg_oid(o->id));
+    return address(object_kinds[o->kind].pg_class, pg_oid(o->id));
 }
 
 static struct pg_place column_address(const struct object *o, size_t column)

@@ -212,20 +212,12 @@ static bool place_of(const struct catalog *c, const struct object *comment, stru
     uint32_t part = (uint32_t)strtoul(comment->name + (of_index || of_constraint), NULL, 10);
 
     *out = (struct pg_place){PG_OID_CLASS, pg_oid(comment->schema), 0};
-    if (o == NULL || o->kind == OBJECT_SCHEMA) {
+    if (o == NULL) {
         out->class = PG_OID_NAMESPACE;
-        return o != NULL || comment->schema == CATALOG_PUBLIC;
+        return comment->schema == CATALOG_PUBLIC;
     }
-    if (o->function != NULL) {
-        out->class = PG_OID_PROC;
-        return true;
-    }
-    if (o->extension != NULL) {
-        out->class = PG_OID_EXTENSION;
-        return true;
-    }
-    if (o->trigger != NULL || o->policy != NULL) {
-        out->class = o->trigger != NULL ? PG_OID_TRIGGER : PG_OID_POLICY;
+    if (!object_has(o, OBJECT_IS_RELATION | OBJECT_IS_TYPE)) {
+        out->class = object_kinds[o->kind].pg_class;
         return true;
     }
     if (object_is_type(o) && part == 0) {

@@ -242,7 +242,7 @@ out:
 }
 
 static const struct pg_table tables[] = {
-    PG_ENTRY(6104, 'r', publication, fill_publications),
+    PG_ENTRY(PG_OID_PUBLICATION, 'r', publication, fill_publications),
     PG_ENTRY(6106, 'r', publication_rel, fill_rels),
     PG_ENTRY(6237, 'r', publication_namespace, fill_namespaces),
     PG_ENTRY(12068, 'v', publication_tables, fill_tables),

@@ -479,7 +479,7 @@ static enum status fill_comments(const struct virtual_source *from, struct virtu
         struct datum *row;
 
         if (k->kind != OBJECT_COMMENT || (part == NULL && k->name[0] != 0) ||
-            (o != NULL && (o->trigger != NULL || o->policy != NULL)))
+            (o != NULL && object_has(o, OBJECT_IS_TABLE_RULE)))
             continue;
         row = virtual_row(out);
         row[0] = virtual_text(o == NULL ? CATALOG_SCHEMA : o->name);

@@ -77,7 +77,7 @@ bool pg_relation(const struct catalog *c, const struct search_path *path, int64_
                                     strcmp(system->table.schema, "pg_catalog") == 0};
         return true;
     }
-    if (o != NULL && (o->table != NULL || o->view != NULL || o->sequence != NULL)) {
+    if (o != NULL && object_has(o, OBJECT_IS_RELATION)) {
         *out = (struct pg_relation){object_noun(o), catalog_schema_name(c, o->schema), o->name,
                                     names_find(c, path, &(struct qual_name){.name = o->name}) == o};
         return true;

@@ -3,6 +3,7 @@
 #include "base/system_tables.h"
 #include "placement/core/survive.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "txn/jobs/job_import.h"
@@ -61,7 +62,7 @@ static enum status filter_object(struct system_copy *copy, struct backup_record 
     if (io->tombstone)
         return ST_OK;
     TRY(object_decode(io->value, copy->mem, &o, err));
-    if (o.kind == OBJECT_PLACEMENT || o.kind == OBJECT_PLACED_ROWS) {
+    if (object_has(&o, OBJECT_IS_PLACEMENT)) {
         io->tombstone = copy->state->drop_placement;
         copy->changed_policies |= !io->tombstone;
     }

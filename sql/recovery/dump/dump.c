@@ -7,7 +7,6 @@
 
 #include "sql/bind/refs.h"
 #include "sql/catalog/dump_options.h"
-#include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
@@ -86,14 +85,8 @@ const char *dump_keyword(const struct object *o)
         return "MATERIALIZED VIEW";
     if (o->function != NULL && o->function->aggregate != NULL)
         return "AGGREGATE";
-    return o->table != NULL       ? "TABLE"
-           : o->view != NULL      ? "VIEW"
-           : o->sequence != NULL  ? "SEQUENCE"
-           : o->domain != NULL    ? "DOMAIN"
-           : object_is_type(o)    ? "TYPE"
-           : o->extension != NULL ? "EXTENSION"
-           : o->function != NULL  ? (o->function->procedure ? "PROCEDURE" : "FUNCTION")
-                                  : "SCHEMA";
+    return o->function != NULL && o->function->procedure ? "PROCEDURE"
+                                                         : object_kinds[o->kind].keyword;
 }
 
 const char *dump_type(const struct dumper *d, const struct column *c)
@@ -273,23 +266,17 @@ static void create_with_needs(const struct dumper *d, const struct object *first
             continue;
         dump_named_indexes(d, o, refs_of(d->catalog, o), true);
         *d->current = o;
-        if (o->table != NULL)
-            dump_create_table(d, o);
-        else if (o->extension != NULL)
-            dump_emit(d, DUMP_DEFINITION, "CREATE EXTENSION %s WITH SCHEMA %s", dump_name(d, o),
-                      dump_ident(extension_schema_name(d->catalog, o), d->mem));
-        else
-            dump_create_object(d, o);
+        dump_create_object(d, o);
         *state = DUMP_CREATED;
     }
 }
 
-/* Functions come early, since those with a string as their body record no dependencies. */
 static void create_all(const struct dumper *d)
 {
-    static const enum object_kind order[] = {OBJECT_SCHEMA,    OBJECT_EXTENSION, OBJECT_ENUM,
-                                             OBJECT_SEQUENCE,  OBJECT_FUNCTION,  OBJECT_DOMAIN,
-                                             OBJECT_COMPOSITE, OBJECT_TABLE,     OBJECT_VIEW};
+    static const enum object_kind order[] = {
+#define OBJECT_KIND(kind, ...) kind,
+#include "sql/catalog/object_kinds.def"
+    };
 
     for (size_t k = 0; k < sizeof order / sizeof order[0]; k++) {
         for (size_t i = 0; i < d->catalog->n_objects; i++) {
@@ -458,9 +445,7 @@ bool dump_is_content(const struct catalog *c, const struct object *o)
         return true;
     if (o->kind == OBJECT_SCHEMA) /* without a name it marks that "public" was dropped */
         return o->name[0] != '\0' && !is_staging_name(o->name);
-    return (o->table != NULL || o->view != NULL || o->sequence != NULL || o->function != NULL ||
-            object_is_type(o)) &&
-           !is_staging_name(catalog_schema_name(c, o->schema));
+    return object_has(o, OBJECT_IS_DUMPED) && !is_staging_name(catalog_schema_name(c, o->schema));
 }
 
 /* The first database's "public" has no descriptor until it is altered. */

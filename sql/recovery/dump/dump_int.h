@@ -63,9 +63,9 @@ void dump_expiry(const struct dumper *d, const struct object *o);
 /* Does the script attach the table? It then inherits its parent's foreign keys and triggers. */
 bool dump_is_attached(const struct dumper *d, const struct table *t);
 
-/* dump_object.c: all other kinds */
+/* dump_object.c */
 void dump_create_object(const struct dumper *d, const struct object *o);
-void dump_complete_object(const struct dumper *d, const struct object *o);
+void dump_complete_object(const struct dumper *d, const struct object *o); /* not of a table */
 /* Appends the options that differ from those of a new sequence of type `implied`. */
 void dump_sequence_options(struct buf *out, const struct sequence *s, enum sql_type implied);
 

@@ -1,6 +1,7 @@
-/* Schemas, sequences, enums, domains, functions and views. */
+/* Schemas, extensions, sequences, types, functions and views. */
 #include <inttypes.h>
 
+#include "sql/catalog/extension.h"
 #include "sql/catalog/sequence.h"
 #include "sql/recovery/dump/dump_int.h"
 
@@ -26,16 +27,31 @@ void dump_sequence_options(struct buf *out, const struct sequence *s, enum sql_t
     buf_printf(out, "%s%s", s->cycle ? " CYCLE" : "", s->reversed ? " BIT_REVERSED_POSITIVE" : "");
 }
 
-static void put_labels(const struct dumper *d, struct buf *out, const struct enum_def *e)
+static void put_sequence(const struct dumper *d, struct buf *out, const struct object *o)
 {
+    (void)d;
+    dump_sequence_options(out, o->sequence, TYPE_INT8);
+}
+
+static void put_extension(const struct dumper *d, struct buf *out, const struct object *o)
+{
+    buf_printf(out, " WITH SCHEMA %s", dump_ident(extension_schema_name(d->catalog, o), d->mem));
+}
+
+static void put_labels(const struct dumper *d, struct buf *out, const struct object *o)
+{
+    const struct enum_def *e = o->labels;
+
     buf_printf(out, " AS ENUM (");
     for (size_t i = 0; i < e->n_labels; i++)
         buf_printf(out, "%s%s", i > 0 ? ", " : "", dump_literal(e->labels[i].name, d->mem));
     buf_printf(out, ")");
 }
 
-static void put_attributes(const struct dumper *d, struct buf *out, const struct composite *t)
+static void put_attributes(const struct dumper *d, struct buf *out, const struct object *o)
 {
+    const struct composite *t = o->composite;
+
     buf_printf(out, " AS (");
     for (size_t i = 0; i < t->n_columns; i++)
         buf_printf(out, "%s%s %s", i > 0 ? ", " : "", dump_ident(t->columns[i].name, d->mem),
@@ -70,8 +86,9 @@ static void put_domain(const struct dumper *d, struct buf *out, const struct obj
     }
 }
 
-static void put_view(const struct dumper *d, struct buf *out, const struct view_def *v)
+static void put_view(const struct dumper *d, struct buf *out, const struct object *o)
 {
+    const struct view_def *v = o->view;
     const char *query = pg_view_text(&d->text, v), *options[3];
     size_t n = 0;
 
@@ -95,28 +112,35 @@ static void create_function(const struct dumper *d, const struct object *o)
     dump_emit(d, DUMP_DEFINITION, "CREATE %.*s", (int)(strlen(text) - strlen("\n")), text);
 }
 
-void dump_create_object(const struct dumper *d, const struct object *o)
+static void create_schema(const struct dumper *d, const struct object *o)
+{
+    if (!dump_is_public_schema(o))
+        dump_emit(d, DUMP_DEFINITION, "CREATE SCHEMA %s", dump_name(d, o));
+}
+
+static void create_with_clause(const struct dumper *d, const struct object *o,
+                               void (*put)(const struct dumper *, struct buf *,
+                                           const struct object *))
 {
     struct buf sql = {0};
 
-    if (dump_is_public_schema(o))
-        return;
-    if (o->function != NULL) {
-        create_function(d, o);
-        return;
-    }
     buf_printf(&sql, "CREATE %s %s", dump_keyword(o), dump_name(d, o));
-    if (o->sequence != NULL)
-        dump_sequence_options(&sql, o->sequence, TYPE_INT8);
-    else if (o->labels != NULL)
-        put_labels(d, &sql, o->labels);
-    else if (o->composite != NULL)
-        put_attributes(d, &sql, o->composite);
-    else if (o->domain != NULL)
-        put_domain(d, &sql, o);
-    else if (o->view != NULL)
-        put_view(d, &sql, o->view);
+    put(d, &sql, o);
     dump_emit_buf(d, &sql);
+}
+
+void dump_create_object(const struct dumper *d, const struct object *o)
+{
+    switch (o->kind) {
+#define DUMP_CLAUSE(function) create_with_clause(d, o, function)
+#define DUMP_BY(function)     function(d, o)
+#define DUMP_APART            (void)0
+#define OBJECT_KIND(kind, name, keyword, class, privileges, public, has, encode, decode, dump) \
+    case kind:                                                                                 \
+        dump;                                                                                  \
+        break;
+#include "sql/catalog/object_kinds.def"
+    }
 }
 
 static void complete_sequence(const struct dumper *d, const struct object *o)

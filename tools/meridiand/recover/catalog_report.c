@@ -1,6 +1,7 @@
 #include "tools/meridiand/recover/catalog_report.h"
 
 #include "base/system_tables.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/catalog/wanted.h"
@@ -44,8 +45,7 @@ static void take_version(void *arg, const struct mvcc_exported *v)
     if (h->st != ST_OK)
         return;
     *ARRAY_PUSH(&h->versions) = version;
-    h->has_policies |=
-        version.object.kind == OBJECT_PLACEMENT || version.object.kind == OBJECT_PLACED_ROWS;
+    h->has_policies |= object_has(&version.object, OBJECT_IS_PLACEMENT);
 }
 
 static enum status read_history(struct history *h, struct engine *e, tstamp to, struct err *err)
