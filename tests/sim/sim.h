@@ -211,6 +211,7 @@ struct sim_node {
     bool task_due;
     uint64_t tick; /* generation */
     bool dozes;
+    int64_t slept_ns; /* added to the clock of a process that has ended */
     struct sim_call *calls;
     int64_t
         reached[NODES_MAX + 1]; /* true time at which the link to a node was last seen to work */

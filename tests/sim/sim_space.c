@@ -22,7 +22,7 @@ static int64_t hand_mono(void *arg)
 {
     struct sim_node *n = arg;
 
-    return clock_mono(n->world, n) + (n->up ? 0 : the_end_ns);
+    return clock_mono(n->world, n) + (n->up ? 0 : the_end_ns + n->slept_ns);
 }
 
 static struct packet *packet(struct sim_node *n, enum packet_kind kind, node_id to,
@@ -105,6 +105,8 @@ static void hand_sleep(void *arg, struct waker *w, int64_t timeout_ns)
 {
     struct sim_node *n = arg;
 
+    if (!n->up && timeout_ns > 0) /* no event comes any more, but a pause must end */
+        n->slept_ns += NS_PER_S;
     fiber_sleep(n->world, w, timeout_ns);
 }
 
@@ -396,6 +398,7 @@ void space_start(struct world *w, struct sim_node *n)
     n->term = 0;
     n->task_due = n->dozes = false;
     n->n_serving = 0;
+    n->slept_ns = 0;
     for (size_t i = 0; i <= NODES_MAX; i++)
         n->reached[i] = w->now;
     sim_event(w, w->now + rng_between(&w->rng, 0, 100 * NS_PER_MS), EV_TICK, n->id, ++n->tick, 0,

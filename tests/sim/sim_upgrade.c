@@ -42,9 +42,11 @@ int64_t __wrap_mono_now(void)
 
 void __wrap_mono_sleep_until(int64_t until_ns)
 {
+    struct sim_node *n = running_node();
     int64_t left_ns = until_ns - mono_now();
 
-    fiber_sleep(the_world, NULL, left_ns > 0 ? left_ns : 0);
+    ASSERT(n != NULL);
+    n->txn_hand.sleep(n, NULL, left_ns > 0 ? left_ns : 0);
 }
 
 enum status __wrap_cluster_id_generate(struct cluster_id *out, struct err *err)
