@@ -287,8 +287,7 @@ enum status sequence_ask_holder(struct sequence_blocks *b, const struct row_chan
         MUTATED(sequence_holder_not_asked))
         return ST_OK;
     if (b->peers.borrow(b->peers.arg, leases->taker.gateway, &request,
-                        sequence_peer_timeout(how, rest < longest ? rest : longest), out) ||
-        MUTATED(sequence_silence_not_awaited))
+                        sequence_peer_timeout(how, rest < longest ? rest : longest), out))
         return ST_OK;
     return wait_for_leases(leases->taker_until - txn_earliest(b->space), how, err);
 }

@@ -26,7 +26,7 @@ add_test(NAME sim.exhaust.mutant COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> 
 # Their records alone show what is wrong with these commits.
 function(sim_commits_test mutant rule)
   add_test(NAME sim.commits.${mutant} COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --only-commits --mutant ${mutant}
-    --world plain --seeds 1..20)
+    --world nodes=3,cuts=2,bound_ms=40 --seeds 1..300)
   set_tests_properties(sim.commits.${mutant} PROPERTIES TIMEOUT 300 LABELS sim
     PASS_REGULAR_EXPRESSION "FAILED: record of commits: anomaly: ${rule}")
 endfunction()

@@ -265,6 +265,44 @@ static void promise_counts_only_from_who_remembers_the_last_leader(void **state)
     lone_free(&l);
 }
 
+static void candidate_prefers_a_later_ballot_to_a_longer_log(void **state)
+{
+    struct paxos_entry e[] = {E(1, B(4, 2), "a"), E(2, B(4, 2), "b"), E(3, B(4, 2), "c")};
+    struct paxos_start st = {.first = 1, .entries = e, .n_entries = 3};
+    struct paxos_msg m = {.kind = PAXOS_PROMISE, .from = 3, .slot = 2, .last = B(4, 3)};
+    struct lone l;
+
+    (void)state;
+    st.hard.promised = st.hard.released = B(4, 2);
+    l = lone_new(&st);
+    lone_step(&l, (struct paxos_in){.kind = PAXOS_IN_CAMPAIGN});
+    m.promised = m.ballot = sent(&l, PAXOS_ASK)->msg.ballot;
+    hear(&l, (struct paxos_msg){.kind = PAXOS_WILLING, .ballot = m.ballot, .from = 3});
+    durable(&l);
+    hear(&l, m);
+    assert_non_null(sent(&l, PAXOS_FETCH));
+    assert_int_equal(sent(&l, PAXOS_FETCH)->msg.to, 3);
+    lone_free(&l);
+}
+
+static void only_compared_entries_count_as_chosen(void **state)
+{
+    struct paxos_entry e[] = {E(1, B(2, 3), "a"), E(2, B(2, 3), "b"), E(3, B(2, 3), "c")};
+    struct paxos_start st = {.first = 1, .entries = e, .n_entries = 3};
+    struct lone l;
+
+    (void)state;
+    st.hard.promised = st.hard.released = B(2, 3);
+    l = lone_new(&st);
+    hear(&l, (struct paxos_msg){.kind = PAXOS_ACCEPT,
+                                .ballot = B(3, 2),
+                                .prev_slot = 1,
+                                .prev_ballot = B(2, 3),
+                                .chosen = 3});
+    assert_int_equal(l.out.chosen, 1);
+    lone_free(&l);
+}
+
 static void void_time_promises_nothing(void **state)
 {
     struct paxos_start st = empty_start();
@@ -671,6 +709,8 @@ int main(void)
         cmocka_unit_test(release_frees_a_voter_at_once),
         cmocka_unit_test(voter_that_is_quiet_says_what_it_remembers),
         cmocka_unit_test(promise_counts_only_from_who_remembers_the_last_leader),
+        cmocka_unit_test(candidate_prefers_a_later_ballot_to_a_longer_log),
+        cmocka_unit_test(only_compared_entries_count_as_chosen),
         cmocka_unit_test(void_time_promises_nothing),
         cmocka_unit_test(candidate_ahead_of_possible_time_is_refused),
         cmocka_unit_test(accept_of_older_ballot_is_refused),
