@@ -180,11 +180,6 @@ const char *destination_location(const struct destination *d, size_t i)
     return d->entries[i]->location;
 }
 
-bool destination_is_encrypted(const struct destination *d, size_t i)
-{
-    return d->entries[i]->key_file != NULL;
-}
-
 enum status destination_select(struct destination_ref at, const struct destination_entry **out,
                                struct err *err)
 {

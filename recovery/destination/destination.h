@@ -58,7 +58,6 @@ size_t destination_n_entries(const struct destination *d);
 const char *destination_region(const struct destination *d, size_t i);
 /* "s3://bucket/prefix" or "file:///path". Holds no secret. */
 const char *destination_location(const struct destination *d, size_t i);
-bool destination_is_encrypted(const struct destination *d, size_t i);
 
 /* Where an operation goes, and how it is interrupted. */
 struct destination_ref {

@@ -1,5 +1,5 @@
 /*
- * cache_client read|write PROCESS URL FILE - a client of the campaign in tests/cluster/changes/cache.test.
+ * cache_client read|write PROCESS URL FILE - a client of the campaign in cache.test.
  *
  * It appends a history of registers for meridian-check to FILE. The rows of the table regs are
  * registers. So is the row of the table secret, which REVOKE overwrites with a value that cannot be

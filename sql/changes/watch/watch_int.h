@@ -1,5 +1,5 @@
 /*
- * watch_int.h - what the files of sql/changes/watch share. docs/internals/watches.md has the invariants.
+ * watch_int.h - what the files of this directory share. docs/internals/watches.md has the invariants.
  *
  * Unless a comment says otherwise, a field belongs to the hub's thread.
  */

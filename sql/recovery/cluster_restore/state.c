@@ -45,11 +45,6 @@ static enum status delete_row(void *t, struct bytes key, struct bytes value, str
     return txn_delete(t, key, err);
 }
 
-enum status prefix_delete(struct txn *t, struct bytes prefix, struct err *err)
-{
-    return prefix_each(t, prefix, TXN_LOCK_EXCLUSIVE, (struct row_visitor){delete_row, t}, err);
-}
-
 enum status restore_rows_each(struct txn *t, enum restore_row_kind kind, enum txn_lock lock,
                               struct row_visitor visitor, struct err *err)
 {

@@ -111,7 +111,6 @@ struct row_visitor {
 /* Visits the rows whose keys begin with the prefix. The visitor may write in `t`. */
 enum status prefix_each(struct txn *t, struct bytes prefix, enum txn_lock lock,
                         struct row_visitor visitor, struct err *err) MRD_CHECKED;
-enum status prefix_delete(struct txn *t, struct bytes prefix, struct err *err) MRD_CHECKED;
 enum status restore_rows_each(struct txn *t, enum restore_row_kind kind, enum txn_lock lock,
                               struct row_visitor visitor, struct err *err) MRD_CHECKED;
 enum status restore_rows_delete(struct txn *t, enum restore_row_kind kind,
