@@ -1,5 +1,6 @@
 /* What a table asks of each of its rows: expressions over that row alone. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
@@ -55,6 +56,38 @@ bool bind_is_immutable(const struct bx *e)
     return !bx_contains(e, BX_MUTABLE | BX_WHOLE_ROW);
 }
 
+bool routine_bodies_are_checked(const struct func_env *env)
+{
+    const struct func_catalog *session = env->catalog;
+
+    return session == NULL ||
+           strcmp(session->setting(session->arg, "check_function_bodies"), "on") == 0;
+}
+
+static enum walk_step stop_at_column(void *arg, const struct bx *e, unsigned level)
+{
+    (void)arg, (void)level;
+    return e->kind == BX_VAR ? WALK_STOP : WALK_ON;
+}
+
+/* Release 0.2.0 overlooked the operator of ANY, and conversions to text in constant calls. */
+static enum walk_step stop_at_always_refused(void *arg, const struct bx *e, unsigned level)
+{
+    unsigned traits = BX_MUTABLE | BX_WHOLE_ROW;
+
+    (void)arg, (void)level;
+    if (e->kind == BX_FUNC && !bx_visit(e, stop_at_column, NULL))
+        traits &= ~(unsigned)BX_CONVERTS;
+    return e->kind != BX_ANY && bx_has(e, traits) ? WALK_STOP : WALK_ON;
+}
+
+/* A dump or a backup may hold whatever a release has accepted, and must be restorable. */
+static bool may_be_stored(const struct bind_options *opts, const struct bx *e)
+{
+    return bind_is_immutable(e) ||
+           (!routine_bodies_are_checked(opts->env) && !bx_visit(e, stop_at_always_refused, NULL));
+}
+
 /* now() and its like: the same in every session. */
 static bool is_clock(const struct bx *e)
 {
@@ -93,7 +126,7 @@ enum status bind_generated(const struct bind_options *opts, const struct table *
                       t->columns[i].name);
         return err_detail(err, "A generated column cannot reference another generated column.");
     }
-    if (!bind_is_immutable(value))
+    if (!may_be_stored(opts, value))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "generation expression is not immutable");
     TRY(coerce_column(&r.b, value, c, out, err));
@@ -117,7 +150,7 @@ enum status bind_index_expr(const struct bind_options *opts, const struct table 
     if (type_is_record((*out)->type) && type_user_id((*out)->type) == 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                        "an index column cannot have pseudo-type record");
-    if (!bind_is_immutable(*out))
+    if (!may_be_stored(opts, *out))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "functions in index %s must be marked IMMUTABLE",
                        where ? "predicate" : "expression");

@@ -545,10 +545,7 @@ static enum status check_replacement(const struct change *c, const struct object
 
 bool ddl_checks_bodies(const struct change *c)
 {
-    const struct func_catalog *session = c->env->env->catalog;
-
-    return session == NULL ||
-           strcmp(session->setting(session->arg, "check_function_bodies"), "on") == 0;
+    return routine_bodies_are_checked(c->env->env);
 }
 
 static enum status taken(const struct object *o, struct err *err)
