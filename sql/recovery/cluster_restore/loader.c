@@ -257,6 +257,16 @@ static enum status commit_to_mark(struct loader *l, struct merge *m, struct err 
     return ST_OK;
 }
 
+static enum status checkpoint_if_due(struct loader *l, struct merge *m, struct err *err)
+{
+    enum status st;
+
+    if (mono_now() < l->checkpoint_mono)
+        return ST_OK;
+    st = commit_to_mark(l, m, err);
+    return st == ST_OK ? checkpoint(l, err) : st;
+}
+
 static enum status merge_all(struct loader *l, struct merge *m, struct err *err)
 {
     size_t n_bytes = 0;
@@ -268,10 +278,7 @@ static enum status merge_all(struct loader *l, struct merge *m, struct err *err)
         if (n % CLOCK_ROWS == 0 || (n_bytes += m->from_source.value.len) >= CLOCK_BYTES) {
             n_bytes = 0;
             set_mark(m, order > 0 ? m->from_target.key : m->from_source.key);
-            if (mono_now() >= l->checkpoint_mono) {
-                TRY(commit_to_mark(l, m, err));
-                TRY(checkpoint(l, err));
-            }
+            TRY(checkpoint_if_due(l, m, err));
         }
         TRY(merge_key(l, m, order, err));
     }
