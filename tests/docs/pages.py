@@ -74,6 +74,8 @@ def examples(text):
                 skip = True
             else:
                 raise ValueError(f"line {number}: bad directive {body}")
+        elif language is None and body.startswith("<!-- test:"):
+            raise ValueError(f"line {number}: the directive does not end on its line")
         elif language in RUNNABLE:
             last = Example(number, language, body, **options)
             if not skip:

@@ -41,7 +41,8 @@ class Checkers(unittest.TestCase):
                          [("b\n", [2, 3], None), ("c\n", [1], "d\n")])
 
     def test_examples_cannot_be_left_out_by_mistake(self):
-        for text in ("```\na\n```\n", "<!-- test: skip -->\n", "```sh\na\n", "```output\n```\n"):
+        for text in ("```\na\n```\n", "<!-- test: skip -->\n", "```sh\na\n", "```output\n```\n",
+                     "<!-- test: skip needs\nroot -->\n"):
             with self.assertRaises(ValueError):
                 pages.examples(text)
 
