@@ -30,8 +30,8 @@ def long_lines(path):
 
 
 def problems(root):
-    readme = root / "README.md"
-    indexed = {root / target for _, target in pages.links(readme.read_text())}
+    index = root / "docs/README.md"
+    indexed = {index, *(index.parent / target for _, target in pages.links(index.read_text()))}
     files = sorted(root.glob("*.md"))
     for directory in sorted(root.iterdir()):
         if directory.is_dir() and directory.name not in NOT_SOURCE:
@@ -39,7 +39,7 @@ def problems(root):
     for path in files:
         found = [*broken_links(path), *long_lines(path)]
         if root / "docs" in path.parents and path not in indexed:
-            found.append((1, "README.md does not list this page"))
+            found.append((1, "docs/README.md does not list this page"))
         for number, message in found:
             yield f"{path.relative_to(root)}:{number}: {message}"
 

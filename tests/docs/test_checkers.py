@@ -14,7 +14,8 @@ class Checkers(unittest.TestCase):
             root = Path(directory)
             (root / "docs").mkdir()
             (root / "README.md").write_text(
-                "[a](docs/a.md) [b](docs/a.md#the-ttl-option)\n[c](docs/a.md#no)\n[d](no.md)\n")
+                "[a](docs/b.md) [b](docs/a.md#the-ttl-option)\n[c](docs/a.md#no)\n[d](no.md)\n")
+            (root / "docs/README.md").write_text("[a](a.md)\n")
             (root / "docs/a.md").write_text(f"# The `ttl` option\n{'x' * 101}\n|{'x' * 101}|\n")
             (root / "docs/b.md").write_text("# B\n")
             (root / "src").mkdir()
@@ -23,7 +24,7 @@ class Checkers(unittest.TestCase):
                 "README.md:2: link to docs/a.md#no: no such heading",
                 "README.md:3: link to no.md: no such file",
                 "docs/a.md:2: 101 columns, the limit is 100",
-                "docs/b.md:1: README.md does not list this page",
+                "docs/b.md:1: docs/README.md does not list this page",
                 "src/README.md:1: 101 columns, the limit is 100"])
 
     def test_output_differs_only_in_widths_and_wildcards(self):
