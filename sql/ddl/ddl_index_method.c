@@ -66,7 +66,7 @@ static enum status choose_class(const struct change *c, const struct create_inde
                       "operator class \"%s\" is not supported for access method \"%s\"",
                       col->opclass, s->method);
         return err_hint(err,
-                        "See docs/sql/inverted-indexes.md. For a scalar column, name no class.");
+                        "See docs/sql/types-and-objects.md. For a scalar column, name no class.");
     }
     TRY(check_installed(c, s, col, type, term_class_extension(class), err));
     TRY(term_class_check(class, type, err));

@@ -10,7 +10,7 @@ struct left_out {
 
 static const struct left_out groups[] = {
     {" ts_debug ts_lexize ts_rewrite ts_stat ",
-     "See docs/sql/full-text-search.md for the functions of full-text search."},
+     "See docs/sql/types-and-objects.md for the functions of full-text search."},
     {" int4multirange int8multirange nummultirange datemultirange tsmultirange tstzmultirange"
      " multirange range_agg range_intersect_agg ",
      "Multiranges and aggregates of ranges are not supported. Use arrays of ranges."},

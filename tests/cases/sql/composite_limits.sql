@@ -1,4 +1,4 @@
--- PostgreSQL allows these. Meridian refuses them: see docs/sql/composite-types.md.
+-- PostgreSQL allows these. Meridian refuses them: see docs/sql/types-and-objects.md.
 CREATE TYPE mood AS ENUM ('sad');
 CREATE DOMAIN amount AS int;
 CREATE TYPE pair AS (m mood, a int[]);
