@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Shows that the manual's checkers reject what they should."""
+"""Shows that the manual's checkers reject what they should, and checks the packaged manual."""
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -46,6 +47,18 @@ class Checkers(unittest.TestCase):
                      "<!-- test: skip needs\nroot -->\n"):
             with self.assertRaises(ValueError):
                 pages.examples(text)
+
+
+class PackagedManual(unittest.TestCase):
+    def test_only_links_to_the_source_are_removed(self):
+        with tempfile.TemporaryDirectory() as directory:
+            root = Path(directory)
+            subprocess.run([pages.ROOT / "tools/package/copy-manual", root], check=True)
+            self.assertEqual([(page.name, *problem) for page in root.rglob("*.md")
+                              for problem in check_pages.broken_links(page)], [])
+            self.assertIn("](docs/README.md)", (root / "README.md").read_text())
+            self.assertIn("(`txn/README.md` in the source)",
+                          (root / "docs/architecture.md").read_text())
 
 
 if __name__ == "__main__":
