@@ -2,7 +2,7 @@
  * container.h - the envelope of data files and manifests: a header, blocks that are compressed,
  * checksummed and optionally encrypted, an index of the blocks, and a footer.
  *
- * It does not interpret blocks, and does no I/O. docs/internals/backup-format.md has the bytes.
+ * It does not interpret blocks, and does no I/O. docs/internals/backup.md has the bytes.
  * Thread: each object belongs to one thread at a time.
  */
 #ifndef MRD_RECOVERY_FORMAT_CONTAINER_H

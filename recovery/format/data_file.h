@@ -3,7 +3,7 @@
  *
  * A file holds versions in the order of the store: keys ascend, and the versions of a key descend
  * by timestamp. It is built in memory, compressed and encrypted block by block, and stored at the
- * end under a new random name. reader.h reads files; docs/internals/backup-format.md has the bytes.
+ * end under a new random name. reader.h reads files; docs/internals/backup.md has the bytes.
  *
  * Thread: a writer belongs to one thread at a time. Only backup_writer_finish() blocks.
  */

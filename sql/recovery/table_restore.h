@@ -2,7 +2,7 @@
  * table_restore.h - RESTORE TABLE and RESTORE DATABASE: the statement and its job.
  *
  * The statement resolves names, checks what it can, and waits for the job. The job runs SQL in a
- * session of its own. docs/internals/table-restore.md has the phases and the invariants RT1 to RT7.
+ * session of its own. docs/internals/recovery.md has the phases and the invariants RT1 to RT7.
  *
  * Thread: the statement runs on its session's, and the rest on the job's (job_task.h).
  */

@@ -3,7 +3,7 @@
  *
  * One job coordinates a restore, and a loader on every node does the work. Everything that they
  * share is in system rows, so any of them may crash or stall at any moment.
- * docs/internals/cluster-restore.md has the design and the invariants R1 to R8.
+ * docs/internals/recovery.md has the design and the invariants R1 to R9.
  *
  * Threads: one thread of the server calls cluster_restore_round(). The other calls are for any
  * thread, and block on the cluster and on the destination.

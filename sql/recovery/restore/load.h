@@ -2,7 +2,7 @@
  * load.h - copies the rows of a source table into its staged table, in batches.
  *
  * Each batch is an ordinary transaction that writes rows and their index entries (RT1). It checks
- * only what the source does not guarantee: see docs/internals/table-restore.md.
+ * only what the source does not guarantee: see docs/internals/recovery.md.
  *
  * Thread: the source's.
  */
