@@ -203,13 +203,19 @@ static void add_part(struct drop_set *d, const struct object *o, const struct re
     *ARRAY_PUSH(&d->found) = found;
 }
 
+static bool is_in_partition_key(const struct catalog *c, const struct object *o, size_t column)
+{
+    return o->table != NULL && refs_include(refs_of_part(refs_of(c, o), PART_KEY, 0), o->id,
+                                            o->table->columns[column].id);
+}
+
 /* Can the object exist without the part that has this reference? */
-static bool is_separable(const struct object *o, const struct ref *r)
+static bool is_separable(const struct catalog *c, const struct object *o, const struct ref *r)
 {
     if (r->part == PART_DEFAULT)
         return o->domain == NULL;
     if (r->part == PART_COLUMN)
-        return object_query(o) == NULL;
+        return object_query(o) == NULL && !is_in_partition_key(c, o, r->at);
     return r->part != PART_OBJECT && r->part != PART_QUERY && r->part != PART_KEY;
 }
 
@@ -228,7 +234,7 @@ static void follow(struct drop_set *d, const struct object *o, const struct ref 
     } else if (r->part == PART_CONSTRAINT && o->table != NULL &&
                o->table->constraints[r->at].foreign != NULL) {
         add_foreign_keys(d, o->id, on);
-    } else if (is_separable(o, r)) {
+    } else if (is_separable(d->c->catalog, o, r)) {
         add_part(d, o, r, on);
     } else {
         add_with_dependents(d, o);
