@@ -102,10 +102,9 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
 
     r.feed = (struct row_feed){.arg = &r, .next = feed_next, .blame = feed_blame};
     r.status = arena_printf(&run->mem, "rows of %s", names_show_full(catalog, to, &run->mem));
-    row_mapping_init(
-        &r.mapping,
-        &(struct mapping_options){run->then, catalog, from, to->table, run->request.same_cluster},
-        &run->mem);
+    row_mapping_init(&r.mapping,
+                     &(struct mapping_options){run->then, catalog, from, to->table, &run->request},
+                     &run->mem);
     insert.columns = restored_columns(&r.mapping, &run->mem);
     prepared_init(s, &p, &stmt, &s->pool.held);
     TRY(restore_rows_seek(run->source, from, (struct bytes){0}, err));
@@ -161,9 +160,8 @@ static enum status advance_sequences(struct restore_run *run, size_t i, struct e
     struct row_mapping m;
     enum status st = ST_OK;
 
-    row_mapping_init(
-        &m, &(struct mapping_options){run->then, catalog, from, to, run->request.same_cluster},
-        &run->mem);
+    row_mapping_init(&m, &(struct mapping_options){run->then, catalog, from, to, &run->request},
+                     &run->mem);
     for (size_t c = 0; c < to->n_columns; c++) {
         const struct object *is = catalog_sequence_of(catalog, to->id, to->columns[c].id);
         const struct object *was =

@@ -315,9 +315,9 @@ static enum status probe_sequences(const struct restore_check *c, struct err *er
 void check_map_columns(const struct restore_check *c, size_t i, struct row_mapping *out)
 {
     const struct restore_table *ids = &c->request->tables[i];
-    const struct mapping_options o = {
-        c->then->catalog, c->now, catalog_table_by_id(c->then->catalog, ids->source),
-        catalog_table_by_id(c->now, ids->current), c->request->same_cluster};
+    const struct mapping_options o = {c->then->catalog, c->now,
+                                      catalog_table_by_id(c->then->catalog, ids->source),
+                                      catalog_table_by_id(c->now, ids->current), c->request};
 
     row_mapping_init(out, &o, c->then->mem);
 }

@@ -165,10 +165,9 @@ static enum status use_catalog(struct loader *l, struct catalog *c_take, struct 
                        "table \"%s\" was dropped while it was being restored", o->from->name);
     l->owner = roles_owner_of(c, l->to, NULL);
     l->env = (struct func_env){.enums = &c->enums, .user = &l->owner, .cancel = l->stop};
-    row_mapping_init(
-        &l->mapping,
-        &(struct mapping_options){o->source->all, c, o->from, l->to, o->request->same_cluster},
-        &l->table_mem);
+    row_mapping_init(&l->mapping,
+                     &(struct mapping_options){o->source->all, c, o->from, l->to, o->request},
+                     &l->table_mem);
     choose_checks(l);
     l->rules = (struct table_rules){0};
     return bind_computed(&opts, l->to, 0, &l->rules.computed, &l->rules.n_computed, err);

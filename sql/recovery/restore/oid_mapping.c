@@ -1,8 +1,11 @@
 #include "sql/recovery/restore/oid_mapping.h"
 
+#include "base/array.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/roles.h"
 
 /* Types are compared by their qualified names, since their ids change too. */
@@ -110,4 +113,118 @@ int64_t oid_mapping_apply(const struct oid_mapping *m, enum sql_type reg, int64_
         mapped = o != NULL ? pg_oid(o->id) : 0;
     }
     return mapped != 0 ? mapped : oid;
+}
+
+/* Columns that foreign keys or partitioning connect hold the same values, so they are all
+ * translated, or none is. */
+struct linked_column {
+    const struct table *table;
+    uint32_t id;
+};
+
+struct linked_columns {
+    ARRAY_OF(struct linked_column)
+};
+
+static void add_column(struct linked_columns *all, const struct table *t, uint32_t id)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        if (all->items[i].table->id == t->id && all->items[i].id == id)
+            return;
+    }
+    *ARRAY_PUSH(all) = (struct linked_column){t, id};
+}
+
+static void add_namesake(struct linked_columns *all, const struct table *t, struct linked_column of)
+{
+    int at = table_column(t, of.table->columns[table_column_of_id(of.table, of.id)].name);
+
+    if (at >= 0)
+        add_column(all, t, t->columns[at].id);
+}
+
+/* Adds the other side of the table's foreign keys that have the column on one side. */
+static void add_keys(struct linked_columns *all, const struct catalog *c, const struct table *t,
+                     struct linked_column of)
+{
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const struct foreign_key *key = t->constraints[i].foreign;
+
+        for (size_t k = 0; key != NULL && k < key->n; k++) {
+            if (t->id == of.table->id && key->columns[k] == of.id)
+                add_column(all, catalog_table_by_id(c, key->parent), key->parent_columns[k]);
+            if (key->parent == of.table->id && key->parent_columns[k] == of.id)
+                add_column(all, t, key->columns[k]);
+        }
+    }
+}
+
+static void add_linked(struct linked_columns *all, const struct restore_spec *request,
+                       const struct catalog *c, struct linked_column of)
+{
+    const struct table *parent = partition_parent(c, of.table);
+
+    add_keys(all, c, of.table, of);
+    if (parent != NULL && restore_spec_has(request, parent->id))
+        add_namesake(all, parent, of);
+    for (const struct ref_link *l = refs_to(c, of.table->id); l != NULL; l = l->next) {
+        const struct table *other = l->from->table;
+
+        if (other == NULL || !restore_spec_has(request, other->id))
+            continue;
+        if (other->partition_of == of.table->id)
+            add_namesake(all, other, of);
+        else if (l->ref->column == of.id)
+            add_keys(all, c, other, of);
+    }
+}
+
+/* Does the check or generated column also involve a column that holds plain numbers? */
+static bool has_number_column(const struct table *t, struct refs of_part)
+{
+    for (const struct ref *r = of_part.items; r < of_part.items + of_part.n; r++) {
+        enum sql_type type = r->id == t->id && r->column != 0
+                                 ? t->columns[table_column_of_id(t, r->column)].type
+                                 : TYPE_UNKNOWN;
+
+        if (type == TYPE_OID || type == TYPE_INT4 || type == TYPE_INT8)
+            return true;
+    }
+    return false;
+}
+
+/* Rows are loaded into the partition that they were in, and keep their generated values. */
+static bool is_used_as_number(const struct catalog *c, struct linked_column column)
+{
+    const struct table *t = column.table;
+    struct refs all = refs_of(c, catalog_object_by_id(c, t->id));
+
+    for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+        if (r->id != t->id || r->column != column.id)
+            continue;
+        if (r->part == PART_KEY &&
+            (t->partitioning->strategy != PARTITION_LIST || !partition_key_has(t, column.id)))
+            return true;
+        if ((r->part == PART_GENERATED ||
+             (r->part == PART_CONSTRAINT && t->constraints[r->at].foreign == NULL)) &&
+            has_number_column(t, refs_of_part(all, r->part, r->at)))
+            return true;
+    }
+    return false;
+}
+
+bool oids_are_pinned(const struct restore_spec *request, const struct catalog *source,
+                     const struct table *t, int column)
+{
+    struct linked_columns all = {0};
+    bool pinned = false;
+
+    add_column(&all, t, t->columns[column].id);
+    for (size_t i = 0; !pinned && i < all.n; i++) {
+        pinned = !restore_spec_has(request, all.items[i].table->id) ||
+                 is_used_as_number(source, all.items[i]);
+        add_linked(&all, request, source, all.items[i]);
+    }
+    ARRAY_FINI(&all);
+    return pinned;
 }

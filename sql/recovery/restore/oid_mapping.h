@@ -8,6 +8,7 @@
 #define MRD_SQL_RECOVERY_RESTORE_OID_MAPPING_H
 
 #include "sql/catalog/catalog.h"
+#include "sql/recovery/restore/spec.h"
 
 struct oid_mapping {
     const struct catalog *from, *to;
@@ -19,5 +20,10 @@ struct oid_mapping {
  * is the same number. */
 int64_t oid_mapping_apply(const struct oid_mapping *m, enum sql_type reg, int64_t oid,
                           struct arena *mem);
+
+/* Returns whether a column of the source must keep its numbers, because a partition, a constraint
+ * or a generated column would not hold with others. */
+bool oids_are_pinned(const struct restore_spec *request, const struct catalog *source,
+                     const struct table *t, int column);
 
 #endif

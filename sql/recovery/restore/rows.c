@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #include "sql/bind/bind.h"
-#include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/types/cast.h"
 
@@ -51,7 +50,7 @@ static int source_of(const struct mapping_options *o, size_t column)
 
     if (c->hidden)
         return (int)column == table_row_id(o->to) ? table_row_id(o->from) : -1;
-    if (o->same_cluster && o->from->id == o->to->id)
+    if (o->request->same_cluster && o->from->id == o->to->id)
         return position_of_id(o->from, c->id);
     return table_column(o->from, c->name);
 }
@@ -63,27 +62,14 @@ static enum status print_new_oid(void *oids, enum sql_type reg, int64_t oid, str
     return ST_OK;
 }
 
-/* Rows are loaded into the partition that they were in, so their range or hash must not change. */
-static bool decides_partition(const struct catalog *c, const struct table *t, const char *column)
-{
-    while ((t = partition_parent(c, t)) != NULL) {
-        int at = table_column(t, column);
-
-        if (t->partitioning->strategy != PARTITION_LIST && at >= 0 &&
-            partition_key_has(t, t->columns[at].id))
-            return true;
-    }
-    return false;
-}
-
 void row_mapping_init(struct row_mapping *m, const struct mapping_options *o, struct arena *mem)
 {
     *m = (struct row_mapping){
         .from = o->from,
         .to = o->to,
-        .same_ids = o->same_cluster,
+        .same_ids = o->request->same_cluster,
         .from_env = {.enums = &o->from_catalog->enums, .catalog = &m->new_oids},
-        .oids = {o->from_catalog, o->to_catalog, o->to->schema_name, o->same_cluster},
+        .oids = {o->from_catalog, o->to_catalog, o->to->schema_name, o->request->same_cluster},
         .new_oids = {.name_of = print_new_oid, .arg = &m->oids},
         .has_oids = arena_alloc(mem, o->to->n_columns * sizeof(bool)),
         .to_env = {.enums = &o->to_catalog->enums},
@@ -92,8 +78,8 @@ void row_mapping_init(struct row_mapping *m, const struct mapping_options *o, st
         .decoded = arena_zalloc(mem, o->from->n_columns * sizeof(struct datum))};
     for (size_t i = 0; i < o->to->n_columns; i++) {
         m->sources[i] = source_of(o, i);
-        m->has_oids[i] = bind_literal_names(o->to->columns[i].type) &&
-                         !decides_partition(o->to_catalog, o->to, o->to->columns[i].name);
+        m->has_oids[i] = m->sources[i] >= 0 && bind_literal_names(o->to->columns[i].type) &&
+                         !oids_are_pinned(o->request, o->from_catalog, o->from, m->sources[i]);
         if (m->sources[i] >= 0)
             m->wanted[m->sources[i]] = true;
     }

@@ -37,7 +37,7 @@ struct row_mapping {
 struct mapping_options {
     const struct catalog *from_catalog, *to_catalog;
     const struct table *from, *to;
-    bool same_cluster;
+    const struct restore_spec *request;
 };
 void row_mapping_init(struct row_mapping *m, const struct mapping_options *o, struct arena *mem);
 

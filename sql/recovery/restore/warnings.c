@@ -1,4 +1,5 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
+#include "sql/bind/bind.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/matview.h"
@@ -48,6 +49,20 @@ static void warn_of_columns(const struct restore_check *c, const struct row_mapp
                                          "column \"%s\" of table \"%s\" is newer than the restored "
                                          "rows and gets its default",
                                          column->name, m->to->name));
+    }
+}
+
+static void warn_of_oids(const struct restore_check *c, const struct object *o)
+{
+    for (int i = 0; i < (int)o->table->n_columns; i++) {
+        const struct column *column = &o->table->columns[i];
+
+        if (!column->hidden && bind_literal_names(column->type) &&
+            oids_are_pinned(c->request, c->then->catalog, o->table, i))
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "column \"%s\" of table %s keeps its old OIDs, because a "
+                                         "key, a check or a generated column depends on them",
+                                         column->name, check_shown(c, o)));
     }
 }
 
@@ -134,6 +149,7 @@ void check_warn(const struct restore_check *c)
         struct row_mapping m;
 
         dump_each_need(c->then, o, warn_of_need, &needs);
+        warn_of_oids(c, o);
         if (r->kind == RESTORE_REPLACE) {
             check_map_columns(c, i, &m);
             warn_of_columns(c, &m);
