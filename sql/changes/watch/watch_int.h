@@ -1,5 +1,6 @@
 /*
- * watch_int.h - what the files of this directory share. docs/internals/watches.md has the invariants.
+ * watch_int.h - what the files of this directory share.
+ * docs/internals/watches.md has the invariants.
  *
  * Unless a comment says otherwise, a field belongs to the hub's thread.
  */
