@@ -560,6 +560,8 @@ void txn_space_stop(struct txn_space *s)
         leader_stop(space_leader(g));
     service_stop(&s->service);
     kick_ops(s);
+    /* A task that has not seen `stopped` may be inside a call of rpc, which is closed next. */
+    pool_await_running(s->pool);
     if (s->lane_pool != NULL) { /* a lane may outlive its scan, but not the store or rpc */
         pool_stop(s->lane_pool);
         pool_stop(s->reducer_pool);

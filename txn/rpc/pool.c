@@ -12,6 +12,10 @@ struct pool {
     pthread_cond_t work;
     struct task *head, **tail;
     unsigned n_idle;
+    /* pool_await_running() ends an epoch, and waits for the tasks that began before its end. */
+    uint64_t epoch;
+    unsigned n_running, n_awaited;
+    pthread_cond_t awaited;
     bool stop;
     unsigned n_threads; /* the owner's */
     pthread_t threads[];
@@ -29,17 +33,24 @@ static struct task *pop_locked(struct pool *p)
     return j;
 }
 
-static struct task *pop(struct pool *p)
+/* *io_epoch is that of the thread's last task, or 0. */
+static struct task *pop(struct pool *p, uint64_t *io_epoch)
 {
     struct task *j;
 
     pthread_mutex_lock(&p->mu);
+    if (*io_epoch == p->epoch)
+        p->n_running--;
+    else if (*io_epoch != 0 && --p->n_awaited == 0)
+        pthread_cond_broadcast(&p->awaited);
     while (p->head == NULL && !p->stop) {
         p->n_idle++;
         pthread_cond_wait(&p->work, &p->mu);
         p->n_idle--;
     }
     j = pop_locked(p);
+    p->n_running += j != NULL;
+    *io_epoch = p->epoch;
     pthread_mutex_unlock(&p->mu);
     return j;
 }
@@ -87,10 +98,11 @@ bool pool_is_idle(struct pool *p)
 static void *run_thread(void *arg)
 {
     struct pool *p = arg;
+    uint64_t epoch = 0;
     struct task *j;
 
     (void)pthread_setname_np(pthread_self(), "mrd-txn");
-    while ((j = pop(p)) != NULL)
+    while ((j = pop(p, &epoch)) != NULL)
         task_run(j);
     return NULL;
 }
@@ -101,6 +113,8 @@ struct pool *pool_new(unsigned n_threads)
 
     pthread_mutex_init(&p->mu, NULL);
     pthread_cond_init(&p->work, NULL);
+    pthread_cond_init(&p->awaited, NULL);
+    p->epoch = 1;
     p->tail = &p->head;
     p->n_threads = n_threads;
     for (unsigned i = 0; i < n_threads; i++) {
@@ -109,6 +123,17 @@ struct pool *pool_new(unsigned n_threads)
         ASSERT(rc == 0);
     }
     return p;
+}
+
+void pool_await_running(struct pool *p)
+{
+    pthread_mutex_lock(&p->mu);
+    p->epoch++;
+    p->n_awaited += p->n_running;
+    p->n_running = 0;
+    while (p->n_awaited > 0)
+        pthread_cond_wait(&p->awaited, &p->mu);
+    pthread_mutex_unlock(&p->mu);
 }
 
 void pool_stop(struct pool *p)
@@ -128,6 +153,7 @@ void pool_free(struct pool *p)
         return;
     ASSERT(p->n_threads == 0);
     pthread_cond_destroy(&p->work);
+    pthread_cond_destroy(&p->awaited);
     pthread_mutex_destroy(&p->mu);
     free(p);
 }

@@ -27,6 +27,8 @@ struct task {
 };
 
 struct pool *pool_new(unsigned n_threads); /* 0: its owner is the thread, by pool_step */
+/* Waits until the tasks that the threads are running now have returned. Others may start. */
+void pool_await_running(struct pool *p);
 /* What is queued still runs; then the threads end. Kicks afterwards do nothing. */
 void pool_stop(struct pool *p);
 void pool_free(struct pool *p); /* stopped; NULL is fine */
