@@ -137,7 +137,7 @@ void dump_create_object(const struct dumper *d, const struct object *o)
 #define DUMP_APART            (void)0
 #define OBJECT_KIND(kind, name, keyword, class, privileges, public, has, encode, decode, dump) \
     case kind:                                                                                 \
-        dump;                                                                                  \
+        (dump);                                                                                \
         break;
 #include "sql/catalog/object_kinds.def"
     }
