@@ -10,6 +10,8 @@ foreach(name store store_real store_snapshot store_members store_witness store_c
   add_test(NAME ${name} COMMAND test_${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 300 LABELS store ENVIRONMENT "${MRD_TEST_ENV}")
 endforeach()
+target_compile_options(test_store_snapshot PRIVATE -Wno-missing-prototypes)
+mrd_link_wrappers(test_store_snapshot ${CMAKE_CURRENT_SOURCE_DIR}/test_store_snapshot.c)
 
 foreach(name store idle insert)
   add_executable(bench_${name} bench_${name}.c)

@@ -9,11 +9,27 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
+#include "storage/snapshot/snapshot.h"
 #include "tests/store/cluster.h"
 
 /* Logs are cut soon, and behind a voter that is away, too. */
 static const struct cluster_options quick = {
     .checkpoint_interval_ns = 50 * NS_PER_MS, .keep_slots = 8, .lag_slots = 16};
+
+enum status __real_snapshot_read(struct snapshot_reader *r, uint64_t seq,
+                                 const struct snapshot_limits *limits, struct snapshot_chunk *out,
+                                 struct err *err);
+
+/* A chunk also ends after 5 ms. The tests count steps, so it must not depend on the scheduler. */
+enum status __wrap_snapshot_read(struct snapshot_reader *r, uint64_t seq,
+                                 const struct snapshot_limits *limits, struct snapshot_chunk *out,
+                                 struct err *err)
+{
+    struct snapshot_limits untimed = *limits;
+
+    untimed.max_ns = -1;
+    return __real_snapshot_read(r, seq, &untimed, out, err);
+}
 
 static int setup(void **state)
 {
