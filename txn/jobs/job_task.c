@@ -181,6 +181,7 @@ enum status job_task_transact(struct job_task *task,
 {
     struct fenced f = {task, fn, arg};
 
+    ASSERT(task->attempt != 0); /* 0 would pass the fence of a job that has ended */
     return txn_run(task->jobs->o.space, (struct txn_work){run_fenced, &f, .idempotent = true},
                    &(struct txn_patience){.cancel = &task->stop}, err);
 }
