@@ -235,11 +235,19 @@ static void node_calls_itself_through_a_queue(void **state)
     waiter_fini(&wait);
 }
 
+/* Under TSan, copying the largest message keeps a loop busy for longer than RPC_DEAD_MS, so its
+ * peer rightly hangs up. A smaller one that outgrows every kept buffer takes the same paths. */
+#ifdef __SANITIZE_THREAD__
+enum { LARGE_BYTES = 1536 * 1024 };
+#else
+enum { LARGE_BYTES = RPC_MESSAGE_MAX };
+#endif
+
 static void both_channels_carry_large_messages(void **state)
 {
     struct world *w = *state;
     struct waiter wait;
-    size_t len = RPC_MESSAGE_MAX;
+    size_t len = LARGE_BYTES;
     uint8_t *big = malloc(len);
 
     assert_non_null(big);
@@ -247,13 +255,10 @@ static void both_channels_carry_large_messages(void **state)
         big[i] = (uint8_t)(i * 31 >> 3);
     open_pair(w);
     for (int ch = 0; ch < RPC_CHANNELS; ch++) {
-        int64_t patience_ms = 2000;
-
         waiter_init(&wait);
-        /* One that finds a full queue is dropped, and ends with its deadline. That grows, because
-         * under TSan on a busy machine an echo alone takes seconds. */
+        /* A call fails at once while its channel is not connected yet. */
         AWAIT((rpc_call(w->node[0].rpc, 2, (enum rpc_channel)ch, ECHO, bytes_of(big, len),
-                        in_ms(patience_ms *= 2), (struct rpc_done){waiter_done, &wait}),
+                        in_ms(20000), (struct rpc_done){waiter_done, &wait}),
                waiter_wait(&wait) == ST_OK || (wait.n_done = 0)));
         assert_int_equal(wait.reply.len, len);
         assert_memory_equal(wait.reply.ptr, big, len);
