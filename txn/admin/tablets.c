@@ -18,8 +18,8 @@ enum {
     FIRST_NUMBER =
         1000, /* those below are of the first tablets of a database, and of measurements */
     TRIES_MAX = 100,
-    FREEZE_POLL_MS = 100,   /* a merge that waits for its FREEZE checks the replicas this often */
-    FROZEN_ROUND_TRIPS = 6, /* added to FROZEN_MS */
+    FREEZE_POLL_MS = 100,    /* a merge that waits for its FREEZE checks the replicas this often */
+    FROZEN_ROUND_TRIPS = 12, /* added to FROZEN_MS: half of them for the commits in flight */
     FROZEN_MS =
         1000 /* so long a tablet is frozen at most, unless whoever wants that falls silent */
 };

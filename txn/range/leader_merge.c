@@ -125,6 +125,9 @@ static enum status freeze_locked(struct leader *l, struct bytes at, uint64_t gen
             TRY(leader_drain_locked(l, w, err));
         if (!w->parked)
             TRY(leader_find_quiet_locked(l, w, err));
+        /* A new lock holder could not prepare during that wait, and would then fail the merge. */
+        if (l->drain_mono < l->split_mono)
+            l->drain_mono = l->split_mono;
         if (w->parked)
             goto out;
         TRY(propose_freeze_locked(l, generation, err));

@@ -552,7 +552,8 @@ enum status leader_known(struct leader *l, const struct leader_part *p, struct l
     leader_begin(w);
     leader_lock_mu(l);
     TRY(leader_leading_locked(l, err));
-    if (tablet_xact(tablet_of(l), p->id, p->part, NULL, &x) != ST_OK || x.logged_by_all)
+    if (tablet_xact(tablet_of(l), p->id, p->part, NULL, &x) != ST_OK || x.logged_by_all ||
+        leader_waits_for_quiet_locked(l, w))
         goto out;
     if (find_part(l, p, RECORD_KNOWN) == NULL) {
         c = lcommit_new(l, RECORD_KNOWN, 0, 0);
@@ -625,14 +626,14 @@ static enum status fate_locked(struct leader *l, const struct leader_part *p, st
     st = ST_NOTFOUND;
     if (find_part(l, p, RECORD_PREPARE) != NULL || find_part(l, p, RECORD_DECIDE) != NULL)
         goto out;
-    if (may_come_locked(l, p, now.latest)) {
+    st = ST_OK;
+    if (may_come_locked(l, p, now.latest))
         leader_park_event_locked(l, w, leader_mono(l) + (int64_t)GRACE_MS * NS_PER_MS);
-        st = ST_OK;
+    /* A split may be holding the PREPARE back, and an abort record would keep it waiting. */
+    if (w->parked || leader_waits_for_quiet_locked(l, w))
         goto out;
-    }
     if (MUTATED(fate_without_burial)) {
         *out = (struct leader_fate){.state = XACT_ABORTED};
-        st = ST_OK;
         goto out;
     }
     TRY(propose_decision_locked(l, p, 0, false, err));

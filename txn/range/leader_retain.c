@@ -8,7 +8,7 @@
 
 enum {
     DRAIN_MS = 200,       /* for which a merge keeps new transactions out, at most */
-    DRAIN_ROUND_TRIPS = 2 /* added to that */
+    DRAIN_ROUND_TRIPS = 4 /* added to that: two for the holders, and two until it asks again */
 };
 
 /* Commit attempts. */

@@ -13,7 +13,8 @@
 #include "txn/range/leader_int.h"
 
 enum {
-    PATIENCE_MS = 50, /* so long others wait for a moment that suits the split */
+    PATIENCE_MS = 50,     /* so long others wait for a moment that suits the split */
+    PART_ROUND_TRIPS = 5, /* added to that: from a PREPARE until the commit's decision is applied */
     CARRIED_LOCKS_MAX = 30000
 };
 
@@ -77,25 +78,40 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
     return st;
 }
 
+static bool has_schema_change(const struct leader *l)
+{
+    return l->schema.change == CHANGE_ANNOUNCED || l->schema.change == CHANGE_FROZEN;
+}
+
 /* Nobody relies on locks that a split would take away unheard: parts, votes, and a schema change that waits for leases. And nothing is here that went ahead of its commit (M16). */
 static bool is_quiet(struct leader *l)
 {
     return (l->parts.n == 0 && l->n_firm == 0 && !leader_has_ahead_locked(l) &&
-            l->schema.change != CHANGE_ANNOUNCED && l->schema.change != CHANGE_FROZEN) ||
+            !has_schema_change(l)) ||
            MUTATED(split_beside_parts);
+}
+
+/* Overlapping commits leave no quiet moment unless new ones are held back for as long as one
+ * takes. That is not worth it beside a large transaction or a schema change, which last longer. */
+static int64_t patience_ns(const struct leader *l)
+{
+    bool ends_soon = !tablet_has_intents(tablet_of(l)) && !has_schema_change(l);
+
+    return (int64_t)PATIENCE_MS * NS_PER_MS + (ends_soon ? PART_ROUND_TRIPS * leader_rtt_ns(l) : 0);
 }
 
 enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w, struct err *err)
 {
     int64_t mono = leader_mono(l);
 
+    if (l->split_mono == 0)
+        l->held_mono = mono;
     if (is_quiet(l)) {
-        l->held_mono = l->split_mono == 0 ? mono : l->split_mono - (int64_t)PATIENCE_MS * NS_PER_MS;
         l->split_mono = 0;
         return ST_OK;
     }
     if (l->split_mono == 0)
-        l->split_mono = mono + (int64_t)PATIENCE_MS * NS_PER_MS;
+        l->split_mono = mono + patience_ns(l);
     if (mono < l->split_mono) {
         group_hurry(l->o.group);
         leader_park_event_locked(l, w, l->split_mono);
