@@ -40,16 +40,19 @@ static const struct object *find_in(const struct oid_mapping *m, const char *sch
 static const struct object *counterpart(const struct oid_mapping *m, uint32_t id, struct arena *mem)
 {
     const struct object *was = catalog_object_by_id(m->from, id);
-    const struct object *o = m->same_cluster ? catalog_object_by_id(m->to, id) : NULL;
+    const struct object *o = NULL;
 
-    if (was == NULL || o != NULL)
-        return o;
-    if (is_staging_name(m->schema)) { /* its name ends with the id of the source's schema */
+    if (was != NULL &&
+        is_staging_name(m->schema)) { /* its name ends with the id of the source's schema */
         int prefix = (int)(strrchr(m->schema, '_') - m->schema);
 
         o = find_in(m, arena_printf(mem, "%.*s_%u", prefix, m->schema, was->schema), was, mem);
     }
-    return o != NULL ? o : find_in(m, catalog_schema_name(m->from, was->schema), was, mem);
+    if (o == NULL && m->same_cluster)
+        o = catalog_object_by_id(m->to, id);
+    if (o == NULL && was != NULL)
+        o = find_in(m, catalog_schema_name(m->from, was->schema), was, mem);
+    return o;
 }
 
 /* These return 0 if there is no such object. */
@@ -179,15 +182,18 @@ static void add_linked(struct linked_columns *all, const struct restore_spec *re
     }
 }
 
+static bool holds_numbers(const struct table *t, uint32_t column)
+{
+    enum sql_type type = t->columns[table_column_of_id(t, column)].type;
+
+    return type == TYPE_OID || type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
+}
+
 /* Does the check or generated column also involve a column that holds plain numbers? */
 static bool has_number_column(const struct table *t, struct refs of_part)
 {
     for (const struct ref *r = of_part.items; r < of_part.items + of_part.n; r++) {
-        enum sql_type type = r->id == t->id && r->column != 0
-                                 ? t->columns[table_column_of_id(t, r->column)].type
-                                 : TYPE_UNKNOWN;
-
-        if (type == TYPE_OID || type == TYPE_INT4 || type == TYPE_INT8)
+        if (r->id == t->id && r->column != 0 && holds_numbers(t, r->column))
             return true;
     }
     return false;
@@ -199,6 +205,8 @@ static bool is_used_as_number(const struct catalog *c, struct linked_column colu
     const struct table *t = column.table;
     struct refs all = refs_of(c, catalog_object_by_id(c, t->id));
 
+    if (holds_numbers(t, column.id)) /* the other side of a foreign key */
+        return true;
     for (const struct ref *r = all.items; r < all.items + all.n; r++) {
         if (r->id != t->id || r->column != column.id)
             continue;

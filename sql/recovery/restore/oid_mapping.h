@@ -1,8 +1,9 @@
 /*
  * oid_mapping.h - translates values of regclass and the other alias types during a restore.
  *
- * Restored objects get new OIDs. A value keeps naming its object if that still exists, and else
- * names the restored one, or today's object of that name. Thread: any; pure functions.
+ * Restored objects get new OIDs. Like a literal in a restored definition, a value names the
+ * restored object if there is one. Otherwise it keeps naming its object, or names today's object of
+ * that name. Thread: any; pure functions.
  */
 #ifndef MRD_SQL_RECOVERY_RESTORE_OID_MAPPING_H
 #define MRD_SQL_RECOVERY_RESTORE_OID_MAPPING_H
