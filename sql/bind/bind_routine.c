@@ -587,9 +587,11 @@ const char *routine_query_text(const struct catalog *c, const struct func_env *s
 {
     struct func_env env = {.enums = &c->enums, .catalog = session->catalog};
     struct bind_options opts = {.catalog = c, .env = &env, .mem = mem};
+    const struct view_def *body = &o->function->body;
+    bool returns = o->function->form == BODY_RETURN;
     struct declared d;
 
     if (declared_init(&d, &opts, o, NULL) != ST_OK)
-        return o->function->body.sql;
-    return kept_select_show(&d.body.opts, session->path, &o->function->body);
+        return body->sql + (returns ? strlen("SELECT ") : 0);
+    return (returns ? kept_target_show : kept_select_show)(&d.body.opts, session->path, body);
 }

@@ -563,8 +563,10 @@ const char *kept_query_show(const struct catalog *c, const struct func_env *sess
                             session->path, v);
 }
 
-const char *kept_select_show(const struct bind_options *with, const struct search_path *path,
-                             const struct view_def *v)
+/* Returns the query's tree with the names of today, or NULL if it cannot be bound. */
+static struct select_stmt *shown_tree(const struct bind_options *with,
+                                      const struct search_path *path, const struct view_def *v,
+                                      struct bound *out_bound)
 {
     const struct catalog *c = with->catalog;
     struct arena *mem = with->mem;
@@ -573,19 +575,16 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
     struct bind_options opts = *with;
     struct stmt stmt = {.kind = STMT_SELECT};
     const struct select_stmt *s;
-    struct bound bound;
     struct err why;
-    const char *sql;
-    bool named;
 
     opts.uses = &uses;
     if (kept_query_parse(v, mem, &s, NULL) != ST_OK)
-        return v->sql;
+        return NULL;
     stmt.select = (struct select_stmt *)(uintptr_t)s;
-    if (bind_stmt(&opts, &stmt, &bound, &why) != ST_OK) {
+    if (bind_stmt(&opts, &stmt, out_bound, &why) != ST_OK) {
         /* It may name a sequence that an earlier release has dropped. */
         opts.lenient = !with->lenient && strcmp(why.sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0;
-        return opts.lenient ? kept_select_show(&opts, path, v) : v->sql;
+        return opts.lenient ? shown_tree(&opts, path, v, out_bound) : NULL;
     }
     show_literals(&uses, with->env, mem);
     for (const struct bind_type_use *t = uses.types; t != NULL; t = t->next) {
@@ -604,7 +603,33 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
         else
             show_name(c, path, &uses.items[i], mem);
     }
-    named = name_targets(stmt.select, bound.query, v, mem);
-    sql = names_show_types(c, path, deparse_select(s, mem), mem);
+    return stmt.select;
+}
+
+const char *kept_select_show(const struct bind_options *with, const struct search_path *path,
+                             const struct view_def *v)
+{
+    struct arena *mem = with->mem;
+    struct bound bound;
+    struct select_stmt *s = shown_tree(with, path, v, &bound);
+    const char *sql;
+    bool named;
+
+    if (s == NULL)
+        return v->sql;
+    named = name_targets(s, bound.query, v, mem);
+    sql = names_show_types(with->catalog, path, deparse_select(s, mem), mem);
     return named ? sql : with_names(bound.query, v, sql, mem);
+}
+
+const char *kept_target_show(const struct bind_options *with, const struct search_path *path,
+                             const struct view_def *v)
+{
+    struct bound bound;
+    const struct select_stmt *s = shown_tree(with, path, v, &bound);
+
+    if (s == NULL)
+        return v->sql + strlen("SELECT ");
+    return names_show_types(with->catalog, path, deparse_expr(s->targets.items[0].expr, with->mem),
+                            with->mem);
 }

@@ -43,5 +43,8 @@ enum status kept_select(const struct bind_options *opts, const struct select_stm
                         struct view_def *out, struct err *err) MRD_CHECKED;
 const char *kept_select_show(const struct bind_options *opts, const struct search_path *path,
                              const struct view_def *v);
+/* The same for a query that selects one expression: returns only that, without an alias. */
+const char *kept_target_show(const struct bind_options *with, const struct search_path *path,
+                             const struct view_def *v);
 
 #endif

@@ -32,7 +32,7 @@ enum status routine_keep(const struct bind_options *opts, const struct object *o
 /* Binds such a body's query for the sake of opts->uses. */
 enum status routine_bind_query(const struct bind_options *opts, const struct object *o,
                                struct err *err) MRD_CHECKED;
-/* Such a body's query with the names of today. */
+/* Such a body's query, or the expression behind RETURN, with the names of today. */
 const char *routine_query_text(const struct catalog *c, const struct func_env *session,
                                const struct object *o, struct arena *mem);
 

@@ -69,7 +69,7 @@ static void put_standard_body(const struct pg_text_source *from, const struct ob
     const char *query = routine_query_text(from->catalog, from->env, o, from->mem);
 
     if (o->function->form == BODY_RETURN)
-        put(out, arena_printf(from->mem, "RETURN%s", query + strlen("SELECT")));
+        put(out, arena_printf(from->mem, "RETURN %s", query));
     else
         put(out, arena_printf(from->mem, "BEGIN ATOMIC\n %s;\nEND", query));
 }
