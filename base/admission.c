@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cond.h"
 #include "base/cpu_slice.h"
 #include "base/memory_pressure.h"
 #include "base/metrics.h"
@@ -341,14 +342,10 @@ static void take_turn(struct admission_ticket *t, int64_t now)
 {
     struct admission *a = t->admission;
     struct time_span wait = {now, thread_time.total_ns};
-    pthread_condattr_t monotonic;
     pthread_cond_t wake;
     bool waits;
 
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&wake, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    cond_init_monotonic(&wake);
     describe(t); /* other threads read the claim only while the ticket is in the queue */
     pthread_mutex_lock(&a->mu);
     if (t->place == TICKET_IN_SLOT)

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/metrics_view.h"
+#include "base/sort.h"
 #include "base/status.h"
 
 struct item {
@@ -193,13 +194,6 @@ void recent_add(struct recent *r, int64_t ns)
                           memory_order_relaxed);
 }
 
-static int by_size(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 int64_t recent_quantile(const struct recent *r, size_t last, double q)
 {
     uint64_t all = atomic_load_explicit(&r->n, memory_order_relaxed);
@@ -211,7 +205,7 @@ int64_t recent_quantile(const struct recent *r, size_t last, double q)
         return -1;
     for (size_t i = 0; i < n; i++)
         us[i] = atomic_load_explicit(&r->us[(all - 1 - i) % RECENT_MAX], memory_order_relaxed);
-    qsort(us, n, sizeof *us, by_size);
+    qsort(us, n, sizeof *us, sort_u32);
     return (int64_t)us[at < n ? at : n - 1] * 1000;
 }
 

@@ -1,6 +1,7 @@
 #include "base/standard_streams.h"
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <unistd.h>
 
 bool standard_streams_reserve(void)
@@ -11,4 +12,13 @@ bool standard_streams_reserve(void)
             open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY) != fd)
             return false;
     return true;
+}
+
+void print_failure(const char *program, const struct err *err)
+{
+    (void)fprintf(stderr, "%s: %s\n", program, err->msg);
+    if (err->detail[0] != '\0')
+        (void)fprintf(stderr, "detail: %s\n", err->detail);
+    if (err->hint[0] != '\0')
+        (void)fprintf(stderr, "hint: %s\n", err->hint);
 }

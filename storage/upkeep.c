@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cond.h"
 #include "base/mutant.h"
 #include "storage/group/group_erase.h"
 #include "storage/group/group_int.h"
@@ -110,7 +111,6 @@ static struct group *next_group(const struct upkeep *u, const struct group *g)
 struct upkeep *upkeep_new(struct store *s)
 {
     struct upkeep *u = xcalloc(1, sizeof *u);
-    pthread_condattr_t attr;
 
     u->store = s;
     u->protected_ts = TSTAMP_MAX;
@@ -119,10 +119,7 @@ struct upkeep *upkeep_new(struct store *s)
     u->checkpoint_mono = store_mono(s);
     pthread_mutex_init(&u->mu, NULL);
     pthread_mutex_init(&u->checkpoint_mu, NULL);
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&u->cond, &attr);
-    pthread_condattr_destroy(&attr);
+    cond_init_monotonic(&u->cond);
     return u;
 }
 

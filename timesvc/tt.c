@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cond.h"
 #include "timesvc/tt_fault.h"
 #include "timesvc/tt_local.h"
 #include "timesvc/tt_page.h"
@@ -286,15 +287,9 @@ static void poll_once(struct tt *tt)
 
 static struct timespec poll_at(const struct tt *tt)
 {
-    struct timespec ts;
-    int64_t ns;
+    int64_t ms = tt_bound_is_curious(&tt->bound) ? TT_POLL_SOON_MS : TT_POLL_MS;
 
-    ASSERT(clock_gettime(CLOCK_MONOTONIC, &ts) == 0);
-    ns = ts.tv_nsec +
-         (tt_bound_is_curious(&tt->bound) ? TT_POLL_SOON_MS : TT_POLL_MS) * (int64_t)NS_PER_MS;
-    ts.tv_sec += ns / NS_PER_S;
-    ts.tv_nsec = ns % NS_PER_S;
-    return ts;
+    return cond_deadline(ms * NS_PER_MS);
 }
 
 static void *poll_main(void *arg)
@@ -321,16 +316,12 @@ static void *poll_main(void *arg)
 static struct tt *tt_make(const struct tt_options *opts)
 {
     struct tt *tt = NULL;
-    pthread_condattr_t attr;
 
     ASSERT(posix_memalign((void **)&tt, 64, sizeof *tt) == 0);
     memset(tt, 0, sizeof *tt);
     tt_page_init(&tt->page);
     pthread_mutex_init(&tt->mu, NULL);
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&tt->stop_cond, &attr);
-    pthread_condattr_destroy(&attr);
+    cond_init_monotonic(&tt->stop_cond);
     tt->to = &tt->page;
     atomic_store(&tt->from, &tt->page);
     tt->facts = (struct tt_facts){.verdict = TT_VOID_NEVER, .said_ns = -1, .ref_raw_ns = -1};

@@ -5,6 +5,7 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cond.h"
 #include "base/mutant.h"
 #include "txn/admin/lock_memory.h"
 #include "txn/admin/space_admission.h"
@@ -478,7 +479,6 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
 {
     struct txn_space *s;
     struct group *group = store_group(opts->store, 1);
-    pthread_condattr_t monotonic;
 
     enum status st;
 
@@ -500,10 +500,7 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     pthread_mutex_init(&s->mu, NULL);
     for (size_t i = 0; i < SPACE_OPEN_LISTS; i++)
         pthread_mutex_init(&s->open[i].mu, NULL);
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&s->wake, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    cond_init_monotonic(&s->wake);
     gate_init(&s->gate);
     make_metrics(s);
     lock_budget_init(&s->lock_budget, opts->metrics);

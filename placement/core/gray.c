@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/sort.h"
 
 enum { FORMAT = 1 };
 
@@ -132,19 +133,12 @@ void gray_hear(struct gray *g, node_id from, int64_t mono_ns, const struct gray_
 
 /* Measures */
 
-static int by_size(const void *a, const void *b)
-{
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* Of two in the middle the smaller; -1: there is none. Sorts them. */
 static int64_t median(int64_t *values, size_t n)
 {
     if (n == 0)
         return -1;
-    qsort(values, n, sizeof *values, by_size);
+    qsort(values, n, sizeof *values, sort_i64);
     return values[(n - 1) / 2];
 }
 

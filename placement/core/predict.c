@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/rng.h"
+#include "base/sort.h"
 
 #define SEED 20260217
 #define NORMAL_99 \
@@ -35,13 +36,6 @@ static double draw(struct rng *r, const struct delay *d)
            exp(log((double)d->p99_ns / (double)d->p50_ns) / NORMAL_99 * normal(r));
 }
 
-static int by_size(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* Until a majority has synced what the leader sends. */
 static double replicate(struct world *w, size_t leader)
 {
@@ -53,7 +47,7 @@ static double replicate(struct world *w, size_t leader)
         acks[i] = draw(&w->rng, topology_rtt(w->t, leader, node)) +
                   draw(&w->rng, &w->t->nodes[node].sync);
     }
-    qsort(acks, w->l->n_votes, sizeof *acks, by_size);
+    qsort(acks, w->l->n_votes, sizeof *acks, sort_double);
     return acks[w->l->n_votes / 2];
 }
 
@@ -170,7 +164,7 @@ out:
 
 static struct delay quantiles(double *values)
 {
-    qsort(values, PREDICT_DRAWS, sizeof *values, by_size);
+    qsort(values, PREDICT_DRAWS, sizeof *values, sort_double);
     return (struct delay){(int64_t)values[PREDICT_DRAWS / 2],
                           (int64_t)values[PREDICT_DRAWS * 99 / 100]};
 }

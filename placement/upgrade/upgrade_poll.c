@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/err_wire.h"
 #include "base/mutant.h"
+#include "base/sort.h"
 #include "placement/upgrade/upgrade_int.h"
 #include "storage/store.h"
 
@@ -156,13 +157,6 @@ static void on_answer(void *arg, node_id node, enum status st, struct bytes answ
     reply->result = is_harmless ? VERSION_DONE : VERSION_REFUSED;
 }
 
-static int by_id(const void *a, const void *b)
-{
-    node_id x = *(const node_id *)a, y = *(const node_id *)b;
-
-    return (x > y) - (x < y);
-}
-
 struct version_poll upgrade_poll(struct upgrade *u, struct version_request request,
                                  struct arena *mem)
 {
@@ -174,7 +168,7 @@ struct version_poll upgrade_poll(struct upgrade *u, struct version_request reque
 
     p.poll.n = store_node_ids(u->o.store, nodes);
     p.poll.replies = arena_zalloc(mem, p.poll.n * sizeof *p.poll.replies);
-    qsort(nodes, p.poll.n, sizeof *nodes, by_id);
+    qsort(nodes, p.poll.n, sizeof *nodes, sort_u32);
     for (size_t i = 0; i < p.poll.n; i++) {
         p.poll.replies[i] = (struct poll_reply){.is.node = nodes[i], .problem = ""};
         if (nodes[i] != u->o.node)

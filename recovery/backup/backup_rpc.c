@@ -11,6 +11,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cond.h"
 #include "base/err_wire.h"
 #include "base/rpc_types.h"
 
@@ -232,15 +233,11 @@ struct backup_calls {
 struct backup_calls *backup_calls_new(struct backup_rpc *r)
 {
     struct backup_calls *c = xcalloc(1, sizeof *c);
-    pthread_condattr_t attr;
 
     c->r = r;
     c->refs = 1;
     pthread_mutex_init(&c->mu, NULL);
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&c->arrived, &attr);
-    pthread_condattr_destroy(&attr);
+    cond_init_monotonic(&c->arrived);
     return c;
 }
 

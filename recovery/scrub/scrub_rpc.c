@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cond.h"
 #include "base/rpc_types.h"
 #include "recovery/scrub/scrub_int.h"
 
@@ -191,14 +192,10 @@ struct call {
 static struct call *call_new(void)
 {
     struct call *c = xcalloc(1, sizeof *c);
-    pthread_condattr_t attr;
 
     atomic_init(&c->refs, 2);
     pthread_mutex_init(&c->mu, NULL);
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&c->wake, &attr);
-    pthread_condattr_destroy(&attr);
+    cond_init_monotonic(&c->wake);
     return c;
 }
 

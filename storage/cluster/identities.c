@@ -7,6 +7,7 @@
 #include <xxhash.h>
 
 #include "base/check.h"
+#include "base/sort.h"
 #include "storage/log/logwriter.h"
 #include "storage/log/plog.h"
 
@@ -87,13 +88,6 @@ static struct known *find(const struct identities *k, node_id node)
     return NULL;
 }
 
-static int by_number(const void *a, const void *b)
-{
-    node_id x = *(const node_id *)a, y = *(const node_id *)b;
-
-    return (x > y) - (x < y);
-}
-
 void identity_found(struct identities *k, const node_id *founders, size_t n)
 {
     node_id sorted[PAXOS_VOTERS_MAX];
@@ -103,7 +97,7 @@ void identity_found(struct identities *k, const node_id *founders, size_t n)
     if (n == 0)
         return;
     memcpy(sorted, founders, n * sizeof *founders);
-    qsort(sorted, n, sizeof *sorted, by_number);
+    qsort(sorted, n, sizeof *sorted, sort_u32);
     is.tag = XXH3_64bits(sorted, n * sizeof *sorted);
     add(k, &is);
 }

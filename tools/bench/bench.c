@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "meridian.h"
 #include "tools/bench/bench_int.h"
 
@@ -69,16 +70,9 @@ bool bench_failed(const char *fmt, ...)
     return false;
 }
 
-static int compare_figures(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 double bench_median(double *figures, size_t n)
 {
-    qsort(figures, n, sizeof *figures, compare_figures);
+    qsort(figures, n, sizeof *figures, sort_double);
     return (figures[(n - 1) / 2] + figures[n / 2]) / 2;
 }
 

@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "base/sort.h"
 #include "meridian.h"
 #include "tools/bench/bench_int.h"
 
@@ -319,13 +320,6 @@ static bool check_writes(struct failover *fo)
 
 /* ---- the report, and the whole ---- */
 
-static int by_size(const void *a, const void *b)
-{
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 static void report_pauses(struct failover *fo)
 {
     static const struct {
@@ -334,7 +328,7 @@ static void report_pauses(struct failover *fo)
     } lines[] = {{"median", 0.5}, {"p90", 0.9}, {"max", 1}};
     int64_t n = fo->f->kills;
 
-    qsort(fo->pauses, (size_t)n, sizeof *fo->pauses, by_size);
+    qsort(fo->pauses, (size_t)n, sizeof *fo->pauses, sort_i64);
     (void)printf("\n%-11s %9s %7s\n", "pause", "ms", "leases");
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         int64_t at = (int64_t)(lines[i].quantile * (double)n);

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/rng.h"
+#include "base/sort.h"
 #include "meridian.h"
 #include "tools/bench/bench_int.h"
 
@@ -151,13 +152,6 @@ static double take_turn(struct spanner *s, size_t i, int64_t turn_ns)
     return ms;
 }
 
-static int by_value(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 static bool measure(struct spanner *s, const struct tablets_flags *f)
 {
     double took[N_CASES][TURNS_MAX], median[N_CASES];
@@ -171,7 +165,7 @@ static bool measure(struct spanner *s, const struct tablets_flags *f)
                 return false;
     (void)printf("%-30s %8s %8s\n", "", "p50 ms", "times");
     for (size_t i = 0; i < N_CASES; i++) {
-        qsort(took[i], (size_t)f->turns, sizeof took[i][0], by_value);
+        qsort(took[i], (size_t)f->turns, sizeof took[i][0], sort_double);
         median[i] = took[i][f->turns / 2];
         (void)printf("%-30s %8.2f %8.2f\n", cases[i].what, median[i],
                      median[i] / median[cases[i].against]);

@@ -102,12 +102,17 @@ struct mrd_stmt {
     struct pipeline_entry *preparing; /* whose Parse has not been answered; or NULL */
 };
 
-static inline int64_t monotonic_ms(void)
+static inline int64_t monotonic_ns(void)
 {
     struct timespec now = {0};
 
     (void)clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail for this clock */
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
+}
+
+static inline int64_t monotonic_ms(void)
+{
+    return monotonic_ns() / 1000000;
 }
 
 /* Parameters as libpq takes them: arrays of n in one block. */

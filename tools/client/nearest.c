@@ -30,14 +30,6 @@ struct probe {
     int place;       /* as given */
 };
 
-static int64_t mono_ns(void)
-{
-    struct timespec ts = {0};
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail for this clock */
-    return ts.tv_sec * 1000000000 + ts.tv_nsec;
-}
-
 /* Cuts at commas, in place. */
 static int cut(char *list, const char **out)
 {
@@ -80,7 +72,7 @@ static void step(struct probe *p, int64_t since)
 
     if (p->asked) {
         if (recv(p->fd, &answer, 1, 0) == 1)
-            p->took_ns = mono_ns() - since;
+            p->took_ns = monotonic_ns() - since;
         end(p);
     } else {
         p->asked = true;
@@ -91,11 +83,11 @@ static void step(struct probe *p, int64_t since)
 
 static void measure(struct probe *probes, int n)
 {
-    int64_t since = mono_ns(), until = since + WAIT_MS * (int64_t)1000000;
+    int64_t since = monotonic_ns(), until = since + WAIT_MS * (int64_t)1000000;
     bool first = true;
     int left = 1;
 
-    while (left > 0 && mono_ns() < until) {
+    while (left > 0 && monotonic_ns() < until) {
         struct pollfd fds[NODES_MAX];
         int which[NODES_MAX];
 
@@ -107,7 +99,8 @@ static void measure(struct probe *probes, int n)
             fds[left++] =
                 (struct pollfd){.fd = probes[i].fd, .events = probes[i].asked ? POLLIN : POLLOUT};
         }
-        if (left == 0 || poll(fds, (nfds_t)left, (int)((until - mono_ns()) / 1000000) + 1) <= 0)
+        if (left == 0 ||
+            poll(fds, (nfds_t)left, (int)((until - monotonic_ns()) / 1000000) + 1) <= 0)
             break;
         for (int i = 0; i < left; i++) {
             struct probe *p = &probes[which[i]];
@@ -115,7 +108,7 @@ static void measure(struct probe *probes, int n)
             if (fds[i].revents != 0)
                 step(p, since);
             if (p->took_ns != INT64_MAX && first) {
-                until = mono_ns() + GRACE * p->took_ns + 1000000;
+                until = monotonic_ns() + GRACE * p->took_ns + 1000000;
                 first = false;
             }
         }

@@ -25,14 +25,6 @@ struct attempt {
     int64_t pause_us;
 };
 
-static int64_t mono_ns(void)
-{
-    struct timespec ts = {0};
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail for this clock */
-    return ts.tv_sec * 1000000000 + ts.tv_nsec;
-}
-
 /* xorshift64: which client waits how long does not matter, only that not all wait alike. */
 static uint64_t chance(struct mrd_conn *c)
 {
@@ -118,7 +110,7 @@ static enum mrd_status learn_id(struct attempt *a, const char *sql)
 {
     enum mrd_status st = show(a->c, sql, a->id, sizeof a->id);
 
-    a->id_ns = mono_ns();
+    a->id_ns = monotonic_ns();
     if (st == MRD_OK && a->age_ns == 0)
         a->age_ns = strtoll(a->id, NULL, 10); /* it begins with the start */
     return st;
@@ -149,7 +141,8 @@ static enum mrd_status settle(struct attempt *a)
     if (a->options->read_only)
         return MRD_OK; /* all that it read was good when it was read */
     a->c->settling = true;
-    while (a->id[0] != '\0' && (st = ask_outcome(a)) == MRD_UNKNOWN && mono_ns() < a->deadline_ns)
+    while (a->id[0] != '\0' && (st = ask_outcome(a)) == MRD_UNKNOWN &&
+           monotonic_ns() < a->deadline_ns)
         wait_a_little(a);
     a->c->settling = false;
     a->c->error = why;
@@ -162,7 +155,7 @@ static enum mrd_status commit(struct attempt *a)
     enum mrd_status st = MRD_OK;
     uint64_t generation;
 
-    if (!a->options->read_only && mono_ns() - a->id_ns > ID_FRESH_S * (int64_t)1000000000)
+    if (!a->options->read_only && monotonic_ns() - a->id_ns > ID_FRESH_S * (int64_t)1000000000)
         st = learn_id(a, "SHOW transaction_id");
     if (st != MRD_OK)
         return st;
@@ -207,11 +200,11 @@ enum mrd_status mrd_transaction(struct mrd_conn *c, const struct mrd_txn_options
 
     if (mrd_txn_state(c) != MRD_IDLE)
         return conn_misuse(c, "a transaction is already open");
-    a.deadline_ns = mono_ns() + timeout_ms * 1000000;
+    a.deadline_ns = monotonic_ns() + timeout_ms * 1000000;
     a.pause_us = PAUSE_MIN_US;
     for (;;) {
         st = once(&a, work, arg);
-        if ((st != MRD_RETRY && st != MRD_LOST) || mono_ns() > a.deadline_ns)
+        if ((st != MRD_RETRY && st != MRD_LOST) || monotonic_ns() > a.deadline_ns)
             break;
         if (c->session.lost[0] != '\0') {
             st = session_state_refuse(c);

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/standard_streams.h"
 #include "recovery/destination/keyring.h"
 #include "recovery/format/verify.h"
 #include "tools/meridiand/config_file.h"
@@ -289,15 +290,6 @@ out:
     return st;
 }
 
-static void print_failure(const struct err *err)
-{
-    (void)fprintf(stderr, "meridian backup: %s\n", err->msg);
-    if (err->detail[0] != '\0')
-        (void)fprintf(stderr, "detail: %s\n", err->detail);
-    if (err->hint[0] != '\0')
-        (void)fprintf(stderr, "hint: %s\n", err->hint);
-}
-
 static int run(const struct command *c, int argc, char **argv)
 {
     struct request rq = {.destinations = destinations_new(), .t = BACKUP_NEWEST};
@@ -318,7 +310,7 @@ static int run(const struct command *c, int argc, char **argv)
         code = EXIT_FAILED;
     }
     if (code != EXIT_SUCCESS)
-        print_failure(&err);
+        print_failure("meridian backup", &err);
     destinations_free(rq.destinations);
     arena_fini(&rq.mem);
     return code;

@@ -62,15 +62,6 @@ static void die(void *arg, const struct err *err)
     _exit(EXIT_CANNOT_GO_ON);
 }
 
-static void print_failure(const struct err *err)
-{
-    (void)fprintf(stderr, "meridiand: %s\n", err->msg);
-    if (err->detail[0] != '\0')
-        (void)fprintf(stderr, "detail: %s\n", err->detail);
-    if (err->hint[0] != '\0')
-        (void)fprintf(stderr, "hint: %s\n", err->hint);
-}
-
 /* What the process was started with, and what it runs. */
 struct process {
     int argc;
@@ -164,7 +155,7 @@ static int serve(struct process *p)
         rc = EXIT_CANNOT_GO_ON;
     }
     if (rc != EXIT_SUCCESS)
-        print_failure(&err);
+        print_failure("meridiand", &err);
     log_free(p->log);
     return rc;
 }
@@ -175,7 +166,7 @@ static int inspect(const struct options *opts)
 
     if (inspect_directory(opts->data, opts->inspect, &err) == ST_OK)
         return EXIT_SUCCESS;
-    print_failure(&err);
+    print_failure("meridiand", &err);
     return EXIT_CANNOT_GO_ON;
 }
 
@@ -210,7 +201,7 @@ int main(int argc, char **argv)
         build_info_print("meridiand");
         break;
     case OPTIONS_BAD:
-        print_failure(&err);
+        print_failure("meridiand", &err);
         if (err.hint[0] == '\0')
             (void)fprintf(stderr, "hint: meridiand --help lists the flags\n");
         rc = EXIT_BAD_FLAGS;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/cond.h"
 
 static bool pause_for(struct rounds *r, int64_t ns)
 {
@@ -30,15 +31,11 @@ static void *run(void *arg)
 enum status rounds_start(struct rounds *r, const char *name, int64_t (*fn)(void *arg), void *arg,
                          struct err *err)
 {
-    pthread_condattr_t monotonic;
     int rc;
 
     *r = (struct rounds){.name = name, .fn = fn, .arg = arg};
     pthread_mutex_init(&r->mu, NULL);
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&r->wake, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    cond_init_monotonic(&r->wake);
     rc = pthread_create(&r->thread, NULL, run, r);
     r->running = rc == 0;
     if (rc != 0)

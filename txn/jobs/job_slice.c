@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cond.h"
 #include "base/memory_pool.h"
 #include "txn/jobs/jobs_int.h"
 
@@ -276,7 +277,6 @@ void *job_task_thread(void *arg)
 struct job_task *job_task_new(struct jobs *j, const struct job *job)
 {
     struct job_task *task = xcalloc(1, sizeof *task);
-    pthread_condattr_t attr;
 
     ASSERT(jobs_owns(j, job));
     task->jobs = j;
@@ -289,10 +289,7 @@ struct job_task *job_task_new(struct jobs *j, const struct job *job)
     jobs_note_lease(task, job->lease);
     arena_init(&task->mem, 0);
     pthread_mutex_init(&task->mu, NULL);
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&task->wake, &attr);
-    pthread_condattr_destroy(&attr);
+    cond_init_monotonic(&task->wake);
     return task;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cond.h"
 #include "base/memory_pool.h"
 #include "txn/admin/distance.h"
 #include "txn/jobs/jobs_int.h"
@@ -20,7 +21,6 @@ enum {
 struct jobs *jobs_new(const struct jobs_options *opts)
 {
     struct jobs *j = xcalloc(1, sizeof *j);
-    pthread_condattr_t attr;
 
     j->o = *opts;
     if (j->o.lease_ns == 0)
@@ -29,10 +29,7 @@ struct jobs *jobs_new(const struct jobs_options *opts)
         j->o.look_ns = JOBS_LOOK_MS * (int64_t)NS_PER_MS;
     arena_init(&j->mem, 0);
     pthread_mutex_init(&j->mu, NULL);
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&j->changed, &attr);
-    pthread_condattr_destroy(&attr);
+    cond_init_monotonic(&j->changed);
     return j;
 }
 

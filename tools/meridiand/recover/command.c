@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/standard_streams.h"
 #include "recovery/format/verify.h"
 #include "recovery/salvage/export.h"
 #include "tools/meridiand/recover/arguments.h"
@@ -284,11 +285,7 @@ static enum status run(struct command_state *c, int argc, char **argv, struct er
 static void print_error(const struct err *err)
 {
     (void)fflush(stdout); /* so that the error comes last */
-    (void)fprintf(stderr, "meridian recover: %s\n", err->msg);
-    if (err->detail[0] != '\0')
-        (void)fprintf(stderr, "detail: %s\n", err->detail);
-    if (err->hint[0] != '\0')
-        (void)fprintf(stderr, "hint: %s\n", err->hint);
+    print_failure("meridian recover", err);
 }
 
 int recover_command(int argc, char **argv)
