@@ -4,6 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/hex.h"
+
 enum status cluster_id_generate(struct cluster_id *out, struct err *err)
 {
     if (getentropy(out->bytes, sizeof out->bytes) != 0)
@@ -24,12 +26,5 @@ bool cluster_id_equal(const struct cluster_id *a, const struct cluster_id *b)
 
 const char *cluster_id_format(const struct cluster_id *id, char out[static CLUSTER_ID_TEXT])
 {
-    static const char digits[] = "0123456789abcdef";
-
-    for (size_t i = 0; i < CLUSTER_ID_BYTES; i++) {
-        out[2 * i] = digits[id->bytes[i] >> 4];
-        out[2 * i + 1] = digits[id->bytes[i] & 15];
-    }
-    out[2 * CLUSTER_ID_BYTES] = '\0';
-    return out;
+    return hex_encode(bytes_of(id->bytes, CLUSTER_ID_BYTES), out);
 }

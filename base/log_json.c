@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/text.h"
 
 enum { EXACT_DIGITS = 15 };
 
@@ -11,11 +12,6 @@ struct field {
     struct bytes key, value;
     bool is_quoted, is_written;
 };
-
-static void put_text(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
 
 /* In a quoted value, backslashes have been doubled. */
 static void put_string(struct buf *out, struct bytes text, bool is_quoted)
@@ -84,18 +80,18 @@ static void put_values(struct buf *out, struct field *fields, size_t n)
 
     for (size_t i = 1; i < n; i++)
         is_repeated |= bytes_eq(fields[i].key, fields->key);
-    put_text(out, is_repeated ? "[" : "");
+    buf_put_str(out, is_repeated ? "[" : "");
     for (struct field *f = fields; f < fields + n; f++) {
         if (!bytes_eq(f->key, fields->key))
             continue;
-        put_text(out, f > fields ? "," : "");
+        buf_put_str(out, f > fields ? "," : "");
         if (!f->is_quoted && is_number(f->value) && !bytes_eq(f->key, bytes_str("sqlstate")))
             buf_put(out, f->value.ptr, f->value.len);
         else
             put_string(out, f->value, f->is_quoted);
         f->is_written = true;
     }
-    put_text(out, is_repeated ? "]" : "");
+    buf_put_str(out, is_repeated ? "]" : "");
 }
 
 void log_put_json(struct buf *out, const struct log_line *line)
@@ -112,11 +108,11 @@ void log_put_json(struct buf *out, const struct log_line *line)
     for (size_t i = 0; i < fields.n; i++) {
         if (fields.items[i].is_written)
             continue;
-        put_text(out, i > 0 ? "," : "");
+        buf_put_str(out, i > 0 ? "," : "");
         put_string(out, fields.items[i].key, false);
         buf_put_u8(out, ':');
         put_values(out, fields.items + i, fields.n - i);
     }
-    put_text(out, "}}");
+    buf_put_str(out, "}}");
     ARRAY_FINI(&fields);
 }

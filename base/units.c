@@ -7,6 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
+
 enum { FRACTION_DIGITS_MAX = 18 };
 
 struct unit {
@@ -53,18 +55,6 @@ static bool split(const char *text, int64_t *out_number, const char **out_unit)
     return true;
 }
 
-static bool is_among(const char *word, size_t len, const char *names)
-{
-    while (*names != '\0') {
-        size_t n = strcspn(names, " ");
-
-        if (n == len && strncasecmp(word, names, n) == 0)
-            return true;
-        names += n + (names[n] == ' ');
-    }
-    return false;
-}
-
 /* Reads a number with an optional fraction and a unit ("1.5 GB"), and advances *io_at past them.
  * The value is rounded down. Returns the unit, or NULL if the text is invalid or too large. */
 static const struct unit *take_quantity(const char **io_at, const struct unit *unit, int64_t *out)
@@ -84,7 +74,7 @@ static const struct unit *take_quantity(const char **io_at, const struct unit *u
         at += strspn(at, " ");
     }
     len = strcspn(at, " 0123456789");
-    while (unit->names != NULL && !is_among(at, len, unit->names))
+    while (unit->names != NULL && !text_in_list(bytes_of(at, len), unit->names))
         unit++;
     if (unit->names == NULL)
         return NULL;
@@ -160,9 +150,9 @@ enum status units_size(const char *text, int64_t *out_bytes, struct err *err)
 
 enum status units_boolean(const char *what, const char *text, bool *out, struct err *err)
 {
-    bool on = is_among(text, strlen(text), "true t on yes y 1");
+    bool on = text_in_list(bytes_of(text, strlen(text)), "true t on yes y 1");
 
-    if (!on && !is_among(text, strlen(text), "false f off no n 0"))
+    if (!on && !text_in_list(bytes_of(text, strlen(text)), "false f off no n 0"))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "%s must be true or false, not \"%s\"", what, text);
     *out = on;

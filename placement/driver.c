@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "placement/driver_int.h"
 #include "txn/admin/admin.h"
 #include "txn/jobs/jobs_int.h"
@@ -47,15 +48,12 @@ enum { PROGRESS_FORMAT = 1 }; /* of job.at */
 static struct bytes put_progress(struct arena *mem, const struct course_progress *p)
 {
     struct buf out = {0};
-    struct bytes at;
 
     buf_put_u8(&out, PROGRESS_FORMAT);
     buf_put_varint(&out, p->n_left);
     buf_put_varint(&out, (uint64_t)p->copied);
     buf_put_varint(&out, (uint64_t)p->to_copy);
-    at = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return at;
+    return buf_finish_bytes(&out, mem);
 }
 
 bool driver_progress(const struct job *job, struct course_progress *out)

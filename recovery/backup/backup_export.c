@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "recovery/backup/backup_pieces.h"
 #include "recovery/backup/backup_scope.h"
 #include "txn/admin/replica_export.h"
@@ -62,9 +63,9 @@ static bool decode_request(struct rd *in, struct arena *mem, struct backup_expor
 {
     struct key_span *spans;
 
-    out->destination = backups_read_text(in, mem);
-    out->cluster_id = backups_read_text(in, mem);
-    out->region = backups_read_text(in, mem);
+    out->destination = rd_text(in, mem);
+    out->cluster_id = rd_text(in, mem);
+    out->region = rd_text(in, mem);
     out->from = (tstamp)rd_u64(in);
     out->to = (tstamp)rd_u64(in);
     out->urgent = rd_u8(in) != 0;

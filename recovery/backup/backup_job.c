@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
+#include "base/text.h"
 #include "recovery/backup/backup_pieces.h"
 #include "recovery/backup/backup_run.h"
 #include "recovery/backup/backup_scope.h"
@@ -61,7 +62,7 @@ static bool decode_args(struct bytes encoded, struct arena *mem, struct job_args
     struct rd in = rd_of(encoded);
     uint8_t format = rd_u8(&in);
 
-    out->order.destination = backups_read_text(&in, mem);
+    out->order.destination = rd_text(&in, mem);
     out->order.full = rd_u8(&in) != 0;
     out->order.as_of = (tstamp)rd_u64(&in);
     out->order.digests = rd_u8(&in);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
+#include "base/text.h"
 #include "recovery/format/stored_file.h"
 
 enum { PIECE_FILE = 1, PIECE_DIGESTS = 2, BATCH_ROWS = 256 };
@@ -45,7 +46,7 @@ static bool decode_digests(struct rd *in, struct arena *mem, struct backup_piece
 
         d->span.start = arena_copy(mem, rd_bytes(in));
         d->span.end = arena_copy(mem, rd_bytes(in));
-        d->region = backups_read_text(in, mem);
+        d->region = rd_text(in, mem);
         d->digest.lo = rd_u64(in);
         d->digest.hi = rd_u64(in);
         d->digest.n_rows = rd_varint(in);
@@ -236,7 +237,7 @@ static enum status run_cleanup(void *arg, struct job_task *task, struct err *err
 
     arena_init(&mem, 0);
     arena_init(&batch.mem, 0);
-    what.destination = backups_read_text(&args, &mem);
+    what.destination = rd_text(&args, &mem);
     what.job = rd_varint(&args);
     what.kept_plan = rd_varint(&args);
     TRY(args.bad ? backups_malformed("arguments of a backup cleanup", err) : ST_OK);

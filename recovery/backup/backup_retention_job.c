@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "recovery/backup/backups_int.h"
 #include "recovery/format/retention.h"
 
@@ -91,7 +92,7 @@ static enum status run(void *arg, struct job_task *task, struct err *err)
     enum status st;
 
     arena_init(&mem, 0);
-    destination = backups_read_text(&args, &mem);
+    destination = rd_text(&args, &mem);
     keep_ns = (int64_t)rd_u64(&args);
     if (format != ARGS_FORMAT || args.bad)
         TRY(backups_malformed("arguments of a retention job", err));

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "recovery/backup/backups_int.h"
 
 enum { FORMAT = 1, EVERY_MAX_DAYS = 7, INTERVAL_MAX_DAYS = 36500 };
@@ -23,7 +24,7 @@ enum status backup_schedule_decode(struct bytes args, struct arena *mem,
     struct rd in = rd_of(args);
     uint8_t format = rd_u8(&in);
 
-    out->destination = backups_read_text(&in, mem);
+    out->destination = rd_text(&in, mem);
     out->every_ns = (int64_t)rd_u64(&in);
     out->full_every_ns = (int64_t)rd_u64(&in);
     out->keep_ns = (int64_t)rd_u64(&in);

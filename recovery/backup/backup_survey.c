@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "recovery/backup/backups_int.h"
 #include "recovery/backup/key_agreement.h"
 #include "storage/store.h"
@@ -68,7 +69,7 @@ enum status backup_serve_survey(struct backups *b, struct rd *in, struct buf *ou
     enum status st;
 
     arena_init(&mem, 0);
-    name = backups_read_text(in, &mem);
+    name = rd_text(in, &mem);
     track_ns = (int64_t)rd_u64(in);
     trim_ts = (tstamp)rd_u64(in);
     sender = rd_u32(in);
@@ -125,7 +126,7 @@ static void read_node(const struct backup_reply *reply, struct arena *mem,
     if (reply->st != ST_OK)
         return;
     in = rd_of(reply->payload);
-    out->region = backups_read_text(&in, mem);
+    out->region = rd_text(&in, mem);
     for (counter = in; !counter.bad && rd_left(&counter) > 0; n++)
         (void)read_replica(&counter);
     if (counter.bad) {

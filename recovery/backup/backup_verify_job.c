@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "recovery/backup/backup_survey.h"
 #include "recovery/backup/backups_int.h"
 #include "recovery/format/reader.h"
@@ -26,9 +27,9 @@ static enum status decode_chain(struct backups *b, struct rd *in, struct arena *
                                 struct backup_folder *io_folder, tstamp *out_t, struct err *err)
 {
     uint8_t format = rd_u8(in);
-    const char *destination = backups_read_text(in, mem);
+    const char *destination = rd_text(in, mem);
 
-    io_folder->cluster_id = backups_read_text(in, mem);
+    io_folder->cluster_id = rd_text(in, mem);
     *out_t = (tstamp)rd_u64(in);
     if (format != ARGS_FORMAT || in->bad)
         return backups_malformed("arguments of a verification", err);

@@ -210,13 +210,6 @@ void backups_yield_cpu(void)
                       getpriority(PRIO_PROCESS, thread) + BACKGROUND_NICENESS);
 }
 
-const char *backups_read_text(struct rd *in, struct arena *mem)
-{
-    struct bytes text = rd_bytes(in);
-
-    return text.len == 0 ? "" : arena_strndup(mem, (const char *)text.ptr, text.len);
-}
-
 enum status backups_malformed(const char *what, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "malformed %s", what);

@@ -51,7 +51,6 @@ enum status backups_transact(struct backups *b, const struct txn_patience *how, 
 enum status backups_fail_if_unreachable(enum status st, struct err *err);
 /* Lowers the calling thread's CPU priority for good, so that clients are served first. */
 void backups_yield_cpu(void);
-const char *backups_read_text(struct rd *in, struct arena *mem);
 enum status backups_malformed(const char *what, struct err *err);
 
 /* The handlers of requests. `in` is positioned after the first byte. */

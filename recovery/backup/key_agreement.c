@@ -1,6 +1,6 @@
 #include "recovery/backup/key_agreement.h"
 
-#include "recovery/destination/hex.h"
+#include "base/hex.h"
 #include "recovery/format/stored_file.h"
 
 static const uint8_t unencrypted[KEYRING_ID]; /* stands for no key */

@@ -8,8 +8,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/hex.h"
 #include "base/sha2.h"
-#include "recovery/destination/hex.h"
 
 enum { IDLE_HANDLES_MAX = 8 };
 

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/hex.h"
 #include "recovery/destination/durable_file.h"
-#include "recovery/destination/hex.h"
 #include "recovery/destination/secret_file.h"
 
 static void derive_id(struct keyring_key *key)

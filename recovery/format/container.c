@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/frame.h"
-#include "recovery/destination/hex.h"
+#include "base/hex.h"
 
 #define MAGIC       "MRDBACKP"
 #define INDEX_NONCE UINT64_MAX

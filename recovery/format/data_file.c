@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/sha2.h"
+#include "base/text.h"
 #include "recovery/format/data_block.h"
 
 /* Ends a file of very compressible records or very long keys, so that its index stays small. */
@@ -194,19 +195,12 @@ void backup_file_encode(struct buf *out, const struct backup_file *file)
         key_span_put(out, file->spans[i]);
 }
 
-static const char *decode_text(struct rd *in, struct arena *mem)
-{
-    struct bytes text = rd_bytes(in);
-
-    return text.len == 0 ? "" : arena_strndup(mem, (const char *)text.ptr, text.len);
-}
-
 bool backup_file_decode(struct rd *in, struct arena *mem, struct backup_file *out)
 {
     struct bytes sha256;
 
-    out->name = decode_text(in, mem);
-    out->region = decode_text(in, mem);
+    out->name = rd_text(in, mem);
+    out->region = rd_text(in, mem);
     out->size = rd_varint(in);
     out->raw_bytes = rd_varint(in);
     out->n_records = rd_varint(in);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "recovery/destination/hex.h"
+#include "base/hex.h"
 #include "recovery/format/manifest_int.h"
 
 enum { MANIFEST_FORMAT = 1, DIGEST_BYTES = 16 };
@@ -51,7 +51,7 @@ static json_t *text_value(const char *text)
     return value;
 }
 
-static json_t *hex_value(struct bytes bytes)
+static json_t *json_hex(struct bytes bytes)
 {
     char *digits = xmalloc(2 * bytes.len + 1);
     json_t *value = json_string(hex_encode(bytes, digits));
@@ -64,8 +64,8 @@ static json_t *span_value(struct key_span span)
 {
     json_t *object = json_object();
 
-    set(object, "start", hex_value(span.start));
-    set(object, "end", hex_value(span.end));
+    set(object, "start", json_hex(span.start));
+    set(object, "end", json_hex(span.end));
     return object;
 }
 
@@ -78,7 +78,7 @@ static json_t *file_value(const struct backup_file *file)
     set(object, "size", json_integer((json_int_t)file->size));
     set(object, "raw_bytes", json_integer((json_int_t)file->raw_bytes));
     set(object, "records", json_integer((json_int_t)file->n_records));
-    set(object, "sha256", hex_value(bytes_of(file->sha256, sizeof file->sha256)));
+    set(object, "sha256", json_hex(bytes_of(file->sha256, sizeof file->sha256)));
     spans = add_array(object, "spans");
     for (size_t i = 0; i < file->n_spans; i++)
         append(spans, span_value(file->spans[i]));
@@ -92,7 +92,7 @@ static json_t *digest_value(const struct backup_digest *d)
 
     be64_put(sum, d->digest.hi);
     be64_put(sum + 8, d->digest.lo);
-    set(object, "digest", hex_value(bytes_of(sum, sizeof sum)));
+    set(object, "digest", json_hex(bytes_of(sum, sizeof sum)));
     set(object, "rows", json_integer((json_int_t)d->digest.n_rows));
     set(object, "region", text_value(d->region));
     set(object, "node", json_integer(d->node));

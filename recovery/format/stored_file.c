@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
+#include "base/hex.h"
 #include "recovery/destination/destination_int.h"
-#include "recovery/destination/hex.h"
 
 struct stored_file stored_file_of(const struct backup_folder *folder, const char *region,
                                   const char *directory, const char *name)

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
+#include "base/text.h"
 #include "storage/cluster/store_version.h"
 #include "storage/mvcc/mvcc_dead.h"
 #include "storage/mvcc/mvcc_export.h"
@@ -25,13 +26,10 @@ void recover_report_fini(struct recover_report *r)
 static struct bytes system_key(uint32_t table, struct arena *mem)
 {
     struct buf key = {0};
-    struct bytes copy;
 
     key_put_id(&key, SYSTEM_DATABASE);
     key_put_id(&key, table);
-    copy = arena_copy(mem, buf_bytes(&key));
-    buf_fini(&key);
-    return copy;
+    return buf_finish_bytes(&key, mem);
 }
 
 struct key_span recover_system_table_span(uint32_t table, struct arena *mem)
@@ -42,12 +40,9 @@ struct key_span recover_system_table_span(uint32_t table, struct arena *mem)
 struct key_span recover_system_span(struct arena *mem)
 {
     struct buf key = {0};
-    struct key_span span = {0};
 
     key_put_id(&key, SYSTEM_DATABASE + 1);
-    span.end = arena_copy(mem, buf_bytes(&key));
-    buf_fini(&key);
-    return span;
+    return (struct key_span){.end = buf_finish_bytes(&key, mem)};
 }
 
 tstamp recover_report_catalog_ts(const struct recover_report *r)

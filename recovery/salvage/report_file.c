@@ -3,6 +3,8 @@
 
 #include <xxhash.h>
 
+#include "base/text.h"
+
 static const char magic[] = "meridian recovery report 1\n";
 enum { MAGIC_BYTES = sizeof magic - 1, CHECKSUM_BYTES = 8 };
 
@@ -58,13 +60,6 @@ void recover_report_encode(struct buf *out, const struct recover_report *r)
     buf_put_u64(out, XXH3_64bits(out->ptr + begin, out->len - begin));
 }
 
-static const char *get_text(struct rd *in, struct arena *mem)
-{
-    struct bytes text = rd_bytes(in);
-
-    return text.len == 0 ? "" : arena_strndup(mem, (const char *)text.ptr, text.len);
-}
-
 static struct key_span get_span(struct rd *in, struct arena *mem)
 {
     struct key_span span = key_span_copy(mem, key_span_read(in));
@@ -99,7 +94,7 @@ static void get_table(struct rd *in, struct arena *mem, struct recover_table *ou
 {
     out->id = rd_u32(in);
     out->root = rd_u32(in);
-    out->name = get_text(in, mem);
+    out->name = rd_text(in, mem);
     out->span = get_span(in, mem);
     out->from = get_time(in);
     out->until = get_time(in);
@@ -108,8 +103,8 @@ static void get_table(struct rd *in, struct arena *mem, struct recover_table *ou
 static void get_fields(struct rd *in, struct recover_report *r)
 {
     r->node = rd_u32(in);
-    r->cluster_name = get_text(in, &r->mem);
-    r->cluster_id = get_text(in, &r->mem);
+    r->cluster_name = rd_text(in, &r->mem);
+    r->cluster_id = rd_text(in, &r->mem);
     r->cluster_version = rd_u32(in);
     r->barred = rd_u8(in) != 0;
     r->n_witnesses = rd_u32(in);
@@ -128,8 +123,8 @@ static void get_fields(struct rd *in, struct recover_report *r)
         struct recover_residency *residency = ARRAY_PUSH(&r->residencies);
 
         residency->span = get_span(in, &r->mem);
-        residency->object = get_text(in, &r->mem);
-        residency->regions = get_text(in, &r->mem);
+        residency->object = rd_text(in, &r->mem);
+        residency->regions = rd_text(in, &r->mem);
     }
 }
 

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "tools/demo/demo_int.h"
 
 enum { LOADERS = 4, BATCH = 250, BAR_WIDTH = 32, BAR_MS = 100, TRIES = 100 };
@@ -51,11 +52,6 @@ struct loader {
     pthread_t thread;
 };
 
-static void put(struct buf *b, const char *s)
-{
-    buf_put(b, s, strlen(s));
-}
-
 static void put_literal(struct buf *b, const char *s, size_t len)
 {
     buf_put_u8(b, '\'');
@@ -67,14 +63,6 @@ static void put_literal(struct buf *b, const char *s, size_t len)
     buf_put_u8(b, '\'');
 }
 
-static void put_number(struct buf *b, int64_t v)
-{
-    char text[24];
-
-    (void)snprintf(text, sizeof text, "%" PRId64, v);
-    put(b, text);
-}
-
 static void put_time(struct buf *b, int64_t s)
 {
     time_t t = (time_t)s;
@@ -83,31 +71,23 @@ static void put_time(struct buf *b, int64_t s)
 
     (void)gmtime_r(&t, &tm);
     (void)strftime(text, sizeof text, "'%Y-%m-%d %H:%M:%S+00'", &tm);
-    put(b, text);
+    buf_put_str(b, text);
 }
 
 static void put_file(struct buf *b, const struct tree_file *f)
 {
-    char owner[64], mode[24];
+    char owner[64];
 
-    put(b, "(");
-    put_number(b, f->ns + 1);
-    put(b, ",");
-    put_number(b, f->file_id);
-    put(b, ",");
+    buf_printf(b, "(%" PRIu32 ",%" PRId64 ",", f->ns + 1, f->file_id);
     put_literal(b, f->path, strlen(f->path));
-    put(b, ",");
+    buf_put_str(b, ",");
     put_literal(b, f->path, f->dir_len);
-    put(b, ",");
-    put_number(b, f->size);
-    put(b, ",");
+    buf_printf(b, ",%" PRId64 ",", f->size);
     put_time(b, f->mtime_s);
-    (void)snprintf(mode, sizeof mode, ",'%04o'", f->mode);
-    put(b, mode);
-    put(b, ",");
+    buf_printf(b, ",'%04o',", f->mode);
     tree_owner(f->uid, owner, sizeof owner);
     put_literal(b, owner, strlen(owner));
-    put(b, ")");
+    buf_put_str(b, ")");
 }
 
 /* The files and the journal's line about them: two statements in one text are one transaction. Run again after an
@@ -117,24 +97,20 @@ static void batch_text(struct buf *b, const struct tree *t, const struct batch *
     int64_t bytes = 0;
 
     buf_reset(b);
-    put(b, "INSERT INTO files (ns_id, file_id, path, dir, size, mtime, mode, owner) VALUES ");
+    buf_put_str(b,
+                "INSERT INTO files (ns_id, file_id, path, dir, size, mtime, mode, owner) VALUES ");
     for (size_t i = batch->first; i < batch->first + batch->n; i++) {
-        put(b, i == batch->first ? "" : ",");
+        buf_put_str(b, i == batch->first ? "" : ",");
         put_file(b, &t->files[i]);
         bytes += t->files[i].size;
     }
-    put(b,
+    buf_put_str(
+        b,
         " ON CONFLICT DO NOTHING; INSERT INTO journal (ns_id, seq, op, files, bytes, at) VALUES (");
-    put_number(b, t->files[batch->first].ns + 1);
-    put(b, ",");
-    put_number(b, batch->seq);
-    put(b, ",'import',");
-    put_number(b, (int64_t)batch->n);
-    put(b, ",");
-    put_number(b, bytes);
-    put(b, ",");
+    buf_printf(b, "%" PRIu32 ",%" PRId64 ",'import',%zu,%" PRId64 ",",
+               t->files[batch->first].ns + 1, batch->seq, batch->n, bytes);
     put_time(b, time(NULL));
-    put(b, ") ON CONFLICT DO NOTHING");
+    buf_put_str(b, ") ON CONFLICT DO NOTHING");
     buf_put_u8(b, 0);
 }
 

@@ -8,33 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/check.h"
-
-/* Bytes that the first byte of a UTF-8 character announces, 0 if none starts with it. */
-static size_t utf8_announced(unsigned char c)
-{
-    if (c < 0x80)
-        return 1;
-    if (c >= 0xc2 && c < 0xe0)
-        return 2;
-    if (c >= 0xe0 && c < 0xf0)
-        return 3;
-    return c >= 0xf0 && c < 0xf5 ? 4 : 0;
-}
-
-/* Length of the UTF-8 character at s, 0 if there is none: overlong forms and surrogates are none. */
-static size_t utf8_length(const unsigned char *s)
-{
-    size_t n = utf8_announced(s[0]);
-
-    for (size_t i = 1; i < n; i++)
-        if ((s[i] & 0xc0) != 0x80)
-            return 0;
-    if (n == 3 && ((s[0] == 0xe0 && s[1] < 0xa0) || (s[0] == 0xed && s[1] > 0x9f)))
-        return 0;
-    if (n == 4 && ((s[0] == 0xf0 && s[1] < 0x90) || (s[0] == 0xf4 && s[1] > 0x8f)))
-        return 0;
-    return n;
-}
+#include "base/utf8_valid.h"
 
 /* A file's name is bytes; a column of text is not. */
 static char *clean_path(const char *path)
@@ -42,7 +16,7 @@ static char *clean_path(const char *path)
     char *copy = xstrdup(path);
 
     for (char *p = copy; *p != '\0';) {
-        size_t n = utf8_length((unsigned char *)p);
+        size_t n = utf8_valid_step((const uint8_t *)p, strlen(p));
 
         if (n == 0)
             *p = '?';

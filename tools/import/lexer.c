@@ -175,7 +175,7 @@ static enum status decode_digits(struct lexer *lx, size_t skip, unsigned bits, s
     unsigned byte = 0;
 
     for (size_t i = 0; i < n_digits; i++) {
-        int digit = text_hex_value(lx->text.ptr[skip + i]);
+        int digit = hex_value(lx->text.ptr[skip + i]);
 
         if (digit < 0 || digit >= 1 << bits)
             return import_error(err, "line %" PRId64 ": invalid %s literal", lx->token.line,

@@ -10,8 +10,8 @@ static const char *decode(char *text)
     char *to = text;
 
     for (const char *p = text; *p != '\0'; p++) {
-        if (*p == '%' && text_hex_value(p[1]) >= 0 && text_hex_value(p[2]) >= 0) {
-            *to++ = (char)(text_hex_value(p[1]) << 4 | text_hex_value(p[2]));
+        if (*p == '%' && hex_value(p[1]) >= 0 && hex_value(p[2]) >= 0) {
+            *to++ = (char)(hex_value(p[1]) << 4 | hex_value(p[2]));
             p += 2;
         } else {
             *to++ = *p;

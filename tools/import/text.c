@@ -3,6 +3,7 @@
 #include <strings.h>
 #include <xxhash.h>
 
+#include "base/hex.h"
 #include "base/utf8_valid.h"
 
 /* The code points of the bytes 0x80 to 0x9f. All other bytes equal their code points. */
@@ -36,18 +37,6 @@ struct bytes text_trim(struct bytes text)
     while (text.len > 0 && (text.ptr[text.len - 1] == ' ' || text.ptr[text.len - 1] == '\t'))
         text.len--;
     return text;
-}
-
-bool text_in_list(struct bytes word, const char *list)
-{
-    while (*list != '\0') {
-        size_t len = strcspn(list, " ");
-
-        if (len == word.len && strncasecmp(list, (const char *)word.ptr, len) == 0)
-            return true;
-        list += len + (list[len] == ' ');
-    }
-    return false;
 }
 
 void text_put_from_latin1(struct buf *out, struct bytes latin1)
@@ -97,13 +86,7 @@ bool text_put_as_latin1(struct buf *out, struct bytes utf8)
 
 void text_put_hex(struct buf *out, struct bytes data)
 {
-    static const char digits[] = "0123456789abcdef";
-    uint8_t *to = buf_reserve(out, 2 * data.len + 1);
-
-    for (size_t i = 0; i < data.len; i++) {
-        *to++ = (uint8_t)digits[data.ptr[i] >> 4];
-        *to++ = (uint8_t)digits[data.ptr[i] & 15];
-    }
+    hex_encode(data, (char *)buf_reserve(out, 2 * data.len + 1));
     out->len += 2 * data.len;
 }
 

@@ -5,20 +5,13 @@
 #define MRD_TOOLS_IMPORT_TEXT_H
 
 #include "base/arena.h"
+#include "base/text.h"
 
 enum { NAME_BYTES_MAX = 63 };
 
 static inline bool text_is_digit(int c)
 {
     return c >= '0' && c <= '9';
-}
-
-/* Returns the value of a hexadecimal digit, or -1. */
-static inline int text_hex_value(int c)
-{
-    if (text_is_digit(c))
-        return c - '0';
-    return (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (c | 0x20) - 'a' + 10 : -1;
 }
 
 /* Returns the buffer's contents as a C string, without changing its length. */
@@ -32,8 +25,6 @@ bool text_is_ascii(struct bytes text);
 /* Returns the length of the longest prefix that is UTF-8 without a zero byte. */
 size_t text_valid_length(struct bytes text);
 struct bytes text_trim(struct bytes text);
-/* Whether `word` is one of the blank-separated words of `list`, in any case. */
-bool text_in_list(struct bytes word, const char *list);
 
 /* Appends MySQL's latin1, which is Windows-1252 with all 256 codes assigned, as UTF-8. */
 void text_put_from_latin1(struct buf *out, struct bytes latin1);

@@ -180,7 +180,7 @@ static int64_t hash_hex(struct bytes text, const char *ignored, uint64_t *io_has
     size_t n = 0;
 
     for (size_t i = 0; i < text.len; i++) {
-        if (text_hex_value(text.ptr[i]) >= 0)
+        if (hex_value(text.ptr[i]) >= 0)
             piece[n++ % sizeof piece] = text.ptr[i] | 0x20;
         else if (text.ptr[i] != 0 && strchr(ignored, text.ptr[i]) != NULL)
             continue;

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
+
 enum { LABEL = 11 }; /* "  1.50 ms |" */
 
 void plot_add(struct plot *p, int64_t bound_us)
@@ -35,18 +37,13 @@ static int64_t scale_for(int64_t max)
     return INT64_MAX;
 }
 
-static void put_text(struct buf *out, const char *s)
-{
-    buf_put(out, s, strlen(s));
-}
-
 static void put_label(struct buf *out, int64_t bound_us)
 {
     char text[16], label[32];
 
     plot_bound_text(bound_us, text);
     (void)snprintf(label, sizeof label, "%9s |", text);
-    put_text(out, label);
+    buf_put_str(out, label);
 }
 
 /* What stands in one cell: the column reaches into it, or the bound was void. */
@@ -79,14 +76,14 @@ void plot_draw(const struct plot *p, size_t width, size_t height, struct buf *ou
         else if (row == height / 2 && row > 0)
             put_label(out, scale / (int64_t)height * (int64_t)(row + 1));
         else
-            put_text(out, "          |");
+            buf_put_str(out, "          |");
         for (size_t i = shown; i < columns; i++)
             buf_put_u8(out, ' ');
         for (size_t i = p->n - shown; i < p->n; i++)
             buf_put_u8(out, (uint8_t)cell(p->bound_us[i % PLOT_SAMPLES_MAX], scale, row, height));
         buf_put_u8(out, '\n');
     }
-    put_text(out, "        0 +");
+    buf_put_str(out, "        0 +");
     for (size_t i = 0; i < columns; i++)
         buf_put_u8(out, '-');
     buf_put_u8(out, '\n');

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "meridian.h"
 #include "tools/placement/tablets.h"
 
@@ -14,7 +15,6 @@ struct bytes saved_text(struct world *w, const struct plan_tablet *tablets, size
 {
     const struct topology *t = &w->topology;
     struct buf out = {0};
-    struct bytes text;
 
     for (size_t i = 0; i < n; i++) {
         const struct layout *l = &tablets[i].is.now;
@@ -27,9 +27,7 @@ struct bytes saved_text(struct world *w, const struct plan_tablet *tablets, size
         buf_printf(&out, "\n");
     }
     buf_printf(&out, "end of %zu\n", n);
-    text = arena_copy(&w->mem, buf_bytes(&out));
-    buf_fini(&out);
-    return text;
+    return buf_finish_bytes(&out, &w->mem);
 }
 
 /* Reading */

@@ -6,6 +6,7 @@
 #include "base/err_wire.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
+#include "base/text.h"
 #include "txn/jobs/counter.h"
 #include "txn/jobs/jobs_int.h"
 
@@ -72,13 +73,6 @@ void job_encode(struct buf *out, const struct job *job)
     buf_put_u64(out, (uint64_t)job->lock_timeout_ns);
 }
 
-static const char *get_text(struct rd *r, struct arena *mem)
-{
-    struct bytes b = rd_bytes(r);
-
-    return arena_strndup(mem, (const char *)b.ptr, b.len);
-}
-
 enum status job_decode(struct bytes row, struct arena *mem, struct job *out, struct err *err)
 {
     struct rd r = rd_of(row);
@@ -90,12 +84,12 @@ enum status job_decode(struct bytes row, struct arena *mem, struct job *out, str
                        "job record has format %u, but this server supports format %d", format,
                        ROW_FORMAT);
     job.state = (enum job_state)rd_u8(&r);
-    job.kind = get_text(&r, mem);
-    job.what = get_text(&r, mem);
+    job.kind = rd_text(&r, mem);
+    job.what = rd_text(&r, mem);
     job.args = arena_copy(mem, rd_bytes(&r));
     job.at = arena_copy(mem, rd_bytes(&r));
     job.n_done = rd_varint(&r);
-    job.waits_for = get_text(&r, mem);
+    job.waits_for = rd_text(&r, mem);
     job.not_before = (tstamp)rd_u64(&r);
     job.node = rd_u32(&r);
     job.incarnation = rd_u64(&r);

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
+#include "base/text.h"
 #include "txn/jobs/jobs_int.h"
 #include "txn/run.h"
 
@@ -22,15 +23,12 @@ enum task_row { ROW_ATTEMPT = 2, ROW_CHECKPOINT = 3, ROW_RESULT = 4 };
 static struct bytes row_key(enum task_row row, uint64_t job, struct arena *mem)
 {
     struct buf key = {0};
-    struct bytes copy;
 
     key_put_id(&key, SYSTEM_DATABASE);
     key_put_id(&key, TABLE_JOBS);
     key_put_id(&key, row);
     key_put_int(&key, (int64_t)job, KEY_ASC);
-    copy = arena_copy(mem, buf_bytes(&key));
-    buf_fini(&key);
-    return copy;
+    return buf_finish_bytes(&key, mem);
 }
 
 /* *out is 0 if no attempt has started, or the job has ended. */

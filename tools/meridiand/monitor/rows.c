@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text.h"
 
 void text_rows_init(struct text_rows *rows, size_t width)
 {
@@ -59,12 +60,7 @@ void text_rows_encode(const struct text_rows *rows, struct buf *out)
 
 static const char *decode_value(struct rd *r, struct arena *mem)
 {
-    struct bytes text;
-
-    if (rd_u8(r) == 0)
-        return NULL;
-    text = rd_bytes(r);
-    return text.len == 0 ? "" : arena_strndup(mem, (const char *)text.ptr, text.len);
+    return rd_u8(r) == 0 ? NULL : rd_text(r, mem);
 }
 
 bool text_rows_decode(struct bytes in, struct text_rows *rows)

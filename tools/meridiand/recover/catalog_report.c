@@ -1,6 +1,7 @@
 #include "tools/meridiand/recover/catalog_report.h"
 
 #include "base/system_tables.h"
+#include "base/text.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/snapshot.h"
@@ -98,12 +99,9 @@ static const char *full_name(const struct history *h, uint32_t id, struct arena 
 static struct bytes table_key(uint32_t id, struct arena *mem)
 {
     struct buf key = {0};
-    struct bytes copy;
 
     row_put_table(&key, id);
-    copy = arena_copy(mem, buf_bytes(&key));
-    buf_fini(&key);
-    return copy;
+    return buf_finish_bytes(&key, mem);
 }
 
 static void add_tables(struct recover_report *r, const struct history *h)

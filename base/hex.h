@@ -1,10 +1,11 @@
 /*
  * hex.h - bytes as hexadecimal text. Pure functions.
  */
-#ifndef MRD_RECOVERY_DESTINATION_HEX_H
-#define MRD_RECOVERY_DESTINATION_HEX_H
+#ifndef MRD_BASE_HEX_H
+#define MRD_BASE_HEX_H
 
 #include "base/bytes.h"
+#include "base/text.h"
 
 /* Writes 2 * in.len lower-case digits and a zero byte. Returns out. */
 static inline char *hex_encode(struct bytes in, char *out)
@@ -19,20 +20,13 @@ static inline char *hex_encode(struct bytes in, char *out)
     return out;
 }
 
-static inline int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    return (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (c | 0x20) - 'a' + 10 : -1;
-}
-
 /* Returns false unless the text is exactly 2 * len digits, of either case. */
 static inline bool hex_decode(const char *text, uint8_t *out, size_t len)
 {
     if (strlen(text) != 2 * len)
         return false;
     for (size_t i = 0; i < len; i++) {
-        int high = hex_digit(text[2 * i]), low = hex_digit(text[2 * i + 1]);
+        int high = hex_value(text[2 * i]), low = hex_value(text[2 * i + 1]);
 
         if (high < 0 || low < 0)
             return false;
