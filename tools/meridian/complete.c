@@ -6,14 +6,14 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 
 enum { FRESH_S = 5 }; /* names are asked for again after so long */
 
 struct words {
-    char **items; /* each heap */
-    size_t n, room;
+    ARRAY_OF(char *) /* each heap */
 };
 
 struct complete {
@@ -60,15 +60,6 @@ void complete_free(struct complete *c)
     free(c);
 }
 
-static void add_name(struct words *w, const char *name)
-{
-    if (w->n == w->room) {
-        w->room = w->room == 0 ? 64 : 2 * w->room;
-        w->items = xrealloc(w->items, w->room * sizeof *w->items);
-    }
-    w->items[w->n++] = xstrdup(name);
-}
-
 /* Inside a transaction the old names have to do: a question there could change what it sees, or fail it. */
 static void refresh(struct complete *c)
 {
@@ -84,7 +75,7 @@ static void refresh(struct complete *c)
             &rows) == MRD_OK) {
         drop_names(c);
         while (mrd_next(rows) == MRD_OK)
-            add_name(&c->names, mrd_get_text(rows, 0));
+            *ARRAY_PUSH(&c->names) = xstrdup(mrd_get_text(rows, 0));
     }
     mrd_rows_close(rows);
 }
@@ -100,10 +91,7 @@ size_t complete_find(struct complete *c, const char *begin, size_t len, const ch
 
     refresh(c);
     all = c->names.n + sizeof keywords / sizeof keywords[0];
-    if (all > c->found_room) {
-        c->found_room = all;
-        c->found = xrealloc(c->found, all * sizeof *c->found);
-    }
+    c->found = array_reserve(c->found, &c->found_room, all, sizeof *c->found);
     for (size_t i = 0; i < sizeof keywords / sizeof keywords[0]; i++)
         if (strncasecmp(keywords[i], begin, len) == 0)
             c->found[n++] = keywords[i];

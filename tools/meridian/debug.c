@@ -402,13 +402,9 @@ static bool parse_flags(struct bundle *b, int argc, char **argv)
     int ch;
 
     while ((ch = getopt_long(argc, argv, "h:p:U:o:", flags, NULL)) != -1) {
-        if (ch == 'h')
-            b->where.host = optarg;
-        else if (ch == 'p')
-            b->where.port = optarg;
-        else if (ch == 'U')
-            b->where.user = optarg;
-        else if (ch == 'o')
+        if (where_take_flag(&b->where, ch, optarg))
+            continue;
+        if (ch == 'o')
             b->output = optarg;
         else if (ch == 'L')
             *ARRAY_PUSH(&b->logs) = optarg;

@@ -29,10 +29,12 @@ enum {
 
 struct meta {
     const char *name, *args, *help; /* help is NULL for an alias; args is "" if it takes none */
-    /* One of the two is set, or none if run_command does the work. */
+    /* One of run, run_words, query and option is set, or none if run_command does the work. */
     void (*run)(struct shell *sh, const char *arg); /* the words, joined by blanks */
     unsigned flags;
     void (*run_words)(struct shell *sh, const struct arguments *args);
+    const char *title, *query; /* of a command that only shows the rows of this query */
+    const char *option;        /* an option of \pset that has a command of its own */
 };
 
 static void fail(struct shell *sh, const char *command, const char *reason)
@@ -71,21 +73,10 @@ static void do_pset(struct shell *sh, const char *arg)
     free(name);
 }
 
-/* An option of \pset that has a command of its own. */
 static void set_option(struct shell *sh, const char *name, const char *arg)
 {
     if (!pset_change(sh, name, *arg != '\0' ? arg : NULL))
         sh->failed = true;
-}
-
-static void do_expanded(struct shell *sh, const char *arg)
-{
-    set_option(sh, "expanded", arg);
-}
-
-static void do_tuples_only(struct shell *sh, const char *arg)
-{
-    set_option(sh, "tuples_only", arg);
 }
 
 static void do_csv(struct shell *sh, const char *arg)
@@ -95,16 +86,6 @@ static void do_csv(struct shell *sh, const char *arg)
     set_switch(sh, "CSV", arg, &on);
     if (!sh->failed)
         sh->table.format = on ? TABLE_CSV : TABLE_ALIGNED;
-}
-
-static void do_separator(struct shell *sh, const char *arg)
-{
-    set_option(sh, "fieldsep", arg);
-}
-
-static void do_pager(struct shell *sh, const char *arg)
-{
-    set_option(sh, "pager", arg);
 }
 
 static void do_quit(struct shell *sh, const char *arg)
@@ -298,32 +279,6 @@ static void do_tables(struct shell *sh, const char *arg)
     describe(sh, "Tables", "SHOW TABLES");
 }
 
-static void do_sequences(struct shell *sh, const char *arg)
-{
-    (void)arg;
-    describe(sh, "Sequences", "SHOW SEQUENCES");
-}
-
-static void do_schemas(struct shell *sh, const char *arg)
-{
-    (void)arg;
-    describe(sh, "Schemas", "SHOW SCHEMAS");
-}
-
-static void do_views(struct shell *sh, const char *arg)
-{
-    (void)arg;
-    describe(sh, "Views", "SHOW VIEWS");
-}
-
-static void do_databases(struct shell *sh, const char *arg)
-{
-    (void)arg;
-    describe(sh, "Databases",
-             "SELECT datname AS name, pg_get_userbyid(datdba) AS owner "
-             "FROM pg_catalog.pg_database ORDER BY 1");
-}
-
 /* A pattern for names, as a regular expression: outside double quotes * and ? stand for anything, and letters are folded. */
 static void put_name_regex(struct buf *out, const char *pattern)
 {
@@ -506,18 +461,6 @@ static void do_describe(struct shell *sh, const char *arg)
     }
 }
 
-static void do_nodes(struct shell *sh, const char *arg)
-{
-    (void)arg;
-    describe(sh, "Nodes", "SHOW NODES");
-}
-
-static void do_clock(struct shell *sh, const char *arg)
-{
-    (void)arg;
-    describe(sh, "Time", "SHOW CLUSTER TIME");
-}
-
 static void do_again(struct shell *sh, const struct arguments *args)
 {
     if (sh->last != NULL)
@@ -602,14 +545,16 @@ static const struct meta metas[] = {
      .run = do_describe},
     {"dt", "", "List tables.", .run = do_tables},
     {"di", "[PATTERN]", "List indexes. In a pattern, * matches anything.", .run = do_indexes},
-    {"ds", "", "List sequences.", .run = do_sequences},
-    {"dv", "", "List views.", .run = do_views},
-    {"dn", "", "List schemas.", .run = do_schemas},
+    {"ds", "", "List sequences.", .title = "Sequences", .query = "SHOW SEQUENCES"},
+    {"dv", "", "List views.", .title = "Views", .query = "SHOW VIEWS"},
+    {"dn", "", "List schemas.", .title = "Schemas", .query = "SHOW SCHEMAS"},
     {"df", "[PATTERN]", "List functions written in SQL.", .run = do_functions},
     {"sf", "NAME[(TYPES)]", "Show the definition of a function.", .run = do_definition},
     {"du", "[PATTERN]", "List roles.", .run = do_roles},
     {"dp", "[PATTERN]", "List privileges on tables, views and sequences.", .run = do_privileges},
-    {"l", "", "List databases.", .run = do_databases},
+    {"l", "", "List databases.", .title = "Databases",
+     .query = "SELECT datname AS name, pg_get_userbyid(datdba) AS owner "
+              "FROM pg_catalog.pg_database ORDER BY 1"},
     {"c", "[DB [USER [HOST [PORT]]]]", "Connect; also takes a URL or host=... port=...",
      .run = do_connect, .flags = META_OWN_QUOTES},
     {"connect", NULL, NULL, .run = do_connect, .flags = META_OWN_QUOTES},
@@ -617,16 +562,17 @@ static const struct meta metas[] = {
     {"encoding", "[NAME]", "Show or set the client encoding.", .run = do_encoding},
     {"password", "[ROLE]", "Change a password without sending it in clear text.",
      .run = do_password},
-    {"nodes", "", "List the nodes of the cluster.", .run = do_nodes},
-    {"time", "", "Show the node's time source and clock error bound.", .run = do_clock},
+    {"nodes", "", "List the nodes of the cluster.", .title = "Nodes", .query = "SHOW NODES"},
+    {"time", "", "Show the node's time source and clock error bound.", .title = "Time",
+     .query = "SHOW CLUSTER TIME"},
     {"timing", "[on|off]", "Print the duration of each statement.", .run = do_timing},
     {"pset", "[OPTION [VALUE]]", "Set or list output options: format, null, border and others.",
      .run = do_pset},
-    {"x", "[on|off|auto]", "Print each value on a line of its own.", .run = do_expanded},
-    {"t", "[on|off]", "Print rows without header and footer.", .run = do_tuples_only},
-    {"f", "[TEXT]", "Set the field separator of unaligned output.", .run = do_separator},
+    {"x", "[on|off|auto]", "Print each value on a line of its own.", .option = "expanded"},
+    {"t", "[on|off]", "Print rows without header and footer.", .option = "tuples_only"},
+    {"f", "[TEXT]", "Set the field separator of unaligned output.", .option = "fieldsep"},
     {"csv", "[on|off]", "Print rows as CSV.", .run = do_csv},
-    {"pager", "[on|off]", "Show long results with $PAGER, or less.", .run = do_pager},
+    {"pager", "[on|off]", "Show long results with $PAGER, or less.", .option = "pager"},
     {"g", "[(OPTION=VALUE ...)] [FILE]", "Run the current statement, or the last one again.",
      .run_words = do_again, .flags = META_SENDS},
     {"gx", "[(OPTION=VALUE ...)] [FILE]", "Like \\g, with each value on a line of its own.",
@@ -713,6 +659,10 @@ static void run_command(struct shell *sh, const struct meta *m, const char *type
         m->run(sh, (char *)arg.ptr);
     else if (m->run_words != NULL)
         m->run_words(sh, args);
+    else if (m->query != NULL)
+        describe(sh, m->title, m->query);
+    else if (m->option != NULL)
+        set_option(sh, m->option, (char *)arg.ptr);
     else if (strcmp(m->name, "e") == 0)
         edit(sh, (char *)arg.ptr, split);
     else

@@ -65,15 +65,9 @@ static bool parse_flags(struct run *r, struct where *where, int argc, char **arg
     int ch;
 
     while ((ch = getopt_long(argc, argv, "h:p:U:d:", flags, NULL)) != -1) {
-        if (ch == 'h')
-            where->host = optarg;
-        else if (ch == 'p')
-            where->port = optarg;
-        else if (ch == 'U')
-            where->user = optarg;
-        else if (ch == 'd')
-            where->database = optarg;
-        else if (ch != 'T' || units_duration(optarg, NS_PER_S, &r->timeout_ns, &err) != ST_OK)
+        if (where_take_flag(where, ch, optarg))
+            continue;
+        if (ch != 'T' || units_duration(optarg, NS_PER_S, &r->timeout_ns, &err) != ST_OK)
             return false;
     }
     if (optind == argc ||

@@ -95,18 +95,6 @@ static bool take_print_option(struct sql_flags *f)
 static bool take_flag(struct sql_flags *f, int ch)
 {
     switch (ch) {
-    case 'h':
-        f->where.host = optarg;
-        break;
-    case 'p':
-        f->where.port = optarg;
-        break;
-    case 'U':
-        f->where.user = optarg;
-        break;
-    case 'd':
-        f->where.database = optarg;
-        break;
     case 'c':
     case 'f':
         if (f->n_actions == ACTIONS_MAX)
@@ -149,7 +137,7 @@ static bool take_flag(struct sql_flags *f, int ch)
         f->no_rc = true;
         break;
     default: /* a character, no enum */
-        return false;
+        return where_take_flag(&f->where, ch, optarg);
     }
     return true;
 }

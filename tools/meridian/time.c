@@ -82,15 +82,6 @@ static bool take_flag(struct flags *f, int ch)
     double number;
 
     switch (ch) {
-    case 'h':
-        f->where.host = optarg;
-        return true;
-    case 'p':
-        f->where.port = optarg;
-        return true;
-    case 'U':
-        f->where.user = optarg;
-        return true;
     case 'P':
         f->peers = true;
         return true;
@@ -105,7 +96,7 @@ static bool take_flag(struct flags *f, int ch)
         f->count = (int64_t)number;
         return true;
     default: /* a character, no enum */
-        return false;
+        return where_take_flag(&f->where, ch, optarg);
     }
 }
 

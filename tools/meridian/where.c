@@ -92,6 +92,21 @@ static void warn_of_environment(const struct where *w)
                         "-d, or the URL meridian:// to follow the PG variables");
 }
 
+bool where_take_flag(struct where *w, int flag, const char *value)
+{
+    if (flag == 'h')
+        w->host = value;
+    else if (flag == 'p')
+        w->port = value;
+    else if (flag == 'U')
+        w->user = value;
+    else if (flag == 'd')
+        w->database = value;
+    else
+        return false;
+    return true;
+}
+
 void where_put(const struct where *w, struct buf *out)
 {
     bool flags = w->host != NULL || w->port != NULL || w->user != NULL || w->database != NULL;

@@ -12,6 +12,8 @@ struct where {
     const char *url;
 };
 
+/* Takes the value of the flag -h, -p, -U or -d. Returns false for any other flag. */
+bool where_take_flag(struct where *w, int flag, const char *value);
 /* A zero-terminated text for mrd_connect: the flags over the URL, or else over our own defaults.
  * Without any of them MERIDIAN_URL decides. Warns of variables that name another target. */
 void where_put(const struct where *w, struct buf *out);

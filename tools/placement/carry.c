@@ -66,7 +66,6 @@ static void tell_done(const struct carrier *c, const struct step *s)
         json_number(&j, "ms_left", time_left(c) / NS_PER_MS);
         json_text(&j, "statement", s->statement);
         json_close(&j, '}');
-        (void)putchar('\n');
     } else {
         (void)printf("%zu of %zu, ", c->n_done, c->s->n);
         if (c->s->copied > 0)
@@ -89,7 +88,6 @@ static void tell_waiting(struct carrier *c, const struct step *s, const struct m
         json_text(&j, "statement", s->statement);
         json_text(&j, "waits_for", why);
         json_close(&j, '}');
-        (void)putchar('\n');
     } else {
         (void)printf("%s waits: %s\n", s->statement, why);
     }

@@ -200,7 +200,6 @@ static void json(struct check *c)
     }
     json_close(&c->j, '}');
     json_close(&c->j, '}');
-    (void)putchar('\n');
 }
 
 enum placement_exit placement_impossible(const struct world *w, const struct err *err)
@@ -213,7 +212,6 @@ enum placement_exit placement_impossible(const struct world *w, const struct err
         json_bool(&j, "kept", false);
         json_text(&j, "reason", err->msg);
         json_close(&j, '}');
-        (void)putchar('\n');
     } else {
         world_complain(w, err);
     }

@@ -130,7 +130,6 @@ static void json_report(struct mrd_rows *report)
             json_text(&j, name, value);
     }
     json_close(&j, '}');
-    (void)putchar('\n');
 }
 
 static enum placement_exit show_report(struct world *w)

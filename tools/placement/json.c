@@ -37,11 +37,14 @@ void json_open(struct json *j, const char *name, char open)
     begin(j, name);
     (void)putchar(open);
     j->more = false;
+    j->depth++;
 }
 
 void json_close(struct json *j, char close)
 {
     (void)putchar(close);
+    if (--j->depth == 0)
+        (void)putchar('\n');
     j->more = true;
 }
 

@@ -9,9 +9,11 @@
 
 struct json {  /* zeroed: nothing was said */
     bool more; /* something stands before what comes next */
+    int depth;
 };
 
-/* name: NULL in an array. open: '{' or '['; json_close takes its counterpart. */
+/* name: NULL in an array. open: '{' or '['; json_close takes its counterpart, and ends the
+ * line after the outermost one. */
 void json_open(struct json *j, const char *name, char open);
 void json_close(struct json *j, char close);
 void json_text(struct json *j, const char *name, const char *value); /* NULL: null */

@@ -116,15 +116,6 @@ static bool take_flag(struct world *w, int ch)
     enum status st;
 
     switch (ch) {
-    case 'h':
-        w->where.host = optarg;
-        return true;
-    case 'p':
-        w->where.port = optarg;
-        return true;
-    case 'U':
-        w->where.user = optarg;
-        return true;
     case 't':
         w->topology_path = optarg;
         return true;
@@ -148,7 +139,7 @@ static bool take_flag(struct world *w, int ch)
         w->moves = (size_t)moves;
         return st == ST_OK;
     default: /* a character, no enum */
-        return false;
+        return where_take_flag(&w->where, ch, optarg);
     }
 }
 

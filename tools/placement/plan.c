@@ -88,7 +88,6 @@ static void json(const struct steps *s)
     }
     json_close(&j, ']');
     json_close(&j, '}');
-    (void)putchar('\n');
 }
 
 enum placement_exit placement_plan(struct world *w)

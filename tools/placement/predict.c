@@ -100,9 +100,7 @@ enum placement_exit placement_predict(struct world *w)
             print_row(region, &p);
         }
     }
-    if (w->json) {
+    if (w->json)
         json_close(&j, ']');
-        (void)putchar('\n');
-    }
     return rc;
 }

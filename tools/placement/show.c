@@ -146,9 +146,7 @@ enum placement_exit placement_show(struct world *w)
     for (size_t i = 0; i < n_shares; i++)
         if (all[i].like->is.now.n_votes > 0) /* else it has no leader now, who would know */
             show_share(w, &all[i], &widths, &j);
-    if (w->json) {
+    if (w->json)
         json_close(&j, ']');
-        (void)putchar('\n');
-    }
     return PLACEMENT_OK;
 }

@@ -88,7 +88,6 @@ static void tell_json(const struct watched *j, struct mrd_rows *r)
         json_number(&out, "ms_left", left / NS_PER_MS);
     json_text(&out, "waits_for", mrd_is_null(r, WAITS_FOR) ? NULL : mrd_get_text(r, WAITS_FOR));
     json_close(&out, '}');
-    (void)putchar('\n');
 }
 
 /* "node drain, node 3: 4 of 12 steps, 300 of 900 bytes" */
@@ -208,7 +207,6 @@ static void tell_no_job(struct watcher *w, const char *left)
         json_text(&out, "job", NULL);
         json_text(&out, "waits_for", left);
         json_close(&out, '}');
-        (void)putchar('\n');
     } else {
         (void)printf("no job yet; %s\n", left);
     }
