@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/keycodec.h"
 #include "base/system_tables.h"
@@ -98,10 +99,7 @@ enum status pins_list(struct txn *t, struct arena *mem, struct key_span **out, s
 
     TRY(scan_open(t, TXN_LOCK_NONE, &scan, err));
     while ((st = txn_scan_next(scan, &key, &row, err)) == ST_OK) {
-        if (n == cap) {
-            cap = 2 * cap + 16;
-            all = xrealloc(all, cap * sizeof *all);
-        }
+        all = array_reserve(all, &cap, n + 1, sizeof *all);
         TRY(read_row(row, mem, &all[n++], err));
     }
     if (st != ST_NOTFOUND)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/mutant.h"
 #include "placement/core/hotspots.h"
@@ -92,10 +93,7 @@ static struct plan_step *add_step(struct planner *pl, size_t tablet, enum step_k
 {
     struct plan *p = pl->plan;
 
-    if (p->n == p->cap) {
-        p->cap = p->cap == 0 ? 64 : 2 * p->cap;
-        p->steps = xrealloc(p->steps, p->cap * sizeof *p->steps);
-    }
+    p->steps = array_reserve(p->steps, &p->cap, p->n + 1, sizeof *p->steps);
     p->steps[p->n] = (struct plan_step){
         .tablet = tablet, .kind = kind, .reason = reason, .out = pl->t->n, .in = pl->t->n};
     return &p->steps[p->n++];

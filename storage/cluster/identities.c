@@ -6,6 +6,7 @@
 
 #include <xxhash.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/sort.h"
 #include "storage/log/logwriter.h"
@@ -34,10 +35,7 @@ static void add(void *arg, const struct plog_peer *peer)
     struct identities *k = arg;
 
     pthread_mutex_lock(&k->mu);
-    if (k->n == k->cap) {
-        k->cap = k->cap == 0 ? 8 : k->cap * 2;
-        k->known = xrealloc(k->known, k->cap * sizeof *k->known);
-    }
+    k->known = array_reserve(k->known, &k->cap, k->n + 1, sizeof *k->known);
     k->known[k->n++] = (struct known){.is = *peer};
     pthread_mutex_unlock(&k->mu);
 }

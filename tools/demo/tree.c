@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/utf8_valid.h"
 
@@ -63,10 +64,7 @@ static void add_file(struct tree *t, size_t *cap, const FTSENT *e, size_t root_l
     struct tree_file *f;
     const char *slash;
 
-    if (t->n_files == *cap) {
-        *cap = *cap == 0 ? 4096 : *cap * 2;
-        t->files = xrealloc(t->files, *cap * sizeof *t->files);
-    }
+    t->files = array_reserve(t->files, cap, t->n_files + 1, sizeof *t->files);
     f = &t->files[t->n_files++];
     *f = (struct tree_file){.path = clean_path(e->fts_path),
                             .ns = ns,

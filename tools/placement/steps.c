@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/arena_array.h"
 #include "tools/placement/check.h"
 #include "tools/placement/saved.h"
 #include "tools/placement/tablets.h"
@@ -62,15 +63,7 @@ static bool is_new_witness(const struct plan_step *s)
 
 void steps_add(struct world *w, struct steps *s, group_id tablet, const struct plan_step *step)
 {
-    if (s->n == s->cap) {
-        struct step *more;
-
-        s->cap = 2 * s->cap + 64;
-        more = arena_alloc(&w->mem, s->cap * sizeof *more);
-        if (s->n > 0)
-            memcpy(more, s->at, s->n * sizeof *more);
-        s->at = more;
-    }
+    ARENA_RESERVE(&w->mem, s->at, s->n, s->cap, 64);
     s->copied += step->copied;
     s->at[s->n++] = (struct step){.tablet = tablet,
                                   .kind = step->kind,

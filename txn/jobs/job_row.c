@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/err_wire.h"
 #include "base/keycodec.h"
@@ -180,10 +181,7 @@ enum status jobs_list(struct txn *t, enum txn_lock lock, struct arena *mem, stru
                           .start = buf_bytes(&start), .end = buf_bytes(&end), .lock = lock},
                       &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
-        if (n == cap) {
-            cap = cap == 0 ? 16 : cap * 2;
-            jobs = xrealloc(jobs, cap * sizeof *jobs);
-        }
+        jobs = array_reserve(jobs, &cap, n + 1, sizeof *jobs);
         TRY(job_decode(value, mem, &jobs[n], err));
         jobs[n++].id = id_of_key(key);
     }

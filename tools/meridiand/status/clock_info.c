@@ -13,8 +13,6 @@
 
 enum { COLUMNS_MAX = 12, VALUE_MAX = 160 };
 
-typedef void (*table_row_fn)(void *row_arg, const char *const *values, size_t n);
-
 /* A row being filled, column by column. */
 struct row {
     char text[COLUMNS_MAX][VALUE_MAX];
@@ -157,7 +155,7 @@ static void pair_row(const struct store_clock *c, const struct tt_pair *pair, st
     put(r, "%" PRId64, pair->rtt_ns / NS_PER_US);
 }
 
-static void clocks(const struct store_clock *all, size_t n, table_row_fn fn, void *row_arg)
+static void clocks(const struct store_clock *all, size_t n, status_row_fn fn, void *row_arg)
 {
     for (size_t i = 0; i < n; i++) {
         struct row r = {.n = 0};
@@ -167,7 +165,7 @@ static void clocks(const struct store_clock *all, size_t n, table_row_fn fn, voi
     }
 }
 
-static void pairs(const struct store_clock *all, size_t n, table_row_fn fn, void *row_arg)
+static void pairs(const struct store_clock *all, size_t n, status_row_fn fn, void *row_arg)
 {
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; all[i].heard_ns >= 0 && k < all[i].report.n_pairs; k++) {
@@ -180,7 +178,7 @@ static void pairs(const struct store_clock *all, size_t n, table_row_fn fn, void
 
 static const struct {
     const char *topic;
-    void (*rows)(const struct store_clock *all, size_t n, table_row_fn fn, void *row_arg);
+    void (*rows)(const struct store_clock *all, size_t n, status_row_fn fn, void *row_arg);
 } tables[] = {
     {"clocks", clocks},
     {"clock_pairs", pairs},
@@ -194,7 +192,7 @@ static int by_node(const void *a, const void *b)
     return (x->node > y->node) - (x->node < y->node);
 }
 
-void clock_info_rows(const struct cluster_info *info, const char *topic, table_row_fn fn,
+void clock_info_rows(const struct cluster_info *info, const char *topic, status_row_fn fn,
                      void *row_arg)
 {
     struct store_clock *all = xcalloc(TT_SUSPECT_PEERS_MAX + 1, sizeof *all);

@@ -105,21 +105,6 @@ static void time_source(const struct cluster_info *info, const struct rows *rows
     put(rows, "why", "%s", r.why);
 }
 
-static const char *role_name(enum paxos_role role)
-{
-    switch (role) {
-    case PAXOS_FOLLOWER:
-        return "follower";
-    case PAXOS_CANDIDATE:
-        return "candidate";
-    case PAXOS_RECOVERING:
-        return "recovering";
-    case PAXOS_LEADER:
-        return "leader";
-    }
-    return "unknown";
-}
-
 static void group(const struct cluster_info *info, const struct rows *rows)
 {
     struct group *g = store_group(info->store, 1);
@@ -129,7 +114,7 @@ static void group(const struct cluster_info *info, const struct rows *rows)
         return;
     group_describe(g, &r);
     put(rows, "group", "%" PRIu64, r.group);
-    put(rows, "role", "%s", role_name(r.role));
+    put(rows, "role", "%s", group_role_name(r.role));
     put(rows, "leader", "%" PRIu32, group_leader(g)); /* without a part in it, too */
     put(rows, "ballot", "%" PRIu64 ".%" PRIu32, r.ballot.round, r.ballot.node);
     put(rows, "first", "%" PRIu64, r.first);

@@ -140,7 +140,7 @@ out:
 
 /* ---- a running store ---- */
 
-static const char *role_name(enum paxos_role role)
+const char *group_role_name(enum paxos_role role)
 {
     static const char *const names[] = {"follower", "candidate", "recovering", "leader"};
 
@@ -150,7 +150,7 @@ static const char *role_name(enum paxos_role role)
 static void list_row(const struct group_report *g, struct row *r)
 {
     add(r, "%" PRIu64, g->group);
-    add(r, "%s", role_name(g->role));
+    add(r, "%s", group_role_name(g->role));
     add(r, "%" PRIu32, g->leader);
     add_ballot(r, g->ballot);
     add(r, "%" PRIu64, g->first);

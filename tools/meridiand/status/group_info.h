@@ -18,6 +18,7 @@ enum { GROUP_INFO_LOG_MAX = 1000 }; /* slots that "log_N" gives, the last ones *
 
 typedef void (*group_row_fn)(void *row_arg, const char *const *values, size_t n);
 
+const char *group_role_name(enum paxos_role role);
 bool group_info_has(const char *topic);
 void group_info_rows(const struct cluster_info *info, const char *topic, group_row_fn fn,
                      void *row_arg);

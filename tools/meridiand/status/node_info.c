@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "placement/driver.h"
@@ -98,15 +99,7 @@ static struct node_seen *seen(struct node_report *r, node_id node)
 /* What a leader has told so far, in `mem`. */
 static struct node_member *add_member(struct node_report *r, struct arena *mem, size_t *cap)
 {
-    if (r->n_members == *cap) {
-        struct node_member *more;
-
-        *cap = 2 * *cap + 64;
-        more = arena_alloc(mem, *cap * sizeof *more);
-        if (r->n_members > 0)
-            memcpy(more, r->members, r->n_members * sizeof *more);
-        r->members = more;
-    }
+    ARENA_RESERVE(mem, r->members, r->n_members, *cap, 64);
     return &r->members[r->n_members++];
 }
 
