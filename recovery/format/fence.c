@@ -71,10 +71,3 @@ out:
     buf_fini(&text);
     return st;
 }
-
-enum status backup_fence_remove(const struct backup_folder *folder, struct err *err)
-{
-    struct fence_file f = fence_of(folder);
-
-    return destination_delete(f.at, f.path, err);
-}

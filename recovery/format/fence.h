@@ -23,7 +23,5 @@ enum status backup_fence_write(const struct backup_folder *folder, const struct 
  * too, with zero times and empty strings. */
 enum status backup_fence_read(const struct backup_folder *folder, struct arena *mem,
                               struct backup_fence *out, struct err *err) MRD_CHECKED;
-/* Lifts the fence, if there is one. */
-enum status backup_fence_remove(const struct backup_folder *folder, struct err *err) MRD_CHECKED;
 
 #endif

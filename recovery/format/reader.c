@@ -238,24 +238,3 @@ const struct backup_dead_span *backup_reader_dead(const struct backup_reader *r,
     *out_n = r->n_dead;
     return r->dead;
 }
-
-enum status backup_reader_get(struct backup_reader *r, struct bytes key, struct arena *mem,
-                              struct backup_record *out, struct err *err)
-{
-    struct backup_record record;
-    struct backup_scan *scan;
-    struct buf end = {0};
-    enum status st;
-
-    buf_assign(&end, key);
-    buf_put_u8(&end, 0);
-    scan = backup_scan_open(r, (struct key_span){key, buf_bytes(&end)}, BACKUP_SCAN_LIVE);
-    TRY(backup_scan_next(scan, &record, err));
-    *out = (struct backup_record){.key = arena_copy(mem, record.key),
-                                  .ts = record.ts,
-                                  .value = arena_copy(mem, record.value)};
-out:
-    backup_scan_close(scan);
-    buf_fini(&end);
-    return st;
-}

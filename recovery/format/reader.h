@@ -47,10 +47,6 @@ const struct backup_manifest *backup_reader_manifests(const struct backup_reader
  * start. They may overlap, and live as long as the reader. */
 const struct backup_dead_span *backup_reader_dead(const struct backup_reader *r, size_t *out_n);
 
-/* Reads one key's live version, into mem. ST_NOTFOUND if there is none. */
-enum status backup_reader_get(struct backup_reader *r, struct bytes key, struct arena *mem,
-                              struct backup_record *out, struct err *err) MRD_CHECKED;
-
 enum backup_scan_mode {
     /* The newest version of each key, unless it is a tombstone or in a dead span: the state. */
     BACKUP_SCAN_LIVE,

@@ -276,7 +276,7 @@ static void first_fence_stays_until_it_is_removed(void **state)
     assert_string_equal(fence.reason, "promote");
     model_write_file(model_path(&m, "home/c1/fence"), bytes_str(""));
     assert_ok(backup_fence_read(&m.folder, &m.mem, &fence, &err));
-    assert_ok(backup_fence_remove(&m.folder, &err));
+    assert_int_equal(remove(model_path(&m, "home/c1/fence")), 0);
     assert_int_equal(backup_fence_read(&m.folder, &m.mem, &fence, &err), ST_NOTFOUND);
     model_fini(&m);
 }

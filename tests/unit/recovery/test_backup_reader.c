@@ -7,6 +7,7 @@
 #include "recovery/format/verify.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "tests/unit/recovery/backup_asserts.h"
+#include "tests/unit/recovery/backup_lookup.h"
 
 enum { FIRST_FULL = 100, SEEDS = 4, TIMESTAMPS = 25 };
 

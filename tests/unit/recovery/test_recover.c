@@ -7,6 +7,7 @@
 #include "recovery/format/fence.h"
 #include "recovery/format/salvaged.h"
 #include "recovery/salvage/export.h"
+#include "tests/unit/recovery/backup_lookup.h"
 #include "tests/unit/txn/txn_fixture.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/idle_close.h"
