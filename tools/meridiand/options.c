@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <getopt.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -59,47 +60,10 @@ static enum status set_memory(int64_t *to, const char *what, int64_t min_kib, co
     return err_hint(err, "A size without a unit is in bytes.");
 }
 
-static enum status set_node(struct options *o, const char *value, struct err *err)
-{
-    int64_t n = 0;
-    enum status st;
-
-    TRY(units_number("node", value, 1, UINT32_MAX, &n, err));
-    o->node = (node_id)n;
-out:
-    return st;
-}
-
-static enum status set_cluster(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->cluster, "cluster", value, err);
-}
-
-static enum status set_cluster_version(struct options *o, const char *value, struct err *err)
-{
-    int64_t version = 0;
-    enum status st;
-
-    TRY(units_number("cluster-version", value, VERSION_OLDEST, VERSION_LATEST, &version, err));
-    o->cluster_version = (uint32_t)version;
-out:
-    return st;
-}
-
-static enum status set_data(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->data, "data", value, err);
-}
-
 static enum status set_listen_pg(struct options *o, const char *value, struct err *err)
 {
     o->listen_pg_given = true;
     return set_address(&o->listen_pg, "listen-pg", value, err);
-}
-
-static enum status set_socket_dir(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->socket_dir, "socket-dir", value, err);
 }
 
 static enum status add_database_alias(struct options *o, const char *value, struct err *err)
@@ -119,56 +83,6 @@ static enum status set_auth(struct options *o, const char *value, struct err *er
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "auth must be auto, password or trust, not \"%s\"", value);
     return ST_OK;
-}
-
-static enum status set_listen_http(struct options *o, const char *value, struct err *err)
-{
-    return set_address(&o->listen_http, "listen-http", value, err);
-}
-
-static enum status set_tls_cert(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->tls_cert, "tls-cert", value, err);
-}
-
-static enum status set_tls_key(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->tls_key, "tls-key", value, err);
-}
-
-static enum status set_rpc_cert(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->rpc_cert, "rpc-cert", value, err);
-}
-
-static enum status set_rpc_key(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->rpc_key, "rpc-key", value, err);
-}
-
-static enum status set_rpc_ca(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->rpc_ca, "rpc-ca", value, err);
-}
-
-static enum status set_tls_ca(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->tls_ca, "tls-ca", value, err);
-}
-
-static enum status set_audit(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->audit, "audit", value, err);
-}
-
-static enum status set_listen_rpc(struct options *o, const char *value, struct err *err)
-{
-    return set_address(&o->listen_rpc, "listen-rpc", value, err);
-}
-
-static enum status set_advertise_rpc(struct options *o, const char *value, struct err *err)
-{
-    return set_address(&o->advertise_rpc, "advertise-rpc", value, err);
 }
 
 /* Copies a list such as "a = 1, b = 2" without the blanks around its commas and equals signs. */
@@ -238,29 +152,9 @@ static enum status set_time(struct options *o, const char *value, struct err *er
     return st != ST_OK ? st : set_string(&o->time, "time", value, err);
 }
 
-static enum status set_time_drift(struct options *o, const char *value, struct err *err)
-{
-    return units_number("time-drift", value, 1, 500, &o->time_drift_ppm, err);
-}
-
-static enum status set_time_fault(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->time_fault, "time-fault", value, err);
-}
-
-static enum status set_net_fault(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->net_fault, "net-fault", value, err);
-}
-
 static enum status add_destination(struct options *o, const char *value, struct err *err)
 {
     return destinations_add(o->destinations, value, err);
-}
-
-static enum status set_record_commits(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->record_commits, "record-commits", value, err);
 }
 
 static enum status set_lease(struct options *o, const char *value, struct err *err)
@@ -280,26 +174,6 @@ static enum status set_cache(struct options *o, const char *value, struct err *e
     return set_memory(&o->cache_bytes, "cache", ENGINE_CACHE_MIB_MIN * 1024, value, err);
 }
 
-static enum status set_capacity(struct options *o, const char *value, struct err *err)
-{
-    return units_size(value, &o->capacity, err);
-}
-
-static enum status set_disk_reserve(struct options *o, const char *value, struct err *err)
-{
-    return units_size(value, &o->disk_reserve, err);
-}
-
-static enum status set_checkpoint(struct options *o, const char *value, struct err *err)
-{
-    return units_duration(value, 0, &o->checkpoint_ns, err);
-}
-
-static enum status set_drain(struct options *o, const char *value, struct err *err)
-{
-    return units_duration(value, 0, &o->drain_ns, err);
-}
-
 static enum status set_history(struct options *o, const char *value, struct err *err)
 {
     enum status st;
@@ -312,31 +186,6 @@ out:
     return st;
 }
 
-static enum status set_checkpoint_log(struct options *o, const char *value, struct err *err)
-{
-    return units_size(value, &o->checkpoint_log_bytes, err);
-}
-
-static enum status set_log_keep(struct options *o, const char *value, struct err *err)
-{
-    return units_number("log-keep", value, 1, INT64_MAX, &o->keep_slots, err);
-}
-
-static enum status set_log_lag(struct options *o, const char *value, struct err *err)
-{
-    return units_number("log-lag", value, 1, INT64_MAX, &o->lag_slots, err);
-}
-
-static enum status set_log_lag_bytes(struct options *o, const char *value, struct err *err)
-{
-    return units_size(value, &o->lag_bytes, err);
-}
-
-static enum status set_snapshot_rate(struct options *o, const char *value, struct err *err)
-{
-    return units_size(value, &o->snapshot_bytes_per_s, err);
-}
-
 static enum status set_backup_rate(struct options *o, const char *value, struct err *err)
 {
     enum status st = units_size(value, &o->backup_bytes_per_s, err);
@@ -345,11 +194,6 @@ static enum status set_backup_rate(struct options *o, const char *value, struct 
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "the rate must be at least 1KB");
     return st;
-}
-
-static enum status set_op_timeout(struct options *o, const char *value, struct err *err)
-{
-    return units_duration(value, 0, &o->op_timeout_ns, err);
 }
 
 static enum status set_schema_lease(struct options *o, const char *value, struct err *err)
@@ -375,51 +219,6 @@ static enum status set_sql_memory(struct options *o, const char *value, struct e
     return set_memory(&o->sql_memory, "sql-memory", SQL_MEMORY_KIB_MIN, value, err);
 }
 
-static enum status set_split_bytes(struct options *o, const char *value, struct err *err)
-{
-    return units_size(value, &o->split_bytes, err);
-}
-
-static enum status set_split_load(struct options *o, const char *value, struct err *err)
-{
-    return units_number("split-load", value, 0, INT64_MAX, &o->split_load, err);
-}
-
-static enum status set_max_tablets(struct options *o, const char *value, struct err *err)
-{
-    return units_number("max-tablets", value, 1, 100000, &o->max_tablets, err);
-}
-
-static enum status set_workers(struct options *o, const char *value, struct err *err)
-{
-    return units_number("workers", value, 1, STORE_WORKERS_MAX, &o->workers, err);
-}
-
-static enum status set_lost_after(struct options *o, const char *value, struct err *err)
-{
-    return units_duration(value, 0, &o->lost_after_ns, err);
-}
-
-static enum status set_balance_after(struct options *o, const char *value, struct err *err)
-{
-    return units_duration(value, 0, &o->balance_after_ns, err);
-}
-
-static enum status set_merge_after(struct options *o, const char *value, struct err *err)
-{
-    return units_duration(value, 0, &o->merge_after_ns, err);
-}
-
-static enum status set_scrub_interval(struct options *o, const char *value, struct err *err)
-{
-    return units_duration(value, 0, &o->scrub_interval_ns, err);
-}
-
-static enum status set_admission_slots(struct options *o, const char *value, struct err *err)
-{
-    return units_number("admission-slots", value, 0, 10000, &o->admission_slots, err);
-}
-
 static enum status set_client_keepalive(struct options *o, const char *value, struct err *err)
 {
     enum { LEAST_S = 4, MOST_S = 7200 };
@@ -430,44 +229,6 @@ static enum status set_client_keepalive(struct options *o, const char *value, st
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "client-keepalive must be between 4s and 2h, not \"%s\"", value);
     return st;
-}
-
-static enum status set_max_connections(struct options *o, const char *value, struct err *err)
-{
-    int64_t n = 0;
-    enum status st;
-
-    TRY(units_number("max-connections", value, 1, 100000, &n, err));
-    o->max_connections = (unsigned)n;
-out:
-    return st;
-}
-
-static enum status set_bench_groups(struct options *o, const char *value, struct err *err)
-{
-    int64_t n = 0;
-    enum status st;
-
-    TRY(units_number("bench-groups", value, 0, 100000, &n, err));
-    o->bench_groups = (uint32_t)n;
-out:
-    return st;
-}
-
-static enum status set_tablets(struct options *o, const char *value, struct err *err)
-{
-    int64_t n = 0;
-    enum status st;
-
-    TRY(units_number("tablets", value, 1, SQL_TABLETS_MAX, &n, err));
-    o->tablets = (unsigned)n;
-out:
-    return st;
-}
-
-static enum status set_inspect(struct options *o, const char *value, struct err *err)
-{
-    return set_string(&o->inspect, "inspect", value, err);
 }
 
 static enum status set_log_level(struct options *o, const char *value, struct err *err)
@@ -501,32 +262,6 @@ static enum status add_fault(struct options *o, const char *value, struct err *e
     return ST_OK;
 }
 
-static enum status set_no_sync(struct options *o, const char *value, struct err *err)
-{
-    return units_boolean("no-sync", value != NULL ? value : "true", &o->no_sync, err);
-}
-
-static enum status set_join(struct options *o, const char *value, struct err *err)
-{
-    return units_boolean("join", value != NULL ? value : "true", &o->join, err);
-}
-
-static enum status set_rpc_insecure(struct options *o, const char *value, struct err *err)
-{
-    return units_boolean("rpc-insecure", value != NULL ? value : "true", &o->rpc_insecure, err);
-}
-
-static enum status set_embedded(struct options *o, const char *value, struct err *err)
-{
-    return units_boolean("embedded", value != NULL ? value : "true", &o->embedded, err);
-}
-
-static enum status set_stop_when_unused(struct options *o, const char *value, struct err *err)
-{
-    return units_boolean("stop-when-unused", value != NULL ? value : "true", &o->stop_when_unused,
-                         err);
-}
-
 static enum status set_locality(struct options *o, const char *value, struct err *err)
 {
     char text[LOCALITY_TEXT_MAX + 1], *list = compact_list(value);
@@ -544,244 +279,295 @@ out:
     return st;
 }
 
+static enum status set_number32(uint32_t *to, const struct option_def *def, const char *value,
+                                struct err *err)
+{
+    int64_t n = 0;
+    enum status st = units_number(def->name, value, def->min, def->max, &n, err);
+
+    if (st == ST_OK)
+        *to = (uint32_t)n;
+    return st;
+}
+
+enum status options_set(struct options *o, const struct option_def *def, const char *value,
+                        struct err *err)
+{
+    void *to = (char *)o + def->at;
+
+    switch (def->kind) {
+    case OPTION_OTHER:
+        break;
+    case OPTION_TEXT:
+        return set_string(to, def->name, value, err);
+    case OPTION_ADDRESS:
+        return set_address(to, def->name, value, err);
+    case OPTION_SIZE:
+        return units_size(value, to, err);
+    case OPTION_DURATION:
+        return units_duration(value, 0, to, err);
+    case OPTION_NUMBER:
+        return units_number(def->name, value, def->min, def->max, to, err);
+    case OPTION_NUMBER32:
+        return set_number32(to, def, value, err);
+    case OPTION_SWITCH:
+        return units_boolean(def->name, value != NULL ? value : "true", to, err);
+    }
+    return def->set(o, value, err);
+}
+
+/* The offset of a field. It does not compile if the field has another type than its kind needs. */
+#define AT(type, field) _Generic((struct options){0}.field, type : offsetof(struct options, field))
+#define TEXT(field)     .kind = OPTION_TEXT, .at = AT(char *, field)
+#define ADDRESS(field)  .kind = OPTION_ADDRESS, .at = AT(char *, field)
+#define SIZE(field)     .kind = OPTION_SIZE, .at = AT(int64_t, field)
+#define DURATION(field) .kind = OPTION_DURATION, .at = AT(int64_t, field)
+#define NUMBER(field)   .kind = OPTION_NUMBER, .at = AT(int64_t, field)
+#define NUMBER32(field) .kind = OPTION_NUMBER32, .at = AT(uint32_t, field)
+#define SWITCH(field)   .kind = OPTION_SWITCH, .at = AT(bool, field)
+
 static const struct option_def defs[] = {
     {.help = "Node"},
-    {"node", "N", "Id of this node, from 1 and unique in the cluster (required).", set_node},
+    {"node", "N", "Id of this node, from 1 and unique in the cluster (required).", NUMBER32(node),
+     .min = 1, .max = UINT32_MAX},
     {"data", "DIR",
-     "Directory of this node's store (required). It is created if its parent exists.", set_data},
+     "Directory of this node's store (required). It is created if its parent exists.", TEXT(data)},
     {"config", "FILE",
      "Read settings from FILE, one \"name = value\" per line. The names are those of the flags, "
      "and flags override the file. SIGHUP reloads the certificates and the log level.",
-     options_read_file},
+     .set = options_read_file},
     {"drain", "TIME", "Time that open transactions get to finish after SIGTERM (default 5s).",
-     set_drain},
+     DURATION(drain_ns)},
     {"embedded", NULL,
      "Serve --data as an embedded database: one node on a private socket, without peers or a "
      "clock source. meridian start and meridian sql DIR pass this flag.",
-     set_embedded},
+     SWITCH(embedded)},
     {"stop-when-unused", NULL, "With --embedded, stop when no meridian sql has the directory open.",
-     set_stop_when_unused},
+     SWITCH(stop_when_unused)},
 
     {.help = "Cluster"},
     {"cluster", "NAME",
-     "Name of the cluster. Nodes with another name are refused (default meridian).", set_cluster},
+     "Name of the cluster. Nodes with another name are refused (default meridian).", TEXT(cluster)},
     {"peer", "N=HOST:PORT",
      "Id and RPC address of another node; may be repeated. List all initial members to bootstrap "
      "a cluster, or at least one member to join or rejoin.",
-     add_peer},
+     .set = add_peer},
     {"join", NULL,
      "Join an existing cluster instead of bootstrapping one. The node then receives its share of "
      "the replicas.",
-     set_join},
+     SWITCH(join)},
     {"cluster-version", "N",
      "Cluster version at which a new cluster starts (default: the latest). Give every initial "
      "member the same value. It has no effect on an existing cluster.",
-     set_cluster_version},
+     NUMBER32(cluster_version), .min = VERSION_OLDEST, .max = VERSION_LATEST},
     {"listen-rpc", "HOST:PORT",
      "Address to listen on for other nodes (default 127.0.0.1:4700). Any address but loopback "
      "requires --rpc-cert or --rpc-insecure. Port 0 suits only a single node.",
-     set_listen_rpc},
+     ADDRESS(listen_rpc)},
     {"advertise-rpc", "HOST:PORT",
      "Address at which other nodes reach this one (default: that of --listen-rpc).",
-     set_advertise_rpc},
+     ADDRESS(advertise_rpc)},
     {"locality", "PLACE",
      "Location of this node, as region=eu,zone=eu-1[,rack=r7]. Nodes in one zone share power and "
      "network (default: none).",
-     set_locality},
+     .set = set_locality},
 
     {.help = "SQL clients"},
     {"listen-pg", "HOST:PORT",
      "Address to listen on for SQL clients (default 127.0.0.1:5433). Port 0 picks a free port. "
      "Any address but loopback requires --tls-cert or --auth trust.",
-     set_listen_pg},
+     .set = set_listen_pg},
     {"socket-dir", "DIR", "Also listen on the Unix socket DIR/.s.PGSQL.PORT (default: none).",
-     set_socket_dir},
+     TEXT(socket_dir)},
     {"database-alias", "NAME[=DB]",
      "Connect clients that ask for database NAME to DB (default meridian); may be repeated.",
-     add_database_alias},
+     .set = add_database_alias},
     {"max-connections", "N", "Maximum number of SQL connections (default 500).",
-     set_max_connections},
+     NUMBER32(max_connections), .min = 1, .max = 100000},
     {"client-keepalive", "TIME",
      "Time after which the session of a client that no longer answers is ended and its locks are "
      "released (default 60s).",
-     set_client_keepalive},
+     .set = set_client_keepalive},
     {"admission-slots", "N",
      "Number of long statements and jobs that run at once; the others take turns (default: the "
      "number of CPUs). 0 turns admission control off.",
-     set_admission_slots},
+     NUMBER(admission_slots), .min = 0, .max = 10000},
     {"statement-memory", "SIZE", "Memory budget of one statement (default 256MB).",
-     set_statement_memory},
+     .set = set_statement_memory},
     {"sql-memory", "SIZE",
      "Memory budget of all SQL sessions together (default: half of the machine's or container's "
      "memory, less half of --cache). Near it statements spill to disk, and above it large ones "
      "fail.",
-     set_sql_memory},
+     .set = set_sql_memory},
     {"op-timeout", "TIME",
      "Time that an operation waits for a tablet's leader before it fails (default 10s).",
-     set_op_timeout},
+     DURATION(op_timeout_ns)},
 
     {.help = "Monitoring"},
     {"listen-http", "HOST:PORT",
      "Address to serve metrics, health probes, the JSON API and the console on (default: none). "
      "With --tls-cert it serves HTTPS. Any address but loopback requires --tls-cert or --auth "
      "trust.",
-     set_listen_http},
+     ADDRESS(listen_http)},
 
     {.help = "Security"},
     {"auth", "MODE",
      "Which clients need a password: password (all), trust (none) or auto (default). With auto, "
      "remote clients need TLS and a password, and local clients need a password once a superuser "
      "has one.",
-     set_auth},
+     .set = set_auth},
     {"tls-cert", "FILE",
      "Certificate of the SQL port in PEM format, followed by any intermediate certificates "
      "(default: no TLS).",
-     set_tls_cert},
-    {"tls-key", "FILE", "Private key for --tls-cert.", set_tls_key},
+     TEXT(tls_cert)},
+    {"tls-key", "FILE", "Private key for --tls-cert.", TEXT(tls_key)},
     {"tls-ca", "FILE",
      "Require SQL clients that use TLS to present a certificate signed by one of these CAs "
      "(default: not required).",
-     set_tls_ca},
+     TEXT(tls_ca)},
     {"rpc-cert", "FILE",
      "Certificate that this node presents to other nodes. With it, all traffic between nodes "
      "uses TLS (default: no TLS).",
-     set_rpc_cert},
-    {"rpc-key", "FILE", "Private key for --rpc-cert.", set_rpc_key},
+     TEXT(rpc_cert)},
+    {"rpc-key", "FILE", "Private key for --rpc-cert.", TEXT(rpc_key)},
     {"rpc-ca", "FILE",
      "Certificate of the cluster's own CA. Any holder of a server certificate signed by it is "
      "accepted as a node.",
-     set_rpc_ca},
+     TEXT(rpc_ca)},
     {"rpc-insecure", NULL,
      "Allow --listen-rpc on any address without TLS. Whoever reaches that port can read and write "
      "all data.",
-     set_rpc_insecure},
+     SWITCH(rpc_insecure)},
     {"audit", "ROLE",
      "Log schema changes, and every statement that needs a table privilege that ROLE holds "
      "(default: no audit log).",
-     set_audit},
+     TEXT(audit)},
 
     {.help = "Clock"},
     {"time", "SOURCE",
      "Source of the time and its error bound: chrony[:SOCKET|:HOST:PORT], clockbound[:PAGE], "
      "page:FILE, kernel, fixed:TIME or auto (default).",
-     set_time},
+     .set = set_time},
     {"time-drift", "PPM",
      "Largest rate error of this node's oscillator, in parts per million (default 50).",
-     set_time_drift},
+     NUMBER(time_drift_ppm), .min = 1, .max = 500},
 
     {.help = "Storage"},
     {"cache", "SIZE",
      "Memory for cached data pages, at least 32MB (default: a quarter of the machine's or "
      "container's memory; less if nodes share the machine or the disk reserve would not fit).",
-     set_cache},
+     .set = set_cache},
     {"disk-reserve", "SIZE",
      "Disk space kept free for a restart. Writes are refused when free space falls to 1.25 times "
      "this size (default: 3/4 of --cache plus 64MB).",
-     set_disk_reserve},
+     SIZE(disk_reserve)},
     {"history", "TIME",
      "How far back AS OF SYSTEM TIME can read, for tables without a history setting of their own "
      "(default 1h).",
-     set_history},
+     .set = set_history},
     {"checkpoint", "TIME",
-     "Interval between checkpoints (default 30s, or up to 5m if they are costly).", set_checkpoint},
+     "Interval between checkpoints (default 30s, or up to 5m if they are costly).",
+     DURATION(checkpoint_ns)},
     {"checkpoint-log", "SIZE", "Checkpoint early after this much log is written (default 128MB).",
-     set_checkpoint_log},
+     SIZE(checkpoint_log_bytes)},
 
     {.help = "Replication"},
     {"lease", "TIME", "Duration of leader leases. It must be the same on every node (default 2s).",
-     set_lease},
+     .set = set_lease},
     {"schema-lease", "TIME",
      "Duration of schema leases (default 8s). Nodes keep serving for this long, less 4s, while "
      "the catalog tablet has no leader.",
-     set_schema_lease},
+     .set = set_schema_lease},
     {"log-keep", "N",
      "Number of recent entries, up to 64MB, that log truncation always keeps (default 1024).",
-     set_log_keep},
+     NUMBER(keep_slots), .min = 1, .max = INT64_MAX},
     {"log-lag", "N",
      "Number of log entries kept for a lagging replica. Beyond that it catches up by snapshot "
      "(default 1000000).",
-     set_log_lag},
+     NUMBER(lag_slots), .min = 1, .max = INT64_MAX},
     {"log-lag-bytes", "SIZE", "Size of the log kept for a lagging replica (default 512MB).",
-     set_log_lag_bytes},
+     SIZE(lag_bytes)},
     {"snapshot-rate", "SIZE",
      "Bytes per second at which a snapshot is sent to another node (default 64MB).",
-     set_snapshot_rate},
+     SIZE(snapshot_bytes_per_s)},
     {"scrub-interval", "TIME",
      "Time between automatic scrubs, which compare the replicas of every tablet and repair one "
      "that "
      "differs; 0 disables them (default 7d).",
-     set_scrub_interval},
+     DURATION(scrub_interval_ns)},
 
     {.help = "Tablets and placement"},
     {"capacity", "SIZE",
      "Total size of the replicas that this node should hold. Further replicas go to nodes with "
      "free capacity (default: unlimited).",
-     set_capacity},
+     SIZE(capacity)},
     {"split-bytes", "SIZE",
-     "Split a tablet that is larger than this; 0 disables it (default 512MB).", set_split_bytes},
+     "Split a tablet that is larger than this; 0 disables it (default 512MB).", SIZE(split_bytes)},
     {"split-load", "N",
      "Split a tablet that serves more keys per second than this, if the split divides the load; "
      "0 disables it (default 20000).",
-     set_split_load},
+     NUMBER(split_load), .min = 0, .max = INT64_MAX},
     {"max-tablets", "N", "Stop splitting automatically at this number of tablets (default 1000).",
-     set_max_tablets},
+     NUMBER(max_tablets), .min = 1, .max = 100000},
     {"workers", "N",
      "Threads that replicate and apply writes, each for a share of the tablets: 1 to 16 (default: "
      "half of the CPUs, at most 8).",
-     set_workers},
+     NUMBER(workers), .min = 1, .max = STORE_WORKERS_MAX},
     {"merge-after", "TIME",
      "Merge adjacent tablets that together stay below half of both split limits for this long; 0 "
      "disables it (default 10min).",
-     set_merge_after},
+     DURATION(merge_after_ns)},
     {"lost-after", "TIME",
      "Treat a node as lost after it is unreachable for this long, and rebuild its replicas on "
      "other nodes (default 5min).",
-     set_lost_after},
+     DURATION(lost_after_ns)},
     {"balance-after", "TIME",
      "Delay before tablets without a placement policy are rebalanced, after this node starts or "
      "makes a manual membership change (default 30s).",
-     set_balance_after},
+     DURATION(balance_after_ns)},
 
     {.help = "Backups"},
     {"destination", "SPEC",
      "A place for backups, as \"NAME /DIR\" or \"NAME s3://BUCKET/PATH endpoint=URL "
      "credentials=FILE\". Add key=FILE to encrypt, and region=REGION for the data of that region; "
      "may be repeated. It must be the same storage on every node (default: none).",
-     add_destination},
+     .set = add_destination},
     {"backup-rate", "SIZE",
      "Bytes per second that this node reads for backups, before compression (default 32MB).",
-     set_backup_rate},
+     .set = set_backup_rate},
 
     {.help = "Diagnostics"},
     {"log-level", "LEVEL",
      "Least severe level that is logged: error, warn, info or debug (default info).",
-     set_log_level},
+     .set = set_log_level},
     {"log-format", "FORMAT",
-     "Format of the log: text, or json for one object a line (default text).", set_log_format},
+     "Format of the log: text, or json for one object a line (default text).",
+     .set = set_log_format},
     {"inspect", "TOPIC",
-     "Print groups, group_N or log_N from the store of a stopped node, and exit.", set_inspect},
-    {"help", NULL, "Print this help and exit.", NULL},
-    {"help-testing", NULL, "Print the flags for tests and benchmarks, and exit.", NULL},
-    {"version", NULL, "Print the version and exit.", NULL},
+     "Print groups, group_N or log_N from the store of a stopped node, and exit.", TEXT(inspect)},
+    {"help", NULL, "Print this help and exit.", .set = NULL},
+    {"help-testing", NULL, "Print the flags for tests and benchmarks, and exit.", .set = NULL},
+    {"version", NULL, "Print the version and exit.", .set = NULL},
 
     {.help = OPTIONS_TESTING_HEADING},
     {"no-sync", NULL, "Never sync to disk. A power failure then loses acknowledged commits.",
-     set_no_sync},
-    {"fault", "SPEC", "Arm a fault point, such as store.sync=1+; may be repeated.", add_fault},
+     SWITCH(no_sync)},
+    {"fault", "SPEC", "Arm a fault point, such as store.sync=1+; may be repeated.",
+     .set = add_fault},
     {"time-fault", "FILE", "Distort this node's clock as the shared page in FILE specifies.",
-     set_time_fault},
+     TEXT(time_fault)},
     {"net-fault", "FILE",
      "Cut, drop, delay or reorder messages to other nodes as FILE specifies. Each line names a "
      "node (0 for all) and its faults: '2 cut', '0 delay=100ms drop=0.1 reorder=0.05'.",
-     set_net_fault},
+     TEXT(net_fault)},
     {"record-commits", "FILE",
-     "Append a trace of every commit to FILE, for meridian-check commits.", set_record_commits},
+     "Append a trace of every commit to FILE, for meridian-check commits.", TEXT(record_commits)},
     {"tablets", "N", "Split each new table and index into N tablets, at most 8 (default 1).",
-     set_tablets},
+     NUMBER32(tablets), .min = 1, .max = SQL_TABLETS_MAX},
     {"bench-groups", "N",
      "Create N idle Paxos groups to measure their cost. It must be the same on every node "
      "(default 0).",
-     set_bench_groups},
+     NUMBER32(bench_groups), .min = 0, .max = 100000},
 };
 enum { N_DEFS = sizeof defs / sizeof defs[0] };
 
@@ -817,26 +603,12 @@ void options_init(struct options *o)
 
 void options_fini(struct options *o)
 {
-    free(o->cluster);
-    free(o->data);
+    for (size_t i = 0; i < N_DEFS; i++)
+        if (defs[i].kind == OPTION_TEXT || defs[i].kind == OPTION_ADDRESS)
+            free(*(char **)(void *)((char *)o + defs[i].at));
     free(o->listen_pg);
-    free(o->listen_http);
-    free(o->socket_dir);
-    free(o->tls_cert);
-    free(o->tls_key);
-    free(o->tls_ca);
-    free(o->rpc_cert);
-    free(o->rpc_key);
-    free(o->rpc_ca);
-    free(o->audit);
-    free(o->listen_rpc);
-    free(o->advertise_rpc);
     free(o->locality);
     free(o->time);
-    free(o->time_fault);
-    free(o->inspect);
-    free(o->net_fault);
-    free(o->record_commits);
     buf_fini(&o->file_settings);
     destinations_free(o->destinations);
     for (size_t i = 0; i < o->n_faults; i++)
@@ -875,11 +647,11 @@ static enum options_result walk(struct options *o, int argc, char **argv, bool c
                           argv[optind - 1]);
             return OPTIONS_BAD;
         }
-        if (def->set == NULL)
+        if (!option_has_setter(def))
             return strcmp(def->name, "version") == 0 ? OPTIONS_VERSION
                    : strcmp(def->name, "help") == 0  ? OPTIONS_HELP
                                                      : OPTIONS_HELP_TESTING;
-        if ((def->set == options_read_file) == config && def->set(o, optarg, err) != ST_OK)
+        if ((def->set == options_read_file) == config && options_set(o, def, optarg, err) != ST_OK)
             return OPTIONS_BAD;
     }
     if (optind < argc) {

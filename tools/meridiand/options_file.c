@@ -22,7 +22,7 @@ static const struct option_def *find_setting(const char *name)
     const struct option_def *defs = options_table(&n);
 
     for (size_t i = 0; i < n; i++)
-        if (defs[i].set != NULL && defs[i].set != options_read_file &&
+        if (option_has_setter(&defs[i]) && defs[i].set != options_read_file &&
             strcmp(name, defs[i].name) == 0)
             return &defs[i];
     return NULL;
@@ -107,7 +107,7 @@ static enum status check_role_name(const struct config_line *line, struct err *e
 static enum status set_node(struct file_state *fs, const struct config_line *line, struct err *err)
 {
     node_id earlier = fs->o->node;
-    enum status st = fs->previous->set(fs->o, line->value, err);
+    enum status st = options_set(fs->o, fs->previous, line->value, err);
 
     if (st == ST_OK && fs->has_node && line->section != fs->node_section &&
         fs->o->node != earlier) {
@@ -140,7 +140,7 @@ static enum status file_line(void *arg, const struct config_line *line, struct e
         TRY(check_misnamed_store(line->verbatim_text, err));
     if (def == NULL && (is_setting(above, "peer") || is_setting(above, "fault"))) {
         remember(fs->o, above->name, line->text);
-        return above->set(fs->o, line->text, err); /* a further item of the list above */
+        return options_set(fs->o, above, line->text, err); /* a further item of the list above */
     }
     if (def == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "unknown name \"%s\"",
@@ -154,7 +154,8 @@ static enum status file_line(void *arg, const struct config_line *line, struct e
         TRY(check_role_name(line, err));
     fs->previous = def;
     remember(fs->o, def->name, line->value);
-    st = is_setting(def, "node") ? set_node(fs, line, err) : def->set(fs->o, line->value, err);
+    st = is_setting(def, "node") ? set_node(fs, line, err)
+                                 : options_set(fs->o, def, line->value, err);
 out:
     return st;
 }
