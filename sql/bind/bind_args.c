@@ -1,5 +1,6 @@
 /* Calls that are not what they seem: a type as a function, arguments by name. */
 #include "sql/bind/bind_int.h"
+#include "sql/reject.h"
 
 static bool is_ours(const char *schema)
 {
@@ -39,8 +40,7 @@ bool call_has_names(const struct expr_func *f)
 static enum status bad_names(const struct expr *e, const char *sqlstate, const char *why,
                              struct err *err)
 {
-    (void)err_set(err, ST_REJECT, sqlstate, "%s: %s", e->func.name, why);
-    return err != NULL ? err_position(err, e->pos) : ST_REJECT;
+    return reject_at(err, e->pos, sqlstate, "%s: %s", e->func.name, why);
 }
 
 /* Where the argument belongs; n if there is no such name. */

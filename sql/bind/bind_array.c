@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/func/func_array.h"
+#include "sql/reject.h"
 #include "sql/types/array.h"
 
 enum { SUBSCRIPTS_MAX = ARRAY_DIMS_MAX };
@@ -82,12 +83,9 @@ static enum status bind_bound(struct binder *b, struct block *k, const struct ex
         return ST_OK;
     }
     TRY(bind_expr(b, k, e, out, err));
-    if ((*out)->type != TYPE_UNKNOWN &&
-        cast_find((*out)->type, TYPE_INT4, CAST_ASSIGNMENT) == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                      "array subscript must have type integer");
-        return err_position(err, e->pos);
-    }
+    if ((*out)->type != TYPE_UNKNOWN && cast_find((*out)->type, TYPE_INT4, CAST_ASSIGNMENT) == NULL)
+        return reject_at(err, e->pos, SQLSTATE_DATATYPE_MISMATCH,
+                         "array subscript must have type integer");
     TRY(coerce(b, *out, TYPE_INT4, CAST_ASSIGNMENT, out, err));
 out:
     return st;
@@ -100,20 +98,17 @@ static enum status bind_json_key(struct binder *b, struct block *k, const struct
     const struct expr *e = subscript->subscript.low;
     enum status st = ST_OK;
 
-    if (subscript->subscript.slice) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                      "jsonb subscript does not support slices");
-        return err_position(err, subscript->pos);
-    }
+    if (subscript->subscript.slice)
+        return reject_at(err, subscript->pos, SQLSTATE_DATATYPE_MISMATCH,
+                         "jsonb subscript does not support slices");
     TRY(bind_expr(b, k, e, out, err));
     *out_integer = (*out)->type == TYPE_INT2 || (*out)->type == TYPE_INT4;
     if (*out_integer)
         return coerce(b, *out, TYPE_TEXT, CAST_EXPLICIT, out, err);
     if (coerce(b, *out, TYPE_TEXT, CAST_IMPLICIT, out, NULL) == ST_OK)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH, "subscript type %s is not supported",
-                  type_called((*out)->type).s);
-    st = err_position(err, e->pos);
+    st = reject_at(err, e->pos, SQLSTATE_DATATYPE_MISMATCH, "subscript type %s is not supported",
+                   type_called((*out)->type).s);
 out:
     return st;
 }
@@ -164,10 +159,9 @@ static enum status collect_subscripts(const struct expr *e, struct subscripts *o
 
 static enum status no_subscripts(const struct bx *of, int pos, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                  "cannot subscript type %s because it does not support subscripting",
-                  type_called(of->type).s);
-    return err_position(err, pos);
+    return reject_at(err, pos, SQLSTATE_DATATYPE_MISMATCH,
+                     "cannot subscript type %s because it does not support subscripting",
+                     type_called(of->type).s);
 }
 
 /* Behind the *io_n arguments that are there. Among slices a[2] is a[1:2]. */
@@ -269,9 +263,7 @@ out:
 
 static enum status wrong_any(const char *why, int pos, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "op ANY/ALL (array) requires %s",
-                  why);
-    return err_position(err, pos);
+    return reject_at(err, pos, SQLSTATE_WRONG_OBJECT_TYPE, "op ANY/ALL (array) requires %s", why);
 }
 
 /* A parameter that has been used before has its type by now. */

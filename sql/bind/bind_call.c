@@ -9,6 +9,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
+#include "sql/reject.h"
 #include "sql/types/type_ops.h"
 
 /* Aggregates */
@@ -126,12 +127,11 @@ static enum status check_distinct_order(const struct bx_agg *a, const struct exp
             found |= bx_matches(a->order[i].key, arg) ||
                      (coerced && bx_matches(a->order[i].key, arg->cast.arg));
         }
-        if (!found) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
-                          "in an aggregate with DISTINCT, ORDER BY expressions must appear in "
-                          "argument list");
-            return err != NULL ? err_position(err, e->func.order_by.items[i].expr->pos) : ST_REJECT;
-        }
+        if (!found)
+            return reject_at(err, e->func.order_by.items[i].expr->pos,
+                             SQLSTATE_INVALID_COLUMN_REFERENCE,
+                             "in an aggregate with DISTINCT, ORDER BY expressions must appear in "
+                             "argument list");
     }
     return ST_OK;
 }
@@ -367,19 +367,15 @@ static enum status bind_spread(struct binder *b, const struct expr *e, struct bx
     struct bx *x;
     enum status st = ST_OK;
 
-    if (types[last] != TYPE_UNKNOWN && !type_is_array(types[last])) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                      "VARIADIC argument must be an array");
-        return err_position(err, e->pos);
-    }
+    if (types[last] != TYPE_UNKNOWN && !type_is_array(types[last]))
+        return reject_at(err, e->pos, SQLSTATE_DATATYPE_MISMATCH,
+                         "VARIADIC argument must be an array");
     if (types[last] != TYPE_UNKNOWN)
         types[last] = type_item_of(types[last]);
     TRY(resolve(b, f, types, e->pos, &func, err));
-    if (!func->variadic || last + 2 < (size_t)func->n_args || last >= (size_t)func->n_args) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
-                      "function %s does not take an array of arguments there", func->name);
-        return err_position(err, e->pos);
-    }
+    if (!func->variadic || last + 2 < (size_t)func->n_args || last >= (size_t)func->n_args)
+        return reject_at(err, e->pos, SQLSTATE_UNDEFINED_FUNCTION,
+                         "function %s does not take an array of arguments there", func->name);
     x = bx_new(b, BX_FUNC, func->result, e->pos);
     x->func.func = func;
     x->func.args = args;
@@ -460,11 +456,9 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
     if (st != ST_OK && retype_addresses(args, f->args.n, types))
         st = resolve(b, f, types, e->pos, &func, err);
     TRY(st);
-    if (func->window != WINDOW_NONE) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
-                      "window function %s requires an OVER clause", func->name);
-        return err_position(err, e->pos);
-    }
+    if (func->window != WINDOW_NONE)
+        return reject_at(err, e->pos, SQLSTATE_WRONG_OBJECT_TYPE,
+                         "window function %s requires an OVER clause", func->name);
     if (func_is_setval(func))
         (void)bypass_sequence_cache(NULL, &args[1]); /* it never stops the walk */
     TRY(bind_func_call(b, func, args, f->args.n, e->pos, out, err));
@@ -521,11 +515,9 @@ static enum status fit_operands(struct binder *b, const struct func *op, int pos
     enum sql_type want[2];
     enum status st = ST_OK;
 
-    if (op->result != TYPE_BOOL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                      "row comparison operator must yield type boolean");
-        return err_position(err, pos);
-    }
+    if (op->result != TYPE_BOOL)
+        return reject_at(err, pos, SQLSTATE_DATATYPE_MISMATCH,
+                         "row comparison operator must yield type boolean");
     oper_sides(op, (*left)->type, (*right)->type, want);
     TRY(coerce(b, *left, want[0], CAST_IMPLICIT, left, err));
     TRY(coerce(b, *right, want[1], CAST_IMPLICIT, right, err));
@@ -539,12 +531,10 @@ static enum status order_rows(struct subquery *s, struct arena *mem, int pos, st
     const struct func **equal = arena_alloc(mem, s->n_left * sizeof *equal);
     enum status st = ST_OK;
 
-    if (s->cmp[0]->cmp == CMP_NONE) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "could not determine interpretation of row comparison operator %s",
-                      s->cmp[0]->name);
-        return err_position(err, pos);
-    }
+    if (s->cmp[0]->cmp == CMP_NONE)
+        return reject_at(err, pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "could not determine interpretation of row comparison operator %s",
+                         s->cmp[0]->name);
     if (s->cmp[0]->cmp == CMP_EQ || s->cmp[0]->cmp == CMP_NE)
         return ST_OK;
     for (size_t i = 0; i < s->n_left; i++)
@@ -618,9 +608,8 @@ static enum status subquery_place(const struct block *k, const struct expr *e, s
 
     if (where == NULL)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "cannot use subquery in %s",
-                  where);
-    return err_position(err, e->pos);
+    return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED, "cannot use subquery in %s",
+                     where);
 }
 
 static enum status subquery_new(struct binder *b, struct block *k, const struct expr *e,
@@ -664,11 +653,9 @@ enum status bind_subquery_row(struct binder *b, struct block *k, const struct ex
     enum status st = ST_OK;
 
     TRY(subquery_new(b, k, e, &s, err));
-    if (s->query->n_visible != n) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "subquery has too %s columns",
-                      s->query->n_visible > n ? "many" : "few");
-        return err_position(err, e->pos);
-    }
+    if (s->query->n_visible != n)
+        return reject_at(err, e->pos, SQLSTATE_SYNTAX_ERROR, "subquery has too %s columns",
+                         s->query->n_visible > n ? "many" : "few");
     s->row = true;
     s->in_turn = in_turn;
     for (size_t i = 0; i < n; i++)

@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row_type.h"
+#include "sql/reject.h"
 #include "sql/types/array.h"
 #include "sql/types/type_name.h"
 
@@ -283,13 +284,11 @@ enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_c
 
         return st == ST_OK ? coerce(b, e, to, context, out, err) : st;
     }
-    if (cast == NULL) {
-        (void)err_set(err, ST_REJECT,
-                      context == CAST_EXPLICIT ? SQLSTATE_CANNOT_COERCE
-                                               : SQLSTATE_DATATYPE_MISMATCH,
-                      "cannot cast type %s to %s", type_called(e->type).s, type_called(to).s);
-        return err != NULL ? err_position(err, e->pos) : ST_REJECT;
-    }
+    if (cast == NULL)
+        return reject_at(err, e->pos,
+                         context == CAST_EXPLICIT ? SQLSTATE_CANNOT_COERCE
+                                                  : SQLSTATE_DATATYPE_MISMATCH,
+                         "cannot cast type %s to %s", type_called(e->type).s, type_called(to).s);
     if (type_is_record(to) && type_kind(to) == type_kind(e->type))
         return coerce_row(b, e, to, context, out, err);
     return apply_cast(b, e, cast, to, context, out, err);

@@ -1,6 +1,7 @@
 /* COLLATE and COLLATION FOR. All collations order by bytes, so no bound expression keeps one. */
 #include "sql/bind/bind_int.h"
 #include "sql/parse/deparse.h"
+#include "sql/reject.h"
 
 enum status bind_collate(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                          struct err *err)
@@ -8,11 +9,9 @@ enum status bind_collate(struct binder *b, struct block *k, const struct expr *e
     const char *name = e->collate.collation.name;
 
     if (strcmp(name, "default") != 0 && strcmp(name, "C") != 0 && strcmp(name, "POSIX") != 0 &&
-        strcmp(name, "ucs_basic") != 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                      "collation \"%s\" for encoding \"UTF8\" does not exist", name);
-        return err_position(err, e->pos);
-    }
+        strcmp(name, "ucs_basic") != 0)
+        return reject_at(err, e->pos, SQLSTATE_UNDEFINED_OBJECT,
+                         "collation \"%s\" for encoding \"UTF8\" does not exist", name);
     return bind_expr(b, k, e->collate.arg, out, err);
 }
 

@@ -1,5 +1,6 @@
 /* COPY FROM: an INSERT whose rows the client sends. */
 #include "sql/bind/bind_int.h"
+#include "sql/reject.h"
 
 static enum status bad_generated(const struct column *c, struct err *err)
 {
@@ -45,8 +46,7 @@ static enum status forced_columns(const struct copy_option *o, const struct tabl
         while (at < c->n_columns && strcmp(t->columns[c->columns[at].column].name, name) != 0)
             at++;
         if (table_column(t, name) < 0)
-            return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                           "column \"%s\" of relation \"%s\" does not exist", name, t->name);
+            return reject_no_column_of(name, t->name, 0, err);
         if (at == c->n_columns)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
                            "%s column \"%s\" not referenced by COPY",
@@ -69,9 +69,8 @@ static enum status bind_where(struct binder *b, struct block *k, const struct ex
     TRY(bind_condition(b, k, where, "WHERE", &out->where, err));
     if (b->out->n_subqueries == n)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "cannot use subquery in COPY FROM WHERE condition");
-    st = err != NULL ? err_position(err, where->pos) : ST_REJECT;
+    st = reject_at(err, where->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                   "cannot use subquery in COPY FROM WHERE condition");
 out:
     return st;
 }

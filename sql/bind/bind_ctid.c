@@ -1,6 +1,7 @@
 /* The system column ctid, which is computed from the primary key: see sql/func/func_ctid.h. */
 #include "sql/bind/bind_int.h"
 #include "sql/func/func_ctid.h"
+#include "sql/reject.h"
 
 static struct bx *integer(struct binder *b, int64_t value, int pos)
 {
@@ -30,11 +31,9 @@ static enum status find_table(const struct block *k, const struct expr *e, const
         if (c->rte == NULL || c->rte->table == NULL || c->join != NULL ||
             (alias != NULL && strcmp(c->table, alias) != 0))
             continue;
-        if (*out != NULL && *out != c->rte) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_COLUMN,
-                          "column reference \"ctid\" is ambiguous");
-            return err_position(err, e->pos);
-        }
+        if (*out != NULL && *out != c->rte)
+            return reject_at(err, e->pos, SQLSTATE_AMBIGUOUS_COLUMN,
+                             "column reference \"ctid\" is ambiguous");
         *out = c->rte;
     }
     return ST_OK;

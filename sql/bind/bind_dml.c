@@ -2,14 +2,13 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
+#include "sql/reject.h"
 
 static enum status no_column(const struct ident *id, const struct dml *d, struct err *err)
 {
     if (shown_called(d->view, id->name) != NULL)
         return bind_only_read(d->kind, d->name, id->name, err);
-    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                  "column \"%s\" of relation \"%s\" does not exist", id->name, d->name);
-    return err_position(err, id->pos);
+    return reject_no_column_of(id->name, d->name, id->pos, err);
 }
 
 static enum status insert_generated(const struct column *c, struct err *err)
@@ -114,11 +113,8 @@ static enum status find_target(struct binder *b, struct block *k, const struct q
     if (r->object != NULL && r->object->kind == OBJECT_SEQUENCE)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change sequence \"%s\"",
                        name->name);
-    if (r->table == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                      name->name);
-        return err_position(err, name->pos);
-    }
+    if (r->table == NULL)
+        return reject_not_a_table(name->name, name->pos, err);
     d->columns = arena_alloc(b->mem, r->n_columns * sizeof *d->columns);
     for (uint16_t i = 0; i < r->n_columns; i++) {
         if (!r->hidden[i])
@@ -198,11 +194,8 @@ enum status insert_columns(struct binder *b, const struct insert_stmt *s, const 
         if (c < 0)
             return no_column(id, d, err);
         for (size_t j = 0; j < n; j++) {
-            if (map[j] == c) {
-                (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                              "column \"%s\" specified more than once", id->name);
-                return err_position(err, id->pos);
-            }
+            if (map[j] == c)
+                return reject_repeated_column(id->name, id->pos, err);
         }
         map[n++] = (uint16_t)c;
     }
@@ -520,11 +513,9 @@ enum status bind_set(struct binder *b, struct block *k, const struct set_list *s
 
         if (c < 0)
             return no_column(&item->column, d, err);
-        if (values[c] != NULL && (item->part == NULL || !in_parts[c])) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                          "multiple assignments to same column \"%s\"", item->column.name);
-            return err_position(err, item->column.pos);
-        }
+        if (values[c] != NULL && (item->part == NULL || !in_parts[c]))
+            return reject_at(err, item->column.pos, SQLSTATE_SYNTAX_ERROR,
+                             "multiple assignments to same column \"%s\"", item->column.name);
         in_parts[c] = item->part != NULL;
         d->query->rtes[0]->uses[c] |= RIGHT_UPDATE;
         st = set_value(b, k, item, d, &t->columns[c], &row, &values[c], err);
@@ -582,11 +573,8 @@ static enum status infer_column(const struct dml *d, const struct expr *e, struc
 {
     int column = target_column(d, e->column.names[0]);
 
-    if (column < 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                      e->column.names[0]);
-        return err_position(err, e->pos);
-    }
+    if (column < 0)
+        return reject_no_column(e->column.names[0], e->pos, err);
     io->named[column] = true;
     d->query->rtes[0]->uses[column] |= RIGHT_SELECT;
     return ST_OK;
@@ -647,9 +635,8 @@ static enum status bind_arbiter(struct binder *b, struct block *k, const struct 
         return infer_arbiters(b, k, c, d, err);
     if (c->action == CONFLICT_NOTHING)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                  "ON CONFLICT DO UPDATE requires inference specification or constraint name");
-    return err_position(err, c->pos);
+    return reject_at(err, c->pos, SQLSTATE_SYNTAX_ERROR,
+                     "ON CONFLICT DO UPDATE requires inference specification or constraint name");
 }
 
 static void add_excluded(struct binder *b, struct block *k, const struct dml *d)

@@ -6,12 +6,12 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
+#include "sql/reject.h"
 #include "sql/types/type_name.h"
 
 enum status bind_unsupported(struct err *err, int pos, const char *what)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s is not supported", what);
-    return err_position(err, pos);
+    return reject_at(err, pos, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s is not supported", what);
 }
 
 struct bx *bx_const(struct binder *b, struct datum v, int pos)
@@ -158,9 +158,9 @@ static enum status need_bool(struct binder *b, struct bx *e, const char *what, s
 {
     if (e->type == TYPE_BOOL || e->type == TYPE_UNKNOWN)
         return coerce(b, e, TYPE_BOOL, CAST_IMPLICIT, out, err);
-    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                  "argument of %s must be type boolean, not type %s", what, type_called(e->type).s);
-    return err_position(err, e->pos);
+    return reject_at(err, e->pos, SQLSTATE_DATATYPE_MISMATCH,
+                     "argument of %s must be type boolean, not type %s", what,
+                     type_called(e->type).s);
 }
 
 enum status bind_condition(struct binder *b, struct block *k, const struct expr *e,
@@ -227,11 +227,9 @@ static enum status bind_param(struct binder *b, const struct expr *e, struct bx 
         return ST_REJECT;
     if (*out != NULL)
         return ST_OK;
-    if (p == NULL || e->param < 1 || (size_t)e->param > p->n) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_PARAMETER, "there is no parameter $%d",
-                      e->param);
-        return err_position(err, e->pos);
-    }
+    if (p == NULL || e->param < 1 || (size_t)e->param > p->n)
+        return reject_at(err, e->pos, SQLSTATE_UNDEFINED_PARAMETER, "there is no parameter $%d",
+                         e->param);
     *out = bx_param(b, (unsigned)(e->param - 1), e->pos);
     return ST_OK;
 }
@@ -616,20 +614,17 @@ out:
 static enum status bind_star_value(struct binder *b, struct block *k, const struct expr *e,
                                    struct bx **out, struct err *err)
 {
-    if (e->column.n_names == 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "\"*\" is not allowed here");
-        return err_position(err, e->pos);
-    }
+    if (e->column.n_names == 0)
+        return reject_at(err, e->pos, SQLSTATE_SYNTAX_ERROR, "\"*\" is not allowed here");
     if (bind_whole_row(b, k, e, out, err) != ST_OK)
         return ST_REJECT;
     if (*out == NULL && bind_param_name(b, e, out, err) != ST_OK)
         return ST_REJECT;
     if (*out != NULL)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
-                  "missing FROM-clause entry for table \"%s\"",
-                  e->column.names[e->column.n_names - 1]);
-    return err_position(err, e->pos);
+    return reject_at(err, e->pos, SQLSTATE_UNDEFINED_TABLE,
+                     "missing FROM-clause entry for table \"%s\"",
+                     e->column.names[e->column.n_names - 1]);
 }
 
 static enum status bind_node(struct binder *b, struct block *k, const struct expr *e,
@@ -677,9 +672,8 @@ static enum status bind_node(struct binder *b, struct block *k, const struct exp
     case EXPR_STAR:
         return bind_star_value(b, k, e, out, err);
     case EXPR_DEFAULT:
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                      "DEFAULT is not allowed in this context");
-        return err_position(err, e->pos);
+        return reject_at(err, e->pos, SQLSTATE_SYNTAX_ERROR,
+                         "DEFAULT is not allowed in this context");
     case EXPR_ROW:
         return bind_row_value(b, k, e, out, err);
     case EXPR_ARRAY:

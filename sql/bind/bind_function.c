@@ -10,6 +10,7 @@
 #include "sql/func/func_array.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/parse.h"
+#include "sql/reject.h"
 
 /* A function as it would take the call's arguments. */
 struct candidate {
@@ -33,13 +34,6 @@ struct call {
     bool of_aggregate;
     bool plain[FUNC_USER_ARGS_MAX]; /* the argument is known not to be of a domain */
 };
-
-static enum status refuse(const struct expr *e, const char *sqlstate, const char *why,
-                          struct err *err)
-{
-    (void)err_set(err, ST_REJECT, sqlstate, "%s", why);
-    return err_position(err, e->pos);
-}
 
 /* Which ones have the name */
 
@@ -257,10 +251,11 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
         c->names[i] = call_arg_name(arg);
         for (size_t before = 0; before < i; before++) {
             if (c->names[before] != NULL && c->names[i] == NULL)
-                return refuse(arg, SQLSTATE_SYNTAX_ERROR,
-                              "positional argument cannot follow named argument", err);
+                return reject_at(err, arg->pos, SQLSTATE_SYNTAX_ERROR,
+                                 "positional argument cannot follow named argument");
             if (c->names[before] != NULL && strcmp(c->names[before], c->names[i]) == 0)
-                return refuse(arg, SQLSTATE_SYNTAX_ERROR, "argument name used more than once", err);
+                return reject_at(err, arg->pos, SQLSTATE_SYNTAX_ERROR,
+                                 "argument name used more than once");
         }
         if (c->names[i] != NULL)
             arg = arg->op.right;
@@ -390,8 +385,8 @@ static enum status choose(struct call *c, const struct candidate **out, struct e
     TRY(st);
     chosen = prefer_plain_types(c, among, chosen);
     if (chosen->id != 0 && candidate_of(chosen)->ambiguous)
-        return refuse(c->e, SQLSTATE_AMBIGUOUS_FUNCTION,
-                      arena_printf(c->b->mem, "function %s is not unique", f->name), err);
+        return reject_at(err, c->e->pos, SQLSTATE_AMBIGUOUS_FUNCTION, "function %s is not unique",
+                         f->name);
     *out = chosen->id != 0 ? candidate_of(chosen) : NULL;
 out:
     return st;
@@ -620,11 +615,9 @@ static enum status refuse_call(const struct call *c, const char *sqlstate, const
         types = arena_printf(c->b->mem, "%s%s%s%s%s", types, i > 0 ? ", " : "",
                              c->names[i] != NULL ? c->names[i] : "",
                              c->names[i] != NULL ? " => " : "", type_called(c->types[i]).s);
-    return refuse(c->e, sqlstate,
-                  arena_printf(c->b->mem, "%s%s%s%s(%s) %s", before,
-                               f->schema != NULL ? f->schema : "", f->schema != NULL ? "." : "",
-                               f->name, types, after),
-                  err);
+    return reject_at(err, c->e->pos, sqlstate, "%s%s%s%s(%s) %s", before,
+                     f->schema != NULL ? f->schema : "", f->schema != NULL ? "." : "", f->name,
+                     types, after);
 }
 
 /* Like choose(), and checks that a procedure is called by CALL and a function is not. */
@@ -731,11 +724,9 @@ enum status bind_users_aggregate(struct binder *b, const struct expr *e, struct 
     for (size_t i = 0; i < c.n; i++)
         types[i] = args[i]->type;
     if (c.n == 0 && !e->func.star)
-        return refuse(e, SQLSTATE_WRONG_OBJECT_TYPE,
-                      arena_printf(b->mem,
-                                   "%s(*) must be used to call a parameterless aggregate function",
-                                   e->func.name),
-                      err);
+        return reject_at(err, e->pos, SQLSTATE_WRONG_OBJECT_TYPE,
+                         "%s(*) must be used to call a parameterless aggregate function",
+                         e->func.name);
     st = choose(&c, &chosen, err);
     *out = builtin;
     if (builtin != NULL &&
@@ -758,13 +749,12 @@ enum status bind_procedure_call(struct binder *b, struct block *k, const struct 
 
     TRY(bind_users_call(b, k, e, &call, err));
     if (b->out->n_subqueries > 0)
-        return refuse(e, SQLSTATE_FEATURE_NOT_SUPPORTED, "cannot use subquery in CALL argument",
-                      err);
+        return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "cannot use subquery in CALL argument");
     if (k->gives_rows || k->query->n_aggs > 0 || k->query->n_windows > 0)
-        return refuse(e, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "aggregate, window and set-returning functions are not allowed in CALL "
-                      "arguments",
-                      err);
+        return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "aggregate, window and set-returning functions are not allowed in CALL "
+                         "arguments");
     b->out->procedure = call;
     TRY(bx_row(b, call->func.args, NULL, call->func.n, e->pos, out, err));
 out:

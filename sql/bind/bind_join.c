@@ -1,6 +1,7 @@
 /* Joins in FROM: ON, USING and NATURAL, and the names that a join gives its columns. */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/reject.h"
 
 /* Finds `name` among scope columns [lo, hi) that bare names can see. */
 static struct scope_column *side_column(struct block *k, size_t lo, size_t hi, const char *name,
@@ -36,18 +37,14 @@ static enum status merge_column(struct binder *b, struct block *k, const struct 
     enum sql_type type;
     enum status st = ST_OK;
 
-    if (l == NULL || r == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                      "column \"%s\" specified in USING clause does not exist in %s table",
-                      id->name, l == NULL ? "left" : "right");
-        return err != NULL ? err_position(err, id->pos) : ST_REJECT;
-    }
-    if (twice_l || twice_r) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_COLUMN,
-                      "common column name \"%s\" appears more than once in %s table", id->name,
-                      twice_l ? "left" : "right");
-        return err != NULL ? err_position(err, id->pos) : ST_REJECT;
-    }
+    if (l == NULL || r == NULL)
+        return reject_at(err, id->pos, SQLSTATE_UNDEFINED_COLUMN,
+                         "column \"%s\" specified in USING clause does not exist in %s table",
+                         id->name, l == NULL ? "left" : "right");
+    if (twice_l || twice_r)
+        return reject_at(err, id->pos, SQLSTATE_AMBIGUOUS_COLUMN,
+                         "common column name \"%s\" appears more than once in %s table", id->name,
+                         twice_l ? "left" : "right");
     mark_wanted(k->query, l->value);
     mark_wanted(k->query, r->value);
     TRY(bind_operator(b, NULL, "=", l->value, r->value, id->pos, &eq, err));
@@ -238,12 +235,11 @@ static enum status name_join(struct binder *b, struct block *k, const struct fro
         give_name(b, c, item, alias->name, renamed ? alias->columns.items[n].name : c->name);
         n += !c->hidden;
     }
-    if (alias->columns.n > n) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
-                      "join expression \"%s\" has %zu columns available but %zu columns specified",
-                      alias->name, n, alias->columns.n);
-        return err != NULL ? err_position(err, alias->pos) : ST_REJECT;
-    }
+    if (alias->columns.n > n)
+        return reject_at(
+            err, alias->pos, SQLSTATE_INVALID_COLUMN_REFERENCE,
+            "join expression \"%s\" has %zu columns available but %zu columns specified",
+            alias->name, n, alias->columns.n);
     if (alias->columns.n > 0 && b->opts->uses != NULL)
         note_places(b, k, item, lo);
     return ST_OK;

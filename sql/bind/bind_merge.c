@@ -3,6 +3,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/reject.h"
 
 /* One behind another without a condition is never taken. */
 static enum status check_reachable(const struct merge_stmt *s, struct err *err)
@@ -12,11 +13,9 @@ static enum status check_reachable(const struct merge_stmt *s, struct err *err)
     for (size_t i = 0; i < s->n_whens; i++) {
         const struct merge_when *w = &s->whens[i];
 
-        if (all[w->matched]) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                          "unreachable WHEN clause specified after unconditional WHEN clause");
-            return err_position(err, w->pos);
-        }
+        if (all[w->matched])
+            return reject_at(err, w->pos, SQLSTATE_SYNTAX_ERROR,
+                             "unreachable WHEN clause specified after unconditional WHEN clause");
         all[w->matched] = w->cond == NULL;
     }
     return ST_OK;

@@ -7,6 +7,7 @@
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
+#include "sql/reject.h"
 
 unsigned query_slots(struct query *q, size_t n)
 {
@@ -128,15 +129,13 @@ static enum status check_not_constant(const struct expr *e, const char *clause, 
 {
     if (e->kind != EXPR_CONST)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "non-integer constant in %s", clause);
-    return err_position(err, e->pos);
+    return reject_at(err, e->pos, SQLSTATE_SYNTAX_ERROR, "non-integer constant in %s", clause);
 }
 
 static enum status bad_ordinal(const char *clause, int64_t n, int pos, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
-                  "%s position %lld is not in select list", clause, (long long)n);
-    return err_position(err, pos);
+    return reject_at(err, pos, SQLSTATE_INVALID_COLUMN_REFERENCE,
+                     "%s position %lld is not in select list", clause, (long long)n);
 }
 
 /* A bare name that is an output column's; -1 none, -2 more than one, of different meaning. */
@@ -185,19 +184,15 @@ static enum status sort_target(struct binder *b, struct block *k, const struct e
         return ST_OK;
     }
     TRY(check_not_constant(e, clause, err));
-    if (named == -2) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_COLUMN, "%s \"%s\" is ambiguous", clause,
-                      e->column.names[0]);
-        return err_position(err, e->pos);
-    }
+    if (named == -2)
+        return reject_at(err, e->pos, SQLSTATE_AMBIGUOUS_COLUMN, "%s \"%s\" is ambiguous", clause,
+                         e->column.names[0]);
     if (named >= 0) {
         *out = (unsigned)named;
         return ST_OK;
     }
-    if (e->kind == EXPR_CONST && !e->konst.value.null && e->konst.value.type != TYPE_UNKNOWN) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "non-integer constant in %s", clause);
-        return err_position(err, e->pos);
-    }
+    if (e->kind == EXPR_CONST && !e->konst.value.null && e->konst.value.type != TYPE_UNKNOWN)
+        return reject_at(err, e->pos, SQLSTATE_SYNTAX_ERROR, "non-integer constant in %s", clause);
     TRY(bind_expr(b, k, e, &bound, err));
     TRY(settle_unknown(b, bound, &bound, err));
     for (unsigned i = 0; i < q->n_targets; i++) {
@@ -207,11 +202,9 @@ static enum status sort_target(struct binder *b, struct block *k, const struct e
             return ST_OK;
         }
     }
-    if (q->distinct) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
-                      "for SELECT DISTINCT, ORDER BY expressions must appear in select list");
-        return err_position(err, e->pos);
-    }
+    if (q->distinct)
+        return reject_at(err, e->pos, SQLSTATE_INVALID_COLUMN_REFERENCE,
+                         "for SELECT DISTINCT, ORDER BY expressions must appear in select list");
     *out = (unsigned)add_hidden_target(b, q, bound);
 out:
     return st;
@@ -301,12 +294,10 @@ static enum status check_locked(const struct query *q, const struct locking *l, 
         for (size_t r = 0; r < q->n_rtes; r++)
             found |=
                 !q->rtes[r]->in_named_join && strcmp(l->of.items[o].name, q->rtes[r]->alias) == 0;
-        if (!found) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
-                          "relation \"%s\" in FOR UPDATE clause not found in FROM clause",
-                          l->of.items[o].name);
-            return err_position(err, l->of.items[o].pos);
-        }
+        if (!found)
+            return reject_at(err, l->of.items[o].pos, SQLSTATE_UNDEFINED_TABLE,
+                             "relation \"%s\" in FOR UPDATE clause not found in FROM clause",
+                             l->of.items[o].name);
     }
     return ST_OK;
 }
@@ -455,16 +446,12 @@ enum status bind_group_key(struct binder *b, struct block *k, const struct expr 
         }
     }
     bx_walk(*out, note_aggregate, &aggregates); /* a target that was named or counted */
-    if (aggregates) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_GROUPING_ERROR,
-                      "aggregate functions are not allowed in GROUP BY");
-        return err_position(err, e->pos);
-    }
-    if (has_window(q, *out)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WINDOWING_ERROR,
-                      "window functions are not allowed in GROUP BY");
-        return err_position(err, e->pos);
-    }
+    if (aggregates)
+        return reject_at(err, e->pos, SQLSTATE_GROUPING_ERROR,
+                         "aggregate functions are not allowed in GROUP BY");
+    if (has_window(q, *out))
+        return reject_at(err, e->pos, SQLSTATE_WINDOWING_ERROR,
+                         "window functions are not allowed in GROUP BY");
     st = settle_unknown(b, *out, out, err);
 out:
     return st;
@@ -541,10 +528,9 @@ static enum status bind_plain(struct binder *b, struct block *k, const struct se
     struct bx *where;
     enum status st = ST_OK;
 
-    if (s->into != NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "SELECT ... INTO is not allowed here");
-        return err_position(err, s->into->pos);
-    }
+    if (s->into != NULL)
+        return reject_at(err, s->into->pos, SQLSTATE_SYNTAX_ERROR,
+                         "SELECT ... INTO is not allowed here");
     q->distinct = s->distinct == DISTINCT_YES;
     TRY(bind_from(b, k, &s->from, &q->from, err));
     TRY(bind_windows(b, k, s, err));
@@ -648,11 +634,9 @@ static enum status unify_outputs(struct binder *b, struct query *q, const struct
     struct query *l = q->left, *r = q->right;
     enum status st = ST_OK;
 
-    if (l->n_visible != r->n_visible) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                      "each %s query must have the same number of columns", words[s->setop]);
-        return err_position(err, s->right->pos);
-    }
+    if (l->n_visible != r->n_visible)
+        return reject_at(err, s->right->pos, SQLSTATE_SYNTAX_ERROR,
+                         "each %s query must have the same number of columns", words[s->setop]);
     q->n_targets = q->n_visible = l->n_visible;
     q->names = l->names;
     q->targets = arena_alloc(b->mem, (l->n_visible + 1) * sizeof *q->targets);
@@ -760,8 +744,7 @@ static enum status bind_setop(struct binder *b, struct block *k, const struct se
         if (!ordinal_of(e, &ordinal) && output_named(q, e) < 0) {
             TRY(check_not_constant(e, "ORDER BY", err));
             if (e->kind == EXPR_COLUMN && e->column.n_names == 1)
-                (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                              "column \"%s\" does not exist", e->column.names[0]);
+                (void)reject_no_column(e->column.names[0], 0, err);
             else
                 (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                               "invalid UNION/INTERSECT/EXCEPT ORDER BY clause");
@@ -866,9 +849,8 @@ static enum status check_loose(const struct binder *b, struct err *err)
 
         if (b->opts->params->types[p->param] == TYPE_UNKNOWN)
             continue;
-        (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_PARAMETER,
-                      "could not determine data type of parameter $%u", p->param + 1);
-        return err_position(err, p->pos);
+        return reject_at(err, p->pos, SQLSTATE_AMBIGUOUS_PARAMETER,
+                         "could not determine data type of parameter $%u", p->param + 1);
     }
     return ST_OK;
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "sql/bind/bind_int.h"
+#include "sql/reject.h"
 
 bool compares_rows(const struct expr *e)
 {
@@ -61,9 +62,8 @@ out:
 
 static enum status unequal(int pos, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                  "unequal number of entries in row expressions");
-    return err_position(err, pos);
+    return reject_at(err, pos, SQLSTATE_SYNTAX_ERROR,
+                     "unequal number of entries in row expressions");
 }
 
 /* The other side, which has to be a row of n values. */
@@ -92,11 +92,9 @@ static enum status bind_row_op(struct binder *b, struct block *k, const struct e
         TRY(bind_subquery_row(b, k, e->op.right, n, false, &rs, err));
     else
         TRY(bind_as_many(b, k, e->op.right, n, e->pos, &rs, err));
-    if (n == 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "cannot compare rows of zero length");
-        return err_position(err, e->pos);
-    }
+    if (n == 0)
+        return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "cannot compare rows of zero length");
     if (strcmp(op, "=") == 0) {
         TRY(row_equal(b, ls, rs, n, e->pos, out, err));
     } else if (strcmp(op, "<>") == 0) {

@@ -3,12 +3,7 @@
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_match.h"
 #include "sql/parse/deparse.h"
-
-static enum status refuse(const char *sqlstate, const char *what, int pos, struct err *err)
-{
-    (void)err_set(err, ST_REJECT, sqlstate, "%s", what);
-    return err_position(err, pos);
-}
+#include "sql/reject.h"
 
 enum status bind_rows_place(struct binder *b, struct block *k, const struct expr *e,
                             struct err *err)
@@ -29,7 +24,7 @@ enum status bind_rows_place(struct binder *b, struct block *k, const struct expr
                            clause_name(k->clause));
     b->refused_rows = why != NULL;
     k->gives_rows |= why == NULL;
-    return why == NULL ? ST_OK : refuse(SQLSTATE_FEATURE_NOT_SUPPORTED, why, e->pos, err);
+    return why == NULL ? ST_OK : reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", why);
 }
 
 static enum status shape_of_columns(struct binder *b, struct bx *io, struct err *err)
@@ -63,10 +58,8 @@ static enum status pass_shape(struct binder *b, const struct block *k, const str
     else if (in_from)
         io->typmod = k->from_shape;
     if (shape_of(b, io) == NULL && !in_from)
-        return refuse(SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      arena_printf(b->mem, "could not determine row type for result of %s",
-                                   io->func.func->name),
-                      e->pos, err);
+        return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "could not determine row type for result of %s", io->func.func->name);
     if (shape_of(b, io) == NULL || b->opts->as_written)
         return ST_OK;
     blank = shape_of(b, io)->record;
@@ -142,15 +135,14 @@ static enum status bind_from_call(struct binder *b, struct block *k, const struc
     TRY(bind_expr(b, k, e, out, err));
     TRY(settle_unknown(b, *out, out, err));
     if (written >= 0 && ((*out)->type != TYPE_RECORD || knows_fields(*out)))
-        TRY(refuse(SQLSTATE_SYNTAX_ERROR,
-                   "a column definition list is only allowed for functions returning \"record\"",
-                   columns->pos, err));
+        TRY(reject_at(
+            err, columns->pos, SQLSTATE_SYNTAX_ERROR,
+            "a column definition list is only allowed for functions returning \"record\""));
     if (written >= 0)
         (*out)->typmod = written;
     if ((*out)->type == TYPE_RECORD && shape_of(b, *out) == NULL)
-        TRY(refuse(SQLSTATE_SYNTAX_ERROR,
-                   "a column definition list is required for functions returning \"record\"",
-                   e->pos, err));
+        TRY(reject_at(err, e->pos, SQLSTATE_SYNTAX_ERROR,
+                      "a column definition list is required for functions returning \"record\""));
 out:
     k->from_call = NULL;
     return st;
@@ -178,9 +170,8 @@ static enum status bind_one_of(struct binder *b, struct block *k, const struct f
 
     if (item->alias.types != NULL &&
         (n > 1 || item->func.n_calls > 1 || c->columns.types != NULL || item->func.ordinality))
-        return refuse(SQLSTATE_SYNTAX_ERROR,
-                      "a column definition list must follow its function inside ROWS FROM()",
-                      item->alias.pos, err);
+        return reject_at(err, item->alias.pos, SQLSTATE_SYNTAX_ERROR,
+                         "a column definition list must follow its function inside ROWS FROM()");
     for (size_t i = 0; i < n; i++) {
         struct expr *one = c->call;
 
@@ -331,10 +322,8 @@ static bool lift(void *arg, struct bx **child)
             inner.level = l->calls->items[i].level + 1;
     }
     if (bx_gives_rows(e) && l->conditional != NULL) {
-        (void)refuse(SQLSTATE_FEATURE_NOT_SUPPORTED,
-                     arena_printf(l->b->mem, "set-returning functions are not allowed in %s",
-                                  l->conditional),
-                     e->pos, l->err);
+        (void)reject_at(l->err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                        "set-returning functions are not allowed in %s", l->conditional);
         return false;
     }
     if (bx_gives_rows(e)) {

@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/partition_image.h"
+#include "sql/reject.h"
 
 struct bx *bx_var(struct binder *b, unsigned level, unsigned slot, enum sql_type type,
                   int32_t typmod, const char *table, const char *name)
@@ -102,19 +103,15 @@ static enum status find_in_block(const struct block *k, const char *schema, cons
 
         if (table == NULL ? c->qualified_only : !is_of_table(c, schema, table))
             continue;
-        if (table != NULL && of != NULL && of != scope_owner(c)) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_ALIAS,
-                          "table reference \"%s\" is ambiguous", table);
-            return err_position(err, pos);
-        }
+        if (table != NULL && of != NULL && of != scope_owner(c))
+            return reject_at(err, pos, SQLSTATE_AMBIGUOUS_ALIAS,
+                             "table reference \"%s\" is ambiguous", table);
         of = scope_owner(c);
         if (!is_called(c, name))
             continue;
-        if (*out != NULL) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_COLUMN,
-                          "column reference \"%s\" is ambiguous", name);
-            return err != NULL ? err_position(err, pos) : ST_REJECT;
-        }
+        if (*out != NULL)
+            return reject_at(err, pos, SQLSTATE_AMBIGUOUS_COLUMN,
+                             "column reference \"%s\" is ambiguous", name);
         *out = c;
     }
     return ST_OK;
@@ -139,8 +136,7 @@ static enum status no_such_column(const struct block *k, const char *schema, con
         other |= block_has_table(k, NULL, table);
     }
     if (table == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                      name);
+        (void)reject_no_column(name, 0, err);
     } else if (known) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column %s.%s does not exist",
                       table, name);
@@ -503,9 +499,8 @@ enum status scope_check_alias(const struct block *k, const char *schema, const c
         taken |= k->scope.cols[i].join != NULL && is_of_table(&k->scope.cols[i], NULL, alias);
     if (!taken)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_ALIAS,
-                  "table name \"%s\" specified more than once", alias);
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
+    return reject_at(err, pos, SQLSTATE_DUPLICATE_ALIAS,
+                     "table name \"%s\" specified more than once", alias);
 }
 
 enum status rte_add(struct block *k, struct rte *r, int pos, struct err *err)
@@ -578,15 +573,12 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
 
     if (names_check_usage(b->opts->catalog, b->opts->env->path, name->schema, err) != ST_OK)
         return err_position(err, name->pos);
-    if (o == NULL && names_find_index(b->opts->catalog, b->opts->env->path, name, &ix) != NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is an index", name->name);
-        return err_position(err, name->pos);
-    }
-    if (o == NULL && names_find_composite(b->opts->catalog, b->opts->env->path, name) != NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is a composite type",
-                      name->name);
-        return err_position(err, name->pos);
-    }
+    if (o == NULL && names_find_index(b->opts->catalog, b->opts->env->path, name, &ix) != NULL)
+        return reject_at(err, name->pos, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is an index",
+                         name->name);
+    if (o == NULL && names_find_composite(b->opts->catalog, b->opts->env->path, name) != NULL)
+        return reject_at(err, name->pos, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is a composite type",
+                         name->name);
     if (o == NULL)
         return names_missing(name, err);
     if (o->kind == OBJECT_SCHEMA)
@@ -674,12 +666,10 @@ static enum status rename_columns(struct rte *r, const struct alias *alias, stru
 
     for (size_t i = 0; i < r->n_columns; i++)
         n += !r->hidden[i];
-    if (alias->columns.n > n) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
-                      "table \"%s\" has %zu columns available but %zu columns specified", r->alias,
-                      n, alias->columns.n);
-        return err != NULL ? err_position(err, alias->pos) : ST_REJECT;
-    }
+    if (alias->columns.n > n)
+        return reject_at(err, alias->pos, SQLSTATE_INVALID_COLUMN_REFERENCE,
+                         "table \"%s\" has %zu columns available but %zu columns specified",
+                         r->alias, n, alias->columns.n);
     n = 0;
     for (size_t i = 0; i < r->n_columns && n < alias->columns.n; i++) {
         if (!r->hidden[i])

@@ -7,6 +7,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"
+#include "sql/reject.h"
 
 enum { SETS_MAX = 4096, CUBE_MAX = 12, GROUPING_ARGS_MAX = 31 };
 
@@ -15,17 +16,11 @@ struct sets {
     size_t n, cap;
 };
 
-static enum status refuse(struct err *err, const char *sqlstate, const char *why, int pos)
-{
-    (void)err_set(err, ST_REJECT, sqlstate, "%s", why);
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
-}
-
 static enum status add_set(struct binder *b, struct sets *s, uint64_t set, int pos, struct err *err)
 {
     if (s->n == SETS_MAX)
-        return refuse(err, SQLSTATE_STATEMENT_TOO_COMPLEX,
-                      "too many grouping sets present (maximum 4096)", pos);
+        return reject_at(err, pos, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                         "too many grouping sets present (maximum 4096)");
     ARENA_RESERVE(b->mem, s->items, s->n, s->cap, 4);
     s->items[s->n++] = set;
     return ST_OK;
@@ -78,7 +73,7 @@ static enum status parts_of(struct binder *b, struct block *k, const struct expr
     enum status st = ST_OK;
 
     if (cube && l->n > CUBE_MAX)
-        return refuse(err, SQLSTATE_TOO_MANY_COLUMNS, "CUBE is limited to 12 elements", e->pos);
+        return reject_at(err, e->pos, SQLSTATE_TOO_MANY_COLUMNS, "CUBE is limited to 12 elements");
     for (size_t i = 0; i < l->n; i++)
         TRY(keys_of(b, k, l->items[i], &parts[i], err));
     for (size_t i = cube ? (size_t)1 << l->n : l->n + 1; i-- > 0;) {
@@ -164,8 +159,8 @@ enum status bind_group_by(struct binder *b, struct block *k, const struct select
     if (all.n == 1)
         return ST_OK;
     if (q->n_group_keys > SET_KEYS_MAX)
-        return refuse(err, SQLSTATE_STATEMENT_TOO_COMPLEX,
-                      "grouping sets have more than 64 expressions", s->group_by.items[0]->pos);
+        return reject_at(err, s->group_by.items[0]->pos, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                         "grouping sets have more than 64 expressions");
     q->sets = all.items;
     q->n_sets = all.n;
     q->set_slot = query_slots(q, 1);
@@ -233,8 +228,8 @@ enum status bind_grouping_call(struct binder *b, struct block *k, const struct e
     enum status st = ST_OK;
 
     if (e->func.args.n == 0 || e->func.args.n > GROUPING_ARGS_MAX)
-        return refuse(err, SQLSTATE_TOO_MANY_ARGUMENTS,
-                      "GROUPING must have fewer than 32 arguments, and one at least", e->pos);
+        return reject_at(err, e->pos, SQLSTATE_TOO_MANY_ARGUMENTS,
+                         "GROUPING must have fewer than 32 arguments, and one at least");
     call->func.func = &grouping;
     call->func.n = e->func.args.n;
     TRY(bind_items(b, k, &e->func.args, &call->func.args, err));
@@ -262,10 +257,9 @@ enum status bind_grouping_value(struct binder *b, const struct query *q, struct 
         while (keys[i] < q->n_group_keys && !bx_matches(q->group_keys[keys[i]], io->func.args[i]))
             keys[i]++;
         if (keys[i] == q->n_group_keys)
-            return refuse(err, SQLSTATE_GROUPING_ERROR,
-                          "arguments to GROUPING must be grouping expressions of the associated "
-                          "query level",
-                          io->func.args[i]->pos);
+            return reject_at(err, io->func.args[i]->pos, SQLSTATE_GROUPING_ERROR,
+                             "arguments to GROUPING must be grouping expressions of the associated "
+                             "query level");
     }
     args[0] = q->n_sets > 0 ? bx_var(b, 0, q->set_slot, TYPE_INT4, -1, NULL, NULL)
                             : number(b, 0, io->pos);

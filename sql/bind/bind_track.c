@@ -4,6 +4,7 @@
  */
 #include "sql/bind/bind_int.h"
 #include "sql/parse/parse.h"
+#include "sql/reject.h"
 
 #define DEPTH "*DEPTH*"
 
@@ -19,8 +20,7 @@ struct term {
 static enum status refuse(const char *sqlstate, const char *clause, const struct ident *column,
                           const char *why, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, sqlstate, "%s column \"%s\" %s", clause, column->name, why);
-    return err_position(err, column->pos);
+    return reject_at(err, column->pos, sqlstate, "%s column \"%s\" %s", clause, column->name, why);
 }
 
 /* n if there is none. */

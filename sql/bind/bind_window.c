@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
+#include "sql/reject.h"
 
 /* What stands in the parentheses of OVER, with what it has from another window. */
 struct window_spec {
@@ -82,12 +83,11 @@ static enum status bind_range_offset(struct binder *b, const struct bx_sort *ord
     bool back = (io->edge == EDGE_PRECEDING) != order->desc;
     enum status st = ST_OK;
 
-    if (want == TYPE_UNKNOWN) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s",
-                      type_info(key)->name);
-        return err_position(err, pos);
-    }
+    if (want == TYPE_UNKNOWN)
+        return reject_at(
+            err, pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s",
+            type_info(key)->name);
     if (type != TYPE_UNKNOWN && cast_find(type, want, CAST_IMPLICIT) == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s "
@@ -134,11 +134,9 @@ static enum status bind_edge(struct binder *b, struct block *k, const struct fra
     else
         TRY(coerce(b, out->offset, TYPE_INT8, CAST_ASSIGNMENT, &out->offset, err));
     bx_walk(out->offset, note_variable, &variable);
-    if (variable != NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
-                      "argument of %s must not contain variables", modes[f->mode]);
-        return err_position(err, variable->pos);
-    }
+    if (variable != NULL)
+        return reject_at(err, variable->pos, SQLSTATE_INVALID_COLUMN_REFERENCE,
+                         "argument of %s must not contain variables", modes[f->mode]);
 out:
     return st;
 }
@@ -157,16 +155,13 @@ static enum status bind_frame(struct binder *b, struct block *k, const struct wi
     frame->exclude = f->exclude;
     spec->frame = frame;
     spec->framed = w->frame != NULL;
-    if (f->mode == FRAME_GROUPS && spec->n_order == 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WINDOWING_ERROR,
-                      "GROUPS mode requires an ORDER BY clause");
-        return err_position(err, w->pos);
-    }
-    if (f->mode == FRAME_RANGE && offsets && spec->n_order != 1) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WINDOWING_ERROR,
-                      "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column");
-        return err_position(err, w->pos);
-    }
+    if (f->mode == FRAME_GROUPS && spec->n_order == 0)
+        return reject_at(err, w->pos, SQLSTATE_WINDOWING_ERROR,
+                         "GROUPS mode requires an ORDER BY clause");
+    if (f->mode == FRAME_RANGE && offsets && spec->n_order != 1)
+        return reject_at(
+            err, w->pos, SQLSTATE_WINDOWING_ERROR,
+            "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column");
     TRY(bind_edge(b, k, f, &f->start, spec, &frame->start, err));
     TRY(bind_edge(b, k, f, &f->end, spec, &frame->end, err));
     if (f->mode == FRAME_RANGE && offsets)
@@ -204,9 +199,8 @@ static enum status bind_spec(struct binder *b, struct block *k, const struct win
     if (w->name != NULL) {
         from = find_spec(k, w->name);
         if (from == NULL) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "window \"%s\" does not exist",
-                          w->name);
-            st = err_position(err, w->pos);
+            st = reject_at(err, w->pos, SQLSTATE_UNDEFINED_OBJECT, "window \"%s\" does not exist",
+                           w->name);
             goto out;
         }
         TRY(copy_spec(w, from, &spec, err));
@@ -283,11 +277,9 @@ enum status bind_windows(struct binder *b, struct block *k, const struct select_
         const struct ident *name = &s->windows[i].name;
         struct window_spec *spec = &k->windows[i];
 
-        if (find_spec(k, name->name) != NULL) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_WINDOWING_ERROR,
-                          "window \"%s\" is already defined", name->name);
-            return err_position(err, name->pos);
-        }
+        if (find_spec(k, name->name) != NULL)
+            return reject_at(err, name->pos, SQLSTATE_WINDOWING_ERROR,
+                             "window \"%s\" is already defined", name->name);
         TRY(bind_spec(b, k, s->windows[i].def, spec, err));
         spec->name = name->name;
         k->n_windows++;
@@ -353,12 +345,10 @@ static enum status bind_window_func(struct binder *b, const struct expr *e, stru
         types[i] = args[i]->type;
     if (!call_may_be_users(b, f) || func_exists(f->schema, f->name))
         TRY(func_resolve(f->schema, f->name, types, f->args.n, e->pos, &func, err));
-    if (func == NULL || func->window == WINDOW_NONE) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
-                      "OVER specified, but %s is not a window function nor an aggregate function",
-                      f->name);
-        return err_position(err, e->pos);
-    }
+    if (func == NULL || func->window == WINDOW_NONE)
+        return reject_at(
+            err, e->pos, SQLSTATE_WRONG_OBJECT_TYPE,
+            "OVER specified, but %s is not a window function nor an aggregate function", f->name);
     TRY(bind_func_call(b, func, args, f->args.n, e->pos, &call, err));
     out->func = func;
     out->args = call->func.args;

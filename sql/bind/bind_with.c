@@ -5,12 +5,12 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/limits.h"
+#include "sql/reject.h"
 #include "sql/types/type_name.h"
 
 static enum status unsupported(const char *what, int pos, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", what);
-    return err_position(err, pos);
+    return reject_at(err, pos, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", what);
 }
 
 static void append(struct binder *b, struct with_query ***list, size_t n, struct with_query *w)
@@ -34,12 +34,10 @@ static enum status bind_columns(struct binder *b, struct with_query *w, const st
 {
     const struct query *q = w->query;
 
-    if (cte->columns.n > q->n_visible) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
-                      "WITH query \"%s\" has %zu columns available but %zu columns specified",
-                      w->name, q->n_visible, cte->columns.n);
-        return err_position(err, cte->name.pos);
-    }
+    if (cte->columns.n > q->n_visible)
+        return reject_at(err, cte->name.pos, SQLSTATE_INVALID_COLUMN_REFERENCE,
+                         "WITH query \"%s\" has %zu columns available but %zu columns specified",
+                         w->name, q->n_visible, cte->columns.n);
     w->names = arena_alloc(b->mem, (q->n_visible + 1) * sizeof *w->names);
     for (size_t i = 0; i < q->n_visible; i++)
         w->names[i] = i < cte->columns.n ? cte->columns.items[i].name : q->names[i];
@@ -50,9 +48,8 @@ static enum status bind_columns(struct binder *b, struct with_query *w, const st
 
 static enum status bad_recursion(const char *name, const char *where, int pos, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_RECURSION,
-                  "recursive reference to query \"%s\" must not appear %s", name, where);
-    return err_position(err, pos);
+    return reject_at(err, pos, SQLSTATE_INVALID_RECURSION,
+                     "recursive reference to query \"%s\" must not appear %s", name, where);
 }
 
 /* NULL: it may stand around a recursion. */
@@ -97,11 +94,9 @@ static enum status fit_step(struct binder *b, struct with_query *w, const struct
     struct query *q = w->query, *step = w->step;
     enum status st = ST_OK;
 
-    if (q->n_visible != step->n_visible) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                      "each UNION query must have the same number of columns");
-        return err_position(err, s->right->pos);
-    }
+    if (q->n_visible != step->n_visible)
+        return reject_at(err, s->right->pos, SQLSTATE_SYNTAX_ERROR,
+                         "each UNION query must have the same number of columns");
     for (size_t i = 0; i < q->n_visible; i++) {
         const struct bx *first = q->out_vars[i], *more = step->out_vars[i];
         bool untyped = step->kind == QUERY_SELECT && step->untyped[i] != NULL;
@@ -141,10 +136,8 @@ static struct block *around_term(struct binder *b, struct block *k, const struct
 /* Only a recursive term that has the mention in its own FROM can tell which row has led to which. */
 static enum status check_tracked(const struct cte *c, const struct with_query *w, struct err *err)
 {
-    if (w->step == NULL || w->once) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "WITH query is not recursive");
-        return err_position(err, c->name.pos);
-    }
+    if (w->step == NULL || w->once)
+        return reject_at(err, c->name.pos, SQLSTATE_SYNTAX_ERROR, "WITH query is not recursive");
     if (w->step->kind != QUERY_SELECT)
         return err_set(
             err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
@@ -240,9 +233,8 @@ static enum status check_new(const struct with_clause *with, size_t i, struct er
     for (size_t j = 0; j < i; j++) {
         if (strcmp(with->items[j].name.name, name->name) != 0)
             continue;
-        (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_ALIAS,
-                      "WITH query name \"%s\" specified more than once", name->name);
-        return err_position(err, name->pos);
+        return reject_at(err, name->pos, SQLSTATE_DUPLICATE_ALIAS,
+                         "WITH query name \"%s\" specified more than once", name->name);
     }
     return ST_OK;
 }
@@ -344,14 +336,12 @@ static enum status check_self(const struct binder *b, const struct bind_cte *c, 
 
     if (b->cte != c)
         return unsupported("mutual recursion between WITH items is not implemented", pos, err);
-    if (!is_union(c->cte)) {
-        (void)err_set(
-            err, ST_REJECT, SQLSTATE_INVALID_RECURSION,
+    if (!is_union(c->cte))
+        return reject_at(
+            err, c->cte->name.pos, SQLSTATE_INVALID_RECURSION,
             "recursive query \"%s\" does not have the form non-recursive-term UNION [ALL] "
             "recursive-term",
             c->name);
-        return err_position(err, c->cte->name.pos);
-    }
     unfit = unfit_form(c->cte->stmt->select, &unfit_pos);
     if (unfit != NULL)
         return unsupported(unfit, unfit_pos, err);
@@ -369,9 +359,9 @@ enum status check_self_grouped(const struct query *q, struct err *err)
     for (size_t i = 0; q->n_aggs > 0 && i < q->n_rtes; i++) {
         if (!q->rtes[i]->self)
             continue;
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_RECURSION,
-                      "aggregate functions are not allowed in a recursive query's recursive term");
-        return err_position(err, q->aggs[0]->ast->pos);
+        return reject_at(
+            err, q->aggs[0]->ast->pos, SQLSTATE_INVALID_RECURSION,
+            "aggregate functions are not allowed in a recursive query's recursive term");
     }
     return ST_OK;
 }
@@ -392,11 +382,9 @@ enum status bind_with_mention(struct binder *b, struct block *k, const struct fr
     else if (cte->state != CTE_BOUND)
         TRY(check_self(b, cte, item->pos, err));
     w = cte->with;
-    if (w->dml != NULL && !w->dml->returning) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "WITH query \"%s\" does not have a RETURNING clause", w->name);
-        return err_position(err, item->pos);
-    }
+    if (w->dml != NULL && !w->dml->returning)
+        return reject_at(err, item->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "WITH query \"%s\" does not have a RETURNING clause", w->name);
     if (cte->cte->materialized == CTE_NOT_MATERIALIZED && !w->keep && w->n_mentions > 0)
         TRY(bind_again(b, home, cte, &w, err));
     *out = make_rte(b, k, w, home, up);

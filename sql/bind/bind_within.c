@@ -1,13 +1,13 @@
 /* WITHIN GROUP: the types of an ordered-set aggregate's direct arguments, of its order, and of its result. */
 #include "sql/bind/bind_int.h"
 #include "sql/func/agg_within.h"
+#include "sql/reject.h"
 
 static enum status no_such_call(const struct bx_agg *a, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
-                  "function %s does not exist for these direct arguments and ordering columns",
-                  a->agg->name);
-    return err_position(err, a->ast->pos);
+    return reject_at(err, a->ast->pos, SQLSTATE_UNDEFINED_FUNCTION,
+                     "function %s does not exist for these direct arguments and ordering columns",
+                     a->agg->name);
 }
 
 static bool converts(const struct bx *e, enum sql_type to)

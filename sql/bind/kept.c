@@ -6,6 +6,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
+#include "sql/reject.h"
 
 static struct expr literal(const char *text)
 {
@@ -311,8 +312,7 @@ static enum status view_columns(const struct query *q, const struct ident_list *
             return ST_REJECT;
         for (size_t k = 0; k < i; k++) {
             if (strcmp(columns[k].name, columns[i].name) == 0)
-                return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                               "column \"%s\" specified more than once", columns[i].name);
+                return reject_repeated_column(columns[i].name, 0, err);
         }
     }
     out->columns = columns;

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "sql/catalog/function.h"
 #include "sql/parse/deparse.h"
+#include "sql/reject.h"
 #include "sql/types/utf8.h"
 
 enum { PARTS_MAX = 3, NUMBER_LENGTH_MAX = 10 };
@@ -169,10 +170,9 @@ const struct table *names_find_index(const struct catalog *c, const struct searc
 
 enum status names_missing(const struct qual_name *name, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE, "relation \"%s%s%s\" does not exist",
-                  name->schema != NULL ? name->schema : "", name->schema != NULL ? "." : "",
-                  name->name);
-    return err != NULL ? err_position(err, name->pos) : ST_REJECT;
+    return reject_at(err, name->pos, SQLSTATE_UNDEFINED_TABLE, "relation \"%s%s%s\" does not exist",
+                     name->schema != NULL ? name->schema : "", name->schema != NULL ? "." : "",
+                     name->name);
 }
 
 static void skip_blanks(struct bytes *in)
@@ -277,8 +277,7 @@ enum status names_find_text(const struct catalog *c, const struct search_path *p
     TRY(names_split(text, &mem, &name, err));
     *out = names_find(c, path, &name);
     if (*out == NULL && name.schema != NULL && catalog_schema(c, name.schema) == 0)
-        st = err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
-                     name.schema);
+        st = reject_no_schema(name.schema, 0, err);
     else if (*out == NULL)
         st = names_missing(&name, err);
 out:

@@ -10,6 +10,7 @@
 #include "sql/func/func.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
+#include "sql/reject.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_name.h"
 
@@ -74,8 +75,7 @@ static const struct object *find_older_type(const struct catalog *c, const struc
 static enum status refuse(const struct type_name *name, const char *sqlstate, const char *why,
                           struct err *err)
 {
-    (void)err_set(err, ST_REJECT, sqlstate, "%s \"%s\"", why, name->name);
-    return err_position(err, name->pos);
+    return reject_at(err, name->pos, sqlstate, "%s \"%s\"", why, name->name);
 }
 
 enum status names_type(const struct catalog *c, const struct search_path *path,
@@ -102,11 +102,8 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
                      "types of information_schema are not supported:", err);
         return err_hint(err, "Use a built-in type. For a view's rows, list its columns.");
     }
-    if (o == NULL && !standard && names_schema(c, path, name->schema) == 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
-                      name->schema);
-        return err_position(err, name->pos);
-    }
+    if (o == NULL && !standard && names_schema(c, path, name->schema) == 0)
+        return reject_no_schema(name->schema, name->pos, err);
     if (o == NULL || name->setof) {
         *out = (struct named_type){.typmod = -1};
         return type_name_resolve(name, &out->type, &out->typmod, err);

@@ -13,6 +13,7 @@
 #include "sql/changes/stream/stream.h"
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/subscriber.h"
+#include "sql/reject.h"
 #include "sql/session/session_outbox.h"
 #include "sql/types/cast.h"
 #include "txn/admin/shown.h"
@@ -112,8 +113,7 @@ static enum status find_column(const struct request *r, const struct expr *e, in
                       "the qualifier of column \"%s\" does not name the watched table \"%s\"",
                       names[n - 1], r->table->name);
     else if ((*out = table_column(r->table, names[n - 1])) < 0)
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                      names[n - 1]);
+        (void)reject_no_column(names[n - 1], 0, err);
     else
         return ST_OK;
     return err_position(err, e->pos);

@@ -16,6 +16,7 @@
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
+#include "sql/reject.h"
 #include "txn/admin/version.h"
 #include "txn/run.h"
 
@@ -457,8 +458,7 @@ enum status ddl_check_schema(const struct catalog *c, const struct qual_name *na
 {
     if (name->schema == NULL || catalog_schema(c, name->schema) != 0)
         return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
-                   name->schema);
+    return reject_no_schema(name->schema, 0, err);
 }
 
 const struct object *ddl_find(const struct change *c, const struct qual_name *name)
@@ -528,8 +528,7 @@ enum status ddl_check_new(struct change *c, const struct qual_name *name, bool i
                              "a name that doesn't conflict with any existing type.");
     }
     if (!if_not_exists)
-        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
-                       name->name);
+        return reject_relation_exists(name->name, 0, err);
     ddl_notice(c->env, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
                "relation \"%s\" already exists, skipping", name->name);
     *out_skip = true;
@@ -616,13 +615,10 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
 
         TRY(ddl_check_schema(c->catalog, &s->tables.items[i], err));
         if (t == NULL && o != NULL)
-            return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                           s->tables.items[i].name);
-        if (t == NULL) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
-                          "relation \"%s\" does not exist", s->tables.items[i].name);
-            return err != NULL ? err_position(err, s->tables.items[i].pos) : ST_REJECT;
-        }
+            return reject_not_a_table(s->tables.items[i].name, 0, err);
+        if (t == NULL)
+            return reject_at(err, s->tables.items[i].pos, SQLSTATE_UNDEFINED_TABLE,
+                             "relation \"%s\" does not exist", s->tables.items[i].name);
         TRY(ddl_check_table(c, t, RIGHT_TRUNCATE, err));
         if (s->tables.items[i].only && t->partitioning != NULL)
             return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,

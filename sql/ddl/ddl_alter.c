@@ -9,11 +9,11 @@
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/parse.h"
+#include "sql/reject.h"
 
 enum status alter_no_column(const struct alter *a, const char *name, struct err *err)
 {
-    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                   "column \"%s\" of relation \"%s\" does not exist", name, a->b.t->name);
+    return reject_no_column_of(name, a->b.t->name, 0, err);
 }
 
 enum status alter_find_column(const struct alter *a, const char *name, struct column **out,
@@ -274,8 +274,7 @@ static enum status check_stored(const struct table *t, const struct alter_action
                                 struct err *err)
 {
     if (x->name.name != NULL && table_column(t, x->name.name) < 0)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                       "column \"%s\" of relation \"%s\" does not exist", x->name.name, t->name);
+        return reject_no_column_of(x->name.name, t->name, 0, err);
     if (x->new_name != NULL && table_index(t, x->new_name) == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "index \"%s\" for table \"%s\" does not exist", x->new_name, t->name);
@@ -363,8 +362,7 @@ static enum status use_index(struct alter *a, const struct alter_action *x, stru
     if (strcmp(x->name.name, ix->name) != 0) {
         if (name_taken(a->b.c, a->b.t, x->name.name) ||
             table_constraint(a->b.t, x->name.name) != NULL)
-            return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,
-                           "relation \"%s\" already exists", x->name.name);
+            return reject_relation_exists(x->name.name, 0, err);
         ddl_notice(a->b.c->env, SQLSTATE_OK, "NOTICE",
                    "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"%s\" to \"%s\"",
                    ix->name, x->name.name);
@@ -493,9 +491,8 @@ static enum status apply(struct alter *a, const struct alter_action *x, struct e
     case ALTER_ATTACH_INDEX:
         break;
     }
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "this ALTER TABLE is not supported");
-    return err_position(err, x->pos);
+    return reject_at(err, x->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                     "this ALTER TABLE is not supported");
 }
 
 /* The table's copy, with room for what the actions add. */

@@ -3,6 +3,7 @@
 
 #include "sql/bind/kept.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 
 /* A word, a string or a constant as text; none at all is true. */
 static const char *option_text(const struct expr *value, struct arena *mem)
@@ -115,8 +116,7 @@ static enum status set_default(struct change *c, const char *view, const struct 
     while (column < end && strcmp(column->name, x->name.name) != 0)
         column++;
     if (column == end)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                       "column \"%s\" of relation \"%s\" does not exist", x->name.name, view);
+        return reject_no_column_of(x->name.name, view, 0, err);
     column->default_sql = NULL;
     if (x->kind == ALTER_DROP_DEFAULT || (x->expr->kind == EXPR_CONST && x->expr->konst.value.null))
         return ST_OK;

@@ -3,6 +3,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 
 /* What the comment is about, and its name there. */
 struct subject {
@@ -36,8 +37,7 @@ static enum status find_column(struct change *c, const struct object *o, const c
             return ST_OK;
         }
     }
-    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                   "column \"%s\" of relation \"%s\" does not exist", name, o->name);
+    return reject_no_column_of(name, o->name, 0, err);
 }
 
 static enum status find_constraint(struct change *c, const struct table *t, const char *name,
@@ -79,9 +79,7 @@ static enum status find_subject(struct change *c, const struct comment_stmt *s, 
         return find_index(c, &name, out, err);
     *out = (struct subject){catalog_schema(c->catalog, name.name), ""};
     if (s->kind == DROP_SCHEMA)
-        return out->id != 0 ? ST_OK
-                            : err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
-                                      "schema \"%s\" does not exist", name.name);
+        return out->id != 0 ? ST_OK : reject_no_schema(name.name, 0, err);
     if (s->kind == DROP_TYPE || s->kind == DROP_DOMAIN) {
         st = ddl_find_type(c, &name, &type, &o, err);
         if (st == ST_OK && o == NULL)

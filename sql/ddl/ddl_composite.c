@@ -6,6 +6,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_policy.h"
+#include "sql/reject.h"
 #include "sql/types/type_name.h"
 
 /* Values may nest RECORD_DEPTH_MAX levels, and an array counts as one. */
@@ -89,9 +90,7 @@ static enum status apply(struct attributes *all, const struct alter_action *x, s
         return ST_OK;
     }
     if (column == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                       "column \"%s\" of relation \"%s\" does not exist", x->name.name,
-                       all->type_name);
+        return reject_no_column_of(x->name.name, all->type_name, 0, err);
     if (x->kind == ALTER_TYPE)
         return set_type(all, x->type, column, err);
     if (x->kind == ALTER_DROP_COLUMN) {

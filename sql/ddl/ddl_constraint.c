@@ -6,6 +6,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
+#include "sql/reject.h"
 
 enum status ddl_constraint_name_free(const struct table *t, const char *name, struct err *err)
 {
@@ -26,9 +27,8 @@ enum status ddl_check_options(const char *kind, const struct constraint_options 
         what = "NOT VALID";
     if (what == NULL)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "%s constraints cannot be marked %s", kind, what);
-    return err != NULL ? err_position(err, o->pos) : ST_REJECT;
+    return reject_at(err, o->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                     "%s constraints cannot be marked %s", kind, what);
 }
 
 static void use_bare_name(void *arg, struct expr_column *c)

@@ -9,6 +9,7 @@
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/ast_walk.h"
+#include "sql/reject.h"
 
 static enum status check_key_columns(const struct building *b, const struct ident_list *names,
                                      struct index_part *out, struct err *err)
@@ -16,18 +17,14 @@ static enum status check_key_columns(const struct building *b, const struct iden
     for (size_t i = 0; i < names->n; i++) {
         int col = table_column(b->t, names->items[i].name);
 
-        if (col < 0) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                          "column \"%s\" named in key does not exist", names->items[i].name);
-            return err_position(err, names->items[i].pos);
-        }
+        if (col < 0)
+            return reject_at(err, names->items[i].pos, SQLSTATE_UNDEFINED_COLUMN,
+                             "column \"%s\" named in key does not exist", names->items[i].name);
         for (size_t j = 0; j < i; j++) {
-            if (out[j].column == col) {
-                (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                              "column \"%s\" appears twice in primary key constraint",
-                              names->items[i].name);
-                return err_position(err, names->items[i].pos);
-            }
+            if (out[j].column == col)
+                return reject_at(err, names->items[i].pos, SQLSTATE_DUPLICATE_COLUMN,
+                                 "column \"%s\" appears twice in primary key constraint",
+                                 names->items[i].name);
         }
         if (row_check_key_type(&b->t->columns[col], err) != ST_OK)
             return err_position(err, names->items[i].pos);
@@ -40,9 +37,8 @@ static enum status check_one_key(const struct building *b, bool primary, int pos
 {
     if (!primary || (!b->has_pk && table_primary_key(b->t) == NULL))
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
-                  "multiple primary keys for table \"%s\" are not allowed", b->t->name);
-    return err_position(err, pos);
+    return reject_at(err, pos, SQLSTATE_INVALID_TABLE_DEFINITION,
+                     "multiple primary keys for table \"%s\" are not allowed", b->t->name);
 }
 
 static enum status included_columns(const struct building *b, const struct ident_list *names,
@@ -53,11 +49,9 @@ static enum status included_columns(const struct building *b, const struct ident
     for (size_t i = 0; i < names->n; i++) {
         int column = table_column(b->t, names->items[i].name);
 
-        if (column < 0) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                          "column \"%s\" named in key does not exist", names->items[i].name);
-            return err_position(err, names->items[i].pos);
-        }
+        if (column < 0)
+            return reject_at(err, names->items[i].pos, SQLSTATE_UNDEFINED_COLUMN,
+                             "column \"%s\" named in key does not exist", names->items[i].name);
         included[i] = (uint16_t)column;
     }
     *out = included;
@@ -79,8 +73,7 @@ static enum status name_key(const struct building *b, const struct key_def *def,
             free_index_name(b->c, b->t, b->t->name, def->primary ? NULL : joined_names(mem, &all),
                             def->primary ? "pkey" : "key");
     else if (name_taken(b->c, b->t, def->name))
-        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
-                       def->name);
+        return reject_relation_exists(def->name, 0, err);
     else
         *out = def->name;
     return def->name == NULL ? ST_OK : ddl_constraint_name_free(b->t, def->name, err);
@@ -97,12 +90,10 @@ enum status ddl_add_key(struct building *b, const struct key_def *def, struct er
     enum status st = ST_OK;
 
     TRY(ddl_check_options("UNIQUE", def->options, err));
-    if (n + def->include.n > CATALOG_KEY_PARTS_MAX || b->t->n_indexes == CATALOG_INDEXES_MAX) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                      "a table may have at most %d indexes of at most %d columns",
-                      CATALOG_INDEXES_MAX, CATALOG_KEY_PARTS_MAX);
-        return err_position(err, def->pos);
-    }
+    if (n + def->include.n > CATALOG_KEY_PARTS_MAX || b->t->n_indexes == CATALOG_INDEXES_MAX)
+        return reject_at(err, def->pos, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                         "a table may have at most %d indexes of at most %d columns",
+                         CATALOG_INDEXES_MAX, CATALOG_KEY_PARTS_MAX);
     if (b->t->version == 0) /* a new table */
         TRY(check_one_key(b, def->primary, def->pos, err));
     TRY(check_key_columns(b, &def->columns, parts, err));
@@ -144,11 +135,9 @@ enum status ddl_set_default(struct building *b, struct column *c, struct expr *e
     bool has_column = false;
 
     expr_each_column(e, note_column, &has_column);
-    if (has_column) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "cannot use column reference in DEFAULT expression");
-        return err_position(err, e->pos);
-    }
+    if (has_column)
+        return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "cannot use column reference in DEFAULT expression");
     return kept_value(&opts, e, c->type, c->typmod, &c->default_sql, err);
 }
 
@@ -183,11 +172,9 @@ enum status ddl_check_column(const char *table, const struct column_def *def, st
             why = "both identity and generation expression specified";
         else if (n_defaults > 0 && n_generated > 0)
             why = "both default and generation expression specified";
-        if (why != NULL) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                          "%s for column \"%s\" of table \"%s\"", why, def->name.name, table);
-            return err_position(err, serial ? 0 : k->pos);
-        }
+        if (why != NULL)
+            return reject_at(err, serial ? 0 : k->pos, SQLSTATE_SYNTAX_ERROR,
+                             "%s for column \"%s\" of table \"%s\"", why, def->name.name, table);
         said = null ? k->kind : said;
     }
     return ST_OK;
@@ -253,21 +240,16 @@ enum status ddl_add_column(struct building *b, const struct column_def *def, str
     struct column *c = &b->columns[b->t->n_columns];
     enum status st = ST_OK;
 
-    if (table_column(b->t, def->name.name) >= 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                      "column \"%s\" specified more than once", def->name.name);
-        return err_position(err, def->name.pos);
-    }
+    if (table_column(b->t, def->name.name) >= 0)
+        return reject_repeated_column(def->name.name, def->name.pos, err);
     *c = (struct column){.id = b->t->next_column_id++, .name = def->name.name, .typmod = -1};
     if (ddl_serial_type(&def->type, &c->type))
         c->not_null = true;
     else
         TRY(ddl_column_type(b->c, &def->type, c, err));
-    if (c->type == TYPE_UNKNOWN) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
-                      "column \"%s\" has pseudo-type unknown", c->name);
-        return err_position(err, def->type.pos);
-    }
+    if (c->type == TYPE_UNKNOWN)
+        return reject_at(err, def->type.pos, SQLSTATE_INVALID_TABLE_DEFINITION,
+                         "column \"%s\" has pseudo-type unknown", c->name);
     b->t->n_columns++;
     for (size_t i = 0; i < def->n_constraints; i++)
         TRY(ddl_add_column_option(b, c, &def->constraints[i], err));

@@ -7,6 +7,7 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
+#include "sql/reject.h"
 
 enum { ROWS_PER_LOOK = 256 }; /* at whether the statement is cancelled */
 
@@ -26,8 +27,7 @@ static enum status make_columns(const struct create_as_stmt *s, const struct ddl
             return ST_REJECT;
         for (size_t k = 0; k < i; k++) {
             if (strcmp(out[k].name, out[i].name) == 0)
-                return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                               "column \"%s\" specified more than once", out[i].name);
+                return reject_repeated_column(out[i].name, 0, err);
         }
     }
     out[r->n_columns] = (struct column){.id = (uint32_t)r->n_columns + 1,

@@ -5,6 +5,7 @@
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
+#include "sql/reject.h"
 
 /* A domain that is being made or changed: its checks are our own, with room for more. */
 struct work {
@@ -68,36 +69,31 @@ static enum status set_default(struct work *w, struct expr *e, struct err *err)
     return kept_value(&opts, e, w->d.base, w->d.typmod, &w->d.default_sql, err);
 }
 
-static enum status refuse(const struct column_constraint *k, const char *sqlstate, const char *why,
-                          struct err *err)
-{
-    (void)err_set(err, ST_REJECT, sqlstate, "%s", why);
-    return err_position(err, k->pos);
-}
-
 /* What CREATE DOMAIN says, but for CHECK. */
 static enum status add_property(struct work *w, const struct column_constraint *k, bool *io_null,
                                 bool *io_default, struct err *err)
 {
     if (k->kind == COLUMN_NULL || k->kind == COLUMN_NOT_NULL) {
         if (*io_null && w->d.not_null != (k->kind == COLUMN_NOT_NULL))
-            return refuse(k, SQLSTATE_SYNTAX_ERROR, "conflicting NULL/NOT NULL constraints", err);
+            return reject_at(err, k->pos, SQLSTATE_SYNTAX_ERROR,
+                             "conflicting NULL/NOT NULL constraints");
         *io_null = true;
         w->d.not_null = k->kind == COLUMN_NOT_NULL;
         return ST_OK;
     }
     if (k->kind == COLUMN_DEFAULT) {
         if (*io_default)
-            return refuse(k, SQLSTATE_SYNTAX_ERROR, "multiple default expressions", err);
+            return reject_at(err, k->pos, SQLSTATE_SYNTAX_ERROR, "multiple default expressions");
         *io_default = true;
         return set_default(w, k->expr, err);
     }
     if (k->kind == COLUMN_UNIQUE || k->kind == COLUMN_PRIMARY_KEY)
-        return refuse(k, SQLSTATE_SYNTAX_ERROR,
-                      k->kind == COLUMN_UNIQUE ? "unique constraints not possible for domains"
-                                               : "primary key constraints not possible for domains",
-                      err);
-    return refuse(k, SQLSTATE_SYNTAX_ERROR, "this constraint is not possible for domains", err);
+        return reject_at(err, k->pos, SQLSTATE_SYNTAX_ERROR, "%s",
+                         k->kind == COLUMN_UNIQUE
+                             ? "unique constraints not possible for domains"
+                             : "primary key constraints not possible for domains");
+    return reject_at(err, k->pos, SQLSTATE_SYNTAX_ERROR,
+                     "this constraint is not possible for domains");
 }
 
 static void work_init(struct work *w, struct change *c, const char *name, const struct domain *d,
@@ -271,11 +267,9 @@ static enum status add_constraint(struct work *w, uint32_t id, const struct tabl
 {
     enum status st = ST_OK;
 
-    if (k->kind != TABLE_CHECK) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                      "only CHECK constraints are possible for domains");
-        return err_position(err, k->pos);
-    }
+    if (k->kind != TABLE_CHECK)
+        return reject_at(err, k->pos, SQLSTATE_SYNTAX_ERROR,
+                         "only CHECK constraints are possible for domains");
     TRY(add_check(w, k->name, k->expr, k->options.not_valid, err));
     if (!k->options.not_valid)
         TRY(ask_tables(w->c, id, &w->checks[w->d.n_checks - 1], err));

@@ -7,6 +7,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/parse/ast_extension.h"
+#include "sql/reject.h"
 
 static enum status missing(const char *name, struct err *err)
 {
@@ -26,8 +27,7 @@ static enum status find_schema(const struct change *c, const char *name, uint32_
         return ST_OK;
     return name == NULL ? err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
                                   "no schema has been selected to create in")
-                        : err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
-                                  "schema \"%s\" does not exist", name);
+                        : reject_no_schema(name, 0, err);
 }
 
 static enum status check_installable(const struct change *c, const struct extension_stmt *s,

@@ -3,6 +3,7 @@
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/exec/exec_foreign.h"
+#include "sql/reject.h"
 #include "sql/types/type_name.h"
 
 static enum status invalid(struct err *err, const char *why)
@@ -221,11 +222,9 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
     size_t n_parent = 0;
     enum status st = ST_OK;
 
-    if (r->match == MATCH_PARTIAL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "MATCH PARTIAL not yet implemented");
-        return err_position(err, def->pos);
-    }
+    if (r->match == MATCH_PARTIAL)
+        return reject_at(err, def->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "MATCH PARTIAL not yet implemented");
     if (def->name != NULL)
         TRY(ddl_constraint_name_free(b->t, def->name, err));
     TRY(names_check_usage(b->c->catalog, b->c->env->env->path, r->table.schema, err));

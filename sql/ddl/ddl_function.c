@@ -10,6 +10,7 @@
 #include "sql/ddl/ddl_aggregate.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/plpgsql/plpgsql.h"
+#include "sql/reject.h"
 #include "sql/settings/settings.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -47,8 +48,7 @@ static enum status type_of_column(struct change *c, const struct ident_list *lik
     if (o == NULL)
         return names_missing(&name, err);
     if (at < 0)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                       "column \"%s\" of relation \"%s\" does not exist", column, name.name);
+        return reject_no_column_of(column, name.name, 0, err);
     *out = (struct function_type){o->table->columns[at].type, o->table->columns[at].domain,
                                   o->table->columns[at].domain_items, 0};
     return ST_OK;

@@ -1,6 +1,7 @@
 /* GRANT SELECT (a, b) ON t: a column that rights are given on has an object of its own, which stands in its table. */
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 
 static enum status read_right(const char *name, unsigned *out, struct err *err)
 {
@@ -71,8 +72,7 @@ enum status ddl_grant_columns(struct change *c, const struct grant_stmt *s, cons
             int at = n == 0 ? -1 : find_column(o, name, &id);
 
             if (at < 0)
-                return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                               "column \"%s\" of relation \"%s\" does not exist", name, o->name);
+                return reject_no_column_of(name, o->name, 0, err);
             rights[at] |= right;
             ids[at] = id;
         }

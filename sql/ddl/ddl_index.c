@@ -10,6 +10,7 @@
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
+#include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
 
 enum { NOTICE_FIRST_S = 2, NOTICE_S = 5 }; /* how often a client hears of progress */
@@ -42,8 +43,7 @@ static enum status named_column(const struct table *t, const char *name, uint16_
     int column = table_column(t, name);
 
     if (column < 0)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                       name);
+        return reject_no_column(name, 0, err);
     *out = (uint16_t)column;
     return ST_OK;
 }
@@ -98,11 +98,9 @@ static enum status find_table(struct change *c, const struct create_index_stmt *
     enum status st = ST_OK;
 
     TRY(ddl_check_schema(c->catalog, &s->table, err));
-    if (o == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
-                      s->table.name);
-        return err_position(err, s->table.pos);
-    }
+    if (o == NULL)
+        return reject_at(err, s->table.pos, SQLSTATE_UNDEFINED_TABLE,
+                         "relation \"%s\" does not exist", s->table.name);
     if (o->table == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                       "cannot create index on relation \"%s\"", o->name);
@@ -187,8 +185,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
     TRY(with_index(c, q, t, &copy, err));
     if (s->name != NULL && name_taken(c, NULL, s->name)) {
         if (!s->if_not_exists)
-            return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,
-                           "relation \"%s\" already exists", s->name);
+            return reject_relation_exists(s->name, 0, err);
         ddl_notice(c->env, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
                    "relation \"%s\" already exists, skipping", s->name);
         return ST_OK;

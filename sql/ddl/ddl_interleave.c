@@ -6,6 +6,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 
 enum {
     SLICE_ROWS = 2000, /* deleted */
@@ -18,10 +19,9 @@ static const char clear_kind[] = "interleaved rows";
 static enum status refuse(const struct building *b, const char *why, const struct table *parent,
                           int pos, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
-                  "table \"%s\" cannot be interleaved in table \"%s\": %s", b->t->name,
-                  parent->name, why);
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
+    return reject_at(err, pos, SQLSTATE_INVALID_TABLE_DEFINITION,
+                     "table \"%s\" cannot be interleaved in table \"%s\": %s", b->t->name,
+                     parent->name, why);
 }
 
 /* ALTER COLUMN TYPE moves between these types without changing a key. */
@@ -101,12 +101,10 @@ enum status ddl_interleave(struct building *b, const struct create_table_stmt *s
     enum status st = ST_OK;
 
     TRY(ddl_check_schema(b->c->catalog, &r->table, err));
-    if (parent == NULL || parent->query != NULL) {
-        (void)err_set(
-            err, ST_REJECT, o == NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_WRONG_OBJECT_TYPE,
+    if (parent == NULL || parent->query != NULL)
+        return reject_at(
+            err, r->table.pos, o == NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_WRONG_OBJECT_TYPE,
             o == NULL ? "relation \"%s\" does not exist" : "\"%s\" is not a table", r->table.name);
-        return err != NULL ? err_position(err, r->table.pos) : ST_REJECT;
-    }
     TRY(constraint_name(&s->options, &def.name, err));
     why = why_not(b, parent, def.name);
     if (why != NULL)

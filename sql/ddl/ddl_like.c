@@ -4,6 +4,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/sequence.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
 
 static enum status find_model(const struct change *c, const struct table_like *like,
@@ -59,8 +60,7 @@ enum status ddl_like_columns(struct building *b, const struct table_like *like, 
         if (from[i].hidden)
             continue;
         if (table_column(b->t, from[i].name) >= 0)
-            return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                           "column \"%s\" specified more than once", from[i].name);
+            return reject_repeated_column(from[i].name, 0, err);
         *c = (struct column){.id = b->t->next_column_id++,
                              .name = from[i].name,
                              .type = from[i].type,

@@ -6,6 +6,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 #include "sql/types/interval.h"
 #include "txn/cache/cache_gateway.h"
 
@@ -70,9 +71,8 @@ static enum status check_foreign(const struct table_option *o, struct err *err)
     for (size_t i = 0; i < sizeof theirs / sizeof theirs[0]; i++)
         if (strncmp(o->name.name, theirs[i], strlen(theirs[i])) == 0)
             return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "unrecognized parameter \"%s\"",
-                  o->name.name);
-    return err_position(err, o->name.pos);
+    return reject_at(err, o->name.pos, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "unrecognized parameter \"%s\"", o->name.name);
 }
 
 static bool is_ttl(const struct table_option *o)
@@ -100,11 +100,8 @@ static enum status ttl_column(const struct table *t, const struct table_option *
         return err_position(err, o->name.pos);
     }
     i = table_column(t, name);
-    if (i < 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                      name);
-        return err_position(err, o->name.pos);
-    }
+    if (i < 0)
+        return reject_no_column(name, o->name.pos, err);
     *out = t->columns[i].id;
     return ST_OK;
 }
@@ -222,11 +219,9 @@ static enum status truth_of(const struct table_option *o, struct arena *mem, boo
         text = bytes_str(e->column.names[0]);
     else if (e != NULL && e->kind == EXPR_CONST && !e->konst.value.null)
         text = datum_text(&e->konst.value, mem);
-    if (datum_from_text(TYPE_BOOL, text, mem, &v, NULL) != ST_OK) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "invalid value for boolean option \"%s\"", o->name.name);
-        return err_position(err, o->name.pos);
-    }
+    if (datum_from_text(TYPE_BOOL, text, mem, &v, NULL) != ST_OK)
+        return reject_at(err, o->name.pos, SQLSTATE_INVALID_PARAMETER_VALUE,
+                         "invalid value for boolean option \"%s\"", o->name.name);
     *out = v.b;
     return ST_OK;
 }

@@ -6,6 +6,7 @@
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/parse/ast_walk.h"
+#include "sql/reject.h"
 
 static enum status unsupported(const char *message, const char *hint, struct err *err)
 {
@@ -53,8 +54,7 @@ static enum status add_options(struct building *b, const struct column_def *def,
     enum status st = ST_OK;
 
     if (column < 0)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                       def->name.name);
+        return reject_no_column(def->name.name, 0, err);
     for (const struct column_constraint *k = def->constraints;
          k != def->constraints + def->n_constraints; k++) {
         if (k->kind == COLUMN_IDENTITY || k->kind == COLUMN_GENERATED ||
@@ -78,8 +78,7 @@ enum status ddl_inherit_columns(struct building *b, const struct table *parent,
     for (size_t i = 0; i < s->n_columns; i++) {
         for (size_t k = 0; k < i; k++) {
             if (strcmp(s->columns[k].name.name, s->columns[i].name.name) == 0)
-                return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                               "column \"%s\" specified more than once", s->columns[i].name.name);
+                return reject_repeated_column(s->columns[i].name.name, 0, err);
         }
         TRY(add_options(b, &s->columns[i], err));
     }

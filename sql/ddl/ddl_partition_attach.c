@@ -4,6 +4,7 @@
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_trigger.h"
+#include "sql/reject.h"
 
 static enum status mismatch(const char *format, const char *name, const struct table *t,
                             struct err *err)
@@ -121,8 +122,7 @@ enum status ddl_attach_or_detach(struct change *c, const struct table *parent,
     if (o == NULL)
         return names_missing(&x->partition, err);
     if (o->table == NULL || object_is_matview(o))
-        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                       o->name);
+        return reject_not_a_table(o->name, 0, err);
     st = x->kind == ALTER_ATTACH_PARTITION ? attach(c, parent, o, x->bound, err)
                                            : detach(c, parent, o->table, err);
 out:

@@ -3,6 +3,7 @@
 #include "sql/ddl/ddl_partition.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/parse/ast_walk.h"
+#include "sql/reject.h"
 
 /* A partition on its way into its parent. */
 struct joining {
@@ -16,8 +17,7 @@ struct joining {
 
 static enum status bad_bound(const struct joining *j, const char *message, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION, "%s", message);
-    return err_position(err, j->spec->pos);
+    return reject_at(err, j->spec->pos, SQLSTATE_INVALID_TABLE_DEFINITION, "%s", message);
 }
 
 static enum bound_kind kind_of(const struct expr *e)
@@ -146,12 +146,11 @@ static enum status evaluate_bound(struct joining *j, struct err *err)
 
 static enum status conflict(const struct joining *j, const struct partition *other, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
-                  other->is_default
-                      ? "partition \"%s\" conflicts with existing default partition \"%s\""
-                      : "partition \"%s\" would overlap partition \"%s\"",
-                  j->table->name, catalog_table_by_id(j->c->catalog, other->table)->name);
-    return err_position(err, j->spec->pos);
+    return reject_at(err, j->spec->pos, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                     other->is_default
+                         ? "partition \"%s\" conflicts with existing default partition \"%s\""
+                         : "partition \"%s\" would overlap partition \"%s\"",
+                     j->table->name, catalog_table_by_id(j->c->catalog, other->table)->name);
 }
 
 static enum status check_moduli(const struct joining *j, struct err *err)

@@ -4,6 +4,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 
 static enum status refuse_index(const struct table *t, const struct index *ix, const char *column,
                                 struct err *err)
@@ -104,11 +105,8 @@ static enum status find_column(const struct change *c, const struct placement_st
     const struct placed_rows *rows = place_rows(c->catalog, t);
     int i = table_column(t, s->column.name);
 
-    if (i < 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                      s->column.name);
-        return err_position(err, s->column.pos);
-    }
+    if (i < 0)
+        return reject_no_column(s->column.name, s->column.pos, err);
     *out = &t->columns[i];
     if (rows != NULL && rows->column != (*out)->id)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -132,18 +130,15 @@ static enum status take_value(struct change *c, const struct placement_stmt *s,
 
     TRY(bind_value(&opts, s->value, TYPE_UNKNOWN, -1, &bound, err));
     if (!row_key_exact(bound->type)) { /* 1.5 would be rounded, and place other rows */
-        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                      "column \"%s\" is of type %s but expression is of type %s", column->name,
-                      type_called(column->type).s, type_called(bound->type).s);
-        return err_position(err, s->value->pos);
+        return reject_at(err, s->value->pos, SQLSTATE_DATATYPE_MISMATCH,
+                         "column \"%s\" is of type %s but expression is of type %s", column->name,
+                         type_called(column->type).s, type_called(bound->type).s);
     }
     TRY(bind_value(&opts, s->value, column->type, column->typmod, &bound, err));
     TRY(bx_eval(bound, &ev, &v, err));
-    if (v.null) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
-                      "placement column \"%s\" cannot be NULL", column->name);
-        return err_position(err, s->value->pos);
-    }
+    if (v.null)
+        return reject_at(err, s->value->pos, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
+                         "placement column \"%s\" cannot be NULL", column->name);
     row_put_part(&key, &v, KEY_ASC);
     *out = arena_copy(c->mem, buf_bytes(&key));
     buf_fini(&key);

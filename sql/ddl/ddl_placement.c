@@ -2,6 +2,7 @@
 #include "placement/core/survive.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 
 static enum status check_place(const struct placement_stmt *s, const struct place *p,
                                struct err *err)
@@ -12,11 +13,9 @@ static enum status check_place(const struct placement_stmt *s, const struct plac
     if (p->index == NULL && p->table != NULL && p->table->n_levels > 0)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                        "table \"%s\" is interleaved in its parent", p->table->name);
-    if (s->policy != NULL && s->policy->history_s != 0 && (p->index != NULL || s->value != NULL)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "history can be set only for a whole table, not for an index or for rows");
-        return err_position(err, s->policy->history_position);
-    }
+    if (s->policy != NULL && s->policy->history_s != 0 && (p->index != NULL || s->value != NULL))
+        return reject_at(err, s->policy->history_position, SQLSTATE_INVALID_PARAMETER_VALUE,
+                         "history can be set only for a whole table, not for an index or for rows");
     if (p->index == NULL || !p->index->primary)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,

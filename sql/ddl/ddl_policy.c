@@ -3,6 +3,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/policies.h"
 #include "sql/catalog/matview.h"
+#include "sql/reject.h"
 
 const char *ddl_show_policy(const struct change *c, const struct object *policy)
 {
@@ -29,8 +30,7 @@ static enum status find_table(const struct change *c, const struct qual_name *na
     if (!ddl_is_free(c))
         TRY(ddl_check_owner(c, *out, err));
     if ((*out)->table == NULL || object_is_matview(*out))
-        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                       name->name);
+        return reject_not_a_table(name->name, 0, err);
 out:
     return st;
 }
@@ -212,8 +212,7 @@ enum status ddl_set_row_security(struct change *c, struct table *t, enum row_sec
     bool on = how == ROW_SECURITY_ENABLE || how == ROW_SECURITY_FORCE;
 
     if (t->query != NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                       t->name);
+        return reject_not_a_table(t->name, 0, err);
     if (how == ROW_SECURITY_ENABLE || how == ROW_SECURITY_DISABLE)
         t->row_security = on;
     else

@@ -7,13 +7,13 @@
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
+#include "sql/reject.h"
 
 enum { LOCKED_ROWS = 10000 };
 
 static enum status duplicate(const char *name, struct err *err)
 {
-    return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
-                   name);
+    return reject_relation_exists(name, 0, err);
 }
 
 /* Of an index, and so of its constraint. */
@@ -85,8 +85,7 @@ static enum status rename_column(struct change *c, const struct table *t,
     enum status st = ST_OK;
 
     if (column < 0)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                       r.from);
+        return reject_no_column(r.from, 0, err);
     if (table_column(t, r.to) >= 0)
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
                        "column \"%s\" of relation \"%s\" already exists", r.to, t->name);
@@ -188,8 +187,7 @@ static enum status find_relation(struct change *c, const struct alter_table_stmt
         if (s->actions[0].kind == ALTER_RENAME && o == NULL)
             *out = names_find_index(c->catalog, c->env->env->path, &s->table, &ix);
         else
-            st = err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                         s->table.name);
+            st = reject_not_a_table(s->table.name, 0, err);
         return st;
     }
     if (s->if_exists) {
@@ -199,9 +197,8 @@ static enum status find_relation(struct change *c, const struct alter_table_stmt
     }
     if (st != ST_OK)
         return st;
-    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
-                  s->table.name);
-    return err_position(err, s->table.pos);
+    return reject_at(err, s->table.pos, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
+                     s->table.name);
 }
 
 /* A statement, and whether it can be left to a job. */

@@ -2,6 +2,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 
 struct object ddl_public_schema(void)
 {
@@ -69,8 +70,7 @@ enum status ddl_rename_schema(struct change *c, const struct rename_stmt *s, str
     enum status st = ST_OK;
 
     if (id == 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
-                       s->name.name);
+        return reject_no_schema(s->name.name, 0, err);
     TRY(check_name(c, s->to, err));
     o.name = s->to;
     o.version++;

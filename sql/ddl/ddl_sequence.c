@@ -5,6 +5,7 @@
 #include "sql/catalog/sequence_own.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/parse.h"
+#include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/numeric.h"
 #include "sql/types/type_name.h"
@@ -141,8 +142,8 @@ static enum status refuse_name(const struct sequence_options *o, struct err *err
 
     if (name == NULL)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "invalid sequence option SEQUENCE NAME");
-    return err != NULL ? err_position(err, name->pos) : ST_REJECT;
+    return reject_at(err, name->pos, SQLSTATE_SYNTAX_ERROR,
+                     "invalid sequence option SEQUENCE NAME");
 }
 
 /* In PostgreSQL's order, so that of several mistakes the same one is told. */
@@ -223,8 +224,7 @@ static enum status find_owner(struct change *c, const struct ident_list *names,
                        "sequence cannot be owned by relation \"%s\"", o->name);
     i = table_column(o->table, column->name);
     if (i < 0)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                       "column \"%s\" of relation \"%s\" does not exist", column->name, o->name);
+        return reject_no_column_of(column->name, o->name, 0, err);
     if (o->owner != sequence->owner)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "sequence must have same owner as table it is linked to");
@@ -519,8 +519,7 @@ static enum status own_name(struct change *c, const struct table *t, const struc
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "sequence must be in same schema as table it is linked to");
     if (strcmp(*out, t->name) == 0 || name_taken(c, t, *out))
-        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
-                       *out);
+        return reject_relation_exists(*out, 0, err);
 out:
     return st;
 }

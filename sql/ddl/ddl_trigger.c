@@ -6,6 +6,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_partition.h"
+#include "sql/reject.h"
 
 static enum status check_right(const struct change *c, const struct object *o, unsigned right,
                                struct err *err)
@@ -214,12 +215,10 @@ static enum status set_columns(struct change *c, const struct trigger_stmt *s,
         int column = table_column(&all, name);
 
         if (column < 0)
-            return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                           "column \"%s\" of relation \"%s\" does not exist", name, relation->name);
+            return reject_no_column_of(name, relation->name, 0, err);
         for (size_t k = 0; k < i; k++) {
             if (ids[k] == all.columns[column].id)
-                return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                               "column \"%s\" specified more than once", name);
+                return reject_repeated_column(name, 0, err);
         }
         ids[io->columns.n++] = all.columns[column].id;
     }

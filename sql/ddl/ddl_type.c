@@ -2,6 +2,7 @@
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 
 static enum status taken(const char *name, struct err *err)
 {
@@ -246,8 +247,7 @@ enum status ddl_rename_type(struct change *c, const struct rename_stmt *s, struc
     else
         o.name = s->to;
     if (o.schema == 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
-                       s->to);
+        return reject_no_schema(s->to, 0, err);
     if (s->to_schema && o.schema == old->schema)
         return ST_OK;
     if (catalog_object(c->catalog, o.schema, o.name) != NULL)

@@ -3,6 +3,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 #include "sql/types/type_name.h"
 
 struct column *ddl_own_view_columns(struct change *c, struct view_def *io)
@@ -172,8 +173,7 @@ static enum status move(struct change *c, const struct object *o, const char *to
 
     c->schema = catalog_schema(c->catalog, to);
     if (c->schema == 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
-                       to);
+        return reject_no_schema(to, 0, err);
     if (catalog_is_temp(o->id) || catalog_is_temp(c->schema))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "cannot move objects into or out of temporary schemas");
@@ -207,8 +207,7 @@ static enum status rename_column(struct change *c, const struct object *o,
             found = &columns[i];
     }
     if (found == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                       s->column);
+        return reject_no_column(s->column, 0, err);
     if (taken)
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
                        "column \"%s\" of relation \"%s\" already exists", s->to, o->name);
@@ -246,8 +245,7 @@ enum status ddl_rename(struct change *c, const void *stmt, struct err *err)
         return move(c, o, s->to, err);
     c->schema = o->schema;
     if (name_taken(c, NULL, s->to))
-        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
-                       s->to);
+        return reject_relation_exists(s->to, 0, err);
     copy = *o;
     copy.name = s->to;
     copy.version++;

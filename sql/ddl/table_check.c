@@ -12,6 +12,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/reject.h"
 #include "sql/types/array.h"
 
 const char *const table_check_columns[TABLE_CHECK_COLUMNS] = {"index_name", "problem", "entry",
@@ -478,8 +479,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     if (o == NULL || o->table == NULL) {
         st = o == NULL ? names_missing(
                              &(struct qual_name){.schema = table->schema, .name = table->name}, err)
-                       : err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
-                                 "\"%s\" is not a table", o->name);
+                       : reject_not_a_table(o->name, 0, err);
         goto out;
     }
     TRY(partitioned_refuse(o->table, "CHECK TABLE", err));

@@ -9,6 +9,7 @@
 #include "lemon/parse.h"
 #include "sql/parse/internal_names.h"
 #include "sql/parse/keyword.h"
+#include "sql/reject.h"
 #include "sql/types/utf8.h"
 
 /* Texts are counted in 32 bits; statements of this size are an accident anyway. */
@@ -50,9 +51,8 @@ static enum status fail(struct lexer *lx, size_t begin, const char *what, struct
 
     while (shown > 0 && (size_t)shown < len && (lx->text.ptr[begin + (size_t)shown] & 0xc0) == 0x80)
         shown--;
-    (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "%s at or near \"%.*s\"", what, shown,
-                  (const char *)lx->text.ptr + begin);
-    return err_position(err, position_of(lx, begin));
+    return reject_at(err, position_of(lx, begin), SQLSTATE_SYNTAX_ERROR, "%s at or near \"%.*s\"",
+                     what, shown, (const char *)lx->text.ptr + begin);
 }
 
 static bool is_space(int c)
@@ -297,10 +297,9 @@ static enum status unicode_escape(struct lexer *lx, int digits, const char *lead
             lx->at += n_lead + 4;
         }
     }
-    if (c == 0 || c > 0x10ffff || (c >= 0xd800 && c < 0xe000)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "invalid Unicode escape value");
-        return err_position(err, position_of(lx, begin));
-    }
+    if (c == 0 || c > 0x10ffff || (c >= 0xd800 && c < 0xe000))
+        return reject_at(err, position_of(lx, begin), SQLSTATE_SYNTAX_ERROR,
+                         "invalid Unicode escape value");
     *n += utf8_put(c, (uint8_t *)s + *n);
     return ST_OK;
 }
@@ -767,10 +766,9 @@ enum status lex_enclosed(struct lexer *lx, int kind, struct token *out, struct e
     ASSERT(!lx->has_ahead);
     for (int depth = 1; depth > 0; lx->at++) {
         TRY(skip_blanks(lx, err));
-        if (lx->at == lx->text.len) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "syntax error at end of input");
-            return err_position(err, position_of(lx, lx->at));
-        }
+        if (lx->at == lx->text.len)
+            return reject_at(err, position_of(lx, lx->at), SQLSTATE_SYNTAX_ERROR,
+                             "syntax error at end of input");
         depth += peek(lx, 0) == '(' ? 1 : peek(lx, 0) == ')' ? -1 : 0;
     }
     end = lx->at - 1;

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/parse/parse.h"
+#include "sql/reject.h"
 #include "sql/types/cast.h"
 
 /* The modifiers as integers; false if they are none. */
@@ -93,16 +94,13 @@ enum status type_name_resolve(const struct type_name *name, enum sql_type *out_t
             (void)err_hint(err, "Store such values as text or jsonb.");
             return err_position(err, name->pos);
         }
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "type \"%s%s%s\" does not exist",
-                      name->schema == NULL ? "" : name->schema, name->schema == NULL ? "" : ".",
-                      name->name);
-        return err_position(err, name->pos);
+        return reject_at(err, name->pos, SQLSTATE_UNDEFINED_OBJECT,
+                         "type \"%s%s%s\" does not exist", name->schema == NULL ? "" : name->schema,
+                         name->schema == NULL ? "" : ".", name->name);
     }
-    if (name->setof) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "sets of type \"%s\" are not supported", name->name);
-        return err_position(err, name->pos);
-    }
+    if (name->setof)
+        return reject_at(err, name->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "sets of type \"%s\" are not supported", name->name);
     if (name->mods.n > 0 && typmod_of(name, &type, &typmod, err) != ST_OK)
         return err_position(err, name->pos);
     *out_type = name->array_dims > 0 ? type_array_of(type) : type;

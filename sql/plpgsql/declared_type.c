@@ -1,12 +1,12 @@
 /* Looks up the declared types of variables in the catalog. */
 #include "sql/bind/bind.h"
 #include "sql/plpgsql/program.h"
+#include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
 
 static enum status no_column(const struct pl_variable *v, struct err *err)
 {
-    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                   "column \"%s\" of relation \"%s\" does not exist", v->column, v->written.name);
+    return reject_no_column_of(v->column, v->written.name, 0, err);
 }
 
 /* A system view has no row type, so its %ROWTYPE is a plain record. */

@@ -9,6 +9,7 @@
 #include "sql/recovery/session_scrub.h"
 #include "sql/recovery/session_take_backup.h"
 #include "sql/recovery/table_restore.h"
+#include "sql/reject.h"
 #include "txn/jobs/jobs.h"
 
 enum { OPTIONS_MAX = 8 };
@@ -163,11 +164,9 @@ enum status backup_stmt_text(const struct backup_stmt *t, const char *name, cons
 
     if (o == NULL)
         return ST_OK;
-    if (o->value == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "option \"%s\" requires a value", name);
-        return err_position(err, o->pos);
-    }
+    if (o->value == NULL)
+        return reject_at(err, o->pos, SQLSTATE_INVALID_PARAMETER_VALUE,
+                         "option \"%s\" requires a value", name);
     *io = o->value;
     return ST_OK;
 }

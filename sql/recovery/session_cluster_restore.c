@@ -4,6 +4,7 @@
 #include "base/units.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
+#include "sql/reject.h"
 #include "sql/session/session_mode.h"
 
 const struct backup_column session_restored_columns[] = {{"source_cluster", TYPE_TEXT},
@@ -31,11 +32,10 @@ static enum status read_options(const struct backup_stmt *t, struct restore_requ
     TRY(backup_stmt_text(t, "placement", &placement, err));
     TRY(backup_stmt_text(t, "skip_sequences", &skip, err));
     io->drop_placement = strcmp(placement, "drop") == 0;
-    if (!io->drop_placement && strcmp(placement, "keep") != 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "option \"placement\" must be 'keep' or 'drop', not \"%.63s\"", placement);
-        return err_position(err, backup_stmt_option(t, "placement")->pos);
-    }
+    if (!io->drop_placement && strcmp(placement, "keep") != 0)
+        return reject_at(err, backup_stmt_option(t, "placement")->pos,
+                         SQLSTATE_INVALID_PARAMETER_VALUE,
+                         "option \"placement\" must be 'keep' or 'drop', not \"%.63s\"", placement);
     if (units_number("skip_sequences", skip, 0, INT64_MAX, &n, err) != ST_OK)
         return err_position(err, backup_stmt_option(t, "skip_sequences")->pos);
     io->skip_sequences = (uint64_t)n;

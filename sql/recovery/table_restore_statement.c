@@ -6,6 +6,7 @@
 #include "sql/recovery/restore/regions.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
+#include "sql/reject.h"
 #include "sql/session/session_mode.h"
 #include "txn/run.h"
 
@@ -42,9 +43,8 @@ static enum status drop_option(const struct backup_stmt *t, const char *name, bo
     *out = strcmp(value, "drop") == 0;
     if (st != ST_OK || *out || strcmp(value, "keep") == 0)
         return st;
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                  "option \"%s\" must be 'keep' or 'drop'", name);
-    return err_position(err, backup_stmt_option(t, name)->pos);
+    return reject_at(err, backup_stmt_option(t, name)->pos, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "option \"%s\" must be 'keep' or 'drop'", name);
 }
 
 static enum status conflicting(const char *a, const char *b, struct err *err)
@@ -254,7 +254,7 @@ out:
 
 static enum status not_a_table(const struct object *o, struct err *err)
 {
-    return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table", o->name);
+    return reject_not_a_table(o->name, 0, err);
 }
 
 /* After a swap of names, either table could be meant, and the wrong one would destroy rows. */

@@ -8,6 +8,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/reject.h"
 #include "sql/services/stats/stats_gather.h"
 #include "txn/run.h"
 
@@ -164,9 +165,7 @@ static enum status column_ids(const struct table *t, const struct ident_list *na
         int column = table_column(t, names->items[i].name);
 
         if (column < 0)
-            return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                           "column \"%s\" of relation \"%s\" does not exist", names->items[i].name,
-                           t->name);
+            return reject_no_column_of(names->items[i].name, t->name, 0, err);
         out[i] = t->columns[column].id;
         for (size_t k = 0; k < i; k++) {
             if (out[k] == out[i])

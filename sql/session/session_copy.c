@@ -8,6 +8,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/copy/copy.h"
+#include "sql/reject.h"
 #include "sql/session/copy_replay.h"
 #include "sql/session/session_int.h"
 #include "sql/types/cast.h"
@@ -451,11 +452,9 @@ static enum status check_quoted(const struct copy_columns *quoted, const struct 
         while (at < p->n_cols && strcmp(p->cols[at].name, name) != 0)
             at++;
         if (at == p->n_cols && t == NULL)
-            return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                           "column \"%s\" does not exist", name);
+            return reject_no_column(name, 0, err);
         if (at == p->n_cols && table_column(t, name) < 0)
-            return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                           "column \"%s\" of relation \"%s\" does not exist", name, t->name);
+            return reject_no_column_of(name, t->name, 0, err);
         if (at == p->n_cols)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
                            "FORCE_QUOTE column \"%s\" not referenced by COPY", name);
@@ -530,11 +529,8 @@ static enum status check_column(const struct table *t, const struct ident_list *
         if (!t->columns[at].hidden && strcmp(t->columns[at].name, id->name) == 0)
             c = &t->columns[at];
     }
-    if (c == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                      "column \"%s\" of relation \"%s\" does not exist", id->name, t->name);
-        return err != NULL ? err_position(err, id->pos) : ST_REJECT;
-    }
+    if (c == NULL)
+        return reject_no_column_of(id->name, t->name, id->pos, err);
     if (c->generated_sql != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
                       "column \"%s\" is a generated column", c->name);
@@ -542,8 +538,7 @@ static enum status check_column(const struct table *t, const struct ident_list *
     }
     for (size_t j = 0; j < i; j++) {
         if (strcmp(list->items[j].name, id->name) == 0)
-            return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
-                           "column \"%s\" specified more than once", id->name);
+            return reject_repeated_column(id->name, 0, err);
     }
     return ST_OK;
 }

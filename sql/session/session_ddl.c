@@ -10,6 +10,7 @@
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
+#include "sql/reject.h"
 #include "sql/session/routine_frame.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -89,8 +90,7 @@ static enum status check_name(struct session *s, const struct create_as_stmt *t,
 {
     g->skip = t->kind != CREATE_AS_REFRESH && name_is_taken(s, t);
     if (g->skip && !t->if_not_exists)
-        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
-                       t->name.name);
+        return reject_relation_exists(t->name.name, 0, err);
     if (g->skip)
         session_notice(s, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
                        "relation \"%s\" already exists, skipping", t->name.name);

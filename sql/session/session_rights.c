@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
+#include "sql/reject.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -172,8 +173,7 @@ static enum status find_schema(const struct session *s, const char *name, int64_
                      : strcmp(name, "pg_catalog") == 0 || strcmp(name, "information_schema") == 0)
         return ST_OK;
     if (id == 0 && name != NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
-                       name);
+        return reject_no_schema(name, 0, err);
     *out = rights_schema(s->catalog, id);
     return id == 0 ? ST_NOTFOUND : ST_OK;
 }

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
+#include "sql/reject.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -217,8 +218,7 @@ static enum status of_column(void *arg, struct bytes table, struct bytes column,
     TRY(names_find_text(s->catalog, s->env.path, table, 0, &o, err));
     c = o->table == NULL ? -1 : table_column(o->table, name);
     if (c < 0)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                       "column \"%s\" of relation \"%s\" does not exist", name, o->name);
+        return reject_no_column_of(name, o->name, 0, err);
     o = catalog_sequence_of(s->catalog, o->id, o->table->columns[c].id);
     if (o == NULL)
         return ST_NOTFOUND;

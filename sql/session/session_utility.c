@@ -12,6 +12,7 @@
 #include "sql/ddl/table_check.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
+#include "sql/reject.h"
 #include "sql/session/session_explain.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -125,7 +126,7 @@ static enum status show_virtual(struct session *s, const struct show_stmt *t,
     }
     whole = (which->flags & STATUS_FILLS_ONE_TABLE) != 0; /* it looks at the object itself */
     if (whole && o != NULL && o->table == NULL) {
-        st = err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table", o->name);
+        st = reject_not_a_table(o->name, 0, err);
         goto out;
     }
     TRY(virtual_fill(v,

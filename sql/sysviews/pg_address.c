@@ -6,6 +6,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/deparse.h"
+#include "sql/reject.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/cast.h"
 
@@ -460,9 +461,7 @@ static enum status locate_column(LOCATE_ARGS)
     for (out->part = 1; (size_t)out->part <= columns.n; out->part++)
         if (strcmp(columns.items[out->part - 1], last_name(what)) == 0)
             return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                   "column \"%s\" of relation \"%s\" does not exist", last_name(what),
-                   what->names.items[what->names.n - 2]);
+    return reject_no_column_of(last_name(what), what->names.items[what->names.n - 2], 0, err);
 }
 
 static enum status locate_default(LOCATE_ARGS)

@@ -8,6 +8,7 @@
 #include "sql/catalog/row_type.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/sequences.h"
+#include "sql/reject.h"
 #include "sql/types/type_name.h"
 
 /* One restored object, and the first error that its needs have raised. */
@@ -227,15 +228,13 @@ static enum status check_name(const struct restore_check *c, size_t i, struct er
     const struct index *ix;
 
     if (schema == 0 || schema == CATALOG_TEMP) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
-                      name.schema);
+        (void)reject_no_schema(name.schema, 0, err);
         return err_hint(err, "Create the schema first, or restore the table AS schema.name.");
     }
     if (catalog_object(c->now, schema, name.name) == NULL &&
         catalog_index(c->now, schema, name.name, &ix) == NULL)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
-                  name.name);
+    (void)reject_relation_exists(name.name, 0, err);
     return err_hint(err, "Restore the table AS another name, or overwrite its rows with WITH "
                          "(replace).");
 }
