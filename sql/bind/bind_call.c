@@ -4,6 +4,7 @@
 
 #include "base/arena_array.h"
 #include "base/check.h"
+#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
@@ -77,18 +78,13 @@ static bool same_agg(const struct bx_agg *a, const struct bx_agg *b)
 /* The query's own list of aggregates; equal calls are computed once. */
 static struct bx_agg *remember_agg(struct binder *b, struct query *q, struct bx_agg *a)
 {
-    struct bx_agg **grown;
-
     for (size_t i = 0; i < q->n_aggs; i++) {
         if (same_agg(q->aggs[i], a))
             return q->aggs[i];
     }
-    grown = arena_alloc(b->mem, (q->n_aggs + 1) * sizeof *grown);
-    if (q->n_aggs > 0)
-        memcpy(grown, q->aggs, q->n_aggs * sizeof *grown);
-    grown[q->n_aggs++] = a;
+    q->aggs = ARENA_COPY(b->mem, q->aggs, q->n_aggs, 1);
+    q->aggs[q->n_aggs++] = a;
     a->slot = query_slots(q, 1);
-    q->aggs = grown;
     q->grouped = true;
     return a;
 }

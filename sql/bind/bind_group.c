@@ -5,6 +5,7 @@
  * aggregation by these slots, and refuses columns that a group does not determine (42803).
  */
 #include "base/check.h"
+#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
@@ -77,12 +78,9 @@ static bool determined_by_keys(const struct query *q, const struct rte *r)
 static void add_key(struct regroup *g, struct bx *key, unsigned slot)
 {
     struct query *q = g->q;
-    unsigned *slots = arena_alloc(g->b->mem, (q->n_group_keys + 1) * sizeof *slots);
 
-    if (q->n_group_keys > 0)
-        memcpy(slots, q->group_slots, q->n_group_keys * sizeof *slots);
-    slots[q->n_group_keys] = slot;
-    q->group_slots = slots;
+    q->group_slots = ARENA_COPY(g->b->mem, q->group_slots, q->n_group_keys, 1);
+    q->group_slots[q->n_group_keys] = slot;
     for (size_t i = 0; i < q->n_sets; i++)
         q->sets[i] |= UINT64_C(1) << q->n_group_keys;
     bx_append(g->b, &q->group_keys, &q->n_group_keys, key);

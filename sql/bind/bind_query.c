@@ -3,6 +3,7 @@
 
 #include "base/arena_array.h"
 #include "base/check.h"
+#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"
@@ -158,11 +159,8 @@ static int output_named(const struct query *q, const struct expr *e)
 
 static size_t add_hidden_target(struct binder *b, struct query *q, struct bx *e)
 {
-    struct bx **grown = arena_alloc(b->mem, (q->n_targets + 1) * sizeof *grown);
-
-    memcpy(grown, q->targets, q->n_targets * sizeof *grown);
-    grown[q->n_targets] = e;
-    q->targets = grown;
+    q->targets = ARENA_COPY(b->mem, q->targets, q->n_targets, 1);
+    q->targets[q->n_targets] = e;
     return q->n_targets++;
 }
 

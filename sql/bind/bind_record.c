@@ -1,4 +1,5 @@
 /* Rows as values: ROW(a, b), a relation's whole row, their fields. */
+#include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
@@ -27,7 +28,7 @@ enum status shape_add(struct binder *b, const struct record_field *fields, size_
                       struct err *err)
 {
     struct bind_shared *all = binder_shared(b);
-    struct shape *shape = arena_alloc(b->mem, sizeof *shape), **grown;
+    struct shape *shape = arena_alloc(b->mem, sizeof *shape);
     enum status st = ST_OK;
 
     if (n > RECORD_FIELDS_MAX)
@@ -38,12 +39,7 @@ enum status shape_add(struct binder *b, const struct record_field *fields, size_
         if (bytes_eq(all->shapes[*out]->record.s, shape->record.s))
             return ST_OK;
     }
-    if ((all->n_shapes & (all->n_shapes - 1)) == 0) { /* grown at powers of two */
-        grown = arena_alloc(b->mem, (2 * all->n_shapes + 1) * sizeof *grown);
-        if (all->n_shapes > 0)
-            memcpy(grown, all->shapes, all->n_shapes * sizeof *grown);
-        all->shapes = grown;
-    }
+    ARENA_EXTEND(b->mem, all->shapes, all->n_shapes);
     all->shapes[all->n_shapes++] = shape;
 out:
     return st;
@@ -626,13 +622,7 @@ out:
 
 static void add_target(struct binder *b, struct target_list *l, struct target t)
 {
-    if ((l->n & (l->n - 1)) == 0) { /* grown at powers of two */
-        struct target *grown = arena_alloc(b->mem, (2 * l->n + 1) * sizeof *grown);
-
-        if (l->n > 0)
-            memcpy(grown, l->items, l->n * sizeof *grown);
-        l->items = grown;
-    }
+    ARENA_EXTEND(b->mem, l->items, l->n);
     l->items[l->n++] = t;
 }
 

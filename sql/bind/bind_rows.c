@@ -1,4 +1,5 @@
 /* Functions that give rows: in FROM, where any function may stand, and among the targets and keys of a query. */
+#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_match.h"
@@ -289,19 +290,15 @@ struct lifting {
 static const struct row_call *add_call(struct lifting *l, struct bx *call)
 {
     struct row_calls *all = l->calls;
-    struct row_call *grown;
 
     for (size_t i = 0; i < all->n; i++) {
         if (call == l->separate ? bx_equal(all->items[i].call, call)
                                 : bx_matches(all->items[i].call, call))
             return &all->items[i];
     }
-    grown = arena_alloc(l->b->mem, (all->n + 1) * sizeof *grown);
-    if (all->n > 0)
-        memcpy(grown, all->items, all->n * sizeof *grown);
-    all->items = grown;
-    grown[all->n] = (struct row_call){call, query_slots(l->q, 1), l->level};
-    return &grown[all->n++];
+    all->items = ARENA_COPY(l->b->mem, all->items, all->n, 1);
+    all->items[all->n] = (struct row_call){call, query_slots(l->q, 1), l->level};
+    return &all->items[all->n++];
 }
 
 static bool lift(void *arg, struct bx **child)

@@ -2,6 +2,7 @@
  * SEARCH and CYCLE: columns that tell how a recursive query has come to each row. Each term becomes a subquery, whose columns are called c0, c1 ...
  * The query around it shows them and computes the new ones; the recursive term hands on those of the row that it goes on from.
  */
+#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
@@ -240,10 +241,8 @@ void bind_pass_tracking(struct binder *b, struct block *k)
 
         if (!scope_is_tracking(c))
             continue;
-        q->targets = memcpy(arena_alloc(b->mem, (n + 1) * sizeof *q->targets), q->targets,
-                            n * sizeof *q->targets);
-        q->names =
-            memcpy(arena_alloc(b->mem, (n + 1) * sizeof *q->names), q->names, n * sizeof *q->names);
+        q->targets = ARENA_COPY(b->mem, q->targets, n, 1);
+        q->names = ARENA_COPY(b->mem, q->names, n, 1);
         q->targets[n] = c->value;
         q->names[n] = c->name;
         q->n_targets = q->n_visible = n + 1;

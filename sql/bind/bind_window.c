@@ -3,6 +3,7 @@
  * rows, with their calls; where a call stood, stands the slot of its result.
  */
 #include "base/check.h"
+#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
 #include "sql/reject.h"
@@ -240,7 +241,7 @@ static bool same_order(const struct bx_window *w, const struct window_spec *spec
 static enum status window_of(struct binder *b, struct query *q, const struct window_spec *spec,
                              struct bx_window **out, struct err *err)
 {
-    struct bx_window **grown, *w;
+    struct bx_window *w;
 
     for (size_t i = 0; i < q->n_windows; i++) {
         if (same_order(q->windows[i], spec)) {
@@ -257,11 +258,8 @@ static enum status window_of(struct binder *b, struct query *q, const struct win
                             .n_partition = spec->n_partition,
                             .order = spec->order,
                             .n_order = spec->n_order};
-    grown = arena_alloc(b->mem, (q->n_windows + 1) * sizeof *grown);
-    if (q->n_windows > 0)
-        memcpy(grown, q->windows, q->n_windows * sizeof *grown);
-    grown[q->n_windows++] = w;
-    q->windows = grown;
+    q->windows = ARENA_COPY(b->mem, q->windows, q->n_windows, 1);
+    q->windows[q->n_windows++] = w;
     *out = w;
     return ST_OK;
 }
@@ -380,17 +378,12 @@ static bool same_call(const struct bx_over *a, const struct bx_over *b)
 static const struct bx_over *remember_call(struct binder *b, struct query *q, struct bx_window *w,
                                            struct bx_over *call)
 {
-    struct bx_over **grown;
-
     for (size_t i = 0; i < w->n_calls; i++) {
         if (same_call(w->calls[i], call))
             return w->calls[i];
     }
-    grown = arena_alloc(b->mem, (w->n_calls + 1) * sizeof *grown);
-    if (w->n_calls > 0)
-        memcpy(grown, w->calls, w->n_calls * sizeof *grown);
-    grown[w->n_calls++] = call;
-    w->calls = grown;
+    w->calls = ARENA_COPY(b->mem, w->calls, w->n_calls, 1);
+    w->calls[w->n_calls++] = call;
     call->slot = query_slots(q, 1);
     return call;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/memo.h"
@@ -503,10 +504,7 @@ enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog
                           .start = buf_bytes(&start), .end = buf_bytes(&end), .lock = lock},
                       &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
-        if (n == cap) {
-            cap = cap == 0 ? 16 : cap * 2;
-            objects = xrealloc(objects, cap * sizeof *objects);
-        }
+        objects = array_reserve(objects, &cap, n + 1, sizeof *objects);
         TRY(decode_into(s, value, &objects[n], err));
         s->row_bytes += value.len;
         n++;
@@ -659,10 +657,7 @@ struct gathering {
 
 static struct object *room_for_one(struct gathering *g)
 {
-    if (g->n == g->cap) {
-        g->cap = g->cap * 2 + 16;
-        g->objects = xrealloc(g->objects, g->cap * sizeof *g->objects);
-    }
+    g->objects = array_reserve(g->objects, &g->cap, g->n + 1, sizeof *g->objects);
     return &g->objects[g->n++];
 }
 

@@ -5,6 +5,7 @@
 #ifndef MRD_SQL_CATALOG_INT_H
 #define MRD_SQL_CATALOG_INT_H
 
+#include "sql/arena_copies.h"
 #include "sql/catalog/catalog.h"
 
 static inline void put_string(struct buf *out, const char *s)
@@ -23,13 +24,6 @@ static inline int64_t get_signed(struct rd *r)
     uint64_t v = rd_varint(r);
 
     return (int64_t)(v >> 1 ^ -(v & 1));
-}
-
-static inline const char *get_string(struct rd *r, struct arena *mem)
-{
-    struct bytes s = rd_bytes(r);
-
-    return arena_strndup(mem, (const char *)s.ptr, s.len);
 }
 
 /* A count that cannot exceed `max`; too large marks the input as bad. */

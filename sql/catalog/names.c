@@ -27,8 +27,7 @@ struct qual_name names_by_id(const struct object *o, const uint32_t *columns, si
                        i == 0 ? o->id : columns[i - 1]);
         buf_put(&out, number, strlen(number));
     }
-    name.name = arena_strndup(mem, (const char *)out.ptr, out.len);
-    buf_fini(&out);
+    name.name = buf_finish(&out, mem);
     return name;
 }
 

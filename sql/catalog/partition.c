@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/arena_copies.h"
 #include "sql/catalog/catalog_int.h"
 #include "sql/catalog/row.h"
 
@@ -29,14 +30,11 @@ static struct bytes code_of(const struct bound_value *values, size_t n, bool pas
                             struct arena *mem)
 {
     struct buf code = {0};
-    struct bytes copy;
 
     partition_put_bound(&code, values, n);
     if (past)
         ASSERT(key_prefix_end(&code));
-    copy = arena_copy(mem, buf_bytes(&code));
-    buf_fini(&code);
-    return copy;
+    return buf_finish_bytes(&code, mem);
 }
 
 static size_t count_slices(const struct partitioning *p, const struct partition *x)

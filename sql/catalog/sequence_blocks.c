@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
@@ -164,10 +165,7 @@ struct block *sequence_block_locked(struct sequence_blocks *b, const struct obje
         if (b->n >= SEQUENCE_BLOCKS_MAX)
             remove_oldest_locked(b);
         at = find(b, seq->id);
-        if (b->n == b->cap) {
-            b->cap = b->cap == 0 ? 16 : b->cap * 2;
-            b->items = xrealloc(b->items, b->cap * sizeof(struct block *));
-        }
+        ARRAY_RESERVE(b, b->n + 1);
         memmove(&b->items[at + 1], &b->items[at], (b->n++ - at) * sizeof(struct block *));
         b->items[at] = k = xcalloc(1, sizeof *k);
         k->id = seq->id;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/check.h"
 
 /*
@@ -75,10 +76,8 @@ static enum status open_state(struct own_sequences *own, struct txn *t, uint32_t
     *out = find_state(own, id, &row);
     if (*out != NULL)
         return ST_OK;
-    if (own->n_states == own->cap_states) {
-        own->cap_states = own->cap_states == 0 ? 8 : own->cap_states * 2;
-        own->states = xrealloc(own->states, own->cap_states * sizeof *own->states);
-    }
+    own->states =
+        array_reserve(own->states, &own->cap_states, own->n_states + 1, sizeof *own->states);
     *out = &own->states[own->n_states++];
     **out = (struct own_state){id, row.generation, row};
     return ST_OK;

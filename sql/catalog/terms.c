@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <xxhash.h>
 
+#include "sql/arena_copies.h"
 #include "sql/catalog/row.h"
 #include "sql/textsearch/trigram.h"
 #include "sql/types/array.h"
@@ -55,14 +56,10 @@ static void add_term(struct collector *c, struct term term)
     struct terms *t = &c->terms;
 
     if (t->n == t->cap) {
-        const struct term *old = t->items;
-
         make_distinct(t);
         if (t->n >= t->cap / 2) {
             t->cap = 2 * t->cap + TERMS_ALL_MAX;
-            t->items = arena_alloc(c->mem, t->cap * sizeof *old);
-            if (t->n > 0)
-                memcpy(t->items, old, t->n * sizeof *old);
+            t->items = ARENA_COPY(c->mem, t->items, t->n, t->cap - t->n);
         }
     }
     t->items[t->n++] = term;

@@ -6,6 +6,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/arena_copies.h"
 #include "sql/catalog/left.h"
 #include "sql/catalog/new_ids.h"
 #include "sql/catalog/object_kinds.h"
@@ -50,14 +51,11 @@ static struct wanted_range *new_range(struct ranges *r)
 static struct bytes first_key(const struct ranges *r, uint32_t table_id, uint32_t index_id)
 {
     struct buf key = {0};
-    struct bytes copy;
 
     row_put_table(&key, table_id);
     if (index_id > 0)
         key_put_id(&key, index_id);
-    copy = arena_copy(r->mem, buf_bytes(&key));
-    buf_fini(&key);
-    return copy;
+    return buf_finish_bytes(&key, r->mem);
 }
 
 /* It inherits from r->only, whether that has a policy or not. */
@@ -101,15 +99,12 @@ static struct bytes value_key(const struct ranges *r, const struct table *t, con
 {
     struct rd part = rd_of(value->value);
     struct buf key = {0};
-    struct bytes copy;
     struct datum v;
 
     row_get_part(&part, t->columns[ix->parts[0].column].type, KEY_ASC, &v, r->mem);
     row_put_prefix(&key, t->id, ix->id);
     row_put_part(&key, &v, ix->parts[0].dir);
-    copy = arena_copy(r->mem, buf_bytes(&key));
-    buf_fini(&key);
-    return copy;
+    return buf_finish_bytes(&key, r->mem);
 }
 
 static struct bytes prefix_end(const struct ranges *r, struct bytes prefix)

@@ -4,6 +4,7 @@
  */
 #include "sql/ddl/ddl_alter.h"
 #include "base/check.h"
+#include "sql/arena_copies.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
@@ -515,11 +516,7 @@ static void copy_table(struct alter *a, struct change *c)
     memcpy(a->b.indexes, old->indexes, old->n_indexes * sizeof *a->b.indexes);
     a->b.t->columns = a->b.columns;
     a->b.t->indexes = a->b.indexes;
-    a->b.t->constraints =
-        arena_alloc(c->mem, (old->n_constraints + more) * sizeof *a->b.t->constraints);
-    if (old->n_constraints > 0)
-        memcpy((void *)(uintptr_t)a->b.t->constraints, old->constraints,
-               old->n_constraints * sizeof *old->constraints);
+    a->b.t->constraints = ARENA_COPY(c->mem, old->constraints, old->n_constraints, more);
     a->values = arena_alloc(c->mem, (more + 1) * sizeof *a->values);
 }
 

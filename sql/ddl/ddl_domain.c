@@ -1,4 +1,5 @@
 /* CREATE DOMAIN, ALTER DOMAIN. */
+#include "sql/arena_copies.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_alter.h"
@@ -100,9 +101,7 @@ static void work_init(struct work *w, struct change *c, const char *name, const 
                       size_t more)
 {
     *w = (struct work){.c = c, .name = name, .d = *d};
-    w->checks = arena_alloc(c->mem, (d->n_checks + more + 1) * sizeof *w->checks);
-    if (d->n_checks > 0)
-        memcpy(w->checks, d->checks, d->n_checks * sizeof *w->checks);
+    w->checks = ARENA_COPY(c->mem, d->checks, d->n_checks, more + 1);
     w->d.checks = w->checks;
 }
 

@@ -3,6 +3,7 @@
  * emptied table leaves there cannot go as a range, for other rows lie between: a job deletes it.
  */
 #include "base/clock.h"
+#include "sql/arena_copies.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
@@ -59,10 +60,8 @@ static const char *why_not(const struct building *b, const struct table *parent,
 
 static void set_levels(struct building *b, const struct table *parent)
 {
-    struct key_level *levels = arena_alloc(b->c->mem, (parent->n_levels + 1) * sizeof *levels);
+    struct key_level *levels = ARENA_COPY(b->c->mem, parent->levels, parent->n_levels, 1);
 
-    if (parent->n_levels > 0)
-        memcpy(levels, parent->levels, parent->n_levels * sizeof *levels);
     levels[parent->n_levels] =
         (struct key_level){parent->id, parent->indexes[0].id, parent->indexes[0].n_parts};
     b->t->levels = levels;

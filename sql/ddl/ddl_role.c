@@ -1,6 +1,7 @@
 /* CREATE, ALTER, DROP ROLE; who is a member of whom. A role is an object of its own, and knows what it is a member of. */
 #include "base/scram.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/arena_copies.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
@@ -97,11 +98,7 @@ static size_t find_membership(const struct role *member, uint32_t role)
 /* A copy with room for one more. */
 static struct role_membership *own_memberships(struct change *c, const struct role *r)
 {
-    struct role_membership *of = arena_alloc(c->mem, (r->n_of + 1) * sizeof *of);
-
-    if (r->n_of > 0)
-        memcpy(of, r->of, r->n_of * sizeof *of);
-    return of;
+    return ARENA_COPY(c->mem, r->of, r->n_of, 1);
 }
 
 static enum status let_in(struct change *c, const struct object *role, const struct object *member,

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/arena_array.h"
+#include "sql/arena_copies.h"
 #include "sql/func/func_int.h"
 #include "sql/types/json.h"
 #include "sql/types/jsonpath.h"
@@ -562,12 +563,9 @@ static enum found filter(struct walk *w, const struct jsonpath *p, struct bytes 
 static struct bytes quoted(struct walk *w, struct bytes s)
 {
     struct buf text = {0};
-    struct bytes copy;
 
     json_put_string(&text, s);
-    copy = arena_copy(w->mem, buf_bytes(&text));
-    buf_fini(&text);
-    return copy;
+    return buf_finish_bytes(&text, w->mem);
 }
 
 static enum found variable(struct walk *w, const struct jsonpath *p, struct items *out)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "sql/arena_copies.h"
 #include "sql/func/func_int.h"
 #include "sql/types/numeric.h"
 #include "sql/types/utf8.h"
@@ -257,7 +258,6 @@ static struct bytes write_places(const struct pattern *p, const char *number, st
         .p = p, .sign = *number == '-' ? '-' : '+', .digits = number + (*number == '-')};
     int before = p->before + p->shift;
     bool loose = p->has[MI] || p->has[PL] || p->has[SG];
-    struct bytes made;
 
     w.empty = before - (int)strcspn(w.digits, ".");
     if (w.empty < 0) {
@@ -276,9 +276,7 @@ static struct bytes write_places(const struct pattern *p, const char *number, st
     w.last_place = before + p->after - 2 + (w.sign_due || w.empty > 0) + p->has[POINT];
     for (size_t i = 0; i < p->n; i++)
         put_part(&w, &p->parts[i]);
-    made = arena_copy(mem, buf_bytes(&w.out));
-    buf_fini(&w.out);
-    return made;
+    return buf_finish_bytes(&w.out, mem);
 }
 
 static struct bytes write_roman(const struct pattern *p, double value, struct arena *mem)
@@ -289,7 +287,6 @@ static struct bytes write_roman(const struct pattern *p, double value, struct ar
     int left = value >= 1 && value <= 3999 ? (int)value : 0;
     const char *text = left == 0 ? "###############" : "";
     struct buf out = {0};
-    struct bytes made;
 
     for (size_t i = 0; left > 0; i++)
         for (; left >= worth[i]; left -= worth[i])
@@ -304,9 +301,7 @@ static struct bytes write_roman(const struct pattern *p, double value, struct ar
         for (; part->word == RN && part->text.ptr[0] == 'r' && from < out.len; from++)
             out.ptr[from] |= 0x20;
     }
-    made = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return made;
+    return buf_finish_bytes(&out, mem);
 }
 
 static const char *c_string(struct bytes s, struct arena *mem)

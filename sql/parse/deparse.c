@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "sql/parse/keyword.h"
 #include "sql/types/interval.h"
 #include "sql/types/numeric.h"
@@ -1108,20 +1109,12 @@ static void put_merge(struct buf *out, const struct merge_stmt *s)
     }
 }
 
-static const char *finish(struct buf *b, struct arena *mem)
-{
-    const char *s = arena_strndup(mem, b->ptr == NULL ? "" : (const char *)b->ptr, b->len);
-
-    buf_fini(b);
-    return s;
-}
-
 const char *deparse_expr(const struct expr *e, struct arena *mem)
 {
     struct buf b = {0};
 
     put_expr(&b, e);
-    return finish(&b, mem);
+    return buf_finish(&b, mem);
 }
 
 const char *deparse_select(const struct select_stmt *s, struct arena *mem)
@@ -1129,7 +1122,7 @@ const char *deparse_select(const struct select_stmt *s, struct arena *mem)
     struct buf b = {0};
 
     put_select(&b, s);
-    return finish(&b, mem);
+    return buf_finish(&b, mem);
 }
 
 const char *deparse_stmt(const struct stmt *s, struct arena *mem)
@@ -1155,7 +1148,7 @@ const char *deparse_stmt(const struct stmt *s, struct arena *mem)
     default:
         ASSERT(!"a statement that is shown by its own text");
     }
-    return finish(&b, mem);
+    return buf_finish(&b, mem);
 }
 
 /* PostgreSQL's FigureColname: how strong a name is decides which of two is taken. */

@@ -3,6 +3,7 @@
  * the cheaper kind of join.
  */
 #include "base/arena_array.h"
+#include "sql/arena_copies.h"
 #include "sql/plan/plan_move.h"
 #include "sql/plan/plan_virtual.h"
 
@@ -315,11 +316,7 @@ static enum status plan_side(struct planner *p, const struct query *q, const str
 
 static struct pool copy_pool(struct planner *p, const struct pool *pool)
 {
-    struct pool out = {arena_alloc(p->mem, (pool->n + 1) * sizeof *pool->items), pool->n, pool->n};
-
-    if (pool->n > 0)
-        memcpy(out.items, pool->items, pool->n * sizeof *pool->items);
-    return out;
+    return (struct pool){ARENA_COPY(p->mem, pool->items, pool->n, 1), pool->n, pool->n};
 }
 
 /* True if it is worth planning a unit that is no table as the inner side of a nested loop. */

@@ -1,5 +1,6 @@
 /* Gives a backup job what it needs from the catalog at the backup's timestamp. */
 #include "base/keycodec.h"
+#include "base/text.h"
 #include "recovery/backup/backups.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
@@ -40,16 +41,13 @@ static void name_tables(const struct catalog *c, struct arena *mem, struct backu
 static const char *schema_as_sql(struct sql_database *db, struct catalog *c, struct arena *mem)
 {
     struct buf sql = {0};
-    const char *text;
     struct err err;
 
     if (sql_database_dump_schema(db, c, &sql, &err) != ST_OK) {
         log_err(db->opts.log, LOG_WARN, "backup.schema_omitted", &err);
         buf_reset(&sql);
     }
-    text = sql.len == 0 ? "" : arena_strndup(mem, (const char *)sql.ptr, sql.len);
-    buf_fini(&sql);
-    return text;
+    return buf_finish(&sql, mem);
 }
 
 static enum status read_catalog(void *arg, const struct backup_catalog_query *query,

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/arena_copies.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/services/expiry.h"
 
@@ -73,18 +74,11 @@ static tstamp now_of(const struct expiry *x)
 
 /* Stored state */
 
-static const char *read_text(struct rd *r, struct arena *mem)
-{
-    struct bytes text = rd_bytes(r);
-
-    return text.len == 0 ? "" : arena_strndup(mem, (const char *)text.ptr, text.len);
-}
-
 static struct progress read_progress(struct rd *r, struct arena *mem)
 {
     struct progress p = {.flags = (unsigned)rd_varint(r)};
 
-    p.key = read_text(r, mem);
+    p.key = rd_string(r, mem);
     p.scan_rows = (size_t)clamp((int64_t)rd_varint(r), SCAN_ROWS_MIN, SCAN_ROWS_MAX);
     p.delete_rows = (size_t)clamp((int64_t)rd_varint(r), 1, DELETE_ROWS_MAX);
     p.last_turn = (tstamp)rd_varint(r);
@@ -92,8 +86,8 @@ static struct progress read_progress(struct rd *r, struct arena *mem)
     p.scan_ns = (int64_t)rd_varint(r);
     p.n_referenced = rd_varint(r);
     p.n_referenced_before = rd_varint(r);
-    p.sqlstate = read_text(r, mem);
-    p.error = read_text(r, mem);
+    p.sqlstate = rd_string(r, mem);
+    p.error = rd_string(r, mem);
     return p;
 }
 
@@ -148,8 +142,7 @@ static void store(const struct expiry *x)
         buf_put_bytes(&at, bytes_str(p->sqlstate));
         buf_put_bytes(&at, bytes_str(p->error));
     }
-    x->slice->job.at = arena_copy(x->slice->mem, buf_bytes(&at));
-    buf_fini(&at);
+    x->slice->job.at = buf_finish_bytes(&at, x->slice->mem);
 }
 
 static bool has_ttl(const struct object *o)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
@@ -56,10 +57,7 @@ static bool gather_row(void *arg, const struct datum *values, size_t n)
     row = arena_alloc(&g->mem, (n + 1) * sizeof *row);
     for (size_t i = 0; i < n; i++)
         row[i] = values[i].null ? values[i] : datum_copy(&values[i], &g->mem);
-    if (g->rows.n == g->cap) {
-        g->cap = g->cap == 0 ? 64 : g->cap * 2;
-        g->rows.rows = xrealloc(g->rows.rows, g->cap * sizeof *g->rows.rows);
-    }
+    g->rows.rows = array_reserve(g->rows.rows, &g->cap, g->rows.n + 1, sizeof *g->rows.rows);
     g->rows.rows[g->rows.n++] = row;
     return !arena_over_budget(&g->mem);
 }

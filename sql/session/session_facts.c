@@ -1,4 +1,5 @@
 /* What functions and types of pg_catalog ask for: definitions as PostgreSQL writes them, names and oids, comments, settings. */
+#include "sql/arena_copies.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
@@ -19,16 +20,13 @@
 static struct bytes show_relation(const struct pg_relation *r, struct arena *mem)
 {
     struct buf out = {0};
-    struct bytes copy;
 
     if (!r->visible) {
         deparse_ident(&out, r->schema);
         buf_put(&out, ".", 1);
     }
     deparse_ident(&out, r->name);
-    copy = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return copy;
+    return buf_finish_bytes(&out, mem);
 }
 
 /* Answers */

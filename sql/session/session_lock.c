@@ -1,6 +1,7 @@
 /* Advisory locks as a session has them: how often it has taken each, and until when. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/services/locks/advisory.h"
@@ -42,11 +43,7 @@ static void add(struct session_locks *l, const struct func_lock *lock, bool for_
         h->n++;
         return;
     }
-    if (l->n == l->cap) {
-        l->cap = l->cap == 0 ? 4 : l->cap * 2;
-        l->items = xrealloc(l->items, l->cap * sizeof *l->items);
-    }
-    l->items[l->n++] = (struct held_lock){*lock, for_txn, 1};
+    *ARRAY_PUSH(l) = (struct held_lock){*lock, for_txn, 1};
     l->n_for_txn += for_txn;
 }
 

@@ -1,6 +1,7 @@
 /* SAVEPOINT, RELEASE and ROLLBACK TO. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -51,10 +52,8 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
     if (s->n_savepoints == SAVEPOINTS_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "cannot have more than %d savepoints in a transaction", SAVEPOINTS_MAX);
-    if (s->n_savepoints == s->cap_savepoints) {
-        s->cap_savepoints = s->cap_savepoints == 0 ? 4 : s->cap_savepoints * 2;
-        s->savepoints = xrealloc(s->savepoints, s->cap_savepoints * sizeof *s->savepoints);
-    }
+    s->savepoints = array_reserve(s->savepoints, &s->cap_savepoints, s->n_savepoints + 1,
+                                  sizeof *s->savepoints);
     p = &s->savepoints[s->n_savepoints++];
     *p = (struct savepoint){.name = xstrdup(name),
                             .n_made_portals = s->n_made_portals,

@@ -1,6 +1,7 @@
 /* Sequences as a session sees them: what it got last, and what it may ask for. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
@@ -90,11 +91,7 @@ static void see(struct session_sequences *q, uint32_t id, int64_t v)
     struct seen *k = find_seen(q, id);
 
     if (k == NULL) {
-        if (q->n == q->cap) {
-            q->cap = q->cap == 0 ? 8 : q->cap * 2;
-            q->items = xrealloc(q->items, q->cap * sizeof *q->items);
-        }
-        k = &q->items[q->n++];
+        k = ARRAY_PUSH(q);
         k->id = id;
     }
     k->last = v;

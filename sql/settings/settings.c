@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/memory_pool.h"
 #include "sql/catalog/names.h"
@@ -473,10 +474,7 @@ static void save(struct settings *s, int i)
         if (s->saved[k].i == i)
             return;
     }
-    if (s->n_saved == s->cap_saved) {
-        s->cap_saved = s->cap_saved == 0 ? 8 : s->cap_saved * 2;
-        s->saved = xrealloc(s->saved, s->cap_saved * sizeof *s->saved);
-    }
+    s->saved = array_reserve(s->saved, &s->cap_saved, s->n_saved + 1, sizeof *s->saved);
     to = &s->saved[s->n_saved++];
     *to = (struct saved){.i = i};
     put(&to->was.now, v->now);

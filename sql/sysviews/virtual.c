@@ -345,8 +345,7 @@ static const char *owner_of(const struct catalog *c, const struct sequence *s, s
         deparse_ident(&out, t->name);
         buf_put_str(&out, ".");
         deparse_ident(&out, t->columns[i].name);
-        copy = arena_strndup(mem, (const char *)out.ptr, out.len);
-        buf_fini(&out);
+        copy = buf_finish(&out, mem);
         break;
     }
     return copy;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "sql/catalog/row.h"
 #include "sql/sysviews/virtual.h"
@@ -116,10 +117,7 @@ enum status virtual_fill_tablets(const struct virtual_source *from, struct virtu
     at = buf_bytes(&start);
     do {
         TRY(txn_tablet_at(from->space, at, NULL, out->mem, &tablet, err));
-        if (n == cap) {
-            cap = cap == 0 ? 16 : 2 * cap;
-            tablets = xrealloc(tablets, cap * sizeof *tablets);
-        }
+        tablets = array_reserve(tablets, &cap, n + 1, sizeof *tablets);
         n = join(tablets, n, &tablet);
         at = tablet.end;
     } while (at.len > 0 && (end.len == 0 || bytes_cmp(at, buf_bytes(&end)) < 0));

@@ -1,6 +1,7 @@
 /* A cover is a stretch of tokens that satisfies the query. Excerpts are PostgreSQL 15's. */
 #include "sql/textsearch/headline.h"
 
+#include "base/arena_array.h"
 #include "sql/limits.h"
 
 enum {
@@ -72,13 +73,7 @@ static void show(struct headline *h, struct excerpt e)
 
 static void add_hit(struct ts_hits *h, struct ts_hit hit, struct arena *mem)
 {
-    if ((h->n & (h->n - 1)) == 0) {
-        const struct ts_hit *old = h->items;
-
-        h->items = arena_alloc(mem, 2 * (h->n + 1) * sizeof *old);
-        if (h->n > 0)
-            memcpy(h->items, old, h->n * sizeof *old);
-    }
+    ARENA_EXTEND(mem, h->items, h->n);
     h->items[h->n++] = hit;
 }
 

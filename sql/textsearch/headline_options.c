@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "sql/textsearch/headline.h"
 
 enum { DEFAULT_MIN_WORDS = 15, DEFAULT_MAX_WORDS = 35, DEFAULT_SHORT_WORD = 3 };
@@ -17,7 +18,6 @@ static const char *take_item(struct rd *r, uint8_t end, struct arena *mem)
 {
     uint8_t quote = rd_left(r) > 0 && (*r->ptr == '"' || *r->ptr == '\'') ? *r->ptr++ : 0;
     struct buf item = {0};
-    const char *text;
 
     r->bad |= quote == 0 && rd_left(r) == 0;
     while (quote == 0 && rd_left(r) > 0 && (item.len == 0 || *r->ptr != end) && !isspace(*r->ptr))
@@ -30,9 +30,7 @@ static const char *take_item(struct rd *r, uint8_t end, struct arena *mem)
         r->ptr += c == quote;
         buf_put_u8(&item, c);
     }
-    text = item.len == 0 ? "" : arena_strndup(mem, (const char *)item.ptr, item.len);
-    buf_fini(&item);
-    return text;
+    return buf_finish(&item, mem);
 }
 
 static bool is_true(const char *value)

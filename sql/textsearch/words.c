@@ -3,6 +3,7 @@
 #include <libstemmer.h>
 
 #include "base/memory_guard.h"
+#include "sql/arena_copies.h"
 #include "sql/limits.h"
 #include "sql/textsearch/stop_words.h"
 #include "sql/types/ts_config.h"
@@ -120,12 +121,8 @@ enum status ts_document_add(const struct ts_context *c, struct ts_document *d, s
 
     TRY(ts_words_of(c, text, &words));
     if (d->n + words.n > d->cap) {
-        const struct lexeme *old = d->items;
-
         d->cap = 2 * d->n + words.n;
-        d->items = arena_alloc(c->mem, d->cap * sizeof *old);
-        if (d->n > 0)
-            memcpy(d->items, old, d->n * sizeof *old);
+        d->items = ARENA_COPY(c->mem, d->items, d->n, d->cap - d->n);
     }
     positions = arena_alloc(c->mem, (words.n + 1) * sizeof *positions);
     for (size_t i = 0; i < words.n; i++) {

@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "sql/arena_copies.h"
 #include "sql/types/inet.h"
 
 enum { GROUPS = INET_V6_BYTES / 2, NO_PREFIX = -1 };
@@ -216,7 +217,6 @@ struct bytes inet_text(const struct inet *a, enum inet_style style, struct arena
     bool abbreviated = style == INET_ABBREVIATED;
     int n_bytes = !abbreviated ? a->len : a->prefix == 0 ? 1 : (a->prefix + 7) / 8;
     struct buf out = {0};
-    struct bytes text;
 
     if (a->len == INET_V4_BYTES)
         put_dotted(&out, a->bytes, n_bytes);
@@ -224,7 +224,5 @@ struct bytes inet_text(const struct inet *a, enum inet_style style, struct arena
         put_v6(&out, a, n_bytes, abbreviated ? 1 : 2);
     if (style != INET_HOST && (style != INET_PLAIN || a->prefix != 8 * a->len))
         buf_printf(&out, "/%d", a->prefix);
-    text = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return text;
+    return buf_finish_bytes(&out, mem);
 }

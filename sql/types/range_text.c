@@ -2,6 +2,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "sql/arena_copies.h"
 #include "sql/types/cast.h"
 #include "sql/types/range.h"
 
@@ -102,7 +103,6 @@ struct bytes range_out(const struct datum *d, const struct func_env *env, struct
 {
     struct range r = range_of(d, mem);
     struct buf out = {0};
-    struct bytes text;
 
     if (r.empty)
         return bytes_str("empty");
@@ -111,7 +111,5 @@ struct bytes range_out(const struct datum *d, const struct func_env *env, struct
     buf_put_u8(&out, ',');
     put_bound(&out, &r.upper.value, env, mem);
     buf_put_u8(&out, r.upper.inclusive ? ']' : ')');
-    text = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return text;
+    return buf_finish_bytes(&out, mem);
 }

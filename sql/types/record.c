@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "sql/arena_copies.h"
 #include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
@@ -302,7 +303,6 @@ static struct bytes record_out(const struct datum *d, const struct func_env *env
     struct record_iter it;
     struct record_field f;
     struct buf out = {0};
-    struct bytes text;
 
     record_open(d, &it);
     buf_put_u8(&out, '(');
@@ -312,9 +312,7 @@ static struct bytes record_out(const struct datum *d, const struct func_env *env
             put_field(datum_output(&f.value, env, mem), &out);
     }
     buf_put_u8(&out, ')');
-    text = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return text;
+    return buf_finish_bytes(&out, mem);
 }
 
 /* The number of fields; of each its type, its length (-1 is NULL) and its bytes. */

@@ -4,6 +4,7 @@
  */
 #include "sql/types/tsquery.h"
 
+#include "sql/arena_copies.h"
 #include "sql/types/tsvector.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
@@ -197,13 +198,10 @@ static void print_node(struct buf *out, const struct tsquery *q, int least)
 struct bytes tsquery_text(const struct tsquery *q, struct arena *mem)
 {
     struct buf out = {0};
-    struct bytes text;
 
     if (q != NULL)
         print_node(&out, q, 0);
-    text = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return text;
+    return buf_finish_bytes(&out, mem);
 }
 
 static enum status tsquery_in(const struct type_input *in, struct datum *out, struct err *err)

@@ -9,6 +9,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "sql/arena_copies.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 
@@ -296,7 +297,6 @@ static struct bytes tsvector_out(const struct datum *d, const struct func_env *e
 {
     struct tsvector v = tsvector_open(d->s, mem);
     struct buf out = {0};
-    struct bytes text;
 
     (void)env;
     for (const struct lexeme *l = v.items; l < v.items + v.n; l++) {
@@ -308,9 +308,7 @@ static struct bytes tsvector_out(const struct datum *d, const struct func_env *e
                 buf_put_u8(&out, (uint8_t)ts_weight_letter(l->positions[i].weight));
         }
     }
-    text = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return text;
+    return buf_finish_bytes(&out, mem);
 }
 
 /* PostgreSQL's binary form */

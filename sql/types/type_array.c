@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "sql/arena_copies.h"
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
 
@@ -52,7 +53,6 @@ static struct bytes array_out(const struct datum *d, const struct func_env *env,
     struct array_iter it;
     struct buf out = {0};
     struct datum item;
-    struct bytes text;
 
     array_open(d, &it);
     put_dims(&it.shape, mem, &out);
@@ -69,9 +69,7 @@ static struct bytes array_out(const struct datum *d, const struct func_env *env,
     }
     buf_put(&out, "}}}}}}", (size_t)it.shape.n_dims);
     buf_put(&out, "{}", it.n == 0 ? 2 : 0);
-    text = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return text;
+    return buf_finish_bytes(&out, mem);
 }
 
 /* Dimensions, whether there are NULLs, the type of the items, length and first subscript of each dimension; the items. */

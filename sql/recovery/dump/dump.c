@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
@@ -16,20 +17,12 @@
 #include "sql/recovery/dump/dump_int.h"
 #include "sql/types/type_name.h"
 
-static const char *take_text(struct buf *text_take, struct arena *mem)
-{
-    const char *copy = arena_strndup(mem, (const char *)text_take->ptr, text_take->len);
-
-    buf_fini(text_take);
-    return copy;
-}
-
 const char *dump_ident(const char *name, struct arena *mem)
 {
     struct buf out = {0};
 
     deparse_ident(&out, name);
-    return take_text(&out, mem);
+    return buf_finish(&out, mem);
 }
 
 const char *dump_literal(const char *text, struct arena *mem)
@@ -37,7 +30,7 @@ const char *dump_literal(const char *text, struct arena *mem)
     struct buf out = {0};
 
     deparse_literal(&out, &(struct datum){.type = TYPE_UNKNOWN, .s = bytes_str(text)});
-    return take_text(&out, mem);
+    return buf_finish(&out, mem);
 }
 
 void dump_emit(const struct dumper *d, enum dump_part part, const char *fmt, ...)
@@ -59,7 +52,7 @@ void dump_emit(const struct dumper *d, enum dump_part part, const char *fmt, ...
 void dump_emit_buf(const struct dumper *d, struct buf *sql_take)
 {
     d->o->emit(d->o->arg,
-               &(struct dump_statement){.sql = take_text(sql_take, d->mem), .of = *d->current});
+               &(struct dump_statement){.sql = buf_finish(sql_take, d->mem), .of = *d->current});
 }
 
 bool dump_is_printed(const struct dumper *d, uint32_t id)

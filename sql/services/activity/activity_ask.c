@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/rpc.h"
+#include "sql/arena_copies.h"
 #include "sql/services/activity/activity_int.h"
 
 enum { FORMAT = 1 };
@@ -117,23 +118,16 @@ static void put_session(struct buf *b, const struct activity_session *s)
     buf_put_u64(b, s->n_writes);
 }
 
-static const char *get_text(struct rd *rd, struct arena *mem)
-{
-    struct bytes text = rd_bytes(rd);
-
-    return arena_strndup(mem, (const char *)text.ptr, text.len);
-}
-
 static void get_session(struct rd *rd, struct arena *mem, struct activity_session *out)
 {
     *out = (struct activity_session){.id = rd_u32(rd)};
     out->node = rd_u32(rd);
     out->role = rd_u32(rd);
     out->state = (enum activity_state)rd_u8(rd);
-    out->user = get_text(rd, mem);
-    out->application = get_text(rd, mem);
-    out->client = get_text(rd, mem);
-    out->statement = get_text(rd, mem);
+    out->user = rd_string(rd, mem);
+    out->application = rd_string(rd, mem);
+    out->client = rd_string(rd, mem);
+    out->statement = rd_string(rd, mem);
     out->began_us = (int64_t)rd_u64(rd);
     out->state_us = (int64_t)rd_u64(rd);
     out->statement_us = (int64_t)rd_u64(rd);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/keycodec.h"
@@ -606,10 +607,7 @@ void advisory_let_go(struct advisory *a, const struct func_lock *lock,
     if (change(a, how, remove_holder, &l, NULL, NULL) == ST_OK)
         return;
     pthread_mutex_lock(&a->mu);
-    if (a->n_owed == a->cap_owed) {
-        a->cap_owed = a->cap_owed == 0 ? 4 : 2 * a->cap_owed;
-        a->owed = xrealloc(a->owed, a->cap_owed * sizeof *a->owed);
-    }
+    a->owed = array_reserve(a->owed, &a->cap_owed, a->n_owed + 1, sizeof *a->owed);
     a->owed[a->n_owed++] = l;
     pthread_mutex_unlock(&a->mu);
 }

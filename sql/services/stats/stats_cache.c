@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 
 enum { WRITTEN_SLOTS = 1024, OUTGROWN_ROWS = 100, OUTGROWN_FACTOR = 4 };
@@ -134,10 +135,7 @@ static void note_table(void *arg, const struct table_stats *head)
     struct refresh *r = arg;
     const struct table_stats *known = stats_cache_get(r->c, head->table);
 
-    if (r->n == r->cap) {
-        r->cap = r->cap == 0 ? 16 : 2 * r->cap;
-        r->tables = xrealloc(r->tables, r->cap * sizeof(struct table_stats *));
-    }
+    r->tables = array_reserve(r->tables, &r->cap, r->n + 1, sizeof *r->tables);
     if (known == NULL || known->made != head->made) {
         stats_unref(known);
         known = new_table(head);
