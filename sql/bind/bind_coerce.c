@@ -22,15 +22,10 @@ struct bx *bx_new(struct binder *b, enum bx_kind kind, enum sql_type type, int p
     return e;
 }
 
-static bool child_is_const(void *arg, struct bx **child)
-{
-    (void)arg;
-    return (*child)->kind == BX_CONST;
-}
-
 static bool child_is_plain(void *arg, struct bx **child)
 {
-    return child_is_const(arg, child) && (*child)->stands_for == NULL;
+    (void)arg;
+    return (*child)->kind == BX_CONST && (*child)->stands_for == NULL;
 }
 
 void bx_stand_for(struct bx *constant, struct bx *e)

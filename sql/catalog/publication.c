@@ -19,27 +19,9 @@ const char *publish_action_name(unsigned i)
     return i < sizeof names / sizeof names[0] ? names[i] : NULL;
 }
 
-static size_t first_in_namespace(const struct catalog *c, uint32_t schema)
-{
-    size_t low = 0, high = c->n_objects - c->n_functions;
-
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-
-        if (c->by_name[middle]->schema < schema)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
-}
-
 const struct object *const *catalog_publications(const struct catalog *c, size_t *out_n)
 {
-    size_t first = first_in_namespace(c, CATALOG_PUBLICATIONS);
-
-    *out_n = first_in_namespace(c, CATALOG_PUBLICATIONS + 1) - first;
-    return *out_n == 0 ? NULL : c->by_name + first;
+    return catalog_children(c, CATALOG_PUBLICATIONS, "", out_n);
 }
 
 const struct object *catalog_publication(const struct catalog *c, uint32_t database,

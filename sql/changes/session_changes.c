@@ -12,6 +12,7 @@
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/watch_hub.h"
 #include "sql/session/session_int.h"
+#include "sql/sysviews/virtual.h"
 #include "sql/types/cast.h"
 #include "sql/types/interval.h"
 #include "txn/changes/change_waiter.h"
@@ -312,12 +313,6 @@ out:
     return st;
 }
 
-static struct datum text_of(const char *text)
-{
-    return text == NULL ? datum_null(TYPE_TEXT)
-                        : (struct datum){.type = TYPE_TEXT, .s = bytes_str(text)};
-}
-
 static void observe_lag(const struct poll *p, tstamp ts)
 {
     struct err ignored;
@@ -343,12 +338,12 @@ static enum status put_event(struct poll *p, const struct stream_event *e, struc
         p->through = e->ts; /* the transaction is completed */
     TRY(stream_event_json(e, &p->session->env, mem, &json, err));
     columns[OUT_COMMIT_TS] = (struct datum){.type = TYPE_INT8, .i = e->ts};
-    columns[OUT_OP] = text_of(stream_op_name(e->op));
-    columns[OUT_TABLE] = text_of(names_show_full(e->catalog, o, mem));
+    columns[OUT_OP] = virtual_text(stream_op_name(e->op));
+    columns[OUT_TABLE] = virtual_text(names_show_full(e->catalog, o, mem));
     columns[OUT_KEY] = json.key;
     columns[OUT_OLD] = json.old;
     columns[OUT_NEW] = json.new;
-    columns[OUT_TOKEN] = text_of(NULL);
+    columns[OUT_TOKEN] = virtual_text(NULL);
 out:
     return st;
 }
@@ -359,10 +354,10 @@ static void put_resolved(struct poll *p, struct arena *mem, struct datum *column
 
     p->ended = true;
     columns[OUT_COMMIT_TS] = (struct datum){.type = TYPE_INT8, .i = ts};
-    columns[OUT_OP] = text_of("resolved");
-    columns[OUT_TABLE] = text_of(NULL);
+    columns[OUT_OP] = virtual_text("resolved");
+    columns[OUT_TABLE] = virtual_text(NULL);
     columns[OUT_KEY] = columns[OUT_OLD] = columns[OUT_NEW] = datum_null(TYPE_JSONB);
-    columns[OUT_TOKEN] = text_of(stream_token_format(ts, &p->cluster, mem));
+    columns[OUT_TOKEN] = virtual_text(stream_token_format(ts, &p->cluster, mem));
 }
 
 static enum status next_columns(struct session *s, struct rows_state *call, struct arena *mem,

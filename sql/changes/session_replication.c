@@ -5,16 +5,11 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/parse/lex.h"
 #include "sql/parse/snapshot_name.h"
+#include "sql/sysviews/virtual.h"
 #include "sql/types/lsn.h"
 #include "sql/types/type_ops.h"
 
 enum { RESULT_COLUMNS = 4, TIMELINE = 1 };
-
-static struct datum text_of(const char *text)
-{
-    return text == NULL ? datum_null(TYPE_TEXT)
-                        : (struct datum){.type = TYPE_TEXT, .s = bytes_str(text)};
-}
 
 static void send_row(const struct session *s, const char *const names[static RESULT_COLUMNS],
                      const struct datum values[static RESULT_COLUMNS])
@@ -49,10 +44,10 @@ static enum status identify_system(struct session *s, struct err *err)
     TRY(session_system_identifier(s, &id, err));
     TRY(session_current_lsn(s, &lsn, err));
     send_row(s, names,
-             (struct datum[]){text_of(arena_printf(&s->text_mem, "%" PRId64, id)),
+             (struct datum[]){virtual_text(arena_printf(&s->text_mem, "%" PRId64, id)),
                               {.type = TYPE_INT4, .i = TIMELINE},
-                              text_of(lsn_text((uint64_t)lsn, &s->text_mem)),
-                              text_of(s->database_name)});
+                              virtual_text(lsn_text((uint64_t)lsn, &s->text_mem)),
+                              virtual_text(s->database_name)});
 out:
     return st;
 }
@@ -88,11 +83,12 @@ static enum status create_slot(struct session *s, const struct command *c, struc
     as_of.konst.value.i = lsn;
     if (c->snapshot == SNAPSHOT_USE)
         TRY(session_set_modes(s, &(struct txn_modes){.as_of = &as_of}, err));
-    send_row(s, names,
-             (struct datum[]){
-                 text_of(c->slot), text_of(lsn_text((uint64_t)lsn, &s->text_mem)),
-                 text_of(c->snapshot == SNAPSHOT_EXPORT ? snapshot_name(lsn, &s->text_mem) : NULL),
-                 text_of(c->plugin)});
+    send_row(
+        s, names,
+        (struct datum[]){
+            virtual_text(c->slot), virtual_text(lsn_text((uint64_t)lsn, &s->text_mem)),
+            virtual_text(c->snapshot == SNAPSHOT_EXPORT ? snapshot_name(lsn, &s->text_mem) : NULL),
+            virtual_text(c->plugin)});
 out:
     return st;
 }

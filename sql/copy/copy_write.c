@@ -1,19 +1,12 @@
 #include "base/check.h"
 #include "sql/copy/copy.h"
 #include "sql/copy/copy_int.h"
+#include "sql/types/type_ops.h"
 
 enum { BINARY_FLAGS = 0, BINARY_EXTENSION = 0, BINARY_NULL = 0xffffffff, BINARY_LAST = 0xffff };
 
 const uint8_t copy_signature[COPY_SIGNATURE_LEN] = {'P',  'G',  'C',  'O',  'P', 'Y',
                                                     '\n', 0xff, '\r', '\n', 0};
-
-static void put_be(struct buf *out, uint32_t v, int n)
-{
-    uint8_t *p = buf_extend(out, (size_t)n);
-
-    for (int i = 0; i < n; i++)
-        p[i] = (uint8_t)(v >> (8 * (n - 1 - i)));
-}
 
 /* The letter behind the backslash; 0: the byte stands for itself. */
 static char escape_letter(uint8_t c, char delimiter)

@@ -30,29 +30,14 @@ static void drop_index_at(struct alter *a, size_t i)
     t->n_indexes--;
 }
 
-struct mention {
-    const char *name;
-    bool found;
-};
-
-static void note_mention(void *arg, struct expr_column *c)
-{
-    struct mention *m = arg;
-
-    m->found |= strcmp(c->names[c->n_names - 1], m->name) == 0;
-}
-
 enum status alter_mentions(struct alter *a, const char *sql, const char *column, bool *out,
                            struct err *err)
 {
-    struct mention m = {.name = column};
     struct expr *e;
     enum status st = sql_parse_kept_expr(sql, a->b.c->mem, &e, err);
 
-    if (st == ST_OK) {
-        expr_each_column(e, note_mention, &m);
-        *out = m.found;
-    }
+    if (st == ST_OK)
+        *out = expr_names_column(e, column);
     return st;
 }
 

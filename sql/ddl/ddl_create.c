@@ -122,20 +122,12 @@ out:
     return st;
 }
 
-static void note_column(void *arg, struct expr_column *c)
-{
-    (void)c;
-    *(bool *)arg = true;
-}
-
 enum status ddl_set_default(struct building *b, struct column *c, struct expr *e, struct err *err)
 {
     struct bind_options opts = {
         .catalog = b->c->named, .env = b->c->env->env, .mem = b->c->mem, .params = NULL};
-    bool has_column = false;
 
-    expr_each_column(e, note_column, &has_column);
-    if (has_column)
+    if (expr_names_column(e, NULL))
         return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
                          "cannot use column reference in DEFAULT expression");
     return kept_value(&opts, e, c->type, c->typmod, &c->default_sql, err);

@@ -29,12 +29,6 @@ static enum bound_kind kind_of(const struct expr *e)
                                            : BOUND_VALUE;
 }
 
-static void note_column(void *arg, struct expr_column *column)
-{
-    (void)column;
-    *(bool *)arg = true;
-}
-
 static enum status evaluate(const struct joining *j, struct expr *e, size_t part,
                             struct bound_value *out, struct err *err)
 {
@@ -43,15 +37,14 @@ static enum status evaluate(const struct joining *j, struct expr *e, size_t part
     const struct bind_options opts = {
         .catalog = j->c->named, .env = j->c->env->env, .mem = j->c->mem};
     const struct eval ev = {.env = opts.env, .mem = opts.mem};
-    bool is_range = t->partitioning->strategy == PARTITION_RANGE, has_column = false;
+    bool is_range = t->partitioning->strategy == PARTITION_RANGE;
     struct bx *bound;
     enum status st;
 
     *out = (struct bound_value){is_range ? kind_of(e) : BOUND_VALUE, datum_null(key->type)};
     if (out->kind != BOUND_VALUE)
         return ST_OK;
-    expr_each_column(e, note_column, &has_column);
-    if (has_column) {
+    if (expr_names_column(e, NULL)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot use column reference in partition bound expression");
         return err_hint(err, "Write a constant.");

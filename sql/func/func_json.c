@@ -43,11 +43,6 @@ bool json_path_index(struct bytes item, int64_t *out)
 
 /* Parts. */
 
-static struct datum none(enum sql_type t)
-{
-    return datum_null(t);
-}
-
 /* As text: a string without its quotes, and null as NULL. */
 static enum status put_part(bool text, enum sql_type t, struct bytes v, struct arena *mem,
                             struct datum *out, struct err *err)
@@ -80,7 +75,7 @@ static enum status get_part(bool text, FUNC_ARGS)
     }
     if (found)
         return put_part(text, t, v, mem, out, err);
-    *out = none(text ? TYPE_TEXT : t);
+    *out = datum_null(text ? TYPE_TEXT : t);
     return ST_OK;
 }
 
@@ -106,7 +101,7 @@ static enum status follow(bool text, const struct datum *from, const struct json
                          : json_member(v, path->items[i], mem, &v);
 
         if (!found) {
-            *out = none(text ? TYPE_TEXT : from->type);
+            *out = datum_null(text ? TYPE_TEXT : from->type);
             return ST_OK;
         }
     }
@@ -120,7 +115,7 @@ static enum status get_path_part(bool text, FUNC_ARGS)
     FUNC_UNUSED;
     if (!path.has_null)
         return follow(text, &args[0], &path, mem, out, err);
-    *out = none(text ? TYPE_TEXT : args[0].type);
+    *out = datum_null(text ? TYPE_TEXT : args[0].type);
     return ST_OK;
 }
 

@@ -119,3 +119,23 @@ void expr_each_column(struct expr *e, void (*fn)(void *arg, struct expr_column *
 {
     walk(&(struct column_walk){fn, arg}, e);
 }
+
+struct mention {
+    const char *name;
+    bool found;
+};
+
+static void note_mention(void *arg, struct expr_column *c)
+{
+    struct mention *m = arg;
+
+    m->found |= m->name == NULL || strcmp(c->names[c->n_names - 1], m->name) == 0;
+}
+
+bool expr_names_column(struct expr *e, const char *name)
+{
+    struct mention m = {.name = name};
+
+    expr_each_column(e, note_mention, &m);
+    return m.found;
+}

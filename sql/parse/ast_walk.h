@@ -10,5 +10,7 @@
 
 /* Calls fn for each column that the expression names, subqueries left out; fn may change it. */
 void expr_each_column(struct expr *e, void (*fn)(void *arg, struct expr_column *c), void *arg);
+/* Returns whether it names a column of that name, or any column if `name` is NULL. */
+bool expr_names_column(struct expr *e, const char *name);
 
 #endif

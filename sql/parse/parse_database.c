@@ -138,8 +138,7 @@ static struct stmt *drop_nothing(struct parser *p, const struct token *what, str
         i++;
     if (i == n)
         return NULL;
-    if_exists = words_are(w, "if", "exists");
-    w->at += if_exists ? 2 : 0;
+    if_exists = words_accept_both(w, "if", "exists");
     if (w->at == w->list.n)
         words_refuse(w);
     while (w->at + 2 < w->list.n &&
@@ -165,10 +164,7 @@ struct stmt *database_new(struct parser *p, struct token what, bool drops, struc
         return stmt_new(p, STMT_DATABASE, s);
     }
     s->act = drops ? DATABASE_DROP : DATABASE_CREATE;
-    if (drops && words_are(&w, "if", "exists")) {
-        w.at += 2;
-        s->if_exists = true;
-    }
+    s->if_exists = drops && words_accept_both(&w, "if", "exists");
     s->name = ident_of(take(&w));
     (void)words_accept(&w, "with");
     if (drops && w.at < w.list.n &&

@@ -18,11 +18,9 @@ bool extension_stmt_begins(const struct token *first, struct lexer lx)
 static void take_create(struct words *w, struct extension_stmt *s)
 {
     s->verb = EXTENSION_CREATE;
-    s->conditional = words_are(w, "if", "not");
-    if (s->conditional) {
-        w->at += 2;
+    s->conditional = words_accept_both(w, "if", "not");
+    if (s->conditional)
         words_expect(w, "exists");
-    }
     s->names = ident_add(w->p, s->names, words_name(w));
     (void)words_accept(w, "with");
     while (w->p->st == ST_OK) {
@@ -38,25 +36,18 @@ static void take_create(struct words *w, struct extension_stmt *s)
 static void take_drop(struct words *w, struct extension_stmt *s)
 {
     s->verb = EXTENSION_DROP;
-    s->conditional = words_are(w, "if", "exists");
-    w->at += s->conditional ? 2 : 0;
+    s->conditional = words_accept_both(w, "if", "exists");
     do
         s->names = ident_add(w->p, s->names, words_name(w));
     while (w->p->st == ST_OK && words_accept(w, ","));
-    s->cascade = words_accept(w, "cascade");
-    if (!s->cascade)
-        (void)words_accept(w, "restrict");
+    s->cascade = words_cascade(w);
 }
 
 static void take_comment(struct words *w, struct extension_stmt *s)
 {
     s->verb = EXTENSION_COMMENT;
     s->names = ident_add(w->p, s->names, words_name(w));
-    words_expect(w, "is");
-    if (words_next(w)->kind == TK_SCONST)
-        s->comment = words_option_value(w);
-    else
-        words_expect(w, "null");
+    s->comment = words_comment(w);
 }
 
 enum status extension_stmt_read(struct parser *p, struct lexer *lx, struct token first,

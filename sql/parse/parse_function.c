@@ -601,9 +601,7 @@ static void take_drop(struct words *w, struct function_stmt *s)
 {
     s->if_exists = words_accept_both(w, "if", "exists");
     function_names(w, s);
-    s->cascade = words_accept(w, "cascade");
-    if (!s->cascade)
-        (void)words_accept(w, "restrict");
+    s->cascade = words_cascade(w);
 }
 
 static void take_comment(struct words *w, struct function_stmt *s)

@@ -14,12 +14,6 @@
 #include "lemon/parse.h"
 #include "sql/parse/words.h"
 
-static void refuse_later(struct words *w, const char *what)
-{
-    parser_fail(w->p, SQLSTATE_FEATURE_NOT_SUPPORTED, words_next(w)->pos, "%s is not supported yet",
-                what);
-}
-
 /* SELECT, or SELECT (a, b) */
 static void add_right(struct words *w, struct grant_stmt *s, struct ident right)
 {
@@ -118,7 +112,7 @@ static void take_objects(struct words *w, struct grant_stmt *s)
         for (size_t i = 0; i < sizeof later / sizeof later[0]; i++)
             if (words_are(w, later[i], NULL) && w->at + 1 < w->list.n &&
                 w->list.items[w->at + 1].kind == TK_ID)
-                refuse_later(w, "GRANT on this kind of object");
+                words_refuse_later(w, "GRANT on this kind of object");
     }
     do
         s->objects = qual_add(w->p, s->objects, take_object(w));
@@ -141,13 +135,6 @@ static void take_kind(struct words *w, struct grant_stmt *s)
         s->on = GRANT_ON_TYPE;
     else
         words_refuse(w);
-}
-
-static void take_behavior(struct words *w, struct grant_stmt *s)
-{
-    s->cascade = words_accept(w, "cascade");
-    if (!s->cascade)
-        (void)words_accept(w, "restrict");
 }
 
 /* What stands before ON. */
@@ -178,7 +165,7 @@ static struct stmt *take_whom(struct words *w, struct grant_stmt *s, bool revoke
         (void)words_role(w, false); /* PostgreSQL wants it to be the one who runs the statement */
     }
     if (revoke)
-        take_behavior(w, s);
+        s->cascade = words_cascade(w);
     words_end(w);
     return stmt_new(w->p, STMT_GRANT, s);
 }
@@ -250,7 +237,7 @@ struct stmt *owned_new(struct parser *p, enum grant_act act, struct token_list w
         words_expect(&w, "to");
         s->heir = words_role(&w, false);
     } else {
-        take_behavior(&w, s);
+        s->cascade = words_cascade(&w);
     }
     words_end(&w);
     return stmt_new(p, STMT_GRANT, s);

@@ -267,8 +267,6 @@ struct select_tail {
     bool has_limit;
     bool has_offset;
     bool with_ties;
-    int limit_pos;
-    int offset_pos;
     struct locking_list locking;
 };
 struct select_tail *tail_new(struct parser *p);

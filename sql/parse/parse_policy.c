@@ -86,19 +86,14 @@ static void take_drop(struct words *w, struct policy_stmt *s)
     s->verb = POLICY_DROP;
     s->if_exists = words_accept_both(w, "if", "exists");
     take_subject(w, s);
-    if (!words_accept(w, "cascade")) /* nothing depends on a policy */
-        (void)words_accept(w, "restrict");
+    (void)words_cascade(w); /* nothing depends on a policy */
 }
 
 static void take_comment(struct words *w, struct policy_stmt *s)
 {
     s->verb = POLICY_COMMENT;
     take_subject(w, s);
-    words_expect(w, "is");
-    if (words_next(w)->kind == TK_SCONST)
-        s->text = w->list.items[w->at++].str;
-    else
-        words_expect(w, "null");
+    s->text = words_comment(w);
 }
 
 enum status policy_stmt_read(struct parser *p, struct lexer *lx, struct token first,

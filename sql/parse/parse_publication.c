@@ -100,13 +100,11 @@ static void take_create(struct words *w, struct publication_stmt *s)
 static void take_drop(struct words *w, struct publication_stmt *s)
 {
     s->verb = PUBLICATION_DROP;
-    s->if_exists = words_are(w, "if", "exists");
-    w->at += s->if_exists ? 2 : 0;
+    s->if_exists = words_accept_both(w, "if", "exists");
     do
         s->names = ident_add(w->p, s->names, words_name(w));
     while (w->p->st == ST_OK && words_accept(w, ","));
-    if (!words_accept(w, "cascade")) /* nothing depends on a publication */
-        (void)words_accept(w, "restrict");
+    (void)words_cascade(w); /* nothing depends on a publication */
 }
 
 static void take_alter(struct words *w, struct publication_stmt *s)

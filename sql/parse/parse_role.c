@@ -227,12 +227,6 @@ static void take_options(struct words *w, struct role_stmt *s)
 
 /* Statements */
 
-static void refuse_later(struct words *w, const char *what)
-{
-    parser_fail(w->p, SQLSTATE_FEATURE_NOT_SUPPORTED, words_next(w)->pos, "%s is not supported yet",
-                what);
-}
-
 static void alter(struct words *w, struct role_stmt *s, bool group)
 {
     if (words_accept(w, "rename")) {
@@ -263,11 +257,8 @@ struct stmt *role_stmt_new(struct parser *p, enum role_act act, struct token wha
 
     s->act = act;
     if (what.kind == TK_USER && words_are(&w, "mapping", "for"))
-        refuse_later(&w, "USER MAPPING");
-    if (act == ROLE_DROP && words_are(&w, "if", "exists")) {
-        s->if_exists = true;
-        w.at += 2;
-    }
+        words_refuse_later(&w, "USER MAPPING");
+    s->if_exists = act == ROLE_DROP && words_accept_both(&w, "if", "exists");
     if (act == ROLE_ALTER && words_are(&w, "all", NULL)) {
         s->of = SETTING_OF_ALL;
         s->roles = (struct role_names){arena_zalloc(p->mem, sizeof *s->roles.items), 1};

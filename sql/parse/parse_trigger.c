@@ -182,8 +182,7 @@ static void take_drop(struct words *w, struct trigger_stmt *s)
     words_expect(w, "trigger");
     s->if_exists = words_accept_both(w, "if", "exists");
     take_subject(w, s);
-    if (!words_accept(w, "cascade")) /* nothing depends on a trigger */
-        (void)words_accept(w, "restrict");
+    (void)words_cascade(w); /* nothing depends on a trigger */
 }
 
 static void take_alter(struct words *w, struct trigger_stmt *s)
@@ -207,11 +206,7 @@ static void take_comment(struct words *w, struct trigger_stmt *s)
     words_expect(w, "on");
     words_expect(w, "trigger");
     take_subject(w, s);
-    words_expect(w, "is");
-    if (words_next(w)->kind == TK_SCONST)
-        s->text = w->list.items[w->at++].str;
-    else
-        words_expect(w, "null");
+    s->text = words_comment(w);
 }
 
 enum status trigger_stmt_read(struct parser *p, struct lexer *lx, struct token first,

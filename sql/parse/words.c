@@ -134,6 +134,29 @@ bool words_accept_both(struct words *w, const char *first, const char *second)
     return found;
 }
 
+bool words_cascade(struct words *w)
+{
+    if (words_accept(w, "cascade"))
+        return true;
+    (void)words_accept(w, "restrict");
+    return false;
+}
+
+const char *words_comment(struct words *w)
+{
+    words_expect(w, "is");
+    if (words_next(w)->kind == TK_SCONST)
+        return w->list.items[w->at++].str;
+    words_expect(w, "null");
+    return NULL;
+}
+
+void words_refuse_later(struct words *w, const char *what)
+{
+    parser_fail(w->p, SQLSTATE_FEATURE_NOT_SUPPORTED, words_next(w)->pos, "%s is not supported yet",
+                what);
+}
+
 /* Blanks before the text keep the positions in errors right. */
 struct expr *words_condition(struct words *w)
 {

@@ -32,6 +32,12 @@ struct qual_name words_qualified_name(struct words *w);
 const char *words_option_value(struct words *w);
 /* Consumes both words, or neither. */
 bool words_accept_both(struct words *w, const char *first, const char *second);
+/* Consumes CASCADE or RESTRICT, if either is next. Returns whether it was CASCADE. */
+bool words_cascade(struct words *w);
+/* Consumes IS 'text' or IS NULL, which ends a COMMENT. */
+const char *words_comment(struct words *w);
+/* 0A000 at the next word. */
+void words_refuse_later(struct words *w, const char *what);
 /* Consumes an expression in parentheses. Returns NULL after an error. */
 struct expr *words_condition(struct words *w);
 /* Fills the list with a statement's tokens, from `first` to a semicolon (*out_more) or the end. */

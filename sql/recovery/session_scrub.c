@@ -1,20 +1,17 @@
 #include "sql/recovery/session_scrub.h"
 
 #include "recovery/scrub/scrub.h"
+#include "sql/sysviews/virtual.h"
 
 const struct backup_column session_scrub_columns[] = {
     {"job", TYPE_INT8},   {"tablets", TYPE_INT8},           {"rows", TYPE_INT8},
     {"bytes", TYPE_INT8}, {"repaired_replicas", TYPE_INT8}, {.name = NULL}};
 
-static struct datum count(uint64_t n)
-{
-    return (struct datum){.type = TYPE_INT8, .i = (int64_t)n};
-}
-
 static void send_summary(const struct row_out *out, uint64_t job, const struct scrub_summary *sum)
 {
-    const struct datum row[] = {count(job), count(sum->n_tablets), count(sum->n_rows),
-                                count(sum->n_bytes), count(sum->n_repaired)};
+    const struct datum row[] = {virtual_number(job), virtual_number(sum->n_tablets),
+                                virtual_number(sum->n_rows), virtual_number(sum->n_bytes),
+                                virtual_number(sum->n_repaired)};
 
     (void)out->row(out->arg, row, sizeof row / sizeof row[0]); /* there is no other row to stop */
 }

@@ -24,11 +24,6 @@
 
 enum { EXECUTE_DEPTH_MAX = 100, QUORUM_WAIT_MS = 1000 };
 
-static struct datum text(const char *s)
-{
-    return s == NULL ? datum_null(TYPE_TEXT) : (struct datum){.type = TYPE_TEXT, .s = bytes_str(s)};
-}
-
 static void set_tag(char *tag, size_t size, const char *s)
 {
     size_t len = strlen(s);
@@ -54,7 +49,7 @@ static void show_row(struct show *w, const struct datum *row, size_t n)
 
 static void show_setting(void *arg, const char *name, const char *value, const char *what)
 {
-    struct datum row[3] = {text(name), text(value), text(what)};
+    struct datum row[3] = {virtual_text(name), virtual_text(value), virtual_text(what)};
 
     show_row(arg, row, 3);
 }
@@ -65,7 +60,7 @@ static void show_cluster_row(void *arg, const char *const *values, size_t n)
 
     ASSERT(n <= STATUS_COLUMNS_MAX);
     for (size_t i = 0; i < n; i++)
-        row[i] = text(values[i]);
+        row[i] = virtual_text(values[i]);
     show_row(arg, row, n);
 }
 
@@ -227,7 +222,7 @@ static enum status do_show(struct session *s, const struct show_stmt *t, const s
     if (value == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "unrecognized configuration parameter \"%s\"", t->name);
-    row = text(value);
+    row = virtual_text(value);
     show_row(&w, &row, 1);
 out:
     return st;

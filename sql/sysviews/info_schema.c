@@ -31,12 +31,6 @@ static struct datum *new_row(const struct sink *s, const struct virtual_column *
 }
 #define ROW(s, name) new_row(s, info_##name##_columns)
 
-static void put_number(struct datum *cell, int64_t v)
-{
-    cell->null = false;
-    cell->i = v;
-}
-
 static void put_decimal(const struct sink *s, struct datum *cell, int64_t v)
 {
     pg_put_text(cell, arena_printf(s->out->mem, "%lld", (long long)v));
@@ -177,12 +171,12 @@ static void put_length(struct datum cells[static 2], enum sql_type t, int32_t ty
     int64_t chars = typmod - TYPMOD_HEADER;
 
     if ((t == TYPE_BIT || t == TYPE_VARBIT) && typmod >= 0)
-        put_number(&cells[CHARS], typmod);
+        pg_put_number(&cells[CHARS], typmod);
     if (t != TYPE_TEXT && t != TYPE_VARCHAR && t != TYPE_BPCHAR)
         return;
-    put_number(&cells[BYTES], typmod < 0 ? TEXT_BYTES_MAX : chars * CHAR_BYTES_MAX);
+    pg_put_number(&cells[BYTES], typmod < 0 ? TEXT_BYTES_MAX : chars * CHAR_BYTES_MAX);
     if (typmod >= 0)
-        put_number(&cells[CHARS], chars);
+        pg_put_number(&cells[CHARS], chars);
 }
 
 static void put_precision(struct datum cells[static 4], enum sql_type t, int32_t typmod)
@@ -192,23 +186,23 @@ static void put_precision(struct datum cells[static 4], enum sql_type t, int32_t
     bool real = t == TYPE_FLOAT4 || t == TYPE_FLOAT8;
 
     if (whole || real) {
-        put_number(&cells[PRECISION], t == TYPE_FLOAT4   ? 24
-                                      : t == TYPE_FLOAT8 ? 53
-                                                         : 8 * type_info(t)->wire_len);
-        put_number(&cells[RADIX], 2);
+        pg_put_number(&cells[PRECISION], t == TYPE_FLOAT4   ? 24
+                                         : t == TYPE_FLOAT8 ? 53
+                                                            : 8 * type_info(t)->wire_len);
+        pg_put_number(&cells[RADIX], 2);
     } else if (t == TYPE_NUMERIC) {
-        put_number(&cells[RADIX], 10);
+        pg_put_number(&cells[RADIX], 10);
     }
     if (whole)
-        put_number(&cells[SCALE], 0);
+        pg_put_number(&cells[SCALE], 0);
     if (t == TYPE_NUMERIC && typmod >= 0) {
-        put_number(&cells[PRECISION], type_numeric_precision(typmod));
-        put_number(&cells[SCALE], type_numeric_scale(typmod));
+        pg_put_number(&cells[PRECISION], type_numeric_precision(typmod));
+        pg_put_number(&cells[SCALE], type_numeric_scale(typmod));
     }
     if (t == TYPE_DATE)
-        put_number(&cells[TIME_PRECISION], 0);
+        pg_put_number(&cells[TIME_PRECISION], 0);
     else if (type_info(t)->category == 'D' || t == TYPE_INTERVAL)
-        put_number(&cells[TIME_PRECISION], typmod < 0 || t == TYPE_INTERVAL ? 6 : typmod);
+        pg_put_number(&cells[TIME_PRECISION], typmod < 0 || t == TYPE_INTERVAL ? 6 : typmod);
 }
 
 static void put_identity(const struct sink *s, struct datum *row, const struct table *t,
@@ -270,7 +264,7 @@ static struct datum *put_column(const struct sink *s, const char *schema, const 
 
     put_names(s, row, schema, table);
     pg_put_text(&row[pg_info_columns_column_name], c->name);
-    put_number(&row[pg_info_columns_ordinal_position], position);
+    pg_put_number(&row[pg_info_columns_ordinal_position], position);
     put_yes(&row[pg_info_columns_is_nullable], !c->not_null);
     put_column_type(s, row, c);
     put_decimal(s, &row[pg_info_columns_dtd_identifier], position);
@@ -450,7 +444,7 @@ static struct datum *put_key_column(const struct sink *s, const struct table *t,
     put_names(s, row, t->schema_name, name);
     put_names(s, &row[pg_info_key_column_usage_table_catalog], t->schema_name, t->name);
     pg_put_text(&row[pg_info_key_column_usage_column_name], c->name);
-    put_number(&row[pg_info_key_column_usage_ordinal_position], (int64_t)place + 1);
+    pg_put_number(&row[pg_info_key_column_usage_ordinal_position], (int64_t)place + 1);
     return row;
 }
 
@@ -480,8 +474,8 @@ static void key_column_usage(const struct sink *s, const struct table *t)
             struct datum *row = put_key_column(
                 s, t, k->name, &t->columns[table_column_of_id(t, k->foreign->columns[p])], p);
 
-            put_number(&row[pg_info_key_column_usage_position_in_unique_constraint],
-                       place_in_key(parent_of(s, k), k->foreign, p));
+            pg_put_number(&row[pg_info_key_column_usage_position_in_unique_constraint],
+                          place_in_key(parent_of(s, k), k->foreign, p));
         }
     }
 }
@@ -570,10 +564,10 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
         row = ROW(&s, sequences);
         put_names(&s, row, catalog_schema_name(from->catalog, o->schema), o->name);
         pg_put_text(&row[pg_info_sequences_data_type], type_info(o->sequence->type)->name);
-        put_number(&row[pg_info_sequences_numeric_precision],
-                   8 * type_info(o->sequence->type)->wire_len);
-        put_number(&row[pg_info_sequences_numeric_precision_radix], 2);
-        put_number(&row[pg_info_sequences_numeric_scale], 0);
+        pg_put_number(&row[pg_info_sequences_numeric_precision],
+                      8 * type_info(o->sequence->type)->wire_len);
+        pg_put_number(&row[pg_info_sequences_numeric_precision_radix], 2);
+        pg_put_number(&row[pg_info_sequences_numeric_scale], 0);
         put_decimal(&s, &row[pg_info_sequences_start_value], o->sequence->start);
         put_decimal(&s, &row[pg_info_sequences_minimum_value], o->sequence->min);
         put_decimal(&s, &row[pg_info_sequences_maximum_value], o->sequence->max);
@@ -820,7 +814,7 @@ static void routines(const struct sink *s, const struct object *o)
     pg_put_text(&row[pg_info_routines_sql_data_access], "MODIFIES");
     put_yes(&row[pg_info_routines_is_null_call], f->options.strict == 't');
     put_yes(&row[pg_info_routines_schema_level_routine], true);
-    put_number(&row[pg_info_routines_max_dynamic_result_sets], 0);
+    pg_put_number(&row[pg_info_routines_max_dynamic_result_sets], 0);
     pg_put_text(&row[pg_info_routines_security_type],
                 f->options.definer == 't' ? "DEFINER" : "INVOKER");
     put_yes(&row[pg_info_routines_as_locator], false);
@@ -836,7 +830,7 @@ static void parameters(const struct sink *s, const struct object *o)
         struct datum *row = ROW(s, parameters);
 
         put_specific(s, row, o);
-        put_number(&row[pg_info_parameters_ordinal_position], (int64_t)i + 1);
+        pg_put_number(&row[pg_info_parameters_ordinal_position], (int64_t)i + 1);
         pg_put_text(&row[pg_info_parameters_parameter_mode], !function_arg_goes_out(a)  ? "IN"
                                                              : function_arg_comes_in(a) ? "INOUT"
                                                                                         : "OUT");

@@ -73,6 +73,12 @@ static inline void pg_put_text(struct datum *cell, const char *s) /* NULL stays 
     cell->s = bytes_str(s == NULL ? "" : s);
 }
 
+static inline void pg_put_number(struct datum *cell, int64_t v)
+{
+    cell->null = false;
+    cell->i = v;
+}
+
 static inline struct bytes pg_letter(struct arena *mem, char c)
 {
     return arena_copy(mem, bytes_of(&c, 1));

@@ -58,16 +58,6 @@ static void finish(struct options *o, struct datum *cell)
     buf_fini(&o->items);
 }
 
-/* A stored policy has one clause per line. */
-static const char *on_one_line(const char *policy, struct arena *mem)
-{
-    char *copy = arena_strdup(mem, policy);
-
-    for (char *at = copy; (at = strchr(at, '\n')) != NULL;)
-        *at = ' ';
-    return copy;
-}
-
 /* Returns the index's own policy, unless the table's residency overrides it. */
 static const char *index_policy(const struct catalog *c, const struct table *t,
                                 const struct index *ix)
@@ -103,7 +93,7 @@ static void put_index_setup(const struct pg_text_source *from, struct buf *out,
         return;
     buf_printf(out, "ALTER INDEX ");
     deparse_ident(out, ix->name);
-    buf_printf(out, " SET PLACEMENT (%s); ", on_one_line(policy, from->mem));
+    buf_printf(out, " SET PLACEMENT (%s); ", placement_on_one_line(policy, from->mem));
 }
 
 static void add_setup(struct options *o, const struct object *table)
@@ -120,7 +110,7 @@ static void add_setup(struct options *o, const struct object *table)
     }
     for (size_t i = 0; rows != NULL && i < rows->n; i++)
         buf_printf(&sql, "ALTER TABLE %s SET PLACEMENT (%s) WHERE %s; ", name,
-                   on_one_line(rows->values[i].policy, from->mem),
+                   placement_on_one_line(rows->values[i].policy, from->mem),
                    place_rows_text(t, &rows->values[i], from->env, from->mem));
     if (sql.len > 0)
         add(o, OPTION_PLACEMENT_SETUP,
@@ -145,7 +135,7 @@ static void add_placement(struct options *o, const struct object *table)
     if (policy != NULL && (whose.table != NULL || has_residency(policy)) &&
         dump_includes_placement(o->from.env))
         add(o, whose.table != NULL ? OPTION_PLACEMENT : OPTION_INHERITED_PLACEMENT,
-            on_one_line(policy, o->from.mem));
+            placement_on_one_line(policy, o->from.mem));
     if (pg_creates_indexes(c, o->from.env, table->table))
         add_setup(o, table);
 }
@@ -207,5 +197,14 @@ const char *pg_placement_setting(const struct virtual_source *from, struct arena
 
     if (policy == NULL || !dump_includes_placement(from->env))
         return NULL;
-    return arena_printf(mem, OPTION_PLACEMENT "=%s", on_one_line(policy, mem));
+    return arena_printf(mem, OPTION_PLACEMENT "=%s", placement_on_one_line(policy, mem));
+}
+
+const char *placement_on_one_line(const char *policy, struct arena *mem)
+{
+    char *copy = arena_strdup(mem, policy);
+
+    for (char *at = copy; (at = strchr(at, '\n')) != NULL;)
+        *at = ' ';
+    return copy;
 }

@@ -201,15 +201,6 @@ const char *pg_condition_text(const struct pg_text_source *from, const struct ta
     return ix->partial ? print(from, t, t->columns[ix->where].computed_sql, TYPE_BOOL, -1) : NULL;
 }
 
-static void put_included(struct buf *out, const struct table *t, const struct index *ix)
-{
-    for (size_t i = 0; i < ix->n_included; i++) {
-        buf_put_str(out, i > 0 ? ", " : " INCLUDE (");
-        deparse_ident(out, t->columns[ix->included[i]].name);
-    }
-    buf_put_str(out, ix->n_included > 0 ? ")" : "");
-}
-
 const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
                         const struct index *ix)
 {
@@ -218,7 +209,7 @@ const char *pg_key_text(const struct pg_text_source *from, const struct table *t
     buf_put_str(&out, ix == table_primary_key(t) ? "PRIMARY KEY " : "UNIQUE ");
     buf_put_str(&out, ix->nulls_same ? "NULLS NOT DISTINCT " : "");
     put_parts(from, &out, t, ix, false);
-    put_included(&out, t, ix);
+    pg_put_included(&out, t, ix);
     put_deferrable(&out, ix->deferrable, ix->deferred);
     return buf_finish(&out, from->mem);
 }
@@ -273,7 +264,7 @@ const char *pg_index_text(const struct pg_text_source *from, const struct table 
     buf_put_str(&out, table_name(from, t, from->pretty));
     buf_printf(&out, " USING %s ", index_method_name(ix));
     put_parts(from, &out, t, ix, true);
-    put_included(&out, t, ix);
+    pg_put_included(&out, t, ix);
     buf_put_str(&out, ix->nulls_same ? " NULLS NOT DISTINCT" : "");
     if (pg_creates_indexes(from->catalog, from->env, t))
         buf_put_str(&out, " WITH (" OPTION_CREATED_WITH_TABLE "='true')");
@@ -282,4 +273,13 @@ const char *pg_index_text(const struct pg_text_source *from, const struct table 
         buf_put_str(&out, pg_condition_text(from, t, ix));
     }
     return buf_finish(&out, from->mem);
+}
+
+void pg_put_included(struct buf *out, const struct table *t, const struct index *ix)
+{
+    for (size_t i = 0; i < ix->n_included; i++) {
+        buf_put_str(out, i > 0 ? ", " : " INCLUDE (");
+        deparse_ident(out, t->columns[ix->included[i]].name);
+    }
+    buf_put_str(out, ix->n_included > 0 ? ")" : "");
 }

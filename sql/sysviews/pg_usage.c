@@ -49,12 +49,6 @@ static struct datum *new_row(struct virtual_rows *out, size_t first_number)
     return row;
 }
 
-static void put_number(struct datum *cell, int64_t n)
-{
-    cell->null = false;
-    cell->i = n;
-}
-
 static int64_t count(const struct filling *f, const struct table *t, uint32_t index,
                      enum usage_counter counter)
 {
@@ -82,17 +76,17 @@ static void put_table_counts(const struct filling *f, const struct table *t, str
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++)
         index_scans += count(f, t, t->indexes[i].id, USAGE_INDEX_SCANS);
     if (t->n_indexes > pg_first_index(t))
-        put_number(&row[pg_stat_all_tables_idx_scan], index_scans);
-    put_number(&row[pg_stat_all_tables_seq_scan], count(f, t, 0, USAGE_SEQ_SCANS));
-    put_number(&row[pg_stat_all_tables_n_tup_ins], inserted);
-    put_number(&row[pg_stat_all_tables_n_tup_upd], count(f, t, 0, USAGE_UPDATED));
-    put_number(&row[pg_stat_all_tables_n_tup_del], deleted);
-    put_number(&row[pg_stat_all_tables_vacuum_count], 0);
-    put_number(&row[pg_stat_all_tables_autovacuum_count], 0);
-    put_number(&row[pg_stat_all_tables_n_live_tup], inserted > deleted ? inserted - deleted : 0);
+        pg_put_number(&row[pg_stat_all_tables_idx_scan], index_scans);
+    pg_put_number(&row[pg_stat_all_tables_seq_scan], count(f, t, 0, USAGE_SEQ_SCANS));
+    pg_put_number(&row[pg_stat_all_tables_n_tup_ins], inserted);
+    pg_put_number(&row[pg_stat_all_tables_n_tup_upd], count(f, t, 0, USAGE_UPDATED));
+    pg_put_number(&row[pg_stat_all_tables_n_tup_del], deleted);
+    pg_put_number(&row[pg_stat_all_tables_vacuum_count], 0);
+    pg_put_number(&row[pg_stat_all_tables_autovacuum_count], 0);
+    pg_put_number(&row[pg_stat_all_tables_n_live_tup], inserted > deleted ? inserted - deleted : 0);
     if (analyzed != NULL) {
-        put_number(&row[pg_stat_all_tables_n_live_tup], (int64_t)analyzed->rows);
-        put_number(&row[pg_stat_all_tables_last_analyze], analyzed->made / NS_PER_US);
+        pg_put_number(&row[pg_stat_all_tables_n_live_tup], (int64_t)analyzed->rows);
+        pg_put_number(&row[pg_stat_all_tables_last_analyze], analyzed->made / NS_PER_US);
     }
     stats_unref(analyzed);
 }
@@ -139,7 +133,8 @@ static void put_indexes(const struct filling *f, const struct table *t)
         row[pg_stat_all_indexes_relname].s = bytes_str(t->name);
         row[pg_stat_all_indexes_indexrelname].s = bytes_str(ix->name);
         if (f->database != 0 && !catalog_is_temp(t->id))
-            put_number(&row[pg_stat_all_indexes_idx_scan], count(f, t, ix->id, USAGE_INDEX_SCANS));
+            pg_put_number(&row[pg_stat_all_indexes_idx_scan],
+                          count(f, t, ix->id, USAGE_INDEX_SCANS));
     }
 }
 
@@ -183,7 +178,7 @@ static void put_database(const struct filling *f, uint32_t id, const char *name)
     row[pg_db_datid].i = pg_database_oid_of(id);
     row[pg_db_datname].s = bytes_str(name);
     for (size_t i = 0; f->database != 0 && i < sizeof shown / sizeof shown[0]; i++)
-        put_number(
+        pg_put_number(
             &row[shown[i].column],
             usage_report_count(&f->report, (struct usage_key){.database = id}, shown[i].counter));
 }

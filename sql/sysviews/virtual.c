@@ -47,11 +47,7 @@ static void put_parts(struct buf *out, const struct table *t, const struct index
 
 static void put_rest(struct buf *out, const struct table *t, const struct index *ix)
 {
-    for (size_t i = 0; i < ix->n_included; i++) {
-        buf_put_str(out, i > 0 ? ", " : " INCLUDE (");
-        deparse_ident(out, t->columns[ix->included[i]].name);
-    }
-    buf_put_str(out, ix->n_included > 0 ? ")" : "");
+    pg_put_included(out, t, ix);
     buf_put_str(out, ix->partial ? " WHERE " : "");
     buf_put_str(out, ix->partial ? t->columns[ix->where].name : "");
 }

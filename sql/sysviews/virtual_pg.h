@@ -143,4 +143,9 @@ const char *pg_function_text(const struct pg_text_source *from, enum func_fact f
 uint32_t pg_function_named(const struct catalog *c, const struct search_path *path,
                            const struct qual_name *name, const struct pg_signature *sig);
 
+void pg_put_included(struct buf *out, const struct table *t, const struct index *ix);
+
+/* A stored policy has one clause per line. */
+const char *placement_on_one_line(const char *policy, struct arena *mem);
+
 #endif

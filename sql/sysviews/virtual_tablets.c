@@ -30,11 +30,6 @@ static struct datum key_text(const struct virtual_source *from, struct bytes key
     return virtual_text(virtual_key_text(from, key, mem));
 }
 
-static struct datum number(uint64_t n)
-{
-    return (struct datum){.type = TYPE_INT8, .i = (int64_t)n};
-}
-
 /* The least node above `after`; 0: there is none. */
 static node_id next_replica(const struct txn_tablet *t, node_id after)
 {
@@ -65,18 +60,18 @@ static struct datum replicas_text(const struct txn_tablet *t, struct arena *mem)
 static void fill_row(const struct virtual_source *from, const struct txn_tablet *t,
                      struct datum *row, struct arena *mem)
 {
-    *row++ = number(t->group);
+    *row++ = virtual_number(t->group);
     *row++ = key_text(from, t->start, mem);
     *row++ = key_text(from, t->end, mem);
-    *row++ = t->measured ? number(t->bytes) : datum_null(TYPE_INT8);
-    *row++ = t->measured ? number(t->rows) : datum_null(TYPE_INT8);
-    *row++ = number(t->rates.reads);
-    *row++ = number(t->rates.writes);
+    *row++ = t->measured ? virtual_number(t->bytes) : datum_null(TYPE_INT8);
+    *row++ = t->measured ? virtual_number(t->rows) : datum_null(TYPE_INT8);
+    *row++ = virtual_number(t->rates.reads);
+    *row++ = virtual_number(t->rates.writes);
     *row++ = replicas_text(t, mem);
-    *row++ = number(t->leader);
+    *row++ = virtual_number(t->leader);
     *row++ = (struct datum){.type = TYPE_TIMESTAMPTZ, .i = t->safe_ts / 1000};
-    *row++ = number(t->lag);
-    *row = number(t->generation);
+    *row++ = virtual_number(t->lag);
+    *row = virtual_number(t->generation);
 }
 
 /* The next one as its leader described it. Those before it were described earlier: what it has taken in since, or what it was split from, is corrected. */

@@ -44,19 +44,13 @@ const struct numeric *numeric_make(mpz_srcptr z, int32_t scale, struct arena *me
     return v;
 }
 
-static enum status overflow(struct err *err)
-{
-    return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
-                   "value overflows numeric format");
-}
-
 enum status numeric_make_checked(mpz_srcptr z, int32_t scale, struct arena *mem,
                                  const struct numeric **out, struct err *err)
 {
     size_t max = (size_t)NUMERIC_INT_DIGITS_MAX + (size_t)scale;
 
     if (scale > NUMERIC_SCALE_MAX || (mpz_sizeinbase(z, 10) > max && numeric_n_digits(z) > max))
-        return overflow(err);
+        return numeric_overflow(err);
     *out = numeric_make(z, scale, mem);
     return ST_OK;
 }

@@ -47,4 +47,10 @@ void numeric_drop_digits(mpz_t z, uint64_t digits, enum numeric_rounding how);
 void numeric_leading(const struct numeric *v, int64_t *out_weight, int *out_digit);
 size_t numeric_n_digits(mpz_srcptr z); /* decimal digits; 0 for zero */
 
+static inline enum status numeric_overflow(struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
+                   "value overflows numeric format");
+}
+
 #endif

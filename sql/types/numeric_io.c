@@ -9,23 +9,13 @@
 
 #include "base/check.h"
 #include "sql/types/numeric_int.h"
+#include "sql/types/type_ops.h"
 
 static enum status bad_text(struct bytes text, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_TEXT_REPRESENTATION,
                    "invalid input syntax for type numeric: \"%.*s\"", (int)text.len,
                    (const char *)text.ptr);
-}
-
-static struct bytes trim(struct bytes t)
-{
-    while (t.len > 0 && isspace(t.ptr[0])) {
-        t.ptr++;
-        t.len--;
-    }
-    while (t.len > 0 && isspace(t.ptr[t.len - 1]))
-        t.len--;
-    return t;
 }
 
 static bool word_is(struct bytes t, const char *word)
@@ -101,8 +91,7 @@ static enum status from_digits(const struct spelled *s, bool neg, struct arena *
 
     if (s->scale < -NUMERIC_INT_DIGITS_MAX || (int64_t)s->n > NUMERIC_INT_DIGITS_MAX * 2 ||
         s->scale > NUMERIC_SCALE_MAX)
-        return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
-                       "value overflows numeric format");
+        return numeric_overflow(err);
     /* 1e-16383 is small as a value and large as a text, and the definitions of views and defaults
      * are printed where no error can be raised. So the zeros count against the budget here. */
     if (s->scale > (int64_t)s->n + UNCOUNTED_ZEROS_MAX)
@@ -127,7 +116,7 @@ static enum status from_digits(const struct spelled *s, bool neg, struct arena *
 enum status numeric_from_text(struct bytes text, struct arena *mem, const struct numeric **out,
                               struct err *err)
 {
-    struct bytes t = trim(text);
+    struct bytes t = text_trim(text);
     bool neg = t.len > 0 && t.ptr[0] == '-';
     struct spelled s;
 

@@ -13,12 +13,6 @@ enum {
 
 #define LOG10_E 0.434294481903252
 
-static enum status overflow(struct err *err)
-{
-    return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
-                   "value overflows numeric format");
-}
-
 static int32_t clamp_scale(int64_t scale, int32_t least)
 {
     if (scale < least)
@@ -207,10 +201,10 @@ enum status numeric_exp(const struct numeric *v, struct arena *mem, const struct
     else if (v->n == 0 || ln_estimate(v) < -50)
         estimate = 0;
     else if (numeric_to_double(v, &estimate, err) != ST_OK)
-        return overflow(err);
+        return numeric_overflow(err);
     scale = clamp_scale(NUMERIC_MIN_SIG_DIGITS - (int64_t)(estimate * LOG10_E), v->scale);
     if (estimate >= EXP_MAX)
-        return overflow(err);
+        return numeric_overflow(err);
     if (estimate <= -EXP_MAX) {
         *out = zero(scale, mem);
         return ST_OK;
@@ -335,7 +329,7 @@ static enum status settle(mpz_t z, int64_t from, int32_t scale, struct arena *me
     } else if (from > scale) {
         numeric_drop_digits(z, (uint64_t)(from - scale), NUMERIC_ROUND);
     } else if (scale - from > 2 * NUMERIC_INT_DIGITS_MAX) {
-        return overflow(err);
+        return numeric_overflow(err);
     } else {
         mpz_init(factor);
         numeric_pow10(factor, (uint64_t)(scale - from));
@@ -397,7 +391,7 @@ static enum status power_int(const struct numeric *a, int64_t n, struct arena *m
     }
     weight = (double)n * ln_estimate(a) * LOG10_E; /* decimal digits before the point */
     if (weight > NUMERIC_INT_DIGITS_MAX + 1)
-        return overflow(err);
+        return numeric_overflow(err);
     if (weight + 1 < -scale) {
         *out = zero(scale, mem);
         return ST_OK;
@@ -430,7 +424,7 @@ static enum status power_real(const struct numeric *a, const struct numeric *b, 
          : mpf_cmp_d(r, -2 * EXP_MAX) < 0 ? -2 * EXP_MAX
                                           : mpf_get_d(r);
     if (ln >= EXP_MAX) {
-        st = overflow(err);
+        st = numeric_overflow(err);
         goto out;
     }
     if (ln <= -EXP_MAX) {

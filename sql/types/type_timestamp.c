@@ -328,11 +328,6 @@ static uint64_t timetz_hash(const struct datum *d)
     return XXH3_64bits(parts, sizeof parts);
 }
 
-static void timetz_pack(const struct datum *d, struct buf *out)
-{
-    timetz_send(d, out);
-}
-
 static enum status timetz_unpack(struct bytes in, struct arena *mem, struct datum *out,
                                  struct err *err)
 {
@@ -393,7 +388,7 @@ const struct type_ops type_timetz = {
     .key_class = TYPE_TIMETZ,
     .put_key = timetz_put_key,
     .get_key = timetz_get_key,
-    .pack = timetz_pack,
+    .pack = timetz_send,
     .unpack = timetz_unpack,
     .typmod_in = digits_in,
     .typmod_name = timetz_name,

@@ -21,16 +21,6 @@ static const char *duration(const struct dumper *d, int64_t us)
     return dump_literal(text, d->mem);
 }
 
-/* A stored policy has one clause per line. */
-static const char *on_one_line(const struct dumper *d, const char *policy)
-{
-    char *copy = arena_strdup(d->mem, policy);
-
-    for (char *at = copy; (at = strchr(at, '\n')) != NULL;)
-        *at = ' ';
-    return copy;
-}
-
 static bool is_omitted(const struct dumper *d, const struct foreign_key *key)
 {
     return d->o->omit_outside_parents && !dump_is_printed(d, key->parent);
@@ -200,7 +190,7 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
         options[n++] = "changes = on";
     if (inherited != NULL)
         options[n++] = arena_printf(d->mem, OPTION_INHERITED_PLACEMENT " = %s",
-                                    dump_literal(on_one_line(d, inherited), d->mem));
+                                    dump_literal(placement_on_one_line(inherited, d->mem), d->mem));
     if (parent_key != NULL && !is_plain_interleaving(d, t, parent_key))
         options[n++] = arena_printf(d->mem, OPTION_INTERLEAVE_CONSTRAINT " = %s",
                                     dump_literal(parent_key->name, d->mem));
@@ -359,7 +349,7 @@ static void put_placement(const struct dumper *d, const struct object *o)
 
     if (own != NULL && !follows_parent)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s SET PLACEMENT (%s)", dump_name(d, o),
-                  on_one_line(d, own));
+                  placement_on_one_line(own, d->mem));
     for (const struct index *ix = t->indexes + 1; ix < t->indexes + t->n_indexes; ix++) {
         const struct place place = {.table = t, .index = ix};
 
@@ -368,11 +358,12 @@ static void put_placement(const struct dumper *d, const struct object *o)
             !place_drops_residency(d->catalog, &place, own))
             emit_for_index(d, o, ix,
                            arena_printf(d->mem, "ALTER INDEX %s SET PLACEMENT (%s)",
-                                        names_show_index(t, ix, d->mem), on_one_line(d, own)));
+                                        names_show_index(t, ix, d->mem),
+                                        placement_on_one_line(own, d->mem)));
     }
     for (size_t i = 0; rows != NULL && i < rows->n; i++)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s SET PLACEMENT (%s) WHERE %s", dump_name(d, o),
-                  on_one_line(d, rows->values[i].policy),
+                  placement_on_one_line(rows->values[i].policy, d->mem),
                   place_rows_text(t, &rows->values[i], d->o->env, d->mem));
 }
 

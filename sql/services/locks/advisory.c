@@ -11,6 +11,7 @@
 #include "base/time_account.h"
 #include "sql/catalog/catalog.h"
 #include "sql/limits.h"
+#include "txn/core/idmap.h"
 #include "txn/run.h"
 
 enum { POINTS = 1, HOLDERS, LEASES }; /* index ids of their table */
@@ -57,11 +58,6 @@ void advisory_free(struct advisory *a)
     pthread_mutex_destroy(&a->mu);
     pthread_mutex_destroy(&a->renewing);
     free(a);
-}
-
-static bool same_id(struct txn_id a, struct txn_id b)
-{
-    return a.start == b.start && a.gateway == b.gateway && a.counter == b.counter;
 }
 
 static enum status lost(struct err *err)
@@ -241,7 +237,7 @@ static enum status remove_lease(struct txn *t, void *arg, struct err *err)
     TRY(txn_scan_open(t, &opts, &scan, err));
     while ((st = txn_scan_next(scan, &k, &v, err)) == ST_OK) {
         TRY(read_holder(v, &h, err));
-        if (same_id(h.lease, *id))
+        if (txn_id_eq(h.lease, *id))
             TRY(txn_delete(t, k, err));
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
@@ -349,9 +345,9 @@ enum status advisory_lease(struct advisory *a, const struct advisory_holder *me,
     struct renewal r = current(a);
     enum status st = ST_OK;
 
-    if (same_id(r.id, me->lease))
+    if (txn_id_eq(r.id, me->lease))
         st = keep_lease(a, now, how, &r, err);
-    if (st == ST_NOTFOUND || !same_id(r.id, me->lease))
+    if (st == ST_NOTFOUND || !txn_id_eq(r.id, me->lease))
         return lost(err);
     *out_until = r.until;
     return st;
@@ -403,7 +399,7 @@ static enum status find_others(struct txn *t, const struct func_lock *lock,
     TRY(txn_scan_open(t, &opts, &scan, err));
     while ((st = txn_scan_next(scan, &k, &v, err)) == ST_OK) {
         TRY(read_holder(v, &h, err));
-        if ((same_id(h.lease, me->lease) && h.number == me->number) || (h.shared && lock->shared))
+        if ((txn_id_eq(h.lease, me->lease) && h.number == me->number) || (h.shared && lock->shared))
             continue;
         TRY(weigh(t, &h, out, err));
     }
