@@ -90,12 +90,11 @@ static enum status bind_range_offset(struct binder *b, const struct bx_sort *ord
             "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s",
             type_info(key)->name);
     if (type != TYPE_UNKNOWN && cast_find(type, want, CAST_IMPLICIT) == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s "
-                      "and offset type %s",
-                      type_info(key)->name, type_info(type)->name);
-        (void)err_hint(err, "Cast the offset value to an appropriate type.");
-        return err_position(err, pos);
+        (void)reject_at(err, pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                        "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s "
+                        "and offset type %s",
+                        type_info(key)->name, type_info(type)->name);
+        return err_hint(err, "Cast the offset value to an appropriate type.");
     }
     TRY(coerce(b, io->offset, want, CAST_IMPLICIT, &io->offset, err));
     TRY(oper_resolve(NULL, back ? "-" : "+", key == TYPE_DATE ? TYPE_TIMESTAMP : key, want, pos,

@@ -91,11 +91,10 @@ out:
 
 static enum status refuse_condition(const struct request *r, const struct expr *e, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "a watch can only select rows of table \"%s\" by leading primary key columns",
-                  r->table->name);
-    (void)err_hint(err, "Write column = value for the first columns of the key, joined by AND.");
-    return err_position(err, e->pos);
+    (void)reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                    "a watch can only select rows of table \"%s\" by leading primary key columns",
+                    r->table->name);
+    return err_hint(err, "Write column = value for the first columns of the key, joined by AND.");
 }
 
 /* A column may be qualified as table.column or schema.table.column. */

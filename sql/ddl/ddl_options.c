@@ -14,10 +14,9 @@ enum { HISTORY_MIN_S = 1, TTL_MAX_DAYS = 36500 };
 
 static enum status bad_value(const struct table_option *o, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                  "invalid value for option \"%s\"", o->name.name);
-    (void)err_hint(err, "Specify a duration, such as '1 hour' or '7 days'.");
-    return err_position(err, o->name.pos);
+    (void)reject_at(err, o->name.pos, SQLSTATE_INVALID_PARAMETER_VALUE,
+                    "invalid value for option \"%s\"", o->name.name);
+    return err_hint(err, "Specify a duration, such as '1 hour' or '7 days'.");
 }
 
 /* Reads a length of time; a month counts as 30 days. False if the value is none. */
@@ -94,10 +93,9 @@ static enum status ttl_column(const struct table *t, const struct table_option *
              !e->konst.value.null)
         name = (const char *)e->konst.value.s.ptr; /* a literal's text ends with 0 */
     if (name == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "invalid value for option \"ttl_column\"");
-        (void)err_hint(err, "Specify the name of a column.");
-        return err_position(err, o->name.pos);
+        (void)reject_at(err, o->name.pos, SQLSTATE_INVALID_PARAMETER_VALUE,
+                        "invalid value for option \"ttl_column\"");
+        return err_hint(err, "Specify the name of a column.");
     }
     i = table_column(t, name);
     if (i < 0)
@@ -125,10 +123,10 @@ enum status ddl_set_ttl(struct table *t, const struct table_options *options, bo
         return ST_OK;
     }
     if (t->ttl_column == 0 && (ttl == NULL || column == NULL)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "options \"ttl\" and \"ttl_column\" must be specified together");
-        (void)err_hint(err, "For example: WITH (ttl = '30 days', ttl_column = created_at).");
-        return err_position(err, (ttl == NULL ? column : ttl)->name.pos);
+        (void)reject_at(err, (ttl == NULL ? column : ttl)->name.pos,
+                        SQLSTATE_INVALID_PARAMETER_VALUE,
+                        "options \"ttl\" and \"ttl_column\" must be specified together");
+        return err_hint(err, "For example: WITH (ttl = '30 days', ttl_column = created_at).");
     }
     if (ttl != NULL)
         TRY(span_of(ttl, 0, TTL_MAX_DAYS, &t->ttl_us, err));
@@ -199,10 +197,9 @@ static enum status set_awaited(struct change *c, const struct table *t,
          datum_from_text(TYPE_INT4, datum_text(&o->value->konst.value, c->mem), c->mem, &n, NULL) !=
              ST_OK ||
          n.i < 0)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "invalid value for option \"%s\"", o->name.name);
-        (void)err_hint(err, "Specify the number of foreign keys that will reference the table.");
-        return err_position(err, o->name.pos);
+        (void)reject_at(err, o->name.pos, SQLSTATE_INVALID_PARAMETER_VALUE,
+                        "invalid value for option \"%s\"", o->name.name);
+        return err_hint(err, "Specify the number of foreign keys that will reference the table.");
     }
     return await_references(c, t, (size_t)n.i > t->n_references ? n.i : 0, err);
 }

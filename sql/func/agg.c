@@ -8,6 +8,7 @@
 #include "sql/func/agg_int.h"
 #include "sql/func/func_int.h"
 #include "sql/limits.h"
+#include "sql/reject.h"
 #include "sql/types/cast.h"
 #include "sql/types/interval.h"
 #include "sql/types/numeric.h"
@@ -809,16 +810,14 @@ static int fit(const struct agg *a, const enum sql_type *args, size_t n)
 static enum status unresolved(const char *name, const char *types, bool ambiguous, int pos,
                               struct err *err)
 {
-    (void)err_set(err, ST_REJECT,
-                  ambiguous ? SQLSTATE_AMBIGUOUS_FUNCTION : SQLSTATE_UNDEFINED_FUNCTION,
-                  ambiguous ? "function %s(%s) is not unique" : "function %s(%s) does not exist",
-                  name, types);
-    (void)err_hint(err, "%s",
-                   ambiguous ? "Could not choose a best candidate function. You might need to add "
-                               "explicit type casts."
-                             : "No function matches the given name and argument types. You might "
-                               "need to add explicit type casts.");
-    return err_position(err, pos);
+    (void)reject_at(err, pos, ambiguous ? SQLSTATE_AMBIGUOUS_FUNCTION : SQLSTATE_UNDEFINED_FUNCTION,
+                    ambiguous ? "function %s(%s) is not unique" : "function %s(%s) does not exist",
+                    name, types);
+    return err_hint(err, "%s",
+                    ambiguous ? "Could not choose a best candidate function. You might need to add "
+                                "explicit type casts."
+                              : "No function matches the given name and argument types. You might "
+                                "need to add explicit type casts.");
 }
 
 enum sql_type agg_type(const struct agg *a, enum sql_type arg)
@@ -860,11 +859,9 @@ enum status agg_resolve(const char *schema, const char *name, bool star, const e
         *out = best;
         return ST_OK;
     }
-    if (n == 0 && !star && agg_exists(schema, name) && strcmp(name, "count") == 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
-                      "count(*) must be used to call a parameterless aggregate function");
-        return err_position(err, pos);
-    }
+    if (n == 0 && !star && agg_exists(schema, name) && strcmp(name, "count") == 0)
+        return reject_at(err, pos, SQLSTATE_WRONG_OBJECT_TYPE,
+                         "count(*) must be used to call a parameterless aggregate function");
     for (size_t i = 0; i < n && len < sizeof types; i++)
         len += (size_t)snprintf(types + len, sizeof types - len, "%s%s", i > 0 ? ", " : "",
                                 type_called(args[i]).s);

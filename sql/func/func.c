@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "sql/func/func_int.h"
+#include "sql/reject.h"
 #include "sql/types/cast.h"
 
 enum { CANDIDATES_MAX = 64 + FUNC_OVERLOADS_MAX };
@@ -527,18 +528,16 @@ static enum status no_operator(size_t left, const char *op, const char *l, const
 {
     bool prefix = l[0] == '\0';
 
-    (void)err_set(err, ST_REJECT,
-                  left > 1 ? SQLSTATE_AMBIGUOUS_FUNCTION : SQLSTATE_UNDEFINED_FUNCTION,
-                  "operator %s: %s%s%s %s", left > 1 ? "is not unique" : "does not exist", l,
-                  prefix ? "" : " ", op, r);
-    (void)err_hint(err, "%s",
-                   left > 1 ? "Could not choose a best candidate operator. You might need to add "
-                              "explicit type casts."
-                   : prefix ? "No operator matches the given name and argument type. You might "
-                              "need to add an explicit type cast."
-                            : "No operator matches the given name and argument types. You might "
-                              "need to add explicit type casts.");
-    return err_position(err, pos);
+    (void)reject_at(err, pos, left > 1 ? SQLSTATE_AMBIGUOUS_FUNCTION : SQLSTATE_UNDEFINED_FUNCTION,
+                    "operator %s: %s%s%s %s", left > 1 ? "is not unique" : "does not exist", l,
+                    prefix ? "" : " ", op, r);
+    return err_hint(err, "%s",
+                    left > 1 ? "Could not choose a best candidate operator. You might need to add "
+                               "explicit type casts."
+                    : prefix ? "No operator matches the given name and argument type. You might "
+                               "need to add an explicit type cast."
+                             : "No operator matches the given name and argument types. You might "
+                               "need to add explicit type casts.");
 }
 
 enum status oper_resolve(const char *schema, const char *op, enum sql_type left,
@@ -575,10 +574,9 @@ enum status oper_resolve(const char *schema, const char *op, enum sql_type left,
     *out = oper_same_type(cs.item[0]->cmp, left == TYPE_UNKNOWN ? right : left);
     if (*out != NULL)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
-                  "could not identify a comparison function for type %s",
-                  type_called(type_item_of(left == TYPE_UNKNOWN ? right : left)).s);
-    return err_position(err, pos);
+    return reject_at(err, pos, SQLSTATE_UNDEFINED_FUNCTION,
+                     "could not identify a comparison function for type %s",
+                     type_called(type_item_of(left == TYPE_UNKNOWN ? right : left)).s);
 }
 
 enum status oper_prefix_resolve(const char *schema, const char *op, enum sql_type right, int pos,

@@ -276,12 +276,11 @@ static enum status unicode_escape(struct lexer *lx, int digits, const char *lead
         int v = hex_value(peek(lx, 0));
 
         if (v < 0) {
-            (void)err_set(err, ST_REJECT,
-                          c_style ? SQLSTATE_INVALID_ESCAPE_SEQUENCE : SQLSTATE_SYNTAX_ERROR,
-                          "invalid Unicode escape");
-            (void)err_hint(err, c_style ? "Unicode escapes must be \\uXXXX or \\UXXXXXXXX."
-                                        : "Unicode escapes must be \\XXXX or \\+XXXXXX.");
-            return err_position(err, position_of(lx, begin - n_lead));
+            (void)reject_at(err, position_of(lx, begin - n_lead),
+                            c_style ? SQLSTATE_INVALID_ESCAPE_SEQUENCE : SQLSTATE_SYNTAX_ERROR,
+                            "invalid Unicode escape");
+            return err_hint(err, c_style ? "Unicode escapes must be \\uXXXX or \\UXXXXXXXX."
+                                         : "Unicode escapes must be \\XXXX or \\+XXXXXX.");
         }
         c = c << 4 | (uint32_t)v;
         lx->at++;
@@ -684,11 +683,10 @@ static enum status check_reserved(const struct lexer *lx, const struct token *t,
 {
     if (t->kind != TK_ID || lx->stored || !schema_is_internal(t->str))
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
-                  "name \"%s\" is reserved for internal use", t->str);
-    (void)err_hint(
+    (void)reject_at(err, t->pos, SQLSTATE_RESERVED_NAME, "name \"%s\" is reserved for internal use",
+                    t->str);
+    return err_hint(
         err, "Refer to objects by their names, and choose a different name for a new object.");
-    return err_position(err, t->pos);
 }
 
 static enum status lex_one(struct lexer *lx, struct token *out, struct err *err)

@@ -89,10 +89,9 @@ enum status type_name_resolve(const struct type_name *name, enum sql_type *out_t
     if ((name->schema != NULL && strcmp(name->schema, "pg_catalog") != 0) ||
         !type_by_name(name->name, &type)) {
         if (is_later(name->name)) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                          "type \"%s\" is not supported yet", name->name);
-            (void)err_hint(err, "Store such values as text or jsonb.");
-            return err_position(err, name->pos);
+            (void)reject_at(err, name->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                            "type \"%s\" is not supported yet", name->name);
+            return err_hint(err, "Store such values as text or jsonb.");
         }
         return reject_at(err, name->pos, SQLSTATE_UNDEFINED_OBJECT,
                          "type \"%s%s%s\" does not exist", name->schema == NULL ? "" : name->schema,

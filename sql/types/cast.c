@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/memory_guard.h"
 #include "sql/limits.h"
+#include "sql/reject.h"
 #include "sql/types/array.h"
 #include "sql/types/bits.h"
 #include "sql/types/cast_int.h"
@@ -538,10 +539,9 @@ enum status type_common(const enum sql_type *list, size_t n, const char *what, i
         if (t == TYPE_UNKNOWN) {
             t = next;
         } else if (type_info(t)->category != type_info(next)->category) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                          "%s types %s and %s cannot be matched", what, type_called(t).s,
-                          type_called(next).s);
-            return err_position(err, pos);
+            return reject_at(err, pos, SQLSTATE_DATATYPE_MISMATCH,
+                             "%s types %s and %s cannot be matched", what, type_called(t).s,
+                             type_called(next).s);
         } else if (!type_ops(t)->preferred && cast_find(t, next, CAST_IMPLICIT) != NULL &&
                    cast_find(next, t, CAST_IMPLICIT) == NULL) {
             t = next;
@@ -549,12 +549,9 @@ enum status type_common(const enum sql_type *list, size_t n, const char *what, i
     }
     *out = t == TYPE_UNKNOWN ? TYPE_TEXT : t;
     for (size_t i = 0; i < n; i++) {
-        if (cast_find(list[i], *out, CAST_IMPLICIT) == NULL) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_CANNOT_COERCE,
-                          "%s could not convert type %s to %s", what, type_called(list[i]).s,
-                          type_called(*out).s);
-            return err_position(err, pos);
-        }
+        if (cast_find(list[i], *out, CAST_IMPLICIT) == NULL)
+            return reject_at(err, pos, SQLSTATE_CANNOT_COERCE, "%s could not convert type %s to %s",
+                             what, type_called(list[i]).s, type_called(*out).s);
     }
     return ST_OK;
 }
