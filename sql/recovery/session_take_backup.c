@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "recovery/backup/backups.h"
-#include "sql/sysviews/virtual.h"
 #include "txn/jobs/job_task.h"
 
 enum { SECONDS_PER_DAY = 24 * 3600, EVERY_DEFAULT_S = 10, KEEP_DEFAULT_DAYS = 14 };
@@ -62,6 +61,11 @@ static struct datum text(const char *s)
                         : (struct datum){.type = TYPE_TEXT, .s = bytes_str(s)};
 }
 
+static struct datum number(uint64_t n)
+{
+    return (struct datum){.type = TYPE_INT8, .i = (int64_t)n};
+}
+
 static struct datum moment(tstamp ts)
 {
     return ts == 0 ? datum_null(TYPE_TIMESTAMPTZ)
@@ -100,7 +104,7 @@ static void send_detached(const struct row_out *out, uint64_t job,
     struct datum row[N_COLUMNS(take_backup_columns) + N_COLUMNS(verify_backup_columns)];
     size_t n = 1;
 
-    row[0] = virtual_number(job);
+    row[0] = number(job);
     for (; columns[n].name != NULL; n++)
         row[n] = datum_null(columns[n].type);
     (void)out->row(out->arg, row, n); /* nothing follows, whether the client is there or not */
@@ -125,13 +129,9 @@ out:
 static void send_backup(const struct row_out *out, const struct job *job)
 {
     const struct backup_result r = backup_result_of(job);
-    const struct datum row[N_COLUMNS(take_backup_columns)] = {virtual_number(job->id),
-                                                              text(backup_kind_name(r.kind)),
-                                                              moment(r.from),
-                                                              moment(r.to),
-                                                              virtual_number(r.to),
-                                                              virtual_number(r.totals.n_records),
-                                                              virtual_number(r.totals.size)};
+    const struct datum row[N_COLUMNS(take_backup_columns)] = {
+        number(job->id), text(backup_kind_name(r.kind)), moment(r.from),       moment(r.to),
+        number(r.to),    number(r.totals.n_records),     number(r.totals.size)};
 
     (void)out->row(out->arg, row, N_COLUMNS(take_backup_columns)); /* nothing follows */
 }
@@ -191,10 +191,8 @@ static void send_verification(const struct row_out *out, const struct job *job)
 {
     const struct backup_verification v = backup_verification_of(job);
     const struct datum row[N_COLUMNS(verify_backup_columns)] = {
-        virtual_number(job->id),     moment(v.t),
-        virtual_number(v.n_backups), virtual_number(v.n_files),
-        virtual_number(v.size),      virtual_number(v.n_digests),
-        virtual_number(v.n_rows)};
+        number(job->id), moment(v.t),         number(v.n_backups), number(v.n_files),
+        number(v.size),  number(v.n_digests), number(v.n_rows)};
 
     (void)out->row(out->arg, row, N_COLUMNS(verify_backup_columns)); /* nothing follows */
 }
@@ -250,8 +248,8 @@ static bool send_entry(const struct row_out *out, const struct backup_listing *l
         text(backup_kind_name(e->kind)),
         moment(e->from),
         moment(e->to),
-        virtual_number(e->to),
-        virtual_number(e->size),
+        number(e->to),
+        number(e->size),
         text(e->failed != 0 ? "damaged" : verdict),
         moment(e->failed != 0 ? e->failed : e->verified),
         moment(restorable.from),
@@ -347,7 +345,7 @@ static bool send_schedule(const struct row_out *out, const struct backup_schedul
     const struct backup_schedule *schedule = &status->schedule;
     const struct datum row[N_COLUMNS(show_schedules_columns)] = {
         text(schedule->destination),
-        virtual_number(status->job),
+        number(status->job),
         text(job_state_name(status->state)),
         duration(schedule->every_ns),
         duration(schedule->full_every_ns),
