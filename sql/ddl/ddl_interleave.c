@@ -3,9 +3,11 @@
  * emptied table leaves there cannot go as a range, for other rows lie between: a job deletes it.
  */
 #include "base/clock.h"
+#include "sql/arena_copies.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/reject.h"
 
 enum {
     SLICE_ROWS = 2000, /* deleted */
@@ -18,10 +20,9 @@ static const char clear_kind[] = "interleaved rows";
 static enum status refuse(const struct building *b, const char *why, const struct table *parent,
                           int pos, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
-                  "table \"%s\" cannot be interleaved in table \"%s\": %s", b->t->name,
-                  parent->name, why);
-    return err != NULL ? err_position(err, pos) : ST_REJECT;
+    return reject_at(err, pos, SQLSTATE_INVALID_TABLE_DEFINITION,
+                     "table \"%s\" cannot be interleaved in table \"%s\": %s", b->t->name,
+                     parent->name, why);
 }
 
 /* ALTER COLUMN TYPE moves between these types without changing a key. */
@@ -59,10 +60,8 @@ static const char *why_not(const struct building *b, const struct table *parent,
 
 static void set_levels(struct building *b, const struct table *parent)
 {
-    struct key_level *levels = arena_alloc(b->c->mem, (parent->n_levels + 1) * sizeof *levels);
+    struct key_level *levels = ARENA_COPY(b->c->mem, parent->levels, parent->n_levels, 1);
 
-    if (parent->n_levels > 0)
-        memcpy(levels, parent->levels, parent->n_levels * sizeof *levels);
     levels[parent->n_levels] =
         (struct key_level){parent->id, parent->indexes[0].id, parent->indexes[0].n_parts};
     b->t->levels = levels;
@@ -101,12 +100,10 @@ enum status ddl_interleave(struct building *b, const struct create_table_stmt *s
     enum status st = ST_OK;
 
     TRY(ddl_check_schema(b->c->catalog, &r->table, err));
-    if (parent == NULL || parent->query != NULL) {
-        (void)err_set(
-            err, ST_REJECT, o == NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_WRONG_OBJECT_TYPE,
+    if (parent == NULL || parent->query != NULL)
+        return reject_at(
+            err, r->table.pos, o == NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_WRONG_OBJECT_TYPE,
             o == NULL ? "relation \"%s\" does not exist" : "\"%s\" is not a table", r->table.name);
-        return err != NULL ? err_position(err, r->table.pos) : ST_REJECT;
-    }
     TRY(constraint_name(&s->options, &def.name, err));
     why = why_not(b, parent, def.name);
     if (why != NULL)

@@ -3,6 +3,7 @@
 #include "sql/ddl/ddl_partition.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/parse/ast_walk.h"
+#include "sql/reject.h"
 
 /* A partition on its way into its parent. */
 struct joining {
@@ -16,8 +17,7 @@ struct joining {
 
 static enum status bad_bound(const struct joining *j, const char *message, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION, "%s", message);
-    return err_position(err, j->spec->pos);
+    return reject_at(err, j->spec->pos, SQLSTATE_INVALID_TABLE_DEFINITION, "%s", message);
 }
 
 static enum bound_kind kind_of(const struct expr *e)
@@ -29,12 +29,6 @@ static enum bound_kind kind_of(const struct expr *e)
                                            : BOUND_VALUE;
 }
 
-static void note_column(void *arg, struct expr_column *column)
-{
-    (void)column;
-    *(bool *)arg = true;
-}
-
 static enum status evaluate(const struct joining *j, struct expr *e, size_t part,
                             struct bound_value *out, struct err *err)
 {
@@ -43,15 +37,14 @@ static enum status evaluate(const struct joining *j, struct expr *e, size_t part
     const struct bind_options opts = {
         .catalog = j->c->named, .env = j->c->env->env, .mem = j->c->mem};
     const struct eval ev = {.env = opts.env, .mem = opts.mem};
-    bool is_range = t->partitioning->strategy == PARTITION_RANGE, has_column = false;
+    bool is_range = t->partitioning->strategy == PARTITION_RANGE;
     struct bx *bound;
     enum status st;
 
     *out = (struct bound_value){is_range ? kind_of(e) : BOUND_VALUE, datum_null(key->type)};
     if (out->kind != BOUND_VALUE)
         return ST_OK;
-    expr_each_column(e, note_column, &has_column);
-    if (has_column) {
+    if (expr_names_column(e, NULL)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot use column reference in partition bound expression");
         return err_hint(err, "Write a constant.");
@@ -146,12 +139,11 @@ static enum status evaluate_bound(struct joining *j, struct err *err)
 
 static enum status conflict(const struct joining *j, const struct partition *other, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
-                  other->is_default
-                      ? "partition \"%s\" conflicts with existing default partition \"%s\""
-                      : "partition \"%s\" would overlap partition \"%s\"",
-                  j->table->name, catalog_table_by_id(j->c->catalog, other->table)->name);
-    return err_position(err, j->spec->pos);
+    return reject_at(err, j->spec->pos, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                     other->is_default
+                         ? "partition \"%s\" conflicts with existing default partition \"%s\""
+                         : "partition \"%s\" would overlap partition \"%s\"",
+                     j->table->name, catalog_table_by_id(j->c->catalog, other->table)->name);
 }
 
 static enum status check_moduli(const struct joining *j, struct err *err)

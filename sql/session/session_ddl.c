@@ -5,11 +5,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
+#include "sql/reject.h"
 #include "sql/session/routine_frame.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -55,10 +57,7 @@ static bool gather_row(void *arg, const struct datum *values, size_t n)
     row = arena_alloc(&g->mem, (n + 1) * sizeof *row);
     for (size_t i = 0; i < n; i++)
         row[i] = values[i].null ? values[i] : datum_copy(&values[i], &g->mem);
-    if (g->rows.n == g->cap) {
-        g->cap = g->cap == 0 ? 64 : g->cap * 2;
-        g->rows.rows = xrealloc(g->rows.rows, g->cap * sizeof *g->rows.rows);
-    }
+    g->rows.rows = array_reserve(g->rows.rows, &g->cap, g->rows.n + 1, sizeof *g->rows.rows);
     g->rows.rows[g->rows.n++] = row;
     return !arena_over_budget(&g->mem);
 }
@@ -89,8 +88,7 @@ static enum status check_name(struct session *s, const struct create_as_stmt *t,
 {
     g->skip = t->kind != CREATE_AS_REFRESH && name_is_taken(s, t);
     if (g->skip && !t->if_not_exists)
-        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
-                       t->name.name);
+        return reject_relation_exists(t->name.name, 0, err);
     if (g->skip)
         session_notice(s, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
                        "relation \"%s\" already exists, skipping", t->name.name);

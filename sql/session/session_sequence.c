@@ -1,9 +1,11 @@
 /* Sequences as a session sees them: what it got last, and what it may ask for. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
+#include "sql/reject.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -89,11 +91,7 @@ static void see(struct session_sequences *q, uint32_t id, int64_t v)
     struct seen *k = find_seen(q, id);
 
     if (k == NULL) {
-        if (q->n == q->cap) {
-            q->cap = q->cap == 0 ? 8 : q->cap * 2;
-            q->items = xrealloc(q->items, q->cap * sizeof *q->items);
-        }
-        k = &q->items[q->n++];
+        k = ARRAY_PUSH(q);
         k->id = id;
     }
     k->last = v;
@@ -217,8 +215,7 @@ static enum status of_column(void *arg, struct bytes table, struct bytes column,
     TRY(names_find_text(s->catalog, s->env.path, table, 0, &o, err));
     c = o->table == NULL ? -1 : table_column(o->table, name);
     if (c < 0)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                       "column \"%s\" of relation \"%s\" does not exist", name, o->name);
+        return reject_no_column_of(name, o->name, 0, err);
     o = catalog_sequence_of(s->catalog, o->id, o->table->columns[c].id);
     if (o == NULL)
         return ST_NOTFOUND;

@@ -12,6 +12,7 @@
 #include "sql/ddl/table_check.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
+#include "sql/reject.h"
 #include "sql/session/session_explain.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -22,11 +23,6 @@
 #include "sql/types/type_name.h"
 
 enum { EXECUTE_DEPTH_MAX = 100, QUORUM_WAIT_MS = 1000 };
-
-static struct datum text(const char *s)
-{
-    return s == NULL ? datum_null(TYPE_TEXT) : (struct datum){.type = TYPE_TEXT, .s = bytes_str(s)};
-}
 
 static void set_tag(char *tag, size_t size, const char *s)
 {
@@ -53,7 +49,7 @@ static void show_row(struct show *w, const struct datum *row, size_t n)
 
 static void show_setting(void *arg, const char *name, const char *value, const char *what)
 {
-    struct datum row[3] = {text(name), text(value), text(what)};
+    struct datum row[3] = {virtual_text(name), virtual_text(value), virtual_text(what)};
 
     show_row(arg, row, 3);
 }
@@ -64,7 +60,7 @@ static void show_cluster_row(void *arg, const char *const *values, size_t n)
 
     ASSERT(n <= STATUS_COLUMNS_MAX);
     for (size_t i = 0; i < n; i++)
-        row[i] = text(values[i]);
+        row[i] = virtual_text(values[i]);
     show_row(arg, row, n);
 }
 
@@ -125,7 +121,7 @@ static enum status show_virtual(struct session *s, const struct show_stmt *t,
     }
     whole = (which->flags & STATUS_FILLS_ONE_TABLE) != 0; /* it looks at the object itself */
     if (whole && o != NULL && o->table == NULL) {
-        st = err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table", o->name);
+        st = reject_not_a_table(o->name, 0, err);
         goto out;
     }
     TRY(virtual_fill(v,
@@ -226,7 +222,7 @@ static enum status do_show(struct session *s, const struct show_stmt *t, const s
     if (value == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "unrecognized configuration parameter \"%s\"", t->name);
-    row = text(value);
+    row = virtual_text(value);
     show_row(&w, &row, 1);
 out:
     return st;
