@@ -4,7 +4,6 @@
 
 #include "base/arena_array.h"
 #include "base/check.h"
-#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"

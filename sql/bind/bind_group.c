@@ -4,8 +4,8 @@
  * it there; other keys and all results get slots of their own. This pass replaces what stands above the
  * aggregation by these slots, and refuses columns that a group does not determine (42803).
  */
+#include "base/arena_array.h"
 #include "base/check.h"
-#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"

@@ -3,7 +3,6 @@
 
 #include "base/arena_array.h"
 #include "base/check.h"
-#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"

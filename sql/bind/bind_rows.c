@@ -1,5 +1,5 @@
 /* Functions that give rows: in FROM, where any function may stand, and among the targets and keys of a query. */
-#include "sql/arena_copies.h"
+#include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_match.h"

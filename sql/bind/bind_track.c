@@ -2,7 +2,7 @@
  * SEARCH and CYCLE: columns that tell how a recursive query has come to each row. Each term becomes a subquery, whose columns are called c0, c1 ...
  * The query around it shows them and computes the new ones; the recursive term hands on those of the row that it goes on from.
  */
-#include "sql/arena_copies.h"
+#include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"

@@ -2,8 +2,8 @@
  * Windows: OVER, and the names that WINDOW gives. A query keeps one window for each order in which its functions look at
  * rows, with their calls; where a call stood, stands the slot of its result.
  */
+#include "base/arena_array.h"
 #include "base/check.h"
-#include "sql/arena_copies.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
 #include "sql/reject.h"

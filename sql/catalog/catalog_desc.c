@@ -573,13 +573,13 @@ void column_decode(struct rd *r, struct arena *mem, struct column *out)
     uint8_t flags;
 
     out->id = (uint32_t)rd_varint(r);
-    out->name = rd_string(r, mem);
+    out->name = rd_text(r, mem);
     out->type = type_by_oid((uint32_t)rd_varint(r));
     out->typmod = (int32_t)rd_u32(r);
     flags = rd_u8(r);
     out->not_null = (flags & COLUMN_NOT_NULL_BIT) != 0;
     out->hidden = (flags & COLUMN_HIDDEN_BIT) != 0;
-    out->default_sql = (flags & COLUMN_DEFAULT_BIT) != 0 ? rd_string(r, mem) : NULL;
+    out->default_sql = (flags & COLUMN_DEFAULT_BIT) != 0 ? rd_text(r, mem) : NULL;
     out->no_new_null = (flags & COLUMN_NO_NEW_NULL_BIT) != 0;
     out->identity = (enum column_identity)(flags >> COLUMN_IDENTITY_SHIFT);
     if (out->type == TYPE_UNKNOWN || flags >> COLUMN_IDENTITY_SHIFT > IDENTITY_BY_DEFAULT)
@@ -592,7 +592,7 @@ static void decode_index(struct rd *r, struct arena *mem, size_t n_columns, stru
     uint8_t flags, state;
 
     out->id = (uint32_t)rd_varint(r);
-    out->name = rd_string(r, mem);
+    out->name = rd_text(r, mem);
     flags = rd_u8(r);
     out->unique = (flags & 1) != 0;
     out->primary = (flags & 2) != 0;
@@ -662,14 +662,14 @@ static void decode_constraint(struct rd *r, struct arena *mem, struct table *t)
         return;
     }
     k->id = (uint32_t)rd_varint(r);
-    k->name = rd_string(r, mem);
+    k->name = rd_text(r, mem);
     kind = rd_u8(r);
     k->not_valid = (kind & CONSTRAINT_NOT_VALID) != 0;
     kind = (uint8_t)(kind & ~CONSTRAINT_NOT_VALID);
     r->bad |= kind != CONSTRAINT_CHECK && kind != CONSTRAINT_FOREIGN_KEY;
     k->kind = kind == CONSTRAINT_FOREIGN_KEY ? CONSTRAINT_FOREIGN_KEY : CONSTRAINT_CHECK;
     if (k->kind == CONSTRAINT_CHECK)
-        k->check_sql = rd_string(r, mem);
+        k->check_sql = rd_text(r, mem);
     else
         k->foreign = decode_foreign(r, mem);
     t->n_constraints++;
@@ -713,7 +713,7 @@ static void decode_generated(struct rd *r, struct arena *mem, struct table *t)
     struct column *c = get_column(r, t);
 
     if (c != NULL)
-        c->generated_sql = rd_string(r, mem);
+        c->generated_sql = rd_text(r, mem);
 }
 
 static void decode_domain_of(struct rd *r, const struct table *t)
@@ -740,7 +740,7 @@ static void decode_computed(struct rd *r, struct arena *mem, const struct table 
 
     if (c == NULL)
         return;
-    c->computed_sql = rd_string(r, mem);
+    c->computed_sql = rd_text(r, mem);
     r->bad |= !c->hidden;
 }
 
@@ -997,7 +997,7 @@ enum status object_decode(struct bytes in, struct arena *mem, struct object *out
     o.version = (uint32_t)rd_varint(&r);
     if (format != FORMAT_TABLE)
         o.schema = (uint32_t)rd_varint(&r);
-    o.name = rd_string(&r, mem);
+    o.name = rd_text(&r, mem);
     o.owner = first_owner(&o);
     o.after_builtin = format == FORMAT_AFTER_BUILTIN;
     if (o.after_builtin)

@@ -5,7 +5,6 @@
 #ifndef MRD_SQL_CATALOG_INT_H
 #define MRD_SQL_CATALOG_INT_H
 
-#include "sql/arena_copies.h"
 #include "sql/catalog/catalog.h"
 
 static inline void put_string(struct buf *out, const char *s)

@@ -91,7 +91,7 @@ bool view_decode(struct rd *r, struct arena *mem, struct view_def *v)
     struct column *columns;
     struct view_need *needs;
 
-    v->sql = rd_string(r, mem);
+    v->sql = rd_text(r, mem);
     v->n_columns = get_count(r, CATALOG_COLUMNS_MAX);
     v->columns = columns = arena_zalloc(mem, (v->n_columns + 1) * sizeof *columns);
     for (size_t i = 0; i < v->n_columns && !r->bad; i++)
@@ -139,7 +139,7 @@ static void decode_function_type(struct rd *r, struct function_type *t)
 /* No name and no expression is empty: that stands for none. */
 static const char *get_optional(struct rd *r, struct arena *mem)
 {
-    const char *s = rd_string(r, mem);
+    const char *s = rd_text(r, mem);
 
     return s[0] == 0 ? NULL : s;
 }
@@ -175,8 +175,8 @@ static void decode_extension(struct rd *r, struct arena *mem, struct function_de
     f->n_settings = get_count(r, FUNCTION_SETTINGS_MAX);
     f->settings = settings = arena_zalloc(mem, (f->n_settings + 1) * sizeof *settings);
     for (size_t i = 0; i < f->n_settings; i++) {
-        settings[i].name = rd_string(r, mem);
-        settings[i].value = rd_string(r, mem);
+        settings[i].name = rd_text(r, mem);
+        settings[i].value = rd_text(r, mem);
     }
 }
 
@@ -200,7 +200,7 @@ static void decode_aggregate(struct rd *r, struct arena *mem, struct function_de
     struct aggregate_call *calls[] = {&a->step, &a->final};
 
     decode_function_type(r, &a->state);
-    a->initial = rd_u8(r) != 0 ? rd_string(r, mem) : NULL;
+    a->initial = rd_u8(r) != 0 ? rd_text(r, mem) : NULL;
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
         calls[i]->id = (uint32_t)rd_varint(r);
         calls[i]->builtin = get_optional(r, mem);
@@ -305,7 +305,7 @@ static bool decode_enum(struct rd *r, struct arena *mem, struct object *o)
     for (size_t i = 0; i < e->n_labels; i++) {
         labels[i].id = (uint32_t)rd_varint(r);
         labels[i].code = get_signed(r);
-        labels[i].name = rd_string(r, mem);
+        labels[i].name = rd_text(r, mem);
         ordered &= i == 0 || labels[i - 1].code < labels[i].code;
     }
     return !r->bad && format == ENUM_FORMAT && rd_left(r) == 0 && ordered;
@@ -341,12 +341,12 @@ static bool decode_domain(struct rd *r, struct arena *mem, struct object *o)
     d->over = (uint32_t)rd_varint(r);
     flags = rd_u8(r);
     d->not_null = (flags & DOMAIN_NOT_NULL_BIT) != 0;
-    d->default_sql = (flags & DOMAIN_DEFAULT_BIT) != 0 ? rd_string(r, mem) : NULL;
+    d->default_sql = (flags & DOMAIN_DEFAULT_BIT) != 0 ? rd_text(r, mem) : NULL;
     d->n_checks = get_count(r, CATALOG_CONSTRAINTS_MAX);
     d->checks = checks = arena_alloc(mem, (d->n_checks + 1) * sizeof *checks);
     for (size_t i = 0; i < d->n_checks; i++) {
-        checks[i].name = rd_string(r, mem);
-        checks[i].sql = rd_string(r, mem);
+        checks[i].name = rd_text(r, mem);
+        checks[i].sql = rd_text(r, mem);
         checks[i].not_valid = rd_u8(r) != 0;
     }
     return !r->bad && format == DOMAIN_FORMAT && rd_left(r) == 0 && d->base != TYPE_UNKNOWN &&
@@ -406,7 +406,7 @@ static bool decode_role(struct rd *r, struct arena *mem, struct object *o)
     flags = rd_u8(r);
     out->expires = (flags & ROLE_EXPIRES_BIT) != 0;
     out->valid_until_us = out->expires ? get_signed(r) : 0;
-    out->verifier = (flags & ROLE_PASSWORD_BIT) != 0 ? rd_string(r, mem) : NULL;
+    out->verifier = (flags & ROLE_PASSWORD_BIT) != 0 ? rd_text(r, mem) : NULL;
     out->n_of = get_count(r, CATALOG_MEMBERSHIPS_MAX);
     out->of = of = arena_alloc(mem, (out->n_of + 1) * sizeof *of);
     for (size_t i = 0; i < out->n_of; i++) {
@@ -420,7 +420,7 @@ static bool decode_role(struct rd *r, struct arena *mem, struct object *o)
 
 static const char *get_policy(struct rd *r, struct arena *mem)
 {
-    const char *text = rd_string(r, mem);
+    const char *text = rd_text(r, mem);
     struct policy checked;
 
     r->bad |= policy_parse(bytes_str(text), &checked, NULL) != ST_OK;
@@ -496,7 +496,7 @@ static bool decode_nothing(struct rd *r, struct arena *mem, struct object *o)
 
 static bool decode_text(struct rd *r, struct arena *mem, struct object *o)
 {
-    o->comment = rd_string(r, mem);
+    o->comment = rd_text(r, mem);
     return decode_nothing(r, mem, o);
 }
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/catalog/catalog_int.h"
 #include "sql/catalog/row.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <xxhash.h>
 
-#include "sql/arena_copies.h"
+#include "base/arena_array.h"
 #include "sql/catalog/row.h"
 #include "sql/textsearch/trigram.h"
 #include "sql/types/array.h"

@@ -125,14 +125,14 @@ bool trigger_decode(struct rd *r, struct arena *mem, struct object *io)
     t->columns = get_ids(r, mem);
     t->when_columns = get_ids(r, mem);
     for (size_t i = 0; i < sizeof optional / sizeof optional[0]; i++) {
-        const char *text = rd_string(r, mem);
+        const char *text = rd_text(r, mem);
 
         *optional[i] = text[0] != '\0' ? text : NULL;
     }
     t->n_args = get_count(r, TRIGGER_ARGS_MAX);
     t->args = args = arena_alloc(mem, (t->n_args + 1) * sizeof *args);
     for (size_t i = 0; i < t->n_args; i++)
-        args[i] = rd_string(r, mem);
+        args[i] = rd_text(r, mem);
     io->trigger = t;
     return !r->bad && rd_left(r) == 0 && format == TRIGGER_FORMAT && flags < 2 * INHERITED_BIT &&
            is_valid(t) && bytes_starts(bytes_str(io->name), bytes_str(TRIGGER_PREFIX));

@@ -6,7 +6,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/catalog/left.h"
 #include "sql/catalog/new_ids.h"
 #include "sql/catalog/object_kinds.h"

@@ -3,8 +3,8 @@
  * rows that are there are asked, or written anew, in the same transaction (ddl_rows.c).
  */
 #include "sql/ddl/ddl_alter.h"
+#include "base/arena_array.h"
 #include "base/check.h"
-#include "sql/arena_copies.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"

@@ -1,5 +1,5 @@
 /* CREATE DOMAIN, ALTER DOMAIN. */
-#include "sql/arena_copies.h"
+#include "base/arena_array.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_alter.h"

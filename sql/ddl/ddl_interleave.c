@@ -2,8 +2,8 @@
  * INTERLEAVE IN PARENT: a foreign key to the parent's primary key, and rows that lie behind the parent's own (`table.levels`). What a dropped or
  * emptied table leaves there cannot go as a range, for other rows lie between: a job deletes it.
  */
+#include "base/arena_array.h"
 #include "base/clock.h"
-#include "sql/arena_copies.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"

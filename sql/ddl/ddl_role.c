@@ -1,7 +1,7 @@
 /* CREATE, ALTER, DROP ROLE; who is a member of whom. A role is an object of its own, and knows what it is a member of. */
+#include "base/arena_array.h"
 #include "base/scram.h"
 #include "placement/upgrade/cluster_rows.h"
-#include "sql/arena_copies.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"

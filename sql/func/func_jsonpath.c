@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/arena_array.h"
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/func/func_int.h"
 #include "sql/types/json.h"
 #include "sql/types/jsonpath.h"

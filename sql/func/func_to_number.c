@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/func/func_int.h"
 #include "sql/types/numeric.h"
 #include "sql/types/utf8.h"

@@ -3,7 +3,6 @@
  * the cheaper kind of join.
  */
 #include "base/arena_array.h"
-#include "sql/arena_copies.h"
 #include "sql/plan/plan_move.h"
 #include "sql/plan/plan_virtual.h"
 

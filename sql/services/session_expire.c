@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/services/expiry.h"
 
@@ -78,7 +78,7 @@ static struct progress read_progress(struct rd *r, struct arena *mem)
 {
     struct progress p = {.flags = (unsigned)rd_varint(r)};
 
-    p.key = rd_string(r, mem);
+    p.key = rd_text(r, mem);
     p.scan_rows = (size_t)clamp((int64_t)rd_varint(r), SCAN_ROWS_MIN, SCAN_ROWS_MAX);
     p.delete_rows = (size_t)clamp((int64_t)rd_varint(r), 1, DELETE_ROWS_MAX);
     p.last_turn = (tstamp)rd_varint(r);
@@ -86,8 +86,8 @@ static struct progress read_progress(struct rd *r, struct arena *mem)
     p.scan_ns = (int64_t)rd_varint(r);
     p.n_referenced = rd_varint(r);
     p.n_referenced_before = rd_varint(r);
-    p.sqlstate = rd_string(r, mem);
-    p.error = rd_string(r, mem);
+    p.sqlstate = rd_text(r, mem);
+    p.error = rd_text(r, mem);
     return p;
 }
 

@@ -1,5 +1,5 @@
 /* What functions and types of pg_catalog ask for: definitions as PostgreSQL writes them, names and oids, comments, settings. */
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"

@@ -2,8 +2,8 @@
 
 #include <libstemmer.h>
 
+#include "base/arena_array.h"
 #include "base/memory_guard.h"
-#include "sql/arena_copies.h"
 #include "sql/limits.h"
 #include "sql/textsearch/stop_words.h"
 #include "sql/types/ts_config.h"

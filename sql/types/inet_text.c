@@ -2,7 +2,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/types/inet.h"
 
 enum { GROUPS = INET_V6_BYTES / 2, NO_PREFIX = -1 };

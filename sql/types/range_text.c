@@ -2,7 +2,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/types/cast.h"
 #include "sql/types/range.h"
 

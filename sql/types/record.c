@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"

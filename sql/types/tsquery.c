@@ -4,7 +4,7 @@
  */
 #include "sql/types/tsquery.h"
 
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/types/tsvector.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"

@@ -9,7 +9,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 

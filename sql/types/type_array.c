@@ -3,7 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
 

@@ -3,8 +3,8 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/mutant.h"
+#include "base/text.h"
 #include "placement/upgrade/cluster_rows.h"
-#include "sql/arena_copies.h"
 #include "sql/changes/replication/command.h"
 #include "txn/run.h"
 
@@ -51,7 +51,7 @@ static enum status decode(struct bytes value, struct arena *mem, struct slot_row
     const char **names;
     uint64_t n;
 
-    *out = (struct slot_row){.name = rd_string(&r, mem)};
+    *out = (struct slot_row){.name = rd_text(&r, mem)};
     flags = rd_u8(&r);
     out->temporary = (flags & TEMPORARY_BIT) != 0;
     out->streaming = (flags & STREAMING_BIT) != 0;
@@ -66,7 +66,7 @@ static enum status decode(struct bytes value, struct arena *mem, struct slot_row
     out->publications.n = r.bad ? 0 : n;
     out->publications.items = names = arena_alloc(mem, (out->publications.n + 1) * sizeof *names);
     for (size_t i = 0; i < out->publications.n; i++)
-        names[i] = rd_string(&r, mem);
+        names[i] = rd_text(&r, mem);
     if (r.bad || format != SLOT_FORMAT || rd_left(&r) != 0)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "a replication slot is damaged or has an unknown format");

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/err_wire.h"
 #include "base/system_tables.h"
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/catalog/catalog.h"
 #include "txn/core/idmap.h"
 
@@ -137,8 +137,8 @@ static enum status decode_state(struct bytes value, struct arena *mem, struct re
     uint8_t format = rd_u8(&r);
 
     out->job = rd_varint(&r);
-    out->destination = rd_string(&r, mem);
-    out->source = rd_string(&r, mem);
+    out->destination = rd_text(&r, mem);
+    out->source = rd_text(&r, mem);
     out->requested = (tstamp)rd_u64(&r);
     out->standby = rd_u8(&r) != 0;
     out->drop_placement = rd_u8(&r) != 0;
@@ -151,7 +151,7 @@ static enum status decode_state(struct bytes value, struct arena *mem, struct re
     out->round.changed_objects = rd_u8(&r) != 0;
     get_digest(&r, &out->round.catalog_digest);
     out->promotion = get_enum(&r, PROMOTION_DONE);
-    out->warning = rd_string(&r, mem);
+    out->warning = rd_text(&r, mem);
     return check_decoded(&r, format, err);
 }
 
@@ -208,7 +208,7 @@ static enum status decode_part(struct bytes value, struct arena *mem, struct res
 
     out->number = (uint32_t)rd_varint(&r);
     out->span = key_span_copy(mem, key_span_read(&r));
-    out->regions = rd_string(&r, mem);
+    out->regions = rd_text(&r, mem);
     out->done = get_enum(&r, ROUND_VERIFY);
     out->next = arena_copy(mem, rd_bytes(&r));
     get_digest(&r, &out->source);

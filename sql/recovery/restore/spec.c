@@ -1,6 +1,6 @@
 #include "sql/recovery/restore/spec.h"
 
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/recovery/dump/dump.h"
 
 enum { REQUEST_FORMAT = 1 };
@@ -49,14 +49,14 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     r.partial = (flags & FLAG_PARTIAL) != 0;
     r.drop_placement = (flags & FLAG_DROP_PLACEMENT) != 0;
     r.drop_foreign_keys = (flags & FLAG_DROP_FOREIGN_KEYS) != 0;
-    r.destination = rd_string(&rd, mem);
-    r.cluster_id = rd_string(&rd, mem);
+    r.destination = rd_text(&rd, mem);
+    r.cluster_id = rd_text(&rd, mem);
     r.ts = (tstamp)rd_u64(&rd);
     r.source_database = (uint32_t)rd_varint(&rd);
     r.database = (uint32_t)rd_varint(&rd);
-    r.new_schema = rd_string(&rd, mem);
-    r.new_name = rd_string(&rd, mem);
-    r.regions = rd_string(&rd, mem);
+    r.new_schema = rd_text(&rd, mem);
+    r.new_name = rd_text(&rd, mem);
+    r.regions = rd_text(&rd, mem);
     r.n_tables = (size_t)rd_varint(&rd);
     rd.bad |= r.n_tables > rd_left(&rd);
     r.tables = arena_alloc(mem, (rd.bad ? 1 : r.n_tables + 1) * sizeof *r.tables);

@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "base/rpc.h"
-#include "sql/arena_copies.h"
+#include "base/text.h"
 #include "sql/services/activity/activity_int.h"
 
 enum { FORMAT = 1 };
@@ -124,10 +124,10 @@ static void get_session(struct rd *rd, struct arena *mem, struct activity_sessio
     out->node = rd_u32(rd);
     out->role = rd_u32(rd);
     out->state = (enum activity_state)rd_u8(rd);
-    out->user = rd_string(rd, mem);
-    out->application = rd_string(rd, mem);
-    out->client = rd_string(rd, mem);
-    out->statement = rd_string(rd, mem);
+    out->user = rd_text(rd, mem);
+    out->application = rd_text(rd, mem);
+    out->client = rd_text(rd, mem);
+    out->statement = rd_text(rd, mem);
     out->began_us = (int64_t)rd_u64(rd);
     out->state_us = (int64_t)rd_u64(rd);
     out->statement_us = (int64_t)rd_u64(rd);
