@@ -163,32 +163,31 @@ def print_table(title: str, rows: list[list[str]]) -> None:
     print(f"### {title}\n", head, "|---" * len(rows[0]) + "|", *body, "", sep="\n", flush=True)
 
 
-def marked(text: str, *, misses_goal: bool) -> str:
-    return f"**{text}**" if misses_goal else text
+def marked(text: str, *, is_loss: bool) -> str:
+    return f"**{text}**" if is_loss else text
 
 
 def compare_one_tablet(meridiand: Path, sizes: Sizes) -> None:
-    goals = {"Upserts": 2, "Reads by key": 1.6, "File-metadata mix": 2, "TPC-B (`pgbench`)": 2,
-             SYSBENCH: 1.3, SERIALIZABLE: 0.8}
-    rates: dict[str, dict[str, list[float]]] = {n: collections.defaultdict(list) for n in goals}
+    names = ["Upserts", "Reads by key", "File-metadata mix", "TPC-B (`pgbench`)", SYSBENCH,
+             SERIALIZABLE]
+    rates: dict[str, dict[str, list[float]]] = {n: collections.defaultdict(list) for n in names}
     with contextlib.ExitStack() as stack:
         runs = {}
         for system in Meridian(meridiand), Postgres(), ZooKeeper(), Etcd():
             stack.enter_context(system)
             runs[system] = (prepare_sql(system, sizes) if isinstance(system, SqlSystem)
                             else prepare_keys(system, sizes))
-        for name in list(goals) * sizes.rounds:
+        for name in names * sizes.rounds:
             for system in (system for system in runs if name in runs[system]):
                 rates[name][system.name].append(measure(system, name, runs[system][name])[0])
     rates[SERIALIZABLE][Postgres.name] = rates[SYSBENCH][Postgres.name]
-    rows = [["Workload", "Per second", "Best peer", "Ratio", "Goal"]]
-    for name, goal in goals.items():
+    rows = [["Workload", "Per second", "Best peer", "Ratio"]]
+    for name in names:
         medians = {system: statistics.median(each) for system, each in rates[name].items()}
         own = medians.pop(Meridian.name)
         best, peer = max((rate, system) for system, rate in medians.items())
         rows.append([name, f"{own:,.0f}", "The same, under READ COMMITTED" if name == SERIALIZABLE
-                     else f"{peer}, {best:,.0f}",
-                     marked(f"{own / best:.2f}", misses_goal=own / best < goal), str(goal)])
+                     else f"{peer}, {best:,.0f}", marked(f"{own / best:.2f}", is_loss=own < best)])
     print_table("One tablet", rows)
 
 
@@ -222,22 +221,18 @@ def measure_large_table(system: SqlSystem, rows: int, seconds: int) -> dict[str,
 
 
 def compare_large_tables(meridiand: Path, sizes: Sizes) -> None:
-    # The format of each row, and its goal: a multiple of PostgreSQL's figure, or a fixed limit.
-    forms = {"Load, per row": ("{:.1f} µs", "2.5 times", 2.5, 0),
-             **dict.fromkeys(workloads.LARGE_QUERIES, ("{:,.0f} µs", "Equal", 1.0, 0)),
-             "Scan, per row": ("{:.2f} µs", "Equal", 1.0, 0),
-             "Disk per row and replica": ("{:,.0f} bytes", "150 bytes", 0.0, 150),
-             "Memory of all servers": ("{:,.0f} MiB", "Equal", 1.0, 0)}
+    forms = {"Load, per row": "{:.1f} µs", **dict.fromkeys(workloads.LARGE_QUERIES, "{:,.0f} µs"),
+             "Scan, per row": "{:.2f} µs", "Disk per row and replica": "{:,.0f} bytes",
+             "Memory of all servers": "{:,.0f} MiB"}
     head, body = ["Operation"], {name: [name] for name in forms}
     for rows in sizes.large_rows:
         own = measure_large_table(Meridian(meridiand), rows, sizes.large_seconds)
         peer = measure_large_table(Postgres(), rows, sizes.large_seconds)
         head += [f"Meridian, {rows:,} rows", "PostgreSQL"]
-        for name, (form, _, factor, limit) in forms.items():
-            misses_goal = own[name] > (limit or factor * peer[name])
-            body[name] += [marked(form.format(own[name]), misses_goal=misses_goal),
+        for name, form in forms.items():
+            body[name] += [marked(form.format(own[name]), is_loss=own[name] > peer[name]),
                            form.format(peer[name])]
-    print_table("Large tables", [[*head, "Goal"], *([*body[n], forms[n][1]] for n in forms)])
+    print_table("Large tables", [head, *body.values()])
 
 
 def main() -> None:
