@@ -5,6 +5,7 @@
 #ifndef MRD_SQL_CATALOG_INT_H
 #define MRD_SQL_CATALOG_INT_H
 
+#include "base/text.h"
 #include "sql/catalog/catalog.h"
 
 static inline void put_string(struct buf *out, const char *s)

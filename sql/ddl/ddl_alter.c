@@ -22,10 +22,8 @@ enum status alter_find_column(const struct alter *a, const char *name, struct co
 {
     int c = table_column(a->b.t, name);
 
-    if (c < 0)
-        return alter_no_column(a, name, err);
-    *out = &a->b.columns[c];
-    return ST_OK;
+    *out = c < 0 ? NULL : &a->b.columns[c];
+    return c < 0 ? alter_no_column(a, name, err) : ST_OK;
 }
 
 const struct table *alter_table_now(const struct alter *a, uint32_t id)
