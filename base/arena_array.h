@@ -1,8 +1,8 @@
 /*
  * arena_array.h - arrays that grow by doubling in an arena. array.h has those on the heap.
  *
- * The first two macros make room for items[n]. Growth moves the items and leaves the old copy in the arena.
- * The macros evaluate their arguments more than once.
+ * The first two macros make room for items[n]. Growth moves the items and leaves the old copy in
+ * the arena. The macros evaluate their arguments more than once.
  */
 #ifndef MRD_BASE_ARENA_ARRAY_H
 #define MRD_BASE_ARENA_ARRAY_H
