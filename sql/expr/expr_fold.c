@@ -1,5 +1,6 @@
 /* Constant folding of one node, for the binder and the planner. */
 #include "sql/expr/expr.h"
+#include "sql/expr/routine_call.h"
 
 enum { FOLD_BYTES_MAX = 1024 * 1024 };
 
@@ -39,6 +40,44 @@ static bool foldable_kind(const struct bx *e)
     return false;
 }
 
+static bool is_inert(const struct bx *e);
+
+static bool has_inert_checks(const struct bx *e)
+{
+    const struct domain_rules *d = e->kind == BX_TYPMOD ? e->typmodded.domain : NULL;
+
+    for (size_t i = 0; d != NULL && i < d->n; i++) {
+        if (!is_inert(d->items[i].cond))
+            return false;
+    }
+    return true;
+}
+
+static bool child_is_inert(void *arg, struct bx **child)
+{
+    (void)arg;
+    return is_inert(*child);
+}
+
+/* Returns whether the tree consists of immutable built-in operations alone. */
+static bool is_inert(const struct bx *e)
+{
+    return !bx_has(e, BX_MUTABLE | BX_EFFECTS) && has_inert_checks(e) &&
+           bx_each(e, child_is_inert, NULL);
+}
+
+/* Whoever prints, restores or alters a definition binds it, so folding must not run what its owner
+ * has written. A function's declaration may be untrue, and a domain's check has none. They are
+ * folded only if they merely abbreviate a built-in expression that would be folded too. */
+static bool runs_user_code(const struct bx *e)
+{
+    const struct routine *r = e->kind == BX_FUNC ? e->func.func->routine : NULL;
+
+    if (r != NULL)
+        return r->value == NULL || !is_inert(r->value);
+    return bx_has(e, BX_ROUTINE) || !has_inert_checks(e);
+}
+
 struct bx *bx_folded(const struct bx *e, const struct func_env *env, struct arena *mem)
 {
     struct arena scratch;
@@ -46,7 +85,8 @@ struct bx *bx_folded(const struct bx *e, const struct func_env *env, struct aren
     struct bx *k = NULL;
     struct datum v;
 
-    if (!foldable_kind(e) || !bx_each(e, child_is_const, NULL) || bx_has(e, BX_MUTABLE))
+    if (!foldable_kind(e) || !bx_each(e, child_is_const, NULL) || bx_has(e, BX_MUTABLE) ||
+        runs_user_code(e))
         return NULL;
     arena_init(&scratch, FOLD_BYTES_MAX);
     if (bx_eval(e, &ev, &v, NULL) == ST_OK) {
