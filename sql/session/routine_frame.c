@@ -8,6 +8,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
+#include "sql/session/restriction.h"
 #include "sql/session/session_trigger.h"
 
 /* Roles */
@@ -69,6 +70,7 @@ static enum status apply_options(struct session *s, struct routine_frame *frame,
     if (f->n_settings > 0)
         frame->overrides = xcalloc(f->n_settings, sizeof *frame->overrides);
     for (size_t i = 0; i < f->n_settings; i++) {
+        TRY(restriction_save_setting(s, f->settings[i].name, f->settings[i].value, err));
         TRY(settings_override(s->settings, f->settings[i].name, f->settings[i].value,
                               &frame->overrides[i], err));
         frame->n_overrides++;

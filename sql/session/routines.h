@@ -14,6 +14,7 @@ struct prepared;
 struct row_out;
 struct routine_frame;
 struct pl_cache;
+struct restriction;
 struct run;
 struct stmt;
 
@@ -28,6 +29,8 @@ struct session_routines {
     struct item_offsets *offsets; /* of the innermost PL/pgSQL call; or NULL */
     size_t cached_bytes;          /* the memory of the cache and its plans */
     uint64_t n_unnamed;           /* cursors that were given a generated name */
+
+    struct restriction *restriction; /* the innermost restricted operation; or NULL */
 
     bool no_triggers; /* the session restores rows as they were */
     bool may_retry;   /* the statement may run again, as the client has seen nothing of it */

@@ -10,7 +10,7 @@
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
-#include "sql/session/routine_frame.h"
+#include "sql/session/restriction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_matview.h"
@@ -189,7 +189,7 @@ static enum status gather_refreshed(struct session *s, const struct create_as_st
                                     struct gathered *g, struct err *err)
 {
     struct stmt query = {.kind = STMT_SELECT};
-    struct routine_frame as_owner = {0};
+    struct restriction as_owner;
     const struct select_stmt *select;
     const struct table *view = NULL;
     struct prepared p;
@@ -202,11 +202,11 @@ static enum status gather_refreshed(struct session *s, const struct create_as_st
         return ST_OK;
     TRY(kept_query_parse(view->query, &g->mem, &select, err));
     query.select = (struct select_stmt *)(uintptr_t)select; /* parsed just now, so it is ours */
-    routine_assume_role(s, &as_owner, view->owner != 0 ? view->owner : CATALOG_SUPERUSER);
+    restriction_begin(s, &as_owner, view->owner != 0 ? view->owner : CATALOG_SUPERUSER);
     prepared_init_inner(s, &p, &query);
     st = gather_from(s, t, &p, s->given.values, g, err);
     prepared_fini(&p);
-    routine_resume_role(s, &as_owner);
+    st = restriction_end(s, st, err);
 out:
     return st;
 }
@@ -485,6 +485,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
         return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                        "%s cannot run inside a transaction block", stmt_tag(stmt));
     TRY(session_is_temp(s, stmt, &temp, err));
+    TRY(temp ? restriction_check_temp(s, err) : ST_OK);
     s->last = false;
     s->batch.kept |= !in_block;
     if (several)

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/roles.h"
+#include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/types/utf8.h"
@@ -226,8 +227,10 @@ static enum status set_value(struct session *s, const char *name, const char *va
     if (quota_kind_of(name) != QUOTA_KINDS)
         return quota_misplaced(name, err);
     TRY(check_restricted(s, name, err));
-    if (!session && strcasecmp(name, role_setting) != 0)
+    if (!session && strcasecmp(name, role_setting) != 0) {
+        TRY(restriction_save_setting(s, name, value, err));
         return settings_set(s->settings, name, value, local, in_block, err);
+    }
     if (s->who.definer != 0)
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "cannot set parameter \"%s\" within security-definer function",

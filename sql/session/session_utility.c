@@ -12,6 +12,7 @@
 #include "sql/ddl/table_check.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
+#include "sql/session/restriction.h"
 #include "sql/session/session_explain.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -543,6 +544,8 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     struct given_params outer = s->given;
     enum status st = session_authorize(s, p->stmt, err);
 
+    if (st == ST_OK)
+        st = restriction_check_statement(s, p->stmt, err);
     if (st == ST_OK && stmt_has(p->stmt, STMT_RUNS_ALONE))
         st = session_check_alone(s, stmt_tag(p->stmt), err);
     if (st != ST_OK)
