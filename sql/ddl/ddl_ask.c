@@ -1,5 +1,6 @@
 #include "sql/ddl/ddl_ask.h"
 
+#include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 
 enum { FOREIGN_ROWS = 1000 }; /* whose parents are looked for at once */
@@ -16,9 +17,34 @@ static void leave_out_not_valid(struct domain_rules *d)
     d->n = n;
 }
 
+void owner_env_init(struct owner_env *o, const struct catalog *c, const struct table *t,
+                    const struct func_env *caller)
+{
+    const struct func_user *user = caller->user;
+
+    *o = (struct owner_env){.env = *caller};
+    if (user == NULL)
+        return;
+    o->owner = roles_owner_of(c, t, user);
+    if (o->owner.role != user->role && roles_has_rights_of(c, user->role, o->owner.role))
+        o->env.user = &o->owner;
+}
+
+void owner_env_enter(const struct owner_env *o)
+{
+    if (o->env.user == &o->owner && o->env.catalog != NULL)
+        o->env.catalog->act_as(o->env.catalog->arg, &o->owner);
+}
+
+void owner_env_leave(const struct owner_env *o)
+{
+    if (o->env.user == &o->owner && o->env.catalog != NULL)
+        o->env.catalog->act_as(o->env.catalog->arg, o->owner.on_behalf);
+}
+
 enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err)
 {
-    struct bind_options opts = {.catalog = o->catalog, .env = o->env, .mem = &a->mem};
+    struct bind_options opts = {.catalog = o->catalog, .env = &a->as_owner.env, .mem = &a->mem};
     const struct table *t = o->table;
     struct constraint *asked;
     bool foreign = false;
@@ -51,7 +77,10 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
                                                        .orphan = o->broken,
                                                        .only_foreign = true,
                                                        .arg = o->arg});
+    owner_env_init(&a->as_owner, o->catalog, t, o->env);
+    owner_env_enter(&a->as_owner);
     st = bind_rules(&opts, &a->table, &a->rules, err);
+    owner_env_leave(&a->as_owner);
     for (size_t i = 0; st == ST_OK && i < a->rules.n_domains; i++)
         leave_out_not_valid((struct domain_rules *)(uintptr_t)a->rules.domains[i].domain);
     return st;
@@ -124,10 +153,11 @@ static enum status ask_domains(struct ask *a, const struct rules_env *e, const s
     return st;
 }
 
-enum status ask_row(struct ask *a, const struct datum *row, struct err *err)
+static enum status ask_rules(struct ask *a, const struct datum *row, struct err *err)
 {
     const struct table *t = &a->table;
-    struct rules_env e = {.table = t, .rules = &a->rules, .env = a->o.env, .mem = &a->row_mem};
+    struct rules_env e = {
+        .table = t, .rules = &a->rules, .env = &a->as_owner.env, .mem = &a->row_mem};
     bool holds;
     enum status st = ST_OK;
 
@@ -141,10 +171,22 @@ enum status ask_row(struct ask *a, const struct datum *row, struct err *err)
         if (!holds)
             TRY(breaks_check(a, a->rules.checks[i].constraint, row, err));
     }
+out:
+    return st;
+}
+
+enum status ask_row(struct ask *a, const struct datum *row, struct err *err)
+{
+    enum status st;
+
+    owner_env_enter(&a->as_owner);
+    st = ask_rules(a, row, err);
+    owner_env_leave(&a->as_owner);
+    TRY(st);
     arena_reset(&a->row_mem);
     if (a->foreign == NULL)
         return ST_OK;
-    TRY(foreign_note(a->foreign, t, NULL, row, err));
+    TRY(foreign_note(a->foreign, &a->table, NULL, row, err));
     if (++a->n_noted % FOREIGN_ROWS == 0 && a->o.lock == TXN_LOCK_NONE)
         TRY(foreign_settle(a->foreign, err));
 out:

@@ -25,10 +25,24 @@ struct ask_options {
     void *arg;
 };
 
+/* The environment in which stored rows are checked against the expressions of a table. */
+struct owner_env {
+    struct func_env env; /* the caller's, perhaps with `owner` as its user */
+    struct func_user owner;
+};
+/* The expressions are the code of the table's owner, and must not get the privileges of an operator
+ * who validates them. A caller without the owner's privileges, such as a domain's owner, gains none. */
+void owner_env_init(struct owner_env *o, const struct catalog *c, const struct table *t,
+                    const struct func_env *caller);
+/* Expressions are bound and evaluated between these two, which switch the session's user. */
+void owner_env_enter(const struct owner_env *o);
+void owner_env_leave(const struct owner_env *o);
+
 struct ask {
     struct ask_options o;
     struct table table; /* with those constraints alone that are asked for */
     struct table_rules rules;
+    struct owner_env as_owner;
     struct run_pool pool;    /* its buffers alone */
     struct foreign *foreign; /* NULL: there are none */
     struct arena mem, note_mem, row_mem;

@@ -1,5 +1,6 @@
 /* The bounds of partitions: their values, their conflicts, and the rows that they must fit. */
 #include "sql/catalog/row.h"
+#include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/parse/ast_walk.h"
@@ -213,7 +214,8 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
                               struct err *err)
 {
     struct change *c = j->c;
-    const struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct owner_env as_owner;
+    const struct bind_options opts = {.catalog = c->catalog, .env = &as_owner.env, .mem = c->mem};
     struct datum *row = arena_alloc(c->mem, t->n_columns * sizeof *row);
     bool *all = memset(arena_alloc(c->mem, t->n_columns), true, t->n_columns), fits = true;
     struct partition_rule rule = {.member = member};
@@ -224,6 +226,8 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
     enum status st;
 
     arena_init(&row_mem, c->env->memory);
+    owner_env_init(&as_owner, c->catalog, j->parent, c->env->env);
+    owner_env_enter(&as_owner);
     TRY(bind_partition_key(&opts, j->parent, t, &rule.key, err));
     TRY(bind_partition_rule(&opts, j->parent, t, &rule.above, err));
     TRY(ddl_open_rows(c, t, 0, &scan, err));
@@ -234,6 +238,7 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
     }
     st = !fits ? misfit(j, t, member, err) : st == ST_NOTFOUND ? ST_OK : st;
 out:
+    owner_env_leave(&as_owner);
     txn_scan_close(scan);
     arena_fini(&row_mem);
     return st;
