@@ -16,6 +16,7 @@
 #include "sql/session/session_matview.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
+#include "sql/session/session_quota.h"
 
 /* The rows of CREATE TABLE AS, read before the schema changes. One part in so many of the statement's memory is for them, the rest go to a file. */
 enum { GATHERED_PART = 4 };
@@ -476,6 +477,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     session_thin_catalogs(s);
     TRY(session_catalog(s, err)); /* says who runs it */
     TRY(check_writable(s, stmt, err));
+    TRY(session_check_building(s, stmt, err));
     if (s->who.shown.role == 0) /* nobody owns anything */
         return err_set(
             err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,

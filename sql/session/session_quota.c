@@ -65,6 +65,13 @@ static bool builds_storage(const struct stmt *stmt)
     return stmt_has(stmt, STMT_BUILDS_STORAGE);
 }
 
+enum status session_check_building(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    return tenancy_may_be_limited(&s->tenancy) && builds_storage(stmt)
+               ? tenancy_check_storage(&s->tenancy, s->who.shown.role, err)
+               : ST_OK;
+}
+
 /* Transaction control is free, so that a tenant can always release its locks. For the same reason
  * a transaction that holds locks is not delayed between statements; its next one pays for it. */
 enum status session_check_quotas(struct session *s, const struct stmt *stmt, struct err *err)
@@ -74,8 +81,6 @@ enum status session_check_quotas(struct session *s, const struct stmt *stmt, str
     if (stmt->kind == STMT_TXN)
         return ST_OK;
     st = tenancy_admit(&s->tenancy, err);
-    if (st == ST_OK && builds_storage(stmt))
-        st = tenancy_check_storage(&s->tenancy, s->who.shown.role, err);
     if (s->txn != NULL && txn_holds_locks(s->txn))
         return st;
     if (st != ST_OK)

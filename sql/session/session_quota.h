@@ -9,6 +9,10 @@
 
 struct session;
 
+/* Returns 53400 if the schema change stores rows, and the role or database has no storage left. */
+enum status session_check_building(struct session *s, const struct stmt *stmt,
+                                   struct err *err) MRD_CHECKED;
+
 /* Call these three only if tenancy_may_be_limited(). */
 /* Waits for the tenant's share of CPU before a statement. Returns 53400 above a quota. */
 enum status session_check_quotas(struct session *s, const struct stmt *stmt,
