@@ -12,6 +12,7 @@
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/watch_hub.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_role.h"
 #include "sql/types/cast.h"
 #include "sql/types/interval.h"
 #include "txn/changes/change_waiter.h"
@@ -229,6 +230,7 @@ static enum status check_privileges(const struct poll *p, struct err *err)
     all = now;
     now = catalog_of_database(all, p->session->database);
     catalog_unref(all);
+    TRY(stream_check_role(now, session_role_chain(p->session), p->session->env.user->role, err));
     for (size_t i = 0; i < p->options.n_tables; i++)
         TRY(stream_check_table(now, p->session->env.user->role, p->options.tables[i]->id,
                                p->named_in, err));

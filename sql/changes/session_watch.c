@@ -14,6 +14,7 @@
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/session/session_outbox.h"
+#include "sql/session/session_role.h"
 #include "sql/types/cast.h"
 #include "txn/admin/shown.h"
 #include "txn/changes/change_reader.h"
@@ -280,6 +281,7 @@ static enum status start_watch(struct request *r, const struct maintenance_stmt 
     TRY(read_start(r, t->after, &o.after, err));
     o.target = (struct watch_target){r->table->id, watch_root_of(r->table), buf_bytes(&r->encoded)};
     o.role = s->env.user->role;
+    o.chain = session_role_chain(s);
     o.checked = s->who.by->version;
     TRY(check_start(r, &o, err));
     TRY(subscriber_watch(s->subscriber, &o, err));

@@ -1,4 +1,6 @@
 /* Whose rights the session uses: who has connected, SET SESSION AUTHORIZATION, SET ROLE. */
+#include "sql/session/session_role.h"
+
 #include <stdlib.h>
 #include <strings.h>
 
@@ -61,20 +63,26 @@ static void know_login(struct session *s)
         s->who.trusted && roles_find(s->who.by, NULL, s->user) == NULL ? s->user : NULL;
 }
 
+static struct role_chain chain_of(const struct session *s, const char *session, const char *role)
+{
+    uint32_t session_id = strcmp(session, s->user) == 0 ? s->who.login : id_of(s, session);
+
+    return (struct role_chain){s->who.login, session_id,
+                               strcmp(role, "none") == 0 ? session_id : id_of(s, role)};
+}
+
+struct role_chain session_role_chain(const struct session *s)
+{
+    return chain_of(s, settings_get(s->settings, session_setting, NULL),
+                    settings_get(s->settings, role_setting, NULL));
+}
+
 /* By the catalog at hand, each time anew: who has left a role, or lost it, does not go on with its rights. */
 static uint32_t current_role(const struct session *s, const char *session, const char *role)
 {
-    uint32_t session_id = strcmp(session, s->user) == 0 ? s->who.login : id_of(s, session);
-    uint32_t id = strcmp(role, "none") == 0 ? session_id : id_of(s, role);
+    struct role_chain chain = chain_of(s, session, role);
 
-    if (session_id != s->who.login && !roles_is_superuser(s->who.by, s->who.login))
-        return 0;
-    if (roles_by_id(s->who.by, id) == NULL) /* it has been dropped */
-        return 0;
-    return id == session_id || roles_is_superuser(s->who.by, session_id) ||
-                   roles_is_member(s->who.by, session_id, id)
-               ? id
-               : 0;
+    return role_chain_holds(s->who.by, chain) ? chain.current : 0;
 }
 
 static void know_definer(struct session *s)

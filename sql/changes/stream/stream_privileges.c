@@ -2,6 +2,16 @@
 
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
+
+enum status stream_check_role(const struct catalog *now, struct role_chain chain, uint32_t role,
+                              struct err *err)
+{
+    if (role_chain_holds(now, chain) && roles_by_id(now, role) != NULL)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "permission denied: the role no longer exists or is no longer granted to you");
+}
 
 enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_t table,
                                const struct catalog *then, struct err *err)

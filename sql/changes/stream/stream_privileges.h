@@ -5,6 +5,12 @@
 #define MRD_SQL_CHANGES_STREAM_STREAM_PRIVILEGES_H
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/role_chain.h"
+
+/* 42501 unless the session still has its roles in `now`, and the reading role still exists. That
+ * differs from the chain's current role inside a SECURITY DEFINER function. */
+enum status stream_check_role(const struct catalog *now, struct role_chain chain, uint32_t role,
+                              struct err *err) MRD_CHECKED;
 
 /* 42501 unless the role has SELECT on the table and USAGE on its schema in `now`, and no policy
  * applies to it. A dropped table has its privileges of `then`, or needs none if that is NULL. */

@@ -8,6 +8,7 @@
 #define MRD_SQL_CHANGES_WATCH_SUBSCRIBER_H
 
 #include "base/cluster_id.h"
+#include "sql/catalog/role_chain.h"
 #include "sql/changes/stream/outbox.h"
 #include "sql/changes/watch/watch_hub.h"
 #include "sql/changes/watch/watch_target.h"
@@ -39,8 +40,9 @@ struct watch_options {
     const char *name; /* copied, as is the target */
     struct watch_target target;
     uint32_t role;
-    tstamp checked; /* the version of the catalog in which the role has SELECT */
-    tstamp after;   /* the target must be valid in the catalog of that time */
+    struct role_chain chain; /* the watch ends when it breaks */
+    tstamp checked;          /* the version of the catalog in which the role has SELECT */
+    tstamp after;            /* the target must be valid in the catalog of that time */
 };
 
 /* 42710 if a watch of that name has not ended; 54000 above SUBSCRIBER_WATCHES_MAX. */

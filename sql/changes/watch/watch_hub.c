@@ -163,7 +163,8 @@ static void check_privilege(struct watch_hub *h, struct watcher *w)
     (void)h;
     /* A dropped table ends its watches when their feed reaches that schema change. */
     if (w->target.root != NOTIFICATIONS_ROOT &&
-        watcher_check_table(w, w->target.table, NULL, &why) != ST_OK)
+        (stream_check_role(current_catalog(w->subscriber), w->chain, w->role, &why) != ST_OK ||
+         watcher_check_table(w, w->target.table, NULL, &why) != ST_OK))
         watcher_fail(w, &why);
 }
 

@@ -25,6 +25,7 @@ struct watcher {
     const char *name;
     struct watch_target target;
     uint32_t role;
+    struct role_chain chain;
     tstamp checked; /* as in watch_options */
 
     struct keynode by_name; /* the session's */
