@@ -28,6 +28,7 @@ enum {
 struct poll {
     struct session *session;
     struct catalog *named_in; /* a reference: it holds options.tables */
+    struct catalog *past;     /* for stream_check_history() */
     struct {
         struct qual_name name;
         uint32_t id;
@@ -245,6 +246,7 @@ static void release(void *poll)
 
     stream_close(p->stream);
     catalog_unref(p->named_in);
+    catalog_unref(p->past);
     free(p);
 }
 
@@ -336,6 +338,8 @@ static enum status put_event(struct poll *p, const struct stream_event *e, struc
     struct stream_json json;
     enum status st;
 
+    TRY(stream_check_history(p->session->who.by, p->session->database, p->session->env.user->role,
+                             e, &p->past, err));
     if (!p->has_rows)
         observe_lag(p, e->ts);
     p->has_rows = true;

@@ -33,3 +33,40 @@ enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_
 out:
     return st;
 }
+
+static bool showed_more(const struct table *then, const struct table *now)
+{
+    if (then->version == now->version)
+        return false;
+    for (size_t i = 0; i < then->n_columns; i++) {
+        bool is_gone = !then->columns[i].hidden;
+
+        /* Most columns have kept their places, so the search starts there. */
+        for (size_t k = 0; is_gone && k < now->n_columns; k++)
+            is_gone = now->columns[(i + k) % now->n_columns].id != then->columns[i].id;
+        if (is_gone)
+            return true;
+    }
+    return then->indexes[0].id != now->indexes[0].id;
+}
+
+enum status stream_check_history(const struct catalog *now, uint32_t database, uint32_t role,
+                                 const struct stream_event *e, struct catalog **io_past,
+                                 struct err *err)
+{
+    const struct object *o =
+        now->from == e->catalog->from ? NULL : catalog_object_by_id(now, e->table->id);
+
+    if (o == NULL || !showed_more(e->table, o->table) || rights_owns(now, role, o))
+        return ST_OK;
+    if (*io_past == NULL || (*io_past)->from != e->catalog->from) {
+        catalog_unref(*io_past);
+        /* Only its reference count changes. */
+        *io_past = catalog_of_database((struct catalog *)(uintptr_t)e->catalog, database);
+    }
+    if (rights_check(*io_past, role, catalog_object_by_id(e->catalog, o->id), RIGHT_SELECT, err) ==
+        ST_OK)
+        return ST_OK;
+    return err_hint(err, "The table has lost a column or was rewritten since this change. Start "
+                         "from a new snapshot.");
+}

@@ -6,6 +6,7 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/role_chain.h"
+#include "sql/changes/stream/stream.h"
 
 /* 42501 unless the session still has its roles in `now`, and the reading role still exists. That
  * differs from the chain's current role inside a SECURITY DEFINER function. */
@@ -16,5 +17,12 @@ enum status stream_check_role(const struct catalog *now, struct role_chain chain
  * applies to it. A dropped table has its privileges of `then`, or needs none if that is NULL. */
 enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_t table,
                                const struct catalog *then, struct err *err) MRD_CHECKED;
+
+/* The rule of historical reads: if the table has lost a column or was rewritten since the event,
+ * 42501 unless the role owns it now or had SELECT then. *io_past caches the database's catalog of
+ * that time; it starts as NULL, and the caller releases it. */
+enum status stream_check_history(const struct catalog *now, uint32_t database, uint32_t role,
+                                 const struct stream_event *e, struct catalog **io_past,
+                                 struct err *err) MRD_CHECKED;
 
 #endif

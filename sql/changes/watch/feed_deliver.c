@@ -183,10 +183,15 @@ out:
 static void give_change(struct feed *f, struct watcher *w, struct encoding *x)
 {
     size_t before = w->batch.len;
+    struct err why;
 
     /* WA5: an interleaved child needs a privilege of its own. */
     if (watcher_check_table(w, x->event->table->id, x->event->catalog, NULL) != ST_OK)
         return;
+    if (watcher_check_history(w, x->event, &why) != ST_OK) {
+        watcher_fail(w, &why);
+        return;
+    }
     if (!x->is_done)
         x->st = memory_guard_run(&f->hub->event_mem, encode_change, x, &x->err);
     x->is_done = true;

@@ -156,6 +156,14 @@ enum status watcher_check_table(const struct watcher *w, uint32_t id, const stru
     return stream_check_table(current_catalog(w->subscriber), w->role, id, then, err);
 }
 
+enum status watcher_check_history(const struct watcher *w, const struct stream_event *e,
+                                  struct err *err)
+{
+    struct subscriber *s = w->subscriber;
+
+    return stream_check_history(current_catalog(s), s->o.database, w->role, e, &s->past, err);
+}
+
 static void check_privilege(struct watch_hub *h, struct watcher *w)
 {
     struct err why;
@@ -229,6 +237,7 @@ static void free_subscriber(struct watch_hub *h, struct subscriber *s)
     ASSERT(s->feeds.n == 0);
     ARRAY_FINI(&s->feeds);
     catalog_unref(s->catalog);
+    catalog_unref(s->past);
     outbox_unref(s->o.outbox);
     free(s);
 }

@@ -84,6 +84,7 @@ struct subscriber {
         ARRAY_OF(struct feed *)
     } feeds;                 /* its catch-up feeds */
     struct catalog *catalog; /* a reference: its database in a recent hub.current; or NULL */
+    struct catalog *past;    /* for stream_check_history() */
     tstamp resolved;         /* the least position of its watches, during a heartbeat; or 0 */
     bool is_overtaken;       /* a newer token has suppressed its last heartbeat */
 };
@@ -172,6 +173,9 @@ struct feed *hub_catch_up_feed(struct watch_hub *h, struct subscriber *s, uint32
  * its privileges of `then`, or needs none if that is NULL. */
 enum status watcher_check_table(const struct watcher *w, uint32_t id, const struct catalog *then,
                                 struct err *err) MRD_CHECKED;
+/* stream_check_history() by hub.current. */
+enum status watcher_check_history(const struct watcher *w, const struct stream_event *e,
+                                  struct err *err) MRD_CHECKED;
 /* WA5: ends the watches whose roles have lost SELECT. */
 enum status hub_check_privileges(struct watch_hub *h, struct err *err);
 
