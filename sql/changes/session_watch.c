@@ -13,6 +13,7 @@
 #include "sql/changes/stream/stream.h"
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/subscriber.h"
+#include "sql/session/session_audit.h"
 #include "sql/session/session_outbox.h"
 #include "sql/session/session_role.h"
 #include "sql/types/cast.h"
@@ -284,8 +285,12 @@ static enum status start_watch(struct request *r, const struct maintenance_stmt 
     o.chain = session_role_chain(s);
     o.checked = s->who.by->version;
     TRY(check_start(r, &o, err));
-    TRY(subscriber_watch(s->subscriber, &o, err));
-    session_audit_changes(s, r->table->id);
+    o.audit = (struct watch_audit){audit_trail_note, audit_trail_free, audit_trail_new(s)};
+    audit_trail_note(o.audit.arg, s->who.by, r->table->id);
+    if ((st = subscriber_watch(s->subscriber, &o, err)) != ST_OK) {
+        audit_trail_free(o.audit.arg);
+        return st;
+    }
     row[0] = (struct datum){.type = TYPE_INT8, .i = o.after};
     row[1] = (struct datum){
         .type = TYPE_TEXT,

@@ -2,8 +2,12 @@
  * What the log says of who did what. Which statements it are is said with rights: those that need one on a relation that the audit role has. Schema
  * changes all are, and so is whoever was refused. Values and texts of statements never are.
  */
-#include <stdio.h>
+#include "sql/session/session_audit.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/check.h"
 #include "base/log.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
@@ -140,19 +144,81 @@ void session_audit_statistics(void *session, uint32_t table, uint32_t column)
     arena_fini(&mem);
 }
 
+static bool audits_any_column(const struct catalog *c, uint32_t role, const struct object *o)
+{
+    unsigned held = rights_held(c, role, o, false);
+
+    for (size_t i = 0; i < o->table->n_columns; i++)
+        held |= rights_on_column(c, role, o, o->table->columns[i].id);
+    return (held & RIGHT_SELECT) != 0;
+}
+
+struct audit_trail {
+    const struct sql_database *db;
+    char *client, *user, *role;
+    struct {
+        ARRAY_OF(uint32_t)
+    } logged;
+};
+
+struct audit_trail *audit_trail_new(const struct session *s)
+{
+    struct audit_trail *t;
+
+    if (s->db->opts.audit == NULL)
+        return NULL;
+    t = xcalloc(1, sizeof *t);
+    t->db = s->db;
+    t->client = xstrdup(s->client);
+    t->user = xstrdup(s->who.shown.session);
+    t->role = xstrdup(s->who.shown.current);
+    return t;
+}
+
+void audit_trail_note(void *trail, const struct catalog *c, uint32_t table)
+{
+    struct audit_trail *t = trail;
+    const struct object *role, *o;
+    struct arena mem;
+
+    if (t == NULL)
+        return;
+    for (size_t i = 0; i < t->logged.n; i++) {
+        if (t->logged.items[i] == table)
+            return;
+    }
+    role = roles_find(c, NULL, t->db->opts.audit);
+    o = role == NULL ? NULL : catalog_object_by_id(c, table);
+    /* A change shows the whole row, so one audited column is enough. */
+    if (o == NULL || !audits_any_column(c, role->id, o))
+        return;
+    *ARRAY_PUSH(&t->logged) = table;
+    arena_init(&mem, 0);
+    log_audit(t->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "SELECT=%s via=changes", t->client,
+              t->user, t->role, name_field(c, o, &mem));
+    arena_fini(&mem);
+}
+
+void audit_trail_free(void *trail)
+{
+    struct audit_trail *t = trail;
+
+    if (t == NULL)
+        return;
+    free(t->client);
+    free(t->user);
+    free(t->role);
+    ARRAY_FINI(&t->logged);
+    free(t);
+}
+
 void session_audit_changes(void *session, uint32_t table)
 {
     const struct session *s = session;
-    const char *audit = s->db->opts.audit;
-    const struct object *role = audit == NULL ? NULL : roles_find(s->who.by, NULL, audit);
-    const struct object *o = role == NULL ? NULL : catalog_object_by_id(s->who.by, table);
-    struct arena mem;
+    struct audit_trail *t = audit_trail_new(s);
 
-    if (o == NULL || (rights_held(s->who.by, role->id, o, false) & RIGHT_SELECT) == 0)
-        return;
-    arena_init(&mem, 0);
-    session_audit(s, arena_printf(&mem, "SELECT=%s via=changes", name_field(s->who.by, o, &mem)));
-    arena_fini(&mem);
+    audit_trail_note(t, s->who.by, table);
+    audit_trail_free(t);
 }
 
 static void say_change(const struct session *s, const struct stmt *stmt,

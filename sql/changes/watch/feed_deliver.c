@@ -199,6 +199,7 @@ static void give_change(struct feed *f, struct watcher *w, struct encoding *x)
         watcher_fail(w, &x->err);
         return;
     }
+    watcher_audit(w, x->event);
     if (before > 0)
         buf_put_u8(&w->batch, ',');
     buf_put(&w->batch, x->json.ptr, x->json.len);

@@ -66,6 +66,7 @@ static struct watcher *add_watcher_locked(struct subscriber *s, const struct wat
         memcpy(w->text + name_size, values.ptr, values.len);
     w->role = o->role;
     w->chain = o->chain;
+    w->audit = o->audit;
     w->checked = o->checked;
     w->after = o->after;
     w->by_name.key = bytes_str(w->name);

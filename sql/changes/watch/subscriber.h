@@ -36,13 +36,21 @@ bool subscriber_is_active(const struct subscriber *s);
  * and up to a second until all notifications that are committed by now are queued. */
 void subscriber_settle(struct subscriber *s, const bool *cancel);
 
+/* Called on the hub's thread, unless `arg` is NULL. */
+struct watch_audit {
+    void (*note)(void *arg, const struct catalog *c, uint32_t table); /* before each change */
+    void (*release)(void *arg);
+    void *arg;
+};
+
 struct watch_options {
     const char *name; /* copied, as is the target */
     struct watch_target target;
     uint32_t role;
-    struct role_chain chain; /* the watch ends when it breaks */
-    tstamp checked;          /* the version of the catalog in which the role has SELECT */
-    tstamp after;            /* the target must be valid in the catalog of that time */
+    struct role_chain chain;  /* the watch ends when it breaks */
+    struct watch_audit audit; /* the watch takes it if it starts */
+    tstamp checked;           /* the version of the catalog in which the role has SELECT */
+    tstamp after;             /* the target must be valid in the catalog of that time */
 };
 
 /* 42710 if a watch of that name has not ended; 54000 above SUBSCRIBER_WATCHES_MAX. */

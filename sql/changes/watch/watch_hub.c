@@ -164,6 +164,17 @@ enum status watcher_check_history(const struct watcher *w, const struct stream_e
     return stream_check_history(current_catalog(s), s->o.database, w->role, e, &s->past, err);
 }
 
+void watcher_audit(struct watcher *w, const struct stream_event *e)
+{
+    const struct catalog *c;
+
+    if (w->audit.arg == NULL)
+        return;
+    c = current_catalog(w->subscriber);
+    w->audit.note(w->audit.arg, catalog_object_by_id(c, e->table->id) != NULL ? c : e->catalog,
+                  e->table->id);
+}
+
 static void check_privilege(struct watch_hub *h, struct watcher *w)
 {
     struct err why;
@@ -226,6 +237,8 @@ static void free_watcher(struct watch_hub *h, struct watcher *w)
             ARRAY_REMOVE(&h->syncs, i);
     feed_leave(w);
     metric_add(gauge_of(h, w), -1);
+    if (w->audit.arg != NULL)
+        w->audit.release(w->audit.arg);
     free(w);
 }
 

@@ -28,6 +28,8 @@ struct watcher {
     struct role_chain chain;
     tstamp checked; /* as in watch_options */
 
+    struct watch_audit audit;
+
     struct keynode by_name; /* the session's */
     bool removed;           /* guarded by hub.mu: the session has ended it */
     bool failed;            /* guarded by hub.mu: the hub has ended it */
@@ -176,6 +178,8 @@ enum status watcher_check_table(const struct watcher *w, uint32_t id, const stru
 /* stream_check_history() by hub.current. */
 enum status watcher_check_history(const struct watcher *w, const struct stream_event *e,
                                   struct err *err) MRD_CHECKED;
+/* Writes the audit log's line for the event's table, if that is due. */
+void watcher_audit(struct watcher *w, const struct stream_event *e);
 /* WA5: ends the watches whose roles have lost SELECT. */
 enum status hub_check_privileges(struct watch_hub *h, struct err *err);
 
