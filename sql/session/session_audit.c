@@ -121,10 +121,13 @@ void session_note_audit(const struct session *s, struct prepared *p)
 /* How every line begins: who it was. */
 #define WHO_FORMAT  "client=%s user=\"%s\" role=\"%s\" "
 #define WHO_ARGS(s) (s)->client, (s)->who.shown.session, (s)->who.shown.current
+/* How every line ends. */
+#define WHERE_FORMAT " database=\"%s\""
 
 void session_audit(const struct session *s, const char *what)
 {
-    log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "%s", WHO_ARGS(s), what);
+    log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "%s" WHERE_FORMAT, WHO_ARGS(s),
+              what, s->env.database);
 }
 
 void session_audit_statistics(void *session, uint32_t table, uint32_t column)
@@ -155,7 +158,7 @@ static bool audits_any_column(const struct catalog *c, uint32_t role, const stru
 
 struct audit_trail {
     const struct sql_database *db;
-    char *client, *user, *role;
+    char *client, *user, *role, *database;
     struct {
         ARRAY_OF(uint32_t)
     } logged;
@@ -172,6 +175,7 @@ struct audit_trail *audit_trail_new(const struct session *s)
     t->client = xstrdup(s->client);
     t->user = xstrdup(s->who.shown.session);
     t->role = xstrdup(s->who.shown.current);
+    t->database = xstrdup(s->env.database);
     return t;
 }
 
@@ -194,8 +198,9 @@ void audit_trail_note(void *trail, const struct catalog *c, uint32_t table)
         return;
     *ARRAY_PUSH(&t->logged) = table;
     arena_init(&mem, 0);
-    log_audit(t->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "SELECT=%s via=changes", t->client,
-              t->user, t->role, name_field(c, o, &mem));
+    log_audit(t->db->opts.log, LOG_INFO, "sql.audit",
+              WHO_FORMAT "SELECT=%s via=changes" WHERE_FORMAT, t->client, t->user, t->role,
+              name_field(c, o, &mem), t->database);
     arena_fini(&mem);
 }
 
@@ -208,6 +213,7 @@ void audit_trail_free(void *trail)
     free(t->client);
     free(t->user);
     free(t->role);
+    free(t->database);
     ARRAY_FINI(&t->logged);
     free(t);
 }
@@ -231,12 +237,13 @@ static void say_change(const struct session *s, const struct stmt *stmt,
                    name == NULL || name->schema == NULL ? "" : ".",
                    name == NULL ? "" : name->name); /* two identifiers fit */
     if (whom == NULL)
-        log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "change=\"%s\" object=\"%s\"",
-                  WHO_ARGS(s), stmt_tag(stmt), full);
+        log_audit(s->db->opts.log, LOG_INFO, "sql.audit",
+                  WHO_FORMAT "change=\"%s\" object=\"%s\"" WHERE_FORMAT, WHO_ARGS(s),
+                  stmt_tag(stmt), full, s->env.database);
     else
         log_audit(s->db->opts.log, LOG_INFO, "sql.audit",
-                  WHO_FORMAT "change=\"%s\" object=\"%s\" grantee=\"%s\"", WHO_ARGS(s),
-                  stmt_tag(stmt), full, whom);
+                  WHO_FORMAT "change=\"%s\" object=\"%s\" grantee=\"%s\"" WHERE_FORMAT, WHO_ARGS(s),
+                  stmt_tag(stmt), full, whom, s->env.database);
 }
 
 static const char *role_text(const struct session *s, const struct role_name *r)
@@ -321,6 +328,7 @@ void session_log_denied(const struct session *s, const struct err *err)
 {
     if (err == NULL || strcmp(err->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0)
         return;
-    (s->db->opts.audit != NULL ? log_audit : log_event)(
-        s->db->opts.log, LOG_WARN, "sql.denied", WHO_FORMAT "error=\"%s\"", WHO_ARGS(s), err->msg);
+    (s->db->opts.audit != NULL ? log_audit : log_event)(s->db->opts.log, LOG_WARN, "sql.denied",
+                                                        WHO_FORMAT "error=\"%s\"" WHERE_FORMAT,
+                                                        WHO_ARGS(s), err->msg, s->env.database);
 }
