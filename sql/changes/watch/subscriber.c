@@ -108,8 +108,31 @@ static bool is_of_any_watch(void *subscriber, const struct notification *n)
                            keytree_find(&s->watches, bytes_str(n->channel)) != NULL);
 }
 
+/* The values are also in the watcher's prefix, and in both ends of a span of its feed. */
+static size_t watch_bytes(const char *name, const struct watch_target *target)
+{
+    return sizeof(struct watcher) + strlen(name) + 4 * target->values.len;
+}
+
+static enum status charge_watch(struct subscriber *s, const struct watch_options *o,
+                                struct err *err)
+{
+    size_t more = watch_bytes(o->name, &o->target), limit = memory_statement_limit();
+
+    if (s->watch_bytes + more > limit)
+        return err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY,
+                       "the session's watches would exceed the limit of %zu bytes", limit);
+    if (!memory_pool_admits(s->watch_bytes, more))
+        return memory_pool_refuse(err);
+    s->watch_bytes += more;
+    memory_charge_set(&s->charge, s->watch_bytes);
+    return ST_OK;
+}
+
 static void unwatch_locked(struct subscriber *s, struct watcher *w)
 {
+    s->watch_bytes -= watch_bytes(w->name, &w->target);
+    memory_charge_set(&s->charge, s->watch_bytes);
     keytree_remove(&s->watches, &w->by_name);
     remove_watcher_locked(s, w);
 }
@@ -128,6 +151,7 @@ enum status subscriber_watch(struct subscriber *s, const struct watch_options *o
     if (s->watches.n == SUBSCRIBER_WATCHES_MAX)
         TRY(err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                     "a session cannot have more than %d watches", SUBSCRIBER_WATCHES_MAX));
+    TRY(charge_watch(s, o, err));
     if (o->after > s->newest_start)
         s->newest_start = o->after;
     if (o->after > s->newest_token)

@@ -53,7 +53,8 @@ struct watch_options {
     tstamp after;             /* the target must be valid in the catalog of that time */
 };
 
-/* 42710 if a watch of that name has not ended; 54000 above SUBSCRIBER_WATCHES_MAX. */
+/* 42710 if a watch of that name has not ended; 54000 above SUBSCRIBER_WATCHES_MAX; 53200
+ * above the memory budget of the session or the node. */
 enum status subscriber_watch(struct subscriber *s, const struct watch_options *o,
                              struct err *err) MRD_CHECKED;
 /* Ends a watch, or all of them if `name` is NULL, and discards its queued messages. */

@@ -11,6 +11,7 @@
 
 #include "base/array.h"
 #include "base/key_span.h"
+#include "base/memory_pool.h"
 #include "sql/changes/stream/stream.h"
 #include "sql/changes/watch/subscriber.h"
 #include "txn/changes/change_waiter.h"
@@ -70,7 +71,9 @@ struct subscriber {
 
     /* The session's. */
     struct keytree watches;
-    struct watcher *listener; /* NULL without channels */
+    size_t watch_bytes;
+    struct memory_charge charge; /* for watch_bytes */
+    struct watcher *listener;    /* NULL without channels */
     struct {
         ARRAY_OF(struct channel *)
     } channel_list;
