@@ -12,6 +12,7 @@
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/watch_hub.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_role.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/cast.h"
 #include "sql/types/interval.h"
@@ -28,6 +29,7 @@ enum {
 struct poll {
     struct session *session;
     struct catalog *named_in; /* a reference: it holds options.tables */
+    struct catalog *past;     /* for stream_check_history() */
     struct {
         struct qual_name name;
         uint32_t id;
@@ -230,6 +232,7 @@ static enum status check_privileges(const struct poll *p, struct err *err)
     all = now;
     now = catalog_of_database(all, p->session->database);
     catalog_unref(all);
+    TRY(stream_check_role(now, session_role_chain(p->session), p->session->env.user->role, err));
     for (size_t i = 0; i < p->options.n_tables; i++)
         TRY(stream_check_table(now, p->session->env.user->role, p->options.tables[i]->id,
                                p->named_in, err));
@@ -244,6 +247,7 @@ static void release(void *poll)
 
     stream_close(p->stream);
     catalog_unref(p->named_in);
+    catalog_unref(p->past);
     free(p);
 }
 
@@ -329,6 +333,8 @@ static enum status put_event(struct poll *p, const struct stream_event *e, struc
     struct stream_json json;
     enum status st;
 
+    TRY(stream_check_history(p->session->who.by, p->session->database, p->session->env.user->role,
+                             e, &p->past, err));
     if (!p->has_rows)
         observe_lag(p, e->ts);
     p->has_rows = true;

@@ -14,7 +14,9 @@
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/reject.h"
+#include "sql/session/session_audit.h"
 #include "sql/session/session_outbox.h"
+#include "sql/session/session_role.h"
 #include "sql/types/cast.h"
 #include "txn/admin/shown.h"
 #include "txn/changes/change_reader.h"
@@ -279,10 +281,15 @@ static enum status start_watch(struct request *r, const struct maintenance_stmt 
     TRY(read_start(r, t->after, &o.after, err));
     o.target = (struct watch_target){r->table->id, watch_root_of(r->table), buf_bytes(&r->encoded)};
     o.role = s->env.user->role;
+    o.chain = session_role_chain(s);
     o.checked = s->who.by->version;
     TRY(check_start(r, &o, err));
-    TRY(subscriber_watch(s->subscriber, &o, err));
-    session_audit_changes(s, r->table->id);
+    o.audit = (struct watch_audit){audit_trail_note, audit_trail_free, audit_trail_new(s)};
+    audit_trail_note(o.audit.arg, s->who.by, r->table->id);
+    if ((st = subscriber_watch(s->subscriber, &o, err)) != ST_OK) {
+        audit_trail_free(o.audit.arg);
+        return st;
+    }
     row[0] = (struct datum){.type = TYPE_INT8, .i = o.after};
     row[1] = (struct datum){
         .type = TYPE_TEXT,

@@ -2,8 +2,12 @@
  * What the log says of who did what. Which statements it are is said with rights: those that need one on a relation that the audit role has. Schema
  * changes all are, and so is whoever was refused. Values and texts of statements never are.
  */
-#include <stdio.h>
+#include "sql/session/session_audit.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/check.h"
 #include "base/log.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
@@ -117,10 +121,13 @@ void session_note_audit(const struct session *s, struct prepared *p)
 /* How every line begins: who it was. */
 #define WHO_FORMAT  "client=%s user=\"%s\" role=\"%s\" "
 #define WHO_ARGS(s) (s)->client, (s)->who.shown.session, (s)->who.shown.current
+/* How every line ends. */
+#define WHERE_FORMAT " database=\"%s\""
 
 void session_audit(const struct session *s, const char *what)
 {
-    log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "%s", WHO_ARGS(s), what);
+    log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "%s" WHERE_FORMAT, WHO_ARGS(s),
+              what, s->env.database);
 }
 
 void session_audit_statistics(void *session, uint32_t table, uint32_t column)
@@ -140,19 +147,84 @@ void session_audit_statistics(void *session, uint32_t table, uint32_t column)
     arena_fini(&mem);
 }
 
+static bool audits_any_column(const struct catalog *c, uint32_t role, const struct object *o)
+{
+    unsigned held = rights_held(c, role, o, false);
+
+    for (size_t i = 0; i < o->table->n_columns; i++)
+        held |= rights_on_column(c, role, o, o->table->columns[i].id);
+    return (held & RIGHT_SELECT) != 0;
+}
+
+struct audit_trail {
+    const struct sql_database *db;
+    char *client, *user, *role, *database;
+    struct {
+        ARRAY_OF(uint32_t)
+    } logged;
+};
+
+struct audit_trail *audit_trail_new(const struct session *s)
+{
+    struct audit_trail *t;
+
+    if (s->db->opts.audit == NULL)
+        return NULL;
+    t = xcalloc(1, sizeof *t);
+    t->db = s->db;
+    t->client = xstrdup(s->client);
+    t->user = xstrdup(s->who.shown.session);
+    t->role = xstrdup(s->who.shown.current);
+    t->database = xstrdup(s->env.database);
+    return t;
+}
+
+void audit_trail_note(void *trail, const struct catalog *c, uint32_t table)
+{
+    struct audit_trail *t = trail;
+    const struct object *role, *o;
+    struct arena mem;
+
+    if (t == NULL)
+        return;
+    for (size_t i = 0; i < t->logged.n; i++) {
+        if (t->logged.items[i] == table)
+            return;
+    }
+    role = roles_find(c, NULL, t->db->opts.audit);
+    o = role == NULL ? NULL : catalog_object_by_id(c, table);
+    /* A change shows the whole row, so one audited column is enough. */
+    if (o == NULL || !audits_any_column(c, role->id, o))
+        return;
+    *ARRAY_PUSH(&t->logged) = table;
+    arena_init(&mem, 0);
+    log_audit(t->db->opts.log, LOG_INFO, "sql.audit",
+              WHO_FORMAT "SELECT=%s via=changes" WHERE_FORMAT, t->client, t->user, t->role,
+              name_field(c, o, &mem), t->database);
+    arena_fini(&mem);
+}
+
+void audit_trail_free(void *trail)
+{
+    struct audit_trail *t = trail;
+
+    if (t == NULL)
+        return;
+    free(t->client);
+    free(t->user);
+    free(t->role);
+    free(t->database);
+    ARRAY_FINI(&t->logged);
+    free(t);
+}
+
 void session_audit_changes(void *session, uint32_t table)
 {
     const struct session *s = session;
-    const char *audit = s->db->opts.audit;
-    const struct object *role = audit == NULL ? NULL : roles_find(s->who.by, NULL, audit);
-    const struct object *o = role == NULL ? NULL : catalog_object_by_id(s->who.by, table);
-    struct arena mem;
+    struct audit_trail *t = audit_trail_new(s);
 
-    if (o == NULL || (rights_held(s->who.by, role->id, o, false) & RIGHT_SELECT) == 0)
-        return;
-    arena_init(&mem, 0);
-    session_audit(s, arena_printf(&mem, "SELECT=%s via=changes", name_field(s->who.by, o, &mem)));
-    arena_fini(&mem);
+    audit_trail_note(t, s->who.by, table);
+    audit_trail_free(t);
 }
 
 static void say_change(const struct session *s, const struct stmt *stmt,
@@ -165,12 +237,13 @@ static void say_change(const struct session *s, const struct stmt *stmt,
                    name == NULL || name->schema == NULL ? "" : ".",
                    name == NULL ? "" : name->name); /* two identifiers fit */
     if (whom == NULL)
-        log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "change=\"%s\" object=\"%s\"",
-                  WHO_ARGS(s), stmt_tag(stmt), full);
+        log_audit(s->db->opts.log, LOG_INFO, "sql.audit",
+                  WHO_FORMAT "change=\"%s\" object=\"%s\"" WHERE_FORMAT, WHO_ARGS(s),
+                  stmt_tag(stmt), full, s->env.database);
     else
         log_audit(s->db->opts.log, LOG_INFO, "sql.audit",
-                  WHO_FORMAT "change=\"%s\" object=\"%s\" grantee=\"%s\"", WHO_ARGS(s),
-                  stmt_tag(stmt), full, whom);
+                  WHO_FORMAT "change=\"%s\" object=\"%s\" grantee=\"%s\"" WHERE_FORMAT, WHO_ARGS(s),
+                  stmt_tag(stmt), full, whom, s->env.database);
 }
 
 static const char *role_text(const struct session *s, const struct role_name *r)
@@ -255,6 +328,7 @@ void session_log_denied(const struct session *s, const struct err *err)
 {
     if (err == NULL || strcmp(err->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0)
         return;
-    (s->db->opts.audit != NULL ? log_audit : log_event)(
-        s->db->opts.log, LOG_WARN, "sql.denied", WHO_FORMAT "error=\"%s\"", WHO_ARGS(s), err->msg);
+    (s->db->opts.audit != NULL ? log_audit : log_event)(s->db->opts.log, LOG_WARN, "sql.denied",
+                                                        WHO_FORMAT "error=\"%s\"" WHERE_FORMAT,
+                                                        WHO_ARGS(s), err->msg, s->env.database);
 }

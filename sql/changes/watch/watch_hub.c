@@ -156,6 +156,25 @@ enum status watcher_check_table(const struct watcher *w, uint32_t id, const stru
     return stream_check_table(current_catalog(w->subscriber), w->role, id, then, err);
 }
 
+enum status watcher_check_history(const struct watcher *w, const struct stream_event *e,
+                                  struct err *err)
+{
+    struct subscriber *s = w->subscriber;
+
+    return stream_check_history(current_catalog(s), s->o.database, w->role, e, &s->past, err);
+}
+
+void watcher_audit(struct watcher *w, const struct stream_event *e)
+{
+    const struct catalog *c;
+
+    if (w->audit.arg == NULL)
+        return;
+    c = current_catalog(w->subscriber);
+    w->audit.note(w->audit.arg, catalog_object_by_id(c, e->table->id) != NULL ? c : e->catalog,
+                  e->table->id);
+}
+
 static void check_privilege(struct watch_hub *h, struct watcher *w)
 {
     struct err why;
@@ -163,7 +182,8 @@ static void check_privilege(struct watch_hub *h, struct watcher *w)
     (void)h;
     /* A dropped table ends its watches when their feed reaches that schema change. */
     if (w->target.root != NOTIFICATIONS_ROOT &&
-        watcher_check_table(w, w->target.table, NULL, &why) != ST_OK)
+        (stream_check_role(current_catalog(w->subscriber), w->chain, w->role, &why) != ST_OK ||
+         watcher_check_table(w, w->target.table, NULL, &why) != ST_OK))
         watcher_fail(w, &why);
 }
 
@@ -217,6 +237,8 @@ static void free_watcher(struct watch_hub *h, struct watcher *w)
             ARRAY_REMOVE(&h->syncs, i);
     feed_leave(w);
     metric_add(gauge_of(h, w), -1);
+    if (w->audit.arg != NULL)
+        w->audit.release(w->audit.arg);
     free(w);
 }
 
@@ -228,6 +250,7 @@ static void free_subscriber(struct watch_hub *h, struct subscriber *s)
     ASSERT(s->feeds.n == 0);
     ARRAY_FINI(&s->feeds);
     catalog_unref(s->catalog);
+    catalog_unref(s->past);
     outbox_unref(s->o.outbox);
     free(s);
 }

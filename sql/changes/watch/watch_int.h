@@ -11,6 +11,7 @@
 
 #include "base/array.h"
 #include "base/key_span.h"
+#include "base/memory_pool.h"
 #include "sql/changes/stream/stream.h"
 #include "sql/changes/watch/subscriber.h"
 #include "txn/changes/change_waiter.h"
@@ -25,7 +26,10 @@ struct watcher {
     const char *name;
     struct watch_target target;
     uint32_t role;
+    struct role_chain chain;
     tstamp checked; /* as in watch_options */
+
+    struct watch_audit audit;
 
     struct keynode by_name; /* the session's */
     bool removed;           /* guarded by hub.mu: the session has ended it */
@@ -67,7 +71,9 @@ struct subscriber {
 
     /* The session's. */
     struct keytree watches;
-    struct watcher *listener; /* NULL without channels */
+    size_t watch_bytes;
+    struct memory_charge charge; /* for watch_bytes */
+    struct watcher *listener;    /* NULL without channels */
     struct {
         ARRAY_OF(struct channel *)
     } channel_list;
@@ -83,6 +89,7 @@ struct subscriber {
         ARRAY_OF(struct feed *)
     } feeds;                 /* its catch-up feeds */
     struct catalog *catalog; /* a reference: its database in a recent hub.current; or NULL */
+    struct catalog *past;    /* for stream_check_history() */
     tstamp resolved;         /* the least position of its watches, during a heartbeat; or 0 */
     bool is_overtaken;       /* a newer token has suppressed its last heartbeat */
 };
@@ -171,6 +178,11 @@ struct feed *hub_catch_up_feed(struct watch_hub *h, struct subscriber *s, uint32
  * its privileges of `then`, or needs none if that is NULL. */
 enum status watcher_check_table(const struct watcher *w, uint32_t id, const struct catalog *then,
                                 struct err *err) MRD_CHECKED;
+/* stream_check_history() by hub.current. */
+enum status watcher_check_history(const struct watcher *w, const struct stream_event *e,
+                                  struct err *err) MRD_CHECKED;
+/* Writes the audit log's line for the event's table, if that is due. */
+void watcher_audit(struct watcher *w, const struct stream_event *e);
 /* WA5: ends the watches whose roles have lost SELECT. */
 enum status hub_check_privileges(struct watch_hub *h, struct err *err);
 
