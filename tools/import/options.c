@@ -1,9 +1,7 @@
 #include "tools/import/options.h"
 
-#include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "base/units.h"
 #include "tools/import/error.h"
@@ -154,10 +152,7 @@ static enum status set_flag(struct import_options *o, enum flag flag, char *valu
         o->format = value;
         break;
     case FLAG_MYSQL_CONFIG:
-        if (access(value, R_OK) != 0) /* the library would ignore the file, TLS settings included */
-            return import_error(err, "could not read %s: %s", value, strerror(errno));
-        o->mysql_config = value;
-        break;
+        return mysql_config_read(&o->mysql_config, value, &o->mem, err);
     case FLAG_LATIN1_AS_UTF8:
         o->latin1_as_utf8 = true;
         break;

@@ -4,6 +4,7 @@
 #ifndef MRD_TOOLS_IMPORT_OPTIONS_H
 #define MRD_TOOLS_IMPORT_OPTIONS_H
 
+#include "tools/import/mysql_config.h"
 #include "tools/import/schema.h"
 
 /* Strings are NULL if their flag is absent and has no default. */
@@ -11,8 +12,9 @@ struct import_options {
     struct strings sources; /* as given, so they may contain passwords */
     struct strings tables;  /* patterns; empty selects all tables */
     const char *to, *schema, *into, *shard_column;
-    const char *format, *encoding, *mysql_config;
+    const char *format, *encoding;
     const char *columns, *null_text;
+    struct mysql_config mysql_config;
     char delimiter; /* 0: detected from the first line */
     int64_t jobs, max_rejects;
     bool dry_run, latin1_as_utf8;

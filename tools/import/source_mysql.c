@@ -7,6 +7,7 @@
 #include "tools/import/source.h"
 
 #include <dlfcn.h>
+#include <mariadb/errmsg.h>
 #include <mariadb/mysql.h>
 
 #include "base/check.h"
@@ -36,10 +37,29 @@ static const char *const list_objects[] = {
     " WHERE event_schema = DATABASE() ORDER BY 2",
 };
 
+static const enum mysql_option setting_options[SETTING_COUNT] = {
+    [SETTING_SSL_CA] = MYSQL_OPT_SSL_CA,
+    [SETTING_SSL_CAPATH] = MYSQL_OPT_SSL_CAPATH,
+    [SETTING_SSL_CERT] = MYSQL_OPT_SSL_CERT,
+    [SETTING_SSL_KEY] = MYSQL_OPT_SSL_KEY,
+    [SETTING_SSL_CIPHER] = MYSQL_OPT_SSL_CIPHER,
+    [SETTING_SSL_CRL] = MYSQL_OPT_SSL_CRL,
+    [SETTING_SSL_CRLPATH] = MYSQL_OPT_SSL_CRLPATH,
+    [SETTING_TLS_PEER_FP] = MARIADB_OPT_TLS_PEER_FP,
+    [SETTING_TLS_PEER_FP_LIST] = MARIADB_OPT_TLS_PEER_FP_LIST,
+    [SETTING_TLS_PASSPHRASE] = MARIADB_OPT_TLS_PASSPHRASE,
+    [SETTING_TLS_VERSION] = MARIADB_OPT_TLS_VERSION,
+    [SETTING_BIND] = MYSQL_OPT_BIND,
+    [SETTING_DEFAULT_AUTH] = MYSQL_DEFAULT_AUTH,
+    [SETTING_PLUGIN_DIR] = MYSQL_PLUGIN_DIR,
+    [SETTING_SERVER_PUBLIC_KEY] = MYSQL_SERVER_PUBLIC_KEY,
+};
+
 struct libmariadb {
     __typeof__(mysql_init) *init;
     __typeof__(mysql_options) *set_option;
     __typeof__(mysql_real_connect) *connect;
+    __typeof__(mysql_get_ssl_cipher) *cipher;
     __typeof__(mysql_query) *query;
     __typeof__(mysql_use_result) *use_result;
     __typeof__(mysql_num_fields) *num_fields;
@@ -77,6 +97,7 @@ static enum status load_library(struct libmariadb *lib, struct err *err)
         lib->init = find(library, "mysql_init", &complete);
         lib->set_option = find(library, "mysql_options", &complete);
         lib->connect = find(library, "mysql_real_connect", &complete);
+        lib->cipher = find(library, "mysql_get_ssl_cipher", &complete);
         lib->query = find(library, "mysql_query", &complete);
         lib->use_result = find(library, "mysql_use_result", &complete);
         lib->num_fields = find(library, "mysql_num_fields", &complete);
@@ -103,14 +124,17 @@ static enum status server_error(const struct connection *c, struct err *err)
     return import_error(err, "%s", c->lib.error_text(c->mysql));
 }
 
-static enum status connect_to(struct connection *c, const struct source *source, struct err *err)
+/* Makes a new handle, and logs in with it. The URL overrides the option file. */
+static bool log_in(struct connection *c, const struct source *source, bool verify)
 {
     const struct mysql_address *a = source->address;
+    const struct mysql_config *file = &source->options->mysql_config;
     const unsigned timeout_s = CONNECT_TIMEOUT_S, off = 0, tcp = MYSQL_PROTOCOL_TCP;
     const unsigned long packet_bytes = PACKET_BYTES_MAX;
+    const my_bool tls = 1, verifies = verify ? 1 : 0;
 
-    if (load_library(&c->lib, err) != ST_OK)
-        return err->st;
+    if (c->mysql != NULL)
+        c->lib.close(c->mysql);
     c->mysql = c->lib.init(NULL);
     ASSERT(c->mysql != NULL);
     /* Setting these options cannot fail. */
@@ -119,14 +143,43 @@ static enum status connect_to(struct connection *c, const struct source *source,
     (void)c->lib.set_option(c->mysql, MYSQL_OPT_MAX_ALLOWED_PACKET, &packet_bytes);
     (void)c->lib.set_option(c->mysql, MYSQL_SET_CHARSET_NAME, "utf8mb4");
     /* For "localhost" the library would ignore the port, and reach another shard by its socket. */
-    if (a->port != 0 && a->socket == NULL)
+    if (file->tcp || (a->port != 0 && a->socket == NULL))
         (void)c->lib.set_option(c->mysql, MYSQL_OPT_PROTOCOL, &tcp);
-    if (source->options->mysql_config != NULL)
-        (void)c->lib.set_option(c->mysql, MYSQL_READ_DEFAULT_FILE, source->options->mysql_config);
-    if (c->lib.connect(c->mysql, a->host, a->user, a->password, a->database, a->port, a->socket,
-                       0) == NULL)
+    if (file->compress)
+        (void)c->lib.set_option(c->mysql, MYSQL_OPT_COMPRESS, NULL);
+    for (size_t i = 0; i < SETTING_COUNT; i++)
+        if (file->settings[i] != NULL)
+            (void)c->lib.set_option(c->mysql, setting_options[i], file->settings[i]);
+    if (file->tls != TLS_OFF) {
+        (void)c->lib.set_option(c->mysql, MYSQL_OPT_SSL_ENFORCE, &tls);
+        (void)c->lib.set_option(c->mysql, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verifies);
+    }
+    return c->lib.connect(c->mysql, a->host, a->user != NULL ? a->user : file->user,
+                          a->password != NULL ? a->password : file->password, a->database,
+                          a->port != 0 ? a->port : file->port,
+                          a->socket != NULL ? a->socket : file->socket, 0) != NULL;
+}
+
+/* Unless it verifies the certificate, the library logs in without TLS if the server offers none. So
+ * the first attempt always verifies, and only a server that has offered TLS gets a second one. */
+static enum status connect_to(struct connection *c, const struct source *source, struct err *err)
+{
+    enum mysql_tls tls = source->options->mysql_config.tls;
+    bool connected;
+
+    if (load_library(&c->lib, err) != ST_OK)
+        return err->st;
+    connected = log_in(c, source, tls >= TLS_REQUIRED);
+    if (!connected && tls == TLS_REQUIRED &&
+        c->lib.error_code(c->mysql) == CR_SSL_CONNECTION_ERROR &&
+        (c->mysql->server_capabilities & CLIENT_SSL) != 0)
+        connected = log_in(c, source, false);
+    if (!connected)
         return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "could not connect: %s",
                        c->lib.error_text(c->mysql));
+    if (tls >= TLS_REQUIRED && c->lib.cipher(c->mysql) == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE,
+                       "could not connect: TLS is required, but the server does not use it");
     return c->lib.query(c->mysql, session_settings) == 0 ? ST_OK : server_error(c, err);
 }
 
