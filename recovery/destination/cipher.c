@@ -20,6 +20,15 @@ void cipher_random(uint8_t *out, size_t len)
     must(RAND_bytes(out, (int)len));
 }
 
+bool cipher_md5_text(struct bytes data, char out[static CIPHER_MD5_TEXT])
+{
+    uint8_t sum[EVP_MAX_MD_SIZE];
+    unsigned len = 0;
+
+    return EVP_Digest(data.ptr, data.len, sum, &len, EVP_md5(), NULL) > 0 &&
+           EVP_EncodeBlock((unsigned char *)out, sum, (int)len) == CIPHER_MD5_TEXT - 1;
+}
+
 void cipher_derive(const uint8_t master[static CIPHER_KEY], struct bytes salt, const char *purpose,
                    uint8_t *out, size_t len)
 {

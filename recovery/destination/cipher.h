@@ -9,13 +9,16 @@
 
 #include "base/bytes.h"
 
-enum { CIPHER_KEY = 32, CIPHER_TAG = 16 };
+enum { CIPHER_KEY = 32, CIPHER_TAG = 16, CIPHER_MD5_TEXT = 25 };
 
 /* Fills `out` with unpredictable bytes. */
 void cipher_random(uint8_t *out, size_t len);
 /* Derives `len` bytes from a master key. `purpose` keeps different uses of one key apart. */
 void cipher_derive(const uint8_t master[static CIPHER_KEY], struct bytes salt, const char *purpose,
                    uint8_t *out, size_t len);
+
+/* Writes the MD5 sum in base64, as a string. False if the system's policy forbids MD5. */
+bool cipher_md5_text(struct bytes data, char out[static CIPHER_MD5_TEXT]);
 
 /* Encrypts `len` bytes in place and writes the tag after them. */
 void cipher_seal(const uint8_t key[static CIPHER_KEY], uint64_t nonce, struct bytes associated,

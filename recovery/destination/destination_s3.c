@@ -1,7 +1,7 @@
 /*
  * A destination in an S3 bucket, addressed by path: ENDPOINT/BUCKET/PREFIX/PATH. It uses only PUT,
  * ranged GET, HEAD, DELETE and ListObjectsV2. Every request is idempotent, so all are repeated
- * after a timeout, a broken connection or a 5xx status.
+ * after a timeout, a broken connection, a conflict or a 5xx status.
  */
 #include <ctype.h>
 #include <inttypes.h>
@@ -83,8 +83,20 @@ static bool is_transient(const struct exchange *x)
 {
     long status = x->response.status;
 
-    return !is_full(x) && ((status >= 500 && status != 501) || status == 408 || status == 429 ||
-                           has_code(x, "RequestTimeout"));
+    return !is_full(x) &&
+           ((status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 ||
+            has_code(x, "RequestTimeout") || has_code(x, "BadDigest") ||
+            has_code(x, "ExpiredToken") || has_code(x, "TokenRefreshRequired"));
+}
+
+/* Whether the server may have refused credentials that the file no longer holds. The answer to a
+ * HEAD request has no code that would tell. */
+static bool used_old_credentials(const struct exchange *x)
+{
+    long status = x->response.status;
+
+    return (status == 400 || status == 401 || status == 403) &&
+           s3_credentials_replaced(x->call->entry->credentials_file, x->request.credentials);
 }
 
 static const char *hint_for(const struct exchange *x)
@@ -144,18 +156,20 @@ static enum status back_off(const bool *cancel, int64_t attempt, struct err *err
 static enum status perform(struct exchange *x, struct err *err)
 {
     const struct destination_entry *e = x->call->entry;
-    struct s3_credentials credentials;
+    struct s3_credentials credentials = {0};
     enum http_outcome outcome;
     enum status st;
 
-    TRY(s3_credentials_load(e->credentials_file, &credentials, err));
     buf_put_u8(&x->url, 0);
     x->request.url = (const char *)x->url.ptr;
     x->request.credentials = &credentials;
     for (int64_t attempt = 1;; attempt++) {
+        s3_credentials_fini(&credentials);
+        TRY(s3_credentials_load(e->credentials_file, &credentials, err));
         outcome = http_send(e->http, &x->request, &x->response);
         read_error_code(x);
-        if (outcome == HTTP_FAILED || (outcome == HTTP_ANSWERED && !is_transient(x)))
+        if (outcome == HTTP_FAILED ||
+            (outcome == HTTP_ANSWERED && !is_transient(x) && !used_old_credentials(x)))
             break;
         TRY(destination_check_cancel(x->call->cancel, err));
         if (attempt == e->attempts)
@@ -182,10 +196,13 @@ static enum status perform_strictly(struct exchange *x, struct err *err)
 
 static enum status put(const struct destination_call *c, struct bytes data, struct err *err)
 {
+    char md5[CIPHER_MD5_TEXT];
     struct exchange x;
     enum status st;
 
     exchange_init(&x, c, "PUT", "write");
+    /* A bucket with Object Lock demands a checksum, and this is the one that every server knows. */
+    x.request.body_md5 = cipher_md5_text(data, md5) ? md5 : NULL;
     x.request.body = data;
     st = perform_strictly(&x, err);
     exchange_fini(&x);

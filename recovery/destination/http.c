@@ -182,6 +182,8 @@ static struct curl_slist *make_headers(const struct libcurl *curl, const struct 
         headers = add_header(curl, headers, "x-amz-security-token", rq->credentials->session_token);
     if (strcmp(rq->method, "PUT") == 0)
         headers = add_header(curl, headers, "Content-Type", "application/octet-stream");
+    if (rq->body_md5 != NULL)
+        headers = add_header(curl, headers, "Content-MD5", rq->body_md5);
     return headers;
 }
 

@@ -25,8 +25,9 @@ struct http_request {
     const char *method; /* GET, HEAD, PUT or DELETE */
     /* Signed as it is: the query must be sorted and percent-encoded, each name with its "=". */
     const char *url;
-    const char *range; /* "FIRST-LAST", or NULL */
-    struct bytes body; /* of a PUT */
+    const char *range;    /* "FIRST-LAST", or NULL */
+    struct bytes body;    /* of a PUT */
+    const char *body_md5; /* for Content-MD5, or NULL */
     size_t response_max;
     const struct s3_credentials *credentials;
     const char *signing_region;

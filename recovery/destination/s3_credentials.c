@@ -70,6 +70,24 @@ enum status s3_credentials_load(const char *path, struct s3_credentials *out, st
     return st;
 }
 
+static bool differs(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a != b : strcmp(a, b) != 0;
+}
+
+bool s3_credentials_replaced(const char *path, const struct s3_credentials *used)
+{
+    struct s3_credentials now;
+    struct err ignored;
+    bool replaced =
+        s3_credentials_load(path, &now, &ignored) == ST_OK &&
+        (differs(now.access_key, used->access_key) || differs(now.secret_key, used->secret_key) ||
+         differs(now.session_token, used->session_token));
+
+    s3_credentials_fini(&now);
+    return replaced;
+}
+
 static void erase(char *secret)
 {
     if (secret != NULL)

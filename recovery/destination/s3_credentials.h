@@ -7,6 +7,8 @@
 #ifndef MRD_RECOVERY_DESTINATION_S3_CREDENTIALS_H
 #define MRD_RECOVERY_DESTINATION_S3_CREDENTIALS_H
 
+#include <stdbool.h>
+
 #include "base/status.h"
 
 struct s3_credentials {
@@ -17,6 +19,8 @@ struct s3_credentials {
 /* F0000 if the file is unusable. */
 enum status s3_credentials_load(const char *path, struct s3_credentials *out,
                                 struct err *err) MRD_CHECKED;
+/* Whether the file is usable, and holds other credentials than `used`. */
+bool s3_credentials_replaced(const char *path, const struct s3_credentials *used);
 /* Erases and frees the secrets. */
 void s3_credentials_fini(struct s3_credentials *c);
 

@@ -6,6 +6,8 @@ checked as AWS documents it, for the key "tester" with the secret "testing".
 
 Each line "METHOD FAULT" of DIR/faults is used up by the next request with that method, which may be
 LIST. Every request is appended to DIR/requests. If DIR/server.crt exists, it speaks TLS.
+A fault STATUS or STATUS:CODE also renames DIR/next_credentials to DIR/credentials. Uploads need
+Content-MD5, as in a bucket with Object Lock.
 """
 import base64
 import hashlib
@@ -103,10 +105,15 @@ class Handler(BaseHTTPRequestHandler):
         elif self.fault == "html":
             self.answer(200, b"<html>Please log in</html>")
         else:
-            self.refuse(int(self.fault), "Injected")
+            status, _, code = self.fault.partition(":")
+            if (ROOT / "next_credentials").exists():
+                (ROOT / "next_credentials").replace(ROOT / "credentials")
+            self.refuse(int(status), code or "Injected")
 
     def serve_object(self, path, body):
         if self.command == "PUT":
+            if self.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
+                return self.refuse(400, "InvalidRequest")
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(body)
             return self.answer(200)
