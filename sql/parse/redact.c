@@ -30,27 +30,61 @@ static void put_unreadable(struct buf *out, const char *rest, bool is_password)
         buf_put(out, rest, strlen(rest));
 }
 
+/* Whether a literal looks like SQL or a connection string that goes on with a password. */
+static bool introduces_password(const char *literal)
+{
+    for (size_t at; (at = after_keyword(literal)) > 0;) {
+        const char *next = literal + at + strspn(literal + at, " \t\r\n");
+
+        literal += at;
+        if (strcmp(literal, "'") == 0) /* the word alone, or at the end of a text */
+            return false;
+        if ((*next != '\0' && strchr("'=$%\\", *next) != NULL) || strncasecmp(next, "e'", 2) == 0 ||
+            strncasecmp(next, "u&", 2) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool is_word(const char *text, const struct token *t, const char *word)
+{
+    return t->end - t->begin == strlen(word) &&
+           strncasecmp(text + t->begin, word, strlen(word)) == 0;
+}
+
 const char *sql_redact_passwords(const char *text, struct arena *mem)
 {
     struct buf out = {0};
     struct lexer lx;
     struct token t;
     size_t done = 0; /* bytes of the text that `out` stands for */
-    bool is_password = false, at_start = true, in_do = false;
+    bool is_password = false, at_start = true, creates = false;
+    bool has_code = false;   /* the statement's code may build a password in any way */
+    bool may_follow = false; /* an earlier literal of the statement has led up to a password */
     enum status st;
 
     if (after_keyword(text) == 0)
         return text;
     lex_init(&lx, bytes_str(text), mem);
     while ((st = lex_next(&lx, &t, NULL)) == ST_OK && t.kind != 0) {
-        if (is_password && t.kind == TK_SCONST)
+        const char *literal =
+            t.kind == TK_SCONST ? arena_strndup(mem, text + done, t.end - done) : NULL;
+
+        if (literal != NULL && (is_password || may_follow)) {
             buf_printf(&out, "%.*s%s", (int)(t.begin - done), text + done, mask);
-        else if (in_do && t.kind == TK_SCONST) /* its code may build the password in any way */
-            put_unreadable(&out, arena_strndup(mem, text + done, t.end - done), false);
-        else
+        } else if (literal != NULL && (has_code || introduces_password(literal))) {
+            put_unreadable(&out, literal, false);
+            may_follow = after_keyword(literal) > 0;
+        } else {
             buf_put(&out, text + done, t.end - done);
-        in_do = at_start ? t.kind == TK_DO : in_do;
+        }
+        if (at_start) {
+            creates = is_word(text, &t, "create");
+            has_code = t.kind == TK_DO;
+        }
+        has_code |= creates && (is_word(text, &t, "function") || is_word(text, &t, "procedure"));
         at_start = t.kind == LEX_SEMICOLON;
+        may_follow &= !at_start;
         done = t.end;
         is_password = t.kind == TK_ID && strcmp(t.str, keyword) == 0;
     }
