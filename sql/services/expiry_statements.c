@@ -220,8 +220,8 @@ void expiry_log_failure(struct sql_database *db, const struct catalog *c, const 
     /* A row that is referenced or locked is expected to stay for a while. */
     bool expected = strcmp(why->sqlstate, SQLSTATE_FOREIGN_KEY_VIOLATION) == 0 ||
                     strcmp(why->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0;
-    /* The message of a data exception may quote a value, which must not reach the log. */
-    bool quotes_value = strncmp(why->sqlstate, "22", 2) == 0;
+    /* The message of a data exception or a routine may quote a value, which must not be logged. */
+    bool quotes_value = strncmp(why->sqlstate, "22", 2) == 0 || why->context[0] != '\0';
     struct arena mem;
 
     arena_init(&mem, 0);
