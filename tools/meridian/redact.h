@@ -1,6 +1,6 @@
 /*
  * redact.h - removes what may hold users' data from status tables and log lines: keys, statements,
- * the values in the messages of jobs, and the storage engine's dumps of pages. Pure functions.
+ * the errors of jobs and statements, and the storage engine's dumps of pages. Pure functions.
  */
 #ifndef MRD_TOOLS_MERIDIAN_REDACT_H
 #define MRD_TOOLS_MERIDIAN_REDACT_H
@@ -12,7 +12,7 @@
 /* Appends what may be shown of a value in the column with this name. */
 void redact_value(const char *column, const char *value, struct buf *out);
 /* Appends what may be shown of a log event: its fields or its whole line, as text or JSON. `event`
- * is any text that contains its name. */
+ * is its name, or the line. */
 void redact_event(const char *event, const char *line, struct buf *out);
 
 #endif
