@@ -225,6 +225,7 @@ bool session_holds_locks(const struct session *s)
 void session_open_locks(struct session *s)
 {
     s->locks = xcalloc(1, sizeof *s->locks);
+    s->locks->me.database = s->database;
     s->locks->calls =
         (struct func_locks){.take = take, .release = release, .release_all = release_all, .arg = s};
     s->env.locks = &s->locks->calls;

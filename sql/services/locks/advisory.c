@@ -10,6 +10,7 @@
 #include "base/time_account.h"
 #include "sql/catalog/catalog.h"
 #include "sql/limits.h"
+#include "txn/admin/version.h"
 #include "txn/run.h"
 
 enum { POINTS = 1, HOLDERS, LEASES }; /* index ids of their table */
@@ -101,6 +102,7 @@ struct holder_row {
     struct txn_id lease;
     int64_t number;
     bool shared;
+    uint32_t database; /* at the end of the value, but not in the key; 0: it counts in all */
 };
 
 static void put_holder(struct buf *b, const struct holder_row *h)
@@ -129,6 +131,7 @@ static enum status read_holder(struct bytes value, struct holder_row *out, struc
     out->lease.counter = rd_u32(&r);
     out->number = (int64_t)rd_u64(&r);
     out->shared = rd_u8(&r) != 0;
+    out->database = !r.bad && rd_left(&r) > 0 ? rd_u32(&r) : 0;
     return r.bad || format != ROW_FORMAT ? damaged(err) : ST_OK;
 }
 
@@ -136,7 +139,7 @@ static enum status read_holder(struct bytes value, struct holder_row *out, struc
 static void holder_row(const struct func_lock *lock, const struct advisory_holder *me,
                        struct buf *key, struct buf *value)
 {
-    put_holder(value, &(struct holder_row){me->lease, me->number, lock->shared});
+    put_holder(value, &(struct holder_row){me->lease, me->number, lock->shared, 0});
     put_lock(key, HOLDERS, lock);
     key_put_bytes(key, buf_bytes(value), KEY_ASC);
 }
@@ -404,7 +407,8 @@ static enum status find_others(struct txn *t, const struct func_lock *lock,
         TRY(read_holder(v, &h, err));
         if ((same_id(h.lease, me->lease) && h.number == me->number) || (h.shared && lock->shared))
             continue;
-        TRY(weigh(t, &h, out, err));
+        if (h.database == 0 || h.database == me->database)
+            TRY(weigh(t, &h, out, err));
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
 out:
@@ -436,14 +440,16 @@ static enum status nap(struct waiting *w, const struct advisory_wait *how, struc
 }
 
 /* *out_got false: somebody else's transaction has it, and `how` says not to wait. */
-static enum status lock_point(struct txn *t, const struct func_lock *lock,
-                              const struct advisory_wait *how, bool *out_got, struct err *err)
+static enum status lock_one(struct txn *t, const struct func_lock *lock, uint32_t database,
+                            const struct advisory_wait *how, bool *out_got, struct err *err)
 {
     struct buf key = {0};
     struct err why;
     enum status st;
 
     put_lock(&key, POINTS, lock);
+    if (database != 0)
+        key_put_int(&key, database, KEY_ASC);
     txn_set_lock_timeout(t, how->never ? TRY_NS : how->lock_timeout_ns);
     st =
         txn_lock_key(t, buf_bytes(&key), lock->shared ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, &why);
@@ -455,6 +461,26 @@ static enum status lock_point(struct txn *t, const struct func_lock *lock,
     if (st != ST_OK && err != NULL)
         *err = why;
     return st;
+}
+
+static bool databases_are_apart(const struct advisory *a)
+{
+    return version_allows(txn_cluster_version(a->space), FEATURE_DATABASE_LOCKS);
+}
+
+static enum status lock_point(struct advisory *a, struct txn *t, const struct func_lock *lock,
+                              const struct advisory_holder *me, const struct advisory_wait *how,
+                              bool *out_got, struct err *err)
+{
+    uint32_t own = me->database == CATALOG_THE_DATABASE ? 0 : me->database;
+
+    if (own != 0 && !databases_are_apart(a)) {
+        enum status st = lock_one(t, lock, 0, how, out_got, err);
+
+        if (st != ST_OK || !*out_got)
+            return st;
+    }
+    return lock_one(t, lock, own, how, out_got, err);
 }
 
 /* One look at the lock in a young transaction, which has its point meanwhile unless has_point. What the dead hold is freed. With
@@ -472,7 +498,7 @@ static enum status look(struct advisory *a, const struct func_lock *lock,
     *out_got = true;
     TRY(begin(a, &how->patience, &t, err));
     if (!has_point)
-        TRY(lock_point(t, lock, how, out_got, err));
+        TRY(lock_point(a, t, lock, me, how, out_got, err));
     if (!*out_got)
         goto out;
     TRY(find_others(t, lock, me, &others, err));
@@ -485,6 +511,8 @@ static enum status look(struct advisory *a, const struct func_lock *lock,
             st = ST_NOTFOUND;
         TRY(st);
         holder_row(lock, me, &key, &value);
+        if (me->database != 0 && databases_are_apart(a))
+            buf_put_u32(&value, me->database);
         TRY(txn_put(t, buf_bytes(&key), buf_bytes(&value), err));
         TRY(txn_commit_wait(t, NULL, err));
     }
@@ -516,7 +544,7 @@ enum status advisory_take_point(struct advisory *a, struct txn *t, const struct 
             return st;
     }
     for (;;) {
-        TRY(lock_point(t, lock, how, out_got, err)); /* again: it may have been lost since */
+        TRY(lock_point(a, t, lock, me, how, out_got, err)); /* again: it may have been lost since */
         if (!*out_got)
             return ST_OK;
         st = look(a, lock, me, true, false, how, out_got, err);

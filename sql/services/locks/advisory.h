@@ -9,6 +9,11 @@
  * below the lease's end (advisory_lease), and a holder is only struck out at a timestamp above it: who gets a lock commits
  * after all that was committed under it before, whatever was paused or cut off meanwhile.
  *
+ * Each database has its own locks. Before cluster version 3 all share the point of the first
+ * database, and a row names no database, so it counts in all. A node then locks that point and the
+ * database's own, and later only the latter. So sessions of one database meet at a point whichever
+ * version each has seen, and also meet those of earlier releases.
+ *
  * Threads: any. Calls may block as any transaction does.
  */
 #ifndef MRD_SQL_ADVISORY_H
@@ -31,6 +36,7 @@ int64_t advisory_round(struct advisory *a);
 struct advisory_holder {
     struct txn_id lease; /* under which its rows stand; start 0: none does */
     int64_t number;      /* of the session, at this node */
+    uint32_t database;   /* whose locks it takes; 0: those of the whole cluster */
 };
 
 /* How long to wait for a lock. */
