@@ -6,10 +6,35 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/publication.h"
 #include "sql/ddl/ddl_partition.h"
+#include "txn/admin/version.h"
 
 /* No publication has this name. Changes of publications lock it, and those of tables share it
- * (LR1). */
+ * (LR1). It is the lock of the first database, and before cluster version 3 also of all others. */
 #define MEMBERSHIP_LOCK ""
+
+/* Returns the database's own lock. The name is not UTF-8, so no publication has it either. */
+static const char *membership_lock(const struct change *c, uint32_t database)
+{
+    return database == CATALOG_THE_DATABASE ? MEMBERSHIP_LOCK
+                                            : arena_printf(c->mem, "\377%u", database);
+}
+
+/* The database's own lock is taken in any case, to meet nodes that know of version 3 already. */
+static bool needs_common_lock(const struct change *c)
+{
+    return !version_allows(txn_cluster_version(c->env->space), FEATURE_DATABASE_LOCKS);
+}
+
+/* Looking a name up shares its lock. */
+static void share_membership_lock(const struct change *c, const struct table *t)
+{
+    const struct object table = object_of_table(t);
+    uint32_t database = c->env->database != 0 ? c->env->database : catalog_home(c->catalog, &table);
+
+    if (needs_common_lock(c))
+        (void)catalog_object(c->catalog, CATALOG_PUBLICATIONS, MEMBERSHIP_LOCK);
+    (void)catalog_object(c->catalog, CATALOG_PUBLICATIONS, membership_lock(c, database));
+}
 
 static bool is_published(const struct change *c, const struct table *t)
 {
@@ -48,7 +73,7 @@ void ddl_follow_publications(struct change *c, const struct table *was, struct t
     if (catalog_is_temp(t->id) || (t->changes && !t->changes_implied) ||
         (was != NULL && was->schema == t->schema && was->changes == t->changes))
         return;
-    (void)catalog_object(c->catalog, CATALOG_PUBLICATIONS, MEMBERSHIP_LOCK); /* shares the lock */
+    share_membership_lock(c, t);
     if (was != NULL && was->changes && !t->changes && is_published(c, t))
         ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
                    "changes of table \"%s\" stay on while it is published", t->name);
@@ -120,7 +145,9 @@ enum status ddl_follow_members(struct change *c, struct err *err)
         copy->changes = copy->changes_implied = !t->changes;
         TRY(put_table(c, copy, err));
     }
-    st = ddl_claim_name(c, CATALOG_PUBLICATIONS, MEMBERSHIP_LOCK, err);
+    if (needs_common_lock(c))
+        TRY(ddl_claim_name(c, CATALOG_PUBLICATIONS, MEMBERSHIP_LOCK, err));
+    st = ddl_claim_name(c, CATALOG_PUBLICATIONS, membership_lock(c, c->env->database), err);
 out:
     return st;
 }
