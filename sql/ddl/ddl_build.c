@@ -11,6 +11,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/table_job.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_pace.h"
@@ -31,7 +32,7 @@ enum {
     ROWS_NOW = 20000 /* in a block */
 };
 
-static const char build_kind[] = "index build";
+static const char build_kind[] = TABLE_JOB_BUILD;
 
 /* How far it is: what job.at begins with. */
 enum phase {

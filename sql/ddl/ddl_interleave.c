@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_int.h"
 
 enum {
@@ -13,7 +14,7 @@ enum {
     STEP_KEYS = 5000 /* one of so many that stay shows how far it is */
 };
 
-static const char clear_kind[] = "interleaved rows";
+static const char clear_kind[] = TABLE_JOB_CLEAR;
 
 static enum status refuse(const struct building *b, const char *why, const struct table *parent,
                           int pos, struct err *err)

@@ -6,10 +6,11 @@
 #include "base/check.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/exec/exec_rewrite.h"
 
-static const char rewrite_kind[] = "table rewrite";
+static const char rewrite_kind[] = TABLE_JOB_REWRITE;
 
 /* What job.args says. */
 struct rewrite {

@@ -7,13 +7,14 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/parse/parse.h"
 
 enum { SLICE_ROWS = 5000 };
 
-static const char verify_kind[] = "constraint check";
+static const char verify_kind[] = TABLE_JOB_VERIFY;
 
 enum phase {
     PHASE_ASK = 1, /* and the first key of the next slice */

@@ -8,6 +8,7 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/sequence.h"
+#include "sql/catalog/table_job.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/status_tables.h"
@@ -281,6 +282,17 @@ static const char *not_empty(const char *s)
     return s[0] != 0 ? s : NULL;
 }
 
+/* A job's texts name tables, so other roles see only the jobs on tables of their database. */
+static bool sees_all_jobs(const struct virtual_source *from)
+{
+    const struct catalog *c = from->catalog;
+
+    for (size_t i = 0; i < c->n_objects; i++)
+        if (c->objects[i].kind == OBJECT_DATABASE && c->objects[i].id != CATALOG_THE_DATABASE)
+            return virtual_shows_session(from, 0);
+    return true;
+}
+
 /* In a transaction of its own: locks on these rows would stop the jobs. */
 static enum status fill_jobs(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
@@ -288,6 +300,7 @@ static enum status fill_jobs(const struct virtual_source *from, struct virtual_r
     struct txn *t = NULL;
     struct course_progress p;
     struct job *jobs;
+    bool sees_all = sees_all_jobs(from);
     size_t n;
     enum status st;
 
@@ -296,8 +309,11 @@ static enum status fill_jobs(const struct virtual_source *from, struct virtual_r
     TRY(txn_answer(t, err));
     for (size_t i = 0; i < n; i++) {
         const struct job *j = &jobs[i];
-        struct datum *row = virtual_row(out);
+        struct datum *row;
 
+        if (!sees_all && catalog_table_by_id(from->catalog, table_job_table(j)) == NULL)
+            continue;
+        row = virtual_row(out);
         row[0] = virtual_number((int64_t)j->id);
         row[1] = virtual_text(j->kind);
         row[2] = virtual_text(j->what);
