@@ -19,6 +19,7 @@ void session_open_activity(struct session *s, const struct session_options *opts
 {
     struct activity_options o = {.id = opts->pid,
                                  .secret = opts->secret,
+                                 .database = s->database,
                                  .user = s->user,
                                  .client = s->client,
                                  .cancel = cancel,

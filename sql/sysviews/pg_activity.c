@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "sql/services/activity/activity.h"
+#include "sql/services/activity/usage.h"
 #include "sql/sysviews/pg_int.h"
-
-enum { DATABASE = 5 }; /* pg_database.oid */
+#include "sql/sysviews/virtual_statements.h"
 
 static void put_time(struct datum *cell, int64_t us)
 {
@@ -73,6 +73,22 @@ static void put_doing(const struct activity_view *v, const struct activity_sessi
     pg_put_text(&row[pg_stat_activity_backend_type], "client backend");
 }
 
+static uint32_t own_database(const struct virtual_source *from)
+{
+    return from->env->usage != NULL ? from->env->usage->database : CATALOG_THE_DATABASE;
+}
+
+/* The reader's database has the name that current_database() gives, even after a rename. */
+static void put_database(const struct virtual_source *from, uint32_t id, struct datum *row)
+{
+    const char *name =
+        id == own_database(from) ? from->env->database : pg_database_name_of(from->catalog, id);
+
+    row[pg_stat_activity_datid] = (struct datum){.type = TYPE_OID, .i = pg_database_oid_of(id)};
+    if (name != NULL)
+        row[pg_stat_activity_datname] = (struct datum){.type = TYPE_NAME, .s = bytes_str(name)};
+}
+
 static enum status fill_activity(const struct virtual_source *from, struct virtual_rows *out,
                                  struct err *err)
 {
@@ -87,10 +103,8 @@ static enum status fill_activity(const struct virtual_source *from, struct virtu
 
         for (size_t k = 0; k < out->n_columns; k++)
             row[k].null = true;
-        row[pg_stat_activity_datid] = (struct datum){.type = TYPE_OID, .i = DATABASE};
-        row[pg_stat_activity_datname] =
-            (struct datum){.type = TYPE_NAME,
-                           .s = bytes_str(from->env->database == NULL ? "" : from->env->database)};
+        if (s->database != 0)
+            put_database(from, s->database, row);
         row[pg_stat_activity_pid] = (struct datum){.type = TYPE_INT4, .i = s->id};
         row[pg_stat_activity_usesysid] =
             (struct datum){.type = TYPE_OID, .i = pg_role_oid(s->role)};
@@ -141,7 +155,8 @@ static enum status fill_locks(const struct virtual_source *from, struct virtual_
         pg_put_text(&row[pg_locks_locktype], virtual_is_point(l) ? "tuple" : "relation");
         if (virtual_is_point(l))
             put_place(row, l->start);
-        row[pg_locks_database] = (struct datum){.type = TYPE_OID, .i = DATABASE};
+        row[pg_locks_database] =
+            (struct datum){.type = TYPE_OID, .i = pg_database_oid_of(own_database(from))};
         row[pg_locks_relation] =
             (struct datum){.type = TYPE_OID,
                            .i = k.index == NULL || k.index->primary

@@ -75,8 +75,7 @@ static const struct virtual_column columns[] = {
     {"commit_wait_ms", TYPE_FLOAT8},
 };
 
-/* Returns NULL for a database that has been dropped. */
-static const char *database_name(const struct catalog *c, uint32_t id)
+const char *pg_database_name_of(const struct catalog *c, uint32_t id)
 {
     const struct object *o = catalog_object_by_id(c, id);
 
@@ -91,7 +90,7 @@ static void put_statement(const struct virtual_source *from, const struct statem
 
     *row++ =
         virtual_text(is_visible ? arena_printf(out->mem, "%016" PRIx64, s->key.fingerprint) : NULL);
-    *row++ = virtual_text(database_name(from->catalog, s->key.database));
+    *row++ = virtual_text(pg_database_name_of(from->catalog, s->key.database));
     *row++ = virtual_text(roles_name(from->catalog, from->env->user, s->key.role));
     *row++ = virtual_text(is_visible ? s->text : hidden);
     *row++ = virtual_number(c->calls);

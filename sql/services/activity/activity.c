@@ -172,6 +172,7 @@ static void show(struct activity *a, struct arena *mem, struct activity_session 
     *out = (struct activity_session){.id = a->o.id,
                                      .node = txn_node(a->all->space),
                                      .role = a->role,
+                                     .database = a->o.database,
                                      .state = a->state,
                                      .user = valid_text(a->user, mem),
                                      .application = arena_strdup(mem, a->application),

@@ -57,6 +57,7 @@ uint32_t activity_id(node_id node, uint32_t number);
 struct activity_options {
     uint32_t id;
     uint32_t secret; /* for those who may cancel it without a session of their own */
+    uint32_t database;
     /* Copied. client: its address, with the port behind the last colon. */
     const char *user, *client;
     /* Under a lock, from any thread: they must not block. */
@@ -85,6 +86,7 @@ struct activity_session {
     uint32_t id;
     node_id node;
     uint32_t role;
+    uint32_t database; /* 0: its node runs a release that does not tell */
     enum activity_state state;
     const char *user, *application, *client, *statement;
     /* Microseconds since 1970; 0: never, or not known. */

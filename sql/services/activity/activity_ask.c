@@ -202,6 +202,9 @@ static void put_view(struct buf *b, const struct activity_view *v)
     buf_put_varint(b, v->n_locks);
     for (size_t i = 0; i < v->n_locks; i++)
         put_lock(b, &v->locks[i]);
+    /* These come last, because releases before 0.3.0 ignore what follows the locks. */
+    for (size_t i = 0; i < v->n_sessions; i++)
+        buf_put_u32(b, v->sessions[i].database);
 }
 
 /* Behind what is there. False: it is malformed, and the view is as it was, but for items that nobody counts. */
@@ -227,6 +230,8 @@ static bool get_view(struct bytes in, struct arena *mem, struct activity_view *i
         v.locks = grow(mem, v.locks, v.n_locks, &v.cap_locks, sizeof *v.locks, 1);
         get_lock(&rd, mem, &v.locks[v.n_locks++]);
     }
+    for (size_t i = io->n_sessions; i < v.n_sessions && !rd.bad && rd_left(&rd) > 0; i++)
+        v.sessions[i].database = rd_u32(&rd);
     if (!rd.bad)
         *io = v;
     return !rd.bad;
