@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "sql/catalog/names.h"
 
 struct record_field *row_type_fields(const struct object *o, struct arena *mem, size_t *out_n)
@@ -65,21 +66,62 @@ size_t row_type_common_fields(const struct object *a, const struct object *b)
     }
 }
 
-/* The recursion ends: a type cannot contain itself, and a schema change bounds its depth. */
+/* A search visits each type once, because the paths to it can be as many as the product of the
+ * widths of the types above it. */
+struct search {
+    const struct catalog *catalog;
+    bool (*test)(const struct column *column); /* may be NULL */
+    bool found;
+    int *depths; /* by position in the catalog; 0: not visited */
+};
+
+/* Returns the levels of rows in the type. The recursion ends: a schema change bounds the depth. */
+static int visit(struct search *s, enum sql_type type)
+{
+    const struct object *o =
+        type_is_record(type) ? catalog_object_by_id(s->catalog, type_user_id(type)) : NULL;
+    const struct column *columns;
+    int *depth;
+    size_t n;
+
+    if (o == NULL)
+        return 0;
+    if (s->depths == NULL)
+        s->depths = xcalloc(s->catalog->n_objects, sizeof *s->depths);
+    depth = &s->depths[o - s->catalog->objects];
+    if (*depth != 0)
+        return *depth;
+    *depth = 1;
+    columns = object_columns(o, &n);
+    for (size_t i = 0; i < n; i++) {
+        int below;
+
+        if (s->test != NULL && columns[i].hidden)
+            continue;
+        s->found |= s->test != NULL && s->test(&columns[i]);
+        below = visit(s, columns[i].type);
+        *depth = below >= *depth ? below + 1 : *depth;
+    }
+    return *depth;
+}
+
 bool row_type_contains(const struct catalog *c, enum sql_type type,
                        bool (*test)(const struct column *column))
 {
-    const struct object *o =
-        type_is_record(type) ? catalog_object_by_id(c, type_user_id(type)) : NULL;
-    size_t n = 0;
-    const struct column *columns = o != NULL ? object_columns(o, &n) : NULL;
+    struct search s = {.catalog = c, .test = test};
 
-    for (size_t i = 0; i < n; i++) {
-        if (!columns[i].hidden &&
-            (test(&columns[i]) || row_type_contains(c, columns[i].type, test)))
-            return true;
-    }
-    return false;
+    (void)visit(&s, type);
+    free(s.depths);
+    return s.found;
+}
+
+int row_type_depth(const struct catalog *c, enum sql_type type)
+{
+    struct search s = {.catalog = c};
+    int depth = visit(&s, type);
+
+    free(s.depths);
+    return depth;
 }
 
 const struct column *object_column_of_type(const struct object *o, uint32_t id)

@@ -21,6 +21,8 @@ size_t row_type_count_fields(const struct object *o);
 /* Does a column of a row type, at any depth, or an array of it, satisfy the test? */
 bool row_type_contains(const struct catalog *c, enum sql_type type,
                        bool (*test)(const struct column *column));
+/* Returns how many levels of rows the type has; 0 if it is no row type. */
+int row_type_depth(const struct catalog *c, enum sql_type type);
 
 /* The first column of the object that has the type of this id, or an array of it; or NULL. */
 const struct column *object_column_of_type(const struct object *o, uint32_t id);

@@ -195,28 +195,13 @@ static bool has_domain(const struct column *column)
     return column->domain != 0;
 }
 
-/* Has the type more than `depth` levels of rows? */
-static bool is_deeper(const struct catalog *c, enum sql_type type, int depth)
-{
-    const struct object *o =
-        type_is_record(type) ? catalog_object_by_id(c, type_user_id(type)) : NULL;
-    size_t n = 0;
-    const struct column *columns = o != NULL ? object_columns(o, &n) : NULL;
-
-    for (size_t i = 0; depth > 0 && i < n; i++) {
-        if (is_deeper(c, columns[i].type, depth - 1))
-            return true;
-    }
-    return o != NULL && depth == 0;
-}
-
 static enum status check_column(const struct change *c, const struct object *o,
                                 const struct column *column, struct err *err)
 {
     if (type_user_id(column->type) == o->id)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                        "composite type %s cannot be made a member of itself", o->name);
-    if (is_deeper(c->catalog, column->type, COMPOSITE_DEPTH_MAX - 1))
+    if (row_type_depth(c->catalog, column->type) >= COMPOSITE_DEPTH_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "composite types can be nested at most %d levels deep", COMPOSITE_DEPTH_MAX);
     if (o->view != NULL || !row_type_contains(c->catalog, column->type, has_domain))
