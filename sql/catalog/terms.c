@@ -1,6 +1,7 @@
 #include "sql/catalog/terms.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <xxhash.h>
 
 #include "sql/catalog/row.h"
@@ -130,20 +131,41 @@ static size_t add_items(struct collector *c, enum term_kind kind, const struct d
     return it.n;
 }
 
-/* Recurses at most JSON_DEPTH_MAX deep. */
-static void add_paths(struct collector *c, uint64_t path, struct bytes v)
+/* Skips blanks and separators, and returns the next byte, or 0 at the end. */
+static uint8_t peek_json(struct json_iter *it)
 {
-    struct json_iter it = json_items(v);
+    while (it->rest.len > 0 && strchr(" \t\r\n,:", it->rest.ptr[0]) != NULL)
+        it->rest = bytes_of(it->rest.ptr + 1, it->rest.len - 1);
+    return it->rest.len > 0 ? it->rest.ptr[0] : 0;
+}
 
-    if (json_kind(v) < JSON_ARRAY) {
+/* Consumes one value. json_next() reads only keys and scalars here: to find the end of a container,
+ * it would read each byte once for every level above it. Recurses at most JSON_DEPTH_MAX deep. */
+static void add_paths_at(struct collector *c, uint64_t path, struct json_iter *it)
+{
+    uint8_t first = peek_json(it);
+
+    if (first != '[' && first != '{') {
+        (void)json_next(it);
         buf_reset(&c->code);
-        json_order(v, &c->code);
+        json_order(it->value, &c->code);
         add_term(c, hashed(path, buf_bytes(&c->code)));
         return;
     }
-    while (json_next(&it))
-        add_paths(c, it.object ? XXH3_64bits_withSeed(it.key.ptr, it.key.len, path) : path,
-                  it.value);
+    it->rest = bytes_of(it->rest.ptr + 1, it->rest.len - 1);
+    while (strchr("]}", peek_json(it)) == NULL) {
+        bool has_key = first == '{' && json_next(it);
+
+        add_paths_at(c, has_key ? XXH3_64bits_withSeed(it->value.ptr, it->value.len, path) : path,
+                     it);
+    }
+    if (it->rest.len > 0)
+        it->rest = bytes_of(it->rest.ptr + 1, it->rest.len - 1);
+}
+
+static void add_paths(struct collector *c, uint64_t path, struct bytes v)
+{
+    add_paths_at(c, path, &(struct json_iter){.rest = v});
 }
 
 static void add_if_string(struct collector *c, struct bytes v)
