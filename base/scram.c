@@ -130,7 +130,7 @@ bool scram_password_matches(const struct scram_verifier *v, struct bytes passwor
 {
     struct scram_verifier given = *v;
 
-    return derive_keys(&given, password) &&
+    return v->iterations <= SCRAM_PASSWORD_ITERATIONS_MAX && derive_keys(&given, password) &&
            CRYPTO_memcmp(given.stored_key, v->stored_key, SCRAM_KEY) == 0;
 }
 

@@ -6,7 +6,11 @@
 
 #include "base/scram.h"
 
-/* Takes as long as the verifier's iterations, whether or not the password matches. */
+/* Whoever sets a verifier chooses its iteration count, and hashing cannot be interrupted. */
+enum { SCRAM_PASSWORD_ITERATIONS_MAX = 100000 };
+
+/* Takes as long as the verifier's iterations, whether or not the password matches. No password
+ * matches a verifier with more than SCRAM_PASSWORD_ITERATIONS_MAX. */
 bool scram_password_matches(const struct scram_verifier *v, struct bytes password);
 
 #endif

@@ -130,13 +130,15 @@ static bool password_matches(struct http_auth *a, const struct scram_verifier *v
     return matches;
 }
 
-/* Returns the reason for the log, or NULL. An unknown role has a mock verifier, so every refusal
- * takes the same time. */
+/* Returns the reason for the log, or NULL. An unknown role has a mock verifier, so its refusal
+ * takes as long as that of a wrong password. */
 static const char *login_fault(struct http_auth *a, const struct sql_login *login,
                                const char *password)
 {
     bool matches = password_matches(a, &login->verifier, password);
 
+    if (login->verifier.iterations > SCRAM_PASSWORD_ITERATIONS_MAX)
+        return "too_many_iterations";
     return login->role == 0                           ? "unknown_role"
            : !login->has_password                     ? "no_password"
            : !matches                                 ? "wrong_password"
