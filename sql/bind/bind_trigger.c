@@ -3,6 +3,7 @@
 
 #include "sql/bind/bind_int.h"
 #include "sql/bind/kept.h"
+#include "sql/bind/refs.h"
 #include "sql/bind/triggers.h"
 #include "sql/bind/variables.h"
 #include "sql/catalog/partition.h"
@@ -304,13 +305,25 @@ unsigned dml_events(const struct dml *d)
 struct trigger_search {
     const struct catalog *catalog;
     bool found;
+    bool volatile_check; /* a partition's check calls a volatile function */
 };
 
 static void note_triggers(void *arg, const struct object *partition)
 {
     struct trigger_search *search = arg;
+    struct refs refs = {0};
 
+    if (partition->table->n_constraints > 0)
+        refs = refs_of(search->catalog, partition);
     search->found = search->found || triggers_of(search->catalog, partition->id).n > 0;
+    for (size_t i = 0; i < refs.n; i++) {
+        const struct ref *r = &refs.items[i];
+        const struct object *f = r->part == PART_CONSTRAINT && r->form == REF_CALL
+                                     ? ref_target(search->catalog, partition, r)
+                                     : NULL;
+
+        search->volatile_check |= f != NULL && f->function->options.volatility == 'v';
+    }
 }
 
 enum status bind_dml_triggers(struct binder *b, struct dml *d, struct err *err)
@@ -318,12 +331,14 @@ enum status bind_dml_triggers(struct binder *b, struct dml *d, struct err *err)
     const struct catalog *c = b->opts->catalog;
     const struct rte *r = d->query->rtes[0];
     struct bind_options opts = *b->opts;
-    struct trigger_search below = {c, false};
+    struct trigger_search below = {.catalog = c};
     bool *assigned;
     enum status st;
 
     partition_each(c, d->table, note_triggers, &below);
     d->partition_triggers = below.found;
+    if (below.volatile_check) /* it is bound only when a row reaches its partition */
+        binder_shared(b)->calls = FUNC_VOLATILE;
     opts.params = NULL;
     TRY(bind_triggers(&opts, catalog_object_by_id(c, d->table->id), dml_events(d), &d->triggers,
                       err));

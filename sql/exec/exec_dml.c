@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "sql/catalog/partition_image.h"
+#include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_join_batch.h"
@@ -129,13 +130,6 @@ static enum status check_routed(struct node *n, const struct datum *row, struct 
     enum status st = n->dml.router != NULL ? fits_partition(n, row, &fits, err) : ST_OK;
 
     return st != ST_OK || fits ? st : rules_outside_partition(&rules, row, err);
-}
-
-/* A volatile function sees the rows that its caller has written so far: each is written before the next one is computed. The
- * statement's own reads go through its view meanwhile (Q3). */
-static bool writes_row_by_row(const struct node *n)
-{
-    return n->run->o.bound->calls == FUNC_VOLATILE;
 }
 
 static bool has_before_row(const struct node *n, enum trigger_event event)
@@ -1106,8 +1100,7 @@ static enum status collect_targets(struct node *n, struct err *err)
 
         arena_reset(n->row_mem);
         TRY(dml_enter(n, dml_target_row(n), err));
-        /* A row that a join meets twice is changed once. */
-        if (n->child->plan->kind != PLAN_SCAN && n->child->plan->kind != PLAN_PARTITIONS)
+        if (may_meet_rows_twice(n))
             TRY(dml_touch(n, dml_target_row(n), &first, err));
         if (!first)
             continue;
@@ -1265,35 +1258,14 @@ out:
     return st;
 }
 
-static enum status change_in_place(struct node *n, struct err *err)
-{
-    bool update = dml_of(n)->kind == DML_UPDATE, done = false;
-    struct datum *fresh = update ? n->frame->slots + dml_of(n)->new_slot : NULL;
-    enum status st = ST_OK;
-
-    while (!done || !dml_of(n)->returning) {
-        if (n->done)
-            return ST_NOTFOUND;
-        n->done = n->plan->dml.in_place; /* its path can meet only one */
-        arena_reset(n->row_mem);
-        TRY(node_next(n->child, err));
-        TRY(dml_enter(n, dml_target_row(n), err));
-        if (update)
-            TRY(dml_updated_row(n, dml_of(n)->values, fresh, err));
-        TRY(dml_change_row(n, dml_target_row(n), fresh, &done, err));
-    }
-out:
-    return st;
-}
-
 static enum status change_next(struct node *n, struct err *err)
 {
     size_t width = dml_of(n)->table->n_columns;
     bool done = false;
     enum status st = ST_OK;
 
-    if (n->plan->dml.in_place || (writes_row_by_row(n) && dml_of(n)->query->n_rtes == 1))
-        return change_in_place(n, err);
+    if (n->plan->dml.in_place || writes_row_by_row(n))
+        return dml_change_stepwise(n, err);
     arena_reset(n->row_mem);
     if (!n->started) {
         TRY(collect_targets(n, err));

@@ -1,9 +1,10 @@
 /*
  * MERGE: what becomes of each row is settled before the first is written, as the statement found them; then they are written in
- * that order.
+ * that order. With a volatile function, each row is written as soon as it is settled.
  */
 #include "base/check.h"
 #include "sql/catalog/partition_image.h"
+#include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_policy.h"
 #include "sql/exec/exec_write.h"
@@ -60,7 +61,8 @@ static enum status touch_once(struct node *n, const struct datum *row, struct er
     return st;
 }
 
-static enum status collect_one(struct node *n, struct err *err)
+/* Settles the current row of the join. *out stays as it is if nothing is to be done. */
+static enum status settle(struct node *n, const struct datum **out, struct err *err)
 {
     const struct dml *d = n->plan->dml.dml;
     size_t width = d->table->n_columns;
@@ -88,22 +90,7 @@ static enum status collect_one(struct node *n, struct err *err)
         kept[width + i] = a->act == MERGE_DELETE ? datum_null(TYPE_UNKNOWN) : fresh[i];
     }
     kept[2 * width] = (struct datum){.type = TYPE_INT4, .i = a->act};
-    TRY(buffer_add(&n->dml.merged, kept, err));
-out:
-    return st;
-}
-
-static enum status collect(struct node *n, struct err *err)
-{
-    enum status st;
-
-    buffer_init(&n->dml.merged, n->run, node_keep(n), kept_width(n->plan->dml.dml));
-    while ((st = node_next(n->child, err)) == ST_OK) {
-        arena_reset(n->row_mem);
-        TRY(run_check(n->run, err));
-        TRY(collect_one(n, err));
-    }
-    st = st == ST_NOTFOUND ? ST_OK : st;
+    *out = kept;
 out:
     return st;
 }
@@ -127,6 +114,34 @@ static enum status carry_out(struct node *n, const struct datum *kept, struct er
     TRY(residency_await(n->run, d->table, err));
     TRY(dml_insert_row(n, &done, err));
     dml_count_row(n, done);
+out:
+    return st;
+}
+
+/* Reads the whole join. What is not written at once is left in n->dml.merged. */
+static enum status collect(struct node *n, struct err *err)
+{
+    const struct dml *d = n->plan->dml.dml;
+    enum status st;
+
+    buffer_init(&n->dml.merged, n->run, node_keep(n), kept_width(d));
+    while ((st = node_next(n->child, err)) == ST_OK) {
+        const struct datum *kept = NULL;
+
+        arena_reset(n->row_mem);
+        TRY(run_check(n->run, err));
+        TRY(settle(n, &kept, err));
+        if (kept == NULL)
+            continue;
+        if (writes_row_by_row(n)) {
+            TRY(carry_out(n, kept, err));
+            /* The join goes on from the old row, which the write may have replaced. */
+            memcpy(dml_target_row(n), kept, d->table->n_columns * sizeof *kept);
+        } else {
+            TRY(buffer_add(&n->dml.merged, kept, err));
+        }
+    }
+    st = st == ST_NOTFOUND ? ST_OK : st;
 out:
     return st;
 }

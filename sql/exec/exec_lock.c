@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "sql/catalog/row.h"
+#include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_rules.h"
@@ -69,7 +70,10 @@ static enum status gather(struct node *n, struct err *err)
     if (!n->started)
         TRY(scan_start(n, err));
     n->scan.moment = txn_moment(n->run->o.txn);
-    lookups_begin(n->run, l, n->scan.wanted > 0 ? n->scan.wanted : lookups_more(l, 0));
+    lookups_begin(n->run, l,
+                  n->scan.wanted > 0    ? n->scan.wanted
+                  : locks_row_by_row(n) ? 1
+                                        : lookups_more(l, 0));
     while (!lookups_full(l)) {
         if (is_direct(n)) {
             struct key_span span;

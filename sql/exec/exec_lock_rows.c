@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/catalog/partition_image.h"
 #include "sql/catalog/row.h"
+#include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_int.h"
 #include "sql/limits.h"
 
@@ -107,7 +108,9 @@ static enum status gather(struct node *n, struct err *err)
 {
     const struct slot_set *slots = &n->plan->lock.slots;
     struct locked_rel *rels = n->lock.rels;
-    size_t batch = n->lock.wanted > 0 ? n->lock.wanted : lookups_more(&rels[0].keys, 0);
+    size_t batch = n->lock.wanted > 0    ? n->lock.wanted
+                   : locks_row_by_row(n) ? 1
+                                         : lookups_more(&rels[0].keys, 0);
     enum status st = next_below(n, err);
 
     TRY(st);
