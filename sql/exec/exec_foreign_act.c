@@ -306,11 +306,8 @@ static enum status make_target(struct foreign *f, const struct event *e,
             is_set(l->foreign, e->fresh == NULL, i);
     TRY(rules_of(f, triggers->table, &rules, err));
     triggers_add_generated(triggers, rules, assigned);
-    *out = (struct trigger_target){.run = f->e.run,
-                                   .triggers = triggers,
-                                   .assigned = assigned,
-                                   .mem = f->e.row_mem,
-                                   .in_action = true};
+    *out = (struct trigger_target){
+        .run = f->e.run, .triggers = triggers, .assigned = assigned, .mem = f->e.row_mem};
 out:
     return st;
 }
@@ -450,6 +447,13 @@ out:
     return st;
 }
 
+/* PostgreSQL runs an action as a trigger, so all that it evaluates is one level deeper. */
+static void add_trigger_depth(const struct foreign *f, int levels)
+{
+    if (f->e.run != NULL) /* then the environment is the session's, which keeps the count */
+        ((struct func_env *)(uintptr_t)f->e.env)->trigger_depth += levels;
+}
+
 enum status settle_parent(struct foreign *f, const struct event *e, struct err *err)
 {
     enum fk_action action = event_action(e);
@@ -460,6 +464,7 @@ enum status settle_parent(struct foreign *f, const struct event *e, struct err *
     if (action == FK_NO_ACTION || action == FK_RESTRICT)
         return refuse_children(f, e, action == FK_NO_ACTION, err);
     buffer_init_apart(&children, f->e.spill_dir, &f->found_mem, e->link->child->n_columns);
+    add_trigger_depth(f, 1);
     TRY(begin_triggers(f, e, &a, err));
     TRY(children_find(f, e, &children, err));
     if (children.n > 0)
@@ -470,6 +475,7 @@ enum status settle_parent(struct foreign *f, const struct event *e, struct err *
     if (a.statement.triggers != NULL)
         TRY(triggers_end_statement(&a.statement, a.event, err));
 out:
+    add_trigger_depth(f, -1);
     if (a.view != 0)
         txn_view_close(f->e.txn, a.view);
     buffer_clear(&children);

@@ -214,10 +214,8 @@ static enum status fire_now(const struct trigger_target *t, const struct bound_t
 {
     enum status st;
 
-    *call = (struct trigger_call){.trigger = bound->object,
-                                  .relation = t->triggers->relation,
-                                  .event = o->event,
-                                  .in_action = t->in_action};
+    *call = (struct trigger_call){
+        .trigger = bound->object, .relation = t->triggers->relation, .event = o->event};
     TRY(to_record(t, o->old, &call->old, err));
     TRY(to_record(t, o->fresh, &call->fresh, err));
     TRY(fire(t->run, call, t->mem, out, err));

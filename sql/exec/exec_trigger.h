@@ -22,8 +22,7 @@ struct trigger_call {
     struct run *caller;                     /* NULL for TRUNCATE and deferred triggers */
     uint32_t role;                          /* to run as; 0: the current one */
     struct row_buffer *result;              /* receives the returned record */
-    bool in_action; /* a referential action counts as a level of pg_trigger_depth() */
-    const struct trigger_call *outer; /* set by trigger_invoke() */
+    const struct trigger_call *outer;       /* set by trigger_invoke() */
 };
 enum status trigger_invoke(struct run_pool *pool, struct trigger_call *call,
                            struct err *err) MRD_CHECKED;
@@ -38,7 +37,6 @@ struct trigger_target {
     const struct bound_triggers *triggers;
     const bool *assigned; /* by column: an UPDATE assigns it */
     struct arena *mem;    /* of the current row */
-    bool in_action;       /* it is a referential action */
     /* Checks a new row that a trigger inherited by a partition has changed; may be NULL. */
     enum status (*check_changed)(void *arg, const struct datum *row, struct err *err);
     void *arg;

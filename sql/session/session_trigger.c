@@ -32,12 +32,12 @@ enum status session_fire_trigger(void *session, const struct trigger_call *call,
     /* G4: a deferred trigger never gains the privileges of the role that commits. */
     if (call->role != 0 && call->role != s->env.user->role)
         routine_assume_role(s, &as_role, call->role);
-    s->env.trigger_depth += 1 + call->in_action;
+    s->env.trigger_depth++;
     st = routine_enter(s, &frame, function, call->caller, err);
     if (st == ST_OK)
         st = pl_call_trigger(routine_cache(s), function, call, err);
     routine_leave(s, st);
-    s->env.trigger_depth -= 1 + call->in_action;
+    s->env.trigger_depth--;
     if (as_role.changed_role)
         routine_resume_role(s, &as_role);
     if (mem != NULL)

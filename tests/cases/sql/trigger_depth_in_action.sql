@@ -1,0 +1,21 @@
+-- All that a referential action evaluates is one level of pg_trigger_depth() deeper.
+CREATE TABLE folder (id int PRIMARY KEY);
+CREATE TABLE file (id int PRIMARY KEY, folder int REFERENCES folder ON DELETE CASCADE);
+CREATE TABLE link (folder int DEFAULT pg_trigger_depth() REFERENCES folder ON DELETE SET DEFAULT);
+CREATE TABLE seen (name text, id int, depth int);
+CREATE FUNCTION see() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO seen VALUES (TG_NAME, OLD.id, pg_trigger_depth()); RETURN OLD; END $$;
+CREATE FUNCTION depth() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN pg_trigger_depth(); END $$;
+CREATE TRIGGER by_client AFTER DELETE ON file FOR EACH ROW WHEN (pg_trigger_depth() = 0) EXECUTE FUNCTION see();
+CREATE TRIGGER by_action BEFORE DELETE ON file FOR EACH ROW WHEN (depth() = 1) EXECUTE FUNCTION see();
+CREATE TRIGGER at_end AFTER DELETE ON file WHEN (pg_trigger_depth() = 1) EXECUTE FUNCTION see();
+INSERT INTO folder VALUES (1), (2);
+INSERT INTO file VALUES (1, 2), (2, 2);
+INSERT INTO link VALUES (2);
+DELETE FROM file WHERE id = 1;
+DELETE FROM folder WHERE id = 2;
+SELECT * FROM seen ORDER BY 1;
+SELECT folder, pg_trigger_depth() FROM link;
+DELETE FROM folder;
+SELECT pg_trigger_depth();
+DROP TABLE file, link, folder, seen;
+DROP FUNCTION see, depth;
