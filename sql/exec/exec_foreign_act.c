@@ -5,6 +5,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/exec/exec_foreign_batch.h"
 #include "sql/exec/exec_foreign_find.h"
+#include "sql/exec/exec_route.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "txn/gateway/prefetch.h"
@@ -217,6 +218,14 @@ struct link_triggers {
     const struct bound_triggers *row;       /* of the child */
     const struct bound_triggers *statement; /* of that table */
     const struct table *image; /* of the child, if that table is another one and has triggers */
+    struct child_router *moves;
+};
+
+/* Routes children that leave their partition. It is filled in when the first one does. */
+struct child_router {
+    struct dml update;         /* of the table that declares the constraint */
+    const struct table *image; /* of the child */
+    struct router *router;
 };
 
 /* The triggers of the children, while an action changes them. */
@@ -283,6 +292,7 @@ static enum status bind_link_triggers(struct foreign *f, struct link *l, struct 
     if (declaring != l->child && all->statement != NULL)
         TRY(partition_image(f->e.catalog, partition_layout(f->e.catalog, declaring, f->e.mem),
                             l->child->id, f->e.mem, &all->image, err));
+    all->moves = arena_zalloc(f->e.mem, sizeof *all->moves);
     l->triggers = all;
 out:
     return st;
@@ -345,7 +355,8 @@ static enum status before_child(struct action_triggers *a, struct write_env *w,
     enum status st;
 
     *out_proceed = true;
-    if (a->target.triggers == NULL || (a->target.triggers->before_row & a->event) == 0)
+    if (a->target.triggers == NULL ||
+        (a->target.triggers->before_row & (fresh == NULL ? TRIGGER_DELETE : TRIGGER_UPDATE)) == 0)
         return ST_OK;
     TRY(triggers_before_row(&a->target, old, fresh, out_proceed, err));
     a->skipped |= !*out_proceed;
@@ -372,6 +383,84 @@ out:
     return st;
 }
 
+static enum status open_router(struct foreign *f, const struct link *l, struct err *err)
+{
+    struct bind_options opts = {.catalog = f->e.catalog, .env = f->e.env, .mem = f->e.mem};
+    const struct table *layout = partition_layout(f->e.catalog, declaring_table(f, l), f->e.mem);
+    struct child_router *r = l->triggers->moves;
+    enum status st;
+
+    r->update = (struct dml){
+        .kind = DML_UPDATE, .table = layout, .assigned = arena_zalloc(f->e.mem, layout->n_columns)};
+    TRY(bind_rules(&opts, layout, &r->update.rules, err));
+    TRY(partition_image(f->e.catalog, layout, l->child->id, f->e.mem, &r->image, err));
+    r->router = router_new(f->e.run, &r->update);
+out:
+    return st;
+}
+
+/* The second half of a move. *out_done is false if a trigger has discarded the row. */
+static enum status insert_moved(struct foreign *f, const struct dml *to, struct write_env w,
+                                struct datum *row, bool *out_done, struct err *err)
+{
+    struct trigger_target target = {.run = f->e.run, .triggers = to->triggers, .mem = w.mem};
+    struct rules_env rules = {.table = to->table->original, .env = w.env, .mem = w.mem};
+    struct write_conflict conflict;
+    enum status st;
+
+    w.table = rules.table;
+    *out_done = true;
+    TRY(residency_await(f->e.run, w.table, err));
+    if (to->triggers != NULL)
+        TRY(triggers_before_row(&target, NULL, row, out_done, err));
+    if (!*out_done)
+        return ST_OK;
+    TRY(rules_of(f, w.table, &rules.rules, err));
+    TRY(rules_complete(&rules, row, err));
+    TRY(rules_check(&rules, row, err));
+    TRY(write_find_conflict(&w, row, 0, false, &conflict, err));
+    if (conflict.index != NULL)
+        return write_duplicate(&w, conflict.index, row, err);
+    TRY(write_insert(&w, row, err));
+    if (to->triggers != NULL)
+        TRY(triggers_after_row(&target, NULL, row, err));
+out:
+    return st;
+}
+
+/* As with an UPDATE, the partitions see a DELETE and an INSERT, and their parent an UPDATE. */
+static enum status move_child(struct foreign *f, const struct link *l, struct action_triggers *a,
+                              struct write_env *w, const struct datum *old,
+                              const struct datum *fresh, struct err *err)
+{
+    const struct child_router *r = l->triggers->moves;
+    const struct dml *to = NULL;
+    struct datum *row;
+    bool done = true;
+    enum status st = ST_OK;
+
+    if (r->router == NULL)
+        TRY(open_router(f, l, err));
+    row = image_row(r->image, fresh, w->mem);
+    TRY(router_by_key(r->router, row, w->mem, &to, err));
+    TRY(before_child(a, w, old, NULL, &done, err));
+    if (!done)
+        return ST_OK;
+    f->fired = true; /* the children that a batch has listed are no longer complete */
+    TRY(write_move_out(w, old, to->table, err));
+    if (a->target.triggers != NULL)
+        TRY(triggers_after_row(&a->target, old, NULL, err));
+    router_place(r->router, to, row, w->mem);
+    row = image_to_original(to->table, row, w->mem);
+    TRY(insert_moved(f, to, *w, row, &done, err));
+    if (done && a->image != NULL)
+        TRY(triggers_after_row(&a->statement, image_row(a->image, old, w->mem),
+                               image_row(to->table, row, w->mem), err));
+    TRY(foreign_note_move(f, l->child, old, to->table->original, done ? row : NULL, err));
+out:
+    return st;
+}
+
 static enum status change_child(struct foreign *f, const struct event *e, struct action_triggers *a,
                                 struct datum *old, struct err *err)
 {
@@ -386,7 +475,7 @@ static enum status change_child(struct foreign *f, const struct event *e, struct
                           .freed = f->e.freed};
     struct rules_env rules = {.table = t, .env = f->e.env, .mem = f->e.row_mem};
     struct datum *fresh = NULL;
-    bool proceed;
+    bool proceed, stays = true;
     enum status st = ST_OK;
 
     if (table_has_computed(t)) {
@@ -407,6 +496,10 @@ static enum status change_child(struct foreign *f, const struct event *e, struct
     }
     TRY(rules_of(f, t, &rules.rules, err));
     TRY(rules_complete(&rules, fresh, err));
+    if (e->link->constraint->parent_id != 0 && f->e.run != NULL)
+        TRY(rules_fit_partition(&rules, fresh, &stays, err));
+    if (!stays)
+        return move_child(f, e->link, a, &w, old, fresh, err);
     TRY(rules_check(&rules, fresh, err));
     TRY(write_update(&w, old, fresh, err));
     TRY(batch_note_update(f, t, old, fresh, err));
