@@ -148,6 +148,22 @@ static enum status bind_side(struct binder *b, struct block *k, const struct fro
     return st;
 }
 
+/* A right or full join also returns right rows without a left row, so they cannot depend on one. */
+static enum status check_lateral(const struct query *q, const struct jtree *j, struct err *err)
+{
+    rel_set left = jtree_mask(j->parts[0]), right = jtree_mask(j->parts[1]);
+
+    for (size_t i = 0; i < q->n_rtes; i++) {
+        if ((right & rel_bit(i)) == 0 || (q->rtes[i]->deps & left) == 0)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
+                      "invalid reference to the left side of a RIGHT or FULL join");
+        return err_detail(err,
+                          "The combining JOIN type must be INNER or LEFT for a LATERAL reference.");
+    }
+    return ST_OK;
+}
+
 static enum status join_sides(struct binder *b, struct block *k, const struct from_item *item,
                               struct jtree **out, struct err *err)
 {
@@ -164,6 +180,8 @@ static enum status join_sides(struct binder *b, struct block *k, const struct fr
     mid = k->scope.n;
     TRY(bind_side(b, k, item->join.right, join == JOIN_LEFT || join == JOIN_FULL, &j->parts[1],
                   err));
+    if (join == JOIN_RIGHT || join == JOIN_FULL)
+        TRY(check_lateral(k->query, j, err));
     k->scope_lo = lo;
     if (item->join.on != NULL) {
         k->clause = CLAUSE_ON;
