@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
 #include "sql/session/session_int.h"
@@ -70,6 +71,38 @@ static bool constraint_trigger_of(const struct catalog *c, const struct table *t
     return true;
 }
 
+/* Finds the partition's copy of a constraint of its parent. The copy may have another name. */
+static bool inherited_constraint(const struct table *parent, struct reference of_parent,
+                                 const struct table *partition, struct reference *out)
+{
+    *out = (struct reference){.child = partition->id};
+    for (size_t i = 0; i < partition->n_constraints; i++) {
+        if (partition->constraints[i].parent_id == of_parent.constraint)
+            out->constraint = partition->constraints[i].id;
+    }
+    for (size_t i = 0; i < parent->n_indexes; i++) {
+        const struct index *ix = partition_index(partition, &parent->indexes[i]);
+
+        if (ix != NULL && parent->indexes[i].id == of_parent.constraint)
+            out->constraint = ix->id;
+    }
+    return out->constraint != 0;
+}
+
+static void set_in_tree(struct session *s, const struct table *t, struct reference one, bool wait)
+{
+    deferred_set(&s->deferred, &one, wait);
+    if (t->partitioning == NULL || one.constraint == 0) /* a trigger goes by its name alone */
+        return;
+    for (size_t i = 0; i < t->partitioning->n; i++) {
+        const struct object *o = catalog_object_by_id(s->catalog, t->partitioning->items[i].table);
+        struct reference copy;
+
+        if (o != NULL && inherited_constraint(t, one, o->table, &copy))
+            set_in_tree(s, o->table, copy, wait);
+    }
+}
+
 /* Tables of one schema may have constraints of one name: all are meant. */
 static enum status set_in_schema(struct session *s, uint32_t schema, const char *name, bool wait,
                                  bool *out_found, struct err *err)
@@ -89,7 +122,7 @@ static enum status set_in_schema(struct session *s, uint32_t schema, const char 
             return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                            "constraint \"%s\" is not deferrable", name);
         if (deferrable && session_in_block(s))
-            deferred_set(&s->deferred, &one, wait);
+            set_in_tree(s, c->tables[i], one, wait);
     }
     return ST_OK;
 }
