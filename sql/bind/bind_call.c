@@ -5,6 +5,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/field_domains.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/expr/expr_match.h"
@@ -461,6 +462,9 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
         (*out)->func.worded = f->form == FUNC_SQL;
         TRY(bind_call_result(b, k, e, *out, err));
         bind_written_collation(b, e, out);
+        if (func->shaped && type_is_composite((*out)->type))
+            TRY(bind_row_domains(
+                b, catalog_object_by_id(b->opts->catalog, type_user_id((*out)->type)), out, err));
     }
 out:
     return st;

@@ -1,6 +1,7 @@
 /* Rows as values: ROW(a, b), a relation's whole row, their fields. */
 #include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/field_domains.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
 #include "sql/func/func_record.h"
@@ -334,6 +335,82 @@ enum status bind_row_value(struct binder *b, struct block *k, const struct expr 
     enum status st = bind_row_items(b, k, e, &values, &n, err);
 
     return st == ST_OK ? bx_row(b, values, NULL, n, e->pos, out, err) : st;
+}
+
+/* Domains of fields */
+
+static struct bx *is_null(struct binder *b, struct bx *arg)
+{
+    struct bx *e = bx_new(b, BX_TEST, TYPE_BOOL, arg->pos);
+
+    e->test.arg = arg;
+    e->test.test = TEST_NULL;
+    return e;
+}
+
+/* Makes `VALUE IS NULL OR (VALUE).field::domain IS NULL OR true`, in which only the cast can fail. */
+static enum status field_check(struct binder *b, const struct bx *record, size_t i,
+                               const struct named_type *type, struct bx **out, struct err *err)
+{
+    struct bx *value = bx_var(b, 0, 0, record->type, record->typmod, NULL, NULL), *field = NULL;
+    struct bx *cond = bx_new(b, BX_OR, TYPE_BOOL, record->pos);
+    enum status st;
+
+    TRY(bind_to_domain(b, field_at(b, value, i, record->pos), type, &field, err));
+    bx_append(b, &cond->list.items, &cond->list.n, is_null(b, value));
+    bx_append(b, &cond->list.items, &cond->list.n, is_null(b, field));
+    bx_append(b, &cond->list.items, &cond->list.n,
+              bx_const(b, (struct datum){.type = TYPE_BOOL, .b = true}, record->pos));
+    *out = cond;
+out:
+    return st;
+}
+
+/* The record gets a domain of its own, with a check for each field that has a domain. */
+enum status bind_field_domains(struct binder *b, const struct named_type *types, struct bx **io,
+                               struct err *err)
+{
+    struct bx *record = *io;
+    const struct shape *shape = shape_of(b, record);
+    struct domain_rules *rules;
+    enum status st = ST_OK;
+
+    if (b->opts->as_written || shape == NULL)
+        return ST_OK;
+    rules = arena_alloc(b->mem, sizeof *rules);
+    *rules = (struct domain_rules){.schema = "pg_catalog", .name = "record"};
+    rules->items = arena_zalloc(b->mem, (shape->n + 1) * sizeof *rules->items);
+    for (size_t i = 0; i < shape->n; i++) {
+        if (types[i].domain == 0)
+            continue;
+        rules->items[rules->n].name = "field";
+        TRY(field_check(b, record, i, &types[i], &rules->items[rules->n++].cond, err));
+    }
+    if (rules->n == 0)
+        return ST_OK;
+    *io = bx_new(b, BX_TYPMOD, record->type, record->pos);
+    (*io)->typmod = record->typmod;
+    (*io)->typmodded.arg = record;
+    (*io)->typmodded.domain = rules;
+out:
+    return st;
+}
+
+enum status bind_row_domains(struct binder *b, const struct object *relation, struct bx **io,
+                             struct err *err)
+{
+    const struct table *t = relation != NULL ? relation->table : NULL;
+    struct named_type *types;
+    size_t n = 0;
+
+    if (t == NULL)
+        return ST_OK;
+    types = arena_zalloc(b->mem, (t->n_columns + 1) * sizeof *types);
+    for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
+        if (!c->hidden)
+            types[n++] = (struct named_type){c->type, c->typmod, c->domain, c->domain_items};
+    }
+    return bind_field_domains(b, types, io, err);
 }
 
 /* A relation's whole row */

@@ -1,6 +1,7 @@
 /* Functions that give rows: in FROM, where any function may stand, and among the targets and keys of a query. */
 #include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/field_domains.h"
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_match.h"
 #include "sql/parse/deparse.h"
@@ -90,11 +91,10 @@ out:
 /* In FROM */
 
 /* AS (a int, b text) */
-static enum status bind_written_shape(struct binder *b, const struct alias *a, int32_t *out,
-                                      struct err *err)
+static enum status bind_written_shape(struct binder *b, const struct alias *a,
+                                      struct named_type *out_types, int32_t *out, struct err *err)
 {
     struct record_field *fields = arena_alloc(b->mem, (a->columns.n + 1) * sizeof *fields);
-    struct named_type type;
     enum status st = ST_OK;
 
     *out = -1;
@@ -108,8 +108,9 @@ static enum status bind_written_shape(struct binder *b, const struct alias *a, i
                 return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
                                "column name \"%s\" specified more than once", name);
         }
-        TRY(bind_type(b, &a->types[i], &type, err));
-        fields[i] = (struct record_field){bytes_str(name), type.typmod, datum_null(type.type)};
+        TRY(bind_type(b, &a->types[i], &out_types[i], err));
+        fields[i] = (struct record_field){bytes_str(name), out_types[i].typmod,
+                                          datum_null(out_types[i].type)};
     }
     TRY(shape_add(b, fields, a->columns.n, out, err));
 out:
@@ -127,10 +128,11 @@ static bool knows_fields(const struct bx *call)
 static enum status bind_from_call(struct binder *b, struct block *k, const struct expr *e,
                                   const struct alias *columns, struct bx **out, struct err *err)
 {
+    struct named_type *types = arena_zalloc(b->mem, (columns->columns.n + 1) * sizeof *types);
     int32_t written;
     enum status st = ST_OK;
 
-    TRY(bind_written_shape(b, columns, &written, err));
+    TRY(bind_written_shape(b, columns, types, &written, err));
     k->from_call = e;
     k->from_shape = written;
     TRY(bind_expr(b, k, e, out, err));
@@ -139,8 +141,10 @@ static enum status bind_from_call(struct binder *b, struct block *k, const struc
         TRY(reject_at(
             err, columns->pos, SQLSTATE_SYNTAX_ERROR,
             "a column definition list is only allowed for functions returning \"record\""));
-    if (written >= 0)
+    if (written >= 0) {
         (*out)->typmod = written;
+        TRY(bind_field_domains(b, types, out, err));
+    }
     if ((*out)->type == TYPE_RECORD && shape_of(b, *out) == NULL)
         TRY(reject_at(err, e->pos, SQLSTATE_SYNTAX_ERROR,
                       "a column definition list is required for functions returning \"record\""));

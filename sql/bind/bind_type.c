@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "sql/bind/bind_int.h"
+#include "sql/bind/field_domains.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/types/type_name.h"
@@ -106,9 +107,10 @@ static enum status bind_row_cast(struct binder *b, struct block *k, const struct
     bind_note_use(b, (struct bind_use){.object = relation, .row_type = &e->cast.type});
     TRY(shape_of_relation(b, relation, &shape, err));
     TRY(bind_expr(b, k, e->cast.arg, &arg, err));
-    if (type != TYPE_UNKNOWN)
-        return coerce(b, arg, type, CAST_EXPLICIT, out, err);
-    TRY(coerce_record(b, arg, shape, CAST_EXPLICIT, out, err));
+    TRY(type != TYPE_UNKNOWN ? coerce(b, arg, type, CAST_EXPLICIT, out, err)
+                             : coerce_record(b, arg, shape, CAST_EXPLICIT, out, err));
+    if (!is_null_cast(e))
+        TRY(bind_row_domains(b, relation, out, err));
 out:
     return st;
 }
@@ -147,6 +149,9 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
     }
     if (to.domain != 0)
         TRY(bind_to_domain(b, *out, &to, out, err));
+    else if (type_is_composite(to.type) && !is_null_cast(e))
+        TRY(bind_row_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(to.type)), out,
+                             err));
 out:
     return st;
 }

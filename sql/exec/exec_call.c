@@ -62,6 +62,13 @@ out:
     return st;
 }
 
+/* Returns whether it is a set-returning call whose records are checked against domains. */
+static bool has_checked_rows(const struct bx *call)
+{
+    return call->kind == BX_TYPMOD && call->typmodded.domain != NULL &&
+           bx_gives_rows(call->typmodded.arg);
+}
+
 static enum status call_start(struct node *n, const struct bx *call, struct call_run *out,
                               struct err *err)
 {
@@ -72,6 +79,8 @@ static enum status call_start(struct node *n, const struct bx *call, struct call
 
     call_end(out);
     *out = (struct call_run){.call = call, .rows = out->rows};
+    if (has_checked_rows(call))
+        call = call->typmodded.arg;
     if (!bx_gives_rows(call)) {
         TRY(bx_eval_typed(call, &ev, &value, err));
         return buffer_add(rows_of(n, out), &value, err);
@@ -108,6 +117,8 @@ static enum status call_next(struct node *n, struct call_run *c, struct datum *o
         if (st == ST_OK)
             *out = *row;
     }
+    if (st == ST_OK && has_checked_rows(c->call))
+        st = domain_check(c->call->typmodded.domain, out, n->run->o.env, n->row_mem, err);
     *io_any |= st == ST_OK;
     if (st != ST_NOTFOUND)
         return st == ST_OK ? limit_memory(n->row_mem, err) : st;

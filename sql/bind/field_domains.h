@@ -1,0 +1,19 @@
+/*
+ * field_domains.h - checks the fields of a record against the domains they are declared with.
+ *
+ * A record knows only the base types of its fields. These calls wrap *io in a BX_TYPMOD if a field
+ * has a domain, and otherwise leave it as it is. Thread: the statement's.
+ */
+#ifndef MRD_SQL_BIND_FIELD_DOMAINS_H
+#define MRD_SQL_BIND_FIELD_DOMAINS_H
+
+#include "sql/bind/bind_int.h"
+
+/* `types` has an entry for each field of the record's shape. */
+enum status bind_field_domains(struct binder *b, const struct named_type *types, struct bx **io,
+                               struct err *err) MRD_CHECKED;
+/* The same for a row of `relation`, which may be NULL. */
+enum status bind_row_domains(struct binder *b, const struct object *relation, struct bx **io,
+                             struct err *err) MRD_CHECKED;
+
+#endif
