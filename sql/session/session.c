@@ -365,10 +365,13 @@ static void begin_text(struct session *s, const struct stmt_list *list)
 static enum status run_all(struct session *s, const struct stmt_list *list,
                            const struct sql_sink *sink, struct err *err)
 {
+    tstamp commit_before = s->last_commit;
     char tag[64];
     enum status st = ST_OK;
 
     for (size_t i = 0; i < list->n; i++) {
+        if (i > 0 && s->last_commit != commit_before)
+            s->has_committed_part = true;
         tag[0] = 0;
         s->last = i + 1 == list->n;
         session_stats_begin(s, list->items[i], s->text, 0);

@@ -162,7 +162,7 @@ enum status session_set(struct session *s, const char *name, const char *value,
 const char *session_get(struct session *s, const char *name);
 /* How long its client may be silent from now on, in a transaction or outside one as it is; 0: for ever. */
 int64_t session_idle_limit_ms(const struct session *s);
-/* Whether the last call may have committed before its end: a procedure, or a COPY in batches. */
+/* Whether the last call may have committed before its end: a procedure, a COPY in batches, or a text with a COMMIT in it. */
 bool session_has_committed_part(const struct session *s);
 /* Frees the memory that is kept for the next statement. Between calls. */
 void session_shrink(struct session *s);

@@ -97,6 +97,7 @@ enum status session_describe(struct session *s, const char *name, const enum sql
     struct prepared *p;
     enum status st = ST_OK;
 
+    s->has_committed_part = false; /* an error from here on belongs to the next statement */
     TRY(find_statement(s, name, &p, err));
     session_set_early_time(s); /* the caller converts the values of a Bind next */
     for (size_t i = 0; i < p->n_params; i++)

@@ -146,22 +146,16 @@ bool conn_again(struct conn *c, const struct err *err)
     return wire_rewind(&c->w);
 }
 
-/* F8: 57P01 tells the client that it can send the statement again. */
-static void explain_stop(const struct conn *c, struct err *out)
+/* F8: these codes tell the client that it can send its request again. */
+static bool says_not_done(const char *sqlstate)
 {
-    const struct frontend_backend *be = c->f->opts.backend;
-
-    if (be->has_committed_part == NULL || !be->has_committed_part(c->s)) {
-        (void)err_set(out, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN, "%s", stopping);
-        return;
-    }
-    (void)err_set(out, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN, "%s", stopping);
-    (void)err_detail(out, "The statement may have committed part of its work.");
+    return sqlstate[0] != '\0' && strstr("40001 40P01 57P01 57P02 57P03", sqlstate) != NULL;
 }
 
 void conn_error(struct conn *c, const struct err *err)
 {
-    struct err stop;
+    bool (*has_committed_part)(const struct session *s) = c->f->opts.backend->has_committed_part;
+    struct err stop, partial;
 
     if (c->row_refused) {
         c->row_refused = false;
@@ -169,8 +163,13 @@ void conn_error(struct conn *c, const struct err *err)
         err = &c->row_error;
     }
     if ((c->f->stopping || c->ended) && strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0) {
-        explain_stop(c, &stop);
+        (void)err_set(&stop, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN, "%s", stopping);
         err = &stop; /* it was not the user who cancelled it */
+    }
+    if (says_not_done(err->sqlstate) && has_committed_part != NULL && has_committed_part(c->s)) {
+        (void)err_set(&partial, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN, "%s", err->msg);
+        (void)err_detail(&partial, "The statement may have committed part of its work.");
+        err = &partial;
     }
     metric_add(c->f->m_errors, 1);
     seen_error(c);
