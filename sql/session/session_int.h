@@ -381,6 +381,8 @@ enum status session_set_config(struct session *s, const char *name, const char *
 enum isolation session_isolation(const struct session *s); /* never UNSET */
 /* At which a transaction that begins now is run: with the guarantees asked for, or more. age: as in txn_options. */
 enum txn_isolation session_txn_isolation(const struct session *s, tstamp age);
+/* Before the first query of the open transaction, which keeps the id that its client may know. */
+void session_change_isolation(struct session *s, enum isolation level);
 /* Does the open transaction stay with the catalog of its snapshot, whatever changes later? */
 bool session_keeps_catalog(const struct session *s);
 /* A statement begins in the open transaction: what its plain reads see. writes: it writes, or locks rows. */

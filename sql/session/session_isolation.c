@@ -15,6 +15,7 @@
 #include "sql/session/session_int.h"
 #include "txn/admin/space_admission.h"
 #include "txn/core/keytree.h"
+#include "txn/gateway/isolation.h"
 
 enum {
     CONTENDED_TXNS = 16,
@@ -43,6 +44,14 @@ enum txn_isolation session_txn_isolation(const struct session *s, tstamp age)
     return level == ISOLATION_SERIALIZABLE      ? TXN_SERIALIZABLE
            : level == ISOLATION_REPEATABLE_READ ? TXN_REPEATABLE_READ
                                                 : TXN_READ_COMMITTED;
+}
+
+void session_change_isolation(struct session *s, enum isolation level)
+{
+    if (level == session_isolation(s))
+        return;
+    s->isolation = level;
+    txn_set_isolation(s->txn, session_txn_isolation(s, s->aged ? s->last_age : 0));
 }
 
 bool session_keeps_catalog(const struct session *s)

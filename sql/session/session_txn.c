@@ -751,11 +751,12 @@ static enum status change_modes(struct session *s, const struct txn_modes *m, st
     TRY(time_of_modes(s, m, &at, err));
     if (at == s->as_of && read_only == was && same)
         return ST_OK;
-    if (begun && !same)
+    if ((s->touched || s->n_savepoints > 0) && !same)
         return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                        "SET TRANSACTION ISOLATION LEVEL must be called before any query");
-    if (begun && at == s->as_of && read_only) {
-        s->no_writes = true;
+    if (begun && at == s->as_of && (read_only || !was)) {
+        session_change_isolation(s, level);
+        s->no_writes = read_only;
         return ST_OK;
     }
     if (begun)

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
+#include "txn/gateway/isolation.h"
 #include "txn/gateway/unchanged.h"
 #include "txn/space_int.h"
 
@@ -50,6 +51,13 @@ out:
 enum txn_isolation txn_isolation_of(const struct txn *t)
 {
     return t->isolation;
+}
+
+void txn_set_isolation(struct txn *t, enum txn_isolation level)
+{
+    ASSERT(!t->has_writes);
+    t->isolation = level;
+    t->ref.weak = level != TXN_SERIALIZABLE;
 }
 
 tstamp txn_moment(const struct txn *t)
