@@ -44,10 +44,12 @@ static inline void session_undo_actions(struct session *s, size_t mark)
         s->db->hooks->undo(s, mark);
 }
 
-/* True if something is queued, and the open transaction can write it. */
+/* True if something is queued, and the open transaction can write it. A read-only one does so only
+ * if its client knows its id, by which it may ask whether its notifications were sent. */
 static inline bool session_txn_has_actions(const struct session *s)
 {
-    return s->notifies != NULL && s->txn != NULL && s->mode == TXN_READ_WRITE && !s->no_writes;
+    return s->notifies != NULL && s->txn != NULL && s->mode == TXN_READ_WRITE &&
+           (!s->no_writes || s->named);
 }
 
 #endif
