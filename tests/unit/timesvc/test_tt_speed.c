@@ -1,17 +1,20 @@
 /*
- * What a reading of time costs, beside a bare clock_gettime(CLOCK_REALTIME) in the same run: no more than half as much again,
- * no system call, and sixteen readers as cheap as one. Costs are judged where the compiler optimises, printed elsewhere.
+ * What a reading of time costs: few instructions beyond clock_gettime(), no system call, and no
+ * write that would slow down other readers. Instructions are counted only in optimized builds.
  */
+#include <limits.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
-#include <pthread.h>
+#include <malloc.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -19,7 +22,6 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "timesvc/tt.h"
 
 #if defined __OPTIMIZE__ && !defined MRD_SANITIZED
@@ -28,35 +30,7 @@ enum { JUDGED = 1 };
 enum { JUDGED = 0 };
 #endif
 
-enum { CALLS = JUDGED ? 20000 : 2000, ROUNDS = 60, N_READERS = 16 };
-
-static double bare_ns(clockid_t id)
-{
-    struct timespec ts;
-    int64_t sum = 0, cpu = thread_cpu_ns();
-
-    for (int i = 0; i < CALLS; i++) {
-        clock_gettime(id, &ts);
-        sum += ts.tv_nsec;
-    }
-    cpu = thread_cpu_ns() - cpu;
-    return sum == 0 ? -1 : (double)cpu / CALLS;
-}
-
-static double tt_now_ns(struct tt *tt)
-{
-    int64_t sum = 0, cpu = thread_cpu_ns();
-
-    for (int i = 0; i < CALLS; i++)
-        sum += tt_now(tt).latest & 1;
-    cpu = thread_cpu_ns() - cpu;
-    return sum < 0 ? -1 : (double)cpu / CALLS;
-}
-
-static double least(double a, double b)
-{
-    return a < b ? a : b;
-}
+enum { ROUNDS = 20, OWN_INSTRUCTIONS_MAX = 120 };
 
 static struct tt *open_fixed(void)
 {
@@ -67,57 +41,81 @@ static struct tt *open_fixed(void)
     return tt;
 }
 
-/* The best of many short rounds, taken in turns: what a busy machine takes away, it takes from both. */
+/* Steps a child through one reading: of `tt`, or of the bare clock if that is NULL. */
+static int instructions_of_reading(struct tt *tt)
+{
+    struct timespec ts;
+    int status, n = 0;
+    pid_t pid = fork();
+
+    if (pid == 0) {
+        if (ptrace(PTRACE_TRACEME, 0, NULL, NULL) != 0 || raise(SIGSTOP) != 0)
+            _exit(1);
+        _exit(tt != NULL ? tt_is_void(tt_now(tt)) : clock_gettime(CLOCK_MONOTONIC_RAW, &ts));
+    }
+    for (; waitpid(pid, &status, 0) == pid && WIFSTOPPED(status); n++)
+        assert_int_equal(ptrace(PTRACE_SINGLESTEP, pid, NULL, NULL), 0);
+    assert_int_equal(status, 0);
+    return n;
+}
+
+/* The kernel's clock code starts over if a tick falls into it, so the least count is the true one. */
+static int least_instructions(struct tt *tt)
+{
+    int least = INT_MAX;
+
+    for (int i = 0; i < ROUNDS; i++) {
+        int n = instructions_of_reading(tt);
+
+        least = n < least ? n : least;
+    }
+    return least;
+}
+
 static void now_costs_little_more_than_a_bare_clock(void **state)
 {
-    struct tt *tt = open_fixed();
-    double tt_best = 1e9, bare_best = 1e9, raw_best = 1e9;
+    struct tt *tt;
+    int own;
 
     (void)state;
-    for (int i = 0; i < ROUNDS; i++) {
-        bare_best = least(bare_best, bare_ns(CLOCK_REALTIME));
-        tt_best = least(tt_best, tt_now_ns(tt));
-        raw_best = least(raw_best, bare_ns(CLOCK_MONOTONIC_RAW));
-    }
-    print_message(
-        "tt_now %.1f ns, clock_gettime REALTIME %.1f ns, MONOTONIC_RAW %.1f ns: ratio %.2f\n",
-        tt_best, bare_best, raw_best, tt_best / bare_best);
-    if (JUDGED)
-        assert_true(tt_best <= 1.5 * bare_best);
+    if (!JUDGED)
+        skip();
+    tt = open_fixed();
+    own = least_instructions(tt) - least_instructions(NULL);
+    print_message("tt_now takes %d instructions more than clock_gettime\n", own);
+    assert_in_range(own, 1, OWN_INSTRUCTIONS_MAX);
     tt_close(tt);
 }
 
-static void *read_much(void *arg)
+/* Returns the status of a child that reads the time while the clock's memory is read-only. */
+static int outcome_of_protected_reading(struct tt *tt, bool also_write)
 {
-    struct tt *tt = arg;
-    double *best = malloc(sizeof *best);
+    size_t page = (size_t)sysconf(_SC_PAGESIZE), before = (uintptr_t)tt % page;
+    int status;
+    pid_t pid = fork();
 
-    *best = 1e9;
-    for (int i = 0; i < ROUNDS; i++)
-        *best = least(*best, tt_now_ns(tt));
-    return best;
+    if (pid == 0) {
+        (void)signal(SIGSEGV, SIG_DFL);
+        if (mprotect((char *)tt - before, before + malloc_usable_size(tt), PROT_READ) != 0)
+            syscall(SYS_exit, 2);
+        if (also_write)
+            *(volatile char *)tt = 0;
+        syscall(SYS_exit, tt_is_void(tt_now(tt)));
+    }
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    return status;
 }
 
-static void sixteen_readers_do_not_slow_each_other(void **state)
+static void readers_write_nothing_that_they_share(void **state)
 {
-    struct tt *tt = open_fixed();
-    pthread_t readers[N_READERS];
-    double *alone = read_much(tt), sum = 0;
+    struct tt *tt;
 
     (void)state;
-    for (int i = 0; i < N_READERS; i++)
-        assert_int_equal(pthread_create(&readers[i], NULL, read_much, tt), 0);
-    for (int i = 0; i < N_READERS; i++) {
-        void *best;
-
-        pthread_join(readers[i], &best);
-        sum += *(double *)best;
-        free(best);
-    }
-    print_message("tt_now: alone %.1f ns, one of %d %.1f ns\n", *alone, N_READERS, sum / N_READERS);
-    if (JUDGED)
-        assert_true(sum / N_READERS <= 1.3 * *alone);
-    free(alone);
+    if (!JUDGED) /* a sanitizer handles the signal itself */
+        skip();
+    tt = open_fixed();
+    assert_int_equal(WTERMSIG(outcome_of_protected_reading(tt, true)), SIGSEGV);
+    assert_int_equal(outcome_of_protected_reading(tt, false), 0);
     tt_close(tt);
 }
 
@@ -171,7 +169,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(now_costs_little_more_than_a_bare_clock),
-        cmocka_unit_test(sixteen_readers_do_not_slow_each_other),
+        cmocka_unit_test(readers_write_nothing_that_they_share),
         cmocka_unit_test(now_makes_no_system_call),
     };
 
