@@ -12,7 +12,8 @@
 
 #include "base/status.h"
 
-enum { LOCAL_NODES_MAX = 9, LOCAL_READY_MS = 20000, LOCAL_FLAGS_MAX = 32 };
+/* Creating a store takes dozens of syncs, which last over 20 s on a disk that others keep busy. */
+enum { LOCAL_NODES_MAX = 9, LOCAL_READY_MS = 120000, LOCAL_FLAGS_MAX = 32 };
 
 struct local_options {
     int n_nodes; /* 1..LOCAL_NODES_MAX */
