@@ -182,21 +182,25 @@ static void add_linked(struct linked_columns *all, const struct restore_spec *re
     }
 }
 
-static bool holds_numbers(const struct table *t, uint32_t column)
+static enum sql_type type_of(struct linked_column column)
 {
-    enum sql_type type = t->columns[table_column_of_id(t, column)].type;
-
-    return type == TYPE_OID || type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
+    return column.table->columns[table_column_of_id(column.table, column.id)].type;
 }
 
-/* Does the check or generated column also involve a column that holds plain numbers? */
-static bool has_number_column(const struct table *t, struct refs of_part)
+/* A check or generated column stays true if all that it compares is translated alike: columns of
+ * one type, and literals that name objects. Without either, it may look at the number. */
+static bool survives_translation(struct linked_column column, struct refs of_part)
 {
+    bool compares = false;
+
     for (const struct ref *r = of_part.items; r < of_part.items + of_part.n; r++) {
-        if (r->id == t->id && r->column != 0 && holds_numbers(t, r->column))
-            return true;
+        bool is_other = r->id == column.table->id && r->column != 0 && r->column != column.id;
+
+        if (is_other && type_of((struct linked_column){column.table, r->column}) != type_of(column))
+            return false;
+        compares |= is_other || r->form == REF_OID || r->form == REF_TYPE_OID;
     }
-    return false;
+    return compares;
 }
 
 /* Rows are loaded into the partition that they were in, and keep their generated values. */
@@ -205,8 +209,6 @@ static bool is_used_as_number(const struct catalog *c, struct linked_column colu
     const struct table *t = column.table;
     struct refs all = refs_of(c, catalog_object_by_id(c, t->id));
 
-    if (holds_numbers(t, column.id)) /* the other side of a foreign key */
-        return true;
     for (const struct ref *r = all.items; r < all.items + all.n; r++) {
         if (r->id != t->id || r->column != column.id)
             continue;
@@ -215,7 +217,7 @@ static bool is_used_as_number(const struct catalog *c, struct linked_column colu
             return true;
         if ((r->part == PART_GENERATED ||
              (r->part == PART_CONSTRAINT && t->constraints[r->at].foreign == NULL)) &&
-            has_number_column(t, refs_of_part(all, r->part, r->at)))
+            !survives_translation(column, refs_of_part(all, r->part, r->at)))
             return true;
     }
     return false;
@@ -230,6 +232,7 @@ bool oids_are_pinned(const struct restore_spec *request, const struct catalog *s
     add_column(&all, t, t->columns[column].id);
     for (size_t i = 0; !pinned && i < all.n; i++) {
         pinned = !restore_spec_has(request, all.items[i].table->id) ||
+                 type_of(all.items[i]) != type_of(all.items[0]) ||
                  is_used_as_number(source, all.items[i]);
         add_linked(&all, request, source, all.items[i]);
     }
