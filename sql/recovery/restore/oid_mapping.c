@@ -195,10 +195,12 @@ static bool survives_translation(struct linked_column column, struct refs of_par
 
     for (const struct ref *r = of_part.items; r < of_part.items + of_part.n; r++) {
         bool is_other = r->id == column.table->id && r->column != 0 && r->column != column.id;
+        enum sql_type other =
+            is_other ? type_of((struct linked_column){column.table, r->column}) : TYPE_BOOL;
 
-        if (is_other && type_of((struct linked_column){column.table, r->column}) != type_of(column))
+        if (other != type_of(column) && other != TYPE_BOOL) /* a flag holds no number */
             return false;
-        compares |= is_other || r->form == REF_OID || r->form == REF_TYPE_OID;
+        compares |= other == type_of(column) || r->form == REF_OID || r->form == REF_TYPE_OID;
     }
     return compares;
 }

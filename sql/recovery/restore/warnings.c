@@ -144,12 +144,15 @@ void check_warn(const struct restore_check *c)
 
     if (r->kind == RESTORE_DATABASE)
         warn_of_builtin_names(c);
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->table != NULL && restore_includes(r, then, o))
+            warn_of_oids(c, o);
+    }
     for (size_t i = 0; i < r->n_tables; i++) {
         const struct object *o = catalog_object_by_id(then, r->tables[i].source);
         struct row_mapping m;
 
         dump_each_need(c->then, o, warn_of_need, &needs);
-        warn_of_oids(c, o);
         if (r->kind == RESTORE_REPLACE) {
             check_map_columns(c, i, &m);
             warn_of_columns(c, &m);
