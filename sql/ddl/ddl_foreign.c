@@ -5,6 +5,7 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
+#include "txn/gateway/key_fence.h"
 
 static enum status invalid(struct err *err, const char *why)
 {
@@ -256,6 +257,8 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
         m.c.name = free_constraint_name(b->c, b->t, joined_names(b->c->mem, &def->columns), "fkey");
     TRY(ddl_check_foreign_types(&m.c, b->t, m.parent, b->c->mem, err));
     TRY(ddl_append_constraint(b->t, &m.c, err));
+    if (!catalog_is_temp(m.parent->id)) /* its writers learn of the key only at the commit */
+        txn_fence_refer_early(b->c->txn);
 out:
     return st;
 }

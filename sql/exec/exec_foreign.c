@@ -10,6 +10,7 @@
 #include "sql/limits.h"
 #include "sql/types/type_ops.h"
 #include "txn/gateway/bulk_reads.h"
+#include "txn/gateway/key_fence.h"
 #include "txn/gateway/prefetch.h"
 
 /* Limits of a batch of child rows whose parents are far away. */
@@ -479,7 +480,8 @@ static enum status settle_children(struct foreign *f, struct event *const *event
                                    size_t end, struct err *err)
 {
     struct mvcc_item *items = arena_alloc(f->e.row_mem, n * sizeof *items);
-    enum txn_lock lock = f->e.lock == TXN_LOCK_SHARED ? TXN_LOCK_KEY_SHARE : f->e.lock;
+    enum txn_lock lock =
+        f->e.lock == TXN_LOCK_SHARED ? txn_fence_reference_lock(f->e.txn) : f->e.lock;
     size_t n_items = 0, n_keys = 0;
     enum status st = ST_OK;
 

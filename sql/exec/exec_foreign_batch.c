@@ -261,7 +261,7 @@ static size_t queue_event(struct foreign *f, const struct batch_event *next)
     if (e->kind == EVENT_KEY)
         key_prefetch(f, e);
     if (e->kind == EVENT_CHILD && !e->mixed)
-        txn_prefetch_key(f->e.txn, e->parent_key, TXN_LOCK_KEY_SHARE);
+        txn_prefetch_key(f->e.txn, e->parent_key, txn_fence_reference_lock(f->e.txn));
     if (!next->listed)
         return 0;
     for (size_t i = 0; i < next->children.n; i++)

@@ -5,6 +5,16 @@
 #include "txn/admin/version.h"
 #include "txn/space_int.h"
 
+void txn_fence_refer_early(struct txn *t)
+{
+    t->refers_early = true;
+}
+
+enum txn_lock txn_fence_reference_lock(const struct txn *t)
+{
+    return t->refers_early ? TXN_LOCK_SHARED : TXN_LOCK_KEY_SHARE;
+}
+
 /* No other transaction can refer to a key of the session's own store or of a private range. */
 static bool needs_lock(const struct txn *t, struct bytes key)
 {

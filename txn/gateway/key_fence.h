@@ -13,6 +13,12 @@
 
 #include "txn/txn.h"
 
+/* Says that the transaction makes keys referable. Until it commits, others remove those keys
+ * without TXN_LOCK_KEY_UPDATE, and only a lock on the whole row holds them off. */
+void txn_fence_refer_early(struct txn *t);
+/* Returns the lock that the transaction needs on a key to which it refers. */
+enum txn_lock txn_fence_reference_lock(const struct txn *t);
+
 /* Locks ascending keys with TXN_LOCK_KEY_UPDATE, and overwrites them. *out_ts is the timestamp of a
  * snapshot that shows all references to them. It is 0 at cluster version 1, where the caller must
  * look for references with locking reads. */

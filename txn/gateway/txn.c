@@ -70,7 +70,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->lock_timeout_ns = 0;
     t->cancel = opts->cancel;
     t->lease = (struct txn_schema_lease){.from = -1, .until = TSTAMP_MAX};
-    t->narrow = false;
+    t->narrow = t->refers_early = false;
     t->schema = t->frees = t->background = t->named = t->lost_locks = false;
     t->renew = t->amend = NULL;
     t->n_retries_left = 0;
