@@ -11,7 +11,7 @@
 #include "sql/session/session_int.h"
 #include "txn/admin/admin.h"
 
-enum { MERGE_WAIT_S = 10, MERGE_PAUSE_MS = 200 };
+enum { MERGE_WAIT_S = 10, MERGE_PAUSE_MS = 200, MERGE_ATTEMPTS_MIN = 16 };
 
 struct border {
     const struct table *table;
@@ -82,19 +82,20 @@ out:
 
 /* A merge waits for the right tablet's lock holders and read leases, and for a checkpoint.
  * It pauses between its attempts, because each keeps new transactions out for a moment. The
- * checkpoint that an attempt has started goes on, so the next one has less to wait for. */
+ * checkpoint that an attempt has started goes on, so the next one has less to wait for. Between
+ * distant nodes an attempt takes seconds, so the time limit alone would allow too few. */
 static enum status merge_when_free(struct session *s, struct bytes at,
                                    const struct txn_patience *how, struct err *err)
 {
     int64_t until = mono_now() + MERGE_WAIT_S * (int64_t)NS_PER_S;
 
-    if (how->deadline_mono_ns != 0 && how->deadline_mono_ns < until)
-        until = how->deadline_mono_ns;
-    for (;;) {
+    for (int attempt = 1;; attempt++) {
         enum status st = txn_merge(s->db->opts.space, at, how, err);
         int64_t next = mono_now() + MERGE_PAUSE_MS * (int64_t)NS_PER_MS;
 
-        if (st != ST_RETRY || next >= until || err->reason != REASON_MERGE_BLOCKED)
+        if (st != ST_RETRY || err->reason != REASON_MERGE_BLOCKED ||
+            (next >= until && attempt >= MERGE_ATTEMPTS_MIN) ||
+            (how->deadline_mono_ns != 0 && next >= how->deadline_mono_ns))
             return st;
         mono_sleep_until(next);
     }
