@@ -184,6 +184,10 @@ struct leader {
         split_mono; /* until then nobody votes or prepares, so that a split finds its moment; 0: none wants one */
     int64_t yield_mono; /* likewise, for a hand-over */
     int64_t held_mono;  /* since when others wait for a split that has found its moment */
+    struct {
+        group_id child;
+        unsigned n_doublings;
+    } insisting; /* the last manual split that looked for its moment */
     int64_t
         small_mono; /* until then no more writes go ahead here, so that a split finds its moment */
     int64_t drain_mono; /* until then no transaction takes its first lock: a merge waits */

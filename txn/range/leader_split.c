@@ -15,6 +15,7 @@
 enum {
     PATIENCE_MS = 50,     /* so long others wait for a moment that suits the split */
     PART_ROUND_TRIPS = 5, /* added to that: from a PREPARE until the commit's decision is applied */
+    DOUBLINGS_MAX = 4,    /* of PATIENCE_MS, for a manual split that keeps missing its moment */
     CARRIED_LOCKS_MAX = 30000
 };
 
@@ -93,14 +94,17 @@ static bool is_quiet(struct leader *l)
 
 /* Overlapping commits leave no quiet moment unless new ones are held back for as long as one
  * takes. That is not worth it beside a large transaction or a schema change, which last longer. */
-static int64_t patience_ns(const struct leader *l)
+static int64_t patience_ns(const struct leader *l, unsigned n_doublings)
 {
-    bool ends_soon = !tablet_has_intents(tablet_of(l)) && !has_schema_change(l);
+    int64_t least = (int64_t)PATIENCE_MS * NS_PER_MS;
 
-    return (int64_t)PATIENCE_MS * NS_PER_MS + (ends_soon ? PART_ROUND_TRIPS * leader_rtt_ns(l) : 0);
+    if (tablet_has_intents(tablet_of(l)) || has_schema_change(l))
+        return least;
+    return (least << n_doublings) + PART_ROUND_TRIPS * leader_rtt_ns(l);
 }
 
-enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w, struct err *err)
+static enum status find_quiet(struct leader *l, unsigned n_doublings, struct leader_wait *w,
+                              struct err *err)
 {
     int64_t mono = leader_mono(l);
 
@@ -111,7 +115,7 @@ enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w, st
         return ST_OK;
     }
     if (l->split_mono == 0)
-        l->split_mono = mono + patience_ns(l);
+        l->split_mono = mono + patience_ns(l, n_doublings);
     if (mono < l->split_mono) {
         group_hurry(l->o.group);
         leader_park_event_locked(l, w, l->split_mono);
@@ -121,6 +125,27 @@ enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w, st
     leader_wake_events_locked(l); /* those that waited go on */
     return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
                    "the tablet stayed busy with large or distributed transactions");
+}
+
+enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w, struct err *err)
+{
+    return find_quiet(l, 0, w, err);
+}
+
+/* On overloaded nodes a commit takes much longer than its round trips. So a split that someone
+ * waits for holds the others back twice as long after each miss. */
+static enum status insist_on_quiet(struct leader *l, group_id child, struct leader_wait *w,
+                                   struct err *err)
+{
+    enum status st;
+
+    if (l->insisting.child != child)
+        l->insisting.n_doublings = 0;
+    l->insisting.child = child;
+    st = find_quiet(l, l->insisting.n_doublings, w, err);
+    if (st == ST_RETRY && l->insisting.n_doublings < DOUBLINGS_MAX)
+        l->insisting.n_doublings++;
+    return st;
 }
 
 static void count_locks(void *arg, struct idnode *n)
@@ -176,7 +201,7 @@ static enum status split_locked(struct leader *l, const struct leader_cut *cut,
         goto out;
     if (cut->stays)
         leader_evict_staged_locked(l);
-    TRY(leader_find_quiet_locked(l, w, err));
+    TRY(cut->stays ? insist_on_quiet(l, child, w, err) : find_quiet(l, 0, w, err));
     if (w->parked)
         goto out;
     TRY(propose_split_locked(l, cut, err));
