@@ -33,6 +33,7 @@ static enum status say_locked(const struct rte *r, enum status st, struct err *e
         memcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE, 5) != 0 || r->wait != TXN_FAILS)
         return st;
     (void)conflict_read(err->detail, &by);
+    by.waited_ns = 0; /* The time that a leader took to refuse is not a wait. */
     (void)err_set(err, st, SQLSTATE_LOCK_NOT_AVAILABLE,
                   "could not obtain lock on row in relation \"%s\"", r->table->name);
     return conflict_say(err, st, &by);
