@@ -37,6 +37,7 @@ campaign::run {
         lassign [random_lie] words visible
         clock::record 6 $round
         cluster::wait "a load" 20000 {expr {[clock::count_acks] > 50}}
+        clock::await_history $words
         set sleeps [expr {rand() < 0.3}]
         if {$sleeps} {
             cluster::signal $node STOP

@@ -4,6 +4,7 @@
 #   clock::lie NODE ?offset=US? ?rate=PPM? ?bound=US? ?void?    bends a clock; no words: the truth. Notes the window
 #   clock::record CLIENTS ?SEED? ?PAUSE_US? ?roam?              starts clients that keep a history; roam: a client whose node is
 #                                                               gone goes on to the next one
+#   clock::await_history LIES                                   call it between clock::record and the first of these lies
 #   clock::judge ?BOUND_US?                                     ends them; the verdict as a dict, violations printed
 #   clock::mono                                                 monotonic ns, the clock of histories
 #   clock::wait_distrusted NODE MS LIES, clock::wait_trusted NODE MS      how long it took, ms
@@ -20,6 +21,17 @@ namespace eval clock {
 
 proc clock::mono {} {
     return [exec $::env(CLOCK_BIN)/clock_history now]
+}
+
+# A node whose clock is set back reads the past until it is distrusted. The history cannot describe
+# a time before its counters were made, so it must be at least as old as the step is long.
+proc clock::await_history {words} {
+    variable s
+    if {[regexp {offset=-(\d+)} $words -> us]} {
+        cluster::wait "a history of $us us" [expr {$us / 1000 + 10000}] {
+            expr {[clock::mono] - $s(prepared) > $us * 1000}
+        }
+    }
 }
 
 # A lie opens a window of that node in the history; distrust closes it, or the truth.
@@ -53,6 +65,7 @@ proc clock::record {clients {seed 1} {pause_us 2000} {roam {}}} {
     variable s
     set s(lies) {}
     exec $::env(CLOCK_BIN)/clock_history prepare [cluster::hosts] 2>@stderr
+    set s(prepared) [mono]
     set s(file) [cluster::root]/history[incr s(seq)].txt
     set s(chan) [open "|[list $::env(CLOCK_BIN)/clock_history record [cluster::hosts] $clients $seed $pause_us {*}$roam >$s(file) 2>$s(file).err]" w]
 }
