@@ -60,22 +60,39 @@ static bool watch(struct watched *w)
     return true;
 }
 
-/* Of all nodes together; a node that does not answer adds nothing. */
+/* Returns 0 if the node does not answer. */
+static int64_t node_metric(struct mrd_conn *conn, const char *name)
+{
+    struct mrd_rows *rows = NULL;
+    int64_t sum = 0;
+
+    if (mrd_query(conn, "SHOW CLUSTER METRICS", &rows) != MRD_OK)
+        return 0;
+    while (mrd_next(rows) == MRD_OK)
+        if (strcmp(mrd_get_text(rows, 0), name) == 0)
+            sum += strtoll(mrd_get_text(rows, 1), NULL, 10);
+    mrd_rows_close(rows);
+    return sum;
+}
+
 static int64_t sum_metric(const struct watched *w, const char *name)
 {
     int64_t sum = 0;
 
-    for (int i = 0; i < NODES; i++) {
-        struct mrd_rows *rows = NULL;
-
-        if (mrd_query(w->conn[i], "SHOW CLUSTER METRICS", &rows) != MRD_OK)
-            continue;
-        while (mrd_next(rows) == MRD_OK)
-            if (strcmp(mrd_get_text(rows, 0), name) == 0)
-                sum += strtoll(mrd_get_text(rows, 1), NULL, 10);
-        mrd_rows_close(rows);
-    }
+    for (int i = 0; i < NODES; i++)
+        sum += node_metric(w->conn[i], name);
     return sum;
+}
+
+/* Counts the nodes that have applied the same writes as the first. One that started late still
+ * has to apply those that set the cluster up. */
+static int64_t count_caught_up(const struct watched *w)
+{
+    int64_t first = node_metric(w->conn[0], "meridian_writes_applied_total"), n = 1;
+
+    for (int i = 1; i < NODES; i++)
+        n += first > 0 && node_metric(w->conn[i], "meridian_writes_applied_total") == first;
+    return n;
 }
 
 /* Groups that some node says it leads. */
@@ -178,6 +195,7 @@ static bool measure(const struct groups_flags *f, struct idle *out)
     out->led_s = seconds_since(start);
     ok = ok && await_count(&w, count_resting, NODES * out->groups, "quiescent replicas");
     out->rest_s = seconds_since(start);
+    ok = ok && await_count(&w, count_caught_up, NODES, "nodes that have caught up");
     if (out->tablets > 0)
         ok = ok && kv_add_idle_tablets(w.conn[0], out->tablets, NODES) && await_no_writes(&w);
     ok = ok && measure_rest(&w, f->watch_ns, out);
