@@ -313,6 +313,42 @@ out:
     return st;
 }
 
+/* Returns whether both tables are stored by keys that begin with the same n columns. A column that
+ * gets another type may get another id. */
+static bool same_key_columns(const struct table *a, const struct table *b, size_t n)
+{
+    if (n > a->indexes[0].n_parts || n > b->indexes[0].n_parts)
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        const struct column *x = &a->columns[a->indexes[0].parts[i].column];
+        const struct column *y = &b->columns[b->indexes[0].parts[i].column];
+
+        if (x->id != y->id && strcmp(x->name, y->name) != 0)
+            return false;
+    }
+    return true;
+}
+
+static bool same_key(const struct table *a, const struct table *b)
+{
+    size_t n = a->indexes[0].n_parts;
+
+    if (table_has_row_id(a) || table_has_row_id(b))
+        return table_has_row_id(a) == table_has_row_id(b);
+    return n == b->indexes[0].n_parts && same_key_columns(a, b, n);
+}
+
+/* Under another key the same values would select other rows, perhaps another tenant's. */
+static enum status check_prefix(const struct stream *s, const struct table *was,
+                                const struct table *is, struct err *err)
+{
+    if (same_key_columns(was, is, s->o.n_prefix))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "the key columns of table \"%s\" that the prefix names have changed", is->name);
+    return err_hint(err, "Start from a new snapshot, with a prefix of the new key.");
+}
+
 /* Compares what a consumer sees of two descriptors. */
 static bool same_shape(const struct table *a, const struct table *b)
 {
@@ -325,8 +361,7 @@ static bool same_shape(const struct table *a, const struct table *b)
             k++;
         if (i == a->n_columns || k == b->n_columns)
             return i == a->n_columns && k == b->n_columns && strcmp(a->name, b->name) == 0 &&
-                   strcmp(a->schema_name, b->schema_name) == 0 &&
-                   table_has_row_id(a) == table_has_row_id(b);
+                   strcmp(a->schema_name, b->schema_name) == 0 && same_key(a, b);
         if (a->columns[i].id != b->columns[k].id || a->columns[i].type != b->columns[k].type ||
             a->columns[i].typmod != b->columns[k].typmod ||
             strcmp(a->columns[i].name, b->columns[k].name) != 0)
@@ -354,6 +389,7 @@ static enum status take_version(struct stream *s, struct err *err)
         const struct table *was = f->table;
 
         TRY(find_table(next, was, version, &f->table, err));
+        TRY(check_prefix(s, was, f->table, err));
         f->was = same_shape(was, f->table) ? NULL : was;
         f->replaced = f->joins || was->indexes[0].id != f->table->indexes[0].id;
         f->reload = f->replaced ? RELOAD_TRUNCATE : RELOAD_NONE;
