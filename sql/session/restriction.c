@@ -93,6 +93,11 @@ enum status restriction_check_statement(const struct session *s, const struct st
     return ST_OK;
 }
 
+bool restriction_hides(const struct session *s, const struct portal *p)
+{
+    return s->routines.restriction != NULL && p->made <= s->routines.restriction->n_made_portals;
+}
+
 enum status restriction_check_temp(const struct session *s, struct err *err)
 {
     return s->routines.restriction == NULL ? ST_OK

@@ -33,6 +33,8 @@ enum status restriction_save_setting(struct session *s, const char *name, const 
 /* Refuses a statement whose effect would stay in the session. */
 enum status restriction_check_statement(const struct session *s, const struct stmt *stmt,
                                         struct err *err) MRD_CHECKED;
+/* Returns whether the cursor was opened outside the operation, and so by another role. */
+bool restriction_hides(const struct session *s, const struct portal *p);
 /* Refuses a schema change of temporary objects. */
 enum status restriction_check_temp(const struct session *s, struct err *err) MRD_CHECKED;
 

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/limits.h"
 #include "sql/parse/fingerprint.h"
+#include "sql/session/restriction.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_route.h"
@@ -129,7 +130,7 @@ struct portal *portal_find(struct session *s, const char *name)
 {
     struct portal *p = *portal_at(s, name);
 
-    return p == NULL || p->ended ? NULL : p;
+    return p == NULL || p->ended || restriction_hides(s, p) ? NULL : p;
 }
 
 static void reuse(struct session *s, struct portal *p)
