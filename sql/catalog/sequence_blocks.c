@@ -79,9 +79,27 @@ out:
     return st;
 }
 
+struct attempt {
+    struct txn_space *space;
+    struct row_change *change;
+    bool outdated;
+};
+
+static bool may_be_outdated(struct txn_space *space, const struct row_change *c)
+{
+    uint64_t generation = c->state.generation;
+    tstamp version;
+
+    if (c->schema == NULL || generation == c->known_generation ||
+        generation == c->schema->generation)
+        return false;
+    return !txn_schema_known(space, txn_now(space), &version) || version != c->schema->version;
+}
+
 static enum status change_row(struct txn *t, void *arg, struct err *err)
 {
-    struct row_change *c = arg;
+    struct attempt *a = arg;
+    struct row_change *c = a->change;
     enum status st;
 
     c->began_ns = c->next_began_ns;
@@ -89,7 +107,9 @@ static enum status change_row(struct txn *t, void *arg, struct err *err)
     st = sequence_get(t, c->seq->id, TXN_LOCK_EXCLUSIVE, &c->state, err);
     if (st != ST_NOTFOUND || c->seq != &sequence_of_txns)
         TRY(st);
-    TRY(c->apply(c, txn_id_of(t), err));
+    c->skip = a->outdated = may_be_outdated(a->space, c);
+    if (!a->outdated)
+        TRY(c->apply(c, txn_id_of(t), err));
     if (!c->skip)
         TRY(sequence_put(t, c->seq->id, &c->state, err));
 out:
@@ -100,13 +120,17 @@ out:
 enum status sequence_change_row(struct txn_space *space, struct row_change *c,
                                 const struct txn_patience *how, struct err *err)
 {
-    const struct txn_work work = {change_row, c, .idempotent = true, .rollback = &c->skip,
+    struct attempt attempt = {space, c, false};
+    const struct txn_work work = {change_row, &attempt, .idempotent = true, .rollback = &c->skip,
                                   .out_ts = &c->committed};
     enum status st;
 
     c->next_began_ns = mono_now();
     st = txn_run(space, work, how, err);
-    return st == ST_NOTFOUND ? gone(c->seq, err) : st;
+    if (st != ST_OK || !attempt.outdated)
+        return st == ST_NOTFOUND ? gone(c->seq, err) : st;
+    c->schema->generation = c->state.generation;
+    return ST_NOTFOUND;
 }
 
 /* The table of blocks */
@@ -364,11 +388,12 @@ static enum status apply_reset(struct row_change *c, struct txn_id txn, struct e
 }
 
 enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
-                         bool called, const struct txn_patience *how, struct err *err)
+                         bool called, const struct sequence_call *call, struct err *err)
 {
+    const struct txn_patience *how = &call->how;
     struct reset r = {
         .value = value, .called = called, .ordered = is_ordered(b, seq), .blocks = b, .how = how};
-    struct row_change c = {.apply = apply_reset, .seq = seq, .arg = &r};
+    struct row_change c = {.apply = apply_reset, .seq = seq, .arg = &r, .schema = call->schema};
     struct block *k;
     enum status st;
 

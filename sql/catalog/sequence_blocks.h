@@ -73,9 +73,20 @@ struct sequence_demand {
     int64_t n_borrowed;
 };
 
+/* How current the caller's descriptor is. ALTER SEQUENCE begins a new generation of the row, and
+ * may have committed since the caller read the catalog, for example while it waited for the row.
+ * If that cannot be ruled out, the call changes nothing, sets `generation` and returns ST_NOTFOUND.
+ * The caller then reads the catalog again, which it must not do with the row locked, and repeats
+ * the call with the same struct. */
+struct sequence_schema {
+    tstamp version;      /* of the catalog that the descriptor is from */
+    uint64_t generation; /* the descriptor was read after this one began */
+};
+
 struct sequence_call {
     struct txn_patience how;
-    struct sequence_demand *demand; /* required */
+    struct sequence_schema *schema; /* NULL: the descriptor never changes */
+    struct sequence_demand *demand; /* required by nextval() */
     /* The value must follow all that any node has taken, whatever this node has cached. */
     bool uncached;
 };
@@ -89,7 +100,8 @@ struct sequence_loan sequence_lend(struct sequence_blocks *b,
                                    const struct sequence_borrow *request);
 /* setval(). Returns once the blocks of other nodes have expired. 22003 beyond the bounds. */
 enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
-                         bool called, const struct txn_patience *how, struct err *err) MRD_CHECKED;
+                         bool called, const struct sequence_call *call,
+                         struct err *err) MRD_CHECKED;
 /* Ends this node's lease, so that its next value needs the lock on the row. Does not block. */
 void sequence_revoke(struct sequence_blocks *b, uint32_t id);
 /* Reads the row, adjusted by sequence_given(). */

@@ -61,9 +61,11 @@ struct row_change {
     enum status (*apply)(struct row_change *c, struct txn_id txn, struct err *err);
     const struct object *seq;
     void *arg;
-    struct sequence_state state; /* as read; afterwards as committed */
-    int64_t began_ns;            /* of the last attempt, before its transaction began */
-    int64_t next_began_ns;       /* before the transaction of the next attempt */
+    struct sequence_schema *schema; /* or NULL */
+    uint64_t known_generation;      /* one that `seq` is known to describe */
+    struct sequence_state state;    /* as read; afterwards as committed */
+    int64_t began_ns;               /* of the last attempt, before its transaction began */
+    int64_t next_began_ns;          /* before the transaction of the next attempt */
     tstamp committed;
     bool skip; /* set by `apply`: the row is not written */
 };

@@ -196,7 +196,12 @@ static enum status refill_locked(struct sequence_blocks *b, struct block *k,
                                  struct err *err)
 {
     struct refill r = plan_refill(b, k, seq->sequence, call);
-    struct row_change c = {.apply = apply_refill, .seq = seq, .arg = &r, .began_ns = mono_now()};
+    struct row_change c = {.apply = apply_refill,
+                           .seq = seq,
+                           .arg = &r,
+                           .schema = call->schema,
+                           .known_generation = seq->version == k->version ? k->generation : 0,
+                           .began_ns = mono_now()};
     enum status st;
     bool borrowed;
 

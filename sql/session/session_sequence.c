@@ -108,8 +108,47 @@ static enum status check_next(void *arg, int64_t oid, struct err *err)
                                             : check_right(s, o, RIGHT_USAGE | RIGHT_UPDATE, err);
 }
 
-static enum status take_value(struct session *s, int64_t oid, struct sequence_call *call,
-                              int64_t *out, struct err *err)
+/* A call of nextval(), or of setval() if `called` is set. */
+struct shared_call {
+    struct sequence_call call;
+    int64_t value;
+    const bool *called;
+};
+
+/* Changes the sequence by its newest descriptor, which may be newer than the statement's. */
+static enum status change_shared(struct session *s, const struct object *seq, struct shared_call c,
+                                 int64_t *out, struct err *err)
+{
+    struct sequence_schema schema = {.version = s->lease.from};
+    struct catalog *newest = NULL;
+    const uint32_t id = seq->id;
+    enum status st;
+
+    c.call.how = session_patience(s);
+    c.call.demand = &s->sequences->demand;
+    c.call.schema = &schema;
+    for (const struct object *now = seq;; now = catalog_object_by_id(newest, id)) {
+        struct txn_schema_lease lease;
+
+        if (now == NULL) /* dropped, which the call reports */
+            now = seq;
+        st = c.called == NULL
+                 ? sequence_next(s->db->sequences, now, &c.call, out, err)
+                 : sequence_set(s->db->sequences, now, c.value, *c.called, &c.call, err);
+        if (st != ST_NOTFOUND)
+            break;
+        catalog_unref(newest);
+        newest = NULL;
+        TRY(session_read_catalog(s, &lease, &newest, err));
+        schema.version = lease.from;
+    }
+out:
+    catalog_unref(newest);
+    return st;
+}
+
+static enum status take_value(struct session *s, int64_t oid, bool uncached, int64_t *out,
+                              struct err *err)
 {
     const struct object *o, *shared;
     enum status st = ST_OK;
@@ -117,10 +156,9 @@ static enum status take_value(struct session *s, int64_t oid, struct sequence_ca
     TRY(sequence_of(s, oid, 0, &o, err));
     TRY(check_writable(s, o, "nextval", err));
     shared = shared_sequence(s, o);
-    call->how = session_patience(s);
-    call->demand = &s->sequences->demand;
-    TRY(shared == NULL ? own_sequences_next(&s->own_sequences, s->txn, o, out, err)
-                       : sequence_next(s->db->sequences, shared, call, out, err));
+    TRY(shared == NULL
+            ? own_sequences_next(&s->own_sequences, s->txn, o, out, err)
+            : change_shared(s, shared, (struct shared_call){.call.uncached = uncached}, out, err));
     see(s->sequences, o->id, *out);
     s->sequences->latest = o->id;
 out:
@@ -129,12 +167,12 @@ out:
 
 static enum status next(void *arg, int64_t oid, int64_t *out, struct err *err)
 {
-    return take_value(arg, oid, &(struct sequence_call){0}, out, err);
+    return take_value(arg, oid, false, out, err);
 }
 
 static enum status next_uncached(void *arg, int64_t oid, int64_t *out, struct err *err)
 {
-    return take_value(arg, oid, &(struct sequence_call){.uncached = true}, out, err);
+    return take_value(arg, oid, true, out, err);
 }
 
 static enum status current(void *arg, int64_t oid, int64_t *out, struct err *err)
@@ -163,7 +201,7 @@ out:
 static enum status set(void *arg, int64_t oid, int64_t value, bool called, struct err *err)
 {
     struct session *s = arg;
-    struct txn_patience how = session_patience(s);
+    const struct shared_call call = {.value = value, .called = &called};
     const struct object *o, *shared;
     enum status st = ST_OK;
 
@@ -171,7 +209,7 @@ static enum status set(void *arg, int64_t oid, int64_t value, bool called, struc
     TRY(check_writable(s, o, "setval", err));
     shared = shared_sequence(s, o);
     TRY(shared == NULL ? own_sequences_set(&s->own_sequences, s->txn, o, value, called, err)
-                       : sequence_set(s->db->sequences, shared, value, called, &how, err));
+                       : change_shared(s, shared, call, NULL, err));
     if (called)
         see(s->sequences, o->id, value);
 out:
