@@ -92,8 +92,9 @@ struct rte {
     /* FOR UPDATE or DELETE, and other tables refer to this one: nobody may come to refer to its rows */
     bool locks_below; /* a query, whose tables are locked for FOR UPDATE outside it */
     bool lock_keys;
-    bool deleted;               /* DELETE: what looks for children locks the keys anyway */
-    bool key_share;             /* FOR KEY SHARE of such a table, and nothing stronger */
+    bool deleted;   /* DELETE: what looks for children locks the keys anyway */
+    bool key_share; /* FOR KEY SHARE of such a table, and nothing stronger */
+    bool by_ctid;   /* TABLE: WHERE names its rows by ctid, so a changed one is not meant */
     struct row_value *computed; /* TABLE: what its indexes are over that is no column */
     size_t n_computed;
     /* TABLE: the conditions of row-level security. Its scan tests them before all others (RS1). */

@@ -160,3 +160,43 @@ enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err)
 out:
     return st;
 }
+
+static void note_operand(struct query *q, const struct bx *e)
+{
+    const struct bx *part = is_ctid(e) ? e->func.args[1] : NULL;
+
+    if (part == NULL || part->kind != BX_VAR || part->var.level != 0)
+        return;
+    for (size_t i = 0; i < q->n_rtes; i++) {
+        struct rte *r = q->rtes[i];
+
+        r->by_ctid |= part->var.slot >= r->slot && part->var.slot < r->slot + r->n_columns;
+    }
+}
+
+static void note_subquery(struct query *q, const struct subquery *s)
+{
+    if (s->negated || (s->kind != SUBQUERY_IN && s->kind != SUBQUERY_ANY))
+        return;
+    for (size_t i = 0; i < s->n_left; i++) {
+        if (s->cmp[i]->cmp == CMP_EQ)
+            note_operand(q, s->left[i]);
+    }
+}
+
+void bind_ctid_note(struct query *q, const struct bx *cond)
+{
+    if (cond->kind == BX_AND) {
+        for (size_t i = 0; i < cond->list.n; i++)
+            bind_ctid_note(q, cond->list.items[i]);
+    } else if (cond->kind == BX_FUNC && cond->func.func->cmp == CMP_EQ) {
+        note_operand(q, cond->func.args[0]);
+        note_operand(q, cond->func.args[1]);
+    } else if (cond->kind == BX_IN && !cond->in.negated) {
+        note_operand(q, cond->in.arg);
+    } else if (cond->kind == BX_ANY && !cond->any.all && cond->any.op->cmp == CMP_EQ) {
+        note_operand(q, cond->any.arg);
+    } else if (cond->kind == BX_SUBQUERY) {
+        note_subquery(q, cond->subquery);
+    }
+}

@@ -169,6 +169,8 @@ enum status bind_condition(struct binder *b, struct block *k, const struct expr 
     struct bx *bound;
     enum status st = bind_expr(b, k, e, &bound, err);
 
+    if (st == ST_OK && k->clause == CLAUSE_WHERE && k->query != NULL)
+        bind_ctid_note(k->query, bound);
     return st == ST_OK ? need_bool(b, bound, what, out, err) : st;
 }
 

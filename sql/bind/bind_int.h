@@ -205,6 +205,8 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
                       struct err *err) MRD_CHECKED;
 /* If *io is ctid = value, adds conditions on the primary key, so that the row is looked up. */
 enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
+/* Sets rte.by_ctid for the tables of q whose ctid this WHERE condition equates with something. */
+void bind_ctid_note(struct query *q, const struct bx *cond);
 
 /* bind_collate.c */
 enum status bind_collate(struct binder *b, struct block *k, const struct expr *e, struct bx **out,

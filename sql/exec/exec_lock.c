@@ -178,7 +178,7 @@ enum status lock_judge(struct node *n, const struct rte *r, tstamp moment, struc
         return ST_OK; /* somebody else has it */
     else if (changed && level == TXN_REPEATABLE_READ)
         return overtaken(io, err);
-    if (io->found)
+    if (io->found && !(changed && r->by_ctid)) /* in PostgreSQL a new version has a new ctid */
         *out = changed ? ROW_CHANGED : ROW_SAME;
 out:
     return st;
