@@ -33,6 +33,8 @@ struct interpreted_call {
 
 /* Arenas and buffers that a session lends to its runs: nested ones, one after another, and those of portals, which end in
  * any order. */
+struct run_options;
+
 struct run_pool {
     struct lent *free; /* arenas that nobody has */
     size_t n_free;
@@ -43,6 +45,8 @@ struct run_pool {
     /* Runs PL/pgSQL; NULL in a pool that belongs to no session. */
     enum status (*interpret)(void *session, const struct interpreted_call *call, struct err *err);
     enum status (*fire)(void *session, const struct trigger_call *call, struct err *err);
+    /* READ COMMITTED: takes a new snapshot for a statement of a volatile SQL function. */
+    enum status (*snapshot)(void *session, const struct run_options *step, struct err *err);
     const struct trigger_call *trigger; /* the innermost that is running; or NULL */
     void *session;
     /* Tables that no residency keeps from taking rows, under the catalog with that `from`. */

@@ -136,12 +136,15 @@ out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
-/* A volatile function sees all that the transaction has written so far, the others what their caller sees. */
+/* L1: a volatile function sees all that the transaction has written so far, and under READ
+ * COMMITTED all that others have committed. The others see what their caller sees. */
 static enum status run_step(struct invocation *v, const struct routine_step *step, bool last,
                             struct err *err)
 {
     struct run_options opts = v->caller->o;
-    uint64_t view = v->routine->func.volatility == FUNC_VOLATILE ? 0 : v->caller->view_in_use;
+    bool is_volatile = v->routine->func.volatility == FUNC_VOLATILE;
+    uint64_t view = is_volatile ? 0 : v->caller->view_in_use;
+    tstamp snapshot = txn_snapshot_ts(opts.txn);
     struct statement_plan plan = *step->plan;
     struct run *run = NULL;
     enum status st = ST_OK;
@@ -153,6 +156,8 @@ static enum status run_step(struct invocation *v, const struct routine_step *ste
     opts.feed = NULL;
     opts.stats = NULL;
     TRY(check_step(v, &step->bound, err));
+    if (is_volatile && opts.pool->snapshot != NULL)
+        TRY(opts.pool->snapshot(opts.pool->session, &opts, err));
     txn_view_use(opts.txn, view);
     TRY(run_open(&opts, &run, err));
     run->caller = v->caller;
@@ -165,6 +170,7 @@ static enum status run_step(struct invocation *v, const struct routine_step *ste
 out:
     run_close(run);
     txn_view_use(opts.txn, v->caller->view_in_use);
+    txn_snapshot_use(opts.txn, snapshot);
     return st;
 }
 

@@ -5,6 +5,7 @@
 #include "sql/bind/routine.h"
 #include "sql/limits.h"
 #include "sql/session/routine_frame.h"
+#include "sql/session/session_lock_table.h"
 
 /* The transaction */
 

@@ -15,6 +15,7 @@
 #include "sql/session/restriction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_lock_table.h"
 #include "sql/session/session_matview.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
@@ -357,6 +358,7 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
         s->shared_change = true;
         TRY(session_own_catalog(s, err));
         TRY(session_check_unused(s, stmt, err));
+        TRY(session_lock_replaced(s, err));
     }
 out:
     return st;

@@ -800,14 +800,10 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
 enum status utility_columns(struct session *s, const struct stmt *stmt, struct arena *mem,
                             struct column_desc **out, size_t *out_n, struct err *err) MRD_CHECKED;
 
+/* session_isolation.c: run_pool.snapshot */
+enum status session_snapshot_step(void *session, const struct run_options *step,
+                                  struct err *err) MRD_CHECKED;
 /* Follows schema changes in the middle of a statement, which may have waited for a lock. */
 enum status session_renew_running(struct session *s, struct err *err) MRD_CHECKED;
-/* Q4: locks the tables that p scans and that the block has altered against writers. Requires
- * shared_change. *out_locked: there is a new lock, so p needs a new snapshot. */
-enum status session_lock_altered(struct session *s, const struct prepared *p, bool *out_locked,
-                                 struct err *err) MRD_CHECKED;
-/* session_lock_table.c: LOCK TABLE. 25P01, 42P01, 55P03 */
-enum status session_lock_tables(struct session *s, const struct maintenance_stmt *lock,
-                                struct err *err) MRD_CHECKED;
 
 #endif

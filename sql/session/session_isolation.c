@@ -12,6 +12,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/cpu_load.h"
+#include "sql/catalog/partition.h"
+#include "sql/session/compatible.h"
 #include "sql/session/session_int.h"
 #include "txn/admin/space_admission.h"
 #include "txn/core/keytree.h"
@@ -135,6 +137,21 @@ static enum status preclaim_if_repeated(struct session *s, const struct prepared
     return repeats && !s->no_writes && !will_not_wait(p->stmt) ? txn_preclaim(s->txn, err) : ST_OK;
 }
 
+static enum status take_snapshot(struct session *s,
+                                 enum status (*renew)(struct session *s, struct err *err),
+                                 struct err *err)
+{
+    enum status st = txn_snapshot(s->txn, err);
+
+    /* The schema has another version by now, or the same for longer. */
+    for (int i = 1; st == ST_RETRY && i <= LEASE_TRIES; i++) {
+        TRY(renew(s, err));
+        st = txn_snapshot(s->txn, err);
+    }
+out:
+    return st;
+}
+
 enum status session_take_snapshot(struct session *s, const struct prepared *p, bool writes,
                                   struct err *err)
 {
@@ -145,15 +162,55 @@ enum status session_take_snapshot(struct session *s, const struct prepared *p, b
     session_limit_waits(s);
     if (!s->touched && (s->state == SESSION_IN_TXN || s->gave_way))
         TRY(preclaim_if_repeated(s, p, err));
-    if (reads_lock(s, writes))
-        return txn_validate(s->txn, err);
-    for (int i = 0; i < LEASE_TRIES; i++) {
-        st = txn_snapshot(s->txn, err);
-        if (st != ST_RETRY)
-            break;
-        TRY(session_renew(s,
-                          err)); /* the schema has another version by now, or the same for longer */
-    }
+    st = reads_lock(s, writes) ? txn_validate(s->txn, err) : take_snapshot(s, session_renew, err);
+out:
+    return st;
+}
+
+struct planned_tables {
+    const struct catalog *then, *now;
+    const struct object *outdated;
+};
+
+static void check_table(void *arg, const struct object *o)
+{
+    struct planned_tables *p = arg;
+    const struct table *now = catalog_table_by_id(p->now, o->id);
+
+    if (now == NULL || !table_is_compatible(o->table, now))
+        p->outdated = o;
+}
+
+static void check_accessed(void *arg, const struct object *o, unsigned rights)
+{
+    const struct planned_tables *p = arg;
+
+    (void)rights;
+    if (o->table == NULL || catalog_is_temp(o->id))
+        return;
+    check_table(arg, o);
+    partition_each(p->then, o->table, check_table, arg);
+}
+
+/* The step was planned with its caller, so its plan may be older than the new snapshot. */
+enum status session_snapshot_step(void *session, const struct run_options *step, struct err *err)
+{
+    struct session *s = session;
+    struct planned_tables planned = {.then = step->catalog};
+    enum status st;
+
+    if (step->txn != s->txn || s->mode != TXN_READ_WRITE ||
+        txn_isolation_of(s->txn) != TXN_READ_COMMITTED || txn_snapshot_ts(s->txn) == 0)
+        return ST_OK;
+    TRY(take_snapshot(s, session_renew_running, err));
+    planned.now = s->catalog;
+    if (planned.now != planned.then)
+        bind_each_access(step->bound, check_accessed, &planned);
+    if (planned.outdated != NULL)
+        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                     "could not serialize access: table \"%s\" was altered while a function that "
+                     "uses it was running",
+                     planned.outdated->name);
 out:
     return st;
 }

@@ -5,6 +5,8 @@
  * range of the table's rows. The modes exclude each other through locks on markers: unused keys
  * under the table's index id 0. ACCESS SHARE locks nothing, because readers have snapshots.
  */
+#include "sql/session/session_lock_table.h"
+
 #include "base/check.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/matview.h"
@@ -13,7 +15,6 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/trigger.h"
 #include "sql/session/compatible.h"
-#include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 
 enum marker {
@@ -278,25 +279,33 @@ static bool is_altered(const struct session *s, uint32_t id)
     return t != NULL;
 }
 
+static bool excludes_writers(const struct session *s, uint32_t table)
+{
+    for (size_t i = 0; i < s->locked_altered.n; i++) {
+        if (s->locked_altered.items[i] == table)
+            return true;
+    }
+    return false;
+}
+
+static enum status exclude_writers(struct session *s, const struct table *t, struct err *err)
+{
+    enum status st = lock_table(s->txn, t, &modes[LOCK_SHARE_TABLE], err);
+
+    if (st == ST_OK)
+        *ARRAY_PUSH(&s->locked_altered) = t->id;
+    return st;
+}
+
 static bool lock_scanned(void *arg, const struct plan *scan)
 {
     struct altered_reads *a = arg;
-    struct session *s = a->s;
     const struct table *t = scan->scan.rte->table;
 
     if (t->original != NULL)
         t = t->original;
-    if (scan->scan.point)
-        return true;
-    for (size_t i = 0; i < s->locked_altered.n; i++) {
-        if (s->locked_altered.items[i] == t->id)
-            return true;
-    }
-    if (!is_altered(s, t->id))
-        return true;
-    a->st = lock_table(s->txn, t, &modes[LOCK_SHARE_TABLE], a->err);
-    if (a->st == ST_OK)
-        *ARRAY_PUSH(&s->locked_altered) = t->id;
+    if (!scan->scan.point && !excludes_writers(a->s, t->id) && is_altered(a->s, t->id))
+        a->st = exclude_writers(a->s, t, a->err);
     return a->st == ST_OK;
 }
 
@@ -324,4 +333,60 @@ enum status session_lock_altered(struct session *s, const struct prepared *p, bo
     }
     *out_locked = s->locked_altered.n > n_before;
     return a.st;
+}
+
+static bool is_replaced(const struct session *s, const struct object *shared)
+{
+    const struct object *own = catalog_object_by_id(s->catalog, shared->id);
+
+    if (own == NULL)
+        return true;
+    if (own->name == shared->name) /* versions share what they have not changed */
+        return false;
+    return own->schema != shared->schema || strcmp(own->name, shared->name) != 0 ||
+           own->table->indexes[0].id != shared->table->indexes[0].id ||
+           own->table->partition_of != shared->table->partition_of || !same_triggers(s, own->id);
+}
+
+/* Returns whether a row that another session wrote now would be in the wrong place after the
+ * block's commit: discarded, under another name, or past the wrong triggers. */
+static bool strands_writes(const struct session *s, const struct object *shared)
+{
+    uint32_t parent = shared->table->partition_of;
+
+    return is_replaced(s, shared) ||
+           (parent != 0 && strands_writes(s, catalog_object_by_id(s->committed, parent)));
+}
+
+static const struct table *next_stranding(const struct session *s, size_t *io_at)
+{
+    while (*io_at < s->committed->n_objects) {
+        const struct object *o = &s->committed->objects[(*io_at)++];
+
+        if (o->table != NULL && o->table->partitioning == NULL && !object_is_matview(o) &&
+            !catalog_is_temp(o->id) && strands_writes(s, o) && !excludes_writers(s, o->id))
+            return o->table;
+    }
+    return NULL;
+}
+
+enum status session_lock_replaced(struct session *s, struct err *err)
+{
+    struct catalog *shared = NULL; /* the session may move to a newer one while it waits */
+    size_t n_before = s->locked_altered.n, at = 0;
+    const struct table *t;
+    enum status st = ST_OK;
+
+    while ((t = next_stranding(s, &at)) != NULL) {
+        catalog_unref(shared);
+        shared = catalog_ref(s->committed);
+        if (s->locked_altered.n == n_before)
+            TRY(txn_await_gateways(s->txn, err));
+        TRY(exclude_writers(s, t, err));
+        if (s->committed != shared)
+            at = 0;
+    }
+out:
+    catalog_unref(shared);
+    return st;
 }

@@ -17,6 +17,7 @@
 #include "sql/session/session_explain.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_lock_table.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_trigger.h"
 #include "sql/sysviews/status_tables.h"
