@@ -97,6 +97,24 @@ static bool settle_part(struct group *g)
     return false;
 }
 
+/* T31: the parent's leader must win the first election, or the locks that it carries are lost.
+ * Between distant nodes its PREPARE takes longer than an election timeout, so one slow sync would
+ * let another node overtake it. */
+static void yield_first_election(const struct group *parent, struct group *child)
+{
+    enum { ROUND_TRIPS = 8 };
+    struct store *s = parent->store;
+    node_id leader = parent->view.leader;
+    int64_t wait_ns, mono_ns;
+
+    if (s->rpc == NULL || leader == 0 || leader == s->o.node)
+        return;
+    wait_ns = ROUND_TRIPS * rpc_peer_rtt_ns(s->rpc, leader);
+    (void)store_now(s, &mono_ns);
+    paxos_defer_election(child->paxos,
+                         mono_ns + (wait_ns < s->o.lease_ns ? wait_ns : s->o.lease_ns));
+}
+
 /* A split was applied: the right part is a group of its own from now on, led from where its parent
  * is. */
 static enum status bear(struct group *g, group_id number, struct err *err)
@@ -124,6 +142,8 @@ static enum status bear(struct group *g, group_id number, struct err *err)
     child->split_slot = first.born;
     if (g->up_term != 0)
         group_step(child, &in);
+    else
+        yield_first_election(g, child);
 out:
     return st;
 }

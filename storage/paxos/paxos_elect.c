@@ -277,6 +277,12 @@ void px_follow(struct paxos *p)
         p->called = false;
 }
 
+void paxos_defer_election(struct paxos *p, int64_t until_mono)
+{
+    if (until_mono > p->not_before_mono)
+        p->not_before_mono = until_mono;
+}
+
 int64_t px_follow_wake(struct paxos *p)
 {
     int64_t wake = p->heard_mono + p->silence_ns;
