@@ -60,38 +60,48 @@ static bool watch(struct watched *w)
     return true;
 }
 
-/* Returns 0 if the node does not answer. */
-static int64_t node_metric(struct mrd_conn *conn, const char *name)
-{
-    struct mrd_rows *rows = NULL;
-    int64_t sum = 0;
-
-    if (mrd_query(conn, "SHOW CLUSTER METRICS", &rows) != MRD_OK)
-        return 0;
-    while (mrd_next(rows) == MRD_OK)
-        if (strcmp(mrd_get_text(rows, 0), name) == 0)
-            sum += strtoll(mrd_get_text(rows, 1), NULL, 10);
-    mrd_rows_close(rows);
-    return sum;
-}
-
+/* Of all nodes together; a node that does not answer adds nothing. */
 static int64_t sum_metric(const struct watched *w, const char *name)
 {
     int64_t sum = 0;
 
-    for (int i = 0; i < NODES; i++)
-        sum += node_metric(w->conn[i], name);
+    for (int i = 0; i < NODES; i++) {
+        struct mrd_rows *rows = NULL;
+
+        if (mrd_query(w->conn[i], "SHOW CLUSTER METRICS", &rows) != MRD_OK)
+            continue;
+        while (mrd_next(rows) == MRD_OK)
+            if (strcmp(mrd_get_text(rows, 0), name) == 0)
+                sum += strtoll(mrd_get_text(rows, 1), NULL, 10);
+        mrd_rows_close(rows);
+    }
     return sum;
 }
 
-/* Counts the nodes that have applied the same writes as the first. One that started late still
- * has to apply those that set the cluster up. */
+/* Returns the last slot that the node has applied in the group of SQL, or 0 if it does not say. */
+static int64_t applied_slot(struct mrd_conn *conn)
+{
+    enum { GROUP_COLUMN = 0, APPLIED_COLUMN = 7 };
+    struct mrd_rows *rows = NULL;
+    int64_t slot = 0;
+
+    if (mrd_query(conn, "SHOW CLUSTER GROUPS", &rows) != MRD_OK)
+        return 0;
+    while (mrd_next(rows) == MRD_OK)
+        if (strcmp(mrd_get_text(rows, GROUP_COLUMN), "1") == 0)
+            slot = strtoll(mrd_get_text(rows, APPLIED_COLUMN), NULL, 10);
+    mrd_rows_close(rows);
+    return slot;
+}
+
+/* Counts the nodes that have applied as much as the first. One that started late still has to
+ * apply the writes that set the cluster up. */
 static int64_t count_caught_up(const struct watched *w)
 {
-    int64_t first = node_metric(w->conn[0], "meridian_writes_applied_total"), n = 1;
+    int64_t first = applied_slot(w->conn[0]), n = 1;
 
     for (int i = 1; i < NODES; i++)
-        n += first > 0 && node_metric(w->conn[i], "meridian_writes_applied_total") == first;
+        n += first > 0 && applied_slot(w->conn[i]) == first;
     return n;
 }
 
