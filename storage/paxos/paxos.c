@@ -387,6 +387,7 @@ static void dispatch(struct paxos *p, const struct paxos_in *in)
         break;
     case PAXOS_IN_URGE:
         p->urgent_until = p->mono + URGENT_NS;
+        p->urgent_slot = p->chosen;
         break;
     case PAXOS_IN_INSTALLED:
         px_on_installed(p, in);

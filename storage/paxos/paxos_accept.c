@@ -335,7 +335,8 @@ static void replicate(struct paxos *p, struct peer *peer)
         px_send_accept(p, peer, entries, n);
     }
     /* What is under way brings it the news soon. */
-    if (p->mono < p->urgent_until && peer->told < p->chosen && peer->n_flight == 0)
+    if (peer->told < (p->mono < p->urgent_until ? p->chosen : p->urgent_slot) &&
+        peer->n_flight == 0)
         px_send_accept(p, peer, NULL, 0);
     /* A tick that comes anyway, with a renewal of support, takes the next heartbeat along. */
     if (p->mono - peer->sent_mono >=
@@ -409,6 +410,8 @@ static void begin_lease(struct paxos *p)
 {
     px_set_role(p, PAXOS_LEADER, "leads");
     p->led_mono = p->mono;
+    /* An inherited slot may be a split, whose new group needs the votes of these followers. */
+    p->urgent_slot = p->chosen;
     /* A quorum promised when all earlier leases had surely passed, so this is above every one of them. */
     p->lease_start = MUTATED(lease_start_at_earliest) ? p->now.earliest : p->now.latest;
     ASSERT(p->lease_start > p->lease_max || MUTATED(lease_start_at_earliest)); /* P9 */

@@ -221,6 +221,7 @@ struct paxos {
     bool wrote_hard, won, lost, load_out, moved_head;
     bool ticked;          /* by TICK */
     int64_t urgent_until; /* PAXOS_IN_URGE */
+    slot_no urgent_slot;  /* peers learn that it is chosen without waiting for a heartbeat */
     bool rests;
     struct paxos_head head;
     enum paxos_verdict verdict;
