@@ -1,6 +1,7 @@
 /* Calls of functions that are written in SQL: which one is meant, and what its arguments are. PostgreSQL's manual, 4.3 and 10.3. */
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "sql/bind/aggregate.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
@@ -528,71 +529,6 @@ static enum status note_call(struct binder *b, const struct block *k, const stru
     return bind_check_usage(b, o, of_table && is_by_id(&e->func), err);
 }
 
-/* The functions that a search for statements has found, each once. */
-struct called {
-    const struct routine *items[ROUTINES_MAX];
-    size_t n;
-};
-
-static bool add_called(void *arg, struct bx **e)
-{
-    struct called *all = arg;
-    const struct routine *r = (*e)->kind == BX_FUNC ? (*e)->func.func->routine : NULL;
-    size_t i = 0;
-
-    while (r != NULL && i < all->n && all->items[i] != r)
-        i++;
-    if (r != NULL && i == all->n && i < ROUTINES_MAX)
-        all->items[all->n++] = r;
-    return bx_each(*e, add_called, all);
-}
-
-/* Returns r if it is not one expression, or an interpreted function that it calls; or NULL. */
-static const struct routine *callee_with_statements(struct binder *b, const struct routine *r)
-{
-    struct called *all = arena_alloc(b->mem, sizeof *all);
-
-    all->items[0] = r;
-    all->n = 1;
-    for (size_t i = 0; i < all->n; i++) {
-        struct bx *value = all->items[i]->value;
-
-        /* Release 0.1.0 let an expression call any SQL function, and indexed empty tables so. */
-        if (value == NULL && all->items[i]->ready && (i == 0 || all->items[i]->interpreted))
-            return all->items[i];
-        if (value != NULL)
-            (void)add_called(all, &value); /* it never stops the walk */
-    }
-    return NULL;
-}
-
-/* An index is filled, and a generated column computed, also where no statement runs. */
-static enum status check_stored(struct binder *b, const struct block *k, const struct expr *e,
-                                const struct routine *r, struct err *err)
-{
-    const struct routine *callee;
-
-    if (!is_stored(k) || is_by_id(&e->func) || r->func.volatility != FUNC_IMMUTABLE)
-        return ST_OK;
-    if (r->failure != NULL && err != NULL)
-        *err = *r->failure;
-    if (r->failure != NULL)
-        return err_hint(err, "In an index or a generated column, a function resolves names in its "
-                             "own schema and in public.");
-    /* A restore copies generated values, so there only the outermost function is restricted. */
-    if (k->clause == CLAUSE_GENERATED)
-        callee = r->ready && r->value == NULL ? r : NULL;
-    else
-        callee = callee_with_statements(b, r);
-    if (callee == NULL)
-        return ST_OK;
-    (void)bind_unsupported(
-        err, e->pos,
-        "in an index, a partition key or a generated column, a function that is more than one "
-        "expression");
-    return err_hint(err, "Write function %s in SQL, as one expression.", callee->func.name);
-}
-
 /* A text that is shown leaves out the defaults at its end, and names a variadic parameter's array. */
 static void as_written(const struct call *c, const struct candidate *k, struct bx *io)
 {
@@ -663,7 +599,9 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     TRY(place_args(&c, chosen, x->func.n, x->func.args, err));
     TRY(settle_args(b, x->func.args, x->func.n, &use, err));
     TRY(routine_for(b, &use, &r, err));
-    TRY(check_stored(b, k, e, r, err));
+    if (is_stored(k) && !is_by_id(&e->func))
+        TRY(check_stored_call(b, k, e, &use, r, err));
+    binder_shared(b)->called = hash_add(binder_shared(b)->called, r->func.id + r->func.resolution);
     if (r->func.gives_rows)
         TRY(bind_rows_place(b, k, e, err));
     x->func.func = &r->func;

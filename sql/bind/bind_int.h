@@ -139,6 +139,7 @@ struct bind_shared {
     enum func_volatility calls;   /* bound.calls of the statement that is being bound */
     uint32_t watched;             /* an enum: see bind_column_reaches() */
     size_t n_labels;              /* literals of it that have been read */
+    uint64_t called;              /* sums up the calls in the body that is being bound */
     const struct object *created; /* a function that is not in the catalog yet; or NULL */
 };
 
@@ -232,6 +233,26 @@ enum status bind_from_item(struct binder *b, struct block *k, const struct from_
 struct scope_column *scope_push(struct binder *b, struct scope *s);
 void mark_wanted(struct query *q, const struct bx *value);
 void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi, const char *name);
+bool block_has_table(const struct block *k, const char *schema, const char *table);
+
+/* bind_pin.c: each rewrites a name that has just been resolved, if its query is being stored. */
+void pin_column(const struct binder *b, const struct block *k, const struct block *home,
+                const struct scope_column *found, const struct expr *e);
+void pin_parameter(const struct binder *b, const struct block *k, const struct bx *found,
+                   const struct expr *e);
+void pin_natural_join(const struct binder *b, const struct block *k, const struct from_item *item,
+                      const struct ident_list *names);
+/* The items of a ROW, in which each t.* is replaced by the columns that it stands for now. */
+struct row_spelling {
+    struct expr_list items;
+    bool has_star;
+};
+void spell_row_item(struct binder *b, const struct expr *item, const struct bx *bound,
+                    struct row_spelling *io);
+void pin_row(const struct binder *b, const struct expr *row, const struct row_spelling *spelling);
+/* Binds an output column that is not a star. It keeps its name through those rewrites. */
+enum status bind_output(struct binder *b, struct block *k, const struct target *t, struct bx **out,
+                        const char **out_name, struct err *err) MRD_CHECKED;
 
 /* bind_rights.c */
 /* 42501 without USAGE on the schema of a function, type or sequence that is named. Of a text that is kept it is asked when that is written,
@@ -394,6 +415,7 @@ const struct shape *shape_at(struct binder *b, int32_t number); /* NULL: -1 */
 const struct shape *shape_of(struct binder *b, const struct bx *e);
 /* The shape of a row, or of the rows in an array: a composite type's own, else the typmod. -1: none. */
 int32_t shape_number(struct binder *b, enum sql_type type, int32_t typmod);
+const char *field_name(struct binder *b, const struct bx *record, size_t i);
 /* Notes a bind_field_use if a query is being stored and `row` is the row type of a relation. */
 void bind_note_field(struct binder *b, enum sql_type row, size_t field, const bool *wanted);
 /* Between a composite type and an anonymous record, or arrays of them. */
@@ -513,6 +535,12 @@ struct routine_use {
 };
 enum status routine_for(struct binder *b, const struct routine_use *use, struct routine **out,
                         struct err *err) MRD_CHECKED;
+/* bind_stored_call.c. Refuses a function that an index or a generated column cannot call. */
+enum status check_stored_call(struct binder *b, const struct block *k, const struct expr *e,
+                              const struct routine_use *use, const struct routine *r,
+                              struct err *err) MRD_CHECKED;
+/* Returns func.resolution for a body. `calls` covers its calls, which folding may have removed. */
+uint64_t resolution_of(const struct bx *value, uint64_t calls);
 /* 42501 unless the session's role may call it. */
 enum status routine_check_execute(const struct binder *b, const struct object *o,
                                   struct err *err) MRD_CHECKED;

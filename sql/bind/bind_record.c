@@ -283,7 +283,7 @@ static enum status need_shape(struct binder *b, const struct bx *e, const char *
 }
 
 /* As the query calls field i of a record that it has just bound; NULL: it does not know that column. */
-static const char *field_name(struct binder *b, const struct bx *record, size_t i)
+const char *field_name(struct binder *b, const struct bx *record, size_t i)
 {
     struct bytes name = shape_of(b, record)->fields[i].name;
     const struct field_names *last = b->field_names;
@@ -298,6 +298,7 @@ enum status bind_row_items(struct binder *b, struct block *k, const struct expr 
                            struct bx ***out, size_t *out_n, struct err *err)
 {
     struct bx **values = NULL, *x;
+    struct row_spelling spelling = {0};
     size_t n = 0;
     enum status st = ST_OK;
 
@@ -307,6 +308,8 @@ enum status bind_row_items(struct binder *b, struct block *k, const struct expr 
         TRY(bind_expr(b, k, is_all_fields(item) ? item->field.arg : item, &x, err));
         if (is_all_fields(item))
             TRY(need_shape(b, x, NULL, item->pos, err));
+        if (b->opts->uses != NULL)
+            spell_row_item(b, item, x, &spelling);
         if (!is_all_fields(item) && (item->kind != EXPR_STAR || shape_of(b, x) == NULL)) {
             bx_append(b, &values, &n, x);
             continue;
@@ -321,6 +324,7 @@ enum status bind_row_items(struct binder *b, struct block *k, const struct expr 
     }
     if (n > RECORD_FIELDS_MAX)
         return too_many_fields(err);
+    pin_row(b, e, &spelling);
     *out = values;
     *out_n = n;
 out:

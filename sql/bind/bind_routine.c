@@ -276,9 +276,11 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
 {
     const struct bind_options *o = &body->opts;
     const struct function_def *f = r->object->function;
+    uint64_t called_outside = o->shared->called;
     struct stmt_list list;
     enum status st = ST_OK;
 
+    o->shared->called = 0;
     TRY(parse_body(f, o->mem, &list, err));
     r->steps = arena_zalloc(o->mem, (list.n + 1) * sizeof *r->steps);
     for (; r->n_steps < list.n; r->n_steps++)
@@ -290,8 +292,11 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
     /* Most are VOLATILE only because nobody said otherwise: an index can be sought with them all the same. */
     if (r->value != NULL && !r->steps[0].bound.impure && r->func.volatility == FUNC_VOLATILE)
         r->func.volatility = FUNC_STABLE;
+    if (r->value != NULL)
+        r->func.resolution = resolution_of(r->value, o->shared->called);
     r->ready = true;
 out:
+    o->shared->called = called_outside;
     if (st != ST_OK && err != NULL) {
         err->position = 0; /* it is one in the body */
         (void)err_context(err, "SQL function \"%s\"", r->object->name);

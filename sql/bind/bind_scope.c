@@ -117,7 +117,7 @@ static enum status find_in_block(const struct block *k, const char *schema, cons
     return ST_OK;
 }
 
-static bool block_has_table(const struct block *k, const char *schema, const char *table)
+bool block_has_table(const struct block *k, const char *schema, const char *table)
 {
     for (size_t i = k->scope_lo; i < k->scope.n; i++) {
         if (is_of_table(&k->scope.cols[i], schema, table))
@@ -383,8 +383,10 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
         TRY(bind_name_conflict(b, e, out, err));
         found = *out != NULL ? *out : found;
     }
-    if (found == NULL)
+    if (found == NULL) {
         TRY(bind_param_name(b, e, &found, err));
+        pin_parameter(b, k, found, e);
+    }
     if (found == NULL && table != NULL)
         TRY(bind_table_call(b, k, e, &found, err));
     if (found == NULL)
@@ -407,20 +409,6 @@ void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi, con
             c->rte->shadowing = arena_zalloc(b->mem, c->rte->n_columns * sizeof(bool));
         c->rte->shadowing[c->column] = true;
     }
-}
-
-/* In a kept query relations have aliases, which no schema can stand before: it goes, unless another relation would be meant then. */
-static void forget_schema(const struct block *k, const struct block *home, const struct expr *e)
-{
-    struct expr *own = (struct expr *)(uintptr_t)e; /* whoever keeps a tree owns it */
-    int n = e->column.n_names;
-
-    for (; k != home; k = k->outer)
-        if (block_has_table(k, NULL, e->column.names[n - 2]))
-            return;
-    own->column.names[0] = e->column.names[n - 2];
-    own->column.names[1] = e->column.names[n - 1];
-    own->column.n_names = 2;
 }
 
 enum status bind_column(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
@@ -454,8 +442,8 @@ enum status bind_column(struct binder *b, struct block *k, const struct expr *e,
         if (st != ST_OK || *out != NULL)
             return st;
     }
-    if (schema != NULL && b->opts->uses != NULL)
-        forget_schema(k, home, e);
+    if (b->opts->uses != NULL)
+        pin_column(b, k, home, found, e);
     if (found->join != NULL) /* columns of several relations go by its name */
         note_shadowing(b, home, home->scope_lo, home->scope.n, name);
     return scope_value(b, k, home, (size_t)(found - home->scope.cols), e->pos, out, err);

@@ -118,10 +118,10 @@ static bool same_domain(const struct domain_rules *a, const struct domain_rules 
     return a == NULL || b == NULL ? a == b : a->id == b->id;
 }
 
-/* One that is written in SQL may have been bound twice. */
+/* One that is written in SQL may have been bound twice, and with different search paths. */
 static bool same_func(const struct func *a, const struct func *b)
 {
-    return a == b || (a->id != 0 && a->id == b->id);
+    return a == b || (a->id != 0 && a->id == b->id && a->resolution == b->resolution);
 }
 
 /* Compares everything but the subexpressions. */

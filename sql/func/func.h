@@ -79,6 +79,7 @@ struct func {
     const struct func_columns *columns; /* or NULL */
     struct routine *routine;            /* written in SQL: its body, instead of `call` and `next` */
     uint32_t id;                        /* and its object in the catalog */
+    uint64_t resolution;                /* a hash of what the names in a one-expression body mean */
     bool gives_rows;                    /* any number of results */
     /* Gives records whose fields the query names. They come as one more argument: a record of NULLs. */
     bool shaped;

@@ -1,0 +1,115 @@
+/*
+ * Calls of SQL functions in indexes, partition keys and generated columns.
+ *
+ * There a body resolves its names by a fixed search path, and in a query by the session's. So one
+ * call can have two meanings, which func.resolution tells apart.
+ */
+#include "base/hash.h"
+#include "sql/bind/bind_int.h"
+#include "sql/bind/routine.h"
+#include "sql/reject.h"
+
+static void add_node(void *arg, const struct bx *e, unsigned level)
+{
+    uint64_t *sum = arg;
+
+    (void)level;
+    *sum = hash_add(*sum, e->type);
+    if (e->kind == BX_FUNC && e->func.func->id == 0)
+        *sum = hash_add(*sum, (uintptr_t)e->func.func);
+    if (e->kind == BX_TYPMOD && e->typmodded.domain != NULL)
+        *sum = hash_add(*sum, e->typmodded.domain->id);
+}
+
+uint64_t resolution_of(const struct bx *value, uint64_t calls)
+{
+    bx_walk(value, add_node, &calls);
+    return calls;
+}
+
+/* The functions that a search for statements has found, each once. */
+struct called {
+    const struct routine *items[ROUTINES_MAX];
+    size_t n;
+};
+
+static bool add_called(void *arg, struct bx **e)
+{
+    struct called *all = arg;
+    const struct routine *r = (*e)->kind == BX_FUNC ? (*e)->func.func->routine : NULL;
+    size_t i = 0;
+
+    while (r != NULL && i < all->n && all->items[i] != r)
+        i++;
+    if (r != NULL && i == all->n && i < ROUTINES_MAX)
+        all->items[all->n++] = r;
+    return bx_each(*e, add_called, all);
+}
+
+/* Returns r if it is not one expression, or an interpreted function that it calls; or NULL. */
+static const struct routine *callee_with_statements(struct binder *b, const struct routine *r)
+{
+    struct called *all = arena_alloc(b->mem, sizeof *all);
+
+    all->items[0] = r;
+    all->n = 1;
+    for (size_t i = 0; i < all->n; i++) {
+        struct bx *value = all->items[i]->value;
+
+        /* Release 0.1.0 let an expression call any SQL function, and indexed empty tables so. */
+        if (value == NULL && all->items[i]->ready && (i == 0 || all->items[i]->interpreted))
+            return all->items[i];
+        if (value != NULL)
+            (void)add_called(all, &value); /* it never stops the walk */
+    }
+    return NULL;
+}
+
+/* The session that defines the object would compute other values than the object will have. */
+static enum status check_meaning(struct binder *b, const struct expr *e,
+                                 const struct routine_use *use, const struct routine *r,
+                                 struct err *err)
+{
+    struct routine_use in_query = *use;
+    struct routine *other;
+    enum status st;
+
+    if (r->value == NULL || !routine_bodies_are_checked(b->opts->env))
+        return ST_OK;
+    in_query.stored = false;
+    st = routine_for(b, &in_query, &other, err);
+    if (st != ST_OK || other->value == NULL || other->func.resolution == r->func.resolution)
+        return st;
+    (void)reject_at(err, e->pos, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                    "function %s would mean something else here than in a query", r->func.name);
+    return err_hint(err, "In an index or a generated column, a function resolves names in its own "
+                         "schema and in public. Add schemas to the names in its body.");
+}
+
+/* An index is filled, and a generated column computed, also where no statement runs. */
+enum status check_stored_call(struct binder *b, const struct block *k, const struct expr *e,
+                              const struct routine_use *use, const struct routine *r,
+                              struct err *err)
+{
+    const struct routine *callee;
+
+    if (r->func.volatility != FUNC_IMMUTABLE)
+        return ST_OK;
+    if (r->failure != NULL && err != NULL)
+        *err = *r->failure;
+    if (r->failure != NULL)
+        return err_hint(err, "In an index or a generated column, a function resolves names in its "
+                             "own schema and in public.");
+    /* A restore copies generated values, so there only the outermost function is restricted. */
+    if (k->clause == CLAUSE_GENERATED)
+        callee = r->ready && r->value == NULL ? r : NULL;
+    else
+        callee = callee_with_statements(b, r);
+    if (callee == NULL)
+        return check_meaning(b, e, use, r, err);
+    (void)bind_unsupported(
+        err, e->pos,
+        "in an index, a partition key or a generated column, a function that is more than one "
+        "expression");
+    return err_hint(err, "Write function %s in SQL, as one expression.", callee->func.name);
+}
