@@ -112,9 +112,14 @@ def order():
     swap = ("UPDATE t SET {0} = NULL WHERE k = 1; UPDATE t SET {0} = '{1}' WHERE k = 2;"
             "UPDATE t SET {0} = 'a' WHERE k = 1; UPDATE t SET n = n + 1 WHERE k = 3")
     expect(replicate(stream, swap.format("name", "b")),
-           ["D t K(1,~,~,~)", "D t K(2,~,~,~)", "U t N(3,c,b,1)", "I t N(1,a,d,1)",
-            "I t N(2,b,a,1)"])
-    expect([text[0] for text in replicate(stream, swap.format("mail", "d"))], list("DDUII"))
+           ["D t K(1,~,~,~)", "U t N(2,b,a,1)", "U t N(3,c,b,1)", "I t N(1,a,d,1)"])
+    expect([text[0] for text in replicate(stream, swap.format("mail", "d"))], list("DUUI"))
+    expect(replicate(stream, "UPDATE t SET name = name || 'x'"),
+           ["U t N(1,ax,a,1)", "U t N(2,bx,d,1)", "U t N(3,cx,b,2)"])
+    sql.run("ALTER PUBLICATION p SET (publish = 'insert, update')")
+    expect(replicate(stream, "UPDATE t SET name = 'y' WHERE k = 3; UPDATE t SET name = 'cx' "
+                             "WHERE k = 2; UPDATE t SET name = 'bx' WHERE k = 1"),
+           ["U t N(3,y,b,2)", "U t N(2,cx,d,1)", "U t N(1,bx,a,1)"])
 
 
 def large():
@@ -123,7 +128,8 @@ def large():
             "INSERT INTO t SELECT k, k, '' FROM generate_series(1001, 1600) k")
     sql.run("INSERT INTO t SELECT k, k, repeat('i', 40000) FROM generate_series(1, 200) k;"
             "UPDATE t SET v = repeat('u', 40000) WHERE k BETWEEN 1001 AND 1200;"
-            "UPDATE t SET u = -u WHERE k BETWEEN 1201 AND 1400; DELETE FROM t WHERE k > 1400")
+            "UPDATE t SET u = -u WHERE k BETWEEN 1201 AND 1400; DELETE FROM t WHERE k > 1400;"
+            "UPDATE t SET u = k + 100 WHERE k BETWEEN 1201 AND 1300")
     stuck = follow()
     wait_for("the stream is shown", lambda: sql.run("SELECT * FROM pg_stat_replication"))
     sql.run("INSERT INTO t VALUES (0)")
@@ -132,8 +138,8 @@ def large():
     stuck.close()
     stream = follow(2)
     got = [(text[0], int(text[6:].split(",")[0])) for text in stream.changes()]
-    expect(got, [(kind, k) for kind, first, n in [("D", 1201, 400), ("U", 1001, 200),
-                                                  ("I", 1, 200), ("I", 1201, 200)]
+    expect(got, [(kind, k) for kind, first, n in [("D", 1301, 300), ("U", 1001, 300),
+                                                  ("I", 1, 200), ("I", 1301, 100)]
                  for k in range(first, first + n)])
     expect(stream.changes(), ["I t N(0,~,~)"])
 

@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "sql/catalog/row.h"
 #include "sql/changes/replication/row_keys.h"
+#include "sql/changes/replication/update_order.h"
 
 enum { KEEP_ALIVE_EVENTS = 256 };
 
@@ -17,7 +18,6 @@ struct touched {
     const struct table *table;
     unsigned actions;
     const bool *unique_columns;
-    uint64_t n_key_updates;        /* that change a unique key */
     const struct table *rewritten; /* in commit.before, until its old rows are returned; or NULL */
 };
 
@@ -25,6 +25,7 @@ struct row_event {
     enum stream_op op;
     size_t table; /* in commit.tables */
     bool changes_key;
+    uint32_t number; /* among the commit's updates that do */
     struct bytes key, old_value, new_value;
 };
 
@@ -41,8 +42,10 @@ struct commit {
     struct {
         ARRAY_OF(struct row_event)
     } rows;
-    bool buffered;   /* `rows` has all of them */
-    unsigned needed; /* a bit for each pass that has work */
+    struct update_order key_updates;
+    uint32_t n_key_updates; /* that the current reading has met */
+    bool buffered;          /* `rows` has all of them */
+    unsigned needed;        /* a bit for each pass that has work */
     enum pass pass;
     size_t next_row;
 };
@@ -75,6 +78,7 @@ static enum status open_stream(struct apply_order *a, tstamp after, struct strea
                                      .how = a->o.how,
                                      .follows = is_published,
                                      .follows_arg = a,
+                                     .compares_keys = true,
                                      .after = after,
                                      .wait_ahead_ns = NS_PER_S};
 
@@ -118,6 +122,7 @@ void apply_order_close(struct apply_order *a)
     ARRAY_FINI(&a->commit.tables);
     ARRAY_FINI(&a->commit.truncated);
     ARRAY_FINI(&a->commit.rows);
+    update_order_clear(&a->commit.key_updates);
     arena_fini(&a->commit_mem);
     arena_fini(&a->row_mem);
     free(a);
@@ -137,24 +142,43 @@ static enum status find_touched(struct apply_order *a, const struct table *t, si
     *out = c->tables.n;
     added = ARRAY_PUSH(&c->tables);
     *added =
-        (struct touched){t, publications_actions(c->catalog, &a->o.publications, t), NULL, 0, NULL};
+        (struct touched){t, publications_actions(c->catalog, &a->o.publications, t), NULL, NULL};
     return row_keys_unique_columns(t, &a->commit_mem, &added->unique_columns, err);
+}
+
+static void note_keys(struct update_order *o, const struct touched *touched,
+                      const struct datum *was, const struct datum *is)
+{
+    const struct table *t = touched->table;
+    uint64_t hash;
+
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        if (!row_keys_differ(t, touched->unique_columns + i * t->n_columns, was, is))
+            continue;
+        if (row_keys_hash(t, &t->indexes[i], was, &hash))
+            update_order_frees(o, hash);
+        if (row_keys_hash(t, &t->indexes[i], is, &hash))
+            update_order_takes(o, hash);
+    }
+    update_order_next(o);
 }
 
 static enum status read_event(struct apply_order *a, const struct stream_event *e,
                               struct row_event *out, struct err *err)
 {
     const struct table *t = e->table;
+    const struct touched *touched;
     struct datum *was, *is;
     const bool *unique;
     enum status st;
 
-    *out = (struct row_event){e->op, 0, false, e->key, e->old_value, e->new_value};
+    *out = (struct row_event){e->op, 0, false, 0, e->key, e->old_value, e->new_value};
     if (++a->n_events % KEEP_ALIVE_EVENTS == 0 && a->o.keep_alive != NULL)
         TRY(a->o.keep_alive(a->o.arg, err));
     TRY(find_touched(a, t, &out->table, err));
-    unique = a->commit.tables.items[out->table].unique_columns;
-    if (e->op != STREAM_UPDATE || unique == NULL)
+    touched = &a->commit.tables.items[out->table];
+    unique = touched->unique_columns;
+    if (e->op != STREAM_UPDATE || unique == NULL || (touched->actions & PUBLISH_UPDATE) == 0)
         return ST_OK;
     arena_reset(&a->row_mem);
     was = arena_zalloc(&a->row_mem, 2 * t->n_columns * sizeof *was);
@@ -162,6 +186,10 @@ static enum status read_event(struct apply_order *a, const struct stream_event *
     TRY(row_decode(t, &t->indexes[0], e->key, e->old_value, unique, was, &a->row_mem, err));
     TRY(row_decode(t, &t->indexes[0], e->key, e->new_value, unique, is, &a->row_mem, err));
     out->changes_key = row_keys_differ(t, unique, was, is);
+    out->number = a->commit.n_key_updates;
+    a->commit.n_key_updates += out->changes_key;
+    if (out->changes_key && a->again == NULL)
+        note_keys(&a->commit.key_updates, touched, was, is);
 out:
     return st;
 }
@@ -172,9 +200,10 @@ static bool deletes_and_inserts(const struct touched *t)
 }
 
 /* LR4: several updates may trade unique keys, which no order of updates can apply. */
-static bool splits_key_updates(const struct touched *t)
+static bool is_split(const struct commit *c, const struct row_event *e)
 {
-    return t->n_key_updates > 1 && deletes_and_inserts(t) && !MUTATED(key_updates_not_split);
+    return e->changes_key && update_order_splits(&c->key_updates, e->number) &&
+           deletes_and_inserts(&c->tables.items[e->table]) && !MUTATED(key_updates_not_split);
 }
 
 /* Returns a bit for each pass that sends the event. */
@@ -188,8 +217,7 @@ static unsigned passes_of(const struct commit *c, const struct row_event *e)
         return 1U << PASS_INSERT;
     if (e->op != STREAM_UPDATE || (t->actions & PUBLISH_UPDATE) == 0)
         return 0;
-    return e->changes_key && splits_key_updates(t) ? 1U << PASS_DELETE | 1U << PASS_INSERT
-                                                   : 1U << PASS_UPDATE;
+    return is_split(c, e) ? 1U << PASS_DELETE | 1U << PASS_INSERT : 1U << PASS_UPDATE;
 }
 
 /* The first reading of a commit. */
@@ -243,13 +271,41 @@ static enum status survey_event(struct apply_order *a, const struct stream_event
     TRY(read_event(a, e, &row, err));
     if (e->op == STREAM_TRUNCATE)
         return note_replaced(a, &c->tables.items[row.table], err);
-    c->tables.items[row.table].n_key_updates += row.changes_key;
     passes = passes_of(c, &row);
     c->needed |= passes;
     if (passes != 0)
         buffer_row(a, row);
 out:
     return st;
+}
+
+/* The updates that change keys trade their places in the buffer. */
+static void reorder_rows(struct commit *c, struct arena *mem)
+{
+    const struct update_order *o = &c->key_updates;
+    struct row_event *by_number = arena_alloc(mem, o->n_updates * sizeof *by_number);
+    size_t n = 0;
+
+    for (const struct row_event *e = c->rows.items; e < c->rows.items + c->rows.n; e++) {
+        if (e->changes_key)
+            by_number[e->number] = *e;
+    }
+    for (struct row_event *e = c->rows.items; e < c->rows.items + c->rows.n; e++) {
+        if (e->changes_key)
+            *e = by_number[o->sequence[n++]];
+    }
+    ASSERT(n == o->n_updates);
+}
+
+static void order_key_updates(struct commit *c, struct arena *mem)
+{
+    update_order_solve(&c->key_updates, c->buffered, mem);
+    if (c->buffered && c->key_updates.sequence != NULL)
+        reorder_rows(c, mem);
+    for (uint32_t i = 0; i < c->key_updates.n_updates; i++) {
+        if (update_order_splits(&c->key_updates, i))
+            c->needed |= 1U << PASS_DELETE | 1U << PASS_INSERT;
+    }
 }
 
 /* Reads the next commit to its end. ST_NOTFOUND: there is none. */
@@ -262,6 +318,8 @@ static enum status survey(struct apply_order *a, tstamp through, struct err *err
     catalog_unref(c->before);
     c->before = NULL;
     c->tables.n = c->truncated.n = c->rows.n = 0;
+    c->n_key_updates = 0;
+    update_order_clear(&c->key_updates);
     arena_reset(&a->commit_mem);
     TRY(stream_next(a->stream, through, &e, err));
     c->ts = e.ts;
@@ -274,6 +332,7 @@ static enum status survey(struct apply_order *a, tstamp through, struct err *err
     if (st != ST_NOTFOUND)
         return st;
     c->needed |= c->truncated.n > 0 ? 1U << PASS_TRUNCATE : 0;
+    order_key_updates(c, &a->commit_mem);
     c->pass = PASS_TRUNCATE;
     st = ST_OK;
 out:
@@ -400,7 +459,7 @@ enum status apply_order_next(struct apply_order *a, tstamp through, struct appli
             break;
         stream_close(a->again);
         a->again = NULL;
-        c->next_row = 0;
+        c->next_row = c->n_key_updates = 0;
         c->pass++;
     }
 out:

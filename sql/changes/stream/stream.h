@@ -31,6 +31,9 @@ struct stream_options {
     /* With `follows`: a table joins and leaves with a schema event. One that existed before it
      * joined then has a truncate, and its rows as inserts. */
     bool announces_tables;
+    /* The consumer compares keys as their types do. For others, an update that changes only how
+     * the primary key prints is a delete and an insert. */
+    bool compares_keys;
     const struct bytes *prefix; /* the leading primary key values, each as JSON */
     size_t n_prefix;
     tstamp after;
