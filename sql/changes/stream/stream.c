@@ -6,6 +6,7 @@
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/row.h"
 #include "sql/func/func_json.h"
+#include "sql/types/cast.h"
 #include "sql/types/json.h"
 #include "txn/changes/change_reader.h"
 
@@ -35,6 +36,7 @@ struct stream {
     } leaving; /* in stream.before, until their schema events are returned */
     struct txn *reload_txn;
     struct txn_scan *reload_scan;
+    struct stream_event respelled; /* the insert that is to follow its delete, if `table` is set */
 };
 
 /* Tables and spans. */
@@ -485,6 +487,60 @@ static const struct table *table_of(const struct stream *s, const struct row_cha
     return NULL;
 }
 
+/* Equal keys may print differently, such as two citext values or 1.0 and 1.00. */
+static enum status is_respelled(const struct stream *s, const struct stream_event *e, bool *out,
+                                struct err *err)
+{
+    const struct table *t = e->table;
+    const struct index *pk = &t->indexes[0];
+    struct func_env env = *s->o.env;
+    struct datum *was, *is;
+    struct arena mem;
+    bool *want;
+    enum status st;
+
+    arena_init(&mem, 0);
+    env.enums = &e->catalog->enums;
+    want = arena_zalloc(&mem, t->n_columns);
+    was = arena_zalloc(&mem, 2 * t->n_columns * sizeof *was);
+    is = was + t->n_columns;
+    for (size_t i = 0; i < pk->n_parts; i++)
+        want[pk->parts[i].column] = !row_key_exact(t->columns[pk->parts[i].column].type);
+    TRY(row_decode(t, pk, e->key, e->old_value, want, was, &mem, err));
+    TRY(row_decode(t, pk, e->key, e->new_value, want, is, &mem, err));
+    for (size_t i = 0; i < t->n_columns && !*out; i++)
+        *out = want[i] &&
+               !bytes_eq(datum_output(&was[i], &env, &mem), datum_output(&is[i], &env, &mem));
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+static bool has_inexact_key(const struct table *t)
+{
+    for (size_t i = 0; i < t->indexes[0].n_parts; i++) {
+        if (!row_key_exact(t->columns[t->indexes[0].parts[i].column].type))
+            return true;
+    }
+    return false;
+}
+
+/* A consumer knows a row by its printed key, so another spelling makes it another row. */
+static enum status split_respelled(struct stream *s, struct stream_event *io, struct err *err)
+{
+    bool respelled = false;
+    enum status st = ST_OK;
+
+    if (io->op == STREAM_UPDATE && !s->o.compares_keys && has_inexact_key(io->table))
+        st = is_respelled(s, io, &respelled, err);
+    if (!respelled)
+        return st;
+    s->respelled = *io;
+    s->respelled.op = STREAM_INSERT;
+    io->op = STREAM_DELETE;
+    return ST_OK;
+}
+
 static enum status next_row(struct stream *s, tstamp through, struct stream_event *out,
                             struct err *err)
 {
@@ -505,6 +561,7 @@ static enum status next_row(struct stream *s, tstamp through, struct stream_even
                                  .key = c.at.key,
                                  .old_value = c.old_value,
                                  .new_value = c.new_value};
+    st = split_respelled(s, out, err);
 out:
     return st;
 }
@@ -513,6 +570,11 @@ enum status stream_next(struct stream *s, tstamp through, struct stream_event *o
 {
     enum status st;
 
+    if (s->respelled.table != NULL) {
+        *out = s->respelled;
+        s->respelled.table = NULL;
+        return ST_OK;
+    }
     while ((st = announce(s, out, err)) == ST_NOTFOUND) {
         tstamp limit = through;
 
