@@ -204,17 +204,38 @@ struct position {
     struct sequence_state state;
 };
 
+/* Clients may hold the values that the original has issued since. */
+static enum status follow_original(struct restore_run *run, const struct object *was,
+                                   struct sequence_state *io, struct err *err)
+{
+    struct catalog *all = catalog_of_database(run->session->catalog, 0);
+    bool exists = run->request.same_cluster && catalog_object_by_id(all, was->id) != NULL;
+    const struct sequence *s = was->sequence;
+    struct sequence_state now;
+    enum status st;
+
+    catalog_unref(all);
+    if (!exists)
+        return ST_OK;
+    st = sequence_get(run->session->txn, was->id, TXN_LOCK_SHARED, &now, err);
+    if (st == ST_OK && now.last >= s->min && now.last <= s->max &&
+        restore_sequence_is_ahead(s, &now, io))
+        *io = now;
+    return st;
+}
+
 static enum status set_position(struct restore_run *run, void *arg, struct err *err)
 {
     const struct position *p = arg;
     const struct object *staged;
-    struct sequence_state state;
+    struct sequence_state state, newest = p->state;
     enum status st;
 
     TRY(find_staged(p->g, p->sequence, &staged, err));
+    TRY(follow_original(run, catalog_object_by_id(run->then, p->sequence), &newest, err));
     TRY(sequence_get(run->session->txn, staged->id, TXN_LOCK_EXCLUSIVE, &state, err));
-    state.last = p->state.last;
-    state.called = p->state.called;
+    state.last = newest.last;
+    state.called = newest.called;
     state.generation++;
     TRY(sequence_put(run->session->txn, staged->id, &state, err));
 out:

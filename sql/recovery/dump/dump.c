@@ -10,6 +10,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
@@ -311,12 +312,25 @@ static void put_comments(const struct dumper *d, const struct object *o)
     }
 }
 
+/* As after DETACH, or it could not be attached again. */
+static bool is_left_with_parent(const struct dumper *d, const struct object *o,
+                                const struct object *trigger)
+{
+    const struct table *t = o->table;
+
+    while (trigger != NULL && trigger->trigger->inherited && dump_is_attached(d, t)) {
+        t = partition_parent(d->catalog, t);
+        trigger = catalog_object(d->catalog, t->id, trigger->name);
+    }
+    return trigger != NULL && trigger->trigger->inherited;
+}
+
 static void put_triggers(const struct dumper *d, const struct object *o)
 {
     struct trigger_list all = triggers_of(d->catalog, o->id);
 
     for (size_t i = 0; i < all.n; i++) {
-        if (!all.items[i]->trigger->inherited || !dump_is_attached(d, o->table))
+        if (!all.items[i]->trigger->inherited)
             dump_emit(d, DUMP_DEFINITION, "%s", pg_trigger_text(&d->text, all.items[i]));
     }
 }
@@ -333,6 +347,8 @@ static void complete_triggers(const struct dumper *d, const struct object *o)
         const struct object *t = all.items[i];
         const char *name = dump_ident(trigger_name(t), d->mem), *text = dump_comment(d, t->id, "");
 
+        if (is_left_with_parent(d, o, t))
+            continue;
         if (t->trigger->state != TRIGGER_ON_ORIGIN)
             dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s%s %s TRIGGER %s",
                       o->table != NULL && o->table->partitioning != NULL ? "ONLY " : "",

@@ -4,6 +4,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/term_class.h"
@@ -39,6 +40,13 @@ static const struct constraint *interleaving(const struct dumper *d, const struc
 static bool is_key(const struct table *t, const struct index *ix)
 {
     return ix->constraint || ix == table_primary_key(t);
+}
+
+/* An index ON ONLY a partitioned table is unfinished while a partition lacks it. If it were printed,
+ * ATTACH would give it to that partition, whose rows may violate it. */
+static bool is_finished(const struct dumper *d, const struct table *t, const struct index *ix)
+{
+    return partition_index_is_valid(d->catalog, t, ix);
 }
 
 /* CREATE TABLE */
@@ -115,7 +123,7 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
     for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
         const struct index *ix = &t->indexes[i];
 
-        if (ix->state != INDEX_PUBLIC || !is_key(t, ix))
+        if (!is_finished(d, t, ix) || !is_key(t, ix))
             continue;
         begin_element(out);
         buf_printf(out, "CONSTRAINT %s %s", dump_ident(ix->name, d->mem),
@@ -295,7 +303,7 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     uint64_t *printed = &d->indexes[dump_index_of(d, table)];
     struct buf sql = {0};
 
-    if (d->states[dump_index_of(d, table)] != DUMP_CREATED || ix->state != INDEX_PUBLIC ||
+    if (d->states[dump_index_of(d, table)] != DUMP_CREATED || !is_finished(d, t, ix) ||
         is_key(t, ix) || (*printed >> at & 1) != 0)
         return;
     *printed |= UINT64_C(1) << at;
@@ -327,7 +335,7 @@ static void put_indexes(const struct dumper *d, const struct object *o)
         const struct index *ix = &t->indexes[i];
         const char *text = dump_comment(d, t->id, arena_printf(d->mem, COMMENT_OF_INDEX, ix->id));
 
-        if (ix->state != INDEX_PUBLIC)
+        if (!is_finished(d, t, ix))
             continue;
         if (is_key(t, ix))
             put_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
@@ -354,8 +362,7 @@ static void put_placement(const struct dumper *d, const struct object *o)
         const struct place place = {.table = t, .index = ix};
 
         own = place_own(d->catalog, &place);
-        if (own != NULL && ix->state == INDEX_PUBLIC &&
-            !place_drops_residency(d->catalog, &place, own))
+        if (own != NULL && is_finished(d, t, ix) && !place_drops_residency(d->catalog, &place, own))
             emit_for_index(d, o, ix,
                            arena_printf(d->mem, "ALTER INDEX %s SET PLACEMENT (%s)",
                                         names_show_index(t, ix, d->mem),

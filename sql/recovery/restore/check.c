@@ -127,9 +127,11 @@ static enum status check_base_type(const struct restore_check *c, const struct o
                          "database under another name.");
 }
 
-/* A stored value carries the names and types of its fields. */
-static enum status check_attributes(const struct restore_check *c, const struct object *then,
-                                    const struct object *now, struct err *err)
+static bool same_row_types(const struct restore_check *c, enum sql_type was, enum sql_type is);
+
+/* Rows are converted through their text, which has the fields by position, at every depth. */
+static bool same_attributes(const struct restore_check *c, const struct object *then,
+                            const struct object *now)
 {
     size_t n, n_now;
     const struct record_field *was = row_type_fields(then, c->then->mem, &n);
@@ -138,8 +140,24 @@ static enum status check_attributes(const struct restore_check *c, const struct 
 
     for (size_t i = 0; same && i < n; i++)
         same = bytes_eq(was[i].name, is[i].name) && was[i].typmod == is[i].typmod &&
-               type_kind(was[i].value.type) == type_kind(is[i].value.type);
-    if (same)
+               type_kind(was[i].value.type) == type_kind(is[i].value.type) &&
+               same_row_types(c, was[i].value.type, is[i].value.type);
+    return same;
+}
+
+/* True also for types that are not rows, or arrays of them. */
+static bool same_row_types(const struct restore_check *c, enum sql_type was, enum sql_type is)
+{
+    const struct object *then = catalog_object_by_id(c->then->catalog, type_user_id(was));
+    const struct object *now = catalog_object_by_id(c->now, type_user_id(is));
+
+    return !type_is_record(was) || (then != NULL && now != NULL && same_attributes(c, then, now));
+}
+
+static enum status check_attributes(const struct restore_check *c, const struct object *then,
+                                    const struct object *now, struct err *err)
+{
+    if (same_attributes(c, then, now))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                   "type %s had other attributes at the source", check_shown(c, then));
@@ -334,7 +352,8 @@ static enum status check_types(const struct restore_check *c, size_t table, stru
         if (m.sources[i] < 0 || to->generated_sql != NULL)
             continue;
         from = &m.from->columns[m.sources[i]];
-        same_values = keeps_values(from->type, from->typmod, to->type, to->typmod);
+        same_values = keeps_values(from->type, from->typmod, to->type, to->typmod) &&
+                      same_row_types(c, from->type, to->type);
         if (same_values && to->n_conversions <= from->n_conversions)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,

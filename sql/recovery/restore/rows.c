@@ -62,6 +62,24 @@ static enum status print_new_oid(void *oids, enum sql_type reg, int64_t oid, str
     return ST_OK;
 }
 
+/* A label keeps its code when it is renamed, so it is printed by the name that it has today. */
+static const struct enum_defs *relabelled(const struct mapping_options *o, struct arena *mem)
+{
+    const struct enum_defs *then = &o->from_catalog->enums, *now = &o->to_catalog->enums;
+    struct enum_defs *all = arena_alloc(mem, sizeof *all);
+    struct enum_def *items = arena_alloc(mem, (then->n + 1) * sizeof *items);
+
+    for (size_t i = 0, k = 0; i < then->n; i++) {
+        while (k < now->n && now->items[k].id < then->items[i].id)
+            k++;
+        items[i] =
+            k < now->n && now->items[k].id == then->items[i].id ? now->items[k] : then->items[i];
+    }
+    *all = *then;
+    all->items = items;
+    return all;
+}
+
 void row_mapping_init(struct row_mapping *m, const struct mapping_options *o, struct arena *mem)
 {
     *m = (struct row_mapping){
@@ -76,6 +94,9 @@ void row_mapping_init(struct row_mapping *m, const struct mapping_options *o, st
         .sources = arena_alloc(mem, o->to->n_columns * sizeof(int)),
         .wanted = arena_zalloc(mem, o->from->n_columns * sizeof(bool)),
         .decoded = arena_zalloc(mem, o->from->n_columns * sizeof(struct datum))};
+    m->same_type_env = m->from_env;
+    if (m->same_ids)
+        m->same_type_env.enums = relabelled(o, mem);
     for (size_t i = 0; i < o->to->n_columns; i++) {
         m->sources[i] = source_of(o, i);
         m->has_oids[i] = m->sources[i] >= 0 && bind_literal_names(o->to->columns[i].type) &&
@@ -95,7 +116,9 @@ static enum status convert_text(const struct row_mapping *m, const struct datum 
                                 enum sql_type type, struct arena *mem, struct datum *out,
                                 struct err *err)
 {
-    return datum_input(type, datum_output(in, &m->from_env, mem), &m->to_env, mem, out, err);
+    const struct func_env *from = in->type == type ? &m->same_type_env : &m->from_env;
+
+    return datum_input(type, datum_output(in, from, mem), &m->to_env, mem, out, err);
 }
 
 /* By the cast that an INSERT would use, else through text, which is how enums keep their labels. */

@@ -24,6 +24,7 @@ struct row_mapping {
     const struct table *from, *to;
     bool same_ids; /* types with equal ids are the same type */
     struct func_env from_env, to_env;
+    struct func_env same_type_env; /* from_env, for a value that keeps its type */
     struct oid_mapping oids;
     struct func_catalog new_oids; /* of from_env: prints a regclass and its like as the new OID */
     bool *has_oids;               /* for each column of `to`: its values are translated */
