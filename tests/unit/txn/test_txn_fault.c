@@ -491,15 +491,15 @@ static void answer_lost_commit_is_asked_for(void **state)
     (void)state;
     assert_int_equal(put_str(t, "lost", "x"), ST_OK);
     world_wait(knows_a_leader, world_space(&w, other), "the gateway has heard who leads");
-    /* The gateway hears nothing of the leader; the third node and the leader go on. */
-    rpc_set_fault(w.node[leader].rpc, w.node[other].id, &cut);
+    rpc_set_fault(w.node[leader].rpc, w.node[other].id, &cut); /* the other two nodes go on */
+    txn_set_deadline(t, mono_now() + NS_PER_S); /* until then it only sends the commit again */
     start_commit(&c, t);
     while (metric_get(world_space(&w, other)->m_unknown) == 0 && !atomic_load(&c.ended))
         mono_sleep_until(mono_now() + NS_PER_MS);
     rpc_set_fault(w.node[leader].rpc, w.node[other].id, &none);
     pthread_join(c.thread, NULL);
-    if (c.st != ST_OK && c.st != ST_ABORT)
-        fail_msg("%s %s", status_name(c.st), c.err.msg);
+    must(c.st, &c.err);
+    assert_int_equal(metric_get(world_space(&w, other)->m_unknown), 1);
     assert_int_equal(txn_outcome(world_space(&w, other), txn_id_of(t), NULL, &asked, &err), c.st);
     txn_free(t);
 }
