@@ -16,6 +16,7 @@ struct slot {
     tstamp confirmed; /* the most that a consumer has confirmed, or else the slot's first LSN */
     tstamp stored;    /* the most that pg_replication_slots has shown */
     struct consumer *streaming; /* the last one that was admitted */
+    tstamp streaming_asked_at;
 };
 
 struct slots {
@@ -55,20 +56,27 @@ static tstamp parse_lsn(const char *text)
 
 /* The stream. */
 
+/* A lock is renewed after a third of its time. */
+static bool lock_may_have_expired(const struct consumer *me)
+{
+    return fibers_now() >= me->asked_at + MS(1000) * ADVISORY_LEASE_S / 2;
+}
+
+/* A node that freezes right after admitting a consumer begins that stream after its successor's. */
 static void on_begin(void *connection)
 {
     struct consumer *me = consumer_of(connection);
 
+    if (me->asked_at < me->slot->streaming_asked_at && lock_may_have_expired(me))
+        return;
     me->slot->streaming = me;
+    me->slot->streaming_asked_at = me->asked_at;
 }
 
-/* LR6: only an expired lock admits a second consumer. It is renewed after a third of its time. */
+/* LR6: only an expired lock admits a second consumer. */
 static void check_alone(const struct consumer *me)
 {
-    const struct consumer *last = me->slot->streaming;
-
-    if (last != me && me->connection->node->up &&
-        fibers_now() < me->asked_at + MS(1000) * ADVISORY_LEASE_S / 2)
+    if (me->slot->streaming != me && me->connection->node->up && !lock_may_have_expired(me))
         world_fail("%s: goes on while another consumer has the slot", me->name);
 }
 
