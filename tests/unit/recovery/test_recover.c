@@ -509,12 +509,41 @@ static void idle_tablets_are_closed_in_turn_and_share_syncs(void **state)
     close_cluster();
 }
 
+static slot_no chosen_at(size_t node)
+{
+    struct group_report report;
+
+    group_describe(store_group(w.node[node].store, TXN_CATALOG_GROUP), &report);
+    return report.chosen;
+}
+
+/* A survivor vouches only for what it knows to be chosen. */
+static void followers_learn_of_a_close_before_the_next_heartbeat(void **state)
+{
+    size_t leader;
+
+    (void)state;
+    open_cluster(0);
+    leader = world_leader(&w);
+    sleep_ms(1000);
+    for (int i = 0; i < 5; i++) {
+        slot_no before = chosen_at(leader);
+
+        while (chosen_at(leader) == before)
+            sleep_ms(10);
+        sleep_ms(50);
+        assert_int_equal(chosen_at((leader + 1) % WORLD_NODES), before + 1);
+    }
+    close_cluster();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_entry_that_was_not_chosen_does_not_count),
         cmocka_unit_test(planning_changes_nothing_and_exporting_bars_the_store),
         cmocka_unit_test(idle_tablets_are_closed_in_turn_and_share_syncs),
+        cmocka_unit_test(followers_learn_of_a_close_before_the_next_heartbeat),
         cmocka_unit_test(the_export_is_a_recent_prefix_of_the_commits),
     };
 
