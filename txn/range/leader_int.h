@@ -319,7 +319,12 @@ void lcommit_free(struct lcommit *c);       /* not proposed, or ended and out of
 void lcommit_lost_locked(struct leader *l); /* the term is over */
 /* The store has stopped for good: those without a last callback get it, and all are freed. */
 void lcommit_forsaken(struct leader *l);
+
+/* leader_outcome.c */
 enum status leader_start_close_locked(struct leader *l, tstamp t, struct err *err) MRD_CHECKED;
+/* Has it passed on a majority of clocks? Otherwise something is under way that will say so. */
+enum status leader_passed_locked(struct leader *l, tstamp s, bool *out_passed,
+                                 struct err *err) MRD_CHECKED;
 
 /* leader_part.c */
 void leader_part_recover_locked(
@@ -336,9 +341,6 @@ enum status leader_take_locks(struct leader *l, struct leader_ref *ref, struct l
                               struct leader_wait *w, struct err *err) MRD_CHECKED;
 enum status leader_chosen_locked(struct leader *l, const struct leader_ref *ref,
                                  struct leader_wait *w, struct err *err) MRD_CHECKED;
-/* Has it passed on a majority of clocks? Otherwise something is under way that will say so. */
-enum status leader_passed_locked(struct leader *l, tstamp s, bool *out_passed,
-                                 struct err *err) MRD_CHECKED;
 
 /* leader_intents.c */
 /* The commit names what went ahead of it: just that is here? And who reads there waits for it from now on. */
