@@ -190,7 +190,7 @@ static void on_applied(struct command *cmd)
 {
     struct lcommit *c = lcommit_of(cmd);
 
-    if (c->kind == RECORD_CLOSE && cmd->quiet) /* G7: a follower vouches only for what it is told */
+    if (c->urges)
         group_urge(c->l->o.group);
     c->applied = true;
     settle_later(c);

@@ -87,6 +87,7 @@ struct lcommit {
     bool ended; /* gave back its marks and locks: it only waits for its last callback */
     bool blind; /* held nothing before: the same commit may be sent again */
     bool schema, frees;
+    bool urges; /* followers are told at once that it was chosen */
     bool has_id;
     struct idnode node; /* in leader.flight, if has_id */
     struct ltxn *txn;   /* NULL: none, or gone: it has handed its locks on */

@@ -42,6 +42,7 @@ bool leader_close_idle(struct leader *l)
         struct lcommit *c = lcommit_new(l, RECORD_CLOSE, 0, 0);
 
         c->cmd.quiet = true;
+        c->urges = true; /* G7: a follower vouches only for what it is told */
         st = propose_close_locked(l, c, 0, &err);
     }
     leader_unlock_mu(l);
