@@ -8,6 +8,7 @@
 #include "sql/services/locks/advisory.h"
 #include "sql/types/type_ops.h"
 #include "tests/sqlsim/pgoutput_reader.h"
+#include "tests/sqlsim/slot_claim.h"
 
 enum { SHARING_CONSUMERS = 2, BRIEF_CONSUMER = 3, STATUS_BYTES = 34 };
 
@@ -15,8 +16,7 @@ struct slot {
     const char *name;
     tstamp confirmed; /* the most that a consumer has confirmed, or else the slot's first LSN */
     tstamp stored;    /* the most that pg_replication_slots has shown */
-    struct consumer *streaming; /* the last one that was admitted */
-    tstamp streaming_asked_at;
+    tstamp claim;     /* the highest with which a stream has begun */
 };
 
 struct slots {
@@ -33,7 +33,7 @@ struct consumer {
     tstamp applied;
     /* The current START_REPLICATION. */
     struct connection *connection;
-    tstamp asked_at, ends_at, requested, at_least;
+    tstamp claim, asked_at, ends_at, requested, at_least;
     bool confirms, is_slow, has_left;
     tstamp confirmed;
     struct pgoutput_reader reader; /* its batch is NULL before the first keepalive */
@@ -56,27 +56,25 @@ static tstamp parse_lsn(const char *text)
 
 /* The stream. */
 
-/* A lock is renewed after a third of its time. */
-static bool lock_may_have_expired(const struct consumer *me)
-{
-    return fibers_now() >= me->asked_at + MS(1000) * ADVISORY_LEASE_S / 2;
-}
-
-/* A node that freezes right after admitting a consumer begins that stream after its successor's. */
+/* Claims give the order of admission. Streams may begin in another order, if a node freezes. */
 static void on_begin(void *connection)
 {
     struct consumer *me = consumer_of(connection);
 
-    if (me->asked_at < me->slot->streaming_asked_at && lock_may_have_expired(me))
-        return;
-    me->slot->streaming = me;
-    me->slot->streaming_asked_at = me->asked_at;
+    me->claim = session_slot_claim(me->connection->session, me->slot->name);
+    if (me->claim < 0)
+        world_fail("%s: streams without holding its slot", me->name);
+    if (me->claim == me->slot->claim)
+        world_fail("%s: has the claim of an earlier stream", me->name);
+    if (me->claim > me->slot->claim)
+        me->slot->claim = me->claim;
 }
 
-/* LR6: only an expired lock admits a second consumer. */
+/* LR6: only an expired lock admits a second consumer. It is renewed after a third of its time. */
 static void check_alone(const struct consumer *me)
 {
-    if (me->slot->streaming != me && me->connection->node->up && !lock_may_have_expired(me))
+    if (me->claim < me->slot->claim && me->connection->node->up &&
+        fibers_now() < me->asked_at + MS(1000) * ADVISORY_LEASE_S / 2)
         world_fail("%s: goes on while another consumer has the slot", me->name);
 }
 
