@@ -206,19 +206,28 @@ static struct arena_block *add_block(struct arena *a, size_t need)
     return b;
 }
 
+static void *take(struct arena *a, struct arena_block *b, size_t n)
+{
+    void *p = b->data + b->used;
+
+    b->used += n;
+    arena_count(a, n);
+    return p;
+}
+
+/* It is not inlined, so that arena_alloc() has no registers to save. */
+__attribute__((noinline)) static void *take_from_new_block(struct arena *a, size_t n)
+{
+    return take(a, add_block(a, n), n);
+}
+
 void *arena_alloc(struct arena *a, size_t size)
 {
     struct arena_block *b = a->blocks;
     size_t n = (size + ALIGN - 1) & ~(size_t)(ALIGN - 1);
-    void *p;
 
     ASSERT(size < SIZE_MAX / 2);
-    if (b == NULL || b->size - b->used < n)
-        b = add_block(a, n);
-    p = b->data + b->used;
-    b->used += n;
-    arena_count(a, n);
-    return p;
+    return b != NULL && b->size - b->used >= n ? take(a, b, n) : take_from_new_block(a, n);
 }
 
 void *arena_zalloc(struct arena *a, size_t size)
