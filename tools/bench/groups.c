@@ -7,12 +7,14 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "meridian.h"
 #include "tools/bench/bench_int.h"
 
 enum { NODES = 3, GROUPS_MAX = 100000, POLL_MS = 50, REST_MS = 120000, QUIET_S = 12 };
+enum { DIR_MAX = 256 };
 
 struct groups_flags {
     struct bench_nodes nodes;
@@ -180,9 +182,19 @@ static bool measure_rest(const struct watched *w, int64_t watch_ns, struct idle 
            bench_failed("the groups did not stay quiescent: a client wrote, or a leader changed");
 }
 
+/* Each cluster has a directory of its own. Returns NULL without --dir. */
+static const char *cluster_dir(const struct groups_flags *f, const struct idle *of, char *dir)
+{
+    if (f->nodes.opts.dir == NULL)
+        return NULL;
+    (void)snprintf(dir, DIR_MAX, "%s-%" PRId64 "%s", f->nodes.opts.dir, of->groups + of->tablets,
+                   of->tablets > 0 ? "-tablets" : "");
+    return dir;
+}
+
 static bool measure(const struct groups_flags *f, struct idle *out)
 {
-    char flag[48], where[BENCH_WHERE_MAX], dir[256];
+    char flag[48], where[BENCH_WHERE_MAX], dir[DIR_MAX];
     const char *const more[] = {flag, NULL};
     struct local_options opts = f->nodes.opts;
     struct watched w = {0};
@@ -191,11 +203,7 @@ static bool measure(const struct groups_flags *f, struct idle *out)
 
     (void)snprintf(flag, sizeof flag, "--bench-groups=%" PRId64, out->groups);
     opts.more = more;
-    if (opts.dir != NULL) { /* the clusters know nothing of each other */
-        (void)snprintf(dir, sizeof dir, "%s-%" PRId64 "%s", opts.dir, out->groups + out->tablets,
-                       out->tablets > 0 ? "-tablets" : "");
-        opts.dir = dir;
-    }
+    opts.dir = cluster_dir(f, out, dir);
     w.lc = bench_start(&opts);
     if (w.lc == NULL)
         return false;
@@ -230,7 +238,11 @@ static bool run_tablets(const struct groups_flags *f)
 static bool run(const struct groups_flags *f)
 {
     struct idle idle[2] = {{.groups = 0}, {.groups = f->groups}};
+    char dir[DIR_MAX];
 
+    if (f->tablets > 0 && cluster_dir(f, &(struct idle){.tablets = f->tablets}, dir) != NULL &&
+        access(dir, F_OK) == 0 && rmdir(dir) != 0)
+        return bench_failed("%s is not empty, and its tablets would be measured too; remove it", dir);
     (void)printf("%d nodes, without and with idle groups: seconds from startup until all groups "
                  "had a leader, and were quiescent;\n"
                  "then CPU (%% of one core) and memory of all nodes, while idle for %g s\n"
