@@ -27,16 +27,9 @@ static bool is_direct(const struct node *n)
 
 static enum status say_locked(const struct rte *r, enum status st, struct err *err)
 {
-    struct conflict by = {0};
-
-    if (st != ST_REJECT || err == NULL ||
-        memcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE, 5) != 0 || r->wait != TXN_FAILS)
+    if (st != ST_REJECT || r->wait != TXN_FAILS)
         return st;
-    (void)conflict_read(err->detail, &by);
-    by.waited_ns = 0; /* The time that a leader took to refuse is not a wait. */
-    (void)err_set(err, st, SQLSTATE_LOCK_NOT_AVAILABLE,
-                  "could not obtain lock on row in relation \"%s\"", r->table->name);
-    return conflict_say(err, st, &by);
+    return conflict_say_refused(err, st, "row in relation", r->table->name);
 }
 
 static struct txn_locking locking_of(const struct rte *r, tstamp at)

@@ -15,6 +15,7 @@
 #include "sql/session/compatible.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "txn/core/conflict.h"
 
 enum marker {
     MARKER_NONE,
@@ -221,8 +222,11 @@ enum status session_lock_tables(struct session *s, const struct maintenance_stmt
     TRY(session_catalog(s, err));
     if (takes_locks && lock->nowait)
         txn_set_lock_timeout(s->txn, 1);
-    for (size_t i = 0; i < lock->tables.n; i++)
-        TRY(lock_named(s, &lock->tables.items[i], lock->mode, err));
+    for (size_t i = 0; st == ST_OK && i < lock->tables.n; i++) {
+        st = lock_named(s, &lock->tables.items[i], lock->mode, err);
+        if (lock->nowait)
+            st = conflict_say_refused(err, st, "relation", lock->tables.items[i].name);
+    }
 out:
     if (takes_locks && s->txn != NULL)
         session_limit_waits(s);

@@ -45,6 +45,20 @@ enum status conflict_say(struct err *err, enum status st, const struct conflict 
                       hex, c->by.start, c->by.gateway, c->by.counter, c->waited_ns / NS_PER_MS);
 }
 
+enum status conflict_say_refused(struct err *err, enum status st, const char *what,
+                                 const char *name)
+{
+    struct conflict by = {0};
+
+    if (st != ST_REJECT || err == NULL || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0)
+        return st;
+    (void)conflict_read(err->detail, &by);
+    by.waited_ns = 0; /* The time that a leader took to refuse is not a wait. */
+    (void)err_set(err, st, SQLSTATE_LOCK_NOT_AVAILABLE, "could not obtain lock on %s \"%s\"", what,
+                  name);
+    return conflict_say(err, st, &by);
+}
+
 bool conflict_read(const char *detail, struct conflict *out)
 {
     struct conflict c = {0};

@@ -28,6 +28,9 @@ void conflict_set(struct conflict *c, struct txn_id by, struct bytes key);
 enum status conflict_too_old(struct err *err, struct bytes key, tstamp horizon);
 /* Adds it to an error that was just raised, and returns err->st. Without a key nothing is added. err may be NULL. */
 enum status conflict_say(struct err *err, enum status st, const struct conflict *c);
+/* Rewords the 55P03 of a request with NOWAIT, as for `what` "name". Other results are unchanged. */
+enum status conflict_say_refused(struct err *err, enum status st, const char *what,
+                                 const char *name);
 /* False: the detail is about something else. */
 bool conflict_read(const char *detail, struct conflict *out);
 
