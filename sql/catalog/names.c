@@ -143,6 +143,29 @@ const struct object *names_find(const struct catalog *c, const struct search_pat
                           : find(c, path, name, false);
 }
 
+bool names_would_find(const struct catalog *c, const struct search_path *path,
+                      const struct qual_name *name, const struct table *t)
+{
+    const struct object *other = find(c, path, name, false);
+
+    if (strcmp(name->name, t->name) != 0)
+        return false;
+    if (name->schema != NULL)
+        return names_schema(c, path, name->schema) == t->schema;
+    if (path == NULL)
+        path = &default_path;
+    if (temp_comes_first(c, path, name) &&
+        (t->schema == CATALOG_TEMP || (other != NULL && other->schema == CATALOG_TEMP)))
+        return t->schema == CATALOG_TEMP;
+    for (size_t i = 0; i < path->n; i++) {
+        uint32_t schema = path_entry(c, path, i);
+
+        if (schema == t->schema || (other != NULL && schema == other->schema))
+            return schema == t->schema;
+    }
+    return false;
+}
+
 const struct object *names_find_type(const struct catalog *c, const struct search_path *path,
                                      const struct qual_name *name)
 {

@@ -40,6 +40,9 @@ uint32_t names_creation_schema(const struct catalog *c, const struct search_path
 /* NULL: there is none; a type is none of these. */
 const struct object *names_find(const struct catalog *c, const struct search_path *path,
                                 const struct qual_name *name);
+/* Returns whether names_find() would find the table, which is not in the catalog yet. */
+bool names_would_find(const struct catalog *c, const struct search_path *path,
+                      const struct qual_name *name, const struct table *t);
 const struct object *names_find_type(const struct catalog *c, const struct search_path *path,
                                      const struct qual_name *name);
 const struct object *names_find_composite(const struct catalog *c, const struct search_path *path,

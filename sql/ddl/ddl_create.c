@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
@@ -420,6 +421,29 @@ out:
     return st;
 }
 
+static bool is_named(void *building, struct bytes text)
+{
+    const struct building *b = building;
+    struct qual_name name;
+
+    /* The relations of pg_catalog come before all schemas of the path. */
+    return names_split(text, b->c->mem, &name, NULL) == ST_OK &&
+           (name.schema != NULL || b->c->named->views->find(NULL, name.name) == NULL) &&
+           names_would_find(b->c->named, b->c->env->env->path, &name, b->t);
+}
+
+static enum status build_with_own_name(struct building *b, const struct create_table_stmt *s,
+                                       const struct table *parent, struct err *err)
+{
+    const struct func_new_table self = {pg_oid(b->t->id), is_named, b};
+    enum status st;
+
+    b->c->func_env.new_table = &self;
+    st = build(b, s, parent, err);
+    b->c->func_env.new_table = NULL;
+    return st;
+}
+
 enum status ddl_create_table(struct change *c, const void *stmt, struct err *err)
 {
     const struct create_table_stmt *s = stmt;
@@ -466,7 +490,7 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
     TRY(ddl_take_id(c, &b.t->id, err));
     c->changed = true;
     TRY(ddl_set_options(c, b.t, &s->options, false, err));
-    TRY(build(&b, s, parent, err));
+    TRY(build_with_own_name(&b, s, parent, err));
     TRY(ddl_check_column_types(c, b.t->columns, b.t->n_columns, err)); /* the copied ones */
     ddl_own_indexes(c, b.t);
     TRY(ddl_set_ttl(b.t, &s->options, false, err));

@@ -298,6 +298,13 @@ struct func_user {
         on_behalf;
 };
 
+/* The table that a statement is creating. Its own expressions may name it as a regclass. */
+struct func_new_table {
+    int64_t oid;
+    bool (*is_named)(void *arg, struct bytes text);
+    void *arg;
+};
+
 /* What a function may know of the statement that calls it. Zeroed memory is a valid environment:
  * epoch times, UTC, no names, random() refuses. Strings are borrowed for as long as the environment
  * is used. */
@@ -323,6 +330,7 @@ struct func_env {
     const struct func_sequences *sequences; /* NULL: there are none */
     const struct func_locks *locks;         /* NULL: there are none */
     const struct func_catalog *catalog;     /* NULL: it is not known */
+    const struct func_new_table *new_table; /* NULL: none */
     struct activities *activities;          /* what sessions do; NULL: there are none */
     struct statement_stats *statements;     /* NULL: none are collected */
     struct usage_recorder *usage;           /* NULL: nothing is counted */

@@ -60,7 +60,7 @@ static bool is_number(struct bytes t)
 static enum status reg_in(const struct type_input *in, struct datum *out, struct err *err)
 {
     struct bytes t = text_trim(in->text);
-    enum status st;
+    enum status st = ST_OK;
 
     if (is_number(t))
         return oid_in(in, out, err);
@@ -72,7 +72,11 @@ static enum status reg_in(const struct type_input *in, struct datum *out, struct
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "names cannot be looked up here as %s", type_info(out->type)->name);
     memory_guard_pause();
-    st = in->env->catalog->oid_of(in->env->catalog->arg, out->type, t, &out->i, err);
+    if (out->type == TYPE_REGCLASS && in->env->new_table != NULL &&
+        in->env->new_table->is_named(in->env->new_table->arg, t))
+        out->i = in->env->new_table->oid;
+    else
+        st = in->env->catalog->oid_of(in->env->catalog->arg, out->type, t, &out->i, err);
     memory_guard_resume();
     return st;
 }
