@@ -242,7 +242,8 @@ static bool run(const struct groups_flags *f)
 
     if (f->tablets > 0 && cluster_dir(f, &(struct idle){.tablets = f->tablets}, dir) != NULL &&
         access(dir, F_OK) == 0 && rmdir(dir) != 0)
-        return bench_failed("%s is not empty, and its tablets would be measured too; remove it", dir);
+        return bench_failed("%s is not empty, and its tablets would be measured too; remove it",
+                            dir);
     (void)printf("%d nodes, without and with idle groups: seconds from startup until all groups "
                  "had a leader, and were quiescent;\n"
                  "then CPU (%% of one core) and memory of all nodes, while idle for %g s\n"
