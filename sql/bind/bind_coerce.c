@@ -175,6 +175,20 @@ static enum status note_literal(struct binder *b, const struct expr *at, const s
     return ST_OK;
 }
 
+/* An index is stored by its name, which may be gone. Shown as '-', the literal can be restored. */
+static const struct func_env *literal_env(const struct binder *b, enum sql_type to)
+{
+    struct func_env *env;
+
+    if ((to != TYPE_REGCLASS && to != TYPE_ARRAY_OF(REGCLASS)) || b->opts->env == NULL ||
+        !(b->opts->as_written || b->opts->lenient))
+        return b->opts->env;
+    env = arena_alloc(b->mem, sizeof *env);
+    *env = *b->opts->env;
+    env->missing_is_none = true;
+    return env;
+}
+
 static enum status input_literal(struct binder *b, const struct bx *e, enum sql_type to,
                                  int32_t typmod, struct bx **out, struct err *err)
 {
@@ -184,7 +198,7 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
     if (e->konst.null)
         k->konst = datum_null(to);
     else
-        st = datum_input_typmod(to, typmod, e->konst.s, b->opts->env, b->mem, &k->konst, err);
+        st = datum_input_typmod(to, typmod, e->konst.s, literal_env(b, to), b->mem, &k->konst, err);
     if (st == ST_OK)
         st = note_literal(b, e->literal, &k->konst, err);
     if (st != ST_OK) {

@@ -582,8 +582,9 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
         return NULL;
     stmt.select = (struct select_stmt *)(uintptr_t)s;
     if (bind_stmt(&opts, &stmt, out_bound, &why) != ST_OK) {
-        /* It may name a sequence that an earlier release has dropped. */
-        opts.lenient = !with->lenient && strcmp(why.sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0;
+        /* It may name a sequence that an earlier release has dropped, or a renamed index. */
+        opts.lenient = !with->lenient && (strcmp(why.sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ||
+                                          strcmp(why.sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0);
         return opts.lenient ? shown_tree(&opts, path, v, out_bound) : NULL;
     }
     show_literals(&uses, with->env, mem);

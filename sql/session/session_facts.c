@@ -421,6 +421,8 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
         return ST_OK;
     }
     if (reg == TYPE_REGTYPE) {
+        if (type_user_id(type) != 0 && catalog_object_by_id(s->catalog, type_user_id(type)) == NULL)
+            return ST_NOTFOUND;
         *out = bytes_str(
             names_show_types(s->catalog, s->env.path, arena_strdup(mem, type_called(type).s), mem));
         return type == TYPE_UNKNOWN && oid != type_info(type)->oid ? ST_NOTFOUND : ST_OK;

@@ -78,7 +78,10 @@ static enum status reg_in(const struct type_input *in, struct datum *out, struct
     else
         st = in->env->catalog->oid_of(in->env->catalog->arg, out->type, t, &out->i, err);
     memory_guard_resume();
-    return st;
+    if (st == ST_OK || !in->env->missing_is_none)
+        return st;
+    out->i = 0;
+    return ST_OK;
 }
 
 static struct bytes reg_out(const struct datum *d, const struct func_env *env, struct arena *mem)
