@@ -69,24 +69,52 @@ proc unmount_disks {} {
 
 # ---- a round ----
 
+# Returns the milliseconds from AT until a write that began after it is acknowledged.
+proc pause_after {history at} {
+    return [expr {([history::first_ack_after $history $at 30000] - $at) / 1e6}]
+}
+
 proc suffer {history case} {
     upvar #0 lease_ms lease_ms hold_ms hold_ms deposes deposes
     set node [cluster::wait_leader]
     ${case}_on $node
-    set at [history::now]
-    set first [history::first_ack_after $history $at 30000]
-    set pause [expr {($first - $at) / 1e6}]
+    set pause [pause_after $history [history::now]]
     after $hold_ms
-    set still [history::now]
-    set again [history::first_ack_after $history $still 30000]
+    set again [pause_after $history [history::now]]
     if {$case in $deposes} {
         campaign::expect "$case: another node leads meanwhile" {[cluster::wait_leader] != $node}
     }
     ${case}_off $node
     puts [format "%-10s on node %d: writes again after %.0f ms; %.0f ms later the next took %.0f ms" $case $node $pause \
-        $hold_ms [expr {($again - $still) / 1e6}]]
+        $hold_ms $again]
     campaign::expect "$case: writes again within lease + 2 s" {$pause <= $lease_ms + 2000}
-    campaign::expect "$case: and from then on" {($again - $still) / 1e6 <= $lease_ms + 2000}
+    campaign::expect "$case: and from then on" {$again <= $lease_ms + 2000}
+    campaign::wait_caught_up $node
+}
+
+# Random loss bounds no single transaction: each repetition of a call waits longer, and 1 call in
+# 800 is lost four times, which takes 3.8 s. The clients of the history share three keys, so they
+# all wait behind such a call. During the loss the limit is therefore for writers that share no key.
+# The others must make progress, and meet the limit afterwards, which a forgotten lock would miss.
+proc suffer_loss {history seed} {
+    upvar #0 lease_ms lease_ms hold_ms hold_ms
+    set apart [history::start set 6 $seed 20000]
+    history::first_ack_after $apart 0 60000
+    set node [cluster::wait_leader]
+    loss_on $node
+    set at [history::now]
+    set pauses [list "writes again" [pause_after $apart $at]]
+    pause_after $history $at
+    after $hold_ms
+    lappend pauses "and from then on" [pause_after $apart [history::now]]
+    loss_off $node
+    lappend pauses "afterwards, writes of shared keys" [pause_after $history [history::now]]
+    foreach {what pause} $pauses {
+        puts [format "loss: %s after %.0f ms" $what $pause]
+        campaign::expect "loss: $what within lease + 2 s" {$pause <= $lease_ms + 2000}
+    }
+    history::stop $apart
+    puts "history: [history::judge $apart]"
     campaign::wait_caught_up $node
 }
 
@@ -97,7 +125,11 @@ proc play {cases rounds clients seed} {
     history::first_ack_after $history 0 60000
     for {set round 1} {$round <= $rounds} {incr round} {
         foreach case $cases {
-            suffer $history $case
+            if {$case eq "loss"} {
+                suffer_loss $history $seed
+            } else {
+                suffer $history $case
+            }
         }
     }
     history::stop $history
