@@ -24,12 +24,12 @@ CREATE VIEW line AS SELECT ROW(0, acl.*)::text AS whole, (SELECT ROW(f.*)::text 
 ALTER TABLE acl ADD parent int DEFAULT 1;
 DO $$ BEGIN EXECUTE 'CREATE VIEW printed_line AS ' || pg_get_viewdef('line'::regclass); END $$;
 TABLE line UNION ALL TABLE printed_line;
-DROP VIEW line, printed_line;
+SELECT * FROM unnested;
+DROP VIEW line, printed_line, unnested; -- they use every column, so none could be renamed
 ALTER TABLE acl RENAME spare TO kind;
 SELECT * FROM outer_column;
 SELECT * FROM neighbour;
 SELECT * FROM renamed;
-SELECT * FROM unnested;
 SELECT * FROM common;
 SELECT * FROM nothing_common;
 REFRESH MATERIALIZED VIEW stored;
