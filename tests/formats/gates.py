@@ -69,7 +69,7 @@ def read_entries(text):
 
 def problems(files, entries, features):
     found = constants_of(files)
-    code = "".join(text for _, text in files)
+    checked = {name for _, text in files for name in re.findall(r"\bFEATURE_\w+", text)}
     for constant, encoded in found.items():
         verdict, *rest = entries.get(constant) or ["missing"]
         if verdict == "released" and rest[1:2] == ["gate"]:
@@ -77,7 +77,7 @@ def problems(files, entries, features):
         if verdict == "gate":
             if not rest or rest[0].removeprefix("FEATURE_") not in features:
                 yield f"{constant}: its gate is not in base/version.def"
-            elif not re.search(rf"\b{rest[0]}\b", code):
+            elif rest[0] not in checked:
                 yield f"{constant}: no code checks {rest[0]}"
         elif verdict == "missing" or (encoded and verdict == "safe"):
             yield f"{constant}: new, and without a gate"
