@@ -322,7 +322,9 @@ static void note_triggers(void *arg, const struct object *partition)
                                      ? ref_target(search->catalog, partition, r)
                                      : NULL;
 
-        search->volatile_check |= f != NULL && f->function->options.volatility == 'v';
+        /* A call may also refer to an extension. */
+        search->volatile_check |=
+            f != NULL && f->function != NULL && f->function->options.volatility == 'v';
     }
 }
 

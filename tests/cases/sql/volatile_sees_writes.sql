@@ -45,3 +45,10 @@ DELETE FROM item USING generate_series(11, 15) g WHERE id = g AND n_items() + 0 
 ROLLBACK;
 DROP TABLE item;
 DROP FUNCTION is_free, next_pos, n_items;
+-- A partition's check may call a function of an extension.
+CREATE EXTENSION pg_trgm;
+CREATE TABLE named (id int, name text) PARTITION BY LIST (id);
+CREATE TABLE named1 PARTITION OF named (CHECK (similarity(name, 'word') > 0)) FOR VALUES IN (1);
+INSERT INTO named VALUES (1, 'words');
+DROP TABLE named;
+DROP EXTENSION pg_trgm;
