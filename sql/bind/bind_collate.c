@@ -1,5 +1,6 @@
 /* COLLATE and COLLATION FOR. All collations order by bytes, so no bound expression keeps one. */
 #include "sql/bind/bind_int.h"
+#include "sql/parse/collation.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
 
@@ -8,10 +9,8 @@ enum status bind_collate(struct binder *b, struct block *k, const struct expr *e
 {
     const char *name = e->collate.collation.name;
 
-    if (strcmp(name, "default") != 0 && strcmp(name, "C") != 0 && strcmp(name, "POSIX") != 0 &&
-        strcmp(name, "ucs_basic") != 0)
-        return reject_at(err, e->pos, SQLSTATE_UNDEFINED_OBJECT,
-                         "collation \"%s\" for encoding \"UTF8\" does not exist", name);
+    if (!collation_exists(name))
+        return reject_at(err, e->pos, SQLSTATE_UNDEFINED_OBJECT, COLLATION_MISSING, name);
     return bind_expr(b, k, e->collate.arg, out, err);
 }
 

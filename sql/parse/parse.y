@@ -19,9 +19,20 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/parse/collation.h"
 #include "sql/parse/parse_int.h"
 
 #define YYNOERRORRECOVERY 1
+
+/* A definition keeps no collation, so one that would change its meaning must be refused. */
+static const char *checked_collation(struct parser *p, struct ident_list dotted)
+{
+    const struct ident *id = &dotted.items[dotted.n - 1];
+
+    if (!collation_exists(id->name))
+        parser_fail(p, SQLSTATE_UNDEFINED_OBJECT, id->pos, COLLATION_MISSING, id->name);
+    return id->name;
+}
 
 static inline struct ident_list one_ident(struct parser *p, struct ident id)
 {

@@ -112,7 +112,7 @@ column_quals(A) ::= column_quals(D) CONSTRAINT colid(N) column_constraint(C). {
 column_quals(A) ::= column_quals(D) constraint_attr(X). { A = column_attribute(p, D, X); }
 column_quals(A) ::= column_quals(D) COLLATE dotted(N). {
     A = D;
-    A->collation = N.items[N.n - 1].name;
+    A->collation = checked_collation(p, N);
 }
 %type column_constraint {struct column_constraint *}
 column_constraint(A) ::= NOT(T) NULL. { A = constraint_new(p, COLUMN_NOT_NULL, T.pos); }
@@ -298,7 +298,7 @@ index_key(A) ::= call(A).
 index_key(A) ::= func_word(A).
 index_key(A) ::= LP expr(E) RP. { A = E; }
 opt_collate ::= .
-opt_collate ::= COLLATE dotted.
+opt_collate ::= COLLATE dotted(N). { (void)checked_collation(p, N); }
 %type opt_opclass {const char *}
 opt_opclass(A) ::= . { A = NULL; }
 opt_opclass(A) ::= dotted(L). { A = L.items[L.n - 1].name; }

@@ -1,4 +1,5 @@
 /* Scopes, labels and the declarations of variables. */
+#include "sql/parse/collation.h"
 #include "sql/parse/parse.h"
 #include "sql/plpgsql/compiler.h"
 
@@ -183,14 +184,9 @@ void declare_initial(struct compiler *c, struct pl_variable *v, struct span valu
 /* All text is compared by bytes, so only the collations that mean that are accepted. */
 void declare_collation(struct compiler *c, struct span name)
 {
-    static const char *const known[] = {"C", "POSIX", "default", "ucs_basic"};
     const char *collation = token_at(c, name.end - 1)->text;
 
-    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        if (strcmp(collation, known[i]) == 0)
-            return;
-    }
-    if (c->st != ST_OK)
+    if (collation_exists(collation) || c->st != ST_OK)
         return;
     pl_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "a variable cannot have collation \"%s\"",
             collation);
