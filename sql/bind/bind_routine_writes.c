@@ -3,7 +3,8 @@
  * bound until they run, so the answer comes from the words of its body, and errs towards yes.
  */
 #include "sql/bind/bind_int.h"
-#include "sql/catalog/names.h"
+#include "sql/bind/refs.h"
+#include "sql/catalog/policy.h"
 #include "sql/parse/lex.h"
 
 /* Every statement that writes, locks or runs other statements has one of these words. */
@@ -45,32 +46,93 @@ static bool has_word(const char *body, bool (*is_wanted)(const char *word), stru
     return found;
 }
 
-static bool has_view_with_calls(const struct catalog *c)
+static bool is_volatile(const struct function_def *f)
 {
-    for (size_t i = 0; i < c->n_objects; i++) {
-        if (c->objects[i].view != NULL && strstr(c->objects[i].view->sql, NAMES_FUNCTION) != NULL)
+    return f->options.volatility == 'v' || f->aggregate != NULL;
+}
+
+static bool spells_write(const struct catalog *c, const struct object *o, struct arena *mem)
+{
+    const struct function_def *f = o->function;
+
+    if (f->aggregate != NULL ||
+        (f->options.volatility == 'v' && has_word(f->body.sql, is_writing_word, mem)))
+        return true;
+    for (const struct object *other = c->objects; other < c->objects + c->n_objects; other++) {
+        if (other->function != NULL && is_volatile(other->function) && other->id != o->id &&
+            strcasestr(f->body.sql, other->name) != NULL)
             return true;
+    }
+    return false;
+}
+
+/* A search for the calls that a body does not spell out: those in views, policies, default
+ * arguments and the checks of domains. */
+struct search {
+    const struct catalog *catalog;
+    struct arena *mem;
+    bool *seen;        /* by position in the catalog */
+    uint32_t *pending; /* positions too */
+    size_t n_pending;
+};
+
+static void add_pending(struct search *s, const struct object *o)
+{
+    uint32_t at = (uint32_t)(o - s->catalog->objects);
+
+    if (!s->seen[at])
+        s->pending[s->n_pending++] = at;
+    s->seen[at] = true;
+}
+
+static bool may_hide_calls(const struct object *o)
+{
+    return o->view != NULL || o->function != NULL || o->domain != NULL ||
+           (o->table != NULL && o->table->row_security);
+}
+
+/* Queues what a use of `o` reaches. Returns whether `o` itself has a call that may write. */
+static bool follow(struct search *s, const struct object *o)
+{
+    struct row_policies policies = {0};
+    struct refs refs = {0};
+
+    if (o->table != NULL)
+        policies = row_policies_of(s->catalog, o->id);
+    else
+        refs = refs_of(s->catalog, o);
+    for (size_t i = 0; i < policies.n; i++)
+        add_pending(s, policies.items[i]);
+    for (size_t i = 0; i < refs.n; i++) {
+        const struct object *to = ref_target(s->catalog, o, &refs.items[i]);
+
+        if (to == NULL || !may_hide_calls(to))
+            continue;
+        if (to->function != NULL && (o->view != NULL || spells_write(s->catalog, to, s->mem)))
+            return true;
+        add_pending(s, to);
     }
     return false;
 }
 
 bool routine_may_write(const struct catalog *c, const struct object *o, struct arena *mem)
 {
-    const struct function_def *f = o->function;
-    bool views_call;
+    struct arena_mark mark = arena_mark(mem);
+    struct search s = {.catalog = c, .mem = mem};
+    bool found = false;
 
-    if (f->options.volatility == 'v' && has_word(f->body.sql, is_writing_word, mem))
+    if (spells_write(c, o, mem))
         return true;
-    views_call = has_view_with_calls(c);
+    s.seen = arena_zalloc(mem, c->n_objects * sizeof *s.seen);
+    s.pending = arena_alloc(mem, c->n_objects * sizeof *s.pending);
     for (const struct object *other = c->objects; other < c->objects + c->n_objects; other++) {
-        bool may_write = other->function != NULL ? other->function->options.volatility == 'v' ||
-                                                       other->function->aggregate != NULL
-                                                 : other->view != NULL && views_call;
-
-        if (may_write && other->id != o->id && strcasestr(f->body.sql, other->name) != NULL)
-            return true;
+        if (may_hide_calls(other) && strcasestr(o->function->body.sql, other->name) != NULL)
+            add_pending(&s, other);
     }
-    return false;
+    while (!found && s.n_pending > 0)
+        found = follow(&s, &c->objects[s.pending[--s.n_pending]]);
+    arena_cut(mem, &mark);
+    return found;
 }
 
 bool routine_may_query(const struct catalog *c, const struct object *o, struct arena *mem)
