@@ -381,6 +381,7 @@ struct bind_params {
     const char *const *names;
     const int32_t *typmods;
     const struct bind_variables *variables; /* of a PL/pgSQL function (variables.h); or NULL */
+    const enum sql_type *declared; /* may name domains, whose base types are in `types`; or NULL */
 };
 
 /* An object of the catalog, and where it was mentioned; or what a star stands for. */

@@ -94,3 +94,18 @@ enum status bind_to_domain(struct binder *b, struct bx *e, const struct named_ty
     *out = x;
     return st;
 }
+
+enum status bind_param_domain(struct binder *b, enum sql_type declared, struct bx **io,
+                              struct err *err)
+{
+    const struct named_type to = {.domain = type_user_id(declared),
+                                  .domain_items = type_is_array(declared)};
+    const struct domain *d = domain_of(b->opts->catalog, to.domain);
+    enum status st;
+
+    if (d == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "type with OID %u does not exist",
+                       type_oid(declared));
+    st = coerce_typmod(b, *io, (*io)->type, d->typmod, CAST_ASSIGNMENT, io, err);
+    return st == ST_OK ? bind_to_domain(b, *io, &to, io, err) : st;
+}

@@ -233,6 +233,9 @@ static enum status bind_param(struct binder *b, const struct expr *e, struct bx 
         return reject_at(err, e->pos, SQLSTATE_UNDEFINED_PARAMETER, "there is no parameter $%d",
                          e->param);
     *out = bx_param(b, (unsigned)(e->param - 1), e->pos);
+    if (p->declared != NULL && p->declared[e->param - 1] != (*out)->type &&
+        type_user_id(p->declared[e->param - 1]) != 0)
+        return bind_param_domain(b, p->declared[e->param - 1], out, err);
     return ST_OK;
 }
 

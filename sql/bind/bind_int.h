@@ -360,6 +360,9 @@ enum status bind_as_null(struct binder *b, const struct expr *e, struct bx **out
 /* bind_domain.c: e must obey the domain's rules. */
 enum status bind_to_domain(struct binder *b, struct bx *e, const struct named_type *to,
                            struct bx **out, struct err *err) MRD_CHECKED;
+/* The same for a parameter whose declared type is a domain or an array of one. */
+enum status bind_param_domain(struct binder *b, enum sql_type declared, struct bx **io,
+                              struct err *err) MRD_CHECKED;
 
 /* bind_call.c */
 enum status bind_func(struct binder *b, struct block *k, const struct expr *e, struct bx **out,

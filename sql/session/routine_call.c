@@ -330,6 +330,7 @@ enum status session_describe_call(struct session *s, struct prepared *p, struct 
 
     prepared_init(s, &query, p->stmt->call->query, &s->pool.held);
     query.types = p->types;
+    query.declared = p->declared;
     query.n_params = p->n_params;
     st = prepared_plan(s, &query, s->catalog, err);
     if (st == ST_OK) {

@@ -126,6 +126,7 @@ enum status routine_plan(struct session *s, struct prepared *p, const struct pl_
     } else {
         if (request->variables == NULL) { /* the client's CALL */
             p->types = s->given.types;
+            p->declared = s->given.declared;
             p->n_params = s->given.n;
         }
         p->variables = request->variables;

@@ -524,7 +524,7 @@ static enum status make_query(struct session *s, const struct prepared *by, stru
         st = err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_PARAMETER, "there is no parameter $%d",
                      by->stmt->max_param);
     if (st == ST_OK) {
-        st = prepared_new(s, d->name, text, by->types, by->n_params, out, err);
+        st = prepared_new(s, d->name, text, by->declared, by->n_params, out, err);
         if (st != ST_OK && err != NULL && err->position > 0)
             err->position += d->query_pos - 1;
     }

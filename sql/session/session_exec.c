@@ -302,8 +302,8 @@ enum status session_enter(struct session *s, struct prepared *p, const struct da
     struct given_params outer = s->given;
     enum status st;
 
-    s->given =
-        (struct given_params){p->types, params, params == NULL ? 0 : p->n_params, p->variables};
+    s->given = (struct given_params){p->types, p->declared, params,
+                                     params == NULL ? 0 : p->n_params, p->variables};
     p->values = params;
     st = enter_covered(s, p, age, out_own, err);
     p->values = NULL;

@@ -71,7 +71,7 @@ struct sql_database {
  * catalog or a setting that it depends on has changed. */
 /* The parameters of the running statement, for AS OF and for the query in EXPLAIN or CREATE TABLE AS. */
 struct given_params {
-    enum sql_type *types;
+    enum sql_type *types, *declared;
     const struct datum *values;
     size_t n;
     const struct bind_variables *variables; /* as in struct prepared */
@@ -86,7 +86,7 @@ struct prepared {
     int refs;      /* the session's list, and portals */
     struct arena ast_mem;
     const struct stmt *stmt; /* NULL: empty */
-    enum sql_type *declared; /* as the client gave them */
+    enum sql_type *declared; /* as resolved, but with the domains that the client gave; or NULL */
     enum sql_type *types;    /* as resolved */
     size_t n_params;
     /* Resolves the variables of a function while one of its statements is planned; else NULL. */

@@ -139,13 +139,14 @@ enum status past_query_plan(struct past_query *q, const struct bind_targets *tar
     p->inserted_into = targets;
     p->n_params = outer->n_params;
     p->types = outer->types; /* lent for the call: the binder infers into them */
+    p->declared = outer->declared;
     q->at = 0;
     st = session_plan_in_past(q->s, p, &q->at, err);
     /* The time is a parameter without a value yet. The current catalog describes the statement. */
     if (st == ST_REJECT && q->s->given.values == NULL && outer->n_params > 0 && err != NULL &&
         strcmp(err->sqlstate, SQLSTATE_UNDEFINED_PARAMETER) == 0)
         st = prepared_plan(q->s, p, q->s->catalog, err);
-    p->types = NULL;
+    p->types = p->declared = NULL;
     p->inserted_into = NULL;
     TRY(st);
     if (p->bound.with_writes || p->bound.locks)

@@ -47,6 +47,7 @@ void prepared_init_inner(struct session *s, struct prepared *p, const struct stm
 {
     prepared_init(s, p, stmt, &s->pool.held);
     p->types = s->given.types;
+    p->declared = s->given.declared;
     p->n_params = s->given.n;
     p->variables = s->given.variables;
 }
@@ -233,6 +234,10 @@ static enum status try_new(struct session *s, const char *name, const char *text
         TRY(settle_user_types(s->catalog, p, err));
         TRY(session_describe_call(s, p, err));
     }
+    for (size_t i = 0; i < p->n_params; i++) {
+        if (p->declared[i] == TYPE_UNKNOWN)
+            p->declared[i] = p->types[i];
+    }
     *out = p;
     return ST_OK;
 out:
@@ -281,7 +286,7 @@ enum status prepared_unshare(struct session *s, struct prepared **io, struct err
 
     if (!is_being_read(s, p))
         return ST_OK;
-    TRY(prepared_new(s, p->name, p->text, p->types, p->n_params, &copy, err));
+    TRY(prepared_new(s, p->name, p->text, p->declared, p->n_params, &copy, err));
     if (p->shown_types != NULL) {
         copy->shown_types = xcalloc(p->n_shown + 1, sizeof *copy->shown_types);
         memcpy(copy->shown_types, p->shown_types, p->n_shown * sizeof *copy->shown_types);
@@ -432,7 +437,8 @@ bool prepared_is_current(const struct session *s, const struct prepared *p,
 static enum status make_plan(struct session *s, struct prepared *p, struct catalog *catalog,
                              const struct datum *values, struct err *err)
 {
-    struct bind_params params = {.types = p->types, .n = p->n_params, .variables = p->variables};
+    struct bind_params params = {
+        .types = p->types, .n = p->n_params, .declared = p->declared, .variables = p->variables};
     struct bind_inputs inputs = {0};
     struct bind_options bind = {.catalog = catalog,
                                 .inputs = s->cache != NULL ? &inputs : NULL,

@@ -245,7 +245,7 @@ static enum status do_prepare(struct session *s, const struct prepare_stmt *t, s
     TRY(session_catalog(s, err));
     for (size_t i = 0; i < t->n_types; i++) {
         TRY(names_type(s->catalog, s->env.path, &t->types[i], &type, err));
-        types[i] = type.type;
+        types[i] = named_type_declared(&type);
     }
     body = deparse_stmt(t->stmt, &mem);
     TRY(prepared_new(s, t->name.name, body, types, t->n_types, &made, err));
@@ -548,8 +548,8 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     if (st != ST_OK)
         return st;
     set_tag(tag, tag_size, stmt_tag(p->stmt));
-    s->given =
-        (struct given_params){p->types, params, params == NULL ? 0 : p->n_params, p->variables};
+    s->given = (struct given_params){p->types, p->declared, params,
+                                     params == NULL ? 0 : p->n_params, p->variables};
     st = dispatch(s, p, params, out, tag, tag_size, err);
     s->given = outer;
     return st;
