@@ -821,5 +821,6 @@ enum status bind_dml(struct binder *b, struct block *outer, const struct stmt *s
         d->kind = DML_DELETE;
         st = bind_delete(b, &k, stmt->delete, d, err);
     }
+    st = st == ST_OK ? bind_check_published(b, d, err) : st;
     return st == ST_OK ? bind_dml_triggers(b, d, err) : st;
 }

@@ -209,6 +209,10 @@ enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err) 
 /* Sets rte.by_ctid for the tables of q whose ctid this WHERE condition equates with something. */
 void bind_ctid_note(struct query *q, const struct bx *cond);
 
+/* bind_published.c: 55000 as publication_check_identity(), also for the target's partitions. */
+enum status bind_check_published(const struct binder *b, const struct dml *d,
+                                 struct err *err) MRD_CHECKED;
+
 /* bind_collate.c */
 enum status bind_collate(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                          struct err *err) MRD_CHECKED;

@@ -6,6 +6,8 @@
 #include "base/clock.h"
 #include "sql/catalog/catalog_int.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/row_type.h"
+#include "sql/types/type_ops.h"
 
 enum { PUBLICATION_FORMAT = 1 };
 enum { ALL_TABLES_BIT = 1, VIA_ROOT_BIT = 2 };
@@ -157,6 +159,50 @@ const struct index *table_identity_index(const struct table *t)
             return NULL;
     }
     return ix;
+}
+
+static bool lacks_equality(const struct column *column)
+{
+    return type_ops(column->type)->key_class == TYPE_UNKNOWN;
+}
+
+static const struct column *incomparable_column(const struct catalog *c, const struct table *t)
+{
+    for (const struct column *k = t->columns; k < t->columns + t->n_columns; k++) {
+        if (!k->hidden && k->generated_sql == NULL &&
+            (lacks_equality(k) || row_type_contains(c, k->type, lacks_equality)))
+            return k;
+    }
+    return NULL;
+}
+
+/* A subscriber that cannot compare the old row fails for ever, and with it all other tables. */
+enum status publication_check_identity(const struct catalog *c, const struct table *t,
+                                       unsigned actions, struct err *err)
+{
+    const struct object table = object_of_table(t), *const * all;
+    const struct column *column;
+    size_t n;
+
+    if (!t->changes || t->replica_identity == REPLICA_FULL || table_identity_index(t) != NULL ||
+        (column = incomparable_column(c, t)) == NULL)
+        return ST_OK;
+    all = catalog_publications(c, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct publication *p = all[i]->publication;
+        unsigned sent = p->actions & actions;
+
+        if (sent == 0 || p->database != catalog_home(c, &table) || !publication_includes(c, p, t))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "cannot %s table \"%s\" because it does not have a replica identity and "
+                      "publishes %s",
+                      sent & PUBLISH_UPDATE ? "update" : "delete from", t->name,
+                      sent & PUBLISH_UPDATE ? "updates" : "deletes");
+        (void)err_detail(err, "A subscriber cannot compare column \"%s\".", column->name);
+        return err_hint(err, "Add a primary key, or set REPLICA IDENTITY using ALTER TABLE.");
+    }
+    return ST_OK;
 }
 
 char replica_identity_letter(enum replica_identity kind)

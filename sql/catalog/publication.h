@@ -67,6 +67,10 @@ unsigned publications_actions(const struct catalog *c, const struct publication_
 
 /* Returns the index whose columns identify an old row; NULL if the whole row has to. */
 const struct index *table_identity_index(const struct table *t);
+/* 55000 if the table publishes one of these updates or deletes, and no subscriber could find the
+ * row. */
+enum status publication_check_identity(const struct catalog *c, const struct table *t,
+                                       unsigned actions, struct err *err) MRD_CHECKED;
 char replica_identity_letter(enum replica_identity kind); /* as in pg_class.relreplident */
 /* True if the table's rows come from a rewrite whose transaction did nothing else. */
 bool table_had_lone_rewrite(const struct catalog *c, const struct table *t);

@@ -1,6 +1,7 @@
 /* A key that others may refer to has gone: no child must be left, or what its constraint says is done with them. */
 #include "base/check.h"
 #include "sql/catalog/partition_image.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/exec/exec_foreign_batch.h"
@@ -550,6 +551,7 @@ static void add_trigger_depth(const struct foreign *f, int levels)
 enum status settle_parent(struct foreign *f, const struct event *e, struct err *err)
 {
     enum fk_action action = event_action(e);
+    unsigned published = action == FK_CASCADE && e->fresh == NULL ? PUBLISH_DELETE : PUBLISH_UPDATE;
     struct row_buffer children;
     struct action_triggers a = {0};
     enum status st = ST_OK;
@@ -560,8 +562,10 @@ enum status settle_parent(struct foreign *f, const struct event *e, struct err *
     add_trigger_depth(f, 1);
     TRY(begin_triggers(f, e, &a, err));
     TRY(children_find(f, e, &children, err));
-    if (children.n > 0)
+    if (children.n > 0) {
+        TRY(publication_check_identity(f->e.catalog, e->link->child, published, err));
         TRY(change_children(f, e, &children, &a, err));
+    }
     /* The default may be the key that has gone, and a trigger must not leave an orphan. */
     if (action == FK_SET_DEFAULT || a.skipped)
         TRY(refuse_children(f, e, true, err));

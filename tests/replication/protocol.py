@@ -159,6 +159,15 @@ def identities():
     expect(replicate(stream, "UPDATE t SET u = 2"), ["U t K(~,1,~) N(1,2,~)"])
     sql.run("ALTER TABLE t REPLICA IDENTITY FULL")
     expect(replicate(stream, "DELETE FROM t"), ["D t O(1,2,~)"])
+    sql.run("CREATE TYPE pair AS (a json[]); CREATE TABLE doc (k int, j json);"
+            "CREATE TABLE below (k int REFERENCES t ON DELETE CASCADE, p pair);"
+            "CREATE TABLE parted (k int, j json) PARTITION BY LIST (k);"
+            "CREATE TABLE part PARTITION OF parted DEFAULT")
+    sql.run("INSERT INTO t VALUES (1, 1); INSERT INTO below VALUES (1); INSERT INTO doc VALUES (1)")
+    unsent = ["UPDATE doc SET k = 2", "DELETE FROM doc", "DELETE FROM parted", "DELETE FROM t"]
+    expect([sqlstate(sql.run, text) for text in unsent], ["55000"] * 4)
+    sql.run("ALTER TABLE doc REPLICA IDENTITY FULL; ALTER PUBLICATION p SET (publish = 'update')")
+    expect([sqlstate(sql.run, text) for text in unsent], ["ok"] * 4)
 
 
 def formats():
