@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/index_names.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row_type.h"
@@ -175,18 +176,14 @@ static enum status note_literal(struct binder *b, const struct expr *at, const s
     return ST_OK;
 }
 
-/* An index is stored by its name, which may be gone. Shown as '-', the literal can be restored. */
-static const struct func_env *literal_env(const struct binder *b, enum sql_type to)
+static const struct func_env *literal_env(const struct binder *b, const struct expr *literal,
+                                          enum sql_type to)
 {
-    struct func_env *env;
+    const struct bind_options *o = b->opts;
+    bool stored = literal != NULL && literal->kind == EXPR_CONST && literal->konst.stored;
 
-    if ((to != TYPE_REGCLASS && to != TYPE_ARRAY_OF(REGCLASS)) || b->opts->env == NULL ||
-        !(b->opts->as_written || b->opts->lenient))
-        return b->opts->env;
-    env = arena_alloc(b->mem, sizeof *env);
-    *env = *b->opts->env;
-    env->missing_is_none = true;
-    return env;
+    return index_names_env(
+        (struct index_names){o->catalog, o->env, stored, o->as_written || o->lenient}, to, b->mem);
 }
 
 static enum status input_literal(struct binder *b, const struct bx *e, enum sql_type to,
@@ -198,7 +195,8 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
     if (e->konst.null)
         k->konst = datum_null(to);
     else
-        st = datum_input_typmod(to, typmod, e->konst.s, literal_env(b, to), b->mem, &k->konst, err);
+        st = datum_input_typmod(to, typmod, e->konst.s, literal_env(b, e->literal, to), b->mem,
+                                &k->konst, err);
     if (st == ST_OK)
         st = note_literal(b, e->literal, &k->konst, err);
     if (st != ST_OK) {

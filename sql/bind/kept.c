@@ -1,6 +1,7 @@
 #include "sql/bind/kept.h"
 
 #include "sql/bind/bind_int.h"
+#include "sql/bind/index_names.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
@@ -121,14 +122,16 @@ static void show_name(const struct catalog *c, const struct search_path *path,
 }
 
 /* Objects that literals name by their numbers get the names of today. */
-static void show_literals(const struct bind_uses *uses, const struct func_env *env,
-                          struct arena *mem)
+static void show_literals(const struct catalog *c, const struct bind_uses *uses,
+                          const struct func_env *env, struct arena *mem)
 {
+    const struct index_names how = {c, env, .stored = true};
     struct datum v;
 
     for (const struct bind_literal *l = uses->literals; l != NULL; l = l->next) {
         if (bind_literal_names(l->type) &&
-            datum_input(l->type, bytes_str(l->text), env, mem, &v, NULL) == ST_OK)
+            datum_input(l->type, bytes_str(l->text), index_names_env(how, l->type, mem), mem, &v,
+                        NULL) == ST_OK)
             own(l->at)->konst.value.s = datum_output(&v, env, mem);
     }
 }
@@ -142,7 +145,7 @@ const char *kept_value_show(const struct catalog *c, const struct func_env *sess
 
     if (text == NULL || read(c, session->catalog, text, mem, &e, &uses) != ST_OK)
         return names_show_types(c, path, text, mem);
-    show_literals(&uses, session, mem);
+    show_literals(c, &uses, session, mem);
     for (size_t i = 0; i < uses.n; i++)
         show_name(c, path, &uses.items[i], mem);
     return names_show_types(c, path, deparse_expr(e, mem), mem);
@@ -587,7 +590,7 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
                                           strcmp(why.sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0);
         return opts.lenient ? shown_tree(&opts, path, v, out_bound) : NULL;
     }
-    show_literals(&uses, with->env, mem);
+    show_literals(with->catalog, &uses, with->env, mem);
     for (const struct bind_type_use *t = uses.types; t != NULL; t = t->next) {
         if (t->call != NULL)
             show_call(c, path, t, mem);

@@ -99,6 +99,7 @@ enum expr_kind {
 /* A literal as a datum: INT4 if it fits, then INT8, then NUMERIC; BOOL; UNKNOWN for strings and for NULL. */
 struct expr_const {
     struct datum value;
+    bool stored; /* it comes from the catalog */
 };
 
 enum { EXPR_COLUMN_NAMES_MAX = 4 };

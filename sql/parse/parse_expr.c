@@ -45,7 +45,7 @@ static struct expr *expr_const(struct parser *p, struct datum value, int pos)
 {
     struct expr *e = expr_new(p, EXPR_CONST, pos);
 
-    e->konst.value = value;
+    e->konst = (struct expr_const){value, p->kept};
     return e;
 }
 

@@ -331,7 +331,6 @@ struct func_env {
     const struct func_locks *locks;         /* NULL: there are none */
     const struct func_catalog *catalog;     /* NULL: it is not known */
     const struct func_new_table *new_table; /* NULL: none */
-    bool missing_is_none;                   /* a regclass name that is not found reads as '-' */
     struct activities *activities;          /* what sessions do; NULL: there are none */
     struct statement_stats *statements;     /* NULL: none are collected */
     struct usage_recorder *usage;           /* NULL: nothing is counted */

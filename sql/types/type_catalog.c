@@ -57,16 +57,9 @@ static bool is_number(struct bytes t)
     return t.len > 0;
 }
 
-static bool is_missing(const struct err *err)
-{
-    return strcmp(err->sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ||
-           strcmp(err->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
-}
-
 static enum status reg_in(const struct type_input *in, struct datum *out, struct err *err)
 {
     struct bytes t = text_trim(in->text);
-    struct err own, *why = err != NULL ? err : &own;
     enum status st = ST_OK;
 
     if (is_number(t))
@@ -83,12 +76,9 @@ static enum status reg_in(const struct type_input *in, struct datum *out, struct
         in->env->new_table->is_named(in->env->new_table->arg, t))
         out->i = in->env->new_table->oid;
     else
-        st = in->env->catalog->oid_of(in->env->catalog->arg, out->type, t, &out->i, why);
+        st = in->env->catalog->oid_of(in->env->catalog->arg, out->type, t, &out->i, err);
     memory_guard_resume();
-    if (st == ST_OK || !in->env->missing_is_none || !is_missing(why))
-        return st;
-    out->i = 0;
-    return ST_OK;
+    return st;
 }
 
 static struct bytes reg_out(const struct datum *d, const struct func_env *env, struct arena *mem)
