@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/fault.h"
 #include "base/neighbours.h"
 #include "storage/store_int.h"
 
@@ -273,6 +274,8 @@ bool nodes_on_item(struct nodes *n, node_id from, struct rd *item)
 
     if (item->bad || (format != ITEM_FORMAT && format != ITEM_FORMAT_PLACED) || k > NODES_MAX)
         return false;
+    if (FAULT(n->store->o.faults, "nodes.lose"))
+        return true;
     for (uint64_t i = 0; i < k; i++) {
         struct plog_node is;
 

@@ -23,6 +23,9 @@ enum { SYNCS_TURN_S = 30, ASK_AGAIN_MS = 20 };
 /* As the second byte of a question, asks for a problem with certificates before the report; as the
  * first byte of an answer, announces one. Release 0.1.0 ignores it in a question and never sends it. */
 enum { WITH_CERTS = 0xce };
+/* The same for the node's locality, as the third byte. It precedes the problem in the answer.
+ * Releases before 0.3.0 ignore it in a question and never send it. */
+enum { WITH_LOCALITY = 0xcf };
 
 struct node_info {
     const struct cluster_info *info;
@@ -284,6 +287,24 @@ static struct bytes take_cert_problem(struct bytes answer, struct cert_problem *
     return rd_raw(&r, rd_left(&r));
 }
 
+/* A node can answer before the store has heard where it stands, and must not be up in no region.
+ * Returns the rest of the answer. */
+static struct bytes take_locality(struct bytes answer, struct arena *mem, struct locality *io)
+{
+    struct rd r = rd_of(answer);
+    struct locality said;
+    struct bytes text;
+
+    if (rd_u8(&r) != WITH_LOCALITY)
+        return answer;
+    text = rd_bytes(&r);
+    if (r.bad)
+        return bytes_of(answer.ptr, 0);
+    if (locality_parse(arena_strndup(mem, (const char *)text.ptr, text.len), &said, NULL) == ST_OK)
+        *io = said;
+    return rd_raw(&r, rd_left(&r));
+}
+
 bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *out)
 {
     struct node_report *r;
@@ -304,6 +325,11 @@ bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *o
     arena_init(&mem, 0);
     r = arena_alloc(&mem, sizeof *r);
     report(ni, &mem, r);
+    if (question.len > 2 && question.ptr[2] == WITH_LOCALITY &&
+        ni->info->options->locality != NULL) {
+        buf_put_u8(out, WITH_LOCALITY);
+        buf_put_bytes(out, bytes_str(ni->info->options->locality));
+    }
     if (question.len > 1 && question.ptr[1] == WITH_CERTS)
         put_cert_problem(ni, out);
     node_report_put(out, r);
@@ -328,7 +354,7 @@ static void take_answer(void *arg, node_id node, enum status st, struct bytes an
     size_t i = topology_find(g->t, node);
 
     if (st == ST_OK)
-        answer = take_cert_problem(answer, &g->certs[i]);
+        answer = take_cert_problem(take_locality(answer, g->mem, &g->t->nodes[i].at), &g->certs[i]);
     if (st == ST_OK && node_report_get(answer, g->mem, &g->reports[i]))
         g->states[i] = NODE_UP;
     else if (st != ST_RETRY)
@@ -357,7 +383,7 @@ static size_t find_unasked(const struct node_info *ni, const struct gathered *g,
 /* Links to a node come up one by one: a question that could not be sent yet is put again. */
 static void ask_all(struct node_info *ni, struct gathered *g)
 {
-    const uint8_t question[] = {NODE_INFO_QUESTION, WITH_CERTS};
+    const uint8_t question[] = {NODE_INFO_QUESTION, WITH_CERTS, WITH_LOCALITY};
     const int64_t pause = ASK_AGAIN_MS * (int64_t)NS_PER_MS;
     node_id nodes[STORE_NODES_MAX];
     int64_t until;
