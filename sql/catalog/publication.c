@@ -180,7 +180,7 @@ static const struct column *incomparable_column(const struct catalog *c, const s
 enum status publication_check_identity(const struct catalog *c, const struct table *t,
                                        unsigned actions, struct err *err)
 {
-    const struct object table = object_of_table(t), *const * all;
+    const struct object *const *all;
     const struct column *column;
     size_t n;
 
@@ -192,7 +192,7 @@ enum status publication_check_identity(const struct catalog *c, const struct tab
         const struct publication *p = all[i]->publication;
         unsigned sent = p->actions & actions;
 
-        if (sent == 0 || p->database != catalog_home(c, &table) || !publication_includes(c, p, t))
+        if (sent == 0 || !publication_includes(c, p, t))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "cannot %s table \"%s\" because it does not have a replica identity and "
