@@ -74,7 +74,11 @@ static void copy_of_a_stopped_store_is_refused(void **state)
     cluster_put_many(c, "a", 5);
     cluster_stop(c, 1);
     copy = memdisk_copy(c->nodes[1].disk, SEED);
+    /* Equal logs prove no contact. A write that needs both nodes proves that the new start was heard. */
+    cluster_stop(c, 0);
     cluster_start(c, 1);
+    cluster_put_many(c, "a", 1);
+    cluster_start(c, 0);
     cluster_wait_equal(c);
     cluster_stop(c, 2); /* has heard the new start, and sees nothing of the writes */
     cluster_put_many(c, "b", 5);
