@@ -42,8 +42,8 @@ static bool is_key(const struct table *t, const struct index *ix)
     return ix->constraint || ix == table_primary_key(t);
 }
 
-/* An index ON ONLY a partitioned table is unfinished while a partition lacks it. If it were printed,
- * ATTACH would give it to that partition, whose rows may violate it. */
+/* An index ON ONLY a partitioned table is unfinished while a partition lacks it. If it were
+ * printed, ATTACH would give it to that partition, whose rows may violate it. */
 static bool is_finished(const struct dumper *d, const struct table *t, const struct index *ix)
 {
     return partition_index_is_valid(d->catalog, t, ix);
