@@ -40,20 +40,11 @@ static enum status quote_ident(FUNC_ARGS)
 static enum status quote_literal(FUNC_ARGS)
 {
     struct buf text = {0};
-    struct datum value = args[0];
-    const struct cast *cast;
-    enum status st = ST_OK;
 
     (void)n;
-    if (value.null)
+    if (args[0].null)
         return func_put_text(bytes_str("NULL"), out);
-    /* Unlike format(), this goes by the cast to text, which for some types is not their output. */
-    cast = value.type == TYPE_TEXT ? NULL : cast_find(value.type, TYPE_TEXT, CAST_EXPLICIT);
-    if (cast != NULL)
-        st = cast_run(cast, env, &args[0], mem, &value, err);
-    if (st != ST_OK)
-        return st;
-    put_literal(&text, datum_output(&value, env, mem));
+    put_literal(&text, datum_output(&args[0], env, mem));
     return take(&text, env, mem, out, err);
 }
 

@@ -169,26 +169,6 @@ out:
     return st;
 }
 
-/* Unlike AT TIME ZONE, make_timestamptz() counts an offset east of UTC, as a literal does. */
-static enum status zone_or_offset(struct bytes name, struct arena *mem, struct zone *out,
-                                  struct err *err)
-{
-    const char *s = arena_strndup(mem, (const char *)name.ptr, name.len);
-    struct time_tz midnight;
-
-    if (s[0] >= '0' && s[0] <= '9')
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "numeric time zone \"%s\" must begin with \"-\" or \"+\"", s);
-    if ((s[0] != '+' && s[0] != '-') || s[1 + strspn(s + 1, "0123456789:")] != '\0')
-        return func_zone(name, mem, out, err);
-    if (time_from_text(bytes_str(arena_printf(mem, "00:00%s", s)), true, &(struct time_source){0},
-                       &midnight, NULL) != ST_OK)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "numeric time zone \"%s\" out of range", s);
-    *out = (struct zone){.first_s = midnight.zone_s};
-    return ST_OK;
-}
-
 /* The last argument may be a zone. */
 static enum status make_timestamptz(FUNC_ARGS)
 {
@@ -198,7 +178,7 @@ static enum status make_timestamptz(FUNC_ARGS)
 
     TRY(make_timestamp(env, args, 6, mem, &local, err));
     if (n == 7) {
-        TRY(zone_or_offset(args[6].s, mem, &zone, err));
+        TRY(func_zone(args[6].s, mem, &zone, err));
         local.i -= zone_offset_of_local(&zone, local.i) * US_PER_SECOND;
         zone_fini(&zone);
         st = put_ts(local.i, out);
