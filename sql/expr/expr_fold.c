@@ -40,41 +40,40 @@ static bool foldable_kind(const struct bx *e)
     return false;
 }
 
-static bool is_inert(const struct bx *e);
+static bool is_inert(const struct bx *e, unsigned refused);
 
 static bool has_inert_checks(const struct bx *e)
 {
     const struct domain_rules *d = e->kind == BX_TYPMOD ? e->typmodded.domain : NULL;
 
     for (size_t i = 0; d != NULL && i < d->n; i++) {
-        if (!is_inert(d->items[i].cond))
+        if (!is_inert(d->items[i].cond, BX_EFFECTS | BX_MUTABLE))
             return false;
     }
     return true;
 }
 
-static bool child_is_inert(void *arg, struct bx **child)
+static bool child_is_inert(void *refused, struct bx **child)
 {
-    (void)arg;
-    return is_inert(*child);
+    return is_inert(*child, *(unsigned *)refused);
 }
 
-/* Returns whether the tree consists of immutable built-in operations alone. */
-static bool is_inert(const struct bx *e)
+/* Returns whether the tree consists of built-in operations that lack these traits. */
+static bool is_inert(const struct bx *e, unsigned refused)
 {
-    return !bx_has(e, BX_MUTABLE | BX_EFFECTS) && has_inert_checks(e) &&
-           bx_each(e, child_is_inert, NULL);
+    return !bx_has(e, refused) && has_inert_checks(e) && bx_each(e, child_is_inert, &refused);
 }
 
 /* Whoever prints, restores or alters a definition binds it, so folding must not run what its owner
  * has written. A function's declaration may be untrue, and a domain's check has none. They are
- * folded only if they merely abbreviate a built-in expression that would be folded too. */
+ * folded only if they merely abbreviate a built-in expression without effects. In a function that
+ * may be a stable one, since declaring it immutable is the usual purpose of such a wrapper. */
 static bool runs_user_code(const struct bx *e)
 {
     const struct routine *r = e->kind == BX_FUNC ? e->func.func->routine : NULL;
 
     if (r != NULL)
-        return r->value == NULL || !is_inert(r->value);
+        return r->value == NULL || !is_inert(r->value, BX_EFFECTS);
     return bx_has(e, BX_ROUTINE) || !has_inert_checks(e);
 }
 
