@@ -70,6 +70,14 @@ static enum status locking_txn(struct session *s, struct txn **out, struct err *
     return st;
 }
 
+static bool txn_has_point(struct session_locks *l, const struct func_lock *lock)
+{
+    struct func_lock other = *lock;
+
+    other.shared = !lock->shared;
+    return find(l, lock, true) != NULL || find(l, &other, true) != NULL;
+}
+
 static enum status take_for_txn(struct session *s, const struct func_lock *lock,
                                 const struct advisory_wait *how, bool *out_got, struct err *err)
 {
@@ -77,7 +85,8 @@ static enum status take_for_txn(struct session *s, const struct func_lock *lock,
     enum status st = ST_OK;
 
     TRY(locking_txn(s, &t, err));
-    TRY(advisory_take_point(s->db->advisory, t, lock, &s->locks->me, how, out_got, err));
+    TRY(advisory_take_point(s->db->advisory, t, lock, &s->locks->me, txn_has_point(s->locks, lock),
+                            how, out_got, err));
     if (*out_got)
         add(s->locks, lock, true);
 out:
@@ -90,11 +99,8 @@ static enum status share_point(struct session *s, const struct func_lock *lock,
                                const struct advisory_wait *how, bool *out_has, bool *out_got,
                                struct err *err)
 {
-    struct func_lock other = *lock;
-
-    other.shared = !lock->shared;
     *out_got = true;
-    *out_has = find(s->locks, lock, true) != NULL || find(s->locks, &other, true) != NULL;
+    *out_has = txn_has_point(s->locks, lock);
     if (!*out_has || find(s->locks, lock, true) != NULL || lock->shared)
         return ST_OK;
     return take_for_txn(s, lock, how, out_got, err);

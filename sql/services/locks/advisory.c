@@ -525,8 +525,8 @@ out:
 }
 
 enum status advisory_take_point(struct advisory *a, struct txn *t, const struct func_lock *lock,
-                                const struct advisory_holder *me, const struct advisory_wait *how,
-                                bool *out_got, struct err *err)
+                                const struct advisory_holder *me, bool has_point,
+                                const struct advisory_wait *how, bool *out_got, struct err *err)
 {
     struct waiting w = {.since = mono_now()};
     enum status st = ST_OK;
@@ -534,7 +534,7 @@ enum status advisory_take_point(struct advisory *a, struct txn *t, const struct 
     /* Whoever is told no must not keep the point: he looks first, in a transaction that ends at once. */
     if (how->never) {
         do {
-            st = look(a, lock, me, false, false, how, out_got, err);
+            st = look(a, lock, me, has_point, false, how, out_got, err);
         } while (st == ST_ABORT &&
                  limit_time(&(struct func_env){.cancel = how->patience.cancel}, err) == ST_OK);
         if (st != ST_OK || !*out_got)

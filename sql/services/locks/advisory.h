@@ -46,10 +46,12 @@ struct advisory_wait {
     bool never;              /* it is free at once, or *out_got is false */
 };
 
-/* Locks the point of the lock for the transaction, and waits until no other session holds it. */
+/* Locks the point of the lock for the transaction, and waits until no other session holds it.
+ * has_point: the transaction has locked the point before, in either mode. */
 enum status advisory_take_point(struct advisory *a, struct txn *t, const struct func_lock *lock,
-                                const struct advisory_holder *me, const struct advisory_wait *how,
-                                bool *out_got, struct err *err) MRD_CHECKED;
+                                const struct advisory_holder *me, bool has_point,
+                                const struct advisory_wait *how, bool *out_got,
+                                struct err *err) MRD_CHECKED;
 /* Sets *out if no session holds the lock. Does not take it. */
 enum status advisory_is_free(struct advisory *a, const struct func_lock *lock,
                              const struct txn_patience *how, bool *out,

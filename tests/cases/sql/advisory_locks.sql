@@ -15,3 +15,7 @@ select id from q where pg_try_advisory_xact_lock(id) order by id limit 1;
 select id from q where pg_try_advisory_lock(id) order by id limit 1;
 discard all;
 drop table q;
+-- A transaction is not in its own way.
+begin; select pg_advisory_xact_lock(3), pg_advisory_xact_lock_shared(4);
+select pg_try_advisory_xact_lock(3), pg_try_advisory_xact_lock_shared(3), pg_try_advisory_xact_lock(4);
+commit;
