@@ -1,0 +1,141 @@
+"""Judges a history of Meridian by looking for a run on PostgreSQL with the same results.
+
+No result is exempt from the comparison. docs/internals/testing.md explains which runs count.
+"""
+import itertools
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from schedule_kinds import Role
+from schedule_player import ABORTS, DEADLOCK, SKIPPED, History, Play, Server
+from schedule_steps import SERIALIZABLE, Schedule, Step, Transaction
+
+RUNS_MAX = 400  # on PostgreSQL, for one history
+
+Order = list[Step]
+
+
+class Oracle:
+    def __init__(self, postgres: Server, schedule: Schedule, history: History) -> None:
+        self.postgres, self.schedule, self.history = postgres, schedule, history
+        self.outcomes = history.outcomes
+        self.transactions = schedule.transactions()
+        self.victims = [s for s, outcome in self.outcomes.items() if outcome.result == DEADLOCK]
+        self.first_run: History | None = None
+
+    def objection(self) -> str:
+        """Returns what is wrong with the history, or nothing."""
+        if any(outcome.result.startswith("ERROR XX") for outcome in self.outcomes.values()):
+            return "an internal error"
+        if self.schedule.level == SERIALIZABLE:
+            return self.serializable_objection()
+        if any(s.role is Role.READ and o.has_waited for s, o in self.outcomes.items()):
+            return "a snapshot read waited"
+        if self.is_explained():
+            return ""
+        if any(outcome.result in ABORTS for outcome in self.outcomes.values()):
+            return "a transaction was aborted, and no run on PostgreSQL has these results"
+        return "no run on PostgreSQL has these results"
+
+    def precedes(self, first: Step, second: Step) -> bool:
+        return self.outcomes[first].ended < self.outcomes[second].sent
+
+    def agrees(self, run: History, steps: Sequence[Step]) -> bool:
+        return all(run.outcomes[step].result == self.outcomes[step].result for step in steps)
+
+    def is_reproduced_by(self, order: Order) -> bool:
+        victims = [step for step in self.victims if step in order]
+        run = Play(self.postgres, replace(self.schedule, steps=order), victims).run()
+        self.first_run = self.first_run or run
+        ours = [step for step in order if step in self.outcomes]
+        return self.agrees(run, ours) and run.contents == self.history.contents
+
+    def has_committed(self, steps: Transaction) -> bool:
+        result = self.outcomes[steps[-1]].result
+        return result == "COMMIT" if len(steps) > 1 else not result.startswith("ERROR")
+
+    def serializable_objection(self) -> str:
+        for steps in self.transactions:
+            is_alone = all(self.precedes(steps[-1], other[0]) or self.precedes(other[-1], steps[0])
+                           for other in self.transactions if other is not steps)
+            if is_alone and any(self.outcomes[step].result in ABORTS for step in steps):
+                return "a transaction that ran alone was aborted"
+        committed = sorted(filter(self.has_committed, self.transactions),
+                           key=lambda steps: self.outcomes[steps[-1]].ended)
+        for serial in itertools.permutations(committed):
+            pairs = itertools.combinations(serial, 2)
+            if not any(self.precedes(later[-1], earlier[0]) for earlier, later in pairs) \
+                    and self.is_reproduced_by([step for steps in serial for step in steps]):
+                return ""
+        return "no serial order of the committed transactions has these results"
+
+    def is_explained(self) -> bool:
+        if self.is_reproduced_by(list(self.outcomes)):
+            return True
+        changes = [steps for steps in self.transactions
+                   if any(step.role is Role.ONLINE for step in steps)]
+        # A change that did not commit has only read the tables, like a snapshot read. One that was
+        # aborted must still find its deadlock on PostgreSQL.
+        reads = [[step] for step, outcome in self.outcomes.items()
+                 if step.role is Role.READ and outcome.result != SKIPPED]
+        reads += [steps for steps in changes if not self.has_committed(steps)
+                  and not any(self.outcomes[step].result in ABORTS for step in steps)]
+        movable = list(filter(self.has_committed, changes))
+        orders = (moved for order in self.arrivals() for moved in self.moves(order, movable))
+        return any(self.is_explained_by(order, reads)
+                   for order in itertools.islice(orders, RUNS_MAX))
+
+    def arrivals(self) -> Iterator[Order]:
+        """The orders in which the steps may have reached a server, for all that clients can tell.
+        A step that waited may have arrived at any time before its answer."""
+        def extend(order: Order, left: Order) -> Iterator[Order]:
+            if not left:
+                yield order
+            for step in left:
+                if not any(self.precedes(other, step) for other in left):
+                    yield from extend(order + [step], [s for s in left if s is not step])
+
+        sent = list(self.outcomes)
+        answered = sorted(sent, key=lambda s: (self.outcomes[s].ended, -self.outcomes[s].sent))
+        yield answered
+        yield from (order for order in extend([], sent) if order != answered)
+
+    def moves(self, order: Order, changes: list[Transaction]) -> Iterator[Order]:
+        """An online change may be moved as a whole among the transactions that overlap it, directly
+        or through others, since on PostgreSQL it can only run before or after all of them."""
+        if not changes:
+            yield order
+            return
+        change, rest = changes[0], [step for step in order if step not in changes[0]]
+        spans = [(rest.index(steps[0]), rest.index(steps[-1]))
+                 for steps in self.transactions if steps is not change]
+        quiet = [i for i in range(len(rest) + 1) if not any(a < i <= b for a, b in spans)]
+        start, end = order.index(change[0]), order.index(change[-1]) + 1 - len(change)
+        first, last = max(i for i in quiet if i <= start), min(i for i in quiet if i >= end)
+        for i in dict.fromkeys([last, first, *range(last, first, -1)]):
+            if not any(a < i <= b and rest[a].session == change[0].session for a, b in spans):
+                yield from self.moves(rest[:i] + change + rest[i:], changes[1:])
+
+    def is_explained_by(self, order: Order, reads: list[list[Step]]) -> bool:
+        """On PostgreSQL reads wait for schema changes and hold them up. So the order is run without
+        them, and then each of them on what had been committed at its place."""
+        def without_reads(steps: Order) -> Order:
+            kept = []
+            for step in steps:
+                if not any(step in read for read in reads):
+                    kept.append(step)
+                elif step.role is Role.READ and self.outcomes[step].result.startswith("ERROR"):
+                    kept.append(replace(step, sql="SELECT 1 / 0"))  # Its block fails all the same.
+            return kept
+
+        if not self.is_reproduced_by(without_reads(order)):
+            return False
+        for read in reads:
+            places = range(order.index(read[0]), order.index(read[-1]) + 1)
+            if not any(self.reads_alike(without_reads(order[:i]), read) for i in places):
+                return False
+        return True
+
+    def reads_alike(self, before: Order, read: list[Step]) -> bool:
+        play = Play(self.postgres, replace(self.schedule, steps=before + read), self.victims)
+        return self.agrees(play.run_alone(before, read), read)
