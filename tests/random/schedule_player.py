@@ -4,6 +4,7 @@ After each step it waits until every session has answered or waits for a lock, w
 pg_blocking_pids(). The later steps of a waiting session are put off until it has answered. A
 session that gets 40001 or 40P01 rolls back and skips the rest of its transaction.
 """
+import re
 import select
 import socket
 import time
@@ -11,7 +12,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
 from pg_client import Answer, Connection, message, row_text
-from schedule_kinds import ALL, TOPICS
+from schedule_kinds import ALL, TOPICS, Role
 from schedule_steps import N_SESSIONS, Schedule, Step
 
 DATABASE = "schedules"
@@ -22,6 +23,8 @@ FIRST_POLL_S, LAST_POLL_S = 0.002, 0.05
 PATIENCE_S = 30
 # Dropped columns and dead rows pile up in tables that are used again.
 PLAYS_PER_SCHEMA = 500
+# A schema change may wait for its job, whose transactions belong to no session.
+JOBS_BLOCKERS = "SELECT waits_for FROM meridian.locks WHERE state = 'waits' AND session_id IS NULL"
 
 Waits = dict[int, set[int]]  # for each session that is busy, the sessions that block it
 
@@ -118,12 +121,10 @@ class Server:
         settings = f"SET search_path = {name}; "
         self.admin.run(settings)
         self.n_plays[name] += 1
-        if None in undos or self.n_plays[name] % PLAYS_PER_SCHEMA == 0:
+        if None in undos or self.n_plays[name] % PLAYS_PER_SCHEMA == 0 \
+                or any(self.ask(undo).state for undo in filter(None, undos)):
             self.admin.run(f"DROP SCHEMA IF EXISTS {name} CASCADE; CREATE SCHEMA {name}; "
                            + topic.create)
-        else:
-            for undo in filter(None, undos):
-                self.admin.run(undo)
         undos.clear()
         self.admin.run(topic.fill)
         settings += f"SET default_transaction_isolation = '{schedule.level}'; "
@@ -133,13 +134,18 @@ class Server:
             session.configure(settings)
 
     def waits(self) -> Waits:
-        busy = [i for i, session in enumerate(self.sessions) if session.step]
+        busy = {i: session.step for i, session in enumerate(self.sessions) if session.step}
         calls = ", ".join(f"pg_blocking_pids({self.sessions[i].pid})" for i in busy)
         lists = self.admin.run(f"SELECT {calls}")[0].split("|")
-        # A session that has ended its transaction may be shown for a moment longer.
-        return {i: {k for k, other in enumerate(self.sessions)
-                    if str(other.pid) in pids.strip("{}").split(",")
-                    and (other.step or other.is_in_block)} for i, pids in zip(busy, lists)}
+        waits = {}
+        for (i, step), pids in zip(busy.items(), lists):
+            if pids == "{}" and not self.is_postgres and step.role in (Role.CHANGE, Role.ONLINE):
+                pids = ",".join(self.admin.run(JOBS_BLOCKERS))
+            # A session that has ended its transaction may be shown for a moment longer.
+            waits[i] = {k for k, other in enumerate(self.sessions)
+                        if str(other.pid) in re.findall(r"\d+", pids)
+                        and (other.step or other.is_in_block)}
+        return waits
 
     def cancel(self, session: int) -> None:
         self.admin.run(f"SELECT pg_cancel_backend({self.sessions[session].pid})")
