@@ -6,7 +6,7 @@ import itertools
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from schedule_kinds import Role
+from schedule_kinds import ALL, Role
 from schedule_player import ABORTS, DEADLOCK, SKIPPED, History, Play, Server
 from schedule_steps import SERIALIZABLE, Schedule, Step, Transaction
 
@@ -74,16 +74,33 @@ class Oracle:
             return True
         changes = [steps for steps in self.transactions
                    if any(step.role is Role.ONLINE for step in steps)]
+        movable = list(filter(self.has_committed, changes))
         # A change that did not commit has only read the tables, like a snapshot read. One that was
         # aborted must still find its deadlock on PostgreSQL.
         reads = [[step] for step, outcome in self.outcomes.items()
                  if step.role is Role.READ and outcome.result != SKIPPED]
-        reads += [steps for steps in changes if not self.has_committed(steps)
+        reads += [steps for steps in changes if steps not in movable
                   and not any(self.outcomes[step].result in ABORTS for step in steps)]
-        movable = list(filter(self.has_committed, changes))
+        late = [step for change in movable for step in self.late_violations(change)]
         orders = (moved for order in self.arrivals() for moved in self.moves(order, movable))
-        return any(self.is_explained_by(order, reads)
+        return any(self.is_explained_by(order, reads, late)
                    for order in itertools.islice(orders, RUNS_MAX))
+
+    def late_violations(self, change: Transaction) -> Iterator[Step]:
+        """A constraint that is added online also holds for the rows of open transactions. So a
+        later step may get the error that the write gets on PostgreSQL if the change comes first."""
+        probes = [ALL[step.kind].probe for step in change]
+        for steps in self.transactions:
+            for write, step in itertools.combinations(steps, 2):
+                error = self.outcomes[step].result
+                if write.kind in probes and error.startswith("ERROR 23") \
+                        and not self.outcomes[write].result.startswith("ERROR") \
+                        and not self.precedes(change[-1], write) \
+                        and not self.precedes(step, change[-1]):
+                    before = change + [s for s in self.outcomes
+                                       if self.precedes(s, write) and s not in change]
+                    if self.run_alone(before, [write]).outcomes[write].result == error:
+                        yield step
 
     def arrivals(self) -> Iterator[Order]:
         """The orders in which the steps may have reached a server, for all that clients can tell.
@@ -116,26 +133,29 @@ class Oracle:
             if not any(a < i <= b and rest[a].session == change[0].session for a, b in spans):
                 yield from self.moves(rest[:i] + change + rest[i:], changes[1:])
 
-    def is_explained_by(self, order: Order, reads: list[list[Step]]) -> bool:
+    def is_explained_by(self, order: Order, reads: list[list[Step]], late: list[Step]) -> bool:
         """On PostgreSQL reads wait for schema changes and hold them up. So the order is run without
         them, and then each of them on what had been committed at its place."""
-        def without_reads(steps: Order) -> Order:
+        def stand_ins(steps: Order) -> Order:
             kept = []
             for step in steps:
-                if not any(step in read for read in reads):
+                has_failed = self.outcomes[step].result.startswith("ERROR")
+                if step in late or step.role is Role.READ and has_failed:  # Its block must fail.
+                    sql = "ROLLBACK" if step.kind == "block" else "SELECT 1 / 0"
+                    kept.append(replace(step, sql=sql))
+                elif not any(step in read for read in reads):
                     kept.append(step)
-                elif step.role is Role.READ and self.outcomes[step].result.startswith("ERROR"):
-                    kept.append(replace(step, sql="SELECT 1 / 0"))  # Its block fails all the same.
             return kept
 
-        if not self.is_reproduced_by(without_reads(order)):
+        if not self.is_reproduced_by(stand_ins(order)):
             return False
         for read in reads:
             places = range(order.index(read[0]), order.index(read[-1]) + 1)
-            if not any(self.reads_alike(without_reads(order[:i]), read) for i in places):
+            runs = (self.run_alone(stand_ins(order[:i]), read) for i in places)
+            if not any(self.agrees(run, read) for run in runs):
                 return False
         return True
 
-    def reads_alike(self, before: Order, read: list[Step]) -> bool:
-        play = Play(self.postgres, replace(self.schedule, steps=before + read), self.victims)
-        return self.agrees(play.run_alone(before, read), read)
+    def run_alone(self, before: Order, steps: list[Step]) -> History:
+        play = Play(self.postgres, replace(self.schedule, steps=before + steps), self.victims)
+        return play.run_alone(before, steps)

@@ -4,6 +4,7 @@ After each step it waits until every session has answered or waits for a lock, w
 pg_blocking_pids(). The later steps of a waiting session are put off until it has answered. A
 session that gets 40001 or 40P01 rolls back and skips the rest of its transaction.
 """
+import os
 import re
 import select
 import socket
@@ -15,7 +16,7 @@ from pg_client import Answer, Connection, message, row_text
 from schedule_kinds import ALL, TOPICS, Role
 from schedule_steps import N_SESSIONS, Schedule, Step
 
-DATABASE = "schedules"
+DATABASE = os.environ.get("SCHEDULES_DATABASE", "schedules")
 READY = b"Z\0\0\0\5"
 SERIALIZATION_FAILURE, DEADLOCK, SKIPPED = "ERROR 40001", "ERROR 40P01", "skipped"
 ABORTS = (SERIALIZATION_FAILURE, DEADLOCK)
@@ -23,8 +24,8 @@ FIRST_POLL_S, LAST_POLL_S = 0.002, 0.05
 PATIENCE_S = 30
 # Dropped columns and dead rows pile up in tables that are used again.
 PLAYS_PER_SCHEMA = 500
-# A schema change may wait for its job, whose transactions belong to no session.
-JOBS_BLOCKERS = "SELECT waits_for FROM meridian.locks WHERE state = 'waits' AND session_id IS NULL"
+# The transactions of a schema change's job, and those that advance a sequence, have no session.
+OTHER_WAITS = "SELECT waits_for FROM meridian.locks WHERE state = 'waits' AND session_id IS NULL"
 
 Waits = dict[int, set[int]]  # for each session that is busy, the sessions that block it
 
@@ -139,8 +140,9 @@ class Server:
         lists = self.admin.run(f"SELECT {calls}")[0].split("|")
         waits = {}
         for (i, step), pids in zip(busy.items(), lists):
-            if pids == "{}" and not self.is_postgres and step.role in (Role.CHANGE, Role.ONLINE):
-                pids = ",".join(self.admin.run(JOBS_BLOCKERS))
+            has_helper = step.role in (Role.CHANGE, Role.ONLINE) or step.kind == "nextval"
+            if pids == "{}" and has_helper and not self.is_postgres:
+                pids = ",".join(self.admin.run(OTHER_WAITS))
             # A session that has ended its transaction may be shown for a moment longer.
             waits[i] = {k for k, other in enumerate(self.sessions)
                         if str(other.pid) in re.findall(r"\d+", pids)

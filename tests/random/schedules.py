@@ -2,7 +2,7 @@
 """Runs random schedules of two and three sessions on Meridian, and compares them with a
 PostgreSQL 15. Under READ COMMITTED the results must be PostgreSQL's, and under SERIALIZABLE those
 of some serial order. A schedule that fails is shrunk and written to a file, and the exit status is
-then 1. The database "schedules" is created anew on both servers."""
+then 1. The database $SCHEDULES_DATABASE, or "schedules", is created anew on both servers."""
 import argparse
 import collections
 import sys
