@@ -81,9 +81,10 @@ class Oracle:
                  if step.role is Role.READ and outcome.result != SKIPPED]
         reads += [steps for steps in changes if steps not in movable
                   and not any(self.outcomes[step].result in ABORTS for step in steps)]
-        late = [step for change in movable for step in self.late_violations(change)]
+        failed = [step for change in movable for step in self.late_violations(change)]
+        failed += filter(self.is_certain_duplicate, self.outcomes)
         orders = (moved for order in self.arrivals() for moved in self.moves(order, movable))
-        return any(self.is_explained_by(order, reads, late)
+        return any(self.is_explained_by(order, reads, failed)
                    for order in itertools.islice(orders, RUNS_MAX))
 
     def late_violations(self, change: Transaction) -> Iterator[Step]:
@@ -101,6 +102,16 @@ class Oracle:
                                        if self.precedes(s, write) and s not in change]
                     if self.run_alone(before, [write]).outcomes[write].result == error:
                         yield step
+
+    def is_certain_duplicate(self, step: Step) -> bool:
+        """PostgreSQL waits for any writer of the row that has the key. Meridian need not, if the
+        key is taken whether the open transactions commit or roll back."""
+        outcome = self.outcomes[step]
+        if outcome.result != "ERROR 23505" or outcome.has_waited or step.role is not Role.WRITE:
+            return False
+        before = list(self.outcomes)[:outcome.sent]
+        return all(self.agrees(self.run_alone(before, [step], end), [step])
+                   for end in ("ROLLBACK", "COMMIT"))
 
     def arrivals(self) -> Iterator[Order]:
         """The orders in which the steps may have reached a server, for all that clients can tell.
@@ -133,14 +144,15 @@ class Oracle:
             if not any(a < i <= b and rest[a].session == change[0].session for a, b in spans):
                 yield from self.moves(rest[:i] + change + rest[i:], changes[1:])
 
-    def is_explained_by(self, order: Order, reads: list[list[Step]], late: list[Step]) -> bool:
+    def is_explained_by(self, order: Order, reads: list[list[Step]], failed: Order) -> bool:
         """On PostgreSQL reads wait for schema changes and hold them up. So the order is run without
-        them, and then each of them on what had been committed at its place."""
+        them, and then each of them on what had been committed at its place. The errors of the
+        failed steps have been explained already."""
         def stand_ins(steps: Order) -> Order:
             kept = []
             for step in steps:
                 has_failed = self.outcomes[step].result.startswith("ERROR")
-                if step in late or step.role is Role.READ and has_failed:  # Its block must fail.
+                if step in failed or step.role is Role.READ and has_failed:  # Its block must fail.
                     sql = "ROLLBACK" if step.kind == "block" else "SELECT 1 / 0"
                     kept.append(replace(step, sql=sql))
                 elif not any(step in read for read in reads):
@@ -156,6 +168,6 @@ class Oracle:
                 return False
         return True
 
-    def run_alone(self, before: Order, steps: list[Step]) -> History:
+    def run_alone(self, before: Order, steps: list[Step], end: str = "ROLLBACK") -> History:
         play = Play(self.postgres, replace(self.schedule, steps=before + steps), self.victims)
-        return play.run_alone(before, steps)
+        return play.run_alone(before, steps, end)

@@ -100,11 +100,12 @@ class Session:
         if arrived and arrived[-6:-1] != READY:
             return None
         self.is_in_block, self.step = arrived[-1:] != b"I", None
-        return self.connection.receive()
+        answer: Answer = self.connection.receive()
+        return answer
 
-    def roll_back(self) -> None:
+    def end_block(self, sql: str) -> None:
         if self.is_in_block:
-            self.connection.run("ROLLBACK")
+            self.connection.run(sql)
             self.is_in_block = False
 
 
@@ -155,7 +156,8 @@ class Server:
     def ask(self, sql: str) -> Answer:
         self.admin.queue(sql)
         self.admin.flush()
-        return self.admin.receive()
+        answer: Answer = self.admin.receive()
+        return answer
 
     def damage(self, topic: str) -> list[str]:
         """What CHECK TABLE finds in the tables that still exist."""
@@ -187,24 +189,27 @@ class Play:
                                  for sql in TOPICS[self.schedule.topic].contents]
         return self.history
 
-    def run_alone(self, before: Sequence[Step], steps: Sequence[Step]) -> History:
-        """Runs the steps on what has been committed after those before them, and on what their own
-        session has done: all other sessions roll back first."""
+    def run_alone(self, before: Sequence[Step], steps: Sequence[Step], end: str) -> History:
+        """Runs the steps after those before them, but first ends the other sessions' blocks with
+        COMMIT or ROLLBACK, and cancels their statements that wait."""
         self.advance(before)
-        self.abandon([i for i in range(N_SESSIONS) if i != steps[0].session])
+        self.finish([i for i in range(N_SESSIONS) if i != steps[0].session], end)
         self.advance([step for step in before if step.session == steps[0].session
                       and step not in self.history.outcomes] + list(steps))
-        self.abandon([steps[0].session])
+        self.finish([steps[0].session], "ROLLBACK")
         return self.history
 
-    def abandon(self, sessions: list[int]) -> None:
+    def finish(self, sessions: list[int], end: str) -> None:
         # The last in a queue is cancelled first, so that it cannot go on and commit.
         while busy := [i for i in sessions if self.sessions[i].step]:
             blockers = set().union(*self.server.waits().values())
             self.cancel(min(busy, key=lambda i: i in blockers))
             self.settle()
         for i in sessions:
-            self.sessions[i].roll_back()
+            self.sessions[i].end_block(end)
+        if end == "COMMIT":
+            self.server.undos[self.schedule.topic].update(
+                ALL[step.kind].undo for step in self.schedule.steps)
         self.settle()
 
     def advance(self, steps: Sequence[Step]) -> None:
@@ -270,7 +275,7 @@ class Play:
         if answer.state == "57014" and step in self.victims:
             outcome.result = DEADLOCK
         if outcome.result in ABORTS:
-            session.roll_back()
+            session.end_block("ROLLBACK")
             session.settings = ""  # Meridian would treat its next transaction as a retry.
             self.doomed.update(self.transaction_of[step])
         if not answer.state and not session.is_in_block and answer.tag != "ROLLBACK":
