@@ -82,7 +82,7 @@ class Oracle:
         reads += [steps for steps in changes if steps not in movable
                   and not any(self.outcomes[step].result in ABORTS for step in steps)]
         failed = [step for change in movable for step in self.late_violations(change)]
-        failed += filter(self.is_certain_duplicate, self.outcomes)
+        failed += filter(self.is_certain_error, self.outcomes)
         orders = (moved for order in self.arrivals() for moved in self.moves(order, movable))
         return any(self.is_explained_by(order, reads, failed)
                    for order in itertools.islice(orders, RUNS_MAX))
@@ -103,11 +103,12 @@ class Oracle:
                     if self.run_alone(before, [write]).outcomes[write].result == error:
                         yield step
 
-    def is_certain_duplicate(self, step: Step) -> bool:
-        """PostgreSQL waits for any writer of the row that has the key. Meridian need not, if the
-        key is taken whether the open transactions commit or roll back."""
+    def is_certain_error(self, step: Step) -> bool:
+        """A statement need not wait, as it may on PostgreSQL, for an error that it gets whether
+        the open transactions commit or roll back."""
         outcome = self.outcomes[step]
-        if outcome.result != "ERROR 23505" or outcome.has_waited or step.role is not Role.WRITE:
+        if not outcome.result.startswith(("ERROR 23", "ERROR 42")) or outcome.has_waited \
+                or step.role not in (Role.WRITE, Role.CHANGE):
             return False
         before = list(self.outcomes)[:outcome.sent]
         return all(self.agrees(self.run_alone(before, [step], end), [step])
