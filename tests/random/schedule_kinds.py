@@ -84,6 +84,7 @@ END $$"""
 TOPICS = {
     "rows": Topic(
         create="""
+            DROP PUBLICATION IF EXISTS everything;
             CREATE TABLE t (id int PRIMARY KEY, v int, k int, u int UNIQUE, w int DEFAULT 0,
                             name varchar(10));
             CREATE INDEX t_k ON t (k, id);
@@ -93,7 +94,7 @@ TOPICS = {
         fill="""
             DELETE FROM c; DELETE FROM t; DELETE FROM log;
             INSERT INTO t (id, v, k, u) VALUES (1, 10, 1, 1), (2, 20, 2, 2), (3, 30, 1, 3);
-            INSERT INTO c VALUES (1, 1)""",
+            INSERT INTO c VALUES (1, 1); INSERT INTO log VALUES (1, 10)""",
         contents=("SELECT * FROM t", "SELECT * FROM c", "SELECT * FROM log"),
         tables=("t", "c", "log")),
     "partitions": Topic(
@@ -170,6 +171,11 @@ KINDS = {
                    "WHEN NOT MATCHED THEN INSERT (id, v, k) VALUES (s.id, n, 1)"),
     "merge_delete": write(MERGE + "WHEN MATCHED AND v > 25 THEN DELETE "
                           "WHEN MATCHED AND v > 15 THEN UPDATE SET v = v + n"),
+    "insert_many": write("INSERT INTO t (id, v, k) VALUES (4, {n}, 1), (5, {n}, 2)"),
+    "upsert_many": write("INSERT INTO t (id, v, k) VALUES (2, {n}, 1), (4, {n}, 2) "
+                         "ON CONFLICT (id) DO UPDATE SET v = t.v + 1 RETURNING id, v"),
+    "update_keyless": write("UPDATE log SET v = v + {n} WHERE id = 1 RETURNING v"),
+    "delete_keyless": write("DELETE FROM log WHERE id = 1 AND v < {n} RETURNING v"),
     "insert_child": write("INSERT INTO c VALUES ({b}, {a})"),
     "update_child": write("UPDATE c SET p = {a} WHERE id = 1"),
     "delete_child": write("DELETE FROM c WHERE id = {a} RETURNING p"),
@@ -205,6 +211,9 @@ KINDS = {
                           undo="ALTER TABLE t ADD COLUMN IF NOT EXISTS name varchar(10)"),
     "drop_index": change("DROP INDEX t_k", undo="CREATE INDEX IF NOT EXISTS t_k ON t (k, id)"),
     "rewrite": change("ALTER TABLE t ALTER v TYPE int USING v + 100", undo=""),
+    "add_volatile_column": change(
+        "ALTER TABLE t ADD COLUMN x int DEFAULT 1 + floor(random())", undo=DROP_X),
+    "drop_foreign_key": change("LOCK TABLE t, c", "ALTER TABLE c DROP CONSTRAINT c_p_fkey"),
     "trigger_backfill": change(
         "CREATE TRIGGER audit AFTER INSERT OR UPDATE OR DELETE ON t "
         "FOR EACH ROW EXECUTE FUNCTION audit()", "INSERT INTO log SELECT id, v FROM t",
@@ -232,6 +241,9 @@ KINDS = {
     "create_unique_index": online("CREATE UNIQUE INDEX t_w ON t (w) WHERE w > 0", probe="twins",
                                   undo="DROP INDEX IF EXISTS t_w"),
     "create_view": online("CREATE VIEW low AS SELECT id FROM t", undo="DROP VIEW IF EXISTS low"),
+    "reindex": online("REINDEX TABLE t", undo=""),
+    "publication": online("CREATE PUBLICATION everything FOR TABLE t",
+                          undo="DROP PUBLICATION IF EXISTS everything"),
     "grant": online("GRANT SELECT ON t TO PUBLIC", undo="REVOKE ALL ON t FROM PUBLIC"),
     "replace_function": online(
         "CREATE OR REPLACE FUNCTION bonus() RETURNS int LANGUAGE sql AS 'SELECT 2'", probe="bonus",
@@ -245,6 +257,8 @@ KINDS = {
                               "ON CONFLICT (id) DO UPDATE SET v = p.v + 1", topic="partitions"),
     "partition_update": write("UPDATE p SET v = v + {n} WHERE id = {a}", topic="partitions"),
     "partition_direct": write("UPDATE p2 SET v = v + {n}", topic="partitions"),
+    "partition_move": write("UPDATE p SET id = {b} WHERE id = {a}", topic="partitions"),
+    "partition_for_update": write("SELECT v FROM p WHERE id = {a} FOR UPDATE", topic="partitions"),
     "partition_delete": write("DELETE FROM p WHERE id = {a} RETURNING v", topic="partitions"),
     "partition_truncate": change("TRUNCATE p2", undo="", topic="partitions"),
     "partition_detach": change("ALTER TABLE p DETACH PARTITION p2", topic="partitions"),
