@@ -2,10 +2,10 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "sql/catalog/compatible.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
-#include "sql/session/compatible.h"
 #include "sql/session/routine_frame.h"
 #include "txn/gateway/prefetch.h"
 

@@ -1,6 +1,6 @@
 /* Refuses a routine's schema changes that would break a statement that is calling it (L3). */
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/partition.h"
-#include "sql/session/compatible.h"
 #include "sql/session/routine_frame.h"
 
 struct table_change {

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
-#include "sql/session/compatible.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 

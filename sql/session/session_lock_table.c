@@ -9,12 +9,12 @@
 
 #include "base/check.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/trigger.h"
-#include "sql/session/compatible.h"
 #include "sql/session/session_mode.h"
 #include "txn/core/conflict.h"
 

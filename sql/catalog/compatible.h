@@ -3,8 +3,8 @@
  *
  * Pure functions over two versions of one object.
  */
-#ifndef MRD_SQL_SESSION_COMPATIBLE_H
-#define MRD_SQL_SESSION_COMPATIBLE_H
+#ifndef MRD_SQL_CATALOG_COMPATIBLE_H
+#define MRD_SQL_CATALOG_COMPATIBLE_H
 
 #include "sql/catalog/catalog.h"
 

@@ -1,4 +1,4 @@
-#include "sql/session/compatible.h"
+#include "sql/catalog/compatible.h"
 
 #include <string.h>
 
