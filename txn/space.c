@@ -181,7 +181,7 @@ static bool idle(struct txn_space *s)
     none = s->ops == NULL && s->n_releases == 0 && s->decided == NULL;
     pthread_mutex_unlock(&s->mu);
     none = none && s->start_notice.complete && !has_open(s) && !atomic_load(&s->gate.used) &&
-           service_idle(&s->service);
+           atomic_load(&s->tables.n_barriers) == 0 && service_idle(&s->service);
     if (none) /* each tick marks the leaders that are not idle */
         group_scan_begin(&s->doze_scan, s->o.store, 0);
     for (struct group *g; none && (g = group_scan_next(&s->doze_scan)) != NULL;)
@@ -297,6 +297,7 @@ static void tick(struct txn_space *s)
     many_look_after(s, now);
     renew(s);
     space_release_again(s);
+    barriers_tick(s, now);
     start_notice_tick(&s->start_notice, s, now);
     if (now - s->told_mono >= (int64_t)SPACE_HEARD_MS * NS_PER_MS) {
         s->told_mono = now;
@@ -502,6 +503,7 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
         pthread_mutex_init(&s->open[i].mu, NULL);
     cond_init_monotonic(&s->wake);
     gate_init(&s->gate);
+    barriers_init(&s->tables);
     make_metrics(s);
     lock_budget_init(&s->lock_budget, opts->metrics);
     s->caches = cache_relay_new(opts->metrics);
@@ -598,6 +600,7 @@ void txn_space_close(struct txn_space *s)
     free(s->awake);
     service_fini(&s->service);
     gate_fini(&s->gate);
+    barriers_fini(&s->tables);
     for (size_t i = 0; i < SPACE_OPEN_LISTS; i++) {
         ASSERT(s->open[i].first == NULL);
         pthread_mutex_destroy(&s->open[i].mu);

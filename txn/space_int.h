@@ -21,6 +21,7 @@
 #include "txn/rpc/op.h"
 #include "txn/rpc/pool.h"
 #include "txn/rpc/service.h"
+#include "txn/tables/tables_int.h"
 #include "txn/txn.h"
 #include "txn/txn_step.h"
 
@@ -44,7 +45,9 @@ enum {
 struct space_open {
     pthread_mutex_t mu; /* lock 6: a leaf */
     struct txn_part *first;
-    char apart[64]; /* from the next one, for the processor's cache */
+    struct txn *table_holders; /* linked by txn.tables */
+    struct txn *waiters;       /* for a lock at a leader: probe.h */
+    char apart[64];            /* from the next one, for the processor's cache */
 };
 
 /* Who has replicas of a group that this node has none of (nearest.c). */
@@ -76,6 +79,7 @@ struct txn_space {
     struct cache_relay *caches;               /* owned */
     struct space_open open[SPACE_OPEN_LISTS]; /* by the transaction's id */
     struct schema_gate gate;
+    struct gateway_tables tables;
     _Atomic bool stopped;
     _Atomic bool draining;        /* txn_space_drain was called */
     _Atomic bool releasing_lease; /* the schema lease is no longer renewed */
@@ -169,6 +173,7 @@ struct txn {
     bool background;   /* txn_in_background */
     struct err *wound; /* owned; its list's mu: what space_wounded has heard; NULL: nothing */
     struct op *waits; /* for a lock, for 10 ms at least; as the next three its list's mu: probe.h */
+    struct txn *next_waiter;
     group_id waits_in;
     node_id waits_at;
     bool in_circle;        /* wound is about this wait alone */
@@ -185,6 +190,7 @@ struct txn {
     struct txn_local *local;   /* or NULL */
     uint64_t local_view;       /* as txn_view_use() was told */
     struct op op;              /* the commit */
+    struct txn_tables tables;
     struct txn_done done;
     struct txn_proof *proof; /* owned; NULL: none is wanted, or there is no commit yet */
 };

@@ -372,3 +372,22 @@ void bind_each_access(const struct bound *b,
 {
     bind_each_right(b, NULL, 0, fn, arg);
 }
+
+void bind_each_relation(const struct bound *b,
+                        void (*fn)(void *arg, const struct relation_access *a), void *arg)
+{
+    for (const struct bind_access *a = b->accesses; a != NULL; a = a->next) {
+        unsigned changes = rights_of(a) & ~(unsigned)RIGHT_SELECT;
+        bool is_table = a->target && a->object->table != NULL && a->rte->table == a->object->table;
+
+        if (!catalog_is_temp(a->object->id))
+            fn(arg, &(struct relation_access){.object = a->object,
+                                              .changes = a->target ? changes : 0,
+                                              .locks_rows = !a->target && changes != 0,
+                                              .columns = is_table ? a->rte->uses : NULL});
+    }
+    for (const struct routine *r = b->routines; r != NULL; r = r->next) {
+        for (size_t i = 0; i < r->n_steps; i++)
+            bind_each_relation(&r->steps[i].bound, fn, arg);
+    }
+}

@@ -18,6 +18,12 @@ bool objects_are_equal(const struct object *a, const struct object *b)
     return same;
 }
 
+bool object_is_unchanged(const struct object *was, const struct object *is)
+{
+    /* Versions share what they have not changed. */
+    return was->name == is->name || objects_are_equal(was, is);
+}
+
 bool enum_is_compatible(const struct enum_def *was, const struct enum_def *is)
 {
     size_t n_found = 0;
@@ -108,6 +114,24 @@ bool table_is_compatible(const struct table *was, const struct table *is)
            was->changes == is->changes && /* CS1 */
            was->partition_of == is->partition_of && was->n_bound_changes == is->n_bound_changes &&
            columns_are_compatible(was, is) && indexes_are_compatible(was, is);
+}
+
+static bool may_hold_type(const struct catalog *c, const struct column *column, uint32_t type)
+{
+    uint32_t id = column->domain;
+
+    while (id != 0 && id != type)
+        id = catalog_object_by_id(c, id)->domain->over;
+    /* A composite value may contain the type. */
+    return id == type || type_user_id(column->type) == type || type_is_record(column->type);
+}
+
+bool table_may_hold_type(const struct catalog *c, const struct table *t, uint32_t type)
+{
+    for (size_t i = 0; i < t->n_columns; i++)
+        if (may_hold_type(c, &t->columns[i], type))
+            return true;
+    return false;
 }
 
 bool partition_has_left(const struct table *was, const struct table *is)

@@ -10,11 +10,15 @@
 
 /* Tells whether the two would be stored alike. */
 bool objects_are_equal(const struct object *a, const struct object *b);
+/* The same for the objects of two catalog snapshots, and usually much faster. */
+bool object_is_unchanged(const struct object *was, const struct object *is);
 /* Tells whether every value of `was` means the same in `is`: labels were only added. */
 bool enum_is_compatible(const struct enum_def *was, const struct enum_def *is);
 /* Tells whether rows written under `was` can be committed under `is`, given the work of
  * catch_up.h. Nothing was dropped or rewritten, and no new column needs a value of its own. */
 bool table_is_compatible(const struct table *was, const struct table *is);
+/* Tells whether values of this enum, domain or composite type may stand in the table's rows. */
+bool table_may_hold_type(const struct catalog *c, const struct table *t, uint32_t type);
 /* Tells whether `was` is a partition with rows that has been dropped (`is` NULL), or is not
  * compatible: it was detached or truncated, say. */
 bool partition_has_left(const struct table *was, const struct table *is);

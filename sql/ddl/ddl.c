@@ -16,6 +16,7 @@
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
+#include "sql/ddl/ddl_writers.h"
 #include "sql/reject.h"
 #include "txn/admin/version.h"
 #include "txn/run.h"
@@ -165,7 +166,7 @@ static enum status run_once(struct order *o, struct claims *claims, bool *out_ou
     TRY(open_change(&c, o->env, &c.earlier, err));
     st = run_watched(&c, o, err);
     if (st == ST_OK && c.changed && claims != NULL)
-        st = ddl_claim_all(&c, err);
+        st = ddl_lock_changed(&c, err);
     o->unchanged = !c.changed;
     o->job = c.job;
 out:
@@ -628,9 +629,12 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
     }
     for (size_t i = 0; i < n; i++)
         TRY(ddl_truncated_too(c, list[i], list, &n, s->cascade, err));
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n; i++)
         if (!is_truncated(&all, list[i]->partition_of))
             TRY(ddl_check_table(c, list[i], RIGHT_TRUNCATE, err));
+    if (s->restart_identity) /* open writers may still need the sequences */
+        TRY(ddl_await_writers(c, list, n, TABLE_EXCLUSIVE, err));
+    for (size_t i = 0; i < n; i++) {
         TRY(truncate(c, list[i], err));
         if (s->restart_identity)
             TRY(restart_identity(c, list[i]->id, err));

@@ -15,6 +15,7 @@
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_pace.h"
+#include "sql/ddl/ddl_writers.h"
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_write.h"
@@ -464,7 +465,7 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     struct buf start = {0}, end = {0};
     struct arena row_mem;
     struct chunk k = {.mem = &row_mem, .txn = c->txn};
-    bool whole;
+    bool whole, large = false;
     enum status st = ST_OK;
 
     arena_init(&row_mem, 0);
@@ -479,7 +480,9 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     if (whole)
         n_max = k.bytes_max = SIZE_MAX;
     row_put_range(&start, &end, t, &t->indexes[0]);
-    TRY(ddl_claim_table(c, t, err));
+    if (!whole)
+        TRY(ddl_has_rows(c->env, t, n_max, &large, err));
+    TRY(large ? ddl_claim_table(c, t, err) : ddl_lock_table(c, t, TABLE_SHARE, err));
     TRY(fill_rows(&k, buf_bytes(&start), buf_bytes(&end), n_max, err));
     *out = k.done;
 out:

@@ -7,6 +7,7 @@
 #include "sql/bind/bind.h"
 #include "sql/catalog/change.h"
 #include "sql/ddl/ddl.h"
+#include "txn/core/table_lock.h"
 
 /* A role as a change has left it. */
 struct changed_role {
@@ -557,8 +558,11 @@ enum status ddl_duplicated(struct write_env *w, const struct index *ix, const st
 enum status ddl_check_key(struct write_env *w, const struct index *ix, const struct datum *row,
                           struct err *err) MRD_CHECKED;
 /* ddl_rows.c: all rows of a table, which stay as they are until the change is committed. limit: as in txn_scan_options. */
-enum status ddl_open_rows(struct change *c, const struct table *t, uint64_t limit,
-                          struct txn_scan **out, struct err *err) MRD_CHECKED;
+enum status ddl_open_rows(struct change *c, const struct table *t, enum table_mode mode,
+                          uint64_t limit, struct txn_scan **out, struct err *err) MRD_CHECKED;
+/* Sets *out if a snapshot of now shows at least that many rows. */
+enum status ddl_has_rows(const struct ddl_env *env, const struct table *t, size_t n_rows, bool *out,
+                         struct err *err) MRD_CHECKED;
 /* ddl_reindex.c */
 enum status ddl_reindex(const struct ddl_env *env, const struct alter_table_stmt *s, tstamp *out_ts,
                         struct err *err) MRD_CHECKED;

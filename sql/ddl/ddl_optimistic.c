@@ -10,6 +10,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_alter.h"
+#include "sql/ddl/ddl_writers.h"
 #include "txn/admin/span_size.h"
 #include "txn/gateway/unchanged.h"
 
@@ -97,7 +98,9 @@ enum status alter_lock_unchanged(const struct alter *a, struct err *err)
     TRY(txn_await_gateways(c->txn, err));
     row_put_range(&start, &end, a->old, &a->old->indexes[0]);
     txn_set_lock_timeout(c->txn, LOCK_WAIT_MS * (int64_t)NS_PER_MS);
-    st = txn_lock_unchanged(c->txn, buf_bytes(&start), buf_bytes(&end), err);
+    st = ddl_await_writers(c, &a->old, 1, TABLE_EXCLUSIVE, err);
+    if (st == ST_OK)
+        st = txn_lock_unchanged(c->txn, buf_bytes(&start), buf_bytes(&end), err);
     txn_set_lock_timeout(c->txn, c->env->lock_timeout_ns);
     if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0)
         st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,

@@ -5,9 +5,11 @@
  */
 #include "base/check.h"
 #include "base/reason.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/ddl/ddl_writers.h"
 #include "sql/exec/exec_write.h"
 
 struct row_walk {
@@ -234,9 +236,9 @@ static enum status scan_table(struct txn *txn, const struct table *t, enum txn_l
     return st;
 }
 
-enum status alter_is_large(const struct alter *a, bool *out, struct err *err)
+enum status ddl_has_rows(const struct ddl_env *env, const struct table *t, size_t n_rows, bool *out,
+                         struct err *err)
 {
-    const struct ddl_env *env = a->b.c->env;
     struct txn_options how = {
         .mode = TXN_READ_ONLY, .deadline_mono_ns = env->deadline_mono_ns, .cancel = env->cancel};
     struct txn_scan *scan = NULL;
@@ -245,8 +247,8 @@ enum status alter_is_large(const struct alter *a, bool *out, struct err *err)
     enum status st = ST_OK;
 
     TRY(txn_begin(env->space, &how, &snapshot, err));
-    TRY(scan_table(snapshot, a->old, TXN_LOCK_NONE, *a->rows_left, &scan, err));
-    for (size_t n = 0; n < *a->rows_left && st == ST_OK; n++)
+    TRY(scan_table(snapshot, t, TXN_LOCK_NONE, n_rows, &scan, err));
+    for (size_t n = 0; n < n_rows && st == ST_OK; n++)
         st = txn_scan_next(scan, &key, &value, err);
     *out = st == ST_OK;
     st = st == ST_NOTFOUND ? ST_OK : st;
@@ -256,13 +258,17 @@ out:
     return st;
 }
 
-enum status ddl_open_rows(struct change *c, const struct table *t, uint64_t limit,
-                          struct txn_scan **out, struct err *err)
+enum status alter_is_large(const struct alter *a, bool *out, struct err *err)
+{
+    return ddl_has_rows(a->b.c->env, a->old, *a->rows_left, out, err);
+}
+
+enum status ddl_open_rows(struct change *c, const struct table *t, enum table_mode mode,
+                          uint64_t limit, struct txn_scan **out, struct err *err)
 {
     enum status st;
 
-    TRY(ddl_claim_table(c, t, err));
-    TRY(txn_await_gateways(c->txn, err));
+    TRY(ddl_lock_table(c, t, mode, err));
     TRY(scan_table(c->txn, t, TXN_LOCK_SHARED, limit, out, err));
 out:
     return st;
@@ -290,7 +296,7 @@ enum status ddl_ask_children(struct change *c, const struct table *child,
     how.memory = c->env->memory;
     how.table = &asked;
     TRY(ask_init(&ask, &how, err));
-    TRY(ddl_open_rows(c, child, 0, &scan, err));
+    TRY(ddl_open_rows(c, child, TABLE_SHARE_ROW_EXCLUSIVE, 0, &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(&row_mem);
         TRY(row_decode(child, &child->indexes[0], key, value, all, row, &row_mem, err));
@@ -336,6 +342,9 @@ out:
 static enum status walk_rows(struct alter *a, struct err *err)
 {
     bool all = a->rewrite || a->ask || !a->ask_one;
+    enum table_mode mode = table_is_compatible(a->old, a->b.t) && !a->rewrite
+                               ? TABLE_SHARE_ROW_EXCLUSIVE
+                               : TABLE_EXCLUSIVE;
     struct txn_scan *scan = NULL;
     struct row_walk w;
     struct bytes key, value;
@@ -343,7 +352,7 @@ static enum status walk_rows(struct alter *a, struct err *err)
 
     TRY(walk_init(&w, a, err));
     TRY(a->unlocked ? open_snapshot(a, &scan, err)
-                    : ddl_open_rows(a->b.c, a->old, all ? 0 : 1, &scan, err));
+                    : ddl_open_rows(a->b.c, a->old, mode, all ? 0 : 1, &scan, err));
     while ((all || w.n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         TRY(take_row(&w, key, value, err));
     if (st == ST_OK || st == ST_NOTFOUND)

@@ -787,6 +787,7 @@ struct drop_stmt {
     bool if_exists;
     bool cascade;
     struct qual_name_list names;
+    bool concurrently;
 };
 
 enum create_as_kind { CREATE_AS_TABLE, CREATE_AS_MATVIEW, CREATE_AS_REFRESH };

@@ -308,11 +308,16 @@ opt_opclass(A) ::= dotted(L) LP storages RP. { A = L.items[L.n - 1].name; }
 drop(A) ::= DROP drop_kind(K) opt_if_exists(E) relations(L) drop_behavior(B). {
     struct drop_stmt *d = arena_zalloc(p->mem, sizeof *d);
 
-    *d = (struct drop_stmt){(enum drop_kind)K, E != 0, B != 0, L};
+    *d = (struct drop_stmt){(enum drop_kind)K, E != 0, B != 0, L, false};
+    A = stmt_new(p, STMT_DROP, d);
+}
+drop(A) ::= DROP INDEX opt_concurrently(C) opt_if_exists(E) relations(L) drop_behavior(B). {
+    struct drop_stmt *d = arena_zalloc(p->mem, sizeof *d);
+
+    *d = (struct drop_stmt){DROP_INDEX, E != 0, B != 0, L, C != 0};
     A = stmt_new(p, STMT_DROP, d);
 }
 drop_kind(A) ::= TABLE. { A = DROP_TABLE; }
-drop_kind(A) ::= INDEX opt_concurrently. { A = DROP_INDEX; }
 drop_kind(A) ::= VIEW. { A = DROP_VIEW; }
 drop_kind(A) ::= MATERIALIZED VIEW. { A = DROP_MATVIEW; }
 drop_kind(A) ::= SEQUENCE. { A = DROP_SEQUENCE; }

@@ -27,7 +27,7 @@ const char *sql_table_of_key(struct sql_database *db, struct bytes key,
     struct catalog *c;
     struct err err;
 
-    if (key.len == 0 || key.ptr[0] == 0 || login_take_catalog(db, how, &c, &err) != ST_OK)
+    if (key.len == 0 || login_take_catalog(db, how, &c, &err) != ST_OK)
         return NULL;
     table = virtual_key_of(c, key).table;
     name = table != NULL ? arena_strdup(mem, table->name) : NULL;

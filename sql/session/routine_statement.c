@@ -5,7 +5,6 @@
 #include "sql/bind/routine.h"
 #include "sql/limits.h"
 #include "sql/session/routine_frame.h"
-#include "sql/session/session_lock_table.h"
 
 /* The transaction */
 
@@ -92,10 +91,10 @@ static struct prepared *take_statement(struct session *s, const struct pl_reques
     return p;
 }
 
-static enum status check_plan(struct session *s, const struct prepared *p, struct err *err)
+static enum status check_plan(struct session *s, const struct prepared *p, bool *out_stale,
+                              struct err *err)
 {
     const struct bound *b = &p->bound;
-    bool locked = false;
     enum status st;
 
     if (p->past != NULL || (p->stmt->kind == STMT_SELECT && p->stmt->select->as_of != NULL)) {
@@ -108,16 +107,16 @@ static enum status check_plan(struct session *s, const struct prepared *p, struc
                        "%s is not allowed in a non-volatile function", prepared_write_tag(p));
     TRY(session_check_caught_up(s, b, err));
     TRY(session_check_plan(s, p, err));
-    if (s->shared_change)
-        TRY(session_lock_altered(s, p, &locked, err));
-    if (locked)
-        TRY(take_snapshot(s, p, err));
+    *out_stale = false;
+    if (s->mode == TXN_READ_WRITE)
+        TRY(session_use_tables(s, p, out_stale, err));
 out:
     return st;
 }
 
-enum status routine_plan(struct session *s, struct prepared *p, const struct pl_request *request,
-                         const struct datum *values, struct err *err)
+static enum status plan_once(struct session *s, struct prepared *p,
+                             const struct pl_request *request, const struct datum *values,
+                             struct err *err)
 {
     enum status st;
 
@@ -135,7 +134,23 @@ enum status routine_plan(struct session *s, struct prepared *p, const struct pl_
         p->variables = NULL;
         p->values = NULL;
     }
-    return st == ST_OK ? check_plan(s, p, err) : st;
+    return st;
+}
+
+enum status routine_plan(struct session *s, struct prepared *p, const struct pl_request *request,
+                         const struct datum *values, struct err *err)
+{
+    bool stale;
+    enum status st;
+
+    do {
+        TRY(plan_once(s, p, request, values, err));
+        TRY(check_plan(s, p, &stale, err));
+        if (stale)
+            TRY(routine_begin_statement(s, p, err));
+    } while (stale);
+out:
+    return st;
 }
 
 static enum status begin_unplanned(struct session *s, const struct pl_request *request,
@@ -196,10 +211,13 @@ static enum status run_expression(struct session *s, struct prepared *p, const s
 {
     const struct datum *row;
     struct run *run = NULL;
+    bool stale;
     enum status st;
 
     TRY(prepared_reuse(s, p, err));
-    TRY(check_plan(s, p, err));
+    TRY(check_plan(s, p, &stale, err));
+    if (stale) /* the caller runs it as a statement, which is planned again */
+        return ST_NOTFOUND;
     TRY(session_open_run(s, p, values, NULL, &run, err));
     if (!p->plan.views)
         run_set_view(run, s->routines.frame->view);

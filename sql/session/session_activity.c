@@ -227,7 +227,9 @@ void session_name_conflict(struct session *s, struct err *err)
         &(struct virtual_source){.catalog = s->catalog, .space = s->db->opts.space, .env = &s->env},
         bytes_of(c.key, c.len), &mem);
     who = holder(s, c.by, seen, &mem);
-    if (err->st == ST_ABORT)
+    if (table_lock_of_key(bytes_of(c.key, c.len), &(struct table_lock){0}))
+        (void)err_detail(err, "Table %s is locked by another transaction%s.", key, who);
+    else if (err->st == ST_ABORT)
         (void)err_detail(err, "Key %s was requested by an older transaction%s.", key, who);
     else if (c.waited_ns < NS_PER_MS)
         (void)err_detail(err, "Key %s is locked by another transaction%s.", key, who);

@@ -15,7 +15,6 @@
 #include "sql/session/restriction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
-#include "sql/session/session_lock_table.h"
 #include "sql/session/session_matview.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
@@ -330,8 +329,6 @@ enum status session_schema_back(struct session *s, bool changed, struct err *err
 void session_forget_own_catalog(struct session *s)
 {
     s->shared_change = false;
-    if (s->locked_altered.items != NULL)
-        ARRAY_FINI(&s->locked_altered);
     if (s->committed != NULL) {
         catalog_unref(s->catalog);
         session_use_catalog(s, s->committed);
@@ -358,7 +355,6 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
         s->shared_change = true;
         TRY(session_own_catalog(s, err));
         TRY(session_check_unused(s, stmt, err));
-        TRY(session_lock_replaced(s, err));
     }
 out:
     return st;

@@ -7,7 +7,6 @@
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
-#include "sql/session/session_lock_table.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_trigger.h"
@@ -235,10 +234,36 @@ static void leave_snapshot(struct session *s, const struct prepared *p)
     session_rollback_own(s);
 }
 
+static inline enum status plan_and_lock(struct session *s, struct prepared *p, tstamp age, bool own,
+                                        bool *out_stale, struct err *err)
+{
+    enum status st;
+
+    do { /* each of the two may move the transaction to a newer catalog */
+        TRY(session_catch_up(s, err));
+        TRY(session_take_snapshot(s, p, writes_or_locks(p), err));
+    } while (s->catch_up.pending);
+    TRY(prepared_plan(s, p, s->catalog, err));
+    /* FOR UPDATE further inside only shows once the statement is bound. */
+    if (own && s->mode == TXN_READ_ONLY && needs_read_write(s, &p->bound) && s->as_of == 0) {
+        session_rollback_own(s);
+        uses_join(&s->uses, &p->uses);
+        TRY(session_begin(s, TXN_READ_WRITE, 0, age, err));
+        TRY(session_take_snapshot(s, p, true, err));
+        TRY(prepared_plan(s, p, s->catalog, err));
+    }
+    TRY(session_check_plan(s, p, err));
+    *out_stale = false;
+    if (s->mode == TXN_READ_WRITE)
+        TRY(session_use_tables(s, p, out_stale, err));
+out:
+    return st;
+}
+
 static enum status enter_once(struct session *s, struct prepared *p, tstamp age, bool *out_own,
                               struct err *err)
 {
-    bool locked = false;
+    bool stale;
     enum status st = ST_OK;
 
     uses_join(&s->uses, &p->uses);
@@ -253,24 +278,11 @@ static enum status enter_once(struct session *s, struct prepared *p, tstamp age,
         *out_own = alone;
         s->batch.shared |= !alone;
     }
-    do { /* each of the two may move the transaction to a newer catalog */
-        TRY(session_catch_up(s, err));
-        TRY(session_take_snapshot(s, p, writes_or_locks(p), err));
-    } while (s->catch_up.pending);
-    TRY(prepared_plan(s, p, s->catalog, err));
-    /* FOR UPDATE further inside only shows once the statement is bound. */
-    if (*out_own && s->mode == TXN_READ_ONLY && needs_read_write(s, &p->bound) && s->as_of == 0) {
-        session_rollback_own(s);
-        uses_join(&s->uses, &p->uses);
-        TRY(session_begin(s, TXN_READ_WRITE, 0, age, err));
-        TRY(session_take_snapshot(s, p, true, err));
-        TRY(prepared_plan(s, p, s->catalog, err));
+    TRY(plan_and_lock(s, p, age, *out_own, &stale, err));
+    while (stale) {
+        TRY(session_renew_running(s, err));
+        TRY(plan_and_lock(s, p, age, *out_own, &stale, err));
     }
-    TRY(session_check_plan(s, p, err));
-    if (s->shared_change)
-        TRY(session_lock_altered(s, p, &locked, err));
-    if (locked)
-        TRY(session_take_snapshot(s, p, false, err));
     s->touched = true;
 out:
     return st;

@@ -12,20 +12,6 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 
-static struct used *find_used(const struct session *s, uint32_t id)
-{
-    for (size_t i = 0; i < s->n_used; i++)
-        if (s->used[i].id == id)
-            return &s->used[i];
-    return NULL;
-}
-
-static bool is_same(const struct object *a, const struct object *b)
-{
-    /* Versions share what they have not changed. */
-    return a->name == b->name || objects_are_equal(a, b);
-}
-
 /* The catalog as others have it. */
 static const struct catalog *without_own(const struct session *s)
 {
@@ -35,49 +21,6 @@ static const struct catalog *without_own(const struct session *s)
 static bool is_writing(unsigned rights)
 {
     return (rights & ~(unsigned)RIGHT_SELECT) != 0;
-}
-
-static void note_unsnapped(void *arg, const struct object *o)
-{
-    struct session *s = arg;
-    const struct object *then = catalog_object_by_id(s->snapped, o->id);
-    const struct object *now = catalog_object_by_id(without_own(s), o->id);
-
-    s->unsnapped |= now != NULL && (then == NULL || !is_same(then, now));
-}
-
-static void note(void *arg, const struct object *o, unsigned rights)
-{
-    struct session *s = arg;
-    struct used *used = find_used(s, o->id);
-    bool writes = is_writing(rights);
-
-    if (used != NULL) {
-        used->written |= writes;
-        return;
-    }
-    if (s->snapped != NULL && !catalog_is_temp(o->id)) {
-        note_unsnapped(s, o);
-        partition_each(s->catalog, o->table, note_unsnapped, s);
-    }
-    if (s->n_used == s->cap_used) {
-        s->cap_used = s->cap_used == 0 ? 8 : 2 * s->cap_used;
-        s->used = xrealloc(s->used, s->cap_used * sizeof *s->used);
-    }
-    s->used[s->n_used++] = (struct used){o->id, writes};
-}
-
-enum status session_note_used(struct session *s, const struct prepared *p, struct err *err)
-{
-    if (s->txn == NULL || s->mode != TXN_READ_WRITE)
-        return ST_OK;
-    s->unsnapped = false;
-    bind_each_access(&p->bound, note, s);
-    if (!s->unsnapped)
-        return ST_OK;
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "could not serialize access: a table that the statement uses has changed since "
-                   "the transaction's snapshot");
 }
 
 /* Ids of objects, each once. */
@@ -117,12 +60,6 @@ static void add_with_partitions(const struct catalog *c, struct ids *l, uint32_t
     partition_each(c, catalog_table_by_id(c, id), add_partition, l);
 }
 
-static bool has_actions(const struct foreign_key *fk)
-{
-    return (fk->on_delete != FK_NO_ACTION && fk->on_delete != FK_RESTRICT) ||
-           (fk->on_update != FK_NO_ACTION && fk->on_update != FK_RESTRICT);
-}
-
 /* Who writes a table reads the other ends of its foreign keys, and writes those that follow it. Takes `written`. */
 static void add_reach(const struct catalog *c, struct ids written, struct ids *io)
 {
@@ -134,9 +71,11 @@ static void add_reach(const struct catalog *c, struct ids written, struct ids *i
                 add_with_partitions(c, io, t->constraints[k].foreign->parent);
         for (size_t k = 0; t != NULL && k < t->n_references; k++) {
             const struct table *child = catalog_table_by_id(c, t->references[k].child);
+            const struct foreign_key *fk =
+                table_constraint_by_id(child, t->references[k].constraint)->foreign;
 
             add(io, child->id);
-            if (has_actions(table_constraint_by_id(child, t->references[k].constraint)->foreign))
+            if (fk_action_writes(fk->on_delete) || fk_action_writes(fk->on_update))
                 add(&written, child->id);
         }
     }
@@ -213,31 +152,15 @@ static bool is_tied_by_writes_only(const struct session *s)
     return !s->shared_change && txn_isolation_of(s->txn) == TXN_READ_COMMITTED;
 }
 
-/* What the block's statements may have looked at, or may yet, if one is running. A foreign key that has come or gone since then has changed the tables at
- * both of its ends. */
-static struct ids gather_reach(const struct session *s, bool with_reads)
+/* The tables and views that the block's statements have used at least in this way. */
+static struct ids gather_used(const struct session *s, enum use_level least)
 {
-    struct ids reach = {0}, written = {0};
+    struct ids used = {0};
 
-    for (size_t i = 0; i < s->n_used; i++) {
-        if (with_reads || s->used[i].written)
-            add_with_partitions(s->catalog, &reach, s->used[i].id);
-        if (s->used[i].written)
-            add_with_partitions(s->catalog, &written, s->used[i].id);
-    }
-    add_reach(s->catalog, written, &reach);
-    return reach;
-}
-
-/* Is the column of this enum or domain, or of a domain over it? */
-static bool is_of_type(const struct catalog *c, const struct column *column, uint32_t type)
-{
-    uint32_t id = column->domain;
-
-    while (id != 0 && id != type)
-        id = catalog_object_by_id(c, id)->domain->over;
-    /* A composite value may contain the type. */
-    return id == type || type_user_id(column->type) == type || type_is_record(column->type);
+    for (size_t i = 0; i < s->n_used; i++)
+        if (s->used[i].how >= least)
+            add_with_partitions(s->catalog, &used, s->used[i].id);
+    return used;
 }
 
 /* Only values that stand in rows outlast a statement. */
@@ -246,22 +169,15 @@ static bool has_column_of(const struct catalog *c, const struct ids *tied, uint3
     for (size_t i = 0; i < tied->n; i++) {
         const struct table *t = catalog_table_by_id(c, tied->items[i]);
 
-        for (size_t k = 0; t != NULL && k < t->n_columns; k++)
-            if (is_of_type(c, &t->columns[k], type))
-                return true;
+        if (t != NULL && table_may_hold_type(c, t, type))
+            return true;
     }
     return false;
 }
 
-static bool has_written_in(const struct session *s, uint32_t schema)
+static bool is_named_and_locked(const struct used *u)
 {
-    for (size_t i = 0; i < s->n_used; i++) {
-        const struct object *o = catalog_object_by_id(s->catalog, s->used[i].id);
-
-        if (s->used[i].written && o != NULL && o->schema == schema)
-            return true;
-    }
-    return false;
+    return u->how != USE_READ && !u->is_linked;
 }
 
 /* Returns whether the block has written a table by a name that no longer leads to it. Another table
@@ -269,14 +185,17 @@ static bool has_written_in(const struct session *s, uint32_t schema)
 static bool renames_written(const struct session *s, const struct object *was,
                             const struct object *is)
 {
-    const struct used *used;
-
     if (was == NULL || is == NULL || (was->schema == is->schema && !strcmp(was->name, is->name)))
         return false;
-    if (was->kind == OBJECT_SCHEMA)
-        return has_written_in(s, was->id);
-    used = find_used(s, was->id);
-    return was->kind == OBJECT_TABLE && used != NULL && used->written;
+    for (size_t i = 0; i < s->n_used; i++) {
+        const struct object *o = catalog_object_by_id(s->catalog, s->used[i].id);
+
+        if (is_named_and_locked(&s->used[i]) && o != NULL &&
+            (was->kind == OBJECT_SCHEMA ? o->schema == was->id
+                                        : o->table != NULL && o->id == was->id))
+            return true;
+    }
+    return false;
 }
 
 /* Does a change of the object end the block? Who may do what is asked anew for every statement, sequences belong to no transaction, and a function has done its work
@@ -312,15 +231,23 @@ static bool has_open_cursor(const struct session *s)
 /* Is the table at the other end of a foreign key of one that the block has written? */
 static bool is_linked(const struct session *s, uint32_t table)
 {
-    struct ids linked = {0}, written = {0};
+    struct ids linked = {0};
     bool found;
 
     for (size_t i = 0; i < s->n_used; i++)
-        if (s->used[i].written)
-            add_with_partitions(s->catalog, &written, s->used[i].id);
-    add_reach(s->catalog, written, &linked);
+        if (s->used[i].is_linked && s->used[i].how != USE_READ)
+            add_with_partitions(s->catalog, &linked, s->used[i].id);
     found = is_among(&linked, table);
     free(linked.items);
+    return found;
+}
+
+static bool is_written(const struct session *s, uint32_t table)
+{
+    struct ids written = gather_used(s, USE_WRITE);
+    bool found = is_among(&written, table);
+
+    free(written.items);
     return found;
 }
 
@@ -330,6 +257,10 @@ static bool absorbs(struct session *s, const struct object *was, const struct ob
 {
     enum object_kind kind = (was != NULL ? was : is)->kind;
 
+    if (was == NULL && object_is_type(is))
+        return true;
+    if (kind == OBJECT_TRIGGER)
+        return !is_written(s, (was != NULL ? was : is)->schema);
     if (!is_tied_by_writes_only(s))
         return false;
     if (kind == OBJECT_VIEW || kind == OBJECT_POLICY)
@@ -377,7 +308,7 @@ static const struct object *find_outdated_table(const struct session *s, const s
         const struct object *a = catalog_object_by_id(was, s->used[i].id);
         const struct object *b = catalog_object_by_id(is, s->used[i].id);
 
-        if (!s->used[i].written || a == NULL || b == NULL || a->table == NULL)
+        if (!is_named_and_locked(&s->used[i]) || a == NULL || b == NULL || a->table == NULL)
             continue;
         if (table_outdates_statements(a->table, b->table) || loses_rights(s, was, is, a, b) ||
             (b->table->row_security && a->owner != b->owner))
@@ -392,9 +323,10 @@ static const struct object *find_conflict(struct session *s, const struct catalo
     const struct catalog *was = without_own(s);
     size_t n = shared_objects(was), m = shared_objects(is), i = 0, k = 0;
     bool loose = is_tied_by_writes_only(s);
-    struct ids reach = gather_reach(s, !loose);
+    struct ids reach = gather_used(s, loose ? USE_LOCK : USE_READ);
     /* A cursor, or a statement that waits for a lock, may still hold values that it has read. */
-    struct ids typed = gather_reach(s, !loose || !s->never_writes || has_open_cursor(s));
+    struct ids typed =
+        gather_used(s, !loose || !s->never_writes || has_open_cursor(s) ? USE_READ : USE_LOCK);
     const struct object *conflict = find_outdated_table(s, was, is);
 
     while (conflict == NULL && (i < n || k < m)) {
@@ -409,7 +341,7 @@ static const struct object *find_conflict(struct session *s, const struct catalo
         }
         i += a != NULL;
         k += b != NULL;
-        if (a != NULL && b != NULL && is_same(a, b))
+        if (a != NULL && b != NULL && object_is_unchanged(a, b))
             continue;
         if (renames_written(s, a, b) ||
             (matters(s, &reach, &typed, a != NULL ? a : b) && !absorbs(s, a, b)))

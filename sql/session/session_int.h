@@ -26,6 +26,7 @@
 #include "sql/session/session_quota.h"
 #include "sql/session/session_state.h"
 #include "sql/session/session_stats.h"
+#include "sql/session/used_tables.h"
 #include "sql/settings/settings.h"
 
 enum {
@@ -102,6 +103,7 @@ struct prepared {
     const char *audited;    /* what the log shall say when it runs; or NULL */
     struct bound bound;
     struct statement_plan plan;
+    struct plan_tables tables;
     struct plan_choice choice;
     bool wants_hints;            /* see session_route.h */
     struct route_key *route_key; /* owned; NULL if it gets none */
@@ -160,7 +162,8 @@ struct savepoint {
     size_t settings;          /* settings_mark() */
     size_t n_set_constraints; /* deferred_checks.n_set */
     struct trigger_mark triggers;
-    size_t n_moved;      /* moved_rows.n */
+    size_t n_moved; /* moved_rows.n */
+    struct used_mark used;
     size_t n_notifies;   /* session_mark_actions() */
     bool no_writes;      /* as the session's */
     bool changed_schema; /* the block had, when it was set */
@@ -211,10 +214,7 @@ struct session {
     bool aged;                /* txn runs again what has failed: it keeps an age */
     unsigned n_running;       /* statements that have been authorized and have not ended */
     bool touched;             /* a statement has run in the block */
-    struct used {
-        uint32_t id;
-        bool written;
-    } * used; /* the tables and views that statements of txn have named */
+    struct used *used;        /* by the statements of txn */
     size_t n_used, cap_used;
     struct uses uses;   /* the rows of the catalog that txn rests on */
     struct watch watch; /* of all its catalogs */
@@ -262,10 +262,6 @@ struct session {
     uint32_t next_temp_id;
     bool temp_changed;  /* since the catalog that holds outside transactions was made */
     bool shared_change; /* the open transaction has changed the schema of the cluster */
-    struct {
-        uint32_t *items;
-        size_t n, cap;
-    } locked_altered; /* the tables that session_lock_altered() has locked in it */
     struct on_commit_table {
         uint32_t id;
         bool drop; /* else its rows are deleted */
@@ -436,9 +432,6 @@ enum status session_settle_deferred(struct session *s, bool all, struct err *err
 /* 25001 in a block, and for one statement of several. */
 enum status session_check_alone(const struct session *s, const char *what,
                                 struct err *err) MRD_CHECKED;
-/* What a statement uses that is about to run in a block. */
-enum status session_note_used(struct session *s, const struct prepared *p,
-                              struct err *err) MRD_CHECKED;
 /* A fresh plan rests on the tables that foreign keys may lead it to as well. */
 void prepared_note_reach(struct prepared *p);
 /* The schema has changed: the block goes on under *io, the lease that holds now. 40001 if it has used what was changed. */

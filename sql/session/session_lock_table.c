@@ -1,9 +1,10 @@
 /*
- * LOCK TABLE and the implicit locks on altered tables, built from a transaction's ordinary locks.
+ * LOCK TABLE, and the implicit locks on tables that a block has altered.
  *
- * Writers lock only the keys that they write, so the modes that exclude writers lock the whole
- * range of the table's rows. The modes exclude each other through locks on markers: unused keys
- * under the table's index id 0. ACCESS SHARE locks nothing, because readers have snapshots.
+ * Each mode takes a table lock (T35), which may pass over a silent gateway. So the modes that
+ * exclude writers also lock the whole range of the table's rows, and the modes exclude each other
+ * through locks on markers: unused keys under the table's index id 0. ACCESS SHARE locks nothing,
+ * because readers have snapshots.
  */
 #include "sql/session/session_lock_table.h"
 
@@ -14,6 +15,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/table_locking.h"
 #include "sql/catalog/trigger.h"
 #include "sql/session/session_mode.h"
 #include "txn/core/conflict.h"
@@ -28,55 +30,17 @@ enum marker {
 static const struct mode {
     enum marker marker;
     enum txn_lock range; /* on all markers, and on all rows */
+    enum table_mode table;
 } modes[] = {
-    [LOCK_ACCESS_SHARE] = {MARKER_NONE, TXN_LOCK_NONE},
-    [LOCK_ROW_SHARE] = {MARKER_READERS, TXN_LOCK_NONE},
-    [LOCK_ROW_EXCLUSIVE] = {MARKER_WRITER, TXN_LOCK_NONE},
-    [LOCK_SHARE_UPDATE_EXCLUSIVE] = {MARKER_SINGLE, TXN_LOCK_NONE},
-    [LOCK_SHARE_TABLE] = {MARKER_NONE, TXN_LOCK_SHARED},
-    [LOCK_SHARE_ROW_EXCLUSIVE] = {MARKER_SINGLE, TXN_LOCK_SHARED},
-    [LOCK_EXCLUSIVE_TABLE] = {MARKER_NONE, TXN_LOCK_EXCLUSIVE},
-    [LOCK_ACCESS_EXCLUSIVE] = {MARKER_NONE, TXN_LOCK_EXCLUSIVE},
+    [LOCK_ACCESS_SHARE] = {MARKER_NONE, TXN_LOCK_NONE, TABLE_ROW_SHARE},
+    [LOCK_ROW_SHARE] = {MARKER_READERS, TXN_LOCK_NONE, TABLE_ROW_SHARE},
+    [LOCK_ROW_EXCLUSIVE] = {MARKER_WRITER, TXN_LOCK_NONE, TABLE_ROW_EXCLUSIVE},
+    [LOCK_SHARE_UPDATE_EXCLUSIVE] = {MARKER_SINGLE, TXN_LOCK_NONE, TABLE_ROW_EXCLUSIVE},
+    [LOCK_SHARE_TABLE] = {MARKER_NONE, TXN_LOCK_SHARED, TABLE_SHARE},
+    [LOCK_SHARE_ROW_EXCLUSIVE] = {MARKER_SINGLE, TXN_LOCK_SHARED, TABLE_SHARE_ROW_EXCLUSIVE},
+    [LOCK_EXCLUSIVE_TABLE] = {MARKER_NONE, TXN_LOCK_EXCLUSIVE, TABLE_EXCLUSIVE},
+    [LOCK_ACCESS_EXCLUSIVE] = {MARKER_NONE, TXN_LOCK_EXCLUSIVE, TABLE_EXCLUSIVE},
 };
-
-static bool reject_row(void *arg, struct bytes key, struct bytes value)
-{
-    (void)arg, (void)key, (void)value;
-    return false;
-}
-
-static bool skip_range(void *arg, struct bytes key, struct buf *out_start, struct buf *out_end)
-{
-    const struct txn_scan_options *range = arg;
-
-    (void)key;
-    buf_put(out_start, range->start.ptr, range->start.len);
-    buf_put(out_end, range->end.ptr, range->end.len);
-    return true;
-}
-
-/* Locks all keys with this prefix, by a scan that wants none of them. */
-static enum status lock_prefix(struct txn *txn, struct bytes prefix, enum txn_lock lock,
-                               struct err *err)
-{
-    struct txn_scan_options range = {
-        .start = prefix, .lock = lock, .filter = reject_row, .skip = skip_range};
-    struct txn_scan *scan = NULL;
-    struct bytes key, value;
-    struct buf end = {0};
-    enum status st;
-
-    buf_put(&end, prefix.ptr, prefix.len);
-    ASSERT(key_prefix_end(&end));
-    range.end = buf_bytes(&end);
-    range.filter_arg = &range;
-    st = txn_scan_open(txn, &range, &scan, err);
-    while (st == ST_OK)
-        st = txn_scan_next(scan, &key, &value, err);
-    txn_scan_close(scan);
-    buf_fini(&end);
-    return st == ST_NOTFOUND ? ST_OK : st;
-}
 
 static enum status lock_marker(struct txn *txn, uint32_t table, enum marker marker, struct err *err)
 {
@@ -108,10 +72,8 @@ static enum status lock_table(struct txn *txn, const struct table *t, const stru
     if (mode->range == TXN_LOCK_NONE)
         return ST_OK;
     row_put_prefix(&prefix, t->id, 0);
-    TRY(lock_prefix(txn, buf_bytes(&prefix), mode->range, err));
-    buf_reset(&prefix);
-    row_put_start(&prefix, t, &t->indexes[0]);
-    TRY(lock_prefix(txn, buf_bytes(&prefix), mode->range, err));
+    TRY(table_lock_prefix(txn, buf_bytes(&prefix), mode->range, err));
+    TRY(table_lock_rows(txn, t, mode->range, err));
 out:
     buf_fini(&prefix);
     return st;
@@ -186,6 +148,21 @@ static enum status lock_tree(struct txn *txn, const struct catalog *c, const str
     return st;
 }
 
+static enum status take_table_lock(struct txn *txn, const struct catalog *c, struct table_lock lock,
+                                   struct err *err)
+{
+    struct table_lock_list all = {0};
+    bool stale; /* the callers renew their catalog in any case */
+    enum status st;
+
+    if (lock.mode <= TABLE_ROW_EXCLUSIVE)
+        return txn_lock_tables(txn, &lock, 1, &stale, err);
+    table_locks_add_tree(&all, c, lock);
+    st = txn_exclude_tables(txn, all.items, all.n, TABLE_QUEUES, err);
+    ARRAY_FINI(&all);
+    return st;
+}
+
 /* The name may lead to another table, or to other partitions, when the wait is over. */
 static enum status lock_named(struct session *s, const struct qual_name *name,
                               enum table_lock_mode mode, struct err *err)
@@ -201,7 +178,10 @@ static enum status lock_named(struct session *s, const struct qual_name *name,
         TRY(find_relation(s, name, mode, &o, err));
         if (mode == LOCK_ACCESS_SHARE || catalog_is_temp(o->id))
             break;
-        TRY(lock_tree(s->txn, catalog, o->table, &modes[mode], err));
+        TRY(take_table_lock(s->txn, catalog, (struct table_lock){o->id, modes[mode].table}, err));
+        TRY(session_catalog(s, err));
+        if (s->catalog == catalog)
+            TRY(lock_tree(s->txn, catalog, o->table, &modes[mode], err));
         TRY(session_catalog(s, err));
     } while (s->catalog != catalog);
 out:
@@ -283,21 +263,13 @@ static bool is_altered(const struct session *s, uint32_t id)
     return t != NULL;
 }
 
-static bool excludes_writers(const struct session *s, uint32_t table)
-{
-    for (size_t i = 0; i < s->locked_altered.n; i++) {
-        if (s->locked_altered.items[i] == table)
-            return true;
-    }
-    return false;
-}
-
 static enum status exclude_writers(struct session *s, const struct table *t, struct err *err)
 {
-    enum status st = lock_table(s->txn, t, &modes[LOCK_SHARE_TABLE], err);
+    enum status st;
 
-    if (st == ST_OK)
-        *ARRAY_PUSH(&s->locked_altered) = t->id;
+    TRY(take_table_lock(s->txn, s->catalog, (struct table_lock){t->id, TABLE_SHARE}, err));
+    TRY(table_lock_rows(s->txn, t, TXN_LOCK_SHARED, err));
+out:
     return st;
 }
 
@@ -308,7 +280,9 @@ static bool lock_scanned(void *arg, const struct plan *scan)
 
     if (t->original != NULL)
         t = t->original;
-    if (!scan->scan.point && !excludes_writers(a->s, t->id) && is_altered(a->s, t->id))
+    if (!scan->scan.point &&
+        !txn_has_table_lock(a->s->txn, (struct table_lock){t->id, TABLE_SHARE}) &&
+        is_altered(a->s, t->id))
         a->st = exclude_writers(a->s, t, a->err);
     return a->st == ST_OK;
 }
@@ -325,72 +299,13 @@ static bool lock_all_scanned(struct altered_reads *a, const struct statement_pla
     return ok;
 }
 
-enum status session_lock_altered(struct session *s, const struct prepared *p, bool *out_locked,
+enum status session_lock_altered(struct session *s, const struct prepared *p, bool *io_stale,
                                  struct err *err)
 {
     struct altered_reads a = {s, ST_OK, err};
-    size_t n_before = s->locked_altered.n;
+    size_t mark = txn_table_mark(s->txn);
 
-    if (txn_isolation_of(s->txn) != TXN_SERIALIZABLE) {
-        session_limit_waits(s);
-        (void)lock_all_scanned(&a, &p->plan, &p->bound); /* a.st has the outcome */
-    }
-    *out_locked = s->locked_altered.n > n_before;
+    (void)lock_all_scanned(&a, &p->plan, &p->bound); /* a.st has the outcome */
+    *io_stale |= txn_table_mark(s->txn) > mark;
     return a.st;
-}
-
-static bool is_replaced(const struct session *s, const struct object *shared)
-{
-    const struct object *own = catalog_object_by_id(s->catalog, shared->id);
-
-    if (own == NULL)
-        return true;
-    if (own->name == shared->name) /* versions share what they have not changed */
-        return false;
-    return own->schema != shared->schema || strcmp(own->name, shared->name) != 0 ||
-           own->table->indexes[0].id != shared->table->indexes[0].id ||
-           own->table->partition_of != shared->table->partition_of || !same_triggers(s, own->id);
-}
-
-/* Returns whether a row that another session wrote now would be in the wrong place after the
- * block's commit: discarded, under another name, or past the wrong triggers. */
-static bool strands_writes(const struct session *s, const struct object *shared)
-{
-    uint32_t parent = shared->table->partition_of;
-
-    return is_replaced(s, shared) ||
-           (parent != 0 && strands_writes(s, catalog_object_by_id(s->committed, parent)));
-}
-
-static const struct table *next_stranding(const struct session *s, size_t *io_at)
-{
-    while (*io_at < s->committed->n_objects) {
-        const struct object *o = &s->committed->objects[(*io_at)++];
-
-        if (o->table != NULL && o->table->partitioning == NULL && !object_is_matview(o) &&
-            !catalog_is_temp(o->id) && strands_writes(s, o) && !excludes_writers(s, o->id))
-            return o->table;
-    }
-    return NULL;
-}
-
-enum status session_lock_replaced(struct session *s, struct err *err)
-{
-    struct catalog *shared = NULL; /* the session may move to a newer one while it waits */
-    size_t n_before = s->locked_altered.n, at = 0;
-    const struct table *t;
-    enum status st = ST_OK;
-
-    while ((t = next_stranding(s, &at)) != NULL) {
-        catalog_unref(shared);
-        shared = catalog_ref(s->committed);
-        if (s->locked_altered.n == n_before)
-            TRY(txn_await_gateways(s->txn, err));
-        TRY(exclude_writers(s, t, err));
-        if (s->committed != shared)
-            at = 0;
-    }
-out:
-    catalog_unref(shared);
-    return st;
 }

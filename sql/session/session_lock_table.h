@@ -1,5 +1,5 @@
 /*
- * session_lock_table.h - locks on whole tables: LOCK TABLE, and those of schema changes in a block.
+ * session_lock_table.h - strong locks: LOCK TABLE, and a block's scans of altered tables.
  *
  * Threads: the session's.
  */
@@ -12,14 +12,9 @@
 enum status session_lock_tables(struct session *s, const struct maintenance_stmt *lock,
                                 struct err *err) MRD_CHECKED;
 
-/* Q4. The following calls lock tables against writers, and require shared_change. */
-
-/* Locks the tables that p scans and that the block has altered. *out_locked: there is a new lock,
- * so p needs a new snapshot. */
-enum status session_lock_altered(struct session *s, const struct prepared *p, bool *out_locked,
+/* Q4: locks the tables that p scans and that the block has altered against writers. Sets *io_stale
+ * if that takes a new lock, so that p needs a new snapshot. Requires shared_change. */
+enum status session_lock_altered(struct session *s, const struct prepared *p, bool *io_stale,
                                  struct err *err) MRD_CHECKED;
-/* Locks the tables that the block has dropped, emptied, renamed, attached or detached, or whose
- * triggers it has changed, with their partitions. */
-enum status session_lock_replaced(struct session *s, struct err *err) MRD_CHECKED;
 
 #endif

@@ -479,6 +479,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     TRY(plan_stmt(&opts, &p->bound, &p->plan, err));
     plan_choice_planned(&p->choice, &p->plan, values != NULL);
     prepared_note_reach(p);
+    prepared_list_tables(p);
     TRY(check_columns(p, err));
     p->settings_version = settings_plan_version(s->settings);
     p->rights_from = s->who.by->from;
@@ -530,7 +531,7 @@ static enum status note_plan(struct session *s, struct prepared *p, enum status 
                        "schema change is modifying");
     if (st == ST_OK && s->txn != NULL)
         uses_join(&s->uses, &p->uses);
-    return st == ST_OK ? session_note_used(s, p, err) : st;
+    return st;
 }
 
 enum status prepared_plan(struct session *s, struct prepared *p, struct catalog *catalog,

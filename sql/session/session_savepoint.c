@@ -61,6 +61,7 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
                             .n_set_constraints = s->deferred.n_set,
                             .triggers = deferred_triggers_mark(&s->deferred),
                             .n_moved = s->moved.n,
+                            .used = session_mark_used(s),
                             .n_notifies = session_mark_actions(s),
                             .no_writes = s->no_writes,
                             .changed_schema = s->committed != NULL,
@@ -99,6 +100,7 @@ static enum status restore(struct session *s, size_t n, bool schema_too, struct 
     enum status st = ST_OK;
 
     catch_up_again(&s->catch_up);
+    session_unuse(s, p->used);
     if (schema_too)
         TRY(session_schema_back(s, p->changed_schema, err));
     session_limit_waits(s);

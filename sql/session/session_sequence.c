@@ -272,7 +272,7 @@ static const char *schema(void *arg, size_t i)
 static bool has_written(const struct session *s)
 {
     for (size_t i = 0; s->txn != NULL && i < s->n_used; i++) {
-        if (s->used[i].written)
+        if (s->used[i].how != USE_READ)
             return true;
     }
     return s->committed != NULL;

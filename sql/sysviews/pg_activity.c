@@ -6,6 +6,7 @@
 #include "sql/services/activity/usage.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_statements.h"
+#include "txn/core/table_lock.h"
 
 static void put_time(struct datum *cell, int64_t us)
 {
@@ -132,6 +133,20 @@ static void put_place(struct datum *row, struct bytes key)
     row[pg_locks_tuple] = (struct datum){.type = TYPE_INT2, .i = (int64_t)(h & INT16_MAX)};
 }
 
+static const char *mode_name(const struct txn_shown_lock *l)
+{
+    static const char *const names[TABLE_MODE_END] = {
+        [TABLE_ROW_SHARE] = "RowShareLock",  [TABLE_ROW_EXCLUSIVE] = "RowExclusiveLock",
+        [TABLE_SHARE] = "ShareLock",         [TABLE_SHARE_ROW_EXCLUSIVE] = "ShareRowExclusiveLock",
+        [TABLE_EXCLUSIVE] = "ExclusiveLock", [TABLE_PART_EXCLUSIVE] = "ExclusiveLock",
+    };
+    struct table_lock lock;
+
+    if (table_lock_of_key(l->start, &lock))
+        return names[lock.mode];
+    return l->exclusive ? "ExclusiveLock" : "ShareLock";
+}
+
 static enum status fill_locks(const struct virtual_source *from, struct virtual_rows *out,
                               struct err *err)
 {
@@ -166,7 +181,7 @@ static enum status fill_locks(const struct virtual_source *from, struct virtual_
                     arena_printf(out->mem, "%u/%u", l->by.gateway, l->by.counter));
         if (s != NULL)
             row[pg_locks_pid] = (struct datum){.type = TYPE_INT4, .i = s->id};
-        pg_put_text(&row[pg_locks_mode], l->exclusive ? "ExclusiveLock" : "ShareLock");
+        pg_put_text(&row[pg_locks_mode], mode_name(l));
         row[pg_locks_granted] = virtual_flag(!l->waits);
         row[pg_locks_fastpath] = virtual_flag(false);
         if (l->waits)

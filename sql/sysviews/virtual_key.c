@@ -10,6 +10,7 @@
 #include "sql/sysviews/virtual.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_ops.h"
+#include "txn/core/table_lock.h"
 
 enum { CODE_SHOWN = 12 }; /* bytes */
 
@@ -23,8 +24,13 @@ static bool shows_rows(const struct virtual_source *from, const struct table *t)
 struct virtual_key virtual_key_of(const struct catalog *c, struct bytes key)
 {
     struct virtual_key k = {.rest = rd_of(key)};
+    struct table_lock lock;
     struct key_level in;
 
+    if (table_lock_of_key(key, &lock))
+        return (struct virtual_key){.database = CATALOG_USER_DATABASE,
+                                    .table_id = lock.table,
+                                    .table = catalog_table_by_id(c, lock.table)};
     k.database = key_get_id(&k.rest);
     k.table_id = key_get_id(&k.rest);
     k.index_id = rd_left(&k.rest) > 0 ? key_get_id(&k.rest) : 0;
@@ -144,7 +150,9 @@ const char *virtual_key_text(const struct virtual_source *from, struct bytes key
 
     if (key.len == 0)
         return NULL;
-    if (key.ptr[0] == 0) /* no row has such a key: it is the lock on the schema */
+    if (key.ptr[0] == 0 &&
+        !table_lock_of_key(
+            key, &(struct table_lock){0})) /* no row has such a key: it is the lock on the schema */
         return "schema";
     k = virtual_key_of(from->catalog, key);
     if (k.database == CATALOG_DATABASE && k.table_id == CATALOG_TABLE_CLAIMS)

@@ -56,11 +56,23 @@ static bool take_lock(void *arg, const struct lock_view *v)
     return true;
 }
 
+static void take_table_lock(void *arg, const struct txn_shown_lock *shown)
+{
+    struct gather *g = arg;
+    struct txn_shown_lock *l = next_item(g);
+
+    if (l == NULL)
+        return;
+    *l = *shown;
+    l->start = l->end = arena_copy(g->mem, shown->start);
+}
+
 bool txn_show_locks(struct txn_space *s, size_t n_max, struct arena *mem,
                     struct txn_shown_lock **out, size_t *out_n)
 {
     struct gather g = {.mem = mem, .now_mono = space_mono(s), .size = sizeof **out, .n_max = n_max};
 
+    tables_show(s, take_table_lock, &g);
     for (struct group *at = NULL; (at = store_next_group(s->o.store, at)) != NULL;)
         leader_each_lock(space_leader(at), take_lock, &g);
     *out = end_gather(&g, out_n);
@@ -77,11 +89,20 @@ static bool take_holder(void *arg, const struct leader_holder *v)
     return h != NULL;
 }
 
+static void take_table_waiter(void *arg, const struct txn_shown_lock *l)
+{
+    if (l->waits)
+        (void)take_holder(arg, &(struct leader_holder){.id = l->by,
+                                                       .age = l->by.start,
+                                                       .waits = true}); /* `more` tells */
+}
+
 bool txn_show_holders(struct txn_space *s, size_t n_max, struct arena *mem,
                       struct txn_shown_holder **out, size_t *out_n)
 {
     struct gather g = {.mem = mem, .size = sizeof **out, .n_max = n_max};
 
+    tables_show(s, take_table_waiter, &g);
     for (struct group *at = NULL; (at = store_next_group(s->o.store, at)) != NULL;)
         leader_each_holder(space_leader(at), take_holder, &g);
     *out = end_gather(&g, out_n);

@@ -12,7 +12,7 @@
 enum { TXN_SHOWN_BLOCKERS = 4 };
 
 struct txn_shown_lock {
-    struct bytes start, end; /* a point k ends at k 0x00 */
+    struct bytes start, end; /* a point k ends at k 0x00; a table lock has table_lock_key() twice */
     bool exclusive;
     bool waits;
     int64_t for_ns;   /* it waits, or is held, for so long */

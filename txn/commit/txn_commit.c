@@ -11,6 +11,7 @@
 #include "txn/commit/txn_name.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/private.h"
+#include "txn/gateway/probe.h"
 #include "txn/gateway/staging.h"
 #include "txn/rpc/op_time.h"
 #include "txn/space_int.h"
@@ -278,6 +279,7 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
     t->op.told = proof_told(t, told);
     if (!op_leave(&t->op))
         return false;
+    txn_unlock_tables(t, 0); /* T8 orders it from here on, and its owner may stay away */
     t->renew = t->amend =
         NULL; /* the caller has gone on, and no longer knows what the transaction used */
     return true;
@@ -453,11 +455,24 @@ static enum status prepare_anew(struct txn *t, bool *out_several, struct err *er
     return st;
 }
 
+/* The commit may close a deadlock with somebody who waits for its table locks. */
+static enum status show_wait(void *txn, struct op *op, struct err *err)
+{
+    (void)err;
+    probe_waits(txn, op);
+    return ST_OK;
+}
+
 /* Leaves the transaction in TXN_COMMITTING, with its locks, if another attempt is to follow. */
 static enum status attempt_single(struct txn *t, tstamp *out_ts, struct err *err)
 {
-    enum status st = op_run(&t->op, err);
+    enum status st;
 
+    t->op.waits_long = show_wait;
+    t->op.waits_arg = t;
+    st = op_run(&t->op, err);
+    if (t->waits != NULL)
+        probe_waits(t, NULL);
     *out_ts = t->op.a.ts;
     if (st != ST_ABORT || !commit_may_retry(t, err))
         return conclude(t, st);
@@ -531,6 +546,8 @@ void txn_rollback(struct txn *t)
     staging_free(t);
     if (t->state == TXN_OPEN)
         txn_let_go(t);
+    if (t->tables.n > 0)
+        txn_unlock_tables(t, 0);
     t->state = TXN_ENDED;
 }
 

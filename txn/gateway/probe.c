@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/admin/version.h"
 #include "txn/core/idmap.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
@@ -15,7 +16,8 @@ enum {
 enum probe_to {
     PROBE_LEADER,  /* of `group`, where `whom` waits */
     PROBE_GATEWAY, /* of `whom`, which knows the group */
-    PROBE_VICTIM   /* its gateway: there is a circle */
+    PROBE_VICTIM,  /* its gateway: there is a circle */
+    PROBE_ORIGIN   /* its gateway: it gives up instead of the victim, if it waits for a table */
 };
 
 struct probe {
@@ -57,7 +59,7 @@ static bool get(struct bytes in, struct probe *out)
     out->of.weak = rd_u8(&rd) != 0;
     by = wire_get_id(&rd);
     conflict_set(&out->of.lost, by, rd_bytes(&rd));
-    return !rd.bad && out->to <= PROBE_VICTIM;
+    return !rd.bad && out->to <= PROBE_ORIGIN;
 }
 
 static void send(struct txn_space *s, node_id to, const struct probe *p)
@@ -69,42 +71,106 @@ static void send(struct txn_space *s, node_id to, const struct probe *p)
     buf_fini(&b);
 }
 
+static struct space_open *list_of(struct txn_space *s, struct txn_id id)
+{
+    return &s->open[id.counter % SPACE_OPEN_LISTS];
+}
+
+static struct txn *find_waiter_locked(const struct space_open *list, struct txn_id id)
+{
+    struct txn *t = list->waiters;
+
+    while (t != NULL && !txn_id_eq(t->ref.id, id))
+        t = t->next_waiter;
+    return t;
+}
+
 /* At its gateway: in which group, and at which node. 0: it does not wait, or not for long. */
 static node_id find_wait(struct txn_space *s, struct txn_id id, group_id *out_group)
 {
-    struct space_open *list = &s->open[id.counter % SPACE_OPEN_LISTS];
+    struct space_open *list = list_of(s, id);
+    const struct txn *t;
     node_id at = 0;
 
     pthread_mutex_lock(&list->mu);
-    for (const struct txn_part *p = list->first; p != NULL && at == 0; p = p->next) {
-        if (p->txn->waits == NULL || !txn_id_eq(p->txn->ref.id, id))
-            continue;
-        at = p->txn->waits_at;
-        *out_group = p->txn->waits_in;
+    t = find_waiter_locked(list, id);
+    if (t != NULL) {
+        at = t->waits_at;
+        *out_group = t->waits_in;
     }
     pthread_mutex_unlock(&list->mu);
     return at;
 }
 
-/* The victim gives up if it still waits. */
-static void end_wait(struct txn_space *s, const struct leader_probe *p)
+/* A session runs some work, such as nextval(), in a transaction beside its own, with the same
+ * cancel flag. If that one waits, replaces the id of a holder of table locks by its id. */
+static bool find_side_wait(struct txn_space *s, struct txn_id *io_id)
 {
-    struct space_open *list = &s->open[p->victim.counter % SPACE_OPEN_LISTS];
+    struct space_open *list = list_of(s, *io_id);
+    const bool *cancel = NULL;
+    bool found = false;
 
     pthread_mutex_lock(&list->mu);
-    for (const struct txn_part *part = list->first; part != NULL; part = part->next) {
-        struct txn *t = part->txn;
+    for (const struct txn *t = list->table_holders; t != NULL; t = t->tables.next)
+        if (txn_id_eq(t->ref.id, *io_id))
+            cancel = t->cancel;
+    pthread_mutex_unlock(&list->mu);
+    for (size_t i = 0; cancel != NULL && i < SPACE_OPEN_LISTS && !found; i++) {
+        pthread_mutex_lock(&s->open[i].mu);
+        for (const struct txn *t = s->open[i].waiters; t != NULL && !found; t = t->next_waiter) {
+            found = t->cancel == cancel && t->tables.n == 0 && !txn_id_eq(t->ref.id, *io_id);
+            if (found)
+                *io_id = t->ref.id;
+        }
+        pthread_mutex_unlock(&s->open[i].mu);
+    }
+    return found;
+}
 
-        if (t->waits == NULL || t->wound != NULL || !txn_id_eq(t->ref.id, p->victim))
-            continue;
+/* The victim gives up if it still waits. Returns false if that may not end a cycle through a table
+ * lock: a commit cannot be given up, and a transaction beside a session's would only be repeated. */
+static bool end_wait(struct txn_space *s, const struct leader_probe *p)
+{
+    struct space_open *list = list_of(s, p->victim);
+    bool ends_cycle = true;
+    struct txn *t;
+
+    table_wait_abort(s, p->victim);
+    pthread_mutex_lock(&list->mu);
+    t = find_waiter_locked(list, p->victim);
+    if (t != NULL)
+        ends_cycle = t->waits != &t->op && t->tables.n > 0;
+    if (t != NULL && t->wound == NULL && t->waits != &t->op) {
         t->wound = xmalloc(sizeof *t->wound);
         (void)leader_say_circle(p->weak, &p->lost, t->wound);
         t->in_circle = true;
         metric_add(s->m_circles, 1);
         op_interrupt(t->waits);
-        break;
     }
     pthread_mutex_unlock(&list->mu);
+    return ends_cycle;
+}
+
+/* Passes the probe on if its transaction waits for a table. */
+static bool follow_table_wait(struct txn_space *s, struct probe p, struct probe *queue,
+                              size_t *io_n)
+{
+    struct table_waiter w;
+
+    if (!table_wait_find(s, p.of.whom, &w))
+        return false;
+    if (lock_is_older(&(struct lock_owner){.age = p.of.age, .id = p.of.victim},
+                      &(struct lock_owner){.age = w.age, .id = p.of.whom})) {
+        p.of.victim = p.of.whom;
+        p.of.age = w.age;
+    }
+    p.hops++;
+    for (size_t i = 0; i < w.blockers.n && *io_n < QUEUE_MAX && p.hops <= HOPS_MAX; i++) {
+        p.of.whom = w.blockers.ids[i];
+        p.to = txn_id_eq(p.of.whom, p.of.origin) ? PROBE_VICTIM : PROBE_GATEWAY;
+        queue[(*io_n)++] = p;
+    }
+    return true;
 }
 
 /* Its leader is this node, as the sender knows it. */
@@ -131,18 +197,28 @@ static void step(struct txn_space *s, struct probe p, struct probe *queue, size_
         at = p.of.whom.gateway;
     if (p.to == PROBE_VICTIM)
         at = p.of.victim.gateway;
+    if (p.to == PROBE_ORIGIN)
+        at = p.of.origin.gateway;
     if (p.to == PROBE_GATEWAY && at == s->o.node) {
+        if (follow_table_wait(s, p, queue, io_n))
+            return;
         at = find_wait(s, p.of.whom, &p.group);
+        if (at == 0 && find_side_wait(s, &p.of.whom))
+            at = find_wait(s, p.of.whom, &p.group);
         p.to = PROBE_LEADER;
     }
     if (at == 0 || p.hops > HOPS_MAX)
         return;
-    if (at != s->o.node)
+    if (at != s->o.node) {
         send(s, at, &p);
-    else if (p.to == PROBE_LEADER)
+    } else if (p.to == PROBE_LEADER) {
         ask_leader(s, p, queue, io_n);
-    else
-        end_wait(s, &p.of);
+    } else if (p.to == PROBE_ORIGIN) {
+        table_wait_abort(s, p.of.origin);
+    } else if (!end_wait(s, &p.of) && version_allows(txn_cluster_version(s), FEATURE_TABLE_LOCKS)) {
+        p.to = PROBE_ORIGIN;
+        queue[(*io_n)++] = p; /* in the place that it has just left */
+    }
 }
 
 static void run(struct txn_space *s, const struct probe *p)
@@ -178,6 +254,16 @@ void probe_waits(struct txn *t, struct op *op)
         t->wound = NULL;
         t->in_circle = false;
     }
+    if (t->waits == NULL) {
+        t->next_waiter = list->waiters;
+        list->waiters = t;
+    } else if (op == NULL) {
+        struct txn **at = &list->waiters;
+
+        while (*at != t)
+            at = &(*at)->next_waiter;
+        *at = t->next_waiter;
+    }
     t->waits = op;
     t->waits_in = op == NULL ? 0 : op->rq.group;
     t->waits_at = op == NULL ? 0 : op->at;
@@ -193,4 +279,10 @@ void probe_begin(struct txn *t, const struct op *op)
         run(t->s, &p);
     else if (op->at != 0)
         send(t->s, op->at, &p);
+}
+
+void probe_begin_at_table(struct txn *t)
+{
+    run(t->s, &(struct probe){.of = {t->ref.id, t->ref.id, t->ref.id, t->ref.age, t->ref.weak},
+                              .to = PROBE_GATEWAY});
 }

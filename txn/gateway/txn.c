@@ -89,6 +89,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->staging = NULL;
     t->name_guarded = false;
     t->commit_before = TSTAMP_MAX;
+    txn_tables_init(&t->tables);
     metric_add(s->m_begun, 1);
     *out = t;
 out:
@@ -389,9 +390,11 @@ static enum status on_waits(void *arg, struct op *op, struct err *err)
     bool lasts = space_mono(t->s) - op->waits_since >= LEADER_LONG_MS * (int64_t)NS_PER_MS;
     enum status st = wounded_elsewhere(t, err);
 
-    if (st != ST_OK || !has_locks_elsewhere(t, op))
+    if (st != ST_OK)
         return st;
-    probe_waits(t, op);
+    probe_waits(t, op); /* somebody may be waiting for its table locks */
+    if (!has_locks_elsewhere(t, op))
+        return ST_OK;
     if (!MUTATED(circles_not_looked_for))
         probe_begin(t, op);
     return lasts ? say_stuck(t, op, err) : ST_OK;

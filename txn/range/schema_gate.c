@@ -44,6 +44,13 @@ static bool whole_lease(const struct schema_gate *g, struct txn_schema_lease *ou
     return (version & 1) == 0 && atomic_load(&g->version) == version;
 }
 
+bool gate_is_current(const struct schema_gate *g, const struct txn_schema_lease *lease)
+{
+    struct txn_schema_lease now;
+
+    return whole_lease(g, &now) && now.from == lease->from;
+}
+
 static bool is_left_locked(const struct schema_gate *g, const struct schema_scope *uses)
 {
     return g->rest != 0 && !scope_meets(&g->recalled, uses);

@@ -57,6 +57,8 @@ bool gate_is_held(struct schema_gate *g, tstamp latest);
 /* The lease, if it is good for timestamps a little above `latest`, and for these rows; NULL: for all. */
 bool gate_lease(struct schema_gate *g, tstamp latest, const struct schema_scope *uses,
                 struct txn_schema_lease *out);
+/* Returns whether the gate has a whole lease of the same catalog version. */
+bool gate_is_current(const struct schema_gate *g, const struct txn_schema_lease *lease);
 /* May the holder of the rest of a lease use these rows? */
 bool gate_covers(struct schema_gate *g, const struct txn_schema_lease *lease,
                  const struct schema_scope *uses);

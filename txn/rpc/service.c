@@ -495,6 +495,9 @@ static bool serve(struct served *x)
     case WIRE_PROBE:
         space_take_probe(x->v->s, x->payload);
         return true;
+    case WIRE_BARRIER:
+        barriers_receive(x->v->s, x->from, x->payload);
+        return true;
     case WIRE_RECALL:
     case WIRE_RETURNED:
         serve_recall(x);

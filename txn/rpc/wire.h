@@ -21,6 +21,7 @@
  *   WIRE_STUCK     gateway to leader: groups, and ids of transactions that wait elsewhere for long
  *   WIRE_WOUNDED   leader to gateway: one of these waits in vain, and why
  *   WIRE_PROBE     either way: probe.h
+ *   WIRE_BARRIER   between gateways: txn/tables/barrier.c
  *   WIRE_CACHE_TO_LEADER, WIRE_CACHE_TO_CLIENT: txn/cache/cache_relay.c
  *   WIRE_RELEASE_LEASE  gateway to leader: no payload; release 0.1.0 ignores it
  */

@@ -1,0 +1,233 @@
+/*
+ * The tables to lock are found by comparing the catalog before and after a run. So cascades, jobs
+ * and new kinds of statement need no rule of their own.
+ */
+#include "sql/ddl/ddl_writers.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "sql/catalog/compatible.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/object_kinds.h"
+#include "sql/catalog/partition.h"
+#include "sql/catalog/snapshot.h"
+#include "sql/catalog/table_locking.h"
+
+struct affected {
+    struct change *change;
+    struct table_lock_list locks;
+};
+
+static bool in_block(const struct change *c)
+{
+    return c->env->txn != NULL;
+}
+
+static bool has_writers(const struct change *c, uint32_t relation)
+{
+    const struct object *o = catalog_object_by_id(c->catalog, relation);
+
+    return c->claims != NULL && o != NULL && !catalog_is_temp(relation) && !object_is_matview(o);
+}
+
+static void add(struct affected *a, uint32_t relation, enum table_mode mode)
+{
+    if (has_writers(a->change, relation))
+        table_locks_add_tree(&a->locks, a->change->catalog, (struct table_lock){relation, mode});
+}
+
+static bool is_renamed(const struct object *was, const struct object *is)
+{
+    return was->schema != is->schema || strcmp(was->name, is->name) != 0;
+}
+
+/* Writers of the parent wait for a block, which may put another partition in this one's place.
+ * Otherwise old partitions are removed beside the writers of the current ones. */
+static bool stops_parent(const struct change *c, const struct table *was, const struct object *is)
+{
+    bool leaves = is == NULL || is->table->partition_of != was->partition_of;
+
+    return leaves && (in_block(c) || was->n_references > 0) && has_writers(c, was->id);
+}
+
+static void add_table(struct affected *a, const struct object *was, const struct object *is)
+{
+    const struct table *t = was->table;
+
+    if (is == NULL || is_renamed(was, is) || !table_is_compatible(t, is->table))
+        add(a, was->id, TABLE_EXCLUSIVE);
+    if (!stops_parent(a->change, t, is))
+        return;
+    while ((t = partition_parent(a->change->catalog, t)) != NULL)
+        table_locks_add(&a->locks, (struct table_lock){t->id, TABLE_PART_EXCLUSIVE});
+}
+
+static void add_users(struct affected *a, const struct object *was)
+{
+    const struct catalog *c = a->change->catalog;
+
+    for (size_t i = 0; i < c->n_tables; i++) {
+        const struct table *t = c->tables[i];
+
+        if (was->kind == OBJECT_SCHEMA ? t->schema == was->id : table_may_hold_type(c, t, was->id))
+            add(a, t->id, TABLE_EXCLUSIVE);
+    }
+}
+
+/* One of the two may be NULL. */
+static void add_affected(struct affected *a, const struct object *was, const struct object *is)
+{
+    const struct object *o = was != NULL ? was : is;
+
+    if (o->kind == OBJECT_TRIGGER) {
+        add(a, o->schema, is == NULL ? TABLE_EXCLUSIVE : TABLE_SHARE_ROW_EXCLUSIVE);
+    } else if (was == NULL) {
+        if (o->kind == OBJECT_TABLE && in_block(a->change) && !catalog_is_temp(o->id))
+            txn_own_table(a->change->txn, o->id);
+    } else if (o->kind == OBJECT_TABLE) {
+        add_table(a, was, is);
+    } else if (o->kind == OBJECT_SCHEMA) {
+        if (is != NULL && strcmp(was->name, is->name) != 0)
+            add_users(a, was);
+    } else if (object_is_type(o) && is != NULL) {
+        if (o->kind != OBJECT_ENUM || !enum_is_compatible(was->labels, is->labels))
+            add_users(a, was);
+    }
+}
+
+static enum status find_affected(struct affected *a, struct err *err)
+{
+    struct change *c = a->change;
+    struct catalog_writes w;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(catalog_written(c->txn, c->mem, &w, err));
+    catalog_writes_since(&w, &c->earlier);
+    for (size_t i = 0; i < w.n; i++) {
+        const struct object *was = catalog_object_by_id(c->catalog, w.items[i].id);
+        struct object is;
+
+        arena_reset(&mem);
+        if (!w.items[i].gone)
+            TRY(object_decode(w.items[i].row, &mem, &is, err));
+        if (was != NULL || !w.items[i].gone)
+            add_affected(a, was, w.items[i].gone ? NULL : &is);
+    }
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+/* An online change must not stop all writers because one of them stays open. */
+static enum table_queueing queueing_of(const struct change *c)
+{
+    const struct stmt *stmt = c->env->stmt;
+    bool is_online = stmt == NULL || c->job != 0 || stmt->kind == STMT_PUBLICATION ||
+                     (stmt->kind == STMT_DROP && stmt->drop->concurrently);
+
+    return is_online && !in_block(c) ? TABLE_YIELDS : TABLE_QUEUES;
+}
+
+static enum status exclude(const struct affected *a, struct err *err)
+{
+    if (a->locks.n == 0)
+        return ST_OK;
+    return txn_exclude_tables(a->change->txn, a->locks.items, a->locks.n, queueing_of(a->change),
+                              err);
+}
+
+/* Returns whether statements that name the top of the table's tree do not wait for the locks. */
+static bool has_open_root(const struct affected *a, const struct table *t)
+{
+    const struct catalog *c = a->change->catalog;
+
+    while (partition_parent(c, t) != NULL)
+        t = partition_parent(c, t);
+    for (size_t i = 0; i < a->locks.n; i++)
+        if (a->locks.items[i].table == t->id)
+            return false;
+    return true;
+}
+
+/* A block goes on to read and write, so nobody whom the table locks miss may write meanwhile.
+ * Returns the table of the i-th lock if its rows have to be locked too, or NULL. */
+static const struct table *with_rows_to_lock(const struct affected *a, size_t i)
+{
+    const struct change *c = a->change;
+    const struct table *t = catalog_table_by_id(c->catalog, a->locks.items[i].table);
+
+    if (t == NULL || t->partitioning != NULL || ddl_rows_are_own(c, t))
+        return NULL;
+    return in_block(c) || (t->partition_of != 0 && has_open_root(a, t)) ? t : NULL;
+}
+
+static enum status lock_rows(const struct affected *a, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < a->locks.n && st == ST_OK; i++) {
+        const struct table *t = with_rows_to_lock(a, i);
+
+        if (t != NULL)
+            st = table_lock_rows(a->change->txn, t, TXN_LOCK_SHARED, err);
+    }
+    return st;
+}
+
+static bool has_new_lock(const struct affected *a)
+{
+    for (size_t i = 0; i < a->locks.n; i++)
+        if (!txn_has_table_lock(a->change->txn, a->locks.items[i]))
+            return true;
+    return false;
+}
+
+enum status ddl_lock_changed(struct change *c, struct err *err)
+{
+    struct affected a = {.change = c};
+    enum status st;
+
+    TRY(find_affected(&a, err));
+    if (in_block(c) && has_new_lock(&a))
+        TRY(txn_await_gateways(c->txn, err));
+    TRY(exclude(&a, err));
+    TRY(ddl_claim_all(c, err));
+    TRY(lock_rows(&a, err));
+out:
+    ARRAY_FINI(&a.locks);
+    return st;
+}
+
+enum status ddl_lock_table(struct change *c, const struct table *t, enum table_mode mode,
+                           struct err *err)
+{
+    struct affected a = {.change = c};
+    enum status st = ST_OK;
+
+    add(&a, t->id, mode);
+    if (has_new_lock(&a))
+        TRY(txn_await_gateways(c->txn, err));
+    TRY(exclude(&a, err));
+    TRY(ddl_claim_table(c, t, err));
+    if (in_block(c))
+        TRY(lock_rows(&a, err));
+out:
+    ARRAY_FINI(&a.locks);
+    return st;
+}
+
+enum status ddl_await_writers(struct change *c, const struct table *const *tables, size_t n,
+                              enum table_mode mode, struct err *err)
+{
+    struct affected a = {.change = c};
+    enum status st;
+
+    for (size_t i = 0; i < n; i++)
+        add(&a, tables[i]->id, mode);
+    st = exclude(&a, err);
+    ARRAY_FINI(&a.locks);
+    return st;
+}

@@ -1,0 +1,223 @@
+#include "sql/session/used_tables.h"
+
+#include "base/array.h"
+#include "base/check.h"
+#include "sql/bind/bind_access.h"
+#include "sql/catalog/compatible.h"
+#include "sql/catalog/partition.h"
+#include "sql/catalog/rights.h"
+#include "sql/catalog/trigger.h"
+#include "sql/session/session_int.h"
+#include "sql/session/session_lock_table.h"
+#include "txn/tables/table_locks.h"
+
+/* What a statement, or a referential action, does to the rows of a table. */
+struct row_changes {
+    uint32_t table;
+    unsigned rights;
+    const uint8_t *columns; /* see relation_access; NULL: an update may assign any */
+};
+
+struct listing {
+    const struct catalog *catalog;
+    struct {
+        ARRAY_OF(struct used)
+    } used;
+    struct {
+        ARRAY_OF(struct row_changes)
+    } changes;
+};
+
+static bool implies(const struct used *known, struct used u)
+{
+    return known->id == u.id && known->how >= u.how && known->is_linked == u.is_linked;
+}
+
+static void add_used(struct listing *l, struct used u)
+{
+    for (size_t i = 0; i < l->used.n; i++)
+        if (implies(&l->used.items[i], u))
+            return;
+    *ARRAY_PUSH(&l->used) = u;
+}
+
+static void add_changes(struct listing *l, struct row_changes c)
+{
+    const struct table *t = catalog_table_by_id(l->catalog, c.table);
+
+    if (t == NULL)
+        return;
+    /* An update may move a row to another partition, whose columns may be in another order. */
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++)
+        add_changes(l, (struct row_changes){t->partitioning->items[i].table, c.rights, NULL});
+    if (!table_has_late_checks(t))
+        return;
+    for (size_t i = 0; i < l->changes.n; i++) {
+        const struct row_changes *known = &l->changes.items[i];
+
+        if (known->table == c.table && (c.rights & ~known->rights) == 0 && known->columns == NULL)
+            return;
+    }
+    if ((trigger_events_of(l->catalog, t->id, TRIGGER_BEFORE) & TRIGGER_UPDATE) != 0)
+        c.columns = NULL;
+    *ARRAY_PUSH(&l->changes) = c;
+}
+
+static void add_access(void *arg, const struct relation_access *a)
+{
+    enum use_level how = a->changes != 0 ? USE_WRITE : a->locks_rows ? USE_LOCK : USE_READ;
+
+    add_used(arg, (struct used){a->object->id, how, false});
+    if (a->changes != 0)
+        add_changes(arg, (struct row_changes){a->object->id, a->changes, a->columns});
+}
+
+static bool updates_any(const struct table *t, struct row_changes c, const uint32_t *ids, size_t n)
+{
+    for (size_t i = 0; i < n && (c.rights & RIGHT_UPDATE) != 0; i++) {
+        uint16_t at = table_column_of_id(t, ids[i]);
+
+        if (c.columns == NULL || (c.columns[at] & RIGHT_UPDATE) != 0 ||
+            t->columns[at].generated_sql != NULL)
+            return true;
+    }
+    return false;
+}
+
+static void add_child(struct listing *l, uint32_t child, enum fk_action action, unsigned rights)
+{
+    add_used(l, (struct used){child, fk_action_writes(action) ? USE_WRITE : USE_LOCK, true});
+    if (fk_action_writes(action))
+        add_changes(l, (struct row_changes){child, rights, NULL});
+}
+
+/* Adds the tables in which foreign keys make these changes check or write rows. */
+static void add_linked(struct listing *l, struct row_changes c)
+{
+    const struct table *t = catalog_table_by_id(l->catalog, c.table);
+
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const struct foreign_key *fk = t->constraints[i].foreign;
+
+        if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY &&
+            ((c.rights & RIGHT_INSERT) != 0 || updates_any(t, c, fk->columns, fk->n)))
+            add_used(l, (struct used){fk->parent, USE_LOCK, true});
+    }
+    for (size_t i = 0; i < t->n_references; i++) {
+        const struct table *child = catalog_table_by_id(l->catalog, t->references[i].child);
+        const struct foreign_key *fk =
+            table_constraint_by_id(child, t->references[i].constraint)->foreign;
+        bool is_direct = fk->parent == t->id; /* otherwise its columns are a parent table's */
+
+        if ((c.rights & (is_direct ? RIGHT_DELETE : RIGHT_DELETE | RIGHT_UPDATE)) != 0)
+            add_child(l, child->id, fk->on_delete,
+                      fk->on_delete == FK_CASCADE ? RIGHT_DELETE : RIGHT_UPDATE);
+        if (is_direct ? updates_any(t, c, fk->parent_columns, fk->n)
+                      : (c.rights & RIGHT_UPDATE) != 0)
+            add_child(l, child->id, fk->on_update, RIGHT_UPDATE);
+    }
+}
+
+void prepared_list_tables(struct prepared *p)
+{
+    struct listing l = {.catalog = p->catalog};
+    struct table_lock *locks;
+    struct used *used;
+    size_t n_locks = 0;
+
+    bind_each_relation(&p->bound, add_access, &l);
+    for (size_t i = 0; i < l.changes.n; i++)
+        add_linked(&l, l.changes.items[i]);
+    used = arena_alloc(&p->plan_mem, (l.used.n + 1) * sizeof *used);
+    locks = arena_alloc(&p->plan_mem, (l.used.n + 1) * sizeof *locks);
+    for (size_t i = 0; i < l.used.n; i++) {
+        used[i] = l.used.items[i];
+        if (used[i].how != USE_READ)
+            locks[n_locks++] = (struct table_lock){
+                used[i].id, used[i].how == USE_WRITE ? TABLE_ROW_EXCLUSIVE : TABLE_ROW_SHARE};
+    }
+    p->tables = (struct plan_tables){used, l.used.n, locks, n_locks};
+    ARRAY_FINI(&l.used);
+    ARRAY_FINI(&l.changes);
+}
+
+static void note_unsnapped(void *arg, const struct object *o)
+{
+    struct session *s = arg;
+    const struct object *then = catalog_object_by_id(s->snapped, o->id);
+    const struct object *now =
+        catalog_object_by_id(s->committed != NULL ? s->committed : s->catalog, o->id);
+
+    s->unsnapped |= now != NULL && (then == NULL || !object_is_unchanged(then, now));
+}
+
+/* Under REPEATABLE READ the snapshot may be older than the catalog. */
+static enum status check_snapshot(struct session *s, const struct prepared *p, struct err *err)
+{
+    s->unsnapped = false;
+    for (size_t i = 0; i < p->tables.n_used; i++) {
+        const struct object *o = catalog_object_by_id(s->catalog, p->tables.used[i].id);
+        bool is_known = p->tables.used[i].is_linked || o == NULL;
+
+        for (size_t k = 0; k < s->n_used && !is_known; k++)
+            is_known = implies(&s->used[k], (struct used){.id = o->id});
+        if (is_known)
+            continue;
+        note_unsnapped(s, o);
+        partition_each(s->catalog, o->table, note_unsnapped, s);
+    }
+    if (!s->unsnapped)
+        return ST_OK;
+    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: a table that the statement uses has changed since "
+                   "the transaction's snapshot");
+}
+
+static void note(struct session *s, struct used u)
+{
+    for (size_t i = 0; i < s->n_used; i++)
+        if (implies(&s->used[i], u))
+            return;
+    if (s->n_used == s->cap_used)
+        s->used = array_reserve(s->used, &s->cap_used, s->n_used + 1, sizeof *s->used);
+    s->used[s->n_used++] = u;
+}
+
+/* A table counts as used only after the wait for it, so that a change which went first is not a
+ * conflict. */
+enum status session_use_tables(struct session *s, const struct prepared *p, bool *out_stale,
+                               struct err *err)
+{
+    enum status st = ST_OK;
+
+    *out_stale = false;
+    if (p->tables.n_locks > 0)
+        TRY(txn_lock_tables(s->txn, p->tables.locks, p->tables.n_locks, out_stale, err));
+    if (s->shared_change && !*out_stale)
+        TRY(session_lock_altered(s, p, out_stale, err));
+    if (*out_stale)
+        return ST_OK;
+    if (s->snapped != NULL)
+        TRY(check_snapshot(s, p, err));
+    for (size_t i = 0; i < p->tables.n_used; i++)
+        note(s, p->tables.used[i]);
+out:
+    return st;
+}
+
+struct used_mark session_mark_used(const struct session *s)
+{
+    return (struct used_mark){s->n_used, txn_table_mark(s->txn)};
+}
+
+void session_unuse(struct session *s, struct used_mark mark)
+{
+    size_t n = s->n_used;
+
+    txn_unlock_tables(s->txn, mark.table_locks);
+    if (n <= mark.n_used)
+        return;
+    s->n_used = mark.n_used;
+    for (size_t i = mark.n_used; i < n; i++)
+        note(s, (struct used){s->used[i].id, USE_READ, s->used[i].is_linked});
+}

@@ -1,0 +1,55 @@
+/*
+ * used_tables.h - the tables and views that a plan uses, and those that a transaction has used.
+ *
+ * A statement locks the ones that it may write or lock rows of before it runs (T35). Other
+ * sessions' schema changes are compared with the transaction's list (Q4).
+ *
+ * Thread: the session's.
+ */
+#ifndef MRD_SQL_SESSION_USED_TABLES_H
+#define MRD_SQL_SESSION_USED_TABLES_H
+
+#include "sql/catalog/catalog.h"
+#include "txn/core/table_lock.h"
+
+struct prepared;
+struct session;
+
+enum use_level { USE_READ, USE_LOCK, USE_WRITE };
+
+/* One relation may have several entries. Its partitions are used with it. */
+struct used {
+    uint32_t id;
+    enum use_level how;
+    bool is_linked; /* it is not named, but reached through a foreign key */
+};
+
+/* In the plan's memory. */
+struct plan_tables {
+    const struct used *used;
+    size_t n_used;
+    const struct table_lock *locks;
+    size_t n_locks;
+};
+
+static inline bool fk_action_writes(enum fk_action action)
+{
+    return action != FK_NO_ACTION && action != FK_RESTRICT;
+}
+
+/* Fills p->tables, once p has a new plan. */
+void prepared_list_tables(struct prepared *p);
+/* Call before p runs in a read-write transaction. With *out_stale p must not run yet: the caller
+ * renews the catalog and the snapshot, plans p again, and repeats the call. */
+enum status session_use_tables(struct session *s, const struct prepared *p, bool *out_stale,
+                               struct err *err) MRD_CHECKED;
+
+struct used_mark {
+    size_t n_used, table_locks;
+};
+
+struct used_mark session_mark_used(const struct session *s);
+/* The transaction has gone back to a savepoint. What it has used since counts as only read. */
+void session_unuse(struct session *s, struct used_mark mark);
+
+#endif

@@ -1,0 +1,39 @@
+/* Replaces txn/tables/table_locks.h for memspace.c, whose transactions never wait. */
+#include "txn/tables/table_locks.h"
+
+enum status txn_lock_tables(struct txn *t, const struct table_lock *locks, size_t n,
+                            bool *out_stale, struct err *err)
+{
+    (void)t, (void)locks, (void)n, (void)err;
+    *out_stale = false;
+    return ST_OK;
+}
+
+enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, size_t n,
+                               enum table_queueing queueing, struct err *err)
+{
+    (void)t, (void)locks, (void)n, (void)queueing, (void)err;
+    return ST_OK;
+}
+
+void txn_own_table(struct txn *t, uint32_t table)
+{
+    (void)t, (void)table;
+}
+
+bool txn_has_table_lock(const struct txn *t, struct table_lock lock)
+{
+    (void)t, (void)lock;
+    return false;
+}
+
+size_t txn_table_mark(const struct txn *t)
+{
+    (void)t;
+    return 0;
+}
+
+void txn_unlock_tables(struct txn *t, size_t mark)
+{
+    (void)t, (void)mark;
+}

@@ -1,0 +1,40 @@
+/*
+ * table_locks.h - locks on whole tables, which order schema changes with writers (T35).
+ *
+ * A lock is recorded only at its transaction's gateway, so a weak one costs no message. Whoever
+ * wants a strong one posts a barrier at all gateways, and waits until none has a conflicting lock.
+ * Locks end with the transaction. A gateway that stays silent is passed over, so they prevent
+ * aborts, but correctness must not depend on them. Below cluster version 3 nobody waits.
+ *
+ * A wait ends like one for a row: by a cancel, the deadline, the lock timeout or a deadlock.
+ * Thread: the transaction's.
+ */
+#ifndef MRD_TXN_TABLES_TABLE_LOCKS_H
+#define MRD_TXN_TABLES_TABLE_LOCKS_H
+
+#include "txn/core/table_lock.h"
+#include "txn/txn.h"
+
+/* Takes weak locks. Sets *out_stale if the schema may have changed between the transaction's lease
+ * and the locks: the caller must then renew the lease, plan again and call again. */
+enum status txn_lock_tables(struct txn *t, const struct table_lock *locks, size_t n,
+                            bool *out_stale, struct err *err) MRD_CHECKED;
+
+enum table_queueing {
+    TABLE_QUEUES, /* later transactions wait behind the request, however long it waits */
+    TABLE_YIELDS  /* it lets them pass while it waits for a long transaction */
+};
+
+/* Takes strong locks, all at once. */
+enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, size_t n,
+                               enum table_queueing queueing, struct err *err) MRD_CHECKED;
+/* Records TABLE_EXCLUSIVE on a table that no other transaction can see. */
+void txn_own_table(struct txn *t, uint32_t table);
+/* Returns whether the transaction has this lock, or a stronger one. */
+bool txn_has_table_lock(const struct txn *t, struct table_lock lock);
+
+/* txn_unlock_tables() releases the locks that were taken after the mark; with 0, all of them. */
+size_t txn_table_mark(const struct txn *t);
+void txn_unlock_tables(struct txn *t, size_t mark);
+
+#endif
