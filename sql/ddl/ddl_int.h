@@ -557,9 +557,9 @@ enum status ddl_duplicated(struct write_env *w, const struct index *ix, const st
 /* The same if the index is deferrable, and another row has this one's key. Both have their entries. */
 enum status ddl_check_key(struct write_env *w, const struct index *ix, const struct datum *row,
                           struct err *err) MRD_CHECKED;
-/* ddl_rows.c: all rows of a table, which stay as they are until the change is committed. limit: as in txn_scan_options. */
+/* ddl_rows.c: all rows of a table, which stay as they are until the change is committed. */
 enum status ddl_open_rows(struct change *c, const struct table *t, enum table_mode mode,
-                          uint64_t limit, struct txn_scan **out, struct err *err) MRD_CHECKED;
+                          struct txn_scan **out, struct err *err) MRD_CHECKED;
 /* Sets *out if a snapshot of now shows at least that many rows. */
 enum status ddl_has_rows(const struct ddl_env *env, const struct table *t, size_t n_rows, bool *out,
                          struct err *err) MRD_CHECKED;

@@ -222,7 +222,7 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
     owner_env_enter(&as_owner);
     TRY(bind_partition_key(&opts, j->parent, t, &rule.key, err));
     TRY(bind_partition_rule(&opts, j->parent, t, &rule.above, err));
-    TRY(ddl_open_rows(c, t, TABLE_EXCLUSIVE, 0, &scan, err));
+    TRY(ddl_open_rows(c, t, TABLE_EXCLUSIVE, &scan, err));
     while (fits && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(&row_mem);
         TRY(row_decode(t, &t->indexes[0], key, value, all, row, &row_mem, err));

@@ -264,12 +264,12 @@ enum status alter_is_large(const struct alter *a, bool *out, struct err *err)
 }
 
 enum status ddl_open_rows(struct change *c, const struct table *t, enum table_mode mode,
-                          uint64_t limit, struct txn_scan **out, struct err *err)
+                          struct txn_scan **out, struct err *err)
 {
     enum status st;
 
     TRY(ddl_lock_table(c, t, mode, err));
-    TRY(scan_table(c->txn, t, TXN_LOCK_SHARED, limit, out, err));
+    TRY(scan_table(c->txn, t, TXN_LOCK_SHARED, 0, out, err));
 out:
     return st;
 }
@@ -296,7 +296,7 @@ enum status ddl_ask_children(struct change *c, const struct table *child,
     how.memory = c->env->memory;
     how.table = &asked;
     TRY(ask_init(&ask, &how, err));
-    TRY(ddl_open_rows(c, child, TABLE_SHARE_ROW_EXCLUSIVE, 0, &scan, err));
+    TRY(ddl_open_rows(c, child, TABLE_SHARE_ROW_EXCLUSIVE, &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(&row_mem);
         TRY(row_decode(child, &child->indexes[0], key, value, all, row, &row_mem, err));
@@ -339,6 +339,19 @@ out:
     return st;
 }
 
+/* One row answers for all, so only its writer is waited for. */
+static enum status open_first_row(const struct alter *a, struct txn_scan **out, struct err *err)
+{
+    struct change *c = a->b.c;
+    enum status st;
+
+    TRY(ddl_claim_table(c, a->old, err));
+    TRY(txn_await_gateways(c->txn, err));
+    TRY(scan_table(c->txn, a->old, TXN_LOCK_SHARED, 1, out, err));
+out:
+    return st;
+}
+
 static enum status walk_rows(struct alter *a, struct err *err)
 {
     bool all = a->rewrite || a->ask || !a->ask_one;
@@ -352,7 +365,8 @@ static enum status walk_rows(struct alter *a, struct err *err)
 
     TRY(walk_init(&w, a, err));
     TRY(a->unlocked ? open_snapshot(a, &scan, err)
-                    : ddl_open_rows(a->b.c, a->old, mode, all ? 0 : 1, &scan, err));
+        : all       ? ddl_open_rows(a->b.c, a->old, mode, &scan, err)
+                    : open_first_row(a, &scan, err));
     while ((all || w.n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         TRY(take_row(&w, key, value, err));
     if (st == ST_OK || st == ST_NOTFOUND)

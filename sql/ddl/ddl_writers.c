@@ -131,12 +131,25 @@ static enum table_queueing queueing_of(const struct change *c)
     return is_online && !in_block(c) ? TABLE_YIELDS : TABLE_QUEUES;
 }
 
+/* The commit will have to wait out the lease of a silent gateway. That is done first, so that no
+ * writer is held back meanwhile. */
 static enum status exclude(const struct affected *a, struct err *err)
 {
-    if (a->locks.n == 0)
+    struct txn *txn = a->change->txn;
+    enum table_queueing queueing = queueing_of(a->change);
+    size_t mark = txn_table_mark(txn);
+    bool passed_over = false;
+    enum status st = ST_OK;
+
+    if (a->locks.n > 0)
+        TRY(txn_exclude_tables(txn, a->locks.items, a->locks.n, queueing, &passed_over, err));
+    if (!passed_over)
         return ST_OK;
-    return txn_exclude_tables(a->change->txn, a->locks.items, a->locks.n, queueing_of(a->change),
-                              err);
+    txn_unlock_tables(txn, mark);
+    TRY(txn_await_gateways(txn, err));
+    TRY(txn_exclude_tables(txn, a->locks.items, a->locks.n, queueing, NULL, err));
+out:
+    return st;
 }
 
 /* Returns whether statements that name the top of the table's tree do not wait for the locks. */

@@ -158,7 +158,7 @@ static enum status take_table_lock(struct txn *txn, const struct catalog *c, str
     if (lock.mode <= TABLE_ROW_EXCLUSIVE)
         return txn_lock_tables(txn, &lock, 1, &stale, err);
     table_locks_add_tree(&all, c, lock);
-    st = txn_exclude_tables(txn, all.items, all.n, TABLE_QUEUES, err);
+    st = txn_exclude_tables(txn, all.items, all.n, TABLE_QUEUES, NULL, err);
     ARRAY_FINI(&all);
     return st;
 }

@@ -148,3 +148,12 @@ void client_answer(struct world *w, uint32_t client, const struct sim_txn *x)
         think(w, client);
     }
 }
+
+/* Once nothing goes wrong any more nobody waits for long: not for a lock, not for an answer. */
+void sessions_check(struct world *w, int64_t began_before)
+{
+    for (const struct session *s = w->sessions; s != NULL && !w->prof.lying_clock; s = s->next)
+        if (!s->over && s->node->up && s->life == s->node->life && s->x.began < began_before)
+            sim_fail(w, "client %u waits at n%u since %.3f s", s->client, s->node->id,
+                     (double)(w->now - s->x.began) / 1e9);
+}

@@ -38,6 +38,7 @@ static void choose_features(struct profile *p, uint64_t seed)
     if (seed % 8 == 6)
         p->cluster_version = VERSION_OLDEST;
     p->references = seed % 5 == 2;
+    p->table_locks = seed % 7 == 3;
     p->upgrades = seed % 8 == 2 && !p->lying_clock;
     p->skip_scans = seed % 3 == 0;
     p->streams = seed % 4 == 3 && !p->lying_clock;

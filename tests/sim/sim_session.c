@@ -638,6 +638,7 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
     }
     if (rng_chance(&w->rng, 0.1))
         TRY(txn_lock_key(t, key_bytes(&k), TXN_LOCK_EXCLUSIVE, err));
+    TRY(session_lock_tables(s, t, err));
     for (uint64_t i = 0; i < n; i++) {
         if (lockless)
             TRY(txn_snapshot(t, err));
@@ -653,6 +654,7 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
         if (rng_chance(&w->rng, 0.2)) /* its client thinks */
             fiber_sleep(w, NULL, rng_between(&w->rng, 0, 20 * NS_PER_MS));
     }
+    TRY(session_lock_tables(s, t, err));
     if (w->prof.splits && rng_chance(&w->rng, w->prof.splits_under_locks ? 0.5 : 0.05))
         TRY(read_across_split(s, t, err));
     if (!s->changes_schema && rng_chance(&w->rng, 0.1))
@@ -835,13 +837,4 @@ size_t sessions_open(const struct world *w)
     for (const struct session *s = w->sessions; s != NULL; s = s->next)
         n += !s->over;
     return n;
-}
-
-/* Once nothing goes wrong any more nobody waits for long: not for a lock, not for an answer. */
-void sessions_check(struct world *w, int64_t began_before)
-{
-    for (const struct session *s = w->sessions; s != NULL && !w->prof.lying_clock; s = s->next)
-        if (!s->over && s->node->up && s->life == s->node->life && s->x.began < began_before)
-            sim_fail(w, "client %u waits at n%u since %.3f s", s->client, s->node->id,
-                     (double)(w->now - s->x.began) / 1e9);
 }

@@ -30,6 +30,8 @@ void session_give_up(struct session *s);                        /* its client ha
 bool session_is_open(const struct world *w, struct txn_id ref); /* that transaction's */
 void sessions_check(struct world *w, int64_t began_before);
 size_t sessions_open(const struct world *w);
+/* sim_tables.c: takes a table lock, or none. */
+enum status session_lock_tables(struct session *s, struct txn *t, struct err *err);
 /* Moves the next job of each client that has none to after world.idle_until. */
 void clients_postpone(struct world *w);
 

@@ -26,6 +26,7 @@ static const struct setting settings[] = {
     SETTING("upgrades", FLAG, upgrades),
     SETTING("objects", FLAG, objects),
     SETTING("references", FLAG, references),
+    SETTING("table_locks", FLAG, table_locks),
     SETTING("splits", FLAG, splits),
     SETTING("merges", FLAG, merges),
     SETTING("splits_under_locks", FLAG, splits_under_locks),

@@ -7,22 +7,21 @@
 #include "txn/space_int.h"
 
 enum {
-    SILENCE_MS = 1000,      /* after which a gateway's schema lease is waited out */
-    LAST_SILENCE_MS = 3000, /* after that, until it is passed over */
-    FIRST_HOLD_MS = 100     /* for which TABLE_YIELDS holds others back; it doubles each time */
+    SILENCE_MS = 1000,  /* after which a gateway is passed over */
+    FIRST_HOLD_MS = 100 /* for which TABLE_YIELDS holds others back; it doubles each time */
 };
 
 struct exclusion {
     struct txn *txn;
     struct table_lock *locks; /* owned: those that it does not have yet */
     size_t n;
-    bool leases_awaited; /* whoever is still silent can commit nothing */
-    int64_t hold_ns;     /* 0: no limit */
+    bool has_passed_over; /* a silent gateway */
+    int64_t hold_ns;      /* 0: no limit */
     struct table_wait wait;
     struct polled_node nodes[STORE_NODES_MAX + 1];
 };
 
-enum outcome { WAITING, DRAINED, GATEWAY_SILENT, HELD_TOO_LONG };
+enum outcome { WAITING, DRAINED, HELD_TOO_LONG };
 
 static void raise_barrier(struct exclusion *x, bool is_passive)
 {
@@ -67,14 +66,12 @@ static void post_where_unclear(struct exclusion *x)
     }
 }
 
-static bool is_silent(const struct exclusion *x, const struct polled_node *p)
+static bool is_silent(struct txn_space *s, const struct polled_node *p)
 {
-    struct txn_space *s = x->txn->s;
-    int64_t limit_ms = x->leases_awaited ? LAST_SILENCE_MS : SILENCE_MS;
+    int64_t limit_ns = SILENCE_MS * (int64_t)NS_PER_MS + space_word_ns(s, p->node);
 
     return p->node != s->o.node &&
-           (!space_peer_up(s, p->node) ||
-            space_mono(s) - p->heard_mono > limit_ms * NS_PER_MS + space_word_ns(s, p->node));
+           (!space_peer_up(s, p->node) || space_mono(s) - p->heard_mono > limit_ns);
 }
 
 /* Two requests may find all gateways clear at once. The younger one then meets the older one's
@@ -96,13 +93,14 @@ static enum outcome look(struct exclusion *x, bool is_passive, struct blockers *
     enum outcome outcome = DRAINED;
 
     pthread_mutex_lock(&s->tables.mu);
-    for (size_t i = 0; i < x->wait.n_nodes && outcome != GATEWAY_SILENT; i++) {
+    x->has_passed_over = false;
+    for (size_t i = 0; i < x->wait.n_nodes; i++) {
         if (x->nodes[i].is_clear)
             continue;
-        if (!is_silent(x, &x->nodes[i]))
+        if (is_silent(s, &x->nodes[i]))
+            x->has_passed_over = true;
+        else
             outcome = WAITING;
-        else if (!x->leases_awaited)
-            outcome = GATEWAY_SILENT;
     }
     if (outcome == DRAINED && !is_passive)
         outcome = try_grant_locked(x);
@@ -149,14 +147,6 @@ static enum status acquire(struct exclusion *x, struct err *err)
         TRY(drain(x, is_passive, &outcome, err));
         if (outcome == DRAINED && !is_passive)
             return ST_OK;
-        if (outcome == GATEWAY_SILENT) { /* nobody is held back during that wait */
-            pthread_mutex_lock(&x->txn->s->tables.mu);
-            x->wait.blockers.n = x->wait.n_nodes = 0;
-            pthread_mutex_unlock(&x->txn->s->tables.mu);
-            TRY(txn_await_gateways(x->txn, err));
-            x->leases_awaited = true;
-            continue;
-        }
         is_passive = outcome == HELD_TOO_LONG;
         if (is_passive)
             x->hold_ns *= 2;
@@ -166,7 +156,7 @@ out:
 }
 
 enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, size_t n,
-                               enum table_queueing queueing, struct err *err)
+                               enum table_queueing queueing, bool *out_passed_over, struct err *err)
 {
     struct exclusion x = {.txn = t, .locks = xmalloc((n + 1) * sizeof *locks)};
     enum status st;
@@ -188,6 +178,8 @@ enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, si
     st = acquire(&x, err);
     table_wait_end(&x.wait);
 out:
+    if (out_passed_over != NULL)
+        *out_passed_over = x.has_passed_over;
     free(x.locks);
     return st;
 }

@@ -25,9 +25,10 @@ enum table_queueing {
     TABLE_YIELDS  /* it lets them pass while it waits for a long transaction */
 };
 
-/* Takes strong locks, all at once. */
+/* Takes strong locks, all at once. *out_passed_over (may be NULL): a gateway was silent. */
 enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, size_t n,
-                               enum table_queueing queueing, struct err *err) MRD_CHECKED;
+                               enum table_queueing queueing, bool *out_passed_over,
+                               struct err *err) MRD_CHECKED;
 /* Records TABLE_EXCLUSIVE on a table that no other transaction can see. */
 void txn_own_table(struct txn *t, uint32_t table);
 /* Returns whether the transaction has this lock, or a stronger one. */

@@ -10,9 +10,11 @@ enum status txn_lock_tables(struct txn *t, const struct table_lock *locks, size_
 }
 
 enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, size_t n,
-                               enum table_queueing queueing, struct err *err)
+                               enum table_queueing queueing, bool *out_passed_over, struct err *err)
 {
     (void)t, (void)locks, (void)n, (void)queueing, (void)err;
+    if (out_passed_over != NULL)
+        *out_passed_over = false;
     return ST_OK;
 }
 

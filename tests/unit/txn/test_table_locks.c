@@ -1,0 +1,241 @@
+/* Table locks and barriers between three gateways (T35). */
+#include "txn_world.h"
+
+#include "storage/cluster/store_version.h"
+#include "txn/rpc/wire.h"
+
+static const struct table_lock write_a = {1, TABLE_ROW_EXCLUSIVE}, refer_a = {1, TABLE_ROW_SHARE};
+static const struct table_lock share_a = {1, TABLE_SHARE}, change_a = {1, TABLE_EXCLUSIVE};
+static const struct table_lock write_b = {2, TABLE_ROW_EXCLUSIVE}, change_b = {2, TABLE_EXCLUSIVE};
+
+/* One request for a lock, on a thread of its own. */
+struct asker {
+    struct txn *txn;
+    struct table_lock lock;
+    enum table_queueing queueing;
+    pthread_t thread;
+    bool stale;
+    _Atomic bool is_done;
+    enum status st;
+    struct err err;
+};
+
+static void *ask(void *arg)
+{
+    struct asker *a = arg;
+
+    a->st = a->lock.mode <= TABLE_ROW_EXCLUSIVE
+                ? txn_lock_tables(a->txn, &a->lock, 1, &a->stale, &a->err)
+                : txn_exclude_tables(a->txn, &a->lock, 1, a->queueing, NULL, &a->err);
+    atomic_store(&a->is_done, true);
+    return NULL;
+}
+
+static enum status lock_now(struct txn *t, struct table_lock lock)
+{
+    struct asker a = {.txn = t, .lock = lock};
+
+    (void)ask(&a);
+    return a.st;
+}
+
+static struct txn *holder_of(struct txn_space *s, struct table_lock lock)
+{
+    struct txn *t = begin_rw(s);
+
+    assert_int_equal(lock_now(t, lock), ST_OK);
+    return t;
+}
+
+/* Returns whether a new transaction gets the lock within that time. */
+static bool is_free(struct txn_space *s, struct table_lock lock, int64_t ms)
+{
+    struct txn *t = begin_rw(s);
+    enum status st;
+
+    txn_set_lock_timeout(t, ms * NS_PER_MS);
+    st = lock_now(t, lock);
+    txn_free(t);
+    return st == ST_OK;
+}
+
+static bool waits_or_is_done(void *arg)
+{
+    struct asker *a = arg;
+    struct table_waiter waiter;
+
+    return atomic_load(&a->is_done) || table_wait_find(a->txn->s, a->txn->ref.id, &waiter);
+}
+
+static void start_waiting(struct asker *a)
+{
+    assert_int_equal(pthread_create(&a->thread, NULL, ask, a), 0);
+    world_wait(waits_or_is_done, a, "the request waits");
+    assert_false(atomic_load(&a->is_done));
+}
+
+static enum status finish(struct asker *a)
+{
+    assert_int_equal(pthread_join(a->thread, NULL), 0);
+    return a->st;
+}
+
+static bool has_barrier(void *space)
+{
+    return atomic_load(&((struct txn_space *)space)->tables.n_barriers) > 0;
+}
+
+static bool has_no_barrier(void *space)
+{
+    return !has_barrier(space);
+}
+
+static int open_world(void **state)
+{
+    struct world *w = xmalloc(sizeof *w);
+    struct err err;
+
+    world_open(w, 200 * NS_PER_US);
+    for (size_t i = 0; i < WORLD_NODES; i++)
+        must(store_version_activate(store_version_of(w->node[i].store), VERSION_LATEST, &err),
+             &err);
+    *state = w;
+    return 0;
+}
+
+static int close_world(void **state)
+{
+    world_close(*state);
+    free(*state);
+    return 0;
+}
+
+static void writer_waits_for_strong_lock(void **state)
+{
+    struct txn *change = holder_of(world_space(*state, 0), share_a);
+    struct asker writer = {.txn = begin_rw(world_space(*state, 1)), .lock = write_a};
+
+    assert_true(is_free(world_space(*state, 1), write_b, 1));
+    assert_true(is_free(world_space(*state, 1), refer_a, 1));
+    assert_true(is_free(world_space(*state, 2), share_a, 1));
+    start_waiting(&writer);
+    txn_unlock_tables(change, 0);
+    assert_int_equal(finish(&writer), ST_OK);
+    assert_true(writer.stale);
+    txn_free(writer.txn);
+    txn_free(change);
+}
+
+static void awaited_holder_passes(void **state)
+{
+    struct txn *open = holder_of(world_space(*state, 1), refer_a);
+    struct asker change = {.txn = begin_rw(world_space(*state, 0)), .lock = change_a};
+
+    start_waiting(&change);
+    assert_false(is_free(world_space(*state, 1), write_a, 1));
+    txn_set_lock_timeout(open, 1);
+    assert_int_equal(lock_now(open, write_a), ST_OK);
+    assert_int_equal(lock_now(open, change_a), ST_OK);
+    txn_free(open);
+    assert_int_equal(finish(&change), ST_OK);
+    txn_free(change.txn);
+}
+
+static void second_barrier_overtakes(void **state)
+{
+    struct txn *change = holder_of(world_space(*state, 0), share_a);
+    struct asker writer = {.txn = begin_rw(world_space(*state, 1)), .lock = write_a};
+
+    start_waiting(&writer);
+    txn_set_lock_timeout(change, 1);
+    assert_int_equal(lock_now(change, change_a), ST_OK);
+    txn_free(change);
+    assert_int_equal(finish(&writer), ST_OK);
+    txn_free(writer.txn);
+}
+
+static void yielding_request_lets_writers_pass(void **state)
+{
+    struct txn *open = holder_of(world_space(*state, 1), write_a);
+    struct asker change = {
+        .txn = begin_rw(world_space(*state, 0)), .lock = change_a, .queueing = TABLE_YIELDS};
+
+    start_waiting(&change);
+    assert_true(is_free(world_space(*state, 1), write_a, WORLD_WAIT_S * 1000));
+    assert_false(atomic_load(&change.is_done));
+    txn_free(open);
+    assert_int_equal(finish(&change), ST_OK);
+    assert_false(is_free(world_space(*state, 1), write_a, 1));
+    txn_free(change.txn);
+}
+
+static void deadlock_aborts_the_younger(void **state)
+{
+    struct asker older = {.txn = holder_of(world_space(*state, 0), write_a), .lock = change_b};
+    struct txn *younger = holder_of(world_space(*state, 1), write_b);
+
+    start_waiting(&older);
+    assert_int_equal(lock_now(younger, change_a), ST_ABORT);
+    txn_free(younger);
+    assert_int_equal(finish(&older), ST_OK);
+    txn_free(older.txn);
+}
+
+static void late_post_is_lifted(void **state)
+{
+    struct txn_space *owner = world_space(*state, 0), *other = world_space(*state, 1);
+    struct buf post = {0};
+
+    wire_put_ids_begin(&post);
+    buf_put_u8(&post, 0);
+    wire_put_id(&post, space_new_id(owner, 1));
+    wire_put_id(&post, space_new_id(owner, 1));
+    buf_put_u8(&post, false);
+    buf_put_u32(&post, change_a.table);
+    buf_put_u8(&post, (uint8_t)change_a.mode);
+    barriers_receive(other, owner->o.node, buf_bytes(&post));
+    buf_fini(&post);
+    pthread_mutex_lock(&other->tables.mu);
+    assert_int_equal(other->tables.serial, 1);
+    if (other->tables.barriers != NULL) /* so that only a message can remove it */
+        other->tables.barriers->heard_mono += 2 * (int64_t)WORLD_WAIT_S * NS_PER_S;
+    pthread_mutex_unlock(&other->tables.mu);
+    world_wait(has_no_barrier, other, "the barrier is lifted");
+}
+
+static void barrier_of_dead_gateway_expires(void **state)
+{
+    struct world *w = *state;
+    struct txn *change = holder_of(world_space(w, 0), change_a);
+
+    change->tables.has_barriers = false; /* a node that crashes lifts nothing */
+    txn_free(change);
+    world_crash(w, 0);
+    assert_true(is_free(world_space(w, 1), write_a, WORLD_WAIT_S * 1000));
+}
+
+static void barrier_reaches_new_gateway(void **state)
+{
+    struct world *w = *state;
+    struct txn *change = holder_of(world_space(w, 0), change_a);
+
+    world_stop(w, 1);
+    world_start(w, 1);
+    world_wait(has_barrier, world_space(w, 1), "the node has the barrier");
+    assert_false(is_free(world_space(w, 1), write_a, 1));
+    txn_free(change);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(writer_waits_for_strong_lock),    CASE(awaited_holder_passes),
+        CASE(second_barrier_overtakes),        CASE(yielding_request_lets_writers_pass),
+        CASE(deadlock_aborts_the_younger),     CASE(late_post_is_lifted),
+        CASE(barrier_of_dead_gateway_expires), CASE(barrier_reaches_new_gateway),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
