@@ -226,8 +226,6 @@ static enum status change_alone(struct txn *t, void *arg, struct err *err)
     enum status st;
 
     o->txn = t;
-    if (o->env->on_txn != NULL)
-        o->env->on_txn(o->env->notice_arg, txn_id_of(t));
     txn_set_lock_timeout(t, o->env->lock_timeout_ns);
     TRY(run_claimed(o, err));
     if (!o->unchanged)

@@ -53,8 +53,6 @@ struct ddl_env {
     int64_t lock_timeout_ns;  /* of each wait for a lock, its job's too; 0 none */
     void (*notice)(void *arg, const struct err *note, const char *severity); /* may be NULL */
     void *notice_arg;
-    /* Is told of each transaction of the change's own, with notice_arg. May be NULL. */
-    void (*on_txn)(void *arg, struct txn_id id);
     unsigned tablets;            /* of each new index, sql_database_options.tablets */
     const struct ddl_rows *rows; /* CREATE TABLE AS; else NULL */
     const struct stmt

@@ -375,24 +375,12 @@ out:
     return session_check_timeout(s, st, err);
 }
 
-/* The change's locks and waits are shown as the session's. */
-static void show_txn(void *session, struct txn_id id)
-{
-    struct session *s = session;
-
-    activity_begin_txn(s->activity, id, false, id.start / 1000);
-}
-
-static enum status change_alone(struct session *s, struct ddl_env *env, const struct stmt *stmt,
-                                struct err *err)
+static enum status change_alone(struct session *s, const struct ddl_env *env,
+                                const struct stmt *stmt, struct err *err)
 {
     tstamp ts;
-    enum status st;
+    enum status st = ddl_run(env, stmt, &ts, err);
 
-    env->on_txn = s->txn == NULL ? show_txn : NULL;
-    st = ddl_run(env, stmt, &ts, err);
-    if (s->txn == NULL)
-        activity_end_txn(s->activity);
     if (st == ST_OK && ts != 0)
         s->last_commit = ts;
     return st;
