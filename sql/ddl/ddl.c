@@ -226,6 +226,8 @@ static enum status change_alone(struct txn *t, void *arg, struct err *err)
     enum status st;
 
     o->txn = t;
+    if (o->env->show_txn != NULL)
+        o->env->show_txn(o->env->show_arg, t);
     txn_set_lock_timeout(t, o->env->lock_timeout_ns);
     TRY(run_claimed(o, err));
     if (!o->unchanged)
@@ -239,8 +241,11 @@ static enum status run_alone(struct order *o, tstamp *out_ts, struct err *err)
     const struct txn_work work = {change_alone, o, .rollback = &o->unchanged,
                                   .local = o->env->local, .out_ts = out_ts};
     const struct txn_patience how = ddl_patience(o->env);
+    enum status st = txn_run(o->env->space, work, &how, err);
 
-    return txn_run(o->env->space, work, &how, err);
+    if (o->env->show_txn != NULL)
+        o->env->show_txn(o->env->show_arg, NULL);
+    return st;
 }
 
 enum status ddl_change(const struct ddl_env *env, change_fn fn, const void *arg, uint64_t *out_job,

@@ -53,6 +53,10 @@ struct ddl_env {
     int64_t lock_timeout_ns;  /* of each wait for a lock, its job's too; 0 none */
     void (*notice)(void *arg, const struct err *note, const char *severity); /* may be NULL */
     void *notice_arg;
+    /* Is told of each transaction that a change begins for itself, and with NULL that it has
+     * ended, so that its locks and waits are shown as the session's. May be NULL. */
+    void (*show_txn)(void *arg, const struct txn *txn);
+    void *show_arg;
     unsigned tablets;            /* of each new index, sql_database_options.tablets */
     const struct ddl_rows *rows; /* CREATE TABLE AS; else NULL */
     const struct stmt

@@ -429,6 +429,16 @@ out:
     return st;
 }
 
+static void show_txn(void *arg, const struct txn *txn)
+{
+    struct session *s = arg;
+
+    if (txn != NULL)
+        activity_begin_txn(s->activity, txn_id_of(txn), false, s->env.stmt_us);
+    else
+        activity_end_txn(s->activity);
+}
+
 static struct ddl_env statement_env(struct session *s, bool in_block, bool *changed)
 {
     return (struct ddl_env){.space = s->db->opts.space,
@@ -448,6 +458,8 @@ static struct ddl_env statement_env(struct session *s, bool in_block, bool *chan
                             .tablets = s->db->opts.tablets,
                             .notice = session_pass_notice,
                             .notice_arg = s,
+                            .show_txn = s->txn == NULL ? show_txn : NULL,
+                            .show_arg = s,
                             .changed = changed,
                             .watch = &s->watch,
                             .deferred = in_block ? &s->deferred : NULL,
