@@ -18,6 +18,7 @@ struct relation_access {
     const struct object *object;
     unsigned changes;       /* RIGHT_INSERT, RIGHT_UPDATE and RIGHT_DELETE, if it is a target */
     bool locks_rows;        /* FOR UPDATE, FOR SHARE and the like */
+    bool locks_exclusively; /* FOR UPDATE or FOR NO KEY UPDATE */
     const uint8_t *columns; /* of a target that is a table: the rights needed on each; else NULL */
 };
 

@@ -381,10 +381,13 @@ void bind_each_relation(const struct bound *b,
         bool is_table = a->target && a->object->table != NULL && a->rte->table == a->object->table;
 
         if (!catalog_is_temp(a->object->id))
-            fn(arg, &(struct relation_access){.object = a->object,
-                                              .changes = a->target ? changes : 0,
-                                              .locks_rows = !a->target && changes != 0,
-                                              .columns = is_table ? a->rte->uses : NULL});
+            fn(arg,
+               &(struct relation_access){.object = a->object,
+                                         .changes = a->target ? changes : 0,
+                                         .locks_rows = !a->target && changes != 0,
+                                         .locks_exclusively = a->rte->lock == TXN_LOCK_EXCLUSIVE ||
+                                                              a->rte->lock == TXN_LOCK_ROW_AND_KEY,
+                                         .columns = is_table ? a->rte->uses : NULL});
     }
     for (const struct routine *r = b->routines; r != NULL; r = r->next) {
         for (size_t i = 0; i < r->n_steps; i++)

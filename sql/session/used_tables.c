@@ -65,7 +65,10 @@ static void add_changes(struct listing *l, struct row_changes c)
 
 static void add_access(void *arg, const struct relation_access *a)
 {
-    enum use_level how = a->changes != 0 ? USE_WRITE : a->locks_rows ? USE_LOCK : USE_READ;
+    enum use_level how = a->changes != 0        ? USE_WRITE
+                         : a->locks_exclusively ? USE_LOCK_EXCLUSIVELY
+                         : a->locks_rows        ? USE_LOCK
+                                                : USE_READ;
 
     add_used(arg, (struct used){a->object->id, how, false});
     if (a->changes != 0)
@@ -134,7 +137,7 @@ void prepared_list_tables(struct prepared *p)
         used[i] = l.used.items[i];
         if (used[i].how != USE_READ)
             locks[n_locks++] = (struct table_lock){
-                used[i].id, used[i].how == USE_WRITE ? TABLE_ROW_EXCLUSIVE : TABLE_ROW_SHARE};
+                used[i].id, used[i].how > USE_LOCK ? TABLE_ROW_EXCLUSIVE : TABLE_ROW_SHARE};
     }
     p->tables = (struct plan_tables){used, l.used.n, locks, n_locks};
     ARRAY_FINI(&l.used);

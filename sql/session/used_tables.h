@@ -15,7 +15,14 @@
 struct prepared;
 struct session;
 
-enum use_level { USE_READ, USE_LOCK, USE_WRITE };
+enum use_level {
+    USE_READ,
+    USE_LOCK,
+    /* Strong table locks come with shared locks on all rows. So FOR UPDATE has to wait for them as
+     * a writer does, or SKIP LOCKED would silently find no row. */
+    USE_LOCK_EXCLUSIVELY,
+    USE_WRITE
+};
 
 /* One relation may have several entries. Its partitions are used with it. */
 struct used {
