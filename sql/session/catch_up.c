@@ -346,8 +346,21 @@ static enum status check_unwritten(struct session *s, const struct table *t, str
     return st;
 }
 
-static enum status catch_up_table(struct session *s, struct outdated_table outdated,
-                                  struct err *err)
+/* The transaction's own change of the table has read or converted rows that were outdated. */
+static enum status check_not_changed(const struct session *s, uint32_t table, struct err *err)
+{
+    const struct object *own = catalog_object_by_id(s->catalog, table);
+    const struct object *shared =
+        s->shared_change ? catalog_object_by_id(s->committed, table) : own;
+
+    if (own == shared || (own != NULL && shared != NULL && object_is_unchanged(shared, own)))
+        return ST_OK;
+    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: the transaction changes a table that it wrote, and "
+                   "that was altered concurrently");
+}
+
+static enum status update_table(struct session *s, struct outdated_table outdated, struct err *err)
 {
     struct catalog *now = catalog_ref(s->catalog); /* a wait for a lock may replace the session's */
     struct table_work j = {.s = s,
@@ -392,11 +405,12 @@ static enum status catch_up_table(struct session *s, struct outdated_table outda
     return st;
 }
 
-static enum status refuse_own_change(struct err *err)
+static enum status catch_up_table(struct session *s, struct outdated_table outdated,
+                                  struct err *err)
 {
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "could not serialize access: the transaction changes the schema, and a "
-                   "table that it wrote was altered concurrently");
+    enum status st = check_not_changed(s, outdated.id, err);
+
+    return st == ST_OK ? update_table(s, outdated, err) : st;
 }
 
 enum status session_catch_up(struct session *s, struct err *err)
@@ -406,8 +420,6 @@ enum status session_catch_up(struct session *s, struct err *err)
 
     if (!c->pending)
         return ST_OK;
-    if (s->shared_change)
-        return refuse_own_change(err);
     session_limit_waits(s);
     while (c->pending && st == ST_OK) { /* the schema may change again during a wait */
         s->uses.all = true;
@@ -456,8 +468,6 @@ enum status session_catch_up_nested(struct session *s, struct err *err)
     enum status st = ST_OK;
 
     while (st == ST_OK && (t = next_nested(s)) != NULL) {
-        if (s->shared_change)
-            return refuse_own_change(err);
         session_limit_waits(s);
         t->is_current = true; /* first, because the table may change again during a wait */
         st = catch_up_table(s, *t, err);

@@ -346,6 +346,8 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
 
     s->uses.all = true;
     TRY(session_renew(s, err));
+    if (s->routines.frame == NULL) /* a routine's statement has done what it can */
+        TRY(session_catch_up(s, err));
     session_limit_waits(s);
     env->txn = s->txn;
     *env->changed = false;

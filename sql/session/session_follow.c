@@ -149,7 +149,7 @@ bool statement_reaches(const struct catalog *c, const struct bound *b, uint32_t 
 /* Under READ COMMITTED a later statement owes nothing to what an earlier one has only read. */
 static bool is_tied_by_writes_only(const struct session *s)
 {
-    return !s->shared_change && txn_isolation_of(s->txn) == TXN_READ_COMMITTED;
+    return txn_isolation_of(s->txn) == TXN_READ_COMMITTED;
 }
 
 /* The tables and views that the block's statements have used at least in this way. */
