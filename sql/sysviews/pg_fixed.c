@@ -1,6 +1,7 @@
 /* pg_database, pg_am and their like: what is the same for everybody, or not there at all. */
 #include "sql/catalog/rights.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/types/cast.h"
 #include "sql/types/ts_config.h"
 #include "sql/types/type_ops.h"
 
@@ -180,6 +181,67 @@ static enum status fill_ts_config(const struct virtual_source *from, struct virt
     return ST_OK;
 }
 
+/* Casts */
+
+PG_TABLE(cast, PG_CAST);
+
+enum { FIRST_CAST_OID = 10400 };
+
+static bool is_string_type(enum sql_type t)
+{
+    return t == TYPE_TEXT || t == TYPE_VARCHAR || t == TYPE_BPCHAR || t == TYPE_NAME;
+}
+
+/* Returns castcontext, or NULL for no cast. As in PostgreSQL, conversions that merely go through the
+ * text of a value are not listed, and a type's cast to itself is that which applies its modifier. */
+static const char *cast_context(enum sql_type from, enum sql_type to)
+{
+    bool has_own_text = from == TYPE_BOOL || from == TYPE_INET || from == TYPE_CIDR;
+
+    if (from == to)
+        return type_ops(to)->typmod_apply != NULL ? "i" : NULL;
+    if (to == TYPE_BIT && (from == TYPE_INT4 || from == TYPE_INT8))
+        return "e"; /* the binder does it, because it needs the length */
+    if (cast_find(from, to, CAST_IMPLICIT) != NULL)
+        return "i";
+    if (is_string_type(to) && !is_string_type(from) &&
+        (to == TYPE_NAME || (!has_own_text && from != TYPE_CHAR)))
+        return NULL;
+    if (cast_find(from, to, CAST_ASSIGNMENT) != NULL)
+        return "a";
+    return !is_string_type(from) && cast_find(from, to, CAST_EXPLICIT) != NULL ? "e" : NULL;
+}
+
+static bool has_listed_casts(enum sql_type t)
+{
+    return t != TYPE_RECORD && t != TYPE_ENUM && t != TYPE_CITEXT;
+}
+
+static enum status fill_cast(const struct virtual_source *from, struct virtual_rows *out,
+                             struct err *err)
+{
+    int64_t oid = FIRST_CAST_OID;
+
+    (void)from, (void)err;
+    for (enum sql_type source = TYPE_BOOL; source < TYPE_ARRAYS; source++) {
+        for (enum sql_type to = TYPE_BOOL; has_listed_casts(source) && to < TYPE_ARRAYS; to++) {
+            const char *context = has_listed_casts(to) ? cast_context(source, to) : NULL;
+            const struct cast *cast = source != to ? cast_find(source, to, CAST_EXPLICIT) : NULL;
+            struct datum *row;
+
+            if (context == NULL)
+                continue;
+            row = PG_ROW(out, cast);
+            row[pg_cast_oid].i = oid++;
+            row[pg_cast_castsource].i = type_oid(source);
+            row[pg_cast_casttarget].i = type_oid(to);
+            row[pg_cast_castcontext].s = bytes_str(context);
+            row[pg_cast_castmethod].s = bytes_str(cast != NULL && cast->relabel ? "b" : "f");
+        }
+    }
+    return ST_OK;
+}
+
 /* What Meridian does not have */
 
 PG_TABLE(statistic_ext, PG_STATISTIC_EXT);
@@ -188,7 +250,6 @@ PG_TABLE(foreign_server, PG_FOREIGN_SERVER);
 PG_TABLE(foreign_data_wrapper, PG_FOREIGN_DATA_WRAPPER);
 PG_TABLE(shdescription, PG_SHDESCRIPTION);
 PG_TABLE(rules, PG_RULES);
-PG_TABLE(cast, PG_CAST);
 PG_TABLE(conversion, PG_CONVERSION);
 PG_TABLE(event_trigger, PG_EVENT_TRIGGER);
 PG_TABLE(subscription, PG_SUBSCRIPTION);
@@ -221,7 +282,7 @@ static const struct pg_table tables[] = {
     PG_ENTRY(2328, 'r', foreign_data_wrapper, pg_fill_nothing),
     PG_ENTRY(2396, 'r', shdescription, pg_fill_nothing),
     PG_ENTRY(12023, 'v', rules, pg_fill_nothing),
-    PG_ENTRY(2605, 'r', cast, pg_fill_nothing),
+    PG_ENTRY(2605, 'r', cast, fill_cast),
     PG_ENTRY(2607, 'r', conversion, pg_fill_nothing),
     PG_ENTRY(3466, 'r', event_trigger, pg_fill_nothing),
     PG_ENTRY(6100, 'r', subscription, pg_fill_nothing),
