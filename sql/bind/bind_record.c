@@ -360,7 +360,9 @@ static enum status field_check(struct binder *b, const struct bx *record, size_t
     struct bx *cond = bx_new(b, BX_OR, TYPE_BOOL, record->pos);
     enum status st;
 
-    TRY(bind_to_domain(b, field_at(b, value, i, record->pos), type, &field, err));
+    field = field_at(b, value, i, record->pos);
+    TRY(type->domain != 0 ? bind_to_domain(b, field, type, &field, err)
+                          : bind_inner_domains(b, &field, err));
     bx_append(b, &cond->list.items, &cond->list.n, is_null(b, value));
     bx_append(b, &cond->list.items, &cond->list.n, is_null(b, field));
     bx_append(b, &cond->list.items, &cond->list.n,
@@ -385,7 +387,7 @@ enum status bind_field_domains(struct binder *b, const struct named_type *types,
     *rules = (struct domain_rules){.schema = "pg_catalog", .name = "record"};
     rules->items = arena_zalloc(b->mem, (shape->n + 1) * sizeof *rules->items);
     for (size_t i = 0; i < shape->n; i++) {
-        if (types[i].domain == 0)
+        if (types[i].domain == 0 && !row_type_has_domain(b->opts->catalog, types[i].type))
             continue;
         rules->items[rules->n].name = "field";
         TRY(field_check(b, record, i, &types[i], &rules->items[rules->n++].cond, err));
@@ -403,18 +405,42 @@ out:
 enum status bind_row_domains(struct binder *b, const struct object *relation, struct bx **io,
                              struct err *err)
 {
-    const struct table *t = relation != NULL ? relation->table : NULL;
+    const struct column *columns;
     struct named_type *types;
-    size_t n = 0;
+    size_t n_columns, n = 0;
 
-    if (t == NULL)
+    if (relation == NULL)
         return ST_OK;
-    types = arena_zalloc(b->mem, (t->n_columns + 1) * sizeof *types);
-    for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
+    columns = object_columns(relation, &n_columns);
+    types = arena_zalloc(b->mem, (n_columns + 1) * sizeof *types);
+    for (size_t i = 0; i < n_columns; i++) {
+        const struct column *c = &columns[i];
+
         if (!c->hidden)
             types[n++] = (struct named_type){c->type, c->typmod, c->domain, c->domain_items};
     }
     return bind_field_domains(b, types, io, err);
+}
+
+enum status bind_inner_domains(struct binder *b, struct bx **io, struct err *err)
+{
+    struct bx *value = *io, *row;
+    enum sql_type type = type_is_array(value->type) ? type_item_of(value->type) : value->type;
+    struct domain_rules *rules;
+    enum status st;
+
+    row = bx_var(b, 0, 0, type, -1, NULL, NULL);
+    st = bind_row_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(type)), &row, err);
+    if (st != ST_OK || row->kind != BX_TYPMOD)
+        return st;
+    rules = arena_alloc(b->mem, sizeof *rules);
+    *rules = *row->typmodded.domain;
+    rules->of_items = type != value->type;
+    row->type = value->type;
+    row->typmodded.arg = value;
+    row->typmodded.domain = rules;
+    *io = row;
+    return ST_OK;
 }
 
 /* A relation's whole row */

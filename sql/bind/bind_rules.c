@@ -4,9 +4,11 @@
 
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/field_domains.h"
 #include "sql/bind/partition_key.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/row_type.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
@@ -412,6 +414,27 @@ out:
     return st;
 }
 
+/* For a column of a row type whose fields have domains. */
+static enum status bind_fields_of_column(const struct bind_options *opts, const struct table *t,
+                                         uint16_t column, const struct domain_rules **out,
+                                         struct err *err)
+{
+    struct bind_options own = *opts;
+    struct row_binder r;
+    struct bx *value;
+    enum status st;
+
+    own.as_written = false;
+    row_binder_init(&r, &own, t, CLAUSE_CHECK);
+    value = bx_var(&r.b, 0, column, t->columns[column].type, -1, NULL, NULL);
+    st = bind_inner_domains(&r.b, &value, err);
+    if (st == ST_OK) {
+        ASSERT(value->kind == BX_TYPMOD);
+        *out = value->typmodded.domain;
+    }
+    return st;
+}
+
 static enum status bind_domains(const struct bind_options *opts, const struct table *t,
                                 struct table_rules *out, struct err *err)
 {
@@ -419,13 +442,15 @@ static enum status bind_domains(const struct bind_options *opts, const struct ta
         struct row_domain *d;
         enum status st;
 
-        if (t->columns[i].domain == 0)
+        if (t->columns[i].domain == 0 && !row_type_has_domain(opts->catalog, t->columns[i].type))
             continue;
         if (out->domains == NULL)
             out->domains = arena_alloc(opts->mem, t->n_columns * sizeof *out->domains);
         d = &out->domains[out->n_domains++];
         d->column = i;
-        st = bind_domain(opts, t->columns[i].domain, t->columns[i].domain_items, &d->domain, err);
+        st = t->columns[i].domain == 0 ? bind_fields_of_column(opts, t, i, &d->domain, err)
+                                       : bind_domain(opts, t->columns[i].domain,
+                                                     t->columns[i].domain_items, &d->domain, err);
         if (st != ST_OK)
             return st;
     }

@@ -115,6 +115,16 @@ bool row_type_contains(const struct catalog *c, enum sql_type type,
     return s.found;
 }
 
+static bool is_of_domain(const struct column *column)
+{
+    return column->domain != 0;
+}
+
+bool row_type_has_domain(const struct catalog *c, enum sql_type type)
+{
+    return type_is_record(type) && row_type_contains(c, type, is_of_domain);
+}
+
 int row_type_depth(const struct catalog *c, enum sql_type type)
 {
     struct search s = {.catalog = c};

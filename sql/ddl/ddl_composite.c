@@ -189,11 +189,6 @@ enum status ddl_drop_attributes(struct change *c, const struct object *type, con
 
 /* Columns of row types */
 
-static bool has_domain(const struct column *column)
-{
-    return column->domain != 0;
-}
-
 static enum status check_column(const struct change *c, const struct object *o,
                                 const struct column *column, struct err *err)
 {
@@ -203,11 +198,7 @@ static enum status check_column(const struct change *c, const struct object *o,
     if (row_type_depth(c->catalog, column->type) >= COMPOSITE_DEPTH_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "composite types can be nested at most %d levels deep", COMPOSITE_DEPTH_MAX);
-    if (o->view != NULL || !row_type_contains(c->catalog, column->type, has_domain))
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "column \"%s\" cannot have a row type that contains a domain", column->name);
-    return err_hint(err, "Create a composite type with the base types, or use jsonb.");
+    return ST_OK;
 }
 
 static bool returns_rows_of(const struct function_def *f, uint32_t type)

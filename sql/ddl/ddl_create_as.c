@@ -11,8 +11,21 @@
 
 enum { ROWS_PER_LOOK = 256 }; /* at whether the statement is cancelled */
 
-static enum status make_columns(const struct create_as_stmt *s, const struct ddl_rows *r,
-                                struct column *out, struct err *err)
+/* Splits a type that names a domain, or an array of one, into the domain and the base type. */
+static void resolve_domain(const struct catalog *c, struct column *io)
+{
+    const struct domain *d = domain_of(c, type_user_id(io->type));
+
+    if (d == NULL)
+        return;
+    io->domain = type_user_id(io->type);
+    io->domain_items = type_is_array(io->type);
+    io->type = io->domain_items ? type_array_of(d->base) : d->base;
+    io->typmod = d->typmod;
+}
+
+static enum status make_columns(const struct catalog *c, const struct create_as_stmt *s,
+                                const struct ddl_rows *r, struct column *out, struct err *err)
 {
     if (s->columns.n > r->n_columns)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
@@ -23,6 +36,7 @@ static enum status make_columns(const struct create_as_stmt *s, const struct ddl
             .name = i < s->columns.n ? s->columns.items[i].name : r->columns[i].name,
             .type = r->columns[i].type,
             .typmod = type_is_record(r->columns[i].type) ? -1 : r->columns[i].typmod};
+        resolve_domain(c, &out[i]);
         if (names_check_column_type(out[i].name, out[i].type, err) != ST_OK)
             return ST_REJECT;
         for (size_t k = 0; k < i; k++) {
@@ -135,7 +149,7 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
     if (r->n_columns > CATALOG_COLUMNS_MAX - 1)
         return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
                        "tables can have at most %d columns", CATALOG_COLUMNS_MAX - 1);
-    TRY(make_columns(s, r, columns, err));
+    TRY(make_columns(c->catalog, s, r, columns, err));
     TRY(ddl_check_column_types(c, columns, r->n_columns, err));
     t.schema = c->schema;
     t.owner = c->owner;

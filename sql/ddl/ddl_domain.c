@@ -2,6 +2,7 @@
 #include "base/arena_array.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
@@ -234,6 +235,25 @@ static bool lies_over(const struct change *c, uint32_t domain, uint32_t below)
     return domain == below;
 }
 
+/* Does a field of the row type have the domain? A schema change bounds the depth of row types. */
+static bool has_field_over(const struct change *c, enum sql_type type, uint32_t domain)
+{
+    struct uses *watching = ddl_begin_search(c);
+    const struct object *o = row_type_has_domain(c->catalog, type)
+                                 ? catalog_object_by_id(c->catalog, type_user_id(type))
+                                 : NULL;
+    size_t n = 0;
+    const struct column *fields = o != NULL ? object_columns(o, &n) : NULL;
+
+    ddl_end_search(c, watching);
+    for (size_t i = 0; i < n; i++) {
+        if (!fields[i].hidden &&
+            (lies_over(c, fields[i].domain, domain) || has_field_over(c, fields[i].type, domain)))
+            return true;
+    }
+    return false;
+}
+
 static enum status ask_tables(struct change *c, uint32_t id, const struct domain_check *check,
                               struct err *err)
 {
@@ -241,11 +261,12 @@ static enum status ask_tables(struct change *c, uint32_t id, const struct domain
         const struct table *t = c->catalog->tables[i];
 
         for (size_t k = 0; k < t->n_columns; k++) {
+            bool is_inside = !t->columns[k].hidden && has_field_over(c, t->columns[k].type, id);
             enum status st = ST_OK;
 
-            if (t->columns[k].domain == 0 || !lies_over(c, t->columns[k].domain, id))
+            if (!is_inside && !lies_over(c, t->columns[k].domain, id))
                 continue;
-            if (t->columns[k].domain_items)
+            if (is_inside || t->columns[k].domain_items)
                 st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "cannot alter type \"%s\" because column \"%s.%s\" uses it",
                              catalog_object_by_id(c->catalog, id)->name, t->name,

@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "sql/bind/kept.h"
+#include "sql/bind/result_domain.h"
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
@@ -143,6 +144,34 @@ out:
     return session_check_timeout(s, st, err);
 }
 
+/* Gives the gathered columns their domains. The query is bound again for that, because planning
+ * has merged its views into it and lost their casts. */
+static enum status declare_columns(struct session *s, const struct prepared *p, struct gathered *g,
+                                   struct err *err)
+{
+    struct column_desc *columns = (struct column_desc *)(uintptr_t)g->rows.columns; /* g's own */
+    struct bind_params params = {.types = p->types, .n = p->n_params, .variables = p->variables};
+    struct arena *mem = run_pool_take(&s->pool);
+    struct bind_options opts = {
+        .catalog = p->catalog, .env = &s->env, .mem = mem, .params = &params};
+    struct bound bound;
+    enum status st = bind_stmt(&opts, p->stmt, &bound, err);
+
+    for (size_t i = 0; st == ST_OK && i < g->rows.n_columns; i++)
+        columns[i].type = result_declared_type(bound.query, i);
+    run_pool_give(&s->pool, mem);
+    return st;
+}
+
+static bool has_domains(const struct catalog *c)
+{
+    for (size_t i = 0; i < c->n_objects; i++) {
+        if (c->objects[i].domain != NULL)
+            return true;
+    }
+    return false;
+}
+
 static enum status gather_from(struct session *s, const struct create_as_stmt *t,
                                struct prepared *p, const struct datum *params, struct gathered *g,
                                struct err *err)
@@ -161,7 +190,9 @@ static enum status gather_from(struct session *s, const struct create_as_stmt *t
         TRY(keep_writes(s, err));
     if (!t->no_data && !g->skip)
         st = session_run_planned(s, p, params, &out, NULL, &count, err);
-    st = end_gathering(p, st, g, err);
+    TRY(end_gathering(p, st, g, err));
+    if (t->kind == CREATE_AS_TABLE && p->stmt->kind == STMT_SELECT && has_domains(p->catalog))
+        TRY(declare_columns(s, p, g, err));
 out:
     return st;
 }
