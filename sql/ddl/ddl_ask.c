@@ -2,6 +2,7 @@
 
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/ddl/ddl_int.h"
 
 enum { FOREIGN_ROWS = 1000 }; /* whose parents are looked for at once */
 
@@ -42,6 +43,13 @@ void owner_env_leave(const struct owner_env *o)
         o->env.catalog->act_as(o->env.catalog->arg, o->owner.on_behalf);
 }
 
+static const struct table *find_changed_table(const void *change, uint32_t id)
+{
+    const struct change *c = change;
+
+    return ddl_latest(c, catalog_table_by_id(c->catalog, id));
+}
+
 enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err)
 {
     struct bind_options opts = {.catalog = o->catalog, .env = &a->as_owner.env, .mem = &a->mem};
@@ -65,18 +73,21 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
         foreign |= t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY;
     }
     if (foreign)
-        a->foreign = foreign_new(&(struct foreign_env){.catalog = o->catalog,
-                                                       .altered = o->altered,
-                                                       .txn = o->txn,
-                                                       .env = o->env,
-                                                       .pool = &a->pool,
-                                                       .lock = o->lock,
-                                                       .mem = &a->mem,
-                                                       .note_mem = &a->note_mem,
-                                                       .row_mem = &a->row_mem,
-                                                       .orphan = o->broken,
-                                                       .only_foreign = true,
-                                                       .arg = o->arg});
+        a->foreign = foreign_new(
+            &(struct foreign_env){.catalog = o->catalog,
+                                  .altered = o->altered,
+                                  .find_table = o->change != NULL ? find_changed_table : NULL,
+                                  .finder = o->change,
+                                  .txn = o->txn,
+                                  .env = o->env,
+                                  .pool = &a->pool,
+                                  .lock = o->lock,
+                                  .mem = &a->mem,
+                                  .note_mem = &a->note_mem,
+                                  .row_mem = &a->row_mem,
+                                  .orphan = o->broken,
+                                  .only_foreign = true,
+                                  .arg = o->arg});
     owner_env_init(&a->as_owner, o->catalog, t, o->env);
     owner_env_enter(&a->as_owner);
     st = bind_rules(&opts, &a->table, &a->rules, err);

@@ -10,6 +10,8 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_rules.h"
 
+struct change;
+
 struct ask_options {
     const struct catalog *catalog;
     const struct func_env *env;
@@ -19,6 +21,7 @@ struct ask_options {
     /* NOT VALID constraints are left out. */
     const struct table *table;
     const struct table *altered; /* as in foreign_env */
+    const struct change *change; /* parents are as it has left them; or NULL */
     /* What is done with a row that breaks one; NULL: it is an error, as ALTER TABLE has it. row_key: of its primary key. */
     enum status (*broken)(void *arg, const struct constraint *k, struct bytes row_key,
                           struct err *err);
@@ -54,9 +57,8 @@ enum status ask_row(struct ask *a, const struct datum *row, struct err *err) MRD
 enum status ask_end(struct ask *a, struct err *err) MRD_CHECKED;
 void ask_fini(struct ask *a); /* after ask_init(), whatever it said */
 
-struct change;
 /* ddl_rows.c: checks that each row of `child` has a parent by the foreign key `k`. Of `how`, only
- * `altered`, `broken` and `arg` are used. */
+ * `altered`, `change`, `broken` and `arg` are used. */
 enum status ddl_ask_children(struct change *c, const struct table *child,
                              const struct constraint *k, struct ask_options how,
                              struct err *err) MRD_CHECKED;

@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/reject.h"
@@ -53,6 +54,41 @@ out:
     return st;
 }
 
+/* Do the rows of a new partition refer to a table that they become a part of? */
+static bool refers_to_own_tree(const struct catalog *c, const struct table *parent)
+{
+    for (size_t i = 0; i < parent->n_constraints; i++) {
+        const struct foreign_key *fk = parent->constraints[i].foreign;
+
+        for (const struct table *up = parent; fk != NULL && up != NULL;
+             up = partition_parent(c, up)) {
+            if (up->id == fk->parent)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Checks the foreign keys that `was` and its partitions have gained. Their depth is bounded. */
+static enum status check_new_foreign_keys(struct change *c, const struct table *was,
+                                          struct err *err)
+{
+    const struct table *t = ddl_latest(c, was);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++)
+        TRY(check_new_foreign_keys(
+            c, catalog_table_by_id(c->catalog, t->partitioning->items[i].table), err));
+    for (size_t i = 0; t->partitioning == NULL && i < t->n_constraints; i++) {
+        const struct constraint *k = &t->constraints[i];
+
+        if (k->foreign != NULL && table_constraint_by_id(was, k->id) == NULL)
+            TRY(ddl_ask_children(c, t, k, (struct ask_options){.change = c}, err));
+    }
+out:
+    return st;
+}
+
 static enum status attach(struct change *c, const struct table *parent, const struct object *o,
                           const struct partition_for *bound, struct err *err)
 {
@@ -71,9 +107,12 @@ static enum status attach(struct change *c, const struct table *parent, const st
     }
     TRY(check_shape(parent, t, err));
     TRY(ddl_add_member(c, parent, t, bound, err));
+    c->defers_foreign_keys = refers_to_own_tree(c->catalog, parent);
     TRY(ddl_inherit_tree(c, ddl_latest(c, t), ddl_latest(c, parent), 0, err));
     TRY(ddl_inherit_triggers(c, parent, t, err));
     TRY(ddl_check_referenced_keys(c, parent, err));
+    if (c->defers_foreign_keys)
+        TRY(check_new_foreign_keys(c, t, err));
 out:
     return st;
 }

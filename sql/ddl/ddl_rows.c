@@ -93,6 +93,8 @@ static struct table asked_table(const struct alter *a)
         const struct constraint *k = &a->b.t->constraints[i];
         const struct constraint *was = table_constraint_by_id(a->old, k->id);
 
+        if (was == NULL && k->foreign != NULL && a->b.c->defers_foreign_keys)
+            continue;
         if (was == NULL || was->not_valid || may_break(a, k))
             asked[t.n_constraints++] = *k;
     }

@@ -40,6 +40,9 @@ struct foreign_env {
     const struct catalog *catalog;
     const struct table
         *altered; /* a parent as a schema change has made it, instead of the catalog's; or NULL */
+    /* Finds all parents instead, after a schema change has put its tables; or NULL. */
+    const struct table *(*find_table)(const void *finder, uint32_t id);
+    const void *finder;
     struct txn *txn;
     const struct func_env *env;
     struct run_pool *pool;

@@ -5,6 +5,8 @@
 
 static const struct table *table_of(const struct foreign *f, uint32_t id)
 {
+    if (f->e.find_table != NULL)
+        return f->e.find_table(f->e.finder, id);
     if (f->e.altered != NULL && id == f->e.altered->id)
         return f->e.altered;
     return catalog_table_by_id(f->e.catalog, id);
@@ -95,7 +97,7 @@ const struct link *link_for_key(struct foreign *f, const struct link *l, const s
         /* A partition that is being rewritten has the same keys as before, which are complete. */
         const struct table *t = table_of(f, member->table);
 
-        if (t->partitioning == NULL)
+        if (t->partitioning == NULL && f->e.find_table == NULL)
             t = catalog_table_by_id(f->e.catalog, t->id);
         l = link_of(f, l->child, l->constraint, t);
     }
