@@ -39,6 +39,7 @@ struct err {
     char schema[64], table[64], column[64], constraint[64];
     const char *file; /* where it was raised; static storage */
     int line;
+    uint32_t whole; /* 0, or the id of the texts that were too long for it: see base/err_text.h */
 };
 
 #define MRD_PRINTF(fmt, first) __attribute__((format(printf, fmt, first)))

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/err_text.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/marks.h"
@@ -273,9 +274,10 @@ const char *names_show_types(const struct catalog *c, const struct search_path *
     return show_marks(c, path, text, mark_next, mem);
 }
 
-static void show_in(const struct catalog *c, const struct search_path *path, char *text,
-                    size_t size)
+static void show_in(const struct catalog *c, const struct search_path *path, struct err *err,
+                    enum err_part part)
 {
+    const char *text = err_text(err, part);
     struct arena mem;
     const char *shown;
 
@@ -284,13 +286,13 @@ static void show_in(const struct catalog *c, const struct search_path *path, cha
     arena_init(&mem, 0);
     shown = show_marks(c, path, text, mark_next_in_message, &mem);
     if (shown != text)
-        (void)snprintf(text, size, "%s", shown);
+        err_put_text(err, part, "%s", shown);
     arena_fini(&mem);
 }
 
 void names_show_error(const struct catalog *c, const struct search_path *path, struct err *err)
 {
-    show_in(c, path, err->msg, sizeof err->msg);
-    show_in(c, path, err->detail, sizeof err->detail);
-    show_in(c, path, err->hint, sizeof err->hint);
+    show_in(c, path, err, ERR_MESSAGE);
+    show_in(c, path, err, ERR_DETAIL);
+    show_in(c, path, err, ERR_HINT);
 }

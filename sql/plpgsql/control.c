@@ -1,4 +1,5 @@
 /* Executes statement lists, blocks with their exception handlers, and conditionals. */
+#include "base/err_text.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/interpreter.h"
 
@@ -50,16 +51,18 @@ static __attribute__((noinline)) enum status run_handler(struct pl_frame *f,
     const struct err caught = *err, *outer = f->handling;
     enum status st = ST_OK;
 
+    err_pin(&caught);
     f->handling = &caught;
     f->located = false;
     f->flow = FLOW_NEXT;
     f->statement = block;
     arena_reset(f->scratch);
     TRY(store_text(f, block->slot, caught.sqlstate, err));
-    TRY(store_text(f, block->slot + 1, caught.msg, err));
+    TRY(store_text(f, block->slot + 1, err_text(&caught, ERR_MESSAGE), err));
     TRY(exec_list(f, &handler->body, err));
 out:
     f->handling = outer;
+    err_unpin(&caught);
     return st;
 }
 

@@ -1,19 +1,23 @@
 /* Executes RAISE, ASSERT and GET DIAGNOSTICS, and writes the context of errors. */
 #include <strings.h>
 
+#include "base/err_text.h"
 #include "sql/plpgsql/interpreter.h"
 
 /* Context */
 
+enum { CONTEXT_MAX = 8192 }; /* bytes; the lines of calls further out are left out */
+
 void context_append(struct err *err, const char *line)
 {
-    size_t len = strlen(err->context), more = strlen(line);
+    const char *whole = err_text(err, ERR_CONTEXT);
+    char beginning[sizeof err->context];
 
-    if (len + 1 + more >= sizeof err->context)
+    if (strlen(whole) + strlen(line) >= CONTEXT_MAX)
         return;
-    if (len > 0)
-        err->context[len++] = '\n';
-    memcpy(err->context + len, line, more + 1);
+    if (whole == err->context)
+        whole = memcpy(beginning, err->context, sizeof beginning);
+    (void)err_context(err, "%s%s%s", whole, whole[0] != '\0' ? "\n" : "", line);
 }
 
 static const char *describe(const struct pl_frame *f, const struct pl_variable *declared,
@@ -81,7 +85,7 @@ static enum status format_message(struct pl_frame *f, const struct pl_stmt *s, c
         }
         TRY(frame_eval_text(f, s->args.items[n_args++], &value, err));
         value = value != NULL ? value : "<NULL>";
-        buf_put(&text, value, strnlen(value, 2 * sizeof err->msg));
+        buf_put(&text, value, text.len > ERR_TEXT_MAX ? 0 : strnlen(value, ERR_TEXT_MAX + 1));
     }
     buf_put_u8(&text, 0);
     *out = arena_strdup(f->scratch, (const char *)text.ptr);
@@ -202,11 +206,16 @@ out:
 
 static const char *error_field(const struct err *e, enum pl_item item)
 {
-    const char *const fields[] = {[ITEM_SQLSTATE] = e->sqlstate, [ITEM_MESSAGE] = e->msg,
-                                  [ITEM_DETAIL] = e->detail,     [ITEM_HINT] = e->hint,
-                                  [ITEM_COLUMN] = e->column,     [ITEM_CONSTRAINT] = e->constraint,
-                                  [ITEM_DATATYPE] = "",          [ITEM_TABLE] = e->table,
-                                  [ITEM_SCHEMA] = e->schema,     [ITEM_ERROR_CONTEXT] = e->context};
+    const char *const fields[] = {[ITEM_SQLSTATE] = e->sqlstate,
+                                  [ITEM_MESSAGE] = err_text(e, ERR_MESSAGE),
+                                  [ITEM_DETAIL] = err_text(e, ERR_DETAIL),
+                                  [ITEM_HINT] = err_text(e, ERR_HINT),
+                                  [ITEM_COLUMN] = e->column,
+                                  [ITEM_CONSTRAINT] = e->constraint,
+                                  [ITEM_DATATYPE] = "",
+                                  [ITEM_TABLE] = e->table,
+                                  [ITEM_SCHEMA] = e->schema,
+                                  [ITEM_ERROR_CONTEXT] = err_text(e, ERR_CONTEXT)};
 
     return fields[item];
 }

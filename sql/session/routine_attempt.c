@@ -37,7 +37,8 @@ bool session_hold_notice(struct session *s, const struct err *note, const char *
 {
     if (!s->routines.marked)
         return false;
-    if (s->routines.notices.n == HELD_NOTICES_MAX || has_run_long(s)) {
+    /* A copy of the notice would not keep a long text. */
+    if (s->routines.notices.n == HELD_NOTICES_MAX || note->whole != 0 || has_run_long(s)) {
         send_held(s);
         return false;
     }

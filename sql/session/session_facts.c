@@ -1,4 +1,5 @@
 /* What functions and types of pg_catalog ask for: definitions as PostgreSQL writes them, names and oids, comments, settings. */
+#include "base/err_text.h"
 #include "base/text.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -506,8 +507,8 @@ static const char *show_types(void *arg, const char *text, struct arena *mem)
 void session_name_types(struct session *s, struct err *err)
 {
     session_name_conflict(s, err);
-    if (err == NULL ||
-        (strstr(err->msg, TYPE_BY_ID) == NULL && strstr(err->detail, TYPE_BY_ID) == NULL))
+    if (err == NULL || (strstr(err_text(err, ERR_MESSAGE), TYPE_BY_ID) == NULL &&
+                        strstr(err_text(err, ERR_DETAIL), TYPE_BY_ID) == NULL))
         return;
     if (session_catalog(s, NULL) ==
         ST_OK) /* a schema change knows more than the statement before it */

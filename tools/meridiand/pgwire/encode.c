@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/err_text.h"
 #include "base/reason.h"
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
@@ -155,11 +156,11 @@ static void put_report(struct wire *w, char type, const char *severity, const st
     put_field(w, 'V', severity);
     put_field(w, 'C', err->sqlstate);
     wire_put_u8(w, 'M'); /* the one field that must be there even if empty */
-    wire_put_str(w, err->msg);
-    put_field(w, 'D', err->detail);
-    put_field(w, 'H', err->hint);
+    wire_put_str(w, err_text(err, ERR_MESSAGE));
+    put_field(w, 'D', err_text(err, ERR_DETAIL));
+    put_field(w, 'H', err_text(err, ERR_HINT));
     put_number_field(w, 'P', err->position);
-    put_field(w, 'W', err->context);
+    put_field(w, 'W', err_text(err, ERR_CONTEXT));
     put_field(w, 's', err->schema);
     put_field(w, 't', err->table);
     put_field(w, 'c', err->column);
