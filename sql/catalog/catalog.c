@@ -34,6 +34,7 @@ struct snapshot {
     struct shelf *shelf;      /* of a version: where its objects lie; a reference */
     struct bytes mark;        /* likewise: its row */
     struct cluster_mode mode; /* what that row says */
+    enum text_rules rules;    /* likewise */
     /* Likewise: the encoded size of the objects put on the shelf, and of those among them that were
      * dropped or replaced since. */
     size_t row_bytes, dead_row_bytes;
@@ -55,11 +56,12 @@ static struct snapshot *snapshot_new(void)
     return s;
 }
 
-struct catalog *catalog_empty(const struct system_views *views)
+struct catalog *catalog_empty(const struct system_views *views, enum text_rules rules)
 {
     struct catalog *c = &snapshot_new()->pub;
 
     c->views = views;
+    ((struct snapshot *)c)->rules = rules;
     return c;
 }
 
@@ -130,8 +132,10 @@ static enum status decode_into(struct snapshot *s, struct bytes row, struct obje
                                struct err *err)
 {
     struct arena *mem = s->shelf != NULL ? &s->shelf->mem : &s->mem;
+    enum text_rules own = catalog_use_text_rules(&s->pub); /* for the bounds of partitions */
     enum status st = object_decode(row, mem, out, err);
 
+    (void)text_rules_use(own);
     out->refs = arena_zalloc(mem, sizeof *out->refs);
     out->refs->pool = s->shelf != NULL ? &s->shelf->memos : &s->memos;
     return st;
@@ -463,6 +467,15 @@ static void take_mark(struct snapshot *s, const struct catalog_mark *mark)
     s->pub.from = s->pub.version = mark->version;
     s->mark = arena_copy(&s->mem, mark->row);
     s->mode = catalog_mark_mode(mark);
+    s->rules = version_row_text_rules(mark->row);
+}
+
+enum text_rules catalog_text_rules(const struct catalog *c)
+{
+    const struct snapshot *s = (const struct snapshot *)c;
+    const struct catalog *version = s->under != NULL ? s->under : s->base;
+
+    return version != NULL ? catalog_text_rules(version) : s->rules;
 }
 
 struct cluster_mode catalog_mode(const struct catalog *c)
@@ -492,6 +505,7 @@ enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog
     struct object *objects = NULL;
     size_t cap = 0, n = 0;
 
+    take_mark(s, mark);
     s->shelf = xcalloc(1, sizeof *s->shelf);
     atomic_init(&s->shelf->refs, 1);
     pthread_mutex_init(&s->shelf->mu, NULL);
@@ -514,7 +528,6 @@ enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog
     st = ST_OK;
     s->shelf->first_used = s->shelf->mem.used;
     arrange(s, &(struct catalog){.views = views}, objects, n);
-    take_mark(s, mark);
     *out = catalog_ref(&s->pub);
 out:
     catalog_unref(&s->pub);

@@ -4,19 +4,24 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/snapshot.h"
+#include "storage/cluster/store_version.h"
+#include "txn/admin/version.h"
 #include "txn/jobs/counter.h"
 
 /*
  * The version's row: u8 format; varint, the first id that is free unless the counter's row says otherwise. From format 2 on the journal: u64 since
  * which version it is complete; varint n; n times u64 the version that was changed, varint the id of an object that this wrote. Oldest first.
+ * Format 3 has the text rules, as a u8, behind the format; it is not written for the original ones.
  * Unless the cluster accepts writes, its mode follows: u8 kind, u64 read timestamp.
  */
 enum {
     MARK_FORMAT = 2,
+    MARK_RULES_FORMAT = 3,
     KEY_MARK = 1,
     KEY_COUNTER = 2,
     JOURNAL_MAX = 256 /* who is further behind reads everything */
@@ -26,6 +31,7 @@ struct journal {
     uint32_t first_id;
     tstamp since;
     struct cluster_mode mode;
+    enum text_rules rules;
     size_t n;
     struct entry {
         tstamp changed;
@@ -45,6 +51,32 @@ static enum status damaged(const char *what, struct err *err)
                    "the catalog's %s is damaged or has an unknown format", what);
 }
 
+enum text_rules version_row_text_rules(struct bytes row)
+{
+    struct rd r = rd_of(row);
+    uint8_t format = rd_u8(&r);
+
+    if (format == MARK_RULES_FORMAT)
+        return rd_u8(&r) == TEXT_RULES_CORRECTED ? TEXT_RULES_CORRECTED : TEXT_RULES_NONE;
+    return format > 0 && format <= MARK_FORMAT ? TEXT_RULES_ORIGINAL : TEXT_RULES_NONE;
+}
+
+/* A cluster that is being bootstrapped is about to have the version at which it does so. */
+enum text_rules catalog_expected_text_rules(const struct catalog *c, struct txn_space *space)
+{
+    enum text_rules rules = catalog_text_rules(c);
+
+    if (rules != TEXT_RULES_NONE)
+        return rules;
+    if (version_allows(txn_cluster_version(space), FEATURE_TEXT_RULES) ||
+        store_version_state(txn_store_version(space)).bootstrap >=
+            feature_version(FEATURE_TEXT_RULES))
+        return TEXT_RULES_CORRECTED;
+    /* The bootstrap may have ended between the two questions. */
+    return version_allows(txn_cluster_version(space), FEATURE_TEXT_RULES) ? TEXT_RULES_CORRECTED
+                                                                          : TEXT_RULES_ORIGINAL;
+}
+
 static enum status journal_decode(const struct catalog_mark *mark, struct journal *out,
                                   struct err *err)
 {
@@ -54,16 +86,19 @@ static enum status journal_decode(const struct catalog_mark *mark, struct journa
     out->first_id = CATALOG_FIRST_ID;
     out->since = mark->version;
     out->mode = (struct cluster_mode){.kind = CLUSTER_MODE_READ_WRITE};
+    out->rules = version_row_text_rules(mark->row);
     out->n = 0;
     if (mark->row.len == 0)
         return ST_OK;
     format = rd_u8(&r);
+    if (format == MARK_RULES_FORMAT)
+        (void)rd_u8(&r); /* the rules */
     out->first_id = (uint32_t)rd_varint(&r);
-    if (format == MARK_FORMAT) {
+    if (format >= MARK_FORMAT) {
         out->since = (tstamp)rd_u64(&r);
         out->n = rd_varint(&r);
     }
-    if (format == 0 || format > MARK_FORMAT || out->n > JOURNAL_MAX)
+    if (out->rules == TEXT_RULES_NONE || out->n > JOURNAL_MAX)
         return damaged("version", err);
     for (size_t i = 0; i < out->n; i++) {
         out->items[i].changed = (tstamp)rd_u64(&r);
@@ -87,6 +122,11 @@ struct cluster_mode catalog_mark_mode(const struct catalog_mark *mark)
     return j.mode;
 }
 
+void catalog_version_key(struct buf *key)
+{
+    meta_key(key, KEY_MARK);
+}
+
 bool catalog_is_version_key(struct bytes key)
 {
     struct buf mark = {0};
@@ -105,7 +145,9 @@ static enum status journal_of(const struct catalog *c, struct journal *out, stru
 
 static void journal_encode(struct buf *b, const struct journal *j)
 {
-    buf_put_u8(b, MARK_FORMAT);
+    buf_put_u8(b, j->rules == TEXT_RULES_ORIGINAL ? MARK_FORMAT : MARK_RULES_FORMAT);
+    if (j->rules != TEXT_RULES_ORIGINAL)
+        buf_put_u8(b, (uint8_t)j->rules);
     buf_put_varint(b, j->first_id);
     buf_put_u64(b, (uint64_t)j->since);
     buf_put_varint(b, j->n);
@@ -442,16 +484,58 @@ out:
     return st;
 }
 
+/* What a change does to the version row, beside noting its objects. */
+struct seal {
+    struct catalog_cache *cache;
+    struct txn_space *space;
+    const struct txn_patience *how;
+    const struct mode_change *mode; /* or NULL */
+    const tstamp *rebuilt;          /* see catalog_seal_text_rules(); or NULL */
+};
+
+static enum status choose_first_rules(const struct seal *s, struct journal *j, struct err *err)
+{
+    struct err why;
+    enum status st = cluster_require(s->space, FEATURE_TEXT_RULES, s->how, &why);
+
+    j->rules = st == ST_OK ? TEXT_RULES_CORRECTED : TEXT_RULES_ORIGINAL;
+    if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
+        return ST_OK;
+    if (err != NULL)
+        *err = why;
+    return st;
+}
+
+static enum status change_rules(const struct seal *s, const struct catalog *last, struct journal *j,
+                                struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (s->rebuilt != NULL)
+        j->rules = TEXT_RULES_CORRECTED;
+    else if (s->mode != NULL && s->mode->text_rules != TEXT_RULES_NONE)
+        j->rules = s->mode->text_rules;
+    else if (j->rules == TEXT_RULES_NONE)
+        TRY(choose_first_rules(s, j, err));
+    if (s->rebuilt != NULL ? *s->rebuilt != last->version
+                           : s->mode == NULL && j->rules != text_rules_now())
+        st = err_set(
+            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: the schema has changed since the transaction began");
+out:
+    return st;
+}
+
 static enum status put_mark(struct txn *t, const struct catalog *last,
-                            const struct catalog_writes *w, const struct mode_change *change,
-                            struct err *err)
+                            const struct catalog_writes *w, const struct seal *s, struct err *err)
 {
     struct buf key = {0}, value = {0};
     struct journal j;
     enum status st;
 
     TRY(journal_of(last, &j, err));
-    TRY(change_mode(&j, change, err));
+    TRY(change_mode(&j, s->mode, err));
+    TRY(change_rules(s, last, &j, err));
     for (size_t i = 0; i < w->n; i++)
         journal_add(&j, last->version, w->items[i].id);
     meta_key(&key, KEY_MARK);
@@ -482,11 +566,10 @@ out:
     return st;
 }
 
-enum status catalog_seal_mode(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
-                              const struct txn_patience *how, const struct mode_change *change,
-                              struct err *err)
+static enum status seal(const struct seal *s, struct txn *t, struct err *err)
 {
-    struct catalog *base = change == NULL ? catalog_cache_last(cache) : NULL, *last = NULL;
+    bool is_ordinary = s->mode == NULL && s->rebuilt == NULL;
+    struct catalog *base = is_ordinary ? catalog_cache_last(s->cache) : NULL, *last = NULL;
     struct txn_schema_lease lease;
     struct uses changed = {.all = base == NULL};
     struct catalog_writes w;
@@ -499,14 +582,28 @@ enum status catalog_seal_mode(struct catalog_cache *cache, struct txn_space *spa
         TRY(catalog_writes_mean(base, &w, &changed, NULL, err));
     TRY(note_residency(&w, &mem, &changed, err));
     TRY(txn_schema_change(t, uses_scope(&changed), err));
-    TRY(txn_schema_latest(space, how, &lease, err));
-    TRY(catalog_cache_current(cache, how, &lease, &last, err));
-    TRY(put_mark(t, last, &w, change, err));
+    TRY(txn_schema_latest(s->space, s->how, &lease, err));
+    TRY(catalog_cache_current(s->cache, s->how, &lease, &last, err));
+    TRY(put_mark(t, last, &w, s, err));
 out:
     catalog_unref(base);
     catalog_unref(last);
     arena_fini(&mem);
     return st;
+}
+
+enum status catalog_seal_mode(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
+                              const struct txn_patience *how, const struct mode_change *change,
+                              struct err *err)
+{
+    return seal(&(struct seal){cache, space, how, .mode = change}, t, err);
+}
+
+enum status catalog_seal_text_rules(struct catalog_cache *cache, struct txn_space *space,
+                                    struct txn *t, const struct txn_patience *how, tstamp rebuilt,
+                                    struct err *err)
+{
+    return seal(&(struct seal){cache, space, how, .rebuilt = &rebuilt}, t, err);
 }
 
 enum status catalog_seal(struct catalog_cache *cache, struct txn_space *space, struct txn *t,

@@ -9,6 +9,7 @@
 #define MRD_SQL_CATALOG_CLUSTER_MODE_H
 
 #include "sql/catalog/catalog.h"
+#include "sql/types/text_rules.h"
 
 /* The numbers are stored. */
 enum cluster_mode_kind {
@@ -52,6 +53,7 @@ struct mode_change {
     struct cluster_mode mode;
     /* The version row of the cluster whose objects the transaction has copied; or empty. */
     struct bytes source_version_row;
+    enum text_rules text_rules; /* of those objects; TEXT_RULES_NONE: they stay */
 };
 
 /* Like catalog_seal(), but in any mode, and it sets the mode. A NULL change is catalog_seal(). */
@@ -59,6 +61,7 @@ enum status catalog_seal_mode(struct catalog_cache *cache, struct txn_space *spa
                               const struct txn_patience *how, const struct mode_change *change,
                               struct err *err) MRD_CHECKED;
 
+void catalog_version_key(struct buf *key);
 bool catalog_is_version_key(struct bytes key);
 /* Sets *out if no object id has ever been issued, and keeps that so until `t` ends. */
 enum status catalog_is_unused(struct txn *t, const struct catalog *c, bool *out,

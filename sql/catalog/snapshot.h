@@ -3,6 +3,7 @@
 #define MRD_SQL_CATALOG_SNAPSHOT_H
 
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/rules_in_force.h"
 
 void catalog_object_key(struct buf *key, uint32_t id);
 
@@ -27,7 +28,7 @@ enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog
                          const struct system_views *views, struct catalog **out,
                          struct err *err) MRD_CHECKED;
 /* A catalog without objects. A reference is returned. */
-struct catalog *catalog_empty(const struct system_views *views);
+struct catalog *catalog_empty(const struct system_views *views, enum text_rules rules);
 /* base with edits, which ascend by id; all other objects are shared, not copied. mark: they make this version; NULL: they are a transaction's own. */
 enum status catalog_edited(struct catalog *base, const struct catalog_edit *edits, size_t n,
                            const struct catalog_mark *mark, struct catalog **out,

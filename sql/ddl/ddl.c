@@ -8,6 +8,7 @@
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
@@ -84,6 +85,7 @@ static enum status read_catalog(struct change *c, const struct ddl_env *env,
     enum status st;
 
     TRY(catalog_cache_current(env->cache, &how, &lease, &now, err));
+    (void)text_rules_use(catalog_expected_text_rules(now, env->space));
     if (env->database >= CATALOG_FIRST_ID && catalog_object_by_id(now, env->database) == NULL)
         TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
                     "the database of this session has been dropped"));

@@ -681,3 +681,10 @@ enum status ddl_alter_inheriting(struct change *c, const struct table *t,
 {
     return alter(c, (struct alter){.old = t, .s = s, .from = from}, err);
 }
+
+enum status ddl_rewrite_rows(struct change *c, const struct table *t, struct err *err)
+{
+    static const struct alter_table_stmt no_actions;
+
+    return alter(c, (struct alter){.old = t, .s = &no_actions, .rewrite = true}, err);
+}

@@ -45,6 +45,8 @@ enum status ddl_alter_inheriting(struct change *c, const struct table *t,
  * them. ST_ABORT: the table was written meanwhile. */
 enum status ddl_alter_unlocked(struct change *c, const struct table *t,
                                const struct alter_table_stmt *s, struct err *err) MRD_CHECKED;
+/* Writes all rows anew, under new ids of indexes, and computes their generated columns again. */
+enum status ddl_rewrite_rows(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
 enum status alter_find_column(const struct alter *a, const char *name, struct column **out,
                               struct err *err) MRD_CHECKED;
 enum status alter_no_column(const struct alter *a, const char *name, struct err *err) MRD_CHECKED;

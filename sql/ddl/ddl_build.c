@@ -11,6 +11,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_int.h"
@@ -426,6 +427,7 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
     struct bind_options opts = {.catalog = c, .env = &k->env, .mem = mem};
     bool computed = table_has_computed(t);
 
+    (void)catalog_use_text_rules(c);
     k->owner = roles_owner_of(c, t, NULL);
     k->env = (struct func_env){.enums = &c->enums, .user = &k->owner, .executor = &executor};
     k->catalog = c;

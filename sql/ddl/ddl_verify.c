@@ -7,6 +7,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
@@ -333,6 +334,7 @@ static enum status ask_slice(const struct verify *v, struct err *err)
 
     TRY(catalog_cache_snapshot(v->env->cache, &how, &txn, &catalog, err));
     env.enums = &catalog->enums;
+    (void)catalog_use_text_rules(catalog);
     t = catalog_table_by_id(catalog, v->table_id);
     if (!has_target(v, t)) {
         st = target_gone(err);

@@ -10,6 +10,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/reject.h"
@@ -487,6 +488,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     c.owner = roles_owner_of(catalog, c.t, opts->env->user);
     c.env = *opts->env;
     c.env.enums = &catalog->enums;
+    (void)catalog_use_text_rules(catalog);
     c.env.user = &c.owner;
     if (c.env.catalog != NULL)
         c.env.catalog->act_as(c.env.catalog->arg, &c.owner);

@@ -328,10 +328,11 @@ void shown_key(char *out, size_t size, const struct func_env *env, const struct 
     shown_text(out, size, ")");
 }
 
-static enum status orphan(const struct foreign *f, const struct event *e, struct err *err)
+static __attribute__((noinline)) enum status orphan(const struct foreign *f, const struct event *e,
+                                                    struct err *err)
 {
     const struct link *l = e->link;
-    char key[200] = "";
+    char key[SHOWN_KEY_MAX] = "";
 
     (void)err_set(err, ST_REJECT, SQLSTATE_FOREIGN_KEY_VIOLATION,
                   "insert or update on table \"%s\" violates foreign key constraint \"%s\"",

@@ -42,10 +42,11 @@ out:
     return st;
 }
 
-static enum status still_referenced(const struct foreign *f, const struct event *e, struct err *err)
+static __attribute__((noinline)) enum status
+still_referenced(const struct foreign *f, const struct event *e, struct err *err)
 {
     const struct link *l = e->link;
-    char key[200] = "";
+    char key[SHOWN_KEY_MAX] = "";
 
     (void)err_set(
         err, ST_REJECT, SQLSTATE_FOREIGN_KEY_VIOLATION,

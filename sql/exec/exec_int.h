@@ -9,6 +9,7 @@
 #include "sql/exec/exec_map.h"
 #include "sql/exec/exec_sorter.h"
 #include "sql/exec/exec_spans.h"
+#include "sql/types/text_rules.h"
 
 struct block_run;
 
@@ -66,6 +67,7 @@ struct node {
             tstamp moment;           /* likewise: of what shows which rows are meant */
             struct bytes row_key;    /* of the row at hand; good until the node goes on */
             struct arena *early_mem; /* for the filters that the tablet asks; reset at each */
+            enum text_rules rules;   /* for the early filter */
             bool
                 doubt; /* an entry has passed because its filter failed: they are all asked again */
             struct bytes packed; /* the same filters, as other nodes read them; in keep_mem */

@@ -187,13 +187,17 @@ static void close_reducer(void *reducer)
 static void *open_reducer(struct bytes packed)
 {
     struct rd in = rd_of(packed);
+    enum text_rules own = text_rules_now();
     struct reducer *r;
+    bool good;
 
     if (rd_u8(&in) != PARTIAL_FORMAT)
         return NULL;
     r = xcalloc(1, sizeof *r);
     arena_init(&r->groups_mem, 0);
-    if (!pushed_init(&r->scan, &in) || !get_keys(&in, r) || !get_aggs(&in, r) || rd_left(&in) > 0) {
+    good = pushed_init(&r->scan, &in) && get_keys(&in, r) && get_aggs(&in, r) && rd_left(&in) == 0;
+    (void)text_rules_use(own);
+    if (!good) {
         close_reducer(r);
         return NULL;
     }
@@ -259,9 +263,8 @@ static uint8_t *find_states(struct reducer *r)
     return states;
 }
 
-static enum txn_reduced reduce_row(void *reducer, struct bytes key, struct bytes value)
+static enum txn_reduced add_row(struct reducer *r, struct bytes key, struct bytes value)
 {
-    struct reducer *r = reducer;
     enum pushed_verdict verdict = pushed_ask(&r->scan, key, value);
     struct err err;
 
@@ -282,6 +285,16 @@ static enum txn_reduced reduce_row(void *reducer, struct bytes key, struct bytes
     }
     r->n_rows++;
     return r->groups_mem.used < PARTIAL_MEMORY ? TXN_ROW_TAKEN : TXN_ROW_TAKEN_LAST;
+}
+
+static enum txn_reduced reduce_row(void *reducer, struct bytes key, struct bytes value)
+{
+    struct reducer *r = reducer;
+    enum text_rules own = text_rules_use(r->scan.rules);
+    enum txn_reduced result = add_row(r, key, value);
+
+    (void)text_rules_use(own);
+    return result;
 }
 
 static void put_partial(struct buf *out, const struct agg_partial *p)

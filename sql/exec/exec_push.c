@@ -108,6 +108,8 @@ static bool put_layout(struct buf *out, const struct plan *p, const bool *want,
     const struct table *t = p->scan.rte->table;
     uint16_t *names = arena_alloc(ev->mem, (t->n_columns + 1) * sizeof *names);
 
+    if (text_rules_are_corrected())
+        buf_put_u8(out, PUSH_CORRECTED_FORMAT);
     buf_put_u8(out, row_is_mixed(t, p->scan.index) ? PUSH_INTERLEAVED : PUSH_FORMAT);
     if (row_is_mixed(t, p->scan.index))
         put_levels(out, t);
@@ -291,6 +293,10 @@ static bool get_pushed(struct rd *in, struct pushed *p)
     uint8_t format = rd_u8(in);
     uint64_t id;
 
+    p->rules = format == PUSH_CORRECTED_FORMAT ? TEXT_RULES_CORRECTED : TEXT_RULES_ORIGINAL;
+    (void)text_rules_use(p->rules); /* long lists are sorted as they are read */
+    if (format == PUSH_CORRECTED_FORMAT)
+        format = rd_u8(in);
     if (format != PUSH_FORMAT && (format != PUSH_INTERLEAVED || !get_levels(in, p)))
         return false;
     id = rd_varint(in);
@@ -346,8 +352,11 @@ static void *open_pushed(struct bytes packed)
 {
     struct pushed *p = xcalloc(1, sizeof *p);
     struct rd in = rd_of(packed);
+    enum text_rules own = text_rules_now();
+    bool good = pushed_init(p, &in) && rd_left(&in) == 0 && p->n_filters > 0;
 
-    if (pushed_init(p, &in) && rd_left(&in) == 0 && p->n_filters > 0)
+    (void)text_rules_use(own);
+    if (good)
         return p;
     close_pushed(p);
     return NULL;
@@ -363,7 +372,12 @@ static bool has_time(struct pushed *p, int64_t now)
 
 static bool wants(void *filter, struct bytes key, struct bytes value)
 {
-    return !has_time(filter, mono_now()) || pushed_ask(filter, key, value) != PUSHED_FAILS;
+    struct pushed *p = filter;
+    enum text_rules own = text_rules_use(p->rules);
+    bool passes = !has_time(p, mono_now()) || pushed_ask(p, key, value) != PUSHED_FAILS;
+
+    (void)text_rules_use(own);
+    return passes;
 }
 
 static bool skip_other_tables(void *filter, struct bytes key, struct buf *out_start,

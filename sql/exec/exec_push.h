@@ -10,11 +10,13 @@
 
 #include "sql/expr/expr_wire.h"
 #include "sql/plan/plan.h"
+#include "sql/types/text_rules.h"
 
 enum {
     PUSH_FORMAT = 1,
-    PUSH_INTERLEAVED = 2,   /* the same, behind the tables in whose rows they lie */
-    PUSH_COLUMNS_MAX = 256, /* that are looked at, or are parts of the key; more: it stays */
+    PUSH_INTERLEAVED = 2,      /* the same, behind the tables in whose rows they lie */
+    PUSH_CORRECTED_FORMAT = 3, /* precedes one of these two: TEXT_RULES_CORRECTED apply */
+    PUSH_COLUMNS_MAX = 256,    /* that are looked at, or are parts of the key; more: it stays */
     PUSH_MEMORY_MAX = 8 * 1024 * 1024, /* of a row's values */
     PUSH_MS = 20                       /* of work in one answer */
 };
@@ -42,11 +44,13 @@ struct pushed {
     struct frame frame; /* the row at hand */
     struct bx **filters;
     size_t n_filters;
+    enum text_rules rules; /* the gateway's: the thread follows them while it evaluates */
     struct func_env env;
     struct eval ev;
     struct expr_reader reader; /* for more expressions, as long as the bytes are at hand */
 };
-/* Of zeroed memory. False: malformed, or not known here; pushed_fini follows either way. */
+/* Of zeroed memory. False: malformed, or not known here; pushed_fini follows either way.
+ * It leaves the thread with p->rules. */
 bool pushed_init(struct pushed *p, struct rd *in);
 void pushed_fini(struct pushed *p);
 /* Decodes the row into the frame, and asks the filters. UNKNOWN: one of the two has failed. */

@@ -243,7 +243,8 @@ enum status rules_apply_alone(enum status (*apply)(const struct rules_env *, str
     struct run caller;
     enum status st;
 
-    if (e->rules->n_computed == 0 || (e->env->runs != NULL && e->env->runs->running != NULL))
+    if (e->rules->n_computed + e->rules->n_generated == 0 ||
+        (e->env->runs != NULL && e->env->runs->running != NULL))
         return apply(e, row, err);
     env = *e->env;
     env.runs = &pool;

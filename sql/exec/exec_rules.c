@@ -3,15 +3,16 @@
 #include <string.h>
 
 #include "sql/catalog/rights.h"
+#include "sql/types/utf8.h"
 
-enum { SHOWN_VALUE_MAX = 64, SHOWN_ROW_MAX = 240 };
+enum { SHOWN_VALUE_MAX = 64 };
 
 static void append(char *out, size_t size, const char *text, size_t len)
 {
     size_t at = strlen(out);
 
     if (at + len + 1 > size)
-        len = size - at - 1;
+        len = utf8_clip(bytes_of(text, len), size - at - 1);
     memcpy(out + at, text, len);
     out[at + len] = 0;
 }
@@ -39,10 +40,11 @@ void shown_datum(char *out, size_t size, const struct func_env *env, const struc
     arena_fini(&mem);
 }
 
-enum status rules_failing_row(const struct rules_env *e, const struct datum *row, struct err *err)
+__attribute__((noinline)) enum status rules_failing_row(const struct rules_env *e,
+                                                        const struct datum *row, struct err *err)
 {
     const struct table *t = e->table;
-    char shown[SHOWN_ROW_MAX] = "(";
+    char shown[SHOWN_KEY_MAX] = "(";
     const char *before = "";
 
     if (!rights_error_shows_rows(e->env, t))
@@ -160,6 +162,13 @@ enum status rules_complete(const struct rules_env *e, struct datum *row, struct 
     enum status st = fill_in(e, e->rules->generated, e->rules->n_generated, row, err);
 
     return st == ST_OK && e->rules->n_computed > 0 ? compute_new(e, row, err) : st;
+}
+
+enum status rules_redo(const struct rules_env *e, struct datum *row, struct err *err)
+{
+    enum status st = rules_complete(e, row, err);
+
+    return st == ST_OK && e->rules->partition != NULL ? rules_check_partition(e, row, err) : st;
 }
 
 /* Would NULL in this column make the row conflict with others in one of the arbiters? */

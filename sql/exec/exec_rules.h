@@ -38,7 +38,9 @@ enum status rules_compute(const struct rules_env *e, struct datum *row,
 /* Fills in what is generated from the other columns, and what indexes want. */
 enum status rules_complete(const struct rules_env *e, struct datum *row,
                            struct err *err) MRD_CHECKED;
-/* Calls one of these two outside any statement. SQL functions with statements of their own then run
+/* rules_complete() for a stored row whose text rules have changed. It must fit its partition still. */
+enum status rules_redo(const struct rules_env *e, struct datum *row, struct err *err) MRD_CHECKED;
+/* Calls one of these three outside any statement. SQL functions with statements of their own then run
  * them in `source`, read-only. The rules must have been bound with func_env.executor. */
 enum status rules_apply_alone(enum status (*apply)(const struct rules_env *, struct datum *,
                                                    struct err *),
@@ -76,6 +78,9 @@ enum status rules_fit_partition(const struct rules_env *e, const struct datum *r
 /* "Failing row contains (1, a, null)." as the error's detail, for who may see it. Returns ST_REJECT. */
 enum status rules_failing_row(const struct rules_env *e, const struct datum *row, struct err *err);
 
+/* Bytes of a key or row in an error's detail. A function with such a buffer is not inlined, so that
+ * it does not enlarge the stack of the statements that succeed. */
+enum { SHOWN_KEY_MAX = 4096 };
 /* For messages: appended to what stands in out, as far as there is room. */
 void shown_text(char *out, size_t size, const char *text);
 /* At most `max` bytes of a value's text, and "..." where it is longer. */

@@ -383,8 +383,9 @@ static bool early_filter(void *arg, struct bytes key, struct bytes value)
     const struct plan *p = n->plan;
     const struct rte *r = p->scan.rte;
     struct eval ev = node_eval(n);
+    enum text_rules own;
     struct err err;
-    bool pass;
+    bool pass, known;
 
     if (row_is_mixed(r->table, p->scan.index) && !row_is_of(r->table, key))
         return false;
@@ -392,10 +393,13 @@ static bool early_filter(void *arg, struct bytes key, struct bytes value)
         return true;
     ev.mem = n->scan.early_mem;
     arena_reset(ev.mem);
-    if (run_check(n->run, &err) == ST_OK &&
-        row_decode(r->table, p->scan.index, key, value, p->scan.early_want,
-                   n->frame->slots + r->slot, ev.mem, &err) == ST_OK &&
-        bx_all_true(p->filter, p->scan.n_early, &ev, &pass, &err) == ST_OK)
+    own = text_rules_use(n->scan.rules); /* this may not be the session's thread */
+    known = run_check(n->run, &err) == ST_OK &&
+            row_decode(r->table, p->scan.index, key, value, p->scan.early_want,
+                       n->frame->slots + r->slot, ev.mem, &err) == ST_OK &&
+            bx_all_true(p->filter, p->scan.n_early, &ev, &pass, &err) == ST_OK;
+    (void)text_rules_use(own);
+    if (known)
         return count_removed(n, pass);
     n->scan.doubt = true;
     return true;
@@ -483,6 +487,7 @@ static enum status open_span(struct node *n, const struct key_span *s, struct er
     if (p->scan.n_early > 0 || mixed) {
         if (n->scan.early_mem == NULL)
             n->scan.early_mem = run_take(n->run);
+        n->scan.rules = text_rules_now();
         o.filter = early_filter;
         o.filter_packed = early_packed;
         o.skip = mixed ? skip_other_tables : NULL;

@@ -17,10 +17,12 @@
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/prefetch.h"
 
-enum status write_show_key(const struct write_env *w, const struct index *ix,
-                           const struct datum *row, const char *verdict, struct err *err)
+__attribute__((noinline)) enum status write_show_key(const struct write_env *w,
+                                                     const struct index *ix,
+                                                     const struct datum *row, const char *verdict,
+                                                     struct err *err)
 {
-    char names[120] = "", values[120] = "";
+    char names[SHOWN_KEY_MAX] = "", values[SHOWN_KEY_MAX] = "";
 
     for (size_t i = 0; i < ix->n_parts; i++) {
         shown_text(names, sizeof names, i > 0 ? ", " : "");

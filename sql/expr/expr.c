@@ -5,6 +5,7 @@
 #include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/numeric.h"
+#include "sql/types/text_rules.h"
 #include "sql/types/type_ops.h"
 
 /* Work is counted in bytes of text; a step of an expression, and a byte of a number, take as long as so many. */
@@ -49,25 +50,26 @@ static inline enum status check_list(const struct eval *ev, size_t n, struct err
     return limit_is_near(ev->env) ? limit_count(ev->env, n * STEP_WORK, err) : ST_OK;
 }
 
-/* f(a, VARIADIC ARRAY[b, c]) is f(a, b, c); without an array it is NULL. */
+/* f(a, VARIADIC ARRAY[b, c]) is f(a, b, c); without an array it is NULL, but format() is f(a). */
 static enum status eval_spread(const struct bx *e, const struct eval *ev, struct datum *out,
                                struct err *err)
 {
     size_t n = e->func.n - 1;
-    struct array_iter it;
+    struct array_iter it = {0};
     struct datum *args, array;
     enum status st = ST_OK;
 
     *out = datum_null(e->type);
     TRY(bx_eval(e->func.args[n], ev, &array, err));
-    if (array.null)
+    if (!array.null)
+        array_open(&array, &it);
+    else if (strcmp(e->func.func->name, "format") != 0 || !text_rules_are_corrected())
         return ST_OK;
-    array_open(&array, &it);
     TRY(limit_room(ev->mem, (n + it.n + 1) * sizeof *args, err));
     args = arena_alloc(ev->mem, (n + it.n + 1) * sizeof *args);
     for (size_t i = 0; i < n; i++)
         TRY(bx_eval_typed(e->func.args[i], ev, &args[i], err));
-    while (array_next(&it, ev->mem, &args[n]))
+    while (!array.null && array_next(&it, ev->mem, &args[n]))
         n++;
     TRY(func_call(e->func.func, ev->env, args, n, ev->mem, out, err));
     TRY(check_call(ev, args, n, out, err));

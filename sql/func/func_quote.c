@@ -4,6 +4,7 @@
 #include "sql/func/func_int.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/cast.h"
+#include "sql/types/text_rules.h"
 #include "sql/types/utf8.h"
 
 static enum status take(struct buf *text, const struct func_env *env, struct arena *mem,
@@ -40,11 +41,20 @@ static enum status quote_ident(FUNC_ARGS)
 static enum status quote_literal(FUNC_ARGS)
 {
     struct buf text = {0};
+    struct datum value = args[0];
+    const struct cast *cast;
+    enum status st = ST_OK;
 
     (void)n;
-    if (args[0].null)
+    if (value.null)
         return func_put_text(bytes_str("NULL"), out);
-    put_literal(&text, datum_output(&args[0], env, mem));
+    /* Unlike format(), this goes by the cast to text, which for some types is not their output. */
+    cast = value.type == TYPE_TEXT ? NULL : cast_find(value.type, TYPE_TEXT, CAST_EXPLICIT);
+    if (cast != NULL && text_rules_are_corrected())
+        st = cast_run(cast, env, &args[0], mem, &value, err);
+    if (st != ST_OK)
+        return st;
+    put_literal(&text, datum_output(&value, env, mem));
     return take(&text, env, mem, out, err);
 }
 

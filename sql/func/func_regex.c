@@ -3,6 +3,7 @@
 #include "sql/func/func_int.h"
 #include "sql/func/func_rows.h"
 #include "sql/func/regex_match.h"
+#include "sql/types/text_rules.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 
@@ -16,11 +17,14 @@ static enum status matches(const struct func_env *env, const struct datum *args,
                            bool wanted, struct arena *mem, struct datum *out, struct err *err)
 {
     struct regex re;
-    bool yes = false;
+    struct bytes text = args[0].s;
+    bool yes = false, drops_padding = args[0].type == TYPE_BPCHAR && !text_rules_are_corrected();
     enum status st = regex_open(&re, env, args[1].s, flags, mem, err);
 
+    while (drops_padding && text.len > 0 && text.ptr[text.len - 1] == ' ')
+        text.len--;
     if (st == ST_OK)
-        st = regex_test(&re, args[0].s, &yes);
+        st = regex_test(&re, text, &yes);
     regex_close(&re);
     *out = (struct datum){.type = TYPE_BOOL, .b = yes == wanted};
     return st;
@@ -456,16 +460,16 @@ out:
     return st;
 }
 
-#define OP(sign, fn)                                                                               \
-    {                                                                                              \
-        .name = sign, .n_args = 2, .args = {TYPE_TEXT, TYPE_TEXT}, .result = TYPE_BOOL, .call = fn \
+#define OP(sign, left, fn)                                                                    \
+    {                                                                                         \
+        .name = sign, .n_args = 2, .args = {left, TYPE_TEXT}, .result = TYPE_BOOL, .call = fn \
     }
 
 static const struct func opers[] = {
-    OP("~", match),
-    OP("~*", match_any_case),
-    OP("!~", no_match),
-    OP("!~*", no_match_any_case),
+    OP("~", TYPE_TEXT, match),       OP("~*", TYPE_TEXT, match_any_case),
+    OP("!~", TYPE_TEXT, no_match),   OP("!~*", TYPE_TEXT, no_match_any_case),
+    OP("~", TYPE_BPCHAR, match),     OP("~*", TYPE_BPCHAR, match_any_case),
+    OP("!~", TYPE_BPCHAR, no_match), OP("!~*", TYPE_BPCHAR, no_match_any_case),
 };
 
 #define REPLACE(n, fn, ...)                                                                       \
@@ -496,7 +500,7 @@ static const struct func table[] = {
     REPLACE(4, replace_from, TYPE_INT4),
     REPLACE(5, replace_from, TYPE_INT4, TYPE_INT4),
     REPLACE(6, replace_from, TYPE_INT4, TYPE_INT4, TYPE_TEXT),
-    OP("regexp_like", match),
+    OP("regexp_like", TYPE_TEXT, match),
     FROM_2("regexp_count", TYPE_INT4, regexp_count, I, T),
     FN("regexp_count", 4, TYPE_INT4, regexp_count, I, T),
     FROM_2("regexp_substr", T, regexp_substr, I),

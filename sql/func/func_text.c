@@ -377,29 +377,9 @@ static enum status starts_with(FUNC_ARGS)
 static enum status initcap(FUNC_ARGS)
 {
     enum status st = limit_value(env, mem, 2 * (uint64_t)args[0].s.len, err);
-    struct bytes lower, upper;
-    uint8_t *p;
-    size_t len = 0;
-    bool inside = false;
 
     FUNC_UNUSED;
-    if (st != ST_OK)
-        return st;
-    lower = utf8_lower(args[0].s, mem);
-    upper = utf8_upper(lower, mem);
-    p = arena_alloc(mem, lower.len + upper.len);
-    /* Both have the same characters, though not always of the same length. */
-    for (size_t l = 0, u = 0; l < lower.len; l += utf8_step(lower, l), u += utf8_step(upper, u)) {
-        uint8_t c = lower.ptr[l];
-        bool letter = c >= 0x80 || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-        struct bytes from = letter && !inside ? bytes_of(upper.ptr + u, utf8_step(upper, u))
-                                              : bytes_of(lower.ptr + l, utf8_step(lower, l));
-
-        (void)put(p + len, from.ptr, from.len);
-        len += from.len;
-        inside = letter;
-    }
-    return func_put_text(bytes_of(p, len), out);
+    return st == ST_OK ? func_put_text(utf8_initcap(args[0].s, mem), out) : st;
 }
 
 /* NULLs are left out; anything else is taken in its text form. */

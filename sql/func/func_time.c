@@ -5,6 +5,7 @@
 #include "sql/func/func_int.h"
 #include "sql/types/cast_int.h"
 #include "sql/types/interval.h"
+#include "sql/types/text_rules.h"
 #include "sql/types/time_words.h"
 #include "sql/types/timestamp.h"
 #include "sql/types/type_ops.h"
@@ -169,6 +170,28 @@ out:
     return st;
 }
 
+/* Unlike AT TIME ZONE, make_timestamptz() counts an offset east of UTC, as a literal does. */
+static enum status zone_or_offset(struct bytes name, struct arena *mem, struct zone *out,
+                                  struct err *err)
+{
+    const char *s = arena_strndup(mem, (const char *)name.ptr, name.len);
+    struct time_tz midnight;
+
+    if (!text_rules_are_corrected())
+        return func_zone(name, mem, out, err);
+    if (s[0] >= '0' && s[0] <= '9')
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "numeric time zone \"%s\" must begin with \"-\" or \"+\"", s);
+    if ((s[0] != '+' && s[0] != '-') || s[1 + strspn(s + 1, "0123456789:")] != '\0')
+        return func_zone(name, mem, out, err);
+    if (time_from_text(bytes_str(arena_printf(mem, "00:00%s", s)), true, &(struct time_source){0},
+                       &midnight, NULL) != ST_OK)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "numeric time zone \"%s\" out of range", s);
+    *out = (struct zone){.first_s = midnight.zone_s};
+    return ST_OK;
+}
+
 /* The last argument may be a zone. */
 static enum status make_timestamptz(FUNC_ARGS)
 {
@@ -178,7 +201,7 @@ static enum status make_timestamptz(FUNC_ARGS)
 
     TRY(make_timestamp(env, args, 6, mem, &local, err));
     if (n == 7) {
-        TRY(func_zone(args[6].s, mem, &zone, err));
+        TRY(zone_or_offset(args[6].s, mem, &zone, err));
         local.i -= zone_offset_of_local(&zone, local.i) * US_PER_SECOND;
         zone_fini(&zone);
         st = put_ts(local.i, out);
@@ -288,7 +311,8 @@ enum status func_zone(struct bytes name, struct arena *mem, struct zone *out, st
     for (char *p = s; *p != '\0'; p++)
         *p = (char)(*p >= 'A' && *p <= 'Z' ? *p + 32 : *p);
     if (time_abbreviation(s, &offset)) {
-        *out = (struct zone){.first_s = offset};
+        if (!zone_of_abbreviation(s, out))
+            *out = (struct zone){.first_s = offset};
         return ST_OK;
     }
     if (zone_find(s, out))

@@ -2,6 +2,7 @@
 #include <ctype.h>
 
 #include "sql/func/regex_reader.h"
+#include "sql/types/text_rules.h"
 #include "sql/types/utf8.h"
 
 enum {
@@ -16,6 +17,8 @@ enum {
 static const char bad_escape[] = "invalid escape \\ sequence";
 static const char bad_brackets[] = "brackets [] not balanced";
 static const char bad_range[] = "invalid character range";
+/* Members of a bracket expression. PCRE2's own class has the digits of all scripts. */
+static const char digits[] = "0-9", non_digits[] = "\\x{0}-\\x{2f}\\x{3a}-\\x{10ffff}";
 static const char no_character[] = "[^\\x{0}-\\x{10ffff}]";
 
 static void skip(struct regex_reader *r, size_t n)
@@ -152,6 +155,10 @@ static bool find_letter_escape(uint32_t letter, struct regex_escape *out)
         {'Y', {ESCAPE_CONSTRAINT, 0, "\\B"}},
     };
 
+    if ((letter == 'd' || letter == 'D') && text_rules_are_corrected()) {
+        *out = (struct regex_escape){ESCAPE_CLASS, 0, letter == 'd' ? digits : non_digits};
+        return true;
+    }
     for (size_t i = 0; i < sizeof escapes / sizeof escapes[0]; i++) {
         if (escapes[i].letter == letter) {
             *out = escapes[i].means;
@@ -301,6 +308,10 @@ static enum status find_class(struct regex_reader *r, struct bytes name, const c
     if ((r->traits.flags & REGEX_ANY_CASE) != 0 &&
         (bytes_eq(name, bytes_str("lower")) || bytes_eq(name, bytes_str("upper"))))
         name = bytes_str("alpha");
+    if (bytes_eq(name, bytes_str("digit")) && text_rules_are_corrected()) {
+        *out = digits;
+        return ST_OK;
+    }
     for (size_t i = 0; i < sizeof classes / sizeof classes[0]; i++) {
         if (bytes_eq(name, bytes_str(classes[i][0]))) {
             *out = classes[i][1];

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/memory_guard.h"
 #include "sql/limits.h"
+#include "sql/types/text_rules.h"
 
 enum {
     /* Backtracking gives way to the DFA matcher after this much, where that can answer. */
@@ -42,9 +43,11 @@ struct func_regex {
     pcre2_match_data *whole, *groups; /* room for one pair of positions, and for all */
     struct bytes pattern;             /* owned */
     uint32_t flags;
+    enum text_rules rules; /* under which it was translated */
     struct regex_traits traits;
     pcre2_code *code[N_FORMS];
     size_t wanted_end; /* for END_CALLOUT */
+    size_t last_end;   /* the furthest end that END_CALLOUT has seen */
 };
 
 /* Memory */
@@ -102,11 +105,13 @@ static enum status out_of_memory(const struct regex *re)
  * one. So the statement's time is checked here. */
 static int on_callout(pcre2_callout_block *b, void *arg)
 {
-    const struct func_regex *c = arg;
+    struct func_regex *c = arg;
     struct regex *re = c->user;
 
-    if (b->callout_number == END_CALLOUT)
+    if (b->callout_number == END_CALLOUT) {
+        c->last_end = b->current_position > c->last_end ? b->current_position : c->last_end;
         return b->current_position != c->wanted_end; /* 1: look for another way */
+    }
     if (limit_work(re->env, &re->work, 16 + b->subject_length, re->err) != ST_OK)
         return PCRE2_ERROR_CALLOUT;
     return 0;
@@ -227,6 +232,7 @@ static enum status remember(struct regex *re, struct bytes pattern, uint32_t fla
         memcpy(copy, pattern.ptr, pattern.len);
     c->pattern = bytes_of(copy, pattern.len);
     c->flags = flags;
+    c->rules = text_rules_now();
     return compile(re, FORM_SEARCH);
 }
 
@@ -243,7 +249,8 @@ enum status regex_open(struct regex *re, const struct func_env *env, struct byte
     }
     re->compiled = c;
     c->user = re;
-    if (c->code[FORM_SEARCH] == NULL || c->flags != flags || !bytes_eq(c->pattern, pattern))
+    if (c->code[FORM_SEARCH] == NULL || c->flags != flags || c->rules != text_rules_now() ||
+        !bytes_eq(c->pattern, pattern))
         st = remember(re, pattern, flags);
     re->traits = c->traits;
     return st;
@@ -365,7 +372,22 @@ static enum status take_positions(const struct regex *re, int result, pcre2_matc
     return ST_OK;
 }
 
-/* With a backreference the match is the first one that backtracking finds, as in Perl. */
+/* Backtracking stops at the first match. This tries every way from its start, for the longest. */
+static enum status extend_match(struct regex *re, struct bytes text,
+                                size_t at[2 * REGEX_GROUPS_MAX])
+{
+    struct func_regex *c = re->compiled;
+    enum status st;
+
+    TRY(compile(re, FORM_TO_END));
+    c->wanted_end = text.len;
+    c->last_end = at[1];
+    st = status_of(re, backtrack(re, FORM_TO_END, text, at[0], STEPS_MAX, heap_limit_kib()));
+    at[1] = c->last_end;
+out:
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 enum status regex_find(struct regex *re, struct bytes text, size_t from,
                        size_t at[2 * REGEX_GROUPS_MAX])
 {
@@ -373,8 +395,12 @@ enum status regex_find(struct regex *re, struct bytes text, size_t from,
         re->traits.has_backreference
             ? backtrack(re, FORM_SEARCH, text, from, STEPS_MAX, heap_limit_kib())
             : run_dfa(re, FORM_SEARCH, text, from, re->traits.lazy ? PCRE2_DFA_SHORTEST : 0);
+    enum status st = take_positions(re, result, re->compiled->whole, at);
 
-    return take_positions(re, result, re->compiled->whole, at);
+    if (st == ST_OK && re->traits.has_backreference && !re->traits.lazy && at[1] < text.len &&
+        text_rules_are_corrected())
+        st = extend_match(re, text, at);
+    return st;
 }
 
 /* Where several ways lead to the end, as for (a|ab)(b?) in "ab", this takes the first one.

@@ -280,8 +280,8 @@ static enum status read_escaped_atom(struct regex_reader *r, enum operand *out)
     case ESCAPE_CHARACTER:
         regex_emit_char(r, escape.value);
         break;
-    case ESCAPE_CLASS:
-        regex_emit(r, escape.text);
+    case ESCAPE_CLASS: /* all but PCRE2's own escapes, such as \w, need brackets */
+        buf_printf(r->out, strlen(escape.text) == 2 ? "%s" : "[%s]", escape.text);
         break;
     case ESCAPE_CONSTRAINT:
         regex_emit(r, escape.text);

@@ -22,7 +22,8 @@ enum backup_verb {
     BACKUP_STMT_PROMOTE,          /* ALTER CLUSTER PROMOTE */
     BACKUP_STMT_READ_ONLY,        /* ALTER CLUSTER SET READ ONLY */
     BACKUP_STMT_READ_WRITE,       /* ALTER CLUSTER SET READ WRITE */
-    BACKUP_STMT_SCRUB             /* ALTER CLUSTER SCRUB */
+    BACKUP_STMT_SCRUB,            /* ALTER CLUSTER SCRUB */
+    BACKUP_STMT_REINDEX           /* ALTER CLUSTER REINDEX */
 };
 
 /* One item of WITH (name [= value], ...). No name occurs twice. */

@@ -30,6 +30,7 @@ static const struct opening {
     {{"alter", "cluster", "set", "read", "only"}, BACKUP_STMT_READ_ONLY},
     {{"alter", "cluster", "set", "read"}, BACKUP_STMT_READ_WRITE},
     {{"alter", "cluster", "scrub"}, BACKUP_STMT_SCRUB},
+    {{"alter", "cluster", "reindex"}, BACKUP_STMT_REINDEX},
 };
 
 /* Consumes the opening that the words begin with. Returns NULL if there is none. */
@@ -207,6 +208,7 @@ static void take_clauses(struct words *w, struct backup_stmt *s)
     case BACKUP_STMT_PROMOTE:
     case BACKUP_STMT_READ_ONLY:
     case BACKUP_STMT_SCRUB:
+    case BACKUP_STMT_REINDEX:
         break;
     }
     take_options(w, s);

@@ -10,6 +10,7 @@
 #include "sql/recovery/session_take_backup.h"
 #include "sql/recovery/table_restore.h"
 #include "sql/reject.h"
+#include "sql/session/session_text_rules.h"
 #include "txn/jobs/jobs.h"
 
 enum { OPTIONS_MAX = 8 };
@@ -22,6 +23,13 @@ struct handler {
     const struct backup_column *columns;  /* NULL: it returns no rows */
     bool read_only;                       /* it may run in a transaction block */
 };
+
+static enum status reindex_cluster(struct session *s, const struct backup_stmt *t,
+                                   const struct row_out *out, struct err *err)
+{
+    (void)t, (void)out;
+    return session_reindex_cluster(s, err);
+}
 
 static const struct handler handlers[] = {
     [BACKUP_STMT_BACKUP] = {.tag = "BACKUP",
@@ -71,6 +79,7 @@ static const struct handler handlers[] = {
     [BACKUP_STMT_SCRUB] = {.tag = "ALTER CLUSTER",
                            .run = session_scrub,
                            .columns = session_scrub_columns},
+    [BACKUP_STMT_REINDEX] = {.tag = "ALTER CLUSTER", .run = reindex_cluster},
 };
 
 static enum status check_option(const struct handler *h, const struct backup_option *option,

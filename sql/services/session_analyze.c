@@ -8,6 +8,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/reject.h"
 #include "sql/services/stats/stats_gather.h"
 #include "txn/run.h"
@@ -140,6 +141,7 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
         goto out;
     owner = roles_owner_of(catalog, t, NULL);
     env.enums = &catalog->enums;
+    (void)catalog_use_text_rules(catalog);
     o.env = &env;
     if (n == 0)
         o.expressions = indexed_expressions(

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err_text.h"
 #include "base/rng.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
@@ -56,6 +57,32 @@ static enum status find_database(struct sql_database *db, const struct session_o
                                "database \"%s\" does not exist", o->database);
 }
 
+/* pg_dumpall runs pg_dump for each database by its name, and would save the wrong one unawares. */
+static enum status check_alias(struct sql_database *db, const struct session_options *o,
+                               struct err *err)
+{
+    struct txn_patience how = {.deadline_mono_ns =
+                                   mono_now() + FIND_DATABASE_S * (int64_t)NS_PER_S};
+    struct catalog *c;
+    bool hides;
+    enum status st;
+
+    if (o->alias == NULL || strcmp(o->alias, o->database) == 0 || o->application_name == NULL ||
+        strcmp(o->application_name, "pg_dump") != 0)
+        return ST_OK;
+    st = login_take_catalog(db, &how, &c, err);
+    if (st != ST_OK)
+        return st;
+    hides = catalog_database(c, o->alias) != 0;
+    catalog_unref(c);
+    if (!hides)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_ALIAS,
+                  "\"%s\" is both a database and an alias of database \"%s\"", o->alias,
+                  o->database);
+    return err_hint(err, "Rename or drop the database, or remove the alias.");
+}
+
 /* Decides whether the client may have a session. Superusers are exempt from quotas. */
 static enum status admit_client(struct sql_database *db, const struct sql_login *login,
                                 uint32_t database, struct tenancy *out, struct err *err)
@@ -97,6 +124,8 @@ enum status session_open(struct sql_database *db, const struct session_options *
     bool missing = false;
     enum status st = find_database(db, opts, &database, &missing, err);
 
+    if (st == ST_OK)
+        st = check_alias(db, opts, err);
     if (st == ST_OK)
         st = admit_client(db, opts->login, database, &tenancy, err);
     if (st != ST_OK)
@@ -420,4 +449,17 @@ out:
     session_rests(s);
     s->sink = NULL;
     return st;
+}
+
+void session_notice(struct session *s, const char *sqlstate, const char *severity, const char *fmt,
+                    ...)
+{
+    struct err note;
+    va_list args;
+
+    (void)err_set(&note, ST_OK, sqlstate, "%s", "");
+    va_start(args, fmt);
+    err_put_textv(&note, ERR_MESSAGE, fmt, args);
+    va_end(args);
+    session_pass_notice(s, &note, severity);
 }

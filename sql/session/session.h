@@ -128,6 +128,8 @@ bool sql_login_cached(struct sql_database *db, const char *user, struct sql_logi
 
 struct session_options {
     const char *user, *database, *application_name; /* copied */
+    const char
+        *alias; /* the name by which the client asked for the database, if another; or NULL */
     const struct sql_login
         *login; /* NULL: it is trusted, and the superuser if there is no role of its name */
     const char *client_name; /* address, for the log */
@@ -166,6 +168,8 @@ int64_t session_idle_limit_ms(const struct session *s);
 bool session_has_committed_part(const struct session *s);
 /* Frees the memory that is kept for the next statement. Between calls. */
 void session_shrink(struct session *s);
+/* Call it on a thread that takes the session over in the middle of a transaction. */
+void session_resume(struct session *s);
 
 /* Before the client's turn: settings that clients are told of and that have changed since the last call. */
 void session_report(struct session *s, const struct sql_sink *sink);

@@ -27,6 +27,7 @@
 #include "sql/session/session_state.h"
 #include "sql/session/session_stats.h"
 #include "sql/settings/settings.h"
+#include "sql/types/text_rules.h"
 
 enum {
     AUTOCOMMIT_TRIES = 50,
@@ -259,6 +260,7 @@ struct session {
 
     /* Temporary objects and their rows; NULL: there never was one. */
     struct txn_local *local;
+    enum text_rules temp_rules; /* under which the rows in `local` are stored */
     uint32_t next_temp_id;
     bool temp_changed;  /* since the catalog that holds outside transactions was made */
     bool shared_change; /* the open transaction has changed the schema of the cluster */

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/mutant.h"
 #include "sql/bind/bind_access.h"
+#include "sql/session/session_text_rules.h"
 
 enum { REFRESH_WAIT_MS = 500 };
 
@@ -81,6 +82,8 @@ bool session_mode_ends_txn(const struct session *s, const struct catalog *newer)
 {
     enum cluster_mode_kind kind = catalog_mode(newer).kind;
 
+    if (session_text_rules_end_txn(s, newer))
+        return true;
     if (kind == s->cluster_mode || kind == CLUSTER_MODE_READ_WRITE)
         return false;
     return cluster_mode_is_loading(kind) ||

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "sql/catalog/rules_in_force.h"
 
 struct past_query {
     struct session *s;      /* borrowed */
@@ -43,6 +44,7 @@ static struct session_time switch_time(struct session *s, struct session_time to
 
     s->catalog = to.catalog;
     s->env.enums = &to.catalog->enums;
+    (void)catalog_use_text_rules(to.catalog);
     s->txn = to.txn;
     s->mode = to.mode;
     s->lease = to.lease;

@@ -10,6 +10,7 @@
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_text_rules.h"
 #include "sql/types/utf8.h"
 
 enum { SUPERUSER_QUORUM_WAIT_S = 2 };
@@ -20,6 +21,7 @@ void session_use_catalog(struct session *s, struct catalog *c)
 {
     s->catalog = c;
     s->env.enums = &c->enums;
+    session_use_text_rules(s);
     catalog_unref(s->who.by);
     s->who.by = catalog_ref(c);
     session_know_roles(s);

@@ -215,6 +215,7 @@ static enum status open_store(struct session *s, struct err *err)
     first = key.ptr[0];
     buf_fini(&key);
     s->local = txn_local_new(first, s->pool.budget / BUDGET_SHARE);
+    s->temp_rules = text_rules_now();
     if (s->next_temp_id == 0)
         s->next_temp_id = CATALOG_TEMP + 1;
     txn_use_local(s->txn, s->local);

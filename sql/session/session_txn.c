@@ -12,6 +12,7 @@
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_text_rules.h"
 #include "sql/session/session_trigger.h"
 #include "sql/types/timestamp.h"
 #include "txn/admin/shown.h"
@@ -24,21 +25,6 @@ void session_pass_notice(void *session, const struct err *note, const char *seve
     if (s->sink != NULL && s->sink->notice != NULL && settings_sends(s->settings, severity) &&
         !session_hold_notice(s, note, severity))
         s->sink->notice(s->sink->arg, note, severity);
-}
-
-void session_notice(struct session *s, const char *sqlstate, const char *severity, const char *fmt,
-                    ...)
-{
-    char text[200];
-    struct err note;
-    va_list args;
-
-    va_start(args, fmt);
-    (void)vsnprintf(text, sizeof text, fmt, args);
-    va_end(args);
-    err_clear(&note);
-    (void)err_set(&note, ST_OK, sqlstate, "%s", text);
-    session_pass_notice(s, &note, severity);
 }
 
 bool session_in_block(const struct session *s)
@@ -106,6 +92,7 @@ void session_start_clock(struct session *s)
     session_set_early_time(s);
     session_reset_sequence_demand(s);
     session_follow_roles(s);
+    session_use_text_rules(s);
 }
 
 int64_t session_deadline(const struct session *s)
@@ -158,7 +145,7 @@ enum status session_read_catalog(struct session *s, struct txn_schema_lease *out
     session_see_database(s, &fresh);
     long_lived_end(arena);
     if (s->local != NULL)
-        TRY(catalog_with_temp(fresh, s->local, -++s->n_own_catalogs, out, err));
+        TRY(session_add_temp(s, fresh, out, err));
     else
         *out = catalog_ref(fresh);
 out:
@@ -198,6 +185,7 @@ enum status session_take_catalog_as_of(struct session *s, tstamp t, struct err *
     catalog_unref(s->catalog);
     s->catalog = then;
     s->env.enums = &then->enums;
+    session_use_text_rules(s);
     s->lease = (struct txn_schema_lease){.from = then->from, .until = TSTAMP_MAX};
     s->temp_changed |= s->local != NULL; /* it has no temporary objects */
 out:

@@ -19,6 +19,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_lock_table.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_text_rules.h"
 #include "sql/session/session_trigger.h"
 #include "sql/sysviews/status_tables.h"
 #include "sql/sysviews/virtual.h"
@@ -491,6 +492,8 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
     st = o->cluster_change(o->cluster_info_arg, t, &how, err);
     if (st == ST_RETRY) /* by the user, who has had enough, not by us */
         st = err->st = ST_REJECT;
+    if (st == ST_OK && t->change == CLUSTER_SET_VERSION)
+        session_try_reindex_cluster(s);
     return st;
 }
 

@@ -623,10 +623,10 @@ static enum status read_word(struct reading *r, int i)
     case WORD_NONE:
         break;
     }
-    if (!time_abbreviation(s, &zone_s))
+    if (!time_abbreviation(s, &r->zone_s))
         return read_place(r, s);
     r->now = HAS_ZONE;
-    r->zone_s = zone_s;
+    r->has_place = r->has_place || (!r->time_only && zone_of_abbreviation(s, &r->place));
     return ST_OK;
 }
 

@@ -37,8 +37,9 @@ size_t utf8_put(uint32_t c, uint8_t *out); /* appends 1..4 bytes, returns how ma
 uint32_t utf8_get(struct bytes text,
                   size_t at); /* the character at a position that is not the end */
 
-/* Letter by letter in the way of the C.UTF-8 locale: towupper() and towlower() for the first plane's letters. */
+/* Unicode's simple case mapping, as in the locale C.UTF-8. They follow sql/types/text_rules.h. */
 struct bytes utf8_upper(struct bytes text, struct arena *mem);
 struct bytes utf8_lower(struct bytes text, struct arena *mem);
+struct bytes utf8_initcap(struct bytes text, struct arena *mem);
 
 #endif

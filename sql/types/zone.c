@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/memory_guard.h"
+#include "sql/types/text_rules.h"
 #include "sql/types/timestamp.h"
 #include "sql/types/zone_names.h"
 
@@ -497,4 +498,39 @@ int32_t zone_offset_of_local(const struct zone *z, int64_t local)
     before = offset_at(z, s - SECONDS_PER_DAY);
     after = offset_at(z, s + SECONDS_PER_DAY);
     return before == after || offset_at(z, s - after) != after ? before : after;
+}
+
+/* As in PostgreSQL, an abbreviation keeps its last meaning while the place uses another, and has its
+ * first one before it came into use. If tzdata does not know it, it means the place's own time. */
+static void keep_offsets_of(const char *name, struct zone *z)
+{
+    size_t first = 0;
+    int32_t offset;
+
+    while (first < z->n && strcasecmp(z->called[first + 1].s, name) != 0)
+        first++;
+    if (first == z->n)
+        return;
+    z->first_s = offset = z->offsets[first];
+    for (size_t i = 0; i < z->n; i++) {
+        if (strcasecmp(z->called[i + 1].s, name) == 0)
+            offset = z->offsets[i];
+        z->offsets[i] = offset;
+    }
+}
+
+bool zone_of_abbreviation(const char *name, struct zone *out)
+{
+    static const char *const places[][2] = {{"art", "America/Argentina/Buenos_Aires"},
+                                            {"clt", "America/Santiago"},
+                                            {"msk", "Europe/Moscow"},
+                                            {"sgt", "Asia/Singapore"}};
+
+    for (size_t i = 0; text_rules_are_corrected() && i < sizeof places / sizeof places[0]; i++) {
+        if (strcmp(name, places[i][0]) == 0 && zone_find(places[i][1], out)) {
+            keep_offsets_of(name, out);
+            return true;
+        }
+    }
+    return false;
 }

@@ -46,6 +46,9 @@ struct zone {
 bool zone_load(const char *name, struct zone *out);
 /* As text and AT TIME ZONE name one: no hours alone, and "+3" is a POSIX rule, which is west of UTC. */
 bool zone_find(const char *name, struct zone *out);
+/* For the few abbreviations, in lower case, whose offset has changed over time: a zone with the offset
+ * that it had at each date. False for all others, and under TEXT_RULES_ORIGINAL. */
+bool zone_of_abbreviation(const char *name, struct zone *out);
 void zone_fini(struct zone *z);
 
 /* Seconds east of UTC at a point in time, in microseconds since the epoch. NULL is UTC. */

@@ -122,6 +122,7 @@ static const struct frontend_backend sql_backend = {
     .get = session_get,
     .idle_limit_ms = session_idle_limit_ms,
     .shrink = session_shrink,
+    .resume = session_resume,
     .has_committed_part = session_has_committed_part,
     .env = session_env,
     .run = session_run,

@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/func/func_json.h"
 #include "sql/types/cast.h"
 #include "sql/types/json.h"
@@ -118,6 +119,7 @@ static enum status encode_prefix(const struct stream *s, struct followed *f, str
     const struct table *t = f->table;
     const struct index *pk = &t->indexes[0];
     struct func_env env = *s->o.env;
+    enum text_rules rules;
     enum status st = ST_OK;
     struct arena mem;
 
@@ -126,6 +128,7 @@ static enum status encode_prefix(const struct stream *s, struct followed *f, str
                        "the prefix has more values than the key by which table \"%s\" is stored",
                        t->name);
     env.enums = &s->catalog->enums;
+    rules = catalog_use_text_rules(s->catalog);
     arena_init(&mem, 0);
     buf_reset(&f->prefix);
     row_put_start(&f->prefix, t, pk);
@@ -139,6 +142,7 @@ static enum status encode_prefix(const struct stream *s, struct followed *f, str
         st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                      "the prefix is longer than the %d bytes of a key", TXN_KEY_MAX);
 out:
+    (void)text_rules_use(rules);
     arena_fini(&mem);
     return st;
 }

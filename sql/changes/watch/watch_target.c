@@ -1,15 +1,19 @@
 #include "sql/changes/watch/watch_target.h"
 
 #include "sql/catalog/row.h"
+#include "sql/catalog/rules_in_force.h"
+#include "sql/types/type_ops.h"
 
 /* Describes a key column well enough to tell whether a value's code still applies to it. */
-static void put_column(struct buf *out, const struct table *t, size_t i)
+static void put_column(struct buf *out, const struct table *t, size_t i, enum text_rules rules)
 {
     const struct column *c = &t->columns[t->indexes[0].parts[i].column];
 
     buf_put_u32(out, c->id);
     buf_put_u32(out, (uint32_t)c->type);
     buf_put_u8(out, (uint8_t)t->indexes[0].parts[i].dir);
+    if (c->type == TYPE_CITEXT || c->type == TYPE_ARRAY_OF(CITEXT) || type_is_record(c->type))
+        buf_put_u8(out, (uint8_t)rules);
 }
 
 void watch_target_put_value(struct buf *values, const struct table *t, size_t i,
@@ -18,13 +22,14 @@ void watch_target_put_value(struct buf *values, const struct table *t, size_t i,
     struct buf code = {0};
 
     row_put_part(&code, v, t->indexes[0].parts[i].dir);
-    put_column(values, t, i);
+    put_column(values, t, i, text_rules_now());
     buf_put_bytes(values, buf_bytes(&code));
     buf_fini(&code);
 }
 
 /* Returns false if the table's key does not begin with the target's columns. */
-static bool put_prefix(const struct watch_target *target, const struct table *t, struct buf *out)
+static bool put_prefix(const struct watch_target *target, const struct table *t,
+                       enum text_rules rules, struct buf *out)
 {
     const struct index *pk = &t->indexes[0];
     struct rd values = rd_of(target->values);
@@ -36,7 +41,7 @@ static bool put_prefix(const struct watch_target *target, const struct table *t,
     for (size_t i = 0; fits && rd_left(&values) > 0; i++) {
         buf_reset(&column);
         if (i < pk->n_parts)
-            put_column(&column, t, i);
+            put_column(&column, t, i, rules);
         fits = column.len > 0 && bytes_eq(rd_raw(&values, column.len), buf_bytes(&column));
         if (fits)
             row_put_next_code(out, t, pk, i, rd_bytes(&values));
@@ -56,7 +61,7 @@ enum status watch_target_prefix(const struct watch_target *target, const struct 
     else if (!t->changes)
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "table \"%s\" has changes off", t->name);
-    else if (!put_prefix(target, t, out))
+    else if (!put_prefix(target, t, catalog_text_rules(c), out))
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "the watched key columns of table \"%s\" have changed", t->name);
     else

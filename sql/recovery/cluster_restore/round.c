@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/mutant.h"
 #include "sql/catalog/left.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/wanted.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "sql/recovery/cluster_restore/system_rows.h"
@@ -123,7 +124,9 @@ static enum status begin_in(void *arg, struct txn *t, struct err *err)
     TRY(restore_state_put(t, &b->state, err));
     if (b->round.method != ROUND_REVERT)
         change.source_version_row = copy.version_row;
-    if (copy.changed_objects) /* R2 */
+    change.text_rules = version_row_text_rules(copy.version_row);
+    if (copy.changed_objects /* R2 */ || (change.text_rules != TEXT_RULES_NONE &&
+                                          change.text_rules != catalog_text_rules(b->before)))
         TRY(catalog_seal_mode(o->cache, o->space, t, &b->c->how, &change, err));
 out:
     return st;

@@ -18,18 +18,42 @@ static enum status edit_of(const struct backup_record *record, size_t prefix_len
     return ST_OK;
 }
 
+static enum status read_text_rules(struct backup_reader *r, enum text_rules *out, struct err *err)
+{
+    struct buf start = {0}, end = {0};
+    struct backup_record record;
+    struct backup_scan *scan;
+    enum status st;
+
+    catalog_version_key(&start);
+    catalog_version_key(&end);
+    buf_put_u8(&end, 0);
+    scan = backup_scan_open(r, (struct key_span){buf_bytes(&start), buf_bytes(&end)},
+                            BACKUP_SCAN_LIVE);
+    st = backup_scan_next(scan, &record, err);
+    *out = st == ST_OK ? version_row_text_rules(record.value) : TEXT_RULES_NONE;
+    backup_scan_close(scan);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 enum status backup_catalog_load(struct backup_reader *r, struct catalog **out, struct err *err)
 {
     struct {
         ARRAY_OF(struct catalog_edit)
     } edits = {0};
-    struct catalog *empty = catalog_empty(&system_views);
+    struct catalog *empty;
     struct buf start = {0}, end = {0};
     struct backup_record record;
     struct backup_scan *scan;
     struct arena mem;
-    enum status st;
+    enum text_rules rules;
+    enum status st = read_text_rules(r, &rules, err);
 
+    if (st != ST_OK)
+        return st;
+    empty = catalog_empty(&system_views, rules);
     arena_init(&mem, 0);
     catalog_system_prefix(&start, CATALOG_TABLE_OBJECTS);
     catalog_system_prefix(&end, CATALOG_TABLE_OBJECTS);

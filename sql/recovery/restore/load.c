@@ -4,10 +4,13 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/fault.h"
+#include "sql/bind/stored_values.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/ddl/ddl_int.h"
 #include "sql/exec/exec_write.h"
 #include "sql/recovery/restore/rows.h"
 #include "txn/run.h"
@@ -47,6 +50,7 @@ struct loader {
     struct table_rules rules;
     struct table checked; /* `to`, with only the constraints and domains that are checked */
     bool checks_rows, checks_keys;
+    bool has_other_rules; /* the table depends on the text rules, and the source had others */
 };
 
 bool restore_must_validate(const struct restore_spec *r, const struct catalog *c,
@@ -139,7 +143,8 @@ static void choose_checks(struct loader *l)
             columns[i].domain = 0;
         l->checks_rows |= columns[i].domain != 0;
     }
-    l->checks_keys = o->request->latest; /* its tablets may be from different times */
+    /* The tablets of `latest` may be from different times. */
+    l->checks_keys = o->request->latest || l->has_other_rules;
     if (o->request->kind == RESTORE_DATABASE)
         return;
     for (size_t i = 0; i < t->n_indexes; i++)
@@ -159,17 +164,24 @@ static enum status use_catalog(struct loader *l, struct catalog *c_take, struct 
     catalog_unref(l->catalog);
     arena_reset(&l->table_mem);
     l->catalog = c;
+    (void)catalog_use_text_rules(c);
     l->to = catalog_table_by_id(c, o->to);
     if (l->to == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                        "table \"%s\" was dropped while it was being restored", o->from->name);
     l->owner = roles_owner_of(c, l->to, NULL);
     l->env = (struct func_env){.enums = &c->enums, .user = &l->owner, .cancel = l->stop};
+    l->has_other_rules = catalog_text_rules(c) != catalog_text_rules(o->source->all) &&
+                         table_follows_text_rules(&opts, l->to);
+    if (l->has_other_rules)
+        l->env.executor = &executor;
     row_mapping_init(&l->mapping,
                      &(struct mapping_options){o->source->all, c, o->from, l->to, o->request},
                      &l->table_mem);
     choose_checks(l);
     l->rules = (struct table_rules){0};
+    if (l->has_other_rules)
+        return bind_stored_values(&opts, l->to, &l->rules, err);
     return bind_computed(&opts, l->to, 0, &l->rules.computed, &l->rules.n_computed, err);
 }
 
@@ -228,7 +240,10 @@ static enum status make_row(struct loader *l, struct txn *t, size_t i, struct da
         TRY(row_mapping_value(&l->mapping, c, &l->rows_mem, &row[c], err));
     if (row_id >= 0 && row[row_id].null)
         row[row_id] = write_row_id(t, i, &l->rows_mem);
-    TRY(rules_compute(&rules, row, err));
+    TRY(l->has_other_rules
+            ? rules_apply_alone(rules_redo, &rules,
+                                (struct rules_source){l->catalog, t, TXN_READ_WRITE}, row, err)
+            : rules_compute(&rules, row, err));
     *out = row;
 out:
     return st;
@@ -253,6 +268,8 @@ static enum status insert_rows(struct loader *l, struct txn *t, struct datum *co
         if (conflict.index != NULL)
             return write_duplicate(&w, conflict.index, rows[i], err);
         TRY(write_insert(&w, rows[i], err));
+        for (size_t k = 0; l->has_other_rules && k < l->to->n_indexes; k++)
+            TRY(ddl_check_key(&w, &l->to->indexes[k], rows[i], err));
     }
 out:
     return st;

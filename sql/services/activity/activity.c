@@ -201,6 +201,12 @@ void activities_show(struct activities *as, const struct activity_question *q, s
     pthread_mutex_unlock(&as->mu);
 }
 
+void activity_end_session(struct activity *a)
+{
+    if (a != NULL && a->o.end != NULL)
+        a->o.end(a->o.end_arg);
+}
+
 bool activities_stop(struct activities *as, const struct activity_question *q)
 {
     bool done = false;

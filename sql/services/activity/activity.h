@@ -69,6 +69,8 @@ struct activity_options {
 struct activity *activity_open(struct activities *as, const struct activity_options *opts);
 void activity_close(struct activity *a); /* none of its callbacks runs afterwards */
 
+void activity_end_session(struct activity *a); /* as pg_terminate_backend() does, but no cancel */
+
 void activity_work(struct activity *a, const char *statement);
 struct activity_rest {
     enum activity_state state;

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err_text.h"
 #include "base/long_lived.h"
 #include "base/memory_guard.h"
 #include "sql/changes/stream/outbox.h"
@@ -93,6 +94,8 @@ void *conn_resume(void *conn_take)
 
     attach_thread(c);
     wire_restore_buffers(&c->w);
+    if (c->f->opts.backend->resume != NULL)
+        c->f->opts.backend->resume(c->s);
     serve_until_parked(c);
     return NULL;
 }
@@ -174,6 +177,7 @@ void conn_error(struct conn *c, const struct err *err)
     metric_add(c->f->m_errors, 1);
     seen_error(c);
     encode_error(&c->w, "ERROR", err);
+    err_forget_texts();
 }
 
 bool conn_fatal(struct conn *c, const char *sqlstate, const char *fmt, ...)
@@ -209,14 +213,6 @@ bool conn_idle_too_long(struct conn *c)
                           "terminating connection due to idle-session timeout");
     return conn_fatal(c, SQLSTATE_IDLE_IN_TRANSACTION_SESSION_TIMEOUT,
                       "terminating connection due to idle-in-transaction timeout");
-}
-
-enum status conn_message_error(enum wire_result why, struct err *err)
-{
-    if (why == WIRE_NO_MEMORY)
-        return memory_pool_refuse(err);
-    return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "message longer than %d bytes",
-                   WIRE_MESSAGE_MAX);
 }
 
 /* What a failed read means. Returns false, always: the connection is over. */
@@ -525,7 +521,7 @@ static bool handle_too_big(struct conn *c, uint8_t type, enum wire_result why)
         return read_failed(c, r);
     if (c->skip_to_sync || is_copy_rest)
         return true;
-    (void)conn_message_error(why, &err);
+    (void)wire_message_error(why, &err);
     return refuse_message(c, type, &err);
 }
 
@@ -770,9 +766,11 @@ static enum status open_session(struct conn *c, const struct startup *su,
                                 const struct sql_login *login, struct err *err)
 {
     const struct frontend_backend *be = c->f->opts.backend;
+    const char *database = database_aliases_resolve(c->f->opts.aliases, su->database);
     char own[sizeof c->peer];
     struct session_options opts = {.user = su->user,
-                                   .database = su->database,
+                                   .database = database,
+                                   .alias = database != su->database ? su->database : NULL,
                                    .application_name = su->application_name,
                                    .login = login,
                                    .client_name = c->peer,
@@ -815,7 +813,6 @@ static bool start_session(struct conn *c, struct wire_rd *packet, uint32_t versi
 
     if (parse_startup(&r, &su, &err) != ST_OK)
         return fatal_err(c, &err);
-    su.database = database_aliases_resolve(c->f->opts.aliases, su.database);
     if (su.n_unknown != 0 || (version & 0xffff) != 0)
         negotiate(c, &su);
     st = auth_check(c, su.user, &login, &known, &err);

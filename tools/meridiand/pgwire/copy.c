@@ -49,7 +49,7 @@ static enum status given_up(struct conn *c, struct wire_msg *msg, struct err *er
 
 static enum status too_long(struct conn *c, enum wire_result why, struct err *err)
 {
-    return wire_drop(&c->w) == WIRE_OK ? conn_message_error(why, err) : gone(c, err);
+    return wire_drop(&c->w) == WIRE_OK ? wire_message_error(why, err) : gone(c, err);
 }
 
 /* The COPY holds locks, so a silent client is treated like one that idles in a transaction. */

@@ -31,6 +31,7 @@ struct frontend_backend {
     const char *(*get)(struct session *s, const char *name);
     int64_t (*idle_limit_ms)(const struct session *s);
     void (*shrink)(struct session *s);                   /* may be NULL */
+    void (*resume)(struct session *s);                   /* may be NULL */
     bool (*has_committed_part)(const struct session *s); /* may be NULL */
     const struct func_env *(*env)(const struct session *s);
     void (*report)(struct session *s, const struct sql_sink *sink);

@@ -165,8 +165,6 @@ void conn_set_receive_timeout(struct conn *c, int64_t ms); /* 0: none */
 void conn_follow_idle_limit(struct conn *c);
 /* Sends the error for an expired idle limit. Returns false, like conn_fatal(). */
 bool conn_idle_too_long(struct conn *c);
-/* Raises the error for a message that wire_read() has refused with `why`. */
-enum status conn_message_error(enum wire_result why, struct err *err);
 /* An error that ends the connection. Returns false, for `return conn_fatal(...)` in handlers. */
 bool conn_fatal(struct conn *c, const char *sqlstate, const char *fmt, ...) MRD_PRINTF(3, 4);
 /* An error of one statement. */

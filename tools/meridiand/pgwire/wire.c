@@ -478,3 +478,11 @@ bool wire_rd_done(const struct wire_rd *r)
 {
     return !r->bad && r->ptr == r->end;
 }
+
+enum status wire_message_error(enum wire_result why, struct err *err)
+{
+    if (why == WIRE_NO_MEMORY)
+        return memory_pool_refuse(err);
+    return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "message longer than %d bytes",
+                   WIRE_MESSAGE_MAX);
+}

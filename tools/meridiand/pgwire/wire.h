@@ -157,4 +157,7 @@ struct bytes wire_get_raw(struct wire_rd *r, size_t len);
 /* All was there, and nothing is left over. */
 bool wire_rd_done(const struct wire_rd *r);
 
+/* Raises the error for a message that wire_read() has refused with `why`. */
+enum status wire_message_error(enum wire_result why, struct err *err);
+
 #endif

@@ -127,7 +127,7 @@ static enum status catalog_at(const struct history *h, tstamp ts, struct catalog
     struct {
         ARRAY_OF(struct catalog_edit)
     } edits = {0};
-    struct catalog *empty = catalog_empty(&system_views);
+    struct catalog *empty = catalog_empty(&system_views, TEXT_RULES_NONE);
     enum status st;
 
     for (size_t i = 0; i < h->versions.n; i++) {
