@@ -182,6 +182,7 @@ struct txn {
     tstamp commit_before; /* of one that has no lease: the bound of a batch (private.c) */
     struct staging *staging;   /* owned (staging.h); NULL: nothing was staged */
     struct privates *privates; /* owned (private.h); NULL: it has no such range */
+    struct step_log *steps;    /* owned (steps.h); NULL: no published row was written */
     struct txn_local *local;   /* or NULL */
     uint64_t local_view;       /* as txn_view_use() was told */
     struct op op;              /* the commit */

@@ -195,6 +195,7 @@ static struct write_env env_of(struct node *n)
                               .pool = n->run->o.pool,
                               .mem = n->row_mem,
                               .table = dml_of(n)->table,
+                              .catalog = n->run->o.catalog,
                               .env = n->run->o.env,
                               .moved = n->run->o.moved,
                               .yields = dml_of(n)->conflict == CONFLICT_NOTHING,
@@ -202,7 +203,6 @@ static struct write_env env_of(struct node *n)
                               .known = n->dml.proposed == NULL ? NULL : &n->dml.proposed->known};
 }
 
-/* RETURNING looks at the row as it now is. */
 static enum status show_returning(struct node *n, const struct datum *row, struct err *err)
 {
     const struct query *q = dml_of(n)->query;

@@ -471,6 +471,7 @@ static enum status change_child(struct foreign *f, const struct event *e, struct
                           .pool = f->e.pool,
                           .mem = f->e.row_mem,
                           .table = t,
+                          .catalog = f->e.catalog,
                           .env = f->e.env,
                           .moved = f->e.moved,
                           .freed = f->e.freed};

@@ -10,6 +10,7 @@
 #include "sql/exec/exec_moved.h"
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
+#include "sql/exec/exec_steps.h"
 #include "sql/limits.h"
 #include "sql/services/activity/usage.h"
 #include "sql/types/type_ops.h"
@@ -264,12 +265,12 @@ static void count_write(const struct write_env *w, enum usage_counter counter)
 
 enum status write_insert(struct write_env *w, const struct datum *row, struct err *err)
 {
-    for (size_t i = 0; i < w->table->n_indexes; i++) {
-        enum status st = write_entry(w, &w->table->indexes[i], row, err);
+    enum status st = steps_record(w, NULL, row, err);
 
-        if (st != ST_OK)
-            return st;
-    }
+    for (size_t i = 0; st == ST_OK && i < w->table->n_indexes; i++)
+        st = write_entry(w, &w->table->indexes[i], row, err);
+    if (st != ST_OK)
+        return st;
     count_write(w, USAGE_INSERTED);
     return follow_change(w, NULL, row, err);
 }
@@ -716,27 +717,25 @@ enum status write_update(struct write_env *w, const struct datum *old, const str
                          struct err *err)
 {
     bool pk_moves = parts_differ(&w->table->indexes[0], old, fresh);
+    enum status st = steps_record(w, old, fresh, err);
 
-    for (size_t i = 0; i < w->table->n_indexes; i++) {
-        enum status st = update_entry(w, &w->table->indexes[i], pk_moves, old, fresh, err);
-
-        if (st != ST_OK)
-            return st;
-    }
+    for (size_t i = 0; st == ST_OK && i < w->table->n_indexes; i++)
+        st = update_entry(w, &w->table->indexes[i], pk_moves, old, fresh, err);
+    if (st != ST_OK)
+        return st;
     count_write(w, USAGE_UPDATED);
     return follow_change(w, old, fresh, err);
 }
 
 enum status write_delete(struct write_env *w, const struct datum *old, struct err *err)
 {
+    enum status st = steps_record(w, old, NULL, err);
     bool had;
 
-    for (size_t i = 0; i < w->table->n_indexes; i++) {
-        enum status st = remove_entry(w, &w->table->indexes[i], old, &had, err);
-
-        if (st != ST_OK)
-            return st;
-    }
+    for (size_t i = 0; st == ST_OK && i < w->table->n_indexes; i++)
+        st = remove_entry(w, &w->table->indexes[i], old, &had, err);
+    if (st != ST_OK)
+        return st;
     count_write(w, USAGE_DELETED);
     return follow_change(w, old, NULL, err);
 }

@@ -25,7 +25,8 @@ struct write_env {
     struct run_pool *pool; /* scratch buffers */
     struct arena *mem;     /* lives as long as the rows that are handed in */
     const struct table *table;
-    const struct func_env *env;     /* for messages */
+    const struct catalog *catalog; /* for publications; NULL: the order of writes is not recorded */
+    const struct func_env *env;    /* for messages */
     const struct known_keys *known; /* NULL: nothing is */
     struct moved_rows *moved;       /* NULL: no cursor asks */
     bool yields; /* ON CONFLICT DO NOTHING: a row that is there is neither waited for nor locked */

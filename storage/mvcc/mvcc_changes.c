@@ -222,7 +222,7 @@ static enum status read_versions(struct engine_cursor *c, struct buf *scratch,
     TRY(mvcc_version(c, &v, err));
     if (v.ts != io->at.ts || !bytes_eq(v.key, io->at.key))
         return ST_NOTFOUND;
-    io->has_new = !v.tombstone || is_notification(v.key);
+    io->has_new = !v.tombstone || mvcc_note_is_step(v.moved) || is_notification(v.key);
     buf_assign(scratch, v.tombstone ? v.moved : v.value);
     io->new_value = buf_bytes(scratch);
     st = engine_next(c, err);

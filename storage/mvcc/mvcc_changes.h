@@ -25,12 +25,21 @@ static inline int change_position_cmp(struct change_position a, struct change_po
 }
 
 /* A tracked version and the one before it. At least one of the two is a row.
- * A notification is a tombstone with a note, and is reported as a new row with that value. */
+ * A notification or a step is a tombstone with a note, and is reported as a new row with that
+ * value. */
 struct row_change {
     struct change_position at;
     bool has_old, has_new;
     struct bytes old_value, new_value;
 };
+
+/* The first byte of the note of a step (txn/changes/steps.h). No row or user key begins with it. */
+enum { MVCC_STEP_MARK = 0xff };
+
+static inline bool mvcc_note_is_step(struct bytes note)
+{
+    return note.len > 0 && note.ptr[0] == MVCC_STEP_MARK;
+}
 
 /* Stores a tracked write and its index entry. */
 enum status mvcc_put_tracked(struct engine_txn *x, const struct record_write *w, tstamp ts,

@@ -1,5 +1,6 @@
 #include "storage/mvcc/mvcc_export.h"
 
+#include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_int.h"
 
 enum { SLICE_BYTES = 256 * 1024, SLICE_VERSIONS = 4096 };
@@ -62,7 +63,7 @@ static void deliver(struct slice *s, const struct mvcc_version *v)
     const struct mvcc_export *x = s->x;
 
     s->at->next_ts = x->from == 0 ? 0 : v->ts - 1;
-    if (x->from == 0 && v->tombstone)
+    if (v->tombstone && (x->from == 0 || mvcc_note_is_step(v->moved)))
         return;
     s->bytes += v->key.len + v->value.len;
     x->version(x->arg, &(struct mvcc_exported){v->key, v->ts, v->tombstone, v->value});

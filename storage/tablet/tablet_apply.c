@@ -70,7 +70,8 @@ static enum status apply_writes(struct tablet *t, struct apply *a, const struct 
         if (!range_holds(range, w->key)) /* M13 */
             return tablet_malformed(t, "a write outside the tablet's key range", a->slot, err);
         TRY(tablet_put_version(a->x, w, rec->ts, err));
-        a->n_bytes += w->key.len + MVCC_SUFFIX + 1 + (w->tombstone ? 0 : w->value.len);
+        a->n_bytes +=
+            w->key.len + MVCC_SUFFIX + 1 + w->moved.len + (w->tombstone ? 0 : w->value.len);
     }
     a->n_writes += rec->n_writes;
     changed_keys_note(&t->changed_keys, rec->writes, rec->n_writes, rec->ts);

@@ -250,7 +250,7 @@ static enum status put_versions(struct tablet *t, struct engine_txn *x, const st
         TRY(MUTATED(stream_intents_not_indexed) && !w->tombstone
                 ? mvcc_put(x, w->key, ts, w->value, err)
                 : tablet_put_version(x, w, ts, err));
-        bytes += w->key.len + MVCC_SUFFIX + 1 + w->value.len;
+        bytes += w->key.len + MVCC_SUFFIX + 1 + w->moved.len + w->value.len;
     }
     atomic_fetch_add_explicit(&t->sizing.written, bytes, memory_order_relaxed);
     atomic_fetch_add_explicit(&t->n_writes, rec->n_writes, memory_order_relaxed);

@@ -5,6 +5,7 @@ usage: protocol.py CHECK PORT...
 
 Each check has a database of its own. It prints nothing if it passes.
 """
+import hashlib
 import sys
 import threading
 
@@ -100,36 +101,81 @@ def positions():
 
 def order():
     """LR4"""
-    publish("CREATE TABLE t (k int PRIMARY KEY, name text UNIQUE, mail text, n int);"
-            "CREATE UNIQUE INDEX ON t (lower(mail));"
-            "INSERT INTO t VALUES (2, 'a', 'a', 0), (3, 'b', 'b', 0), (4, 'c', 'c', 0)")
+    publish("CREATE TABLE t (k int PRIMARY KEY, name text UNIQUE, n int);"
+            "CREATE TABLE c (k int REFERENCES t ON DELETE CASCADE, j int, PRIMARY KEY (k, j))"
+            "INTERLEAVE IN PARENT t; CREATE TABLE outbox (body text) WITH (changes = on);"
+            "INSERT INTO t VALUES (2, 'a', 0), (3, 'b', 0), (4, 'c', 0)")
+    sql.run("ALTER TABLE t SPLIT AT VALUES (3)")
     stream = follow()
-    expect(replicate(stream, "DELETE FROM t WHERE k = 4; UPDATE t SET name = 'c' WHERE k = 3;"
-                             "INSERT INTO t VALUES (1, 'b', 'd', 0)"),
-           ["D t K(4,~,~,~)", "U t N(3,c,b,0)", "I t N(1,b,d,0)"])
-    expect(replicate(stream, "UPDATE t SET n = 1 WHERE k < 3"),
-           ["U t N(1,b,d,1)", "U t N(2,a,a,1)"])
-    swap = ("UPDATE t SET {0} = NULL WHERE k = 1; UPDATE t SET {0} = '{1}' WHERE k = 2;"
-            "UPDATE t SET {0} = 'a' WHERE k = 1; UPDATE t SET n = n + 1 WHERE k = 3")
-    expect(replicate(stream, swap.format("name", "b")),
-           ["D t K(1,~,~,~)", "U t N(2,b,a,1)", "U t N(3,c,b,1)", "I t N(1,a,d,1)"])
-    expect([text[0] for text in replicate(stream, swap.format("mail", "d"))], list("DUUI"))
-    expect(replicate(stream, "UPDATE t SET name = name || 'x'"),
-           ["U t N(1,ax,a,1)", "U t N(2,bx,d,1)", "U t N(3,cx,b,2)"])
-    sql.run("ALTER PUBLICATION p SET (publish = 'insert, update')")
-    expect(replicate(stream, "UPDATE t SET name = 'y' WHERE k = 3; UPDATE t SET name = 'cx' "
-                             "WHERE k = 2; UPDATE t SET name = 'bx' WHERE k = 1"),
-           ["U t N(3,y,b,2)", "U t N(2,cx,d,1)", "U t N(1,bx,a,1)"])
+    for statements, wanted in [
+            ("DELETE FROM t WHERE k = 4; UPDATE t SET name = 'c' WHERE k = 3;"
+             "INSERT INTO t VALUES (1, 'b', 0)", ["D t K(4,~,~)", "U t N(3,c,0)", "I t N(1,b,0)"]),
+            ("UPDATE t SET n = 1 WHERE k = 2; UPDATE t SET n = 1 WHERE k = 1",
+             ["U t N(2,a,1)", "U t N(1,b,1)"]),
+            ("UPDATE t SET name = NULL WHERE k = 1; UPDATE t SET name = 'b' WHERE k = 2;"
+             "UPDATE t SET name = 'a' WHERE k = 1",
+             ["U t N(1,~,1)", "U t N(2,b,1)", "U t N(1,a,1)"]),
+            ("INSERT INTO t VALUES (8), (9), (7); DELETE FROM t WHERE k = 8",
+             ["I t N(8,~,~)", "I t N(9,~,~)", "I t N(7,~,~)", "D t K(8,~,~)"]),
+            ("DELETE FROM t WHERE k = 9; INSERT INTO t VALUES (9, 'z')",
+             ["D t K(9,~,~)", "I t N(9,z,~)"]),
+            ("UPDATE t SET k = 0 WHERE k = 9; UPDATE t SET k = 9 WHERE k = 0",
+             ["U t K(9,~,~) N(0,z,~)", "U t K(0,~,~) N(9,z,~)"]),
+            ("INSERT INTO outbox VALUES ('e'); DELETE FROM outbox",
+             ["I outbox N(e)", "D outbox O(e)"]),
+            ("INSERT INTO c VALUES (7, 1); UPDATE t SET n = 2 WHERE k = 7;"
+             "DELETE FROM t WHERE k = 7",
+             ["I c N(7,1)", "U t N(7,~,2)", "D t K(7,~,~)", "D c K(7,1)"]),
+            ("BEGIN; UPDATE t SET n = 3 WHERE k = 9; SAVEPOINT s; UPDATE t SET n = 4; "
+             "ROLLBACK TO s; DO $$ BEGIN INSERT INTO t VALUES (5, 'new'); UPDATE t SET name = 'a';"
+             "EXCEPTION WHEN unique_violation THEN END $$; UPDATE t SET n = 5 WHERE k = 9; COMMIT",
+             ["U t N(9,z,3)", "U t N(9,z,5)"]),
+            ("UPDATE t SET name = 'y' WHERE k = 9; UPDATE t SET name = 'z' WHERE k = 1;"
+             "UPDATE t SET name = 'x' WHERE k = 9; ALTER TABLE t DROP CONSTRAINT t_name_key,"
+             "DROP n, ADD m int DEFAULT 6", ["U t N(9,y,6)", "U t N(1,z,6)", "U t N(9,x,6)"])]:
+        expect(replicate(stream, statements), wanted)
+    sql.run("ALTER PUBLICATION p SET (publish = 'insert')")
+    token = sql.value("SELECT token FROM meridian.changes('{t}')")
+    expect(replicate(stream, "UPDATE t SET k = 6 WHERE k = 9; DELETE FROM t WHERE k = 1;"
+                             "INSERT INTO t VALUES (1), (5); DELETE FROM t WHERE k = 5"),
+           ["I t N(1,~,6)", "I t N(5,~,6)"])
+    expect(sql.run(f"SELECT op, key FROM meridian.changes('{{t}}', after => '{token}')")[:-1],
+           [["update", "[1]"], ["insert", "[6]"], ["delete", "[9]"]])
+
+
+def new_index():
+    """LR4: a writer's steps are no rows for an index that is made meanwhile."""
+    publish("CREATE TABLE t (k int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1), (2, 2)")
+    stream, writer = follow(), Connection(PORTS[2], database=NAME)
+    writer.run("BEGIN ISOLATION LEVEL READ COMMITTED;"
+               "UPDATE t SET v = 3 WHERE k = 2; UPDATE t SET v = 2 WHERE k = 1")
+    building = threading.Thread(target=sql.run, args=["CREATE UNIQUE INDEX v ON t (v)"])
+    building.start()
+    watcher = Connection(PORTS[1], database=NAME)
+    wait_for("the index is being built", lambda: watcher.value("SELECT to_regclass('v')"))
+    writer.run("COMMIT")
+    building.join()
+    expect(stream.changes(), ["U t N(2,3)", "U t N(1,2)"])
+
+
+def unordered():
+    """LR4 at cluster version 2, which records no steps."""
+    publish("CREATE TABLE t (k int PRIMARY KEY, name text UNIQUE);"
+            "INSERT INTO t VALUES (1, 'a'), (2, 'b')")
+    expect(replicate(follow(0), "UPDATE t SET name = NULL WHERE k = 2; UPDATE t SET name = 'b' "
+                                "WHERE k = 1; INSERT INTO t VALUES (3); DELETE FROM t WHERE k = 3"),
+           ["D t K(1,~)", "D t K(2,~)", "I t N(1,b)", "I t N(2,~)"])
 
 
 def large():
-    """LR4 above the buffer, for a client that does not read."""
+    """LR4 above the buffers, with and without steps, for a client that does not read."""
     publish("CREATE TABLE t (k int PRIMARY KEY, u int UNIQUE, v text);"
             "INSERT INTO t SELECT k, k, '' FROM generate_series(1001, 1600) k")
-    sql.run("INSERT INTO t SELECT k, k, repeat('i', 40000) FROM generate_series(1, 200) k;"
-            "UPDATE t SET v = repeat('u', 40000) WHERE k BETWEEN 1001 AND 1200;"
-            "UPDATE t SET u = -u WHERE k BETWEEN 1201 AND 1400; DELETE FROM t WHERE k > 1400;"
-            "UPDATE t SET u = k + 100 WHERE k BETWEEN 1201 AND 1300")
+    sql.run("DELETE FROM t WHERE k > 1400;"
+            "INSERT INTO t SELECT k, k, repeat(md5(k::text), 1250) FROM generate_series(1, 200) k;"
+            "UPDATE t SET u = -u WHERE k > 1200; UPDATE t SET v = '' WHERE k <= 150;"
+            "UPDATE t SET u = k + 100 WHERE k BETWEEN 1201 AND 1300;"
+            "INSERT INTO t SELECT k, k, repeat(md5(k::text), 1250) FROM generate_series(201, 350) k")
     stuck = follow()
     wait_for("the stream is shown", lambda: sql.run("SELECT * FROM pg_stat_replication"))
     sql.run("INSERT INTO t VALUES (0)")
@@ -137,10 +183,15 @@ def large():
     wait_for("the blocked sender ends", lambda: slot("active") == "f")
     stuck.close()
     stream = follow(2)
-    got = [(text[0], int(text[6:].split(",")[0])) for text in stream.changes()]
-    expect(got, [(kind, k) for kind, first, n in [("D", 1301, 300), ("U", 1001, 300),
-                                                  ("I", 1, 200), ("I", 1301, 100)]
-                 for k in range(first, first + n)])
+
+    def inserts(first, last):
+        return [f"I t N({k},{k},{hashlib.md5(str(k).encode()).hexdigest() * 1250})"
+                for k in range(first, last + 1)]
+    expect(stream.changes(),
+           [f"D t K({k},~,~)" for k in range(1401, 1601)] + inserts(1, 200) +
+           [f"U t N({k},{-k},)" for k in range(1201, 1401)] +
+           [f"U t N({k},{k},)" for k in range(1, 151)] +
+           [f"U t N({k},{k + 100},)" for k in range(1201, 1301)] + inserts(201, 350))
     expect(stream.changes(), ["I t N(0,~,~)"])
 
 
@@ -203,7 +254,7 @@ def schema_changes():
         ("INSERT INTO made VALUES (4)", ["I made N(4)"]),
         ("DROP TABLE made", None),
         ("ALTER TABLE t RENAME TO u", None),
-        ("DELETE FROM c; DELETE FROM u", ["D u K(2,~,~)", "D c K(2)"])]
+        ("DELETE FROM c; DELETE FROM u", ["D c K(2)", "D u K(2,~,~)"])]
     for statements, _ in steps:
         sql.run(statements)
     stream = follow()

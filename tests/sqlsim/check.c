@@ -86,11 +86,18 @@ static void check_shape(const struct replay *r, const struct event *e)
 static void apply_row(struct replay *r, const struct event *e)
 {
     int64_t id = (e->op == EVENT_DELETE ? &e->old : &e->new)->values[COLUMN_ID];
+    int64_t old_id = r->batch->from_slot && e->old.columns != 0 ? e->old.values[COLUMN_ID] : id;
 
     check_shape(r, e);
     require(r, id >= 1 && id <= KEYS && (r->batch->key == 0 || id == r->batch->key),
             "a row is outside the wanted keys");
     require(r, r->batch->from_slot || !r->written[id], "a row occurs twice");
+    if (old_id != id) { /* a slot sends a new primary key as an update */
+        require(r, old_id >= 1 && old_id <= KEYS && r->rows[id].columns == 0,
+                "a row moves to a key that is taken");
+        r->rows[id] = r->rows[old_id];
+        r->rows[old_id] = (struct image){0};
+    }
     require(r, (r->rows[id].columns == 0) == (e->op == EVENT_INSERT),
             e->op == EVENT_INSERT ? "an inserted row exists" : "a changed row does not exist");
     require(r, same_values(&e->old, &r->rows[id]), "an old row is wrong");

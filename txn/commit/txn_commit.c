@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/admin/admin.h"
+#include "txn/changes/steps.h"
 #include "txn/commit/commit_hook.h"
 #include "txn/commit/commit_many.h"
 #include "txn/commit/commit_retry.h"
@@ -542,6 +543,8 @@ void txn_free(struct txn *t)
     proof_drop(t);
     if (t->has_writes)
         wbuf_fini(&t->writes);
+    if (t->steps != NULL)
+        step_log_free(t->steps);
     buf_fini(&t->part.first);
     for (struct txn_part *p = t->part.more, *more; p != NULL; p = more) {
         more = p->more;

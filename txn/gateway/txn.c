@@ -1,5 +1,6 @@
 #include "txn/txn.h"
 #include "base/reason.h"
+#include "storage/mvcc/mvcc_changes.h"
 
 #include <stdlib.h>
 
@@ -87,6 +88,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->local = NULL;
     t->privates = NULL;
     t->staging = NULL;
+    t->steps = NULL;
     t->name_guarded = false;
     t->commit_before = TSTAMP_MAX;
     metric_add(s->m_begun, 1);
@@ -808,8 +810,9 @@ enum status txn_written(struct txn *t, struct bytes start, struct bytes end, str
 
         TRY(wbuf_slice(&t->writes, buf_bytes(&from), 64 * 1024, SLICE, mem, &rows, &n, err));
         for (i = 0; i < n && bytes_cmp(rows[i].key, end) < 0; i++)
-            buf_put(&all, &(struct txn_write){rows[i].key, rows[i].value, rows[i].tombstone},
-                    sizeof **out);
+            if (!mvcc_note_is_step(rows[i].moved))
+                buf_put(&all, &(struct txn_write){rows[i].key, rows[i].value, rows[i].tombstone},
+                        sizeof **out);
         more = n > 0 && i == n;
         if (more) {
             buf_assign(&from, rows[n - 1].key);

@@ -326,16 +326,16 @@ enum status wbuf_write(struct wbuf *w, const struct record_write *write, size_t 
     if (wbuf_is_full(w, key.len + value.len + moved.len))
         TRY(wbuf_spill(w, err));
     k = key_of(keytree_find(&w->tree, key));
-    gone = k != NULL ? k->newest->value.len : 0;
-    if (!has_room(w, gone, value.len + (k == NULL ? key.len : 0), bytes_max)) {
-        TRY(look_for_room(w, key, value.len, bytes_max, err));
+    gone = k != NULL ? k->newest->value.len + k->newest->moved.len : 0;
+    if (!has_room(w, gone, value.len + moved.len + (k == NULL ? key.len : 0), bytes_max)) {
+        TRY(look_for_room(w, key, value.len + moved.len, bytes_max, err));
         k = NULL; /* it was there, and is in the engine now */
         gone = 0;
     }
     if (k == NULL)
         k = add_key(w, key);
     set_value(w, k, write);
-    w->bytes += value.len - gone;
+    w->bytes += value.len + k->newest->moved.len - gone;
 out:
     return st;
 }

@@ -51,7 +51,7 @@ struct wbuf {
     struct keytree tree; /* of struct wbuf_key: what is in memory */
     struct arena mem;
     uint64_t seq; /* of the last write */
-    /* Of keys and of their last values. Keys that are both in memory and in the engine count twice, until they meet there. */
+    /* Of keys, and of their last values and notes. Keys that are both in memory and in the engine count twice, until they meet there. */
     size_t bytes;
     size_t n_scans;                                   /* open: wbuf_scan_begin */
     struct wbuf_scans scans[WBUF_SCANS], *more_scans; /* by seq, which differ */

@@ -168,6 +168,11 @@ static struct bytes row_key(struct wspill *s, struct bytes key, uint64_t seq)
     return buf_bytes(&s->key);
 }
 
+static size_t size_of(struct bytes key, const struct wspill_value *v)
+{
+    return key.len + v->value.len + v->moved.len;
+}
+
 /* ST_NOTFOUND: it is no row of this buffer. */
 static enum status here(const struct wspill *s, struct engine_cursor *c, struct row *out,
                         struct err *err)
@@ -348,7 +353,7 @@ enum status wspill_write_key(struct wspill_writer *x, struct bytes key, struct w
     while ((st = look(x, key, &row, err)) == ST_RETRY)
         close_look(x);
     if (st == ST_OK)
-        *out = (struct wspill_old){row.v.seq, key.len + row.v.value.len};
+        *out = (struct wspill_old){row.v.seq, size_of(key, &row.v)};
     else if (st == ST_NOTFOUND)
         st = ST_OK;
 out:
@@ -372,9 +377,9 @@ enum status wspill_write(struct wspill_writer *x, struct bytes key, const struct
         note_key(s, key);
         TRY(engine_put(x->x, ENGINE_DATA, row_key(s, key, v->seq), buf_bytes(&s->value), err));
         x->n++;
-        x->bytes += key.len + v->value.len;
+        x->bytes += size_of(key, v);
     }
-    s->bytes += key.len + v->value.len;
+    s->bytes += size_of(key, v);
 out:
     return st;
 }
@@ -550,7 +555,7 @@ static enum status sweep_row(struct sweep *w, struct engine_cursor *c, struct er
 
     TRY(here(w->s, c, &row, err));
     if (is_wanted(w, &row)) {
-        size_t bytes = row.key.len + row.v.value.len;
+        size_t bytes = size_of(row.key, &row.v);
 
         w->kept += bytes;
         w->held += w->newer == UINT64_MAX ? 0 : bytes;

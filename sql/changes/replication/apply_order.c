@@ -5,19 +5,30 @@
 #include "base/clock.h"
 #include "base/mutant.h"
 #include "sql/catalog/row.h"
+#include "sql/changes/replication/commit_reader.h"
 #include "sql/changes/replication/row_keys.h"
-#include "sql/changes/replication/update_order.h"
+#include "txn/changes/step_sorter.h"
 
 enum { KEEP_ALIVE_EVENTS = 256 };
 
-/* The passes over a commit, in order. OLD_ROWS deletes the rows that rewritten tables had. */
-enum pass { PASS_TRUNCATE, PASS_OLD_ROWS, PASS_DELETE, PASS_UPDATE, PASS_INSERT, PASS_DONE };
+/* The passes over a commit, in order. OLD_ROWS deletes the rows that rewritten tables had. The next
+ * three send the changes that have no steps. */
+enum pass {
+    PASS_TRUNCATE,
+    PASS_OLD_ROWS,
+    PASS_DELETE,
+    PASS_UPDATE,
+    PASS_INSERT,
+    PASS_STEPS,
+    PASS_DONE
+};
 
 /* What the commit does to one table. */
 struct touched {
     const struct table *table;
     unsigned actions;
     const bool *unique_columns;
+    uint64_t n_key_updates;        /* without steps, that change a unique key */
     const struct table *rewritten; /* in commit.before, until its old rows are returned; or NULL */
 };
 
@@ -25,7 +36,7 @@ struct row_event {
     enum stream_op op;
     size_t table; /* in commit.tables */
     bool changes_key;
-    uint32_t number; /* among the commit's updates that do */
+    struct step_id step;
     struct bytes key, old_value, new_value;
 };
 
@@ -41,11 +52,10 @@ struct commit {
     } truncated;
     struct {
         ARRAY_OF(struct row_event)
-    } rows;
-    struct update_order key_updates;
-    uint32_t n_key_updates; /* that the current reading has met */
-    bool buffered;          /* `rows` has all of them */
-    unsigned needed;        /* a bit for each pass that has work */
+    } rows;                    /* without steps */
+    struct step_sorter *steps; /* the other rows; NULL: there are none */
+    bool buffered;             /* `rows` has all of them */
+    unsigned needed;           /* a bit for each pass that has work */
     enum pass pass;
     size_t next_row;
 };
@@ -53,6 +63,7 @@ struct commit {
 struct apply_order {
     struct apply_order_options o;
     struct stream *stream;
+    struct commit_reader reader; /* of `again`, or else of `stream` */
     struct commit commit;
     struct arena commit_mem, row_mem;
     struct stream *again; /* reads the commit for the current pass, unless it is buffered */
@@ -79,6 +90,7 @@ static enum status open_stream(struct apply_order *a, tstamp after, struct strea
                                      .follows = is_published,
                                      .follows_arg = a,
                                      .compares_keys = true,
+                                     .with_steps = true,
                                      .after = after,
                                      .wait_ahead_ns = NS_PER_S};
 
@@ -122,7 +134,8 @@ void apply_order_close(struct apply_order *a)
     ARRAY_FINI(&a->commit.tables);
     ARRAY_FINI(&a->commit.truncated);
     ARRAY_FINI(&a->commit.rows);
-    update_order_clear(&a->commit.key_updates);
+    step_sorter_free(a->commit.steps);
+    commit_reader_fini(&a->reader);
     arena_fini(&a->commit_mem);
     arena_fini(&a->row_mem);
     free(a);
@@ -142,54 +155,41 @@ static enum status find_touched(struct apply_order *a, const struct table *t, si
     *out = c->tables.n;
     added = ARRAY_PUSH(&c->tables);
     *added =
-        (struct touched){t, publications_actions(c->catalog, &a->o.publications, t), NULL, NULL};
+        (struct touched){t, publications_actions(c->catalog, &a->o.publications, t), NULL, 0, NULL};
     return row_keys_unique_columns(t, &a->commit_mem, &added->unique_columns, err);
 }
 
-static void note_keys(struct update_order *o, const struct touched *touched,
-                      const struct datum *was, const struct datum *is)
+static enum status count_event(struct apply_order *a, struct err *err)
 {
-    const struct table *t = touched->table;
-    uint64_t hash;
-
-    for (size_t i = 1; i < t->n_indexes; i++) {
-        if (!row_keys_differ(t, touched->unique_columns + i * t->n_columns, was, is))
-            continue;
-        if (row_keys_hash(t, &t->indexes[i], was, &hash))
-            update_order_frees(o, hash);
-        if (row_keys_hash(t, &t->indexes[i], is, &hash))
-            update_order_takes(o, hash);
-    }
-    update_order_next(o);
+    return ++a->n_events % KEEP_ALIVE_EVENTS == 0 && a->o.keep_alive != NULL
+               ? a->o.keep_alive(a->o.arg, err)
+               : ST_OK;
 }
 
-static enum status read_event(struct apply_order *a, const struct stream_event *e,
-                              struct row_event *out, struct err *err)
+/* Reads the commit's next event. ST_NOTFOUND: the end. */
+static enum status read_event(struct apply_order *a, struct row_event *out, struct err *err)
 {
-    const struct table *t = e->table;
-    const struct touched *touched;
+    const struct table *t;
+    struct stream_event e;
+    struct step_id step;
     struct datum *was, *is;
     const bool *unique;
     enum status st;
 
-    *out = (struct row_event){e->op, 0, false, 0, e->key, e->old_value, e->new_value};
-    if (++a->n_events % KEEP_ALIVE_EVENTS == 0 && a->o.keep_alive != NULL)
-        TRY(a->o.keep_alive(a->o.arg, err));
+    TRY(commit_reader_next(&a->reader, &e, &step, err));
+    t = e.table;
+    *out = (struct row_event){e.op, 0, false, step, e.key, e.old_value, e.new_value};
+    TRY(count_event(a, err));
     TRY(find_touched(a, t, &out->table, err));
-    touched = &a->commit.tables.items[out->table];
-    unique = touched->unique_columns;
-    if (e->op != STREAM_UPDATE || unique == NULL || (touched->actions & PUBLISH_UPDATE) == 0)
+    unique = a->commit.tables.items[out->table].unique_columns;
+    if (e.op != STREAM_UPDATE || unique == NULL || step.number != 0)
         return ST_OK;
     arena_reset(&a->row_mem);
     was = arena_zalloc(&a->row_mem, 2 * t->n_columns * sizeof *was);
     is = was + t->n_columns;
-    TRY(row_decode(t, &t->indexes[0], e->key, e->old_value, unique, was, &a->row_mem, err));
-    TRY(row_decode(t, &t->indexes[0], e->key, e->new_value, unique, is, &a->row_mem, err));
+    TRY(row_decode(t, &t->indexes[0], e.key, e.old_value, unique, was, &a->row_mem, err));
+    TRY(row_decode(t, &t->indexes[0], e.key, e.new_value, unique, is, &a->row_mem, err));
     out->changes_key = row_keys_differ(t, unique, was, is);
-    out->number = a->commit.n_key_updates;
-    a->commit.n_key_updates += out->changes_key;
-    if (out->changes_key && a->again == NULL)
-        note_keys(&a->commit.key_updates, touched, was, is);
 out:
     return st;
 }
@@ -199,11 +199,10 @@ static bool deletes_and_inserts(const struct touched *t)
     return (t->actions & PUBLISH_DELETE) != 0 && (t->actions & PUBLISH_INSERT) != 0;
 }
 
-/* LR4: several updates may trade unique keys, which no order of updates can apply. */
-static bool is_split(const struct commit *c, const struct row_event *e)
+/* LR4: if a transaction recorded no steps, its updates may have traded unique keys in any way. */
+static bool splits_key_updates(const struct touched *t)
 {
-    return e->changes_key && update_order_splits(&c->key_updates, e->number) &&
-           deletes_and_inserts(&c->tables.items[e->table]) && !MUTATED(key_updates_not_split);
+    return t->n_key_updates > 1 && deletes_and_inserts(t);
 }
 
 /* Returns a bit for each pass that sends the event. */
@@ -211,13 +210,19 @@ static unsigned passes_of(const struct commit *c, const struct row_event *e)
 {
     const struct touched *t = &c->tables.items[e->table];
 
+    if (e->step.number != 0) /* a delete or an insert may be half of an update */
+        return (t->actions &
+                (e->op == STREAM_UPDATE ? PUBLISH_UPDATE : ~(unsigned)PUBLISH_TRUNCATE)) != 0
+                   ? 1U << PASS_STEPS
+                   : 0;
     if (e->op == STREAM_DELETE && (t->actions & PUBLISH_DELETE) != 0)
-        return 1U << (MUTATED(deletes_last) ? PASS_INSERT : PASS_DELETE);
+        return 1U << PASS_DELETE;
     if (e->op == STREAM_INSERT && (t->actions & PUBLISH_INSERT) != 0)
         return 1U << PASS_INSERT;
     if (e->op != STREAM_UPDATE || (t->actions & PUBLISH_UPDATE) == 0)
         return 0;
-    return is_split(c, e) ? 1U << PASS_DELETE | 1U << PASS_INSERT : 1U << PASS_UPDATE;
+    return e->changes_key && splits_key_updates(t) ? 1U << PASS_DELETE | 1U << PASS_INSERT
+                                                   : 1U << PASS_UPDATE;
 }
 
 /* The first reading of a commit. */
@@ -260,79 +265,67 @@ static void buffer_row(struct apply_order *a, struct row_event e)
     *ARRAY_PUSH(&c->rows) = e;
 }
 
-static enum status survey_event(struct apply_order *a, const struct stream_event *e,
-                                struct err *err)
+static enum status sort_step(struct apply_order *a, const struct row_event *e, struct err *err)
+{
+    const struct bytes none = {0};
+    struct numbered_change change = {.id = e->step,
+                                     .table = (uint32_t)e->table,
+                                     .old_key = e->op == STREAM_INSERT ? none : e->key,
+                                     .old_value = e->old_value,
+                                     .new_key = e->op == STREAM_DELETE ? none : e->key,
+                                     .new_value = e->new_value};
+
+    if (MUTATED(steps_sent_by_key))
+        change.id.number = a->n_events;
+    if (a->commit.steps == NULL)
+        a->commit.steps = step_sorter_new(a->o.space);
+    return step_sorter_add(a->commit.steps, &change, err);
+}
+
+static enum status survey_event(struct apply_order *a, struct err *err)
 {
     struct commit *c = &a->commit;
     struct row_event row;
     unsigned passes;
     enum status st;
 
-    TRY(read_event(a, e, &row, err));
-    if (e->op == STREAM_TRUNCATE)
+    TRY(read_event(a, &row, err));
+    if (row.op == STREAM_TRUNCATE)
         return note_replaced(a, &c->tables.items[row.table], err);
+    c->tables.items[row.table].n_key_updates += row.changes_key;
     passes = passes_of(c, &row);
     c->needed |= passes;
-    if (passes != 0)
+    if (passes == 1U << PASS_STEPS)
+        st = sort_step(a, &row, err);
+    else if (passes != 0)
         buffer_row(a, row);
 out:
     return st;
-}
-
-/* The updates that change keys trade their places in the buffer. */
-static void reorder_rows(struct commit *c, struct arena *mem)
-{
-    const struct update_order *o = &c->key_updates;
-    struct row_event *by_number = arena_alloc(mem, o->n_updates * sizeof *by_number);
-    size_t n = 0;
-
-    for (const struct row_event *e = c->rows.items; e < c->rows.items + c->rows.n; e++) {
-        if (e->changes_key)
-            by_number[e->number] = *e;
-    }
-    for (struct row_event *e = c->rows.items; e < c->rows.items + c->rows.n; e++) {
-        if (e->changes_key)
-            *e = by_number[o->sequence[n++]];
-    }
-    ASSERT(n == o->n_updates);
-}
-
-static void order_key_updates(struct commit *c, struct arena *mem)
-{
-    update_order_solve(&c->key_updates, c->buffered, mem);
-    if (c->buffered && c->key_updates.sequence != NULL)
-        reorder_rows(c, mem);
-    for (uint32_t i = 0; i < c->key_updates.n_updates; i++) {
-        if (update_order_splits(&c->key_updates, i))
-            c->needed |= 1U << PASS_DELETE | 1U << PASS_INSERT;
-    }
 }
 
 /* Reads the next commit to its end. ST_NOTFOUND: there is none. */
 static enum status survey(struct apply_order *a, tstamp through, struct err *err)
 {
     struct commit *c = &a->commit;
-    struct stream_event e;
     enum status st;
 
     catalog_unref(c->before);
     c->before = NULL;
+    step_sorter_free(c->steps);
+    c->steps = NULL;
     c->tables.n = c->truncated.n = c->rows.n = 0;
-    c->n_key_updates = 0;
-    update_order_clear(&c->key_updates);
     arena_reset(&a->commit_mem);
-    TRY(stream_next(a->stream, through, &e, err));
-    c->ts = e.ts;
-    c->catalog = e.catalog;
+    TRY(commit_reader_begin(&a->reader, a->stream, through, err));
+    c->ts = a->reader.ts;
+    c->catalog = a->reader.catalog;
     c->buffered = true;
     c->needed = 0;
     do
-        TRY(survey_event(a, &e, err));
-    while ((st = stream_next(a->stream, c->ts, &e, err)) == ST_OK);
+        st = survey_event(a, err);
+    while (st == ST_OK);
     if (st != ST_NOTFOUND)
         return st;
     c->needed |= c->truncated.n > 0 ? 1U << PASS_TRUNCATE : 0;
-    order_key_updates(c, &a->commit_mem);
     c->pass = PASS_TRUNCATE;
     st = ST_OK;
 out:
@@ -390,7 +383,7 @@ static enum status next_old_row(struct apply_order *a, struct applied_change *io
     for (;;) {
         if (a->scan == NULL)
             TRY(scan_next_table(a, err));
-        st = txn_scan_next(a->scan, &io->key, &io->old_value, err);
+        st = txn_scan_next(a->scan, &io->old_key, &io->old_value, err);
         if (st != ST_NOTFOUND)
             break;
         end_scan(a);
@@ -402,7 +395,6 @@ out:
 static enum status next_event(struct apply_order *a, struct row_event *out, struct err *err)
 {
     struct commit *c = &a->commit;
-    struct stream_event e;
     enum status st = ST_OK;
 
     if (c->buffered) {
@@ -411,10 +403,11 @@ static enum status next_event(struct apply_order *a, struct row_event *out, stru
         *out = c->rows.items[c->next_row++];
         return ST_OK;
     }
-    if (a->again == NULL)
+    if (a->again == NULL) {
         TRY(open_stream(a, c->ts - 1, &a->again, err));
-    TRY(stream_next(a->again, c->ts, &e, err));
-    st = read_event(a, &e, out, err);
+        TRY(commit_reader_begin(&a->reader, a->again, c->ts, err));
+    }
+    st = read_event(a, out, err);
 out:
     return st;
 }
@@ -431,12 +424,32 @@ static enum status next_row(struct apply_order *a, struct applied_change *io, st
     io->action = c->pass == PASS_DELETE   ? PUBLISH_DELETE
                  : c->pass == PASS_UPDATE ? PUBLISH_UPDATE
                                           : PUBLISH_INSERT;
-    if (MUTATED(deletes_last) && e.op == STREAM_DELETE)
-        io->action = PUBLISH_DELETE;
     io->tables = &c->tables.items[e.table].table;
-    io->key = e.key;
+    io->old_key = io->new_key = e.key;
     io->old_value = e.old_value;
     io->new_value = e.new_value;
+out:
+    return st;
+}
+
+static enum status next_step(struct apply_order *a, struct applied_change *io, struct err *err)
+{
+    struct commit *c = &a->commit;
+    struct numbered_change step;
+    enum status st;
+
+    do {
+        TRY(count_event(a, err));
+        TRY(step_sorter_next(c->steps, &step, err));
+        io->action = step.old_key.len == 0   ? PUBLISH_INSERT
+                     : step.new_key.len == 0 ? PUBLISH_DELETE
+                                             : PUBLISH_UPDATE;
+    } while ((c->tables.items[step.table].actions & io->action) == 0);
+    io->tables = &c->tables.items[step.table].table;
+    io->old_key = step.old_key;
+    io->old_value = step.old_value;
+    io->new_key = step.new_key;
+    io->new_value = step.new_value;
 out:
     return st;
 }
@@ -454,12 +467,13 @@ enum status apply_order_next(struct apply_order *a, tstamp through, struct appli
         st = (c->needed & 1U << c->pass) == 0 ? ST_NOTFOUND
              : c->pass == PASS_TRUNCATE       ? next_truncation(c, out)
              : c->pass == PASS_OLD_ROWS       ? next_old_row(a, out, err)
+             : c->pass == PASS_STEPS          ? next_step(a, out, err)
                                               : next_row(a, out, err);
         if (st != ST_NOTFOUND)
             break;
         stream_close(a->again);
         a->again = NULL;
-        c->next_row = c->n_key_updates = 0;
+        c->next_row = 0;
         c->pass++;
     }
 out:

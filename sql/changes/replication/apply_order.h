@@ -1,9 +1,9 @@
 /*
- * apply_order.h - the published changes of each commit, in an order that a subscriber can apply.
+ * apply_order.h - the published changes of each commit, in the order in which they were made.
  *
- * A stream returns a commit's changes by key. A subscriber checks unique indexes row by row, so it
- * needs truncations first, then deletes, updates and inserts (LR4). A commit is buffered to reorder
- * it; one above APPLY_BUFFER_BYTES is read again for each kind of change instead.
+ * A stream returns a commit's changes by key. Those without steps come first: truncations, deletes,
+ * updates and inserts (LR4). They are buffered to reorder them; above APPLY_BUFFER_BYTES the commit
+ * is read again for each kind instead. Those with steps follow, sorted by their numbers.
  * Thread: one at a time; calls block. After an error it can only be closed.
  */
 #ifndef MRD_SQL_CHANGES_REPLICATION_APPLY_ORDER_H
@@ -36,7 +36,8 @@ struct applied_change {
     const struct catalog *catalog;
     const struct table *const *tables; /* one, except in a truncation */
     size_t n_tables;
-    struct bytes key, old_value, new_value;
+    struct bytes old_key, old_value; /* of an update or a delete */
+    struct bytes new_key, new_value; /* of an insert or an update */
 };
 
 /* 72000, also from later calls, if the history is gone. */

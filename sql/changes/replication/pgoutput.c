@@ -138,8 +138,8 @@ struct tuple {
 
 /* Decodes the columns of the index, or without one all that are sent. */
 static enum status decode(const struct pgoutput *p, const struct applied_change *c,
-                          struct bytes value, const struct index *only, struct tuple *out,
-                          struct err *err)
+                          struct bytes key, struct bytes value, const struct index *only,
+                          struct tuple *out, struct err *err)
 {
     const struct table *t = c->tables[0];
 
@@ -148,7 +148,7 @@ static enum status decode(const struct pgoutput *p, const struct applied_change 
     for (size_t i = 0; i < t->n_columns; i++)
         out->decoded[i] =
             only != NULL ? index_has_part(only, (uint16_t)i) : is_sent(&t->columns[i]);
-    return row_decode(t, &t->indexes[0], c->key, value, out->decoded, out->values, p->mem, err);
+    return row_decode(t, &t->indexes[0], key, value, out->decoded, out->values, p->mem, err);
 }
 
 static enum status put_tuple(const struct pgoutput *p, struct buf *out, char kind,
@@ -181,9 +181,9 @@ static enum status put_row_change(const struct pgoutput *p, struct buf *out,
     enum status st = ST_OK;
 
     if (has_old)
-        TRY(decode(p, c, c->old_value, identity, &old, err));
+        TRY(decode(p, c, c->old_key, c->old_value, identity, &old, err));
     if (has_new)
-        TRY(decode(p, c, c->new_value, NULL, &new, err));
+        TRY(decode(p, c, c->new_key, c->new_value, NULL, &new, err));
     buf_put_u8(out, !has_old ? 'I' : has_new ? 'U' : 'D');
     put_be(out, pg_oid(t->id), 4);
     if (has_old &&

@@ -1,6 +1,5 @@
 #include "sql/changes/replication/row_keys.h"
 
-#include "base/hash.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_ops.h"
@@ -39,23 +38,19 @@ enum status row_keys_unique_columns(const struct table *t, struct arena *mem, co
                                     struct err *err)
 {
     struct marking m = {t, NULL};
-    bool *all = NULL;
     enum status st = ST_OK;
 
     for (const struct index *ix = t->indexes + 1; ix < t->indexes + t->n_indexes; ix++) {
         if (!index_is_unique(ix))
             continue;
-        if (all == NULL)
-            all = arena_zalloc(mem, t->n_indexes * t->n_columns);
-        m.marked = all + (size_t)(ix - t->indexes) * t->n_columns;
+        if (m.marked == NULL)
+            m.marked = arena_zalloc(mem, t->n_columns);
         for (size_t i = 0; i < ix->n_parts; i++)
             TRY(mark(&m, ix->parts[i].column, mem, err));
         if (ix->partial)
             TRY(mark(&m, ix->where, mem, err));
-        for (size_t i = 0; i < t->n_columns; i++)
-            all[i] |= m.marked[i];
     }
-    *out = all;
+    *out = m.marked;
 out:
     return st;
 }
@@ -75,20 +70,4 @@ bool row_keys_differ(const struct table *t, const bool *marked, const struct dat
         if (marked[i] && !same_value(&a[i], &b[i]))
             return true;
     return false;
-}
-
-bool row_keys_hash(const struct table *t, const struct index *ix, const struct datum *row,
-                   uint64_t *out)
-{
-    *out = (uint64_t)t->id << 32 | ix->id;
-    for (size_t i = 0; i < ix->n_parts; i++) {
-        uint16_t column = ix->parts[i].column;
-
-        if (t->columns[column].computed_sql != NULL)
-            continue;
-        if (row[column].null && !ix->nulls_same)
-            return false;
-        *out = hash_add(*out, row[column].null ? 0 : datum_hash(&row[column]));
-    }
-    return true;
 }

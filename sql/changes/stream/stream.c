@@ -9,6 +9,7 @@
 #include "sql/types/cast.h"
 #include "sql/types/json.h"
 #include "txn/changes/change_reader.h"
+#include "txn/changes/steps.h"
 
 struct followed {
     const struct table *table; /* in stream.catalog */
@@ -37,6 +38,7 @@ struct stream {
     struct txn *reload_txn;
     struct txn_scan *reload_scan;
     struct stream_event respelled; /* the insert that is to follow its delete, if `table` is set */
+    struct step_piece step;        /* of the last event */
 };
 
 /* Tables and spans. */
@@ -546,10 +548,18 @@ static enum status next_row(struct stream *s, tstamp through, struct stream_even
 {
     const struct table *t = NULL;
     struct row_change c;
+    bool is_step = false;
     enum status st = ST_OK;
 
     while (t == NULL) {
         TRY(change_reader_next(s->reader, through, &s->o.how, &c, err));
+        is_step = change_is_step(&c);
+        if (is_step && !s->o.with_steps)
+            continue;
+        if (is_step) {
+            TRY(step_decode(&c, &s->step, err));
+            c.at.key = s->step.row_key;
+        }
         t = table_of(s, &c);
     }
     *out = (struct stream_event){.op = !c.has_old  ? STREAM_INSERT
@@ -560,7 +570,8 @@ static enum status next_row(struct stream *s, tstamp through, struct stream_even
                                  .table = t,
                                  .key = c.at.key,
                                  .old_value = c.old_value,
-                                 .new_value = c.new_value};
+                                 .new_value = c.new_value,
+                                 .step = is_step ? &s->step : NULL};
     st = split_respelled(s, out, err);
 out:
     return st;

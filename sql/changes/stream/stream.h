@@ -14,6 +14,7 @@
 enum { STREAM_TABLES_MAX = 256 };
 
 struct change_reader;
+struct step_piece;
 struct stream;
 
 /* All pointers are borrowed until the stream is closed. */
@@ -34,6 +35,7 @@ struct stream_options {
     /* The consumer compares keys as their types do. For others, an update that changes only how
      * the primary key prints is a delete and an insert. */
     bool compares_keys;
+    bool with_steps;            /* each row's event is followed by the pieces of its steps */
     const struct bytes *prefix; /* the leading primary key values, each as JSON */
     size_t n_prefix;
     tstamp after;
@@ -59,6 +61,8 @@ struct stream_event {
     bool leaves;
     struct bytes key;                  /* of a row */
     struct bytes old_value, new_value; /* UPDATE and DELETE; INSERT and UPDATE */
+    /* Unless it is NULL, the event is only this piece of a step of the row (txn/changes/steps.h). */
+    const struct step_piece *step;
 };
 
 /* 55000 if the cluster recorded no changes under `c`, the catalog of `ts`. */

@@ -1,0 +1,59 @@
+#include "sql/exec/exec_steps.h"
+
+#include "sql/catalog/publication.h"
+#include "sql/types/type_ops.h"
+#include "txn/changes/steps.h"
+
+/* A session's catalog has only the publications of its own database. */
+static bool is_published(const struct catalog *c, const struct table *t)
+{
+    const struct object *const *all;
+    size_t n;
+
+    if (t->changes_implied)
+        return true;
+    all = catalog_publications(c, &n);
+    for (size_t i = 0; i < n; i++)
+        if (publication_includes(c, all[i]->publication, t))
+            return true;
+    return false;
+}
+
+/* LR4: a sender may split such updates if they have no steps. */
+static bool may_change_unique_key(const struct table *t, const struct datum *old,
+                                  const struct datum *fresh)
+{
+    for (const struct index *ix = t->indexes + 1; ix < t->indexes + t->n_indexes; ix++) {
+        for (size_t i = 0; index_is_unique(ix) && i < ix->n_parts; i++) {
+            uint16_t c = ix->parts[i].column;
+
+            if (ix->partial || t->columns[c].computed_sql != NULL || old[c].null != fresh[c].null ||
+                (!old[c].null && datum_cmp(&old[c], &fresh[c]) != 0))
+                return true;
+        }
+    }
+    return false;
+}
+
+enum status steps_record_published(struct write_env *w, const struct datum *old,
+                                   const struct datum *fresh, struct err *err)
+{
+    const struct table *t = w->table;
+    struct buf *old_key = &w->pool->key, *new_key = &w->pool->value;
+    struct step_change c;
+    enum status st = ST_OK;
+
+    if (w->catalog == NULL || !is_published(w->catalog, t))
+        return ST_OK;
+    buf_reset(old_key);
+    buf_reset(new_key);
+    if (old != NULL)
+        TRY(row_key(old_key, t, &t->indexes[0], old, err));
+    if (fresh != NULL)
+        TRY(row_key(new_key, t, &t->indexes[0], fresh, err));
+    c = (struct step_change){buf_bytes(old_key), buf_bytes(new_key),
+                             old != NULL && fresh != NULL && may_change_unique_key(t, old, fresh)};
+    st = txn_record_step(w->txn, &c, err);
+out:
+    return st;
+}

@@ -1,0 +1,159 @@
+#include "txn/changes/steps.h"
+
+#include "base/check.h"
+#include "base/keycodec.h"
+#include "base/mutant.h"
+#include "txn/admin/version.h"
+#include "txn/changes/tracked.h"
+#include "txn/space_int.h"
+
+enum { STEP_FORMAT = 1 };
+enum { REWRITES_BIT = 1, HAS_ROW_BIT = 2, CONTINUES_BIT = 4 };
+enum {
+    /* Stands where an interleaved row has its table's id, so a step precedes the row's children. */
+    NO_TABLE = 0,
+    SUFFIX_MAX = 16,               /* of a step's key, behind that of its row */
+    PIECE_BYTES = TXN_KEY_MAX - 32 /* a note is no longer than a key */
+};
+
+/* The order in which changes without steps are replayed. Those of one kind ascend by key. */
+enum change_kind { CHANGE_DELETE, CHANGE_UPDATE, CHANGE_INSERT };
+
+struct step_log {
+    struct step_id last; /* counts the changes without steps too */
+    bool has_steps;      /* a change has needed one, so all later ones do */
+    enum change_kind last_kind;
+    struct buf last_key;
+    struct buf key, note, value; /* scratch */
+};
+
+void step_log_free(struct step_log *log)
+{
+    buf_fini(&log->last_key);
+    buf_fini(&log->key);
+    buf_fini(&log->note);
+    buf_fini(&log->value);
+    free(log);
+}
+
+static enum status find_own(struct txn *t, struct bytes key, const struct wbuf_value **out,
+                            struct err *err)
+{
+    *out = NULL;
+    return t->has_writes ? wbuf_get(&t->writes, key, out, err) : ST_OK;
+}
+
+/* A row's first step always has the same key, so that a hot row does not collect dead keys, which
+ * every scan would have to pass. */
+static enum status write_piece(struct txn *t, const struct step_piece *p, size_t i, struct err *err)
+{
+    struct buf *key = &t->steps->key, *note = &t->steps->note;
+
+    buf_assign(key, p->row_key);
+    key_put_id(key, NO_TABLE);
+    key_put_id(key, p->rewrites ? p->id.number : 0);
+    key_put_id(key, i);
+    buf_reset(note);
+    buf_put_u8(note, MVCC_STEP_MARK);
+    buf_put_u8(note, STEP_FORMAT);
+    buf_put_u8(note, (uint8_t)((p->rewrites ? REWRITES_BIT : 0) | (p->has_row ? HAS_ROW_BIT : 0) |
+                               (p->continues ? CONTINUES_BIT : 0)));
+    buf_put_u8(note, (uint8_t)(key->len - p->row_key.len));
+    buf_put_varint(note, p->id.writer);
+    buf_put_varint(note, p->id.number);
+    buf_put(note, p->value.ptr, p->value.len);
+    return txn_move_tracked(t, buf_bytes(key), buf_bytes(note), err);
+}
+
+static enum status write_step(struct txn *t, struct bytes key, struct err *err)
+{
+    struct step_piece p = {.id = t->steps->last, .row_key = key};
+    struct buf *value = &t->steps->value;
+    const struct wbuf_value *own;
+    enum status st;
+    size_t i = 0;
+
+    if (key.len > TXN_KEY_MAX - SUFFIX_MAX)
+        return ST_OK;
+    TRY(find_own(t, key, &own, err));
+    p.rewrites = own != NULL && !MUTATED(steps_forget_own_rows);
+    p.has_row = own != NULL && !own->tombstone;
+    buf_assign(value, p.has_row ? own->value : bytes_of(NULL, 0)); /* the next write may move it */
+    do {
+        size_t at = i * PIECE_BYTES;
+
+        p.continues = value->len - at > PIECE_BYTES;
+        if (value->len > 0)
+            p.value = bytes_of(value->ptr + at, p.continues ? PIECE_BYTES : value->len - at);
+        TRY(write_piece(t, &p, i++, err));
+    } while (p.continues);
+out:
+    return st;
+}
+
+/* LR4: only the first change may be an update without a step, because a sender takes several for
+ * those of a transaction that recorded nothing. */
+static bool keeps_default_order(const struct step_log *log, enum change_kind kind, struct bytes key)
+{
+    if (log->last.number == 1)
+        return true;
+    if (kind == CHANGE_UPDATE || kind < log->last_kind)
+        return false;
+    return kind > log->last_kind || bytes_cmp(key, buf_bytes(&log->last_key)) > 0;
+}
+
+enum status txn_record_step(struct txn *t, const struct step_change *c, struct err *err)
+{
+    struct bytes old_key = c->old_key, new_key = c->new_key;
+    enum change_kind kind = old_key.len == 0   ? CHANGE_INSERT
+                            : new_key.len == 0 ? CHANGE_DELETE
+                                               : CHANGE_UPDATE;
+    struct bytes key = kind == CHANGE_INSERT ? new_key : old_key;
+    bool moves = kind == CHANGE_UPDATE && !bytes_eq(old_key, new_key);
+    const struct wbuf_value *own = NULL;
+    struct step_log *log;
+    enum status st = ST_OK;
+
+    if (!version_allows(txn_cluster_version(t->s), FEATURE_STEPS) || txn_is_private(t, key))
+        return ST_OK;
+    if (t->steps == NULL) {
+        t->steps = xcalloc(1, sizeof *t->steps);
+        t->steps->last.writer = (uint64_t)t->ref.id.gateway << 32 | t->ref.id.counter;
+    }
+    log = t->steps;
+    log->last.number++;
+    log->has_steps |= moves || c->needs_step;
+    if (!log->has_steps)
+        TRY(find_own(t, key, &own, err));
+    log->has_steps = log->has_steps || own != NULL || !keeps_default_order(log, kind, key);
+    if (!log->has_steps) {
+        log->last_kind = kind;
+        buf_assign(&log->last_key, key);
+        return ST_OK;
+    }
+    TRY(write_step(t, key, err));
+    if (moves)
+        st = write_step(t, new_key, err);
+out:
+    return st;
+}
+
+enum status step_decode(const struct row_change *c, struct step_piece *out, struct err *err)
+{
+    struct rd r = rd_of(c->new_value);
+    uint8_t mark = rd_u8(&r), format = rd_u8(&r), flags = rd_u8(&r), suffix_len = rd_u8(&r);
+    uint64_t writer = rd_varint(&r), number = rd_varint(&r);
+
+    if (r.bad || mark != MVCC_STEP_MARK || format != STEP_FORMAT || number == 0 ||
+        flags > (REWRITES_BIT | HAS_ROW_BIT | CONTINUES_BIT) || suffix_len >= c->at.key.len)
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                       "a step of the transaction at %lld is damaged or has an unknown format",
+                       (long long)c->at.ts);
+    *out = (struct step_piece){.id = {writer, number},
+                               .row_key = bytes_of(c->at.key.ptr, c->at.key.len - suffix_len),
+                               .rewrites = (flags & REWRITES_BIT) != 0,
+                               .has_row = (flags & HAS_ROW_BIT) != 0,
+                               .value = rd_raw(&r, rd_left(&r)),
+                               .continues = (flags & CONTINUES_BIT) != 0};
+    return ST_OK;
+}
