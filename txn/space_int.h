@@ -64,6 +64,7 @@ struct txn_space {
     struct lock_budget lock_budget;
     struct engine *engine;
     struct wspill_room spill; /* of own writes */
+    bool overrides_holds;     /* the disk is low, and history_holds.c has logged that */
     struct leader *system;    /* of the tablet with the catalog */
     struct routes routes;
     struct pool *pool; /* owned */

@@ -83,6 +83,21 @@ bool publication_includes(const struct catalog *c, const struct publication *p,
            table_is_publishable(c, t);
 }
 
+bool table_is_published(const struct catalog *c, const struct table *t, uint32_t database)
+{
+    const struct object *const *all;
+    size_t n;
+
+    if (t->changes_implied)
+        return true;
+    all = catalog_publications(c, &n);
+    for (size_t i = 0; i < n; i++)
+        if ((database == 0 || all[i]->publication->database == database) &&
+            publication_includes(c, all[i]->publication, t))
+            return true;
+    return false;
+}
+
 unsigned publications_actions(const struct catalog *c, const struct publication_names *names,
                               const struct table *t)
 {

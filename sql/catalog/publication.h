@@ -61,6 +61,9 @@ bool publication_lists(const struct publication *p, uint32_t id);
 bool publication_member_is(const struct catalog *c, uint32_t id, enum object_kind kind);
 bool publication_includes(const struct catalog *c, const struct publication *p,
                           const struct table *t);
+/* True if a publication of the database includes the table. 0 stands for the only database of a
+ * session's catalog. */
+bool table_is_published(const struct catalog *c, const struct table *t, uint32_t database);
 /* Returns the union of the actions that these publications publish of the table. */
 unsigned publications_actions(const struct catalog *c, const struct publication_names *names,
                               const struct table *t);

@@ -13,6 +13,7 @@
 #include "sql/func/func_replication.h"
 #include "sql/services/locks/advisory.h"
 #include "sql/session/session_int.h"
+#include "txn/admin/history_holds.h"
 
 struct held_slot {
     struct held_slot *next; /* in session.slots */
@@ -55,6 +56,12 @@ enum status slot_is_abandoned(struct sql_database *db, const struct catalog *all
                               const struct slot_row *row, struct txn_patience how, bool *out,
                               struct err *err) MRD_CHECKED;
 bool slot_has_database(const struct catalog *all, const struct slot_row *row);
+
+/* slots_history.c */
+/* Returns the source of the holds of all slots, which is valid as long as the database. */
+struct hold_source slots_hold_source(struct sql_database *db);
+/* Warns of each slot that may need rows which ALTER CLUSTER PURGE DROPPED would erase. */
+enum status slots_warn_of_purge(struct session *s, struct err *err) MRD_CHECKED;
 
 /* slots_decode.c */
 /* Opens a decoder of the slot, at the later of its position and o.source.after. The caller sets

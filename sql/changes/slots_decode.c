@@ -114,5 +114,5 @@ enum status slots_explain(const struct held_slot *h, enum status st, struct err 
         "replication slot \"%s\" is lost: its position is older than the retained history",
         h->row.name);
     return err_hint(err, "Drop the slot and start from a new copy. To retain more for the next "
-                         "slot, use ALTER TABLE ... SET (history = '7 days').");
+                         "slot, raise the nodes' --slot-history.");
 }

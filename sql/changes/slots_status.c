@@ -57,7 +57,9 @@ static struct func_slot describe(const struct sql_database *db, struct catalog *
 {
     uint32_t database = row->publications.database;
     int64_t lag_ns = txn_now(db->opts.space) - slot_restart_lsn(row);
+    int64_t kept_ns = history_of(db, all, row);
 
+    kept_ns = kept_ns > db->opts.slot_history_ns ? kept_ns : db->opts.slot_history_ns;
     return (struct func_slot){
         .name = row->name,
         .database_name = database == CATALOG_THE_DATABASE
@@ -71,7 +73,7 @@ static struct func_slot describe(const struct sql_database *db, struct catalog *
         .confirmed_lsn = (uint64_t)row->confirmed,
         .sent_lsn = (uint64_t)row->sent,
         .lag_ns = lag_ns > 0 ? lag_ns : 0,
-        .remaining_ns = history_of(db, all, row) - lag_ns};
+        .remaining_ns = kept_ns - lag_ns};
 }
 
 static enum status list(struct sql_database *db, struct txn_patience how, struct arena *mem,

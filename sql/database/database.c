@@ -49,7 +49,8 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
                                    .cache = db->cache,
                                    .jobs = opts->jobs,
                                    .memory = db->opts.statement_memory,
-                                   .history_ns = opts->history_ns};
+                                   .history_ns = opts->history_ns,
+                                   .holds = slots_hold_source(db)};
     if (opts->jobs != NULL) {
         ddl_register_jobs(&db->job_env);
         session_register_expiry(db);
@@ -162,6 +163,12 @@ void sql_database_stop_watches(struct sql_database *db)
 int64_t sql_database_round(struct sql_database *db, const bool *stop)
 {
     return analyze_round(db, stop);
+}
+
+enum status sql_database_learn_histories(struct sql_database *db, const struct txn_patience *how,
+                                         struct err *err)
+{
+    return txn_learn_held_histories(db->opts.space, slots_hold_source(db), how, err);
 }
 
 void sql_database_slot_round(struct sql_database *db, const struct txn_patience *how)

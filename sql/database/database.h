@@ -19,6 +19,9 @@ int64_t sql_database_round(struct sql_database *db, const bool *stop);
 int64_t sql_database_lock_round(struct sql_database *db);
 /* Shares out quotas among the nodes and measures storage: likewise, by a thread of its own. */
 int64_t sql_database_quota_round(struct sql_database *db, const bool *stop);
+/* As txn_learn_histories(), with the history that replication slots hold. One thread calls it. */
+enum status sql_database_learn_histories(struct sql_database *db, const struct txn_patience *how,
+                                         struct err *err) MRD_CHECKED;
 /* Updates the metrics of replication slots. Call it now and then, from one thread. */
 void sql_database_slot_round(struct sql_database *db, const struct txn_patience *how);
 /* Deletes one expired row that takes too long for the row expiry job: likewise, by a third thread.

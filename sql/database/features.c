@@ -4,6 +4,7 @@
 #include "sql/changes/session_notify.h"
 #include "sql/changes/session_replication.h"
 #include "sql/changes/session_watch.h"
+#include "sql/changes/slots.h"
 #include "sql/recovery/session_backup.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/session_take_backup.h"
@@ -51,6 +52,7 @@ const struct session_hooks feature_hooks = {.open = open_session,
                                             .columns = columns,
                                             .run_replication = session_replication_command,
                                             .placement_set = session_warn_of_schedules,
+                                            .before_purge = slots_warn_of_purge,
                                             .mark = session_notify_mark,
                                             .undo = session_notify_go_back,
                                             .begin_commit = session_notify_begin_commit,

@@ -16,6 +16,7 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/parse/stmt_kinds.h"
 #include "sql/types/column_desc.h"
+#include "txn/admin/history_holds.h"
 #include "txn/jobs/jobs.h"
 
 enum { SQL_TABLETS_MAX = 8 }; /* of ddl_env.tablets */
@@ -44,9 +45,10 @@ struct ddl_env {
     struct pending_builds *pending_builds;
     struct jobs *jobs; /* NULL: no index can be made on a table that is there */
     const struct func_env *env;
-    size_t memory;       /* budget */
-    int64_t history_ns;  /* how long dropped rows may still be read AS OF */
-    struct watch *watch; /* of the catalog that env's functions ask; NULL: there is none */
+    size_t memory;            /* budget */
+    int64_t history_ns;       /* how long dropped rows may still be read AS OF */
+    struct hold_source holds; /* of jobs: what else keeps dropped rows */
+    struct watch *watch;      /* of the catalog that env's functions ask; NULL: there is none */
     const bool *cancel;
     const bool *leave;        /* the client has gone: jobs go on without it */
     int64_t deadline_mono_ns; /* of the statement; 0 none */

@@ -105,22 +105,40 @@ static const char *until(struct arena *mem, tstamp t)
         tm.tm_year + 1900, tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec);
 }
 
-/* Returns ST_RETRY while a protected timestamp keeps rows that were dropped at `died`. */
-static enum status check_unprotected(struct job_slice *s, struct txn *t, tstamp died,
+/* What keeps dropped rows beyond their history. */
+struct keepers {
+    struct protection oldest;
+    struct history_holds holds;
+};
+
+static enum status read_keepers(const struct ddl_env *env, struct job_slice *s, struct txn *t,
+                                struct keepers *out, struct err *err)
+{
+    const struct txn_patience how = {.cancel = s->stop};
+    enum status st = protections_oldest(t, s->mem, &out->oldest, err);
+
+    return st != ST_OK ? st : history_holds_read(env->holds, t, &how, s->mem, &out->holds, err);
+}
+
+/* Returns ST_RETRY while they keep these rows. */
+static enum status check_unprotected(const struct keepers *k, const struct txn_erasure *what,
                                      struct err *err)
 {
-    struct protection oldest;
-    enum status st = protections_oldest(t, s->mem, &oldest, err);
+    const struct history_hold *hold = history_holds_find(&k->holds, what->start, what->died);
 
-    if (st == ST_OK && oldest.ts < died)
-        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-                     "the protected timestamp of \"%s\" keeps the dropped data", oldest.owner);
-    return st;
+    if (k->oldest.ts < what->died)
+        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                       "the protected timestamp of \"%s\" keeps the dropped data", k->oldest.owner);
+    if (hold != NULL)
+        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                       "replication slot \"%s\" keeps the dropped data", hold->owner);
+    return ST_OK;
 }
 
 /* ST_RETRY also where the transaction that dropped it took so long that reads may still ask for it. */
 static enum status vacate(const struct ddl_env *env, struct job_slice *s, struct txn *t,
-                          const struct txn_note *note, struct err *err)
+                          const struct keepers *keepers, const struct txn_note *note,
+                          struct err *err)
 {
     const struct txn_patience how = {s->deadline_mono_ns, s->stop};
     struct txn_erasure what = {note->start, note->end, 0};
@@ -131,7 +149,7 @@ static enum status vacate(const struct ddl_env *env, struct job_slice *s, struct
     if (what.died + history_of(env, note) > s->now)
         return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "%s",
                        until(s->mem, what.died + history_of(env, note)));
-    TRY(check_unprotected(s, t, what.died, err));
+    TRY(check_unprotected(keepers, &what, err));
     st = left_since(t, note->start, s->mem, &what.died, err);
     if (st == ST_OK) /* its protection ended after find_erasure() had passed it over */
         return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "resident rows to be erased");
@@ -147,6 +165,7 @@ static enum status vacate_due(const struct ddl_env *env, struct job_slice *s, st
                               struct err *err)
 {
     struct txn_options opts = {.mode = TXN_READ_ONLY};
+    struct keepers keepers;
     struct txn_note *notes;
     struct txn *t = NULL;
     size_t n, n_due = 0;
@@ -154,11 +173,12 @@ static enum status vacate_due(const struct ddl_env *env, struct job_slice *s, st
 
     TRY(txn_begin(env->space, &opts, &t, err));
     TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, &notes, &n, err));
+    TRY(read_keepers(env, s, t, &keepers, err));
     for (size_t i = 0; i < n && n_due < NOTES_MAX && mono_now() < s->deadline_mono_ns; i++) {
         if (due_at(env, &notes[i]) > s->now)
             continue;
         n_due++;
-        if (vacate(env, s, t, &notes[i], err) == ST_OK)
+        if (vacate(env, s, t, &keepers, &notes[i], err) == ST_OK)
             out->keys[out->n++] = notes[i].key;
     }
     if (n_due > 0 && out->n == 0)
@@ -209,7 +229,7 @@ static enum status find_erasure(const struct ddl_env *env, struct job_slice *s,
                                 struct txn_erasure *out, tstamp *out_due, struct err *err)
 {
     struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = s->stop};
-    struct protection protected;
+    struct keepers keepers;
     struct txn_note *notes;
     struct txn *t = NULL;
     size_t n, n_due = 0;
@@ -217,7 +237,7 @@ static enum status find_erasure(const struct ddl_env *env, struct job_slice *s,
 
     TRY(txn_begin(env->space, &opts, &t, err));
     TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, &notes, &n, err));
-    TRY(protections_oldest(t, s->mem, &protected, err));
+    TRY(read_keepers(env, s, t, &keepers, err));
     st = ST_NOTFOUND;
     for (size_t i = 0; st == ST_NOTFOUND && i < n && n_due < NOTES_MAX; i++) {
         if (due_at(env, &notes[i]) > s->now)
@@ -226,8 +246,8 @@ static enum status find_erasure(const struct ddl_env *env, struct job_slice *s,
         *out = (struct txn_erasure){notes[i].start, notes[i].end, 0};
         st = left_since(t, notes[i].start, s->mem, &out->died, err);
         *out_due = out->died + history_of(env, &notes[i]);
-        if (st == ST_OK && out->died > protected.ts) /* vacate() reports what it waits for */
-            st = ST_NOTFOUND;
+        if (st == ST_OK && check_unprotected(&keepers, out, NULL) != ST_OK)
+            st = ST_NOTFOUND; /* vacate() reports what it waits for */
     }
 out:
     txn_free(t);

@@ -4,21 +4,6 @@
 #include "sql/types/type_ops.h"
 #include "txn/changes/steps.h"
 
-/* A session's catalog has only the publications of its own database. */
-static bool is_published(const struct catalog *c, const struct table *t)
-{
-    const struct object *const *all;
-    size_t n;
-
-    if (t->changes_implied)
-        return true;
-    all = catalog_publications(c, &n);
-    for (size_t i = 0; i < n; i++)
-        if (publication_includes(c, all[i]->publication, t))
-            return true;
-    return false;
-}
-
 /* LR4: a sender may split such updates if they have no steps. */
 static bool may_change_unique_key(const struct table *t, const struct datum *old,
                                   const struct datum *fresh)
@@ -43,7 +28,7 @@ enum status steps_record_published(struct write_env *w, const struct datum *old,
     struct step_change c;
     enum status st = ST_OK;
 
-    if (w->catalog == NULL || !is_published(w->catalog, t))
+    if (w->catalog == NULL || !table_is_published(w->catalog, t, 0))
         return ST_OK;
     buf_reset(old_key);
     buf_reset(new_key);

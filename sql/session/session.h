@@ -52,6 +52,7 @@ struct sql_database_options {
     struct faults *faults;      /* borrowed; may be NULL */
     int64_t start_us;           /* when the node started, since the Unix epoch */
     int64_t history_ns;         /* as the stores keep it */
+    int64_t slot_history_ns;    /* for which a replication slot holds history; 0: it holds none */
     struct memory_pool *memory; /* borrowed: for the catalog; may be NULL */
     size_t statement_memory; /* budget of one statement's arena, bytes; 0: 256 MiB; more is 53200 */
     unsigned

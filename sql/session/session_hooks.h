@@ -21,6 +21,7 @@ struct session_hooks {
     /* Runs a command of the replication protocol, and completes it in the session's sink. */
     enum status (*run_replication)(struct session *s, const char *text, struct err *err);
     void (*placement_set)(struct session *s, const struct policy *policy);
+    enum status (*before_purge)(struct session *s, struct err *err); /* PURGE DROPPED */
 
     /* Actions are what a transaction has queued for its commit, such as NOTIFY. These hooks are
      * called only while there are some, so other transactions pay one comparison. */

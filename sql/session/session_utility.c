@@ -488,7 +488,9 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
         session_audit(s, t->change == CLUSTER_PURGE
                              ? "change=\"ALTER CLUSTER PURGE DROPPED\" object=\"\""
                              : "change=\"ALTER CLUSTER\" object=\"\"");
-    st = o->cluster_change(o->cluster_info_arg, t, &how, err);
+    st = t->change == CLUSTER_PURGE ? s->db->hooks->before_purge(s, err) : ST_OK;
+    if (st == ST_OK)
+        st = o->cluster_change(o->cluster_info_arg, t, &how, err);
     if (st == ST_RETRY) /* by the user, who has had enough, not by us */
         st = err->st = ST_REJECT;
     return st;

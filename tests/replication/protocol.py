@@ -478,6 +478,31 @@ def read_only():
         sql.run("ALTER CLUSTER SET READ WRITE")
 
 
+def held():
+    """LR9"""
+    brief = "CREATE TABLE {} (k int PRIMARY KEY, v int) WITH (history = '1s');"
+    Connection(PORTS[0]).run("CREATE DATABASE neighbour")
+    neighbour = Connection(PORTS[0], database="neighbour")
+    neighbour.run(brief.format("t") + "CREATE PUBLICATION p FOR ALL TABLES")
+    publish("".join(map(brief.format, ["t", "gone", "private"])) +
+            "CREATE PUBLICATION q FOR TABLE gone; CREATE INDEX i ON t (v)", "FOR TABLE t")
+    sql.run("INSERT INTO t VALUES (1, 0); INSERT INTO gone VALUES (1, 0)")
+    for statement in "UPDATE t SET v = 1", "TRUNCATE t", "DROP TABLE gone", "DROP INDEX i":
+        sql.run(statement)
+    then = lsn_of(sql.value("SELECT pg_current_wal_lsn()"))
+    for session, table in (sql, "private"), (neighbour, "t"):
+        def is_collected():
+            session.run(f"INSERT INTO {table} VALUES (1, 0) ON CONFLICT (k) DO UPDATE SET v = 1")
+            return sqlstate(session.run, f"SELECT * FROM {table} AS OF SYSTEM TIME {then}") != "ok"
+        wait_for("a table that the slot does not need loses its history", is_collected)
+    wait_for("the job that erases dropped rows waits for the slot", lambda: "held" in str(
+        sql.run("SHOW JOBS")))
+    peek = ("SELECT string_agg(chr(get_byte(data, 0)), '') FROM pg_logical_slot_peek_binary_changes"
+            f"('{NAME}', NULL, NULL, 'proto_version', '1', 'publication_names', '{{}}')")
+    expect([sql.value(peek.format(name)) for name in "pq"], ["BRICBUCBRTC", "BRIC"])
+    expect(slot("wal_status"), "reserved")
+
+
 def lost():
     publish("CREATE TABLE t (k int PRIMARY KEY, v int) WITH (history = '1s')")
     sql.run("INSERT INTO t VALUES (1, 0)")

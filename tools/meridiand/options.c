@@ -465,6 +465,10 @@ static const struct option_def defs[] = {
      "How far back AS OF SYSTEM TIME can read, for tables without a history setting of their own "
      "(default 1h).",
      .set = set_history},
+    {"slot-history", "TIME",
+     "How far a replication slot may fall behind and still keep the history of its database's "
+     "published tables. It should be the same on every node (default 24h; 0 keeps nothing).",
+     DURATION(slot_history_ns)},
     {"checkpoint", "TIME",
      "Interval between checkpoints (default 30s, or up to 5m if they are costly).",
      DURATION(checkpoint_ns)},
@@ -591,6 +595,7 @@ void options_init(struct options *o)
                           .lease_ns = OPTIONS_LEASE_S * (int64_t)NS_PER_S,
                           .drain_ns = OPTIONS_DRAIN_S * (int64_t)NS_PER_S,
                           .history_ns = 3600 * 1000000000LL,
+                          .slot_history_ns = 24 * 3600 * 1000000000LL,
                           .split_bytes = SPLITS_BYTES,
                           .split_load = SPLITS_KEYS_PER_S,
                           .max_tablets = SPLITS_TABLETS_MAX,

@@ -455,7 +455,7 @@ static int64_t stats_round(void *arg)
 static void refresh_histories(struct server *sv, const struct txn_patience *how)
 {
     struct err err;
-    bool failed = txn_learn_histories(sv->space, how, &err) != ST_OK;
+    bool failed = sql_database_learn_histories(sv->db, how, &err) != ST_OK;
 
     if (__atomic_load_n(&sv->ending, __ATOMIC_RELAXED))
         return;
@@ -601,6 +601,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .backups = sv->backups,
                                         .start_us = (int64_t)time(NULL) * (NS_PER_S / NS_PER_US),
                                         .history_ns = o->history_ns,
+                                        .slot_history_ns = o->slot_history_ns,
                                         .log = log,
                                         .audit = o->audit,
                                         .metrics = sv->metrics,

@@ -6,10 +6,8 @@
 #include "base/reason.h"
 #include "base/system_tables.h"
 #include "storage/group/group_erase.h"
-#include "storage/protected_history.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
-#include "txn/admin/protection.h"
 #include "txn/run.h"
 #include "txn/space_int.h"
 
@@ -439,30 +437,6 @@ void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_p
         (void)erase_everywhere(s, &t, &(struct group_erasure){.start = key}, how,
                                &err); /* it is asked again */
     arena_fini(&mem);
-}
-
-enum status txn_learn_histories(struct txn_space *s, const struct txn_patience *how,
-                                struct err *err)
-{
-    const struct txn_options opts = {
-        .mode = TXN_READ_ONLY, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
-    const struct keep_range *rows;
-    struct protection oldest;
-    struct txn *t = NULL;
-    struct arena mem;
-    size_t n;
-    enum status st;
-
-    arena_init(&mem, 0);
-    TRY(txn_begin(s, &opts, &t, err));
-    TRY(txn_histories(t, &mem, &rows, &n, err));
-    TRY(protections_oldest(t, &mem, &oldest, err));
-    store_protect_history(s->o.store, oldest.ts); /* before the read's timestamp lets GC advance */
-    store_tell_histories(s->o.store, rows, n, txn_read_ts(t));
-out:
-    txn_free(t);
-    arena_fini(&mem);
-    return st;
 }
 
 void txn_advance_idle_tablets(struct txn_space *s, const struct txn_patience *how)

@@ -128,20 +128,33 @@ out:
     return st;
 }
 
+/* Returns the rows that read_all() has found with the result `st`, and frees its array. */
+static enum status return_all(struct work *w, enum status st, struct slot_row **out, size_t *out_n)
+{
+    if (st == ST_OK) {
+        *out = arena_alloc(w->mem, (w->all.n + 1) * sizeof **out);
+        for (*out_n = 0; *out_n < w->all.n; ++*out_n)
+            (*out)[*out_n] = w->all.items[*out_n];
+    }
+    ARRAY_FINI(&w->all);
+    return st;
+}
+
+enum status slot_rows_read(struct txn *t, struct arena *mem, struct slot_row **out, size_t *out_n,
+                           struct err *err)
+{
+    struct work w = {.mem = mem};
+
+    return return_all(&w, read_all(t, &w, err), out, out_n);
+}
+
 enum status slot_rows_list(struct slot_table t, struct arena *mem, struct slot_row **out,
                            size_t *out_n, struct err *err)
 {
     struct work w = {.mem = mem};
-    enum status st;
+    const struct txn_work work = {read_all, &w, .mode = TXN_READ_ONLY};
 
-    TRY(txn_run(t.space, (struct txn_work){read_all, &w, .mode = TXN_READ_ONLY}, &t.how, err));
-    *out = arena_alloc(mem, (w.all.n + 1) * sizeof **out);
-    *out_n = w.all.n;
-    for (size_t i = 0; i < w.all.n; i++)
-        (*out)[i] = w.all.items[i];
-out:
-    ARRAY_FINI(&w.all);
-    return st;
+    return return_all(&w, txn_run(t.space, work, &t.how, err), out, out_n);
 }
 
 static enum status claim_row(struct txn *t, void *arg, struct err *err)

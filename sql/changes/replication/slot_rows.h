@@ -39,6 +39,9 @@ struct slot_table {
 /* Returns all rows in order of name, in mem. */
 enum status slot_rows_list(struct slot_table t, struct arena *mem, struct slot_row **out,
                            size_t *out_n, struct err *err) MRD_CHECKED;
+/* The same in the caller's read-only transaction. */
+enum status slot_rows_read(struct txn *t, struct arena *mem, struct slot_row **out, size_t *out_n,
+                           struct err *err) MRD_CHECKED;
 /* Claims a slot for the session `pid`, and returns its row in mem. ST_NOTFOUND: there is none. */
 enum status slot_row_claim(struct slot_table t, const char *name, uint32_t pid, struct arena *mem,
                            struct slot_row *out, struct err *err) MRD_CHECKED;
