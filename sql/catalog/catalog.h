@@ -217,6 +217,7 @@ struct table {
     int64_t cache_lease_ns;         /* for which clients may cache its rows; 0: they may not */
     bool changes_implied;           /* `changes` is on only because the table is published */
     uint32_t n_truncations;         /* how often it was truncated with changes on */
+    bool unlogged;                  /* published only by name; its rows are as durable as any */
     enum replica_identity replica_identity;
     bool row_security;       /* its policies apply: see sql/catalog/policy.h */
     bool force_row_security; /* ... to its owner, too */

@@ -10,6 +10,7 @@
 #include "sql/types/type_ops.h"
 
 enum { PUBLICATION_FORMAT = 1 };
+enum { UNLOGGED_FORMAT = 1 }; /* a last byte of the replication section of such a table */
 enum { ALL_TABLES_BIT = 1, VIA_ROOT_BIT = 2 };
 
 /* Publications. */
@@ -79,7 +80,8 @@ bool publication_member_is(const struct catalog *c, uint32_t id, enum object_kin
 bool publication_includes(const struct catalog *c, const struct publication *p,
                           const struct table *t)
 {
-    return (p->all_tables || publication_lists(p, t->id) || publication_lists(p, t->schema)) &&
+    return (publication_lists(p, t->id) ||
+            (!t->unlogged && (p->all_tables || publication_lists(p, t->schema)))) &&
            table_is_publishable(c, t);
 }
 
@@ -247,12 +249,15 @@ bool table_replication_encode(struct buf *out, const struct table *t)
 {
     const struct index *ix = declared_index(t);
 
-    if (t->replica_identity == REPLICA_DEFAULT && !t->changes_implied && t->n_truncations == 0)
+    if (t->replica_identity == REPLICA_DEFAULT && !t->changes_implied && t->n_truncations == 0 &&
+        !t->unlogged)
         return false;
     buf_put_u8(out, (uint8_t)t->replica_identity);
     buf_put_varint(out, ix == NULL ? 0 : ix->id);
     buf_put_u8(out, t->changes_implied);
     buf_put_varint(out, t->n_truncations);
+    if (t->unlogged)
+        buf_put_u8(out, UNLOGGED_FORMAT);
     return true;
 }
 
@@ -268,4 +273,7 @@ void table_replication_decode(struct rd *r, struct table *io)
         ix->replica_identity = true;
     io->changes_implied = rd_u8(r) != 0;
     io->n_truncations = (uint32_t)rd_varint(r);
+    io->unlogged = rd_left(r) > 0;
+    if (io->unlogged && rd_u8(r) != UNLOGGED_FORMAT)
+        r->bad = true;
 }

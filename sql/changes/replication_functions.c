@@ -63,7 +63,7 @@ static enum status is_publishable(CALL_ARGS)
     const struct table *t = table_of(s, &args[0]);
 
     CALL_UNUSED;
-    columns[0] = datum_bool(t != NULL && table_is_publishable(s->catalog, t));
+    columns[0] = datum_bool(t != NULL && !t->unlogged && table_is_publishable(s->catalog, t));
     return ST_OK;
 }
 

@@ -293,6 +293,8 @@ static enum status set_options(struct alter *a, const struct alter_action *x, st
 
     if (st == ST_OK && x->sets_replica_identity)
         return ddl_set_replica_identity(a->b.c, a->b.t, x, err);
+    if (x->sets_logging)
+        ddl_set_unlogged(a->b.c, a->b.t, x->unlogged);
     if (only_sets_history(a, x))
         txn_frees_room(a->b.c->txn);
     if (st == ST_OK)

@@ -8,6 +8,7 @@
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
+#include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/reject.h"
@@ -489,6 +490,7 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
     b.t->next_index_id = 1;
     TRY(ddl_take_id(c, &b.t->id, err));
     c->changed = true;
+    ddl_set_unlogged(c, b.t, s->unlogged);
     TRY(ddl_set_options(c, b.t, &s->options, false, err));
     TRY(build_with_own_name(&b, s, parent, err));
     TRY(ddl_check_column_types(c, b.t->columns, b.t->n_columns, err)); /* the copied ones */

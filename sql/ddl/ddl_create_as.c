@@ -3,6 +3,7 @@
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_matview.h"
+#include "sql/ddl/ddl_replication.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_write.h"
@@ -146,6 +147,7 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
         TRY(ddl_define_matview(c, s, &t, err));
     c->changed = true;
     ddl_own_indexes(c, &t);
+    ddl_set_unlogged(c, &t, s->unlogged);
     TRY(ddl_set_options(c, &t, &s->options, false, err));
     TRY(ddl_set_ttl(&t, &s->options, false, err));
     TRY(put_table(c, &t, err));

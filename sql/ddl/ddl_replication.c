@@ -71,7 +71,8 @@ void ddl_note_publication(struct change *c, uint32_t id, const struct object *no
 void ddl_follow_publications(struct change *c, const struct table *was, struct table *t)
 {
     if (catalog_is_temp(t->id) || (t->changes && !t->changes_implied) ||
-        (was != NULL && was->schema == t->schema && was->changes == t->changes))
+        (was != NULL && was->schema == t->schema && was->changes == t->changes &&
+         was->unlogged == t->unlogged))
         return;
     share_membership_lock(c, t);
     if (was != NULL && was->changes && !t->changes && is_published(c, t))
@@ -193,6 +194,13 @@ static enum status require_feature(const struct change *c, struct err *err)
     struct txn_patience how = ddl_patience(c->env);
 
     return cluster_require(c->env->space, FEATURE_LOGICAL_REPLICATION, &how, err);
+}
+
+/* Earlier cluster versions accept the word and ignore it, so that is no error. */
+void ddl_set_unlogged(const struct change *c, struct table *t, bool unlogged)
+{
+    t->unlogged = unlogged && !catalog_is_temp(t->id) && t->query == NULL &&
+                  version_allows(txn_cluster_version(c->env->space), FEATURE_UNLOGGED_TABLES);
 }
 
 /* Cluster version 1 accepts the clause and ignores it, so that is no error. */

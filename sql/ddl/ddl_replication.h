@@ -24,6 +24,8 @@ enum status ddl_follow_members(struct change *c, struct err *err) MRD_CHECKED;
 /* Records it if `t` replaces `was` by a rewrite outside a transaction block (LR5). */
 enum status ddl_note_rewrite(struct change *c, const struct table *was, const struct table *t,
                              struct err *err) MRD_CHECKED;
+/* Applies UNLOGGED or LOGGED to a new table or a copy. */
+void ddl_set_unlogged(const struct change *c, struct table *t, bool unlogged);
 /* Applies REPLICA IDENTITY to the table's copy. */
 enum status ddl_set_replica_identity(struct change *c, struct table *t,
                                      const struct alter_action *x, struct err *err) MRD_CHECKED;

@@ -649,6 +649,8 @@ struct table_constraint {
     int pos;
 };
 
+enum persistence { PERSISTENCE_LOGGED, PERSISTENCE_UNLOGGED, PERSISTENCE_TEMPORARY };
+
 /* What becomes of a temporary table at each COMMIT. */
 enum on_commit { ON_COMMIT_UNSET, ON_COMMIT_PRESERVE, ON_COMMIT_DELETE, ON_COMMIT_DROP };
 
@@ -681,7 +683,7 @@ struct table_options {
 struct create_table_stmt {
     struct qual_name table;
     bool if_not_exists;
-    bool temporary;
+    bool temporary, unlogged;
     enum on_commit on_commit;
     struct column_def *columns;
     size_t n_columns;
@@ -800,7 +802,7 @@ struct create_as_stmt {
     struct ident_list columns;
     const struct stmt *query; /* STMT_SELECT or STMT_EXECUTE */
     bool if_not_exists;
-    bool temporary;
+    bool temporary, unlogged;
     enum on_commit on_commit;
     bool no_data;
     struct table_options options;
@@ -1089,7 +1091,8 @@ struct alter_action {
     struct sequence_options identity;   /* ADD GENERATED AS IDENTITY, SET ... */
     struct table_options options;       /* SET (...), RESET (...) */
     bool resets;
-    bool sets_replica_identity; /* REPLICA IDENTITY; its index is new_name */
+    bool sets_logging, unlogged; /* SET LOGGED, SET UNLOGGED */
+    bool sets_replica_identity;  /* REPLICA IDENTITY; its index is new_name */
     enum replica_identity replica_identity;
     enum trigger_state trigger_state;
     bool all_triggers;

@@ -10,7 +10,8 @@ create_table(A) ::= CREATE opt_temp(T) TABLE opt_if_not_exists(E) relation(R) LP
     L->table = R;
     L->interleave = I;
     L->options = O;
-    L->temporary = T != 0;
+    L->temporary = T == PERSISTENCE_TEMPORARY;
+    L->unlogged = T == PERSISTENCE_UNLOGGED;
     L->if_not_exists = E != 0;
     L->on_commit = (enum on_commit)C;
     A = stmt_new(p, STMT_CREATE_TABLE, L);
@@ -38,7 +39,8 @@ table_source(A) ::= execute(A).
 create_as(A) ::= CREATE opt_temp(T) TABLE opt_if_not_exists(E) relation(R) opt_names(N) opt_storage(O) on_commit(C) AS table_source(S) opt_data(D). {
     A = create_as_new(p, R, N, S);
     A->create_as->options = O;
-    A->create_as->temporary = T != 0;
+    A->create_as->temporary = T == PERSISTENCE_TEMPORARY;
+    A->create_as->unlogged = T == PERSISTENCE_UNLOGGED;
     A->create_as->if_not_exists = E != 0;
     A->create_as->no_data = D != 0;
     A->create_as->on_commit = (enum on_commit)C;
@@ -54,10 +56,10 @@ on_commit(A) ::= ON COMMIT ID(T) ROWS. {
 opt_data(A) ::= . { A = 0; }
 opt_data(A) ::= WITH DATA. { A = 0; }
 opt_data(A) ::= WITH NO DATA. { A = 1; }
-opt_temp(A) ::= . { A = 0; }
-opt_temp(A) ::= UNLOGGED. { A = 0; } /* what may be lost in PostgreSQL is kept here */
-opt_temp(A) ::= TEMP. { A = 1; }
-opt_temp(A) ::= TEMPORARY. { A = 1; }
+opt_temp(A) ::= . { A = PERSISTENCE_LOGGED; }
+opt_temp(A) ::= UNLOGGED. { A = PERSISTENCE_UNLOGGED; }
+opt_temp(A) ::= TEMP. { A = PERSISTENCE_TEMPORARY; }
+opt_temp(A) ::= TEMPORARY. { A = PERSISTENCE_TEMPORARY; }
 opt_if_not_exists(A) ::= . { A = 0; }
 opt_if_not_exists(A) ::= IF NOT EXISTS. { A = 1; }
 opt_if_exists(A) ::= . { A = 0; }
@@ -508,9 +510,11 @@ alter_action(A) ::= ALTER(T) opt_column colid(N) RESET LP storages(L) RP. {
 }
 alter_action(A) ::= SET(T) ID(W). {
     A = alter_storage(p, W, (const char *const[]){"logged", NULL}, T.pos);
+    A->sets_logging = true;
 }
 alter_action(A) ::= SET(T) UNLOGGED. {
     A = action_new(p, ALTER_SET_OPTIONS, (struct ident){NULL, 0}, T.pos);
+    A->sets_logging = A->unlogged = true;
 }
 alter_action(A) ::= SET(T) WITHOUT ID(W). {
     A = alter_storage(p, W, (const char *const[]){"cluster", "oids", NULL}, T.pos);

@@ -8,7 +8,8 @@ sequence(A) ::= create_sequence(A).
 create_sequence(A) ::= CREATE opt_temp(T) SEQUENCE opt_if_not_exists(E) relation(R) opt_options(L). {
     struct sequence_stmt *s = arena_zalloc(p->mem, sizeof *s);
 
-    *s = (struct sequence_stmt){.name = R, .temporary = T != 0, .if_exists = E != 0, .options = L};
+    *s = (struct sequence_stmt){.name = R, .if_exists = E != 0, .options = L};
+    s->temporary = T == PERSISTENCE_TEMPORARY;
     A = stmt_new(p, STMT_CREATE_SEQUENCE, s);
 }
 sequence(A) ::= ALTER SEQUENCE opt_if_exists(E) relation(R) sequence_options(L). {
@@ -24,11 +25,11 @@ sequence(A) ::= SECURITY ID(W) FOR ID(P) ON SEQUENCE relation(R) IS SCONST(L). {
 %type view {struct stmt *}
 view(A) ::= CREATE opt_temp(T) view_body(V). {
     A = V;
-    A->view->temporary = T != 0;
+    A->view->temporary = T == PERSISTENCE_TEMPORARY;
 }
 view(A) ::= CREATE OR REPLACE opt_temp(T) view_body(V). {
     A = V;
-    A->view->temporary = T != 0;
+    A->view->temporary = T == PERSISTENCE_TEMPORARY;
     A->view->replace = true;
 }
 %type view_body {struct stmt *}

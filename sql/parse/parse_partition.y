@@ -14,7 +14,8 @@ create_table(A) ::= CREATE opt_temp(T) TABLE opt_if_not_exists(E) relation(R) PA
     L->bound = F;
     L->partition_by = B;
     L->options = O;
-    L->temporary = T != 0;
+    L->temporary = T == PERSISTENCE_TEMPORARY;
+    L->unlogged = T == PERSISTENCE_UNLOGGED;
     L->if_not_exists = E != 0;
     L->on_commit = (enum on_commit)C;
     A = stmt_new(p, STMT_CREATE_TABLE, L);

@@ -61,7 +61,7 @@ struct relation {
     const char *name;
     char kind; /* r, p, m, i, I, v, S, c */
     size_t n_columns, n_checks;
-    bool indexed, references;
+    bool indexed, references, unlogged;
     double rows; /* of a table, as counted last; -1: nobody has */
 };
 
@@ -81,7 +81,9 @@ static struct datum *put_class(struct virtual_rows *out, const struct relation *
     row[pg_class_relpages].i = r->kind == 'i';
     row[pg_class_reltuples].d = r->rows;
     row[pg_class_relhasindex].b = r->indexed;
-    row[pg_class_relpersistence].s = bytes_str(r->schema == pg_oid(CATALOG_TEMP) ? "t" : "p");
+    row[pg_class_relpersistence].s = bytes_str(r->schema == pg_oid(CATALOG_TEMP) ? "t"
+                                               : r->unlogged                     ? "u"
+                                                                                 : "p");
     row[pg_class_relkind].s = pg_letter(out->mem, r->kind);
     row[pg_class_relnatts].i = (int64_t)r->n_columns;
     row[pg_class_relchecks].i = (int64_t)r->n_checks;
@@ -150,6 +152,7 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
                                                            : 'r',
                          .n_columns = shown_columns(t),
                          .indexed = t->n_indexes > pg_first_index(t),
+                         .unlogged = t->unlogged,
                          .references = table_has_late_checks(t),
                          .rows = counted_rows(from, o->id)};
     bool creates_indexes = pg_creates_indexes(from->catalog, from->env, t);
@@ -164,6 +167,7 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
                                               .schema = pg_oid(o->schema),
                                               .name = ix->name,
                                               .kind = t->partitioning != NULL ? 'I' : 'i',
+                                              .unlogged = t->unlogged,
                                               .rows = r.rows < 0 || ix->partial ? 0 : r.rows,
                                               .n_columns = ix->n_parts + ix->n_included});
 
@@ -200,6 +204,14 @@ static void put_system_class(void *arg, const struct pg_table *t)
                                  .n_columns = t->table.n_columns});
 }
 
+/* Where a sequence differs from its table in this, pg_dump writes ALTER SEQUENCE ... SET LOGGED. */
+static bool belongs_to_unlogged(const struct catalog *c, const struct object *o)
+{
+    const struct table *t = o->sequence == NULL ? NULL : catalog_table_by_id(c, o->sequence->owner);
+
+    return t != NULL && t->unlogged;
+}
+
 static enum status fill_class(const struct virtual_source *from, struct virtual_rows *out,
                               struct err *err)
 {
@@ -224,6 +236,7 @@ static enum status fill_class(const struct virtual_source *from, struct virtual_
                                          .schema = pg_oid(o->schema),
                                          .name = o->name,
                                          .kind = o->view != NULL ? 'v' : 'S',
+                                         .unlogged = belongs_to_unlogged(from->catalog, o),
                                          .n_columns = o->view != NULL
                                                           ? o->view->n_columns
                                                           : virtual_sequence.n_columns});

@@ -232,7 +232,7 @@ void dump_create_table(const struct dumper *d, const struct object *o)
         create_matview(d, o);
         return;
     }
-    buf_printf(&sql, "CREATE TABLE %s (", dump_name(d, o));
+    buf_printf(&sql, "CREATE %sTABLE %s (", t->unlogged ? "UNLOGGED " : "", dump_name(d, o));
     for (size_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].hidden)
             continue;

@@ -90,3 +90,22 @@ table identity_of_pa;
 drop publication empty, renamed, mixed, "All" cascade;
 drop view pv, identity_of_pa;
 drop table pa, pb, pd;
+-- Only a logged table is in a publication of all tables or of its schema.
+create publication everything for all tables;
+create publication of_schema for tables in schema public;
+create unlogged table scratch (id int generated always as identity, body json);
+create index scratch_id on scratch (id);
+create unlogged table scratch_copy as select '{}'::json as body;
+select relname, relpersistence from pg_class where relname in
+    ('scratch', 'scratch_id', 'scratch_id_seq', 'scratch_copy') order by 1;
+select pg_relation_is_publishable('scratch');
+insert into scratch (body) values ('{}');
+delete from scratch;
+update scratch_copy set body = '[]';
+alter table scratch set logged;
+select pubname, tablename from pg_publication_tables where tablename like 'scratch%' order by 1;
+delete from scratch;
+alter table scratch set unlogged;
+delete from scratch;
+drop publication everything, of_schema;
+drop table scratch, scratch_copy;
