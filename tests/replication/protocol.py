@@ -175,7 +175,8 @@ def large():
             "INSERT INTO t SELECT k, k, repeat(md5(k::text), 1250) FROM generate_series(1, 200) k;"
             "UPDATE t SET u = -u WHERE k > 1200; UPDATE t SET v = '' WHERE k <= 150;"
             "UPDATE t SET u = k + 100 WHERE k BETWEEN 1201 AND 1300;"
-            "INSERT INTO t SELECT k, k, repeat(md5(k::text), 1250) FROM generate_series(201, 350) k")
+            "INSERT INTO t SELECT k, k, repeat(md5(k::text), 1250) "
+            "FROM generate_series(201, 350) k")
     stuck = follow()
     wait_for("the stream is shown", lambda: sql.run("SELECT * FROM pg_stat_replication"))
     sql.run("INSERT INTO t VALUES (0)")

@@ -1,7 +1,7 @@
 /*
  * step_sorter.h - sorts the row changes of one commit by their steps.
  *
- * It keeps them in a write buffer, so what exceeds a transaction's memory goes to the node's engine.
+ * It keeps them in a write buffer, so what exceeds that memory goes to the node's engine.
  * Thread: one at a time.
  */
 #ifndef MRD_TXN_CHANGES_STEP_SORTER_H

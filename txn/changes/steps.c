@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
-#include "base/mutant.h"
 #include "txn/admin/version.h"
 #include "txn/changes/tracked.h"
 #include "txn/space_int.h"
@@ -76,7 +75,7 @@ static enum status write_step(struct txn *t, struct bytes key, struct err *err)
     if (key.len > TXN_KEY_MAX - SUFFIX_MAX)
         return ST_OK;
     TRY(find_own(t, key, &own, err));
-    p.rewrites = own != NULL && !MUTATED(steps_forget_own_rows);
+    p.rewrites = own != NULL;
     p.has_row = own != NULL && !own->tombstone;
     buf_assign(value, p.has_row ? own->value : bytes_of(NULL, 0)); /* the next write may move it */
     do {

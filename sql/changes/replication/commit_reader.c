@@ -1,5 +1,7 @@
 #include "sql/changes/replication/commit_reader.h"
 
+#include "base/mutant.h"
+
 enum status commit_reader_begin(struct commit_reader *r, struct stream *s, tstamp through,
                                 struct err *err)
 {
@@ -95,7 +97,7 @@ static enum status next_link(struct commit_reader *r, struct stream_event *out, 
         .ts = r->ts, .catalog = r->catalog, .table = r->table, .key = buf_bytes(&r->key)};
     if (is_at_step(r)) {
         r->step = r->ahead.step->id;
-        if (!r->ahead.step->rewrites) {
+        if (!r->ahead.step->rewrites || MUTATED(steps_forget_own_rows)) {
             r->ahead_is = AHEAD_USED;
             return ST_NOTFOUND;
         }

@@ -61,7 +61,7 @@ struct stream_event {
     bool leaves;
     struct bytes key;                  /* of a row */
     struct bytes old_value, new_value; /* UPDATE and DELETE; INSERT and UPDATE */
-    /* Unless it is NULL, the event is only this piece of a step of the row (txn/changes/steps.h). */
+    /* If it is set, the event is only this piece of a step of the row (txn/changes/steps.h). */
     const struct step_piece *step;
 };
 

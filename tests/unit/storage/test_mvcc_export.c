@@ -8,6 +8,7 @@
 
 #include "base/rng.h"
 #include "storage/engine/engine_mem.h"
+#include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_export.h"
 
 enum { N_KEYS = 30, N_TIMES = 40, N_EXPORTS = 3000 };
@@ -20,6 +21,15 @@ static struct bytes key_of(size_t k)
 {
     key_bytes[k] = (uint8_t)('A' + k);
     return bytes_of(&key_bytes[k], 1);
+}
+
+/* No export has the steps of a transaction, which lie behind their rows. */
+static void put_step(struct engine_txn *x, size_t k, tstamp ts)
+{
+    const uint8_t key[] = {(uint8_t)('A' + k), 1}, note = MVCC_STEP_MARK;
+
+    assert_int_equal(mvcc_move(x, bytes_of(key, sizeof key), ts, NULL, bytes_of(&note, 1), NULL),
+                     ST_OK);
 }
 
 static void fill(struct engine *e, struct rng *rng)
@@ -41,6 +51,8 @@ static void fill(struct engine *e, struct rng *rng)
                                  ? mvcc_put(x, key_of(k), ts, bytes_of(&value, 1), &err)
                                  : mvcc_tombstone(x, key_of(k), ts, &err),
                              ST_OK);
+            if (ts % 4 == 0)
+                put_step(x, k, ts);
         }
     }
     assert_int_equal(engine_commit(x, ENGINE_NOSYNC, &err), ST_OK);
