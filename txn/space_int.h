@@ -67,6 +67,7 @@ struct txn_space {
     struct lock_budget lock_budget;
     struct engine *engine;
     struct wspill_room spill; /* of own writes */
+    bool overrides_holds;     /* the disk is low, and history_holds.c has logged that */
     struct leader *system;    /* of the tablet with the catalog */
     struct routes routes;
     struct pool *pool; /* owned */
@@ -187,6 +188,7 @@ struct txn {
     tstamp commit_before; /* of one that has no lease: the bound of a batch (private.c) */
     struct staging *staging;   /* owned (staging.h); NULL: nothing was staged */
     struct privates *privates; /* owned (private.h); NULL: it has no such range */
+    struct step_log *steps;    /* owned (steps.h); NULL: no published row was written */
     struct txn_local *local;   /* or NULL */
     uint64_t local_view;       /* as txn_view_use() was told */
     struct op op;              /* the commit */
