@@ -99,6 +99,9 @@ enum status exec_return(struct pl_frame *f, const struct pl_stmt *s, struct err 
 
     if (s->expr != NULL) {
         TRY(frame_eval(f, s->expr, &value, err));
+        if (value.null && s->kind == PL_RETURN_NEXT && type_is_row(result_type(f)->type) &&
+            !f->call->routine->blank.null)
+            value = f->call->routine->blank; /* a set has rows of NULLs instead */
         if (type_is_row(result_type(f)->type) && !value.null)
             TRY(conform_record(f, s, &value, err));
         TRY(frame_convert(f, result_type(f), &value, err));
