@@ -72,12 +72,9 @@ static const struct object *function_at(struct binder *b, const struct expr_func
     return NULL;
 }
 
-/* The name of an aggregate means that, unless a schema is written before it. */
 bool call_may_be_users(struct binder *b, const struct expr_func *f)
 {
-    const struct object *first = f->builtin ? NULL : function_at(b, f, 0);
-
-    return first != NULL && (!agg_exists(f->schema, f->name) || precedes_builtin(first));
+    return !f->builtin && function_at(b, f, 0) != NULL;
 }
 
 bool call_is_users_aggregate(struct binder *b, const struct expr_func *f)
@@ -393,6 +390,33 @@ out:
     return st;
 }
 
+/* A function that has the name of a built-in aggregate is meant if it alone takes the arguments,
+ * or alone takes them as they are. */
+static bool means_aggregate(const struct call *c)
+{
+    const struct expr_func *f = &c->e->func;
+    size_t size = c->n * sizeof *c->types;
+    struct call trial = *c;
+    const struct candidate *own;
+    const struct agg *agg;
+
+    if (!agg_exists(f->schema, f->name) || precedes_builtin(function_at(c->b, f, 0)))
+        return false;
+    if (choose(&trial, &own, NULL) != ST_OK || own == NULL)
+        return true;
+    if (agg_resolve(f->schema, f->name, false, c->types, c->n, 0, &agg, NULL) != ST_OK)
+        return false;
+    if (memcmp(own->func.user_args, c->types, size) != 0)
+        return true;
+    /* In PostgreSQL the aggregates take arrays and users' types only as polymorphic arguments. */
+    for (size_t i = 0; i < c->n; i++) {
+        if (agg->args[i] != c->types[i] || type_is_array(c->types[i]) ||
+            type_user_id(c->types[i]) != 0)
+            return false;
+    }
+    return true;
+}
+
 /* The arguments of the chosen one */
 
 static enum status bind_default(struct binder *b, const struct function_arg *a, struct bx **out,
@@ -589,6 +613,8 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     enum status st = ST_OK;
 
     TRY(bind_args(&c, k, err));
+    if (e->func.form != FUNC_PROCEDURE && means_aggregate(&c))
+        return ST_OK;
     TRY(choose_kind(&c, &chosen, err));
     if (chosen == NULL)
         return ST_OK;
