@@ -4,6 +4,7 @@
 #include "sql/func/func_int.h"
 #include "sql/func/func_poly.h"
 #include "sql/func/func_rows.h"
+#include "sql/parse/ast_trigger.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_name.h"
@@ -163,10 +164,28 @@ static enum status index_has(FUNC_ARGS)
     return n > 2 && q.part < 1 ? ST_OK : tell_truth(env, &q, mem, out);
 }
 
-/* (relation, include_triggers): PostgreSQL's mask of the commands that the relation allows. */
+/* PostgreSQL's mask of the commands that a relation allows. */
+enum { CAN_UPDATE = 4, CAN_INSERT = 8, CAN_DELETE = 16 };
+
+static int commands_by_trigger(const struct func_env *env, int64_t oid, struct arena *mem)
+{
+    static const int commands[][2] = {
+        {TRIGGER_UPDATE, CAN_UPDATE}, {TRIGGER_INSERT, CAN_INSERT}, {TRIGGER_DELETE, CAN_DELETE}};
+    int mask = 0;
+
+    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
+        struct func_question q = {.fact = FACT_INSTEAD, .oid = oid, .part = commands[i][0]};
+        struct datum has = datum_bool(false);
+
+        if (tell_truth(env, &q, mem, &has) == ST_OK && !has.null && has.b)
+            mask |= commands[i][1];
+    }
+    return mask;
+}
+
+/* (relation, include_triggers) */
 static enum status relation_is_updatable(FUNC_ARGS)
 {
-    enum { CAN_UPDATE = 4, CAN_INSERT = 8, CAN_DELETE = 16 };
     struct datum answer;
     int commands = 0;
     enum status st = ST_OK;
@@ -175,6 +194,8 @@ static enum status relation_is_updatable(FUNC_ARGS)
     TRY(tell(env, &(struct func_question){.fact = FACT_UPDATABLE, .oid = args[0].i}, mem, &answer));
     if (!answer.null && answer.s.ptr[0] != 'f')
         commands = answer.s.ptr[0] == 't' ? CAN_UPDATE | CAN_INSERT | CAN_DELETE : CAN_DELETE;
+    if (args[1].b)
+        commands |= commands_by_trigger(env, args[0].i, mem);
     st = func_put_int(TYPE_INT4, commands, out);
 out:
     return st;
@@ -186,8 +207,10 @@ static enum status column_is_updatable(FUNC_ARGS)
     struct func_question q = {.fact = FACT_UPDATABLE, .oid = args[0].i, .part = args[1].i};
 
     (void)n, (void)err;
-    *out = datum_bool(false);
-    return q.part < 1 ? ST_OK : tell_truth(env, &q, mem, out);
+    *out = datum_bool(q.part > 0 && args[2].b &&
+                      (commands_by_trigger(env, q.oid, mem) & ~CAN_INSERT) ==
+                          (CAN_UPDATE | CAN_DELETE));
+    return q.part < 1 || out->b ? ST_OK : tell_truth(env, &q, mem, out);
 }
 
 static enum status method_has(FUNC_ARGS)

@@ -4,6 +4,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/trigger.h"
 #include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -230,6 +231,9 @@ static struct bytes answer(const struct session *s, const struct func_question *
         return tell_reset(s, q, mem);
     case FACT_UPDATABLE:
         return tell_updatable(o, q->part, &source);
+    case FACT_INSTEAD:
+        return truth(o != NULL &&
+                     (trigger_events_of(source.catalog, o->id, TRIGGER_INSTEAD) & q->part) != 0);
     case FACT_ARGUMENTS:
     case FACT_IDENTITY:
     case FACT_RESULT:

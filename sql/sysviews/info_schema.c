@@ -4,7 +4,9 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/trigger.h"
 #include "sql/parse/parse.h"
+#include "sql/sysviews/info_visible.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/type_name.h"
 
@@ -21,12 +23,12 @@ static struct sink sink_of(const struct virtual_source *from, struct virtual_row
 }
 
 /* All of it NULL. */
-static struct datum *new_row(const struct sink *s, const struct virtual_column *columns)
+static struct datum *new_row(const struct sink *s, const struct virtual_column *layout)
 {
     struct datum *row = virtual_row(s->out);
 
     for (size_t i = 0; i < s->out->n_columns; i++)
-        row[i] = datum_null(columns[i].type);
+        row[i] = datum_null(layout[i].type);
     return row;
 }
 #define ROW(s, name) new_row(s, info_##name##_columns)
@@ -81,7 +83,8 @@ static enum status fill_schemata(const struct virtual_source *from, struct virtu
     if (catalog_object_by_id(c, CATALOG_PUBLIC) == NULL)
         put_schema(&s, CATALOG_SCHEMA, ROLES_DATABASE_OWNER_ID);
     for (size_t i = 0; i < c->n_objects; i++)
-        if (c->by_name[i]->kind == OBJECT_SCHEMA && c->by_name[i]->name[0] != 0)
+        if (c->by_name[i]->kind == OBJECT_SCHEMA && c->by_name[i]->name[0] != 0 &&
+            info_shows(from, c->by_name[i]))
             put_schema(&s, c->by_name[i]->name, c->by_name[i]->owner);
     return ST_OK;
 }
@@ -122,7 +125,7 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
     for (size_t i = 0; i < scope_n_objects(from); i++) {
         const struct object *o = scope_object(from, i);
 
-        if ((o->table != NULL && !object_is_matview(o)) || o->view != NULL)
+        if (((o->table != NULL && !object_is_matview(o)) || o->view != NULL) && info_shows(from, o))
             put_table(&s, catalog_schema_name(from->catalog, o->schema), o->name, o->view != NULL,
                       pg_updatable(&s.text, o).any_column);
     }
@@ -131,33 +134,30 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
 
 PG_TABLE(info_views, INFO_VIEWS);
 
-static enum status fill_views(const struct virtual_source *from, struct virtual_rows *out,
-                              struct err *err)
+static void views(const struct sink *s, const struct object *o)
 {
     static const char *const checks[] = {[VIEW_CHECK_NONE] = "NONE",
                                          [VIEW_CHECK_LOCAL] = "LOCAL",
                                          [VIEW_CHECK_CASCADED] = "CASCADED"};
-    const struct catalog *c = from->catalog;
-    struct sink s = sink_of(from, out);
+    const struct catalog *c = s->from->catalog;
+    struct pg_updatable updatable;
+    struct datum *row;
+    unsigned instead;
 
-    (void)err;
-    for (size_t i = 0; i < scope_n_objects(from); i++) {
-        const struct object *o = scope_object(from, i);
-        struct pg_updatable updatable;
-        struct datum *row;
-
-        if (o->view == NULL)
-            continue;
-        updatable = pg_updatable(&s.text, o);
-        row = ROW(&s, views);
-        put_yes(&row[pg_info_views_is_updatable], updatable.any_column);
-        put_yes(&row[pg_info_views_is_insertable_into], updatable.any_column);
-        put_names(&s, row, catalog_schema_name(c, o->schema), o->name);
-        if (from->env->user == NULL || rights_owns(c, from->env->user->role, o))
-            pg_put_text(&row[pg_info_views_view_definition], pg_view_text(&s.text, o->view));
-        pg_put_text(&row[pg_info_views_check_option], checks[o->view->check]);
-    }
-    return ST_OK;
+    if (o->view == NULL)
+        return;
+    updatable = pg_updatable(&s->text, o);
+    instead = trigger_events_of(c, o->id, TRIGGER_INSTEAD);
+    row = ROW(s, views);
+    put_yes(&row[pg_info_views_is_updatable], updatable.any_column);
+    put_yes(&row[pg_info_views_is_insertable_into], updatable.any_column);
+    put_yes(&row[pg_info_views_is_trigger_updatable], (instead & TRIGGER_UPDATE) != 0);
+    put_yes(&row[pg_info_views_is_trigger_deletable], (instead & TRIGGER_DELETE) != 0);
+    put_yes(&row[pg_info_views_is_trigger_insertable_into], (instead & TRIGGER_INSERT) != 0);
+    put_object(s, row, o);
+    if (s->from->env->user == NULL || rights_owns(c, s->from->env->user->role, o))
+        pg_put_text(&row[pg_info_views_view_definition], pg_view_text(&s->text, o->view));
+    pg_put_text(&row[pg_info_views_check_option], checks[o->view->check]);
 }
 
 /* columns */
@@ -275,16 +275,23 @@ static struct datum *put_column(const struct sink *s, const char *schema, const 
     return row;
 }
 
-static void put_columns(const struct sink *s, const char *schema, const struct table *t,
-                        struct pg_updatable updatable)
+static void columns(const struct sink *s, const struct object *o)
 {
+    struct table room;
+    const struct table *t = pg_as_table(o, &room);
+    struct pg_updatable updatable;
+
+    if (t == NULL || object_is_matview(o))
+        return;
+    updatable = pg_updatable(&s->text, o);
     for (uint16_t k = 0; k < t->n_columns; k++) {
         const struct column *c = &t->columns[k];
         struct datum *row;
 
-        if (c->hidden)
+        if (c->hidden || !info_shows_column(s->from, o, c->id))
             continue;
-        row = put_column(s, schema, t->name, c, pg_position(t, k));
+        row = put_column(s, catalog_schema_name(s->from->catalog, o->schema), t->name, c,
+                         pg_position(t, k));
         put_yes(&row[pg_info_columns_is_updatable], updatable.rows && updatable.columns[k]);
         put_identity(s, row, t, c);
         if (pg_has_default(c))
@@ -292,24 +299,6 @@ static void put_columns(const struct sink *s, const char *schema, const struct t
                                                       : pg_info_columns_column_default],
                         pg_default_text(&s->text, t, c));
     }
-}
-
-static enum status fill_columns(const struct virtual_source *from, struct virtual_rows *out,
-                                struct err *err)
-{
-    const struct catalog *c = from->catalog;
-    struct sink s = sink_of(from, out);
-
-    (void)err;
-    for (size_t i = 0; i < scope_n_objects(from); i++) {
-        const struct object *o = scope_object(from, i);
-        struct table room;
-        const struct table *t = pg_as_table(o, &room);
-
-        if (t != NULL && !object_is_matview(o))
-            put_columns(&s, catalog_schema_name(c, o->schema), t, pg_updatable(&s.text, o));
-    }
-    return ST_OK;
 }
 
 /* Constraints */
@@ -534,7 +523,8 @@ static void constraint_column_usage(const struct sink *s, const struct table *t)
                                                                                               \
         (void)err;                                                                            \
         for (size_t i = 0; i < count(from); i++)                                              \
-            fn(&s, item(from, i));                                                            \
+            if (info_shows(from, catalog_object_by_id(from->catalog, item(from, i)->id)))     \
+                fn(&s, item(from, i));                                                        \
         return ST_OK;                                                                         \
     }
 #define FILL_BY_TABLE(fn)  FILL_BY(fn, scope_table, scope_n_tables)
@@ -559,7 +549,7 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
         const struct object *o = scope_object(from, i);
         struct datum *row;
 
-        if (o->sequence == NULL || o->sequence->identity)
+        if (o->sequence == NULL || o->sequence->identity || !info_shows(from, o))
             continue;
         row = ROW(&s, sequences);
         put_names(&s, row, catalog_schema_name(from->catalog, o->schema), o->name);
@@ -845,6 +835,8 @@ static void parameters(const struct sink *s, const struct object *o)
     }
 }
 
+FILL_BY_OBJECT(views)
+FILL_BY_OBJECT(columns)
 FILL_BY_OBJECT(table_privileges)
 FILL_BY_OBJECT(column_privileges)
 FILL_BY_OBJECT(view_table_usage)

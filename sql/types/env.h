@@ -116,6 +116,7 @@ enum func_fact {
     FACT_DATABASES, /* in a tablespace: their oids, as the text of an array */
     FACT_RESET,     /* about: a setting; does RESET ALL reset it: "t" or "f" */
     FACT_UPDATABLE, /* is the relation automatically updatable, or its column `part` */
+    FACT_INSTEAD,   /* has the view INSTEAD OF triggers for the event `part`: "t" or "f" */
     /* part: number of a column; about: "pg_class" or another table that has the object */
     FACT_COMMENT,
     FACT_EXPR /* about: an expression over a row of the relation, wanted in the other form */
