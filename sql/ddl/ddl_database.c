@@ -67,7 +67,7 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
         o.owner = owner->id;
     }
     if (s->locale != NULL)
-        ddl_notice(c->env, SQLSTATE_WARNING, "NOTICE",
+        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
                    "locale \"%s\" is not supported: text is ordered by its bytes", s->locale);
     TRY(ddl_take_id(c, &o.id, err));
     c->changed = true;

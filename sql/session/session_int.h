@@ -376,6 +376,7 @@ enum status session_set_value(struct session *s, const char *name, const char *v
 /* set_config(): like session_set_value(), but the calling statement is always a transaction. */
 enum status session_set_config(struct session *s, const char *name, const char *value, bool local,
                                struct err *err) MRD_CHECKED;
+void session_warn_unheeded(struct session *s, const char *name, const char *value);
 
 /* session_isolation.c */
 enum isolation session_isolation(const struct session *s); /* never UNSET */
@@ -399,7 +400,8 @@ tstamp session_kept_age(const struct session *s);  /* 0: none */
 /* What ALTER ROLE and ALTER DATABASE ... SET say of a new session. The client's own name (or NULL) stays. */
 void session_begin_settings(struct session *s, const char *application_name);
 /* 42704, 22023: would a session be told so at its begin? */
-enum status session_check_setting(const struct set_stmt *t, struct err *err) MRD_CHECKED;
+enum status session_check_setting(struct session *s, const struct set_stmt *t,
+                                  struct err *err) MRD_CHECKED;
 
 /* session_txn.c */
 /* The catalog of the lease, with the session's temporary objects. */

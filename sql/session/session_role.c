@@ -10,6 +10,7 @@
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "sql/settings/unheeded.h"
 #include "sql/types/utf8.h"
 
 enum { SUPERUSER_QUORUM_WAIT_S = 2 };
@@ -260,8 +261,21 @@ enum status session_set_value(struct session *s, const char *name, const char *v
     return set_value(s, name, value, local, session_in_block(s), err);
 }
 
+void session_warn_unheeded(struct session *s, const char *name, const char *value)
+{
+    const char *instead = setting_unheeded(name, value);
+
+    if (instead != NULL)
+        session_notice(s, SQLSTATE_WARNING, "WARNING", "%s = %s has no effect: %s", name, value,
+                       instead);
+}
+
 enum status session_set_config(struct session *s, const char *name, const char *value, bool local,
                                struct err *err)
 {
-    return set_value(s, name, value, local, true, err);
+    enum status st = set_value(s, name, value, local, true, err);
+
+    if (st == ST_OK)
+        session_warn_unheeded(s, name, value);
+    return st;
 }

@@ -188,6 +188,7 @@ enum status session_set_stmt(struct session *s, const struct set_stmt *t, char *
             session_notice(s, SQLSTATE_NO_ACTIVE_SQL_TRANSACTION, "WARNING",
                            "SET LOCAL can only be used in transaction blocks");
         TRY(session_set_value(s, t->name, value, local, err));
+        session_warn_unheeded(s, t->name, value);
         break;
     case SET_DEFAULT:
         (void)snprintf(tag, size, t->reset ? "RESET" : "SET");
@@ -214,17 +215,19 @@ out:
     return st;
 }
 
-enum status session_check_setting(const struct set_stmt *t, struct err *err)
+enum status session_check_setting(struct session *s, const struct set_stmt *t, struct err *err)
 {
     struct settings *trial = settings_new(NULL, NULL);
     struct arena mem;
+    const char *value;
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
+    value = t->set == SET_VALUE ? deparse_setting(t->name, &t->values, &mem) : NULL;
     if (t->set != SET_RESET_ALL)
-        st = settings_set(trial, t->name,
-                          t->set == SET_VALUE ? deparse_setting(t->name, &t->values, &mem) : NULL,
-                          false, false, err);
+        st = settings_set(trial, t->name, value, false, false, err);
+    if (st == ST_OK)
+        session_warn_unheeded(s, t->name, value);
     arena_fini(&mem);
     settings_free(trial);
     return st;

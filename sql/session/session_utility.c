@@ -510,7 +510,7 @@ static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag,
     if (session_is_restore_ddl(stmt))
         return session_restore_ddl(s, stmt, err);
     if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL) {
-        enum status st = session_check_setting(stmt->role->setting, err);
+        enum status st = session_check_setting(s, stmt->role->setting, err);
 
         if (st != ST_OK)
             return st;
