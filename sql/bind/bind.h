@@ -422,6 +422,19 @@ struct bind_field_use {
     const bool *wanted; /* once the query is bound, whether it uses the field; NULL: it does */
     struct bind_field_use *next;
 };
+/* Functions in FROM that return rows with fields. */
+struct bind_calls_use {
+    const struct from_item *item;
+    const struct rte *rte;
+    const char *const *own_names; /* of its columns, without the aliases */
+    struct bind_calls_use *next;
+};
+/* A name that means a column of a table in the outermost FROM. */
+struct bind_column_use {
+    const struct expr *at;
+    const struct column *column;
+    struct bind_column_use *next;
+};
 /* For whoever keeps what is bound, and must know what it needs. */
 struct bind_uses {
     bool of_query; /* that of a view or a function, which has a list of the columns that it needs */
@@ -430,6 +443,8 @@ struct bind_uses {
     struct bind_literal *literals;
     struct bind_type_use *types;
     struct bind_field_use *fields;
+    struct bind_calls_use *calls;
+    struct bind_column_use *columns;
 };
 
 /* Who must have rights on what is named. */

@@ -301,6 +301,7 @@ enum status bind_any_array(struct binder *b, struct block *k, const struct expr 
     x->any.op = op;
     x->any.all = e->any_array.all;
     TRY(bx_fold(b, x, out, err));
+    bind_ctid_list(b, out);
 out:
     return st;
 }

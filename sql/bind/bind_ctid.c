@@ -138,14 +138,48 @@ static struct bx *key_part(struct binder *b, const struct bx *ctid, const struct
     return call(b, f, args, N_ARGS, value->pos);
 }
 
+/* Puts a check before *io for each of the values that is the same for all rows. */
+static void check_values(struct binder *b, struct bx **values, size_t n, struct bx **io)
+{
+    struct bx **conds = NULL;
+    size_t n_conds = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        struct bx **arg;
+
+        if (!is_fixed(NULL, &values[i]))
+            continue;
+        arg = arena_alloc(b->mem, sizeof *arg);
+        *arg = copy_leaf(b, values[i]);
+        bx_append(b, &conds, &n_conds, call(b, &func_ctid_check, arg, 1, (*io)->pos));
+    }
+    bx_append(b, &conds, &n_conds, *io);
+    *io = bx_list(b, BX_AND, conds, n_conds, (*io)->pos);
+}
+
+void bind_ctid_list(struct binder *b, struct bx **io)
+{
+    struct bx *e = *io;
+
+    if (e->kind == BX_IN && is_ctid(e->in.arg))
+        check_values(b, e->in.items, e->in.n, io);
+    else if (e->kind == BX_ANY && is_ctid(e->any.arg))
+        check_values(b, &e->any.array, 1, io);
+    else if (e->kind == BX_FUNC && e->func.func->cmp == CMP_NE && e->func.n == 2 &&
+             (is_ctid(e->func.args[0]) || is_ctid(e->func.args[1])))
+        check_values(b, e->func.args, 2, io);
+}
+
 enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err)
 {
     struct bx *equal = *io, *ctid, *value, **conds;
     size_t n_parts;
     enum status st = ST_OK;
 
-    if (equal->kind != BX_FUNC || equal->func.func->cmp != CMP_EQ)
+    if (equal->kind != BX_FUNC || equal->func.func->cmp != CMP_EQ) {
+        bind_ctid_list(b, io);
         return ST_OK;
+    }
     ctid = equal->func.args[!is_ctid(equal->func.args[0])];
     value = equal->func.args[ctid == equal->func.args[0]];
     if (!is_ctid(ctid) || (value->kind != BX_VAR && !is_fixed(NULL, &value)))

@@ -379,6 +379,7 @@ static enum status bind_in(struct binder *b, struct block *k, const struct expr 
     TRY(bind_expr(b, k, e->in.arg, &arg, err));
     TRY(bind_items(b, k, &e->in.list, &items, err));
     TRY(make_in(b, arg, items, e->in.list.n, e->in.negated, e->pos, out, err));
+    bind_ctid_list(b, out);
 out:
     return st;
 }

@@ -206,6 +206,8 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
                       struct err *err) MRD_CHECKED;
 /* If *io is ctid = value, adds conditions on the primary key, so that the row is looked up. */
 enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
+/* If *io compares ctid with a list or an array, makes it fail for a number that has expired. */
+void bind_ctid_list(struct binder *b, struct bx **io);
 /* Sets rte.by_ctid for the tables of q whose ctid this WHERE condition equates with something. */
 void bind_ctid_note(struct query *q, const struct bx *cond);
 
@@ -239,13 +241,9 @@ void mark_wanted(struct query *q, const struct bx *value);
 void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi, const char *name);
 bool block_has_table(const struct block *k, const char *schema, const char *table);
 
-/* bind_pin.c: each rewrites a name that has just been resolved, if its query is being stored. */
+/* bind_pin.c: notes a name that has just been resolved for opts->uses, and drops its schema. */
 void pin_column(const struct binder *b, const struct block *k, const struct block *home,
                 const struct scope_column *found, const struct expr *e);
-void pin_parameter(const struct binder *b, const struct block *k, const struct bx *found,
-                   const struct expr *e);
-void pin_natural_join(const struct binder *b, const struct block *k, const struct from_item *item,
-                      const struct ident_list *names);
 /* The items of a ROW, in which each t.* is replaced by the columns that it stands for now. */
 struct row_spelling {
     struct expr_list items;
@@ -254,9 +252,6 @@ struct row_spelling {
 void spell_row_item(struct binder *b, const struct expr *item, const struct bx *bound,
                     struct row_spelling *io);
 void pin_row(const struct binder *b, const struct expr *row, const struct row_spelling *spelling);
-/* Binds an output column that is not a star. It keeps its name through those rewrites. */
-enum status bind_output(struct binder *b, struct block *k, const struct target *t, struct bx **out,
-                        const char **out_name, struct err *err) MRD_CHECKED;
 
 /* bind_rights.c */
 /* 42501 without USAGE on the schema of a function, type or sequence that is named. Of a text that is kept it is asked when that is written,

@@ -109,10 +109,8 @@ static enum status bind_using(struct binder *b, struct block *k, const struct fr
     size_t n = k->scope.n;
     enum status st = ST_OK;
 
-    if (item->join.natural) {
+    if (item->join.natural)
         natural_names(b, k, lo, mid, &names, item->pos);
-        pin_natural_join(b, k, item, &names);
-    }
     for (size_t i = lo; item->join.natural && i < n; i++)
         note_shadowing(b, k, i < mid ? mid : lo, i < mid ? n : mid, k->scope.cols[i].name);
     for (size_t i = 0; i < names.n; i++)

@@ -80,7 +80,8 @@ enum status bind_targets(struct binder *b, struct block *k, const struct target_
             names = more_names;
             cap *= 2;
         }
-        TRY(bind_output(b, k, t, &items[n], &names[n], err));
+        TRY(bind_expr(b, k, t->expr, &items[n], err));
+        names[n] = t->alias != NULL ? t->alias : target_name(t);
         ends[i] = ++n;
     }
     q->targets = items;

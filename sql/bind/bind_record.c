@@ -294,6 +294,13 @@ const char *field_name(struct binder *b, const struct bx *record, size_t i)
     return arena_strndup(b->mem, (const char *)name.ptr, name.len);
 }
 
+/* A relation's own whole row is stored with the names that the query has for its columns. */
+static void note_named_field(struct binder *b, const struct bx *record, size_t i)
+{
+    if (record->kind != BX_FUNC || !func_makes_row(record->func.func))
+        bind_note_field(b, record->type, i, NULL);
+}
+
 enum status bind_row_items(struct binder *b, struct block *k, const struct expr *e,
                            struct bx ***out, size_t *out_n, struct err *err)
 {
@@ -315,6 +322,8 @@ enum status bind_row_items(struct binder *b, struct block *k, const struct expr 
             continue;
         }
         for (size_t f = 0; f < shape_of(b, x)->n; f++) {
+            if (is_all_fields(item) && field_name(b, x, f) != NULL)
+                note_named_field(b, x, f);
             if (field_name(b, x, f) != NULL)
                 bx_append(b, &values, &n,
                           item->kind == EXPR_STAR && x->kind == BX_FUNC
@@ -468,6 +477,12 @@ static bool has_row_type(struct binder *b, const struct object *relation, const 
     return own != NULL && own->n == shape_of(b, row)->n && same_types(own, shape_of(b, row));
 }
 
+/* Its whole row is the function's result, with the fields of today. */
+static bool is_one_call(const struct rte *r)
+{
+    return r != NULL && r->kind == RTE_CALLS && r->n_calls == 1 && !r->ordinality;
+}
+
 static enum status whole_row(struct binder *b, struct block *k, struct block *home,
                              const struct scope_column *first, int pos, struct bx **out,
                              struct err *err)
@@ -483,9 +498,10 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
     for (size_t i = 0; i < home->scope.n; i++) {
         const struct scope_column *c = &home->scope.cols[i];
         const struct column *today = column_behind(c);
+        bool hidden = today != NULL ? today->hidden : c->hidden && !is_one_call(r);
 
-        if (scope_owner(c) != scope_owner(first) || (today != NULL ? today->hidden : c->hidden) ||
-            c->table == NULL || strcmp(c->table, first->table) != 0)
+        if (scope_owner(c) != scope_owner(first) || hidden || c->table == NULL ||
+            strcmp(c->table, first->table) != 0)
             continue;
         names[n] = today != NULL ? today->name : c->name;
         own->names[n] = c->hidden ? NULL : c->name;

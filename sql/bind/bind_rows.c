@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_match.h"
 #include "sql/parse/deparse.h"
+#include "sql/parse/field_list.h"
 #include "sql/reject.h"
 
 enum status bind_rows_place(struct binder *b, struct block *k, const struct expr *e,
@@ -211,9 +212,10 @@ static const char *column_name(const struct rte *r, const struct bx *call,
 
 /* An alias names the first n_aliases columns by position, so the query depends on all of them. */
 static void add_columns(struct binder *b, struct rte *r, const struct bound_calls *all,
-                        size_t n_aliases)
+                        const struct from_item *item)
 {
-    size_t at = 0;
+    const char *known = item->func.fields;
+    size_t at = 0, n_aliases = item->alias.columns.n;
 
     for (size_t i = 0; i < all->n; i++) {
         const struct shape *shape = shape_of(b, all->calls[i]);
@@ -225,6 +227,7 @@ static void add_columns(struct binder *b, struct rte *r, const struct bound_call
             r->names[at] = arena_strndup(b->mem, (const char *)f->name.ptr, f->name.len);
             r->types[at] = f->value.type;
             r->typmods[at] = f->typmod;
+            r->hidden[at] = known != NULL && !field_list_has(known, i, r->names[at]);
             bind_note_field(b, all->calls[i]->type, k, at < n_aliases ? NULL : &r->want[at]);
         }
         if (r->widths[i] > 0)
@@ -236,6 +239,22 @@ static void add_columns(struct binder *b, struct rte *r, const struct bound_call
         r->names[at] = "ordinality";
         r->types[at] = TYPE_INT8;
     }
+}
+
+static void note_calls(struct binder *b, const struct from_item *item, const struct rte *r)
+{
+    struct bind_uses *uses = b->opts->uses;
+    struct bind_calls_use *use;
+    size_t n_fields = 0;
+
+    for (size_t i = 0; uses != NULL && i < r->n_calls; i++)
+        n_fields += r->widths[i];
+    if (n_fields == 0 || item->alias.types != NULL)
+        return;
+    use = arena_alloc(b->mem, sizeof *use);
+    *use = (struct bind_calls_use){item, r, ARENA_COPY(b->mem, r->names, r->n_columns, 0),
+                                   uses->calls};
+    uses->calls = use;
 }
 
 enum status bind_from_func(struct binder *b, struct block *k, const struct from_item *item,
@@ -271,7 +290,8 @@ enum status bind_from_func(struct binder *b, struct block *k, const struct from_
     r->widths = arena_alloc(b->mem, all.n * sizeof *r->widths);
     r->ordinality = item->func.ordinality;
     r->deps = deps;
-    add_columns(b, r, &all, item->alias.columns.n);
+    add_columns(b, r, &all, item);
+    note_calls(b, item, r);
     TRY(routine_inline(b, r, err));
     *out = r;
 out:
@@ -313,9 +333,13 @@ static bool lift(void *arg, struct bx **child)
     inner.level = 0;
     if (e->kind == BX_CASE || e->kind == BX_COALESCE)
         inner.conditional = e->kind == BX_CASE ? "CASE" : "COALESCE";
-    /* NULL + generate_series(1, 3) is a constant, but three times. */
-    if (e->kind == BX_CONST && e->stands_for != NULL && !lift(&inner, &e->stands_for))
-        return false;
+    /* NULL + generate_series(1, 3) is one row, as in PostgreSQL, but the call must be allowed. */
+    if (e->kind == BX_CONST && e->stands_for != NULL) {
+        struct row_calls unused = {0};
+
+        inner.calls = &unused;
+        return lift(&inner, &e->stands_for);
+    }
     if (!bx_each(e, lift, &inner))
         return false;
     for (size_t i = 0; e->kind == BX_VAR && e->var.level == 0 && i < l->calls->n; i++) {

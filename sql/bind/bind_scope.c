@@ -383,10 +383,8 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
         TRY(bind_name_conflict(b, e, out, err));
         found = *out != NULL ? *out : found;
     }
-    if (found == NULL) {
+    if (found == NULL)
         TRY(bind_param_name(b, e, &found, err));
-        pin_parameter(b, k, found, e);
-    }
     if (found == NULL && table != NULL)
         TRY(bind_table_call(b, k, e, &found, err));
     if (found == NULL)

@@ -2,6 +2,7 @@
 
 #include "sql/bind/bind_int.h"
 #include "sql/bind/index_names.h"
+#include "sql/bind/kept_edit.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
@@ -345,10 +346,12 @@ out:
     return st;
 }
 
-/* What a star stood for is kept by its names, which may not tell all columns apart. */
-static enum status check_kept(const struct bind_options *opts, const struct view_def *v,
-                              struct err *err)
+/* Binds the text as it is stored, and adds its field lists. What a star stood for is kept by its
+ * names, which may not tell all columns apart. */
+static enum status finish_text(const struct bind_options *opts, struct view_def *v, struct err *err)
 {
+    struct bind_uses uses = {.of_query = true};
+    struct bind_options with_uses = *opts;
     const struct select_stmt *s;
     struct stmt stmt = {.kind = STMT_SELECT};
     struct bound bound;
@@ -357,8 +360,11 @@ static enum status check_kept(const struct bind_options *opts, const struct view
 
     TRY(kept_query_parse(v, opts->mem, &s, err));
     stmt.select = (struct select_stmt *)(uintptr_t)s;
-    if (bind_stmt(opts, &stmt, &bound, &why) == ST_OK)
+    with_uses.uses = &uses;
+    if (bind_stmt(&with_uses, &stmt, &bound, &why) == ST_OK) {
+        v->sql = kept_list_fields(v->sql, &uses, opts->mem);
         return ST_OK;
+    }
     if (why.sqlstate[0] == '5' && err != NULL) { /* a limit or a cancel, not the query's names */
         *err = why;
         return ST_REJECT;
@@ -385,7 +391,7 @@ enum status kept_select(const struct bind_options *opts, const struct select_stm
     TRY(keep_uses(&uses, opts->mem, out, err));
     kept_settle(&uses, opts->mem);
     out->sql = deparse_select(copy.items[0]->select, opts->mem);
-    TRY(check_kept(opts, out, err));
+    TRY(finish_text(opts, out, err));
 out:
     return st;
 }
@@ -443,6 +449,25 @@ static void show_relation(const struct catalog *c, const struct search_path *pat
     item->alias.columns = renamed ? names : (struct ident_list){0};
     if (!renamed && strcmp(item->alias.name, o->name) == 0)
         item->alias.name = NULL;
+}
+
+/* Fields that the query does not know need aliases if they are in the way of its names, or come
+ * before a column that has an alias. */
+static void show_calls(const struct bind_calls_use *u, struct spare_names *spare, struct arena *mem)
+{
+    const struct rte *r = u->rte;
+    struct ident_list names = {arena_alloc(mem, r->n_columns * sizeof *names.items), r->n_columns};
+    struct alias *alias = &((struct from_item *)(uintptr_t)u->item)->alias;
+    bool needed = false;
+
+    for (size_t i = 0; i < r->n_columns; i++) {
+        bool in_the_way = r->hidden[i] && is_in_the_way(r, i);
+
+        names.items[i] = (struct ident){in_the_way ? spare_name(spare, mem) : r->names[i], 0};
+        needed |= in_the_way || (r->hidden[i] && i < alias->columns.n);
+    }
+    if (needed)
+        *alias = (struct alias){.name = r->alias, .columns = names};
 }
 
 /* Columns that its relations have got since take places among those that it names. */
@@ -595,6 +620,8 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
         if (t->call != NULL)
             show_call(c, path, t, mem);
     }
+    for (const struct bind_calls_use *u = uses.calls; u != NULL; u = u->next)
+        show_calls(u, &spare, mem);
     for (size_t i = 0; i < uses.n; i++) {
         if (is_again(&uses, i) || uses.items[i].targets != NULL)
             continue;

@@ -65,6 +65,10 @@ struct refs {
 struct refs refs_of(const struct catalog *c, const struct object *o);
 /* The same for a descriptor that is being changed. The result is in mem, and is not cached. */
 struct refs refs_derive(const struct catalog *c, const struct object *o, struct arena *mem);
+/* Calls `fn` for each stored text of `o` that can be bound, with what the binder noted in it. */
+struct bind_uses;
+typedef void (*refs_text_fn)(void *arg, const char *sql, const struct bind_uses *uses);
+void refs_each_text(const struct catalog *c, const struct object *o, refs_text_fn fn, void *arg);
 struct refs refs_of_part(struct refs all, enum ref_part part, size_t at);
 bool refs_include(struct refs all, uint32_t id, uint32_t column);
 /* Do the expressions call a user's function, or cast to a domain, which runs its checks? */

@@ -35,7 +35,9 @@ struct walker {
     } found;
     enum ref_part part; /* the current one */
     uint32_t at;
-    size_t first; /* its first reference */
+    size_t first;         /* its first reference */
+    refs_text_fn on_text; /* may be NULL */
+    void *arg;
 };
 
 static void begin_part(struct walker *w, enum ref_part part, size_t at)
@@ -218,6 +220,8 @@ static bool add_stored(struct walker *w, struct stored s)
 
         st = bind_stored(w, &opts, &s);
         add_uses(w, &uses);
+        if (st == ST_OK && w->on_text != NULL)
+            w->on_text(w->arg, s.sql, &uses);
         arena_reset(&w->scratch);
     }
     return st == ST_OK;
@@ -481,4 +485,17 @@ struct refs refs_derive(const struct catalog *c, const struct object *o, struct 
     if (c->watch != NULL)
         watch_into(c->watch, watching);
     return all;
+}
+
+void refs_each_text(const struct catalog *c, const struct object *o, refs_text_fn fn, void *arg)
+{
+    struct arena mem;
+    struct walker w = {.catalog = c, .object = o, .mem = &mem, .on_text = fn, .arg = arg};
+
+    arena_init(&mem, 0);
+    arena_init(&w.scratch, 0);
+    add_object(&w, o);
+    ARRAY_FINI(&w.found);
+    arena_fini(&w.scratch);
+    arena_fini(&mem);
 }

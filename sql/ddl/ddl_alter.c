@@ -8,6 +8,7 @@
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
@@ -658,6 +659,11 @@ static enum status alter(struct change *c, struct alter a, struct err *err)
     TRY(forget_indexes(&a, err));
     TRY(ddl_tell_parents(c, t, a.b.t, err));
     TRY(put_table(c, a.b.t, err));
+    for (const struct alter_action *x = a.s->actions; x < a.s->actions + a.s->n_actions; x++) {
+        if (x->kind == ALTER_USE_INDEX)
+            TRY(ddl_follow_index_names(
+                c, (struct index_move){t->schema, t->id, x->new_name, NULL, x->name.name}, err));
+    }
 out:
     return st;
 }

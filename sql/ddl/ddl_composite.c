@@ -6,6 +6,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_policy.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
 
@@ -166,6 +167,7 @@ enum status ddl_alter_composite(struct change *c, const struct type_stmt *s, str
     if (old == NULL || old->composite == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a composite type",
                        s->name.name);
+    TRY(ddl_list_known_fields(c, old, err));
     all = attributes_of(c, old->name, old->composite, s->n_attributes);
     for (size_t i = 0; i < s->n_attributes; i++)
         TRY(apply(&all, &s->attributes[i], err));

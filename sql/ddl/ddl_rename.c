@@ -4,6 +4,7 @@
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_matview.h"
 #include "sql/ddl/ddl_partition.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -21,11 +22,14 @@ static enum status rename_index(struct change *c, const struct table *t, const s
                                 const char *name, struct err *err)
 {
     struct table *copy = table_copy(c, t, 0);
+    const struct index_move move = {t->schema, t->id, ix->name, .to_name = name};
+    enum status st;
 
     if (name_taken(c, NULL, name))
         return duplicate(name, err);
     ((struct index *)(uintptr_t)&copy->indexes[ix - t->indexes])->name = name; /* our own copy */
-    return put_table(c, copy, err);
+    st = put_table(c, copy, err);
+    return st == ST_OK ? ddl_follow_index_names(c, move, err) : st;
 }
 
 /* Tables and indexes share their names: either statement renames either. */
@@ -208,6 +212,15 @@ struct request {
         *rows_left; /* that may be asked under a lock; NULL: all. 0 afterwards: there were more */
 };
 
+static bool names_a_column(const struct alter_table_stmt *s)
+{
+    for (size_t i = 0; i < s->n_actions; i++) {
+        if (s->actions[i].kind == ALTER_ADD_COLUMN || s->actions[i].kind == ALTER_RENAME_COLUMN)
+            return true;
+    }
+    return false;
+}
+
 static enum status change_alter(struct change *c, const void *arg, struct err *err)
 {
     const struct request *q = arg;
@@ -234,6 +247,8 @@ static enum status change_alter(struct change *c, const void *arg, struct err *e
     if (st != ST_OK || t == NULL)
         return st;
     c->schema = t->schema;
+    if (names_a_column(s) && (st = ddl_list_known_fields(c, o, err)) != ST_OK)
+        return st;
     if (s->actions[0].kind == ALTER_RENAME)
         return rename_relation(c, s, err);
     if (x->kind == ALTER_RENAME_COLUMN || x->kind == ALTER_RENAME_CONSTRAINT)

@@ -2,6 +2,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/reject.h"
 
 struct object ddl_public_schema(void)
@@ -76,6 +77,7 @@ enum status ddl_rename_schema(struct change *c, const struct rename_stmt *s, str
     o.version++;
     c->changed = true;
     TRY(ddl_put_object(c, &o, err));
+    TRY(ddl_follow_index_names(c, (struct index_move){id, .to_schema = s->to}, err));
 out:
     return st;
 }

@@ -3,6 +3,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
 
@@ -111,6 +112,8 @@ enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
     TRY(kept_query(&opts, s->select, &s->columns, &v, err));
     v.check = s->check;
     TRY(ddl_first_view_options(c, &s->options, &v, err));
+    if (old != NULL && s->replace && old->view != NULL && v.n_columns > old->view->n_columns)
+        TRY(ddl_list_known_fields(c, old, err));
     if (old != NULL && s->replace)
         return replace(c, old, &v, err);
     TRY(ddl_check_new(c, &s->name, false, &skip, err));
@@ -189,6 +192,8 @@ static enum status move(struct change *c, const struct object *o, const char *to
         if (s->sequence != NULL && s->sequence->owner == o->id)
             TRY(put_there(c, s, err));
     }
+    if (o->table != NULL)
+        TRY(ddl_follow_index_names(c, (struct index_move){o->schema, o->id, .to_schema = to}, err));
 out:
     return st;
 }
@@ -200,6 +205,7 @@ static enum status rename_column(struct change *c, const struct object *o,
     struct view_def v = *o->view;
     struct column *columns = ddl_own_view_columns(c, &v), *found = NULL;
     bool taken = false;
+    enum status st = ST_OK;
 
     for (size_t i = 0; i < v.n_columns; i++) {
         taken |= strcmp(columns[i].name, s->to) == 0;
@@ -211,10 +217,12 @@ static enum status rename_column(struct change *c, const struct object *o,
     if (taken)
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
                        "column \"%s\" of relation \"%s\" already exists", s->to, o->name);
-    if (ddl_check_name_free(c, o->id, found->id, err) != ST_OK)
-        return ST_REJECT;
+    TRY(ddl_check_name_free(c, o->id, found->id, err));
+    TRY(ddl_list_known_fields(c, o, err));
     found->name = s->to;
-    return ddl_put_view(c, o, &v, err);
+    TRY(ddl_put_view(c, o, &v, err));
+out:
+    return st;
 }
 
 enum status ddl_rename(struct change *c, const void *stmt, struct err *err)

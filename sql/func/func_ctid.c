@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "sql/func/func_int.h"
+#include "sql/types/array.h"
 
 /* Smaller ctids are keys. Larger ones are given out, from a start that the seed chooses. */
 #define FIRST_NUMBERED (INT64_C(1) << 46)
@@ -153,6 +154,39 @@ const struct func func_ctid = {.name = "ctid",
                                .volatility = FUNC_STABLE,
                                .call = ctid};
 
+static enum status check_number(const struct row_numbers *r, const struct datum *v, struct err *err)
+{
+    if (v->null || v->i < FIRST_NUMBERED ||
+        (r != NULL && v->i >= r->first && v->i - r->first < (int64_t)r->rows.n))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "the ctid was not read in this transaction");
+    return err_hint(err, "Read and use a ctid in one transaction, or use the primary key.");
+}
+
+static enum status ctid_check(FUNC_ARGS)
+{
+    struct array_iter it;
+    struct datum item;
+    enum status st = ST_OK;
+
+    (void)n;
+    *out = datum_bool(true);
+    if (args[0].null || !type_is_array(args[0].type))
+        return check_number(env->row_numbers, &args[0], err);
+    for (array_open(&args[0], &it); st == ST_OK && array_next(&it, mem, &item);)
+        st = check_number(env->row_numbers, &item, err);
+    return st;
+}
+
+const struct func func_ctid_check = {.name = "ctid_check",
+                                     .n_args = 1,
+                                     .args = {FUNC_ANY},
+                                     .lax = true,
+                                     .result = TYPE_BOOL,
+                                     .volatility = FUNC_STABLE,
+                                     .call = ctid_check};
+
 static enum status ctid_part(FUNC_ARGS)
 {
     enum { CTID, TABLE, PART, TYPED_NULL };
@@ -169,11 +203,8 @@ static enum status ctid_part(FUNC_ARGS)
             args[CTID].null || !fits ? datum_null(type) : (struct datum){.type = type, .i = number};
         return ST_OK;
     }
-    if (r == NULL || number < r->first || number - r->first >= (int64_t)r->rows.n) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      "the ctid was not read in this transaction");
-        return err_hint(err, "Read and use a ctid in one transaction, or use the primary key.");
-    }
+    if (check_number(r, &args[CTID], err) != ST_OK)
+        return ST_REJECT;
     row = r->rows.items[number - r->first];
     if (row->args[0].i == args[TABLE].i && (size_t)args[PART].i + 1 < row->n &&
         row->args[args[PART].i + 1].type == type)

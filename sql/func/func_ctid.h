@@ -26,5 +26,7 @@ extern const struct func func_ctid;
 /* Returns the function (ctid, table id, i, NULL of `type`): part i of the key, or NULL if the table
  * has no such row. It raises 55000 for a number from another transaction. */
 struct func func_ctid_part(enum sql_type type);
+/* (ctid or an array of them) is true, or raises that error. */
+extern const struct func func_ctid_check;
 
 #endif

@@ -344,9 +344,8 @@ struct from_item {
         struct {
             struct from_call *calls; /* one, unless it is ROWS FROM */
             size_t n_calls;
-            bool rows_from;
-            bool lateral;
-            bool ordinality;
+            const char *fields; /* of a stored query: see field_list.h; or NULL */
+            bool rows_from, lateral, ordinality;
         } func;
         struct {
             enum join_kind join;

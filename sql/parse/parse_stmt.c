@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lemon/parse.h"
+#include "sql/parse/field_list.h"
 #include "sql/parse/parse_int.h"
 
 /* ---- names and lists ---- */
@@ -469,6 +470,7 @@ struct from_item *from_func(struct parser *p, struct from_item *f, struct expr *
 {
     if (f == NULL)
         f = from_new(p, FROM_FUNC, call->pos);
+    f->func.fields = p->kept ? field_list_before(p->text, f->pos, p->mem) : NULL;
     f->func.calls = vec_grow(p, f->func.calls, f->func.n_calls, sizeof *f->func.calls);
     f->func.calls[f->func.n_calls++] =
         (struct from_call){call, columns != NULL ? *columns : (struct alias){0}};

@@ -565,7 +565,42 @@ static bool print_condition(const struct pg_text_source *from, const struct stmt
     return !p.failed;
 }
 
-/* The condition as it was written. After a rename, a subquery gives it the names that it uses. */
+/* Returns false unless the query can be bound. */
+static bool find_own_columns(const struct pg_text_source *from, const struct stmt *query,
+                             struct bind_uses *out, size_t *out_n)
+{
+    struct bind_options opts = {
+        .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
+    struct bound bound;
+
+    *out = (struct bind_uses){0};
+    *out_n = 0;
+    opts.uses = out;
+    if (bind_stmt(&opts, query, &bound, NULL) != ST_OK)
+        return false;
+    for (const struct bind_column_use *u = out->columns; u != NULL; u = u->next)
+        ++*out_n;
+    return true;
+}
+
+/* Gives a policy's table and its columns the names of today, in place of aliases. Returns false if
+ * a subquery has taken one of these names, or the former one is still needed. */
+static bool use_current_names(const struct pg_text_source *from, const struct table *t,
+                              struct stmt *query)
+{
+    struct bind_uses uses;
+    size_t before, after;
+
+    if (!find_own_columns(from, query, &uses, &before))
+        return false;
+    for (const struct bind_column_use *u = uses.columns; u != NULL; u = u->next) /* our own tree */
+        ((struct expr *)(uintptr_t)u->at)->column =
+            (struct expr_column){2, .names = {t->name, u->column->name}};
+    query->select->from.items[0]->alias = (struct alias){0};
+    return find_own_columns(from, query, &uses, &after) && after == before;
+}
+
+/* The condition as it was written. If the table has aliases, a subquery provides them. */
 static void put_written_condition(struct buf *out, const struct table *t,
                                   const struct select_stmt *s, struct arena *mem)
 {
@@ -596,6 +631,12 @@ const char *pg_policy_condition_text(const struct pg_text_source *from, const st
     if (sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK)
         return sql;
     if (strstr(sql, " OVER ") != NULL || !print_condition(from, list.items[0], &out)) {
+        struct stmt_list copy;
+
+        if (list.items[0]->select->from.items[0]->alias.name != NULL &&
+            sql_parse(bytes_str(sql), from->mem, &copy, NULL) == ST_OK &&
+            use_current_names(from, t, copy.items[0]))
+            list = copy;
         buf_reset(&out);
         put_written_condition(&out, t, list.items[0]->select, from->mem);
     }

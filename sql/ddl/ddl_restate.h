@@ -1,0 +1,28 @@
+/*
+ * ddl_restate.h - rewrites other objects' stored texts, so that a change leaves their meaning alone.
+ *
+ * Nobody needs a privilege on those objects. Thread: the statement's.
+ */
+#ifndef MRD_SQL_DDL_RESTATE_H
+#define MRD_SQL_DDL_RESTATE_H
+
+#include "sql/ddl/ddl_int.h"
+
+/* Call it before the rows of `o` gain a field or a field's name, and before the change has written
+ * anything. Queries that an earlier release has stored get their field lists (field_list.h). */
+enum status ddl_list_known_fields(struct change *c, const struct object *o,
+                                  struct err *err) MRD_CHECKED;
+
+/* Indexes that get another name or schema. A regclass literal stores an index by these two. */
+struct index_move {
+    uint32_t schema;       /* that they are in */
+    uint32_t table;        /* 0: those of all tables there */
+    const char *name;      /* NULL: all of the table's */
+    const char *to_schema; /* NULL: it stays */
+    const char *to_name;   /* likewise */
+};
+/* Call it after the change has written their tables. */
+enum status ddl_follow_index_names(struct change *c, struct index_move move,
+                                   struct err *err) MRD_CHECKED;
+
+#endif

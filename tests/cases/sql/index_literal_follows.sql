@@ -1,0 +1,31 @@
+-- A stored regclass literal goes on meaning its index under another name or schema.
+CREATE SCHEMA follow_a;
+CREATE SCHEMA follow_b;
+CREATE TABLE follow_a.t (a int PRIMARY KEY, b int, own text);
+CREATE UNIQUE INDEX "it's" ON follow_a.t (b);
+ALTER TABLE follow_a.t ALTER own SET DEFAULT 'follow_a."it''s"'::regclass::text;
+CREATE VIEW named AS SELECT 'é' AS e, 'follow_a."it''s"'::regclass AS one, 'follow_a."it''s"'::text AS plain,
+  '{follow_a.t_pkey,"follow_a.\"it''s\""}'::regclass[] AS several;
+CREATE DOMAIN that_index AS regclass DEFAULT 'follow_a."it''s"' CHECK (VALUE = 'follow_a."it''s"'::regclass);
+CREATE TABLE other (d that_index, r regclass DEFAULT 'follow_a.t_pkey' CHECK (r = 'follow_a.t_pkey'::regclass));
+CREATE FUNCTION which(r regclass DEFAULT 'follow_a."it''s"') RETURNS text RETURN r::text || 'follow_a.t_pkey'::regclass::text;
+ALTER INDEX follow_a."it's" RENAME TO second;
+CREATE INDEX "it's" ON follow_a.t (a, b);
+TABLE named;
+INSERT INTO follow_a.t VALUES (1, 1) RETURNING own;
+ALTER TABLE follow_a.t RENAME CONSTRAINT t_pkey TO key;
+ALTER TABLE follow_a.t ADD CONSTRAINT third UNIQUE USING INDEX second;
+TABLE named;
+ALTER TABLE follow_a.t SET SCHEMA follow_b;
+TABLE named;
+BEGIN;
+ALTER SCHEMA follow_b RENAME TO follow_c;
+TABLE named;
+COMMIT;
+INSERT INTO follow_c.t VALUES (2, 2) RETURNING own;
+INSERT INTO other DEFAULT VALUES RETURNING *;
+SELECT which();
+ALTER TABLE follow_c.t DROP CONSTRAINT third;
+DROP TABLE other;
+DROP DOMAIN that_index;
+DROP SCHEMA follow_a, follow_c CASCADE;
