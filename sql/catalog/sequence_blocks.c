@@ -352,6 +352,8 @@ struct reset {
     bool ordered;
     struct sequence_blocks *blocks;
     const struct txn_patience *how;
+    const uint64_t *only_in; /* nothing happens in another generation; NULL: any will do */
+    bool only_forward;
 };
 
 /* Would the sequence give values again that nodes have already taken? */
@@ -375,6 +377,10 @@ static enum status apply_reset(struct row_change *c, struct txn_id txn, struct e
     enum status st = ST_OK;
 
     (void)txn;
+    c->skip = (r->only_in != NULL && *r->only_in != c->state.generation) ||
+              (r->only_forward && (back || (r->value == c->state.last && c->state.called)));
+    if (c->skip)
+        return ST_OK;
     end_own_lease(r->blocks, c->seq->id, &c->state);
     if (r->ordered)
         st = sequence_ask_holder(r->blocks, c, 0, r->how, &none, err);
@@ -387,17 +393,18 @@ static enum status apply_reset(struct row_change *c, struct txn_id txn, struct e
     return wait_for_leases(c->state.leases.others_until - txn_now(space), r->how, err);
 }
 
-enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
-                         bool called, const struct sequence_call *call, struct err *err)
+static enum status run_reset(struct reset r, const struct object *seq,
+                             struct sequence_schema *schema, struct err *err)
 {
-    const struct txn_patience *how = &call->how;
-    struct reset r = {
-        .value = value, .called = called, .ordered = is_ordered(b, seq), .blocks = b, .how = how};
-    struct row_change c = {.apply = apply_reset, .seq = seq, .arg = &r, .schema = call->schema};
+    struct sequence_blocks *b = r.blocks;
+    struct row_change c = {.apply = apply_reset, .seq = seq, .arg = &r, .schema = schema};
     struct block *k;
     enum status st;
 
-    st = sequence_change_row(b->space, &c, how, err);
+    r.ordered = is_ordered(b, seq);
+    st = sequence_change_row(b->space, &c, r.how, err);
+    if (st == ST_OK && c.skip)
+        return ST_OK;
     pthread_mutex_lock(&b->mu);
     k = sequence_block_locked(b, seq);
     if (st != ST_OK) {
@@ -409,7 +416,30 @@ enum status sequence_set(struct sequence_blocks *b, const struct object *seq, in
     }
     pthread_mutex_unlock(&b->mu);
     /* The commit timestamp has passed when a commit returns, so the rest can be timed locally. */
-    return st == ST_OK ? wait_for_leases(c.state.leases.others_until - c.committed, how, err) : st;
+    return st == ST_OK ? wait_for_leases(c.state.leases.others_until - c.committed, r.how, err)
+                       : st;
+}
+
+enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
+                         bool called, const struct sequence_call *call, struct err *err)
+{
+    const struct reset r = {.value = value, .called = called, .blocks = b, .how = &call->how};
+
+    return run_reset(r, seq, call->schema, err);
+}
+
+enum status sequence_catch_up(struct sequence_blocks *b, const struct object *seq,
+                              uint64_t generation, const struct sequence_state *reached,
+                              const struct txn_patience *how, struct err *err)
+{
+    const struct reset r = {.value = reached->last,
+                            .called = reached->called,
+                            .blocks = b,
+                            .how = how,
+                            .only_in = &generation,
+                            .only_forward = reached->generation == generation};
+
+    return run_reset(r, seq, NULL, err);
 }
 
 void sequence_given(struct sequence_blocks *b, const struct object *seq, struct sequence_state *io)

@@ -102,6 +102,11 @@ struct sequence_loan sequence_lend(struct sequence_blocks *b,
 enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
                          bool called, const struct sequence_call *call,
                          struct err *err) MRD_CHECKED;
+/* Brings a row that is still in `generation` to the state that a transaction reached with the row
+ * locked, and could not commit. It goes back only if that transaction called setval(). */
+enum status sequence_catch_up(struct sequence_blocks *b, const struct object *seq,
+                              uint64_t generation, const struct sequence_state *reached,
+                              const struct txn_patience *how, struct err *err) MRD_CHECKED;
 /* Ends this node's lease, so that its next value needs the lock on the row. Does not block. */
 void sequence_revoke(struct sequence_blocks *b, uint32_t id);
 /* Reads the row, adjusted by sequence_given(). */

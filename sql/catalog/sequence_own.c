@@ -5,6 +5,8 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/clock.h"
+#include "sql/catalog/sequence_blocks.h"
 
 /*
  * The latest state of a sequence since it was created or altered. ALTER SEQUENCE and setval() both
@@ -15,7 +17,15 @@ struct own_state {
     uint32_t id;
     uint64_t first_generation;
     struct sequence_state state;
+    struct sequence options; /* by which the state was reached */
 };
+
+struct own_lock {
+    uint32_t id;
+    uint64_t generation;
+};
+
+enum { CATCH_UP_TIMEOUT_S = 5 };
 
 void own_sequences_fini(struct own_sequences *own)
 {
@@ -24,19 +34,29 @@ void own_sequences_fini(struct own_sequences *own)
     *own = (struct own_sequences){0};
 }
 
-void own_sequences_note_lock(struct own_sequences *own, uint32_t id)
+static bool find_lock(const struct own_sequences *own, uint32_t id, struct own_lock *out)
 {
+    for (size_t at = 0; at < own->locked.len; at += sizeof *out) {
+        memcpy(out, own->locked.ptr + at, sizeof *out);
+        if (out->id == id)
+            return true;
+    }
+    return false;
+}
+
+void own_sequences_note_lock(struct own_sequences *own, uint32_t id, uint64_t generation)
+{
+    const struct own_lock lock = {id, generation};
+
     if (!own_sequences_has_lock(own, id))
-        buf_put(&own->locked, &id, sizeof id);
+        buf_put(&own->locked, &lock, sizeof lock);
 }
 
 bool own_sequences_has_lock(const struct own_sequences *own, uint32_t id)
 {
-    for (size_t at = 0; at < own->locked.len; at += sizeof id) {
-        if (memcmp(own->locked.ptr + at, &id, sizeof id) == 0)
-            return true;
-    }
-    return false;
+    struct own_lock lock;
+
+    return find_lock(own, id, &lock);
 }
 
 static bool applies_to(const struct own_state *s, const struct sequence_state *row)
@@ -65,9 +85,10 @@ static struct own_state *find_state(struct own_sequences *own, uint32_t id,
 }
 
 /* Locks the row and returns its entry, which is created if there is none. */
-static enum status open_state(struct own_sequences *own, struct txn *t, uint32_t id,
+static enum status open_state(struct own_sequences *own, struct txn *t, const struct object *seq,
                               struct own_state **out, struct err *err)
 {
+    const uint32_t id = seq->id;
     struct sequence_state row;
     enum status st = sequence_get(t, id, TXN_LOCK_EXCLUSIVE, &row, err);
 
@@ -79,7 +100,7 @@ static enum status open_state(struct own_sequences *own, struct txn *t, uint32_t
     own->states =
         array_reserve(own->states, &own->cap_states, own->n_states + 1, sizeof *own->states);
     *out = &own->states[own->n_states++];
-    **out = (struct own_state){id, row.generation, row};
+    **out = (struct own_state){id, row.generation, row, *seq->sequence};
     return ST_OK;
 }
 
@@ -100,7 +121,7 @@ enum status own_sequences_next(struct own_sequences *own, struct txn *t, const s
     struct own_state *s;
     enum status st = ST_OK;
 
-    TRY(open_state(own, t, seq->id, &s, err));
+    TRY(open_state(own, t, seq, &s, err));
     TRY(sequence_advance(seq, &s->state, out, err));
     TRY(sequence_put(t, seq->id, &s->state, err));
 out:
@@ -113,7 +134,7 @@ enum status own_sequences_set(struct own_sequences *own, struct txn *t, const st
     struct own_state *s;
     enum status st = ST_OK;
 
-    TRY(open_state(own, t, seq->id, &s, err));
+    TRY(open_state(own, t, seq, &s, err));
     TRY(sequence_reset(seq, &s->state, value, called, err));
     TRY(sequence_put(t, seq->id, &s->state, err));
 out:
@@ -139,13 +160,31 @@ enum status own_sequences_restore(struct own_sequences *own, struct txn *t, stru
     return st;
 }
 
-void own_sequences_end_txn(struct own_sequences *own)
+/* Does nothing if the transaction has committed the state, or the sequence was changed since. */
+static void catch_up(const struct own_state *s, struct sequence_blocks *blocks)
 {
+    const struct object seq = {
+        .kind = OBJECT_SEQUENCE, .id = s->id, .name = "", .sequence = &s->options};
+    const struct txn_patience how = {.deadline_mono_ns =
+                                         mono_now() + CATCH_UP_TIMEOUT_S * (int64_t)NS_PER_S};
+    struct err err;
+
+    if (sequence_catch_up(blocks, &seq, s->first_generation, &s->state, &how, &err) != ST_OK)
+        return; /* a rollback cannot fail, and the sequence may never have been committed */
+}
+
+void own_sequences_end_txn(struct own_sequences *own, struct sequence_blocks *blocks)
+{
+    struct own_lock lock;
     size_t n = 0;
 
     for (size_t i = 0; i < own->n_states; i++) {
-        if (catalog_is_temp(own->states[i].id))
-            own->states[n++] = own->states[i];
+        const struct own_state *s = &own->states[i];
+
+        if (catalog_is_temp(s->id))
+            own->states[n++] = *s;
+        else if (find_lock(own, s->id, &lock) && lock.generation == s->first_generation)
+            catch_up(s, blocks);
     }
     own->n_states = n;
     buf_reset(&own->locked);

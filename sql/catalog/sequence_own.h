@@ -4,7 +4,8 @@
  * These are temporary sequences, and those that the open transaction has created or locked (ALTER
  * SEQUENCE, TRUNCATE ... RESTART IDENTITY). A rollback undoes the writes to their rows but must not
  * undo nextval() or setval(), so the session also remembers the latest state. As in PostgreSQL,
- * what was taken after an ALTER SEQUENCE is forgotten when that statement is rolled back.
+ * what was taken after an ALTER SEQUENCE is forgotten when that statement is rolled back. The lock
+ * stays, though, so what is taken after that must be written again if the transaction rolls back.
  *
  * Thread: the session's.
  */
@@ -15,14 +16,15 @@
 
 /* Zeroed memory is an empty set. */
 struct own_sequences {
-    struct buf locked; /* ids (uint32_t) of the rows that the transaction has locked */
+    struct buf locked; /* the rows that the transaction has locked, as struct own_lock */
     struct own_state *states;
     size_t n_states, cap_states;
 };
 void own_sequences_fini(struct own_sequences *own);
 
-/* Notes that the transaction has locked the row. The lock outlives ROLLBACK TO. */
-void own_sequences_note_lock(struct own_sequences *own, uint32_t id);
+/* Notes that the transaction has locked the row, and found it in this generation. The lock outlives
+ * ROLLBACK TO. */
+void own_sequences_note_lock(struct own_sequences *own, uint32_t id, uint64_t generation);
 bool own_sequences_has_lock(const struct own_sequences *own, uint32_t id);
 
 /* Locks the row and returns the current state. ST_NOTFOUND: the sequence does not exist. */
@@ -37,7 +39,9 @@ enum status own_sequences_set(struct own_sequences *own, struct txn *t, const st
 /* After ROLLBACK TO: writes the remembered states again. */
 enum status own_sequences_restore(struct own_sequences *own, struct txn *t,
                                   struct err *err) MRD_CHECKED;
-/* Forgets all but temporary sequences when the transaction ends, either way. */
-void own_sequences_end_txn(struct own_sequences *own);
+/* Forgets all but temporary sequences once the transaction has ended, either way. Before that it
+ * writes what was taken from a sequence whose change was rolled back, which blocks. */
+struct sequence_blocks;
+void own_sequences_end_txn(struct own_sequences *own, struct sequence_blocks *blocks);
 
 #endif

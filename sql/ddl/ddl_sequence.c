@@ -379,7 +379,7 @@ static enum status lock_state(struct change *c, const struct object *o, struct s
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "sequence \"%s\" has no state",
                        o->name);
     if (st == ST_OK && own != NULL && !catalog_is_temp(o->id))
-        own_sequences_note_lock(own, o->id);
+        own_sequences_note_lock(own, o->id, out->generation);
     return st;
 }
 

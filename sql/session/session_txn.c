@@ -328,7 +328,6 @@ static void forget_txn(struct session *s)
     deferred_forget(&s->deferred);
     moved_forget(&s->moved);
     session_forget_own_catalog(s);
-    own_sequences_end_txn(&s->own_sequences);
     pending_builds_clear(&s->pending_builds);
     catch_up_clear(&s->catch_up);
     catalog_unref(s->snapped);
@@ -338,6 +337,7 @@ static void forget_txn(struct session *s)
         activity_end_txn(s->activity);
     txn_free(s->txn);
     s->txn = NULL;
+    own_sequences_end_txn(&s->own_sequences, s->db->sequences);
     s->as_of = 0;
     session_end_txn_locks(s);
 }
@@ -484,7 +484,7 @@ static enum status commit_txn(struct session *s, struct err *err)
     if (leave_commit(s)) {
         deferred_forget(&s->deferred);
         moved_forget(&s->moved);
-        own_sequences_end_txn(&s->own_sequences);
+        own_sequences_end_txn(&s->own_sequences, s->db->sequences);
         catch_up_clear(&s->catch_up);
         pending_builds_clear(&s->pending_builds); /* all were rolled back */
         uses_clear(&s->uses);
