@@ -445,6 +445,8 @@ struct bind_uses {
     struct bind_field_use *fields;
     struct bind_calls_use *calls;
     struct bind_column_use *columns;
+    const struct expr **citext; /* comparisons by its operators */
+    size_t n_citext;
 };
 
 /* Who must have rights on what is named. */

@@ -252,6 +252,21 @@ bool bx_is_address(const struct bx *e)
     return found;
 }
 
+void compare_as_addresses(struct binder *b, const char *op, struct bx **left, struct bx **right)
+{
+    const struct bx *literal = (*left)->type == TYPE_UNKNOWN ? *left : *right;
+    struct bx *l, *r;
+
+    if (literal->kind != BX_CONST || !bx_is_address(literal == *left ? *right : *left) ||
+        op[strspn(op, "<=>")] != '\0')
+        return;
+    if (coerce(b, *left, TYPE_INET, CAST_IMPLICIT, &l, NULL) == ST_OK &&
+        coerce(b, *right, TYPE_INET, CAST_IMPLICIT, &r, NULL) == ST_OK) {
+        *left = l;
+        *right = r;
+    }
+}
+
 bool retype_addresses(struct bx *const *args, size_t n, enum sql_type *io_types)
 {
     bool changed = false;

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/citext_operators.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
@@ -135,6 +136,8 @@ enum status bind_operator(struct binder *b, const char *schema, const char *op, 
         TRY(oper_prefix_resolve(schema, op, right->type, pos, &f, err));
         return bind_func_call(b, f, &right, 1, pos, out, err);
     }
+    if (left->type == TYPE_UNKNOWN || right->type == TYPE_UNKNOWN)
+        compare_as_addresses(b, op, &left, &right);
     TRY(settle_pair(b, &left, &right, err));
     if (left->type == TYPE_UNKNOWN && right->type == TYPE_UNKNOWN && strcmp(op, "%") == 0 &&
         b->opts->catalog != NULL &&
@@ -743,6 +746,8 @@ enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, s
     TRY(compares_rows(e) ? bind_row(b, k, e, out, err) : bind_node(b, k, e, out, err));
     if ((*out)->kind == BX_SUBQUERY)
         (*out)->subquery->n_nodes = b->n_nodes;
+    if (b->opts->uses != NULL)
+        citext_note(b->opts->uses, e, *out, b->mem);
     b->n_nodes = beside > b->n_nodes ? beside : b->n_nodes;
     TRY(limit_nodes(b, e, *out, err));
 out:

@@ -391,6 +391,8 @@ enum status bind_windows(struct binder *b, struct block *k, const struct select_
 /* A call with OVER: becomes the slot of its result. */
 enum status bind_over(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err) MRD_CHECKED;
+/* Once the query is grouped: a volatile key that a target or another window repeats runs once. */
+enum status bind_window_keys(struct binder *b, struct query *q, struct err *err) MRD_CHECKED;
 bool is_window_slot(const struct query *q, unsigned slot);
 /* Does the expression look at the result of a window function of its own block? */
 bool has_window(const struct query *q, const struct bx *e);
@@ -570,6 +572,8 @@ bool bx_is_address(const struct bx *e);
 /* Sets the type of each such address among `args` to inet, for a second attempt at resolving a
  * call. Returns whether there was one. */
 bool retype_addresses(struct bx *const *args, size_t n, enum sql_type *io_types);
+/* Converts both sides to inet if `op` compares such an address with a literal that is one. */
+void compare_as_addresses(struct binder *b, const char *op, struct bx **left, struct bx **right);
 /* With the type's modifier (-1: none) applied. */
 enum status coerce_typmod(struct binder *b, struct bx *e, enum sql_type to, int32_t typmod,
                           enum cast_context context, struct bx **out, struct err *err) MRD_CHECKED;

@@ -552,6 +552,8 @@ static enum status bind_plain(struct binder *b, struct block *k, const struct se
     TRY(check_self_grouped(q, err));
     if (q->grouped && !b->opts->as_written)
         TRY(bind_grouping(b, k, err));
+    if (q->n_windows > 0 && !b->opts->as_written)
+        TRY(bind_window_keys(b, q, err));
     if (k->gives_rows && !b->opts->as_written)
         TRY(bind_row_calls(b, q, err));
     query_outputs(b, q);

@@ -440,6 +440,88 @@ out:
     return st;
 }
 
+/* Volatile keys */
+
+static struct bx **key_of(struct bx_window *w, size_t i)
+{
+    return i < w->n_partition ? &w->partition[i] : &w->order[i - w->n_partition].key;
+}
+
+/* Adds first_value(key) over the current row alone, which the executor reads from the sorted row. */
+static enum status key_value(struct binder *b, struct query *q, struct bx_window *w, size_t i,
+                             struct bx **out, struct err *err)
+{
+    struct bx *key = *key_of(w, i);
+    struct bx_over *call = arena_zalloc(b->mem, sizeof *call);
+    enum status st = func_resolve(NULL, "first_value", &key->type, 1, key->pos, &call->func, err);
+
+    call->args = ARENA_COPY(b->mem, &key, 1, 0);
+    call->n_args = 1;
+    call->frame = arena_alloc(b->mem, sizeof *call->frame);
+    *call->frame =
+        (struct bx_frame){.mode = FRAME_ROWS, .start.edge = EDGE_CURRENT, .end.edge = EDGE_CURRENT};
+    call->slot = query_slots(q, 1);
+    call->key = (unsigned)i + 1;
+    w->calls = ARENA_COPY(b->mem, w->calls, w->n_calls, 1);
+    w->calls[w->n_calls++] = call;
+    *out = bx_var(b, 0, call->slot, key->type, key->typmod, NULL, "key");
+    return st;
+}
+
+/* Makes the targets and later windows that repeat key i of window `at` use its value. */
+static enum status share_key(struct binder *b, struct query *q, size_t at, size_t i,
+                             struct err *err)
+{
+    const struct bx *key = *key_of(q->windows[at], i);
+    struct bx ***places = NULL, *value;
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    for (size_t t = 0; t < q->n_targets; t++) {
+        ARENA_EXTEND(b->mem, places, n);
+        places[n++] = &q->targets[t];
+    }
+    for (size_t w = at + 1; w < q->n_windows; w++) {
+        for (size_t k = 0; k < q->windows[w]->n_partition + q->windows[w]->n_order; k++) {
+            ARENA_EXTEND(b->mem, places, n);
+            places[n++] = key_of(q->windows[w], k);
+        }
+    }
+    value = NULL;
+    for (size_t p = 0; p < n; p++) {
+        if (!bx_matches(*places[p], key))
+            continue;
+        if (value == NULL)
+            TRY(key_value(b, q, q->windows[at], i, &value, err));
+        *places[p] = ARENA_COPY(b->mem, value, 1, 0);
+    }
+out:
+    return st;
+}
+
+enum status bind_window_keys(struct binder *b, struct query *q, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t at = 0; at < q->n_windows; at++) {
+        struct bx_window *w = q->windows[at];
+
+        /* A window that begins like another one shares its lists, which may be changed below. */
+        w->partition = ARENA_COPY(b->mem, w->partition, w->n_partition, 0);
+        w->order = ARENA_COPY(b->mem, w->order, w->n_order, 0);
+    }
+    for (size_t at = 0; at < q->n_windows; at++) {
+        struct bx_window *w = q->windows[at];
+
+        for (size_t i = 0; w->n_calls > 0 && i < w->n_partition + w->n_order; i++) {
+            if (bx_contains(*key_of(w, i), BX_VOLATILE))
+                TRY(share_key(b, q, at, i, err));
+        }
+    }
+out:
+    return st;
+}
+
 /* What others ask */
 
 bool is_window_slot(const struct query *q, unsigned slot)

@@ -47,8 +47,16 @@ static enum status arg_at(struct node *n, const struct over_run *c, size_t i, si
                           struct datum *out, struct err *err)
 {
     struct eval ev = node_eval(n);
-    enum status st = load(n, row, ev.mem, err);
+    const struct datum *keys;
+    enum status st;
 
+    if (c->call->key > 0) {
+        st = buffer_read(&n->window->rows, row, ev.mem, &keys, err);
+        if (st == ST_OK)
+            *out = keys[c->call->key - 1];
+        return st;
+    }
+    st = load(n, row, ev.mem, err);
     return st == ST_OK ? bx_eval_typed(c->call->args[i], &ev, out, err) : st;
 }
 

@@ -122,6 +122,7 @@ struct bx_over {
     bool steady;       /* its arguments are the same whenever they are asked of a row */
     struct bx_frame *frame;
     unsigned slot; /* where the result goes */
+    unsigned key;  /* not 0: it gives the row's value of this key of its window, counted from 1 */
 };
 
 /* Rows in one order, and the calls that look at them in it. */

@@ -4,6 +4,7 @@
  * The tree says how the query is written, its bound form what the expressions are. What neither tells (a natural join, or one with an alias, say) makes
  * the whole text the one that is kept.
  */
+#include "sql/bind/citext_operators.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_rule.h"
@@ -492,6 +493,17 @@ static bool print_view(const struct pg_text_source *from, const char *sql, const
     return !p.failed;
 }
 
+static const char *view_as_written(const struct pg_text_source *from, const struct view_def *v)
+{
+    const char *sql = kept_query_show(from->catalog, from->env, v, from->mem);
+    struct stmt_list list;
+
+    if (sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK ||
+        !citext_qualify(from->catalog, from->env, list.items[0], from->mem))
+        return sql;
+    return deparse_select(list.items[0]->select, from->mem);
+}
+
 const char *pg_view_text(const struct pg_text_source *from, const struct view_def *v)
 {
     struct view_def unnamed = *v;
@@ -505,8 +517,7 @@ const char *pg_view_text(const struct pg_text_source *from, const struct view_de
             from->catalog, from->env->path,
             arena_printf(from->mem, "%.*s;", (int)out.len, (const char *)out.ptr), from->mem);
     else /* pg_dump cuts the last character off */
-        text = arena_printf(from->mem, " %s;",
-                            kept_query_show(from->catalog, from->env, v, from->mem));
+        text = arena_printf(from->mem, " %s;", view_as_written(from, v));
     buf_fini(&out);
     return text;
 }
@@ -621,6 +632,20 @@ static void put_written_condition(struct buf *out, const struct table *t,
     buf_printf(out, "%s WHERE %s)", alias->columns.n > 0 ? ")" : "", deparse_expr(s->where, mem));
 }
 
+/* `query` is parsed from `sql`. */
+static void put_as_written(const struct pg_text_source *from, const struct table *t,
+                           const char *sql, struct stmt *query, struct buf *out)
+{
+    struct stmt_list copy;
+
+    if (query->select->from.items[0]->alias.name != NULL &&
+        sql_parse(bytes_str(sql), from->mem, &copy, NULL) == ST_OK &&
+        use_current_names(from, t, copy.items[0]))
+        query = copy.items[0];
+    (void)citext_qualify(from->catalog, from->env, query, from->mem); /* it is printed either way */
+    put_written_condition(out, t, query->select, from->mem);
+}
+
 const char *pg_policy_condition_text(const struct pg_text_source *from, const struct table *t,
                                      const struct view_def *condition)
 {
@@ -631,14 +656,8 @@ const char *pg_policy_condition_text(const struct pg_text_source *from, const st
     if (sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK)
         return sql;
     if (strstr(sql, " OVER ") != NULL || !print_condition(from, list.items[0], &out)) {
-        struct stmt_list copy;
-
-        if (list.items[0]->select->from.items[0]->alias.name != NULL &&
-            sql_parse(bytes_str(sql), from->mem, &copy, NULL) == ST_OK &&
-            use_current_names(from, t, copy.items[0]))
-            list = copy;
         buf_reset(&out);
-        put_written_condition(&out, t, list.items[0]->select, from->mem);
+        put_as_written(from, t, sql, list.items[0], &out);
     }
     text = arena_strndup(from->mem, (const char *)out.ptr, out.len);
     buf_fini(&out);
