@@ -458,6 +458,8 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
     if (func_is_setval(func))
         (void)bypass_sequence_cache(NULL, &args[1]); /* it never stops the walk */
     TRY(bind_func_call(b, func, args, f->args.n, e->pos, out, err));
+    if (func->sees_unknown && strcmp(func->name, "pg_typeof") == 0)
+        bind_declared_typeof(b, k, f->args.items[0], args[0], *out);
     if ((*out)->kind == BX_FUNC) {
         (*out)->func.worded = f->form == FUNC_SQL;
         TRY(bind_call_result(b, k, e, *out, err));

@@ -204,34 +204,6 @@ static enum status add_candidate(struct call *c, struct candidate *k, struct err
     return ST_OK;
 }
 
-/* Values have their domain's base type, but a cast names the domain and a table's column knows it.
- * Returns false for other arguments. *out is 0 for a type that is not a domain. */
-static bool domain_of_arg(struct binder *b, const struct block *k, const struct expr *e,
-                          const struct bx *bound, uint32_t *out)
-{
-    struct named_type to;
-
-    *out = 0;
-    if (e->kind == EXPR_CAST && bind_type(b, &e->cast.type, &to, NULL) == ST_OK) {
-        *out = to.domain;
-        return true;
-    }
-    if (e->kind != EXPR_COLUMN || bound->kind != BX_VAR)
-        return e->kind == EXPR_CONST;
-    for (unsigned up = 0; k != NULL && up < bound->var.level; up++)
-        k = k->outer;
-    for (size_t i = 0; k != NULL && i < k->query->n_rtes; i++) {
-        const struct rte *r = k->query->rtes[i];
-
-        if (r->table != NULL && bound->var.slot >= r->slot &&
-            bound->var.slot < r->slot + r->n_columns) {
-            *out = r->table->columns[bound->var.slot - r->slot].domain;
-            return true;
-        }
-    }
-    return false;
-}
-
 static enum status bind_args(struct call *c, struct block *k, struct err *err)
 {
     enum status st = ST_OK;
@@ -245,6 +217,7 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
     c->domains = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->domains);
     for (size_t i = 0; i < c->n; i++) {
         const struct expr *arg = c->e->func.args.items[i];
+        struct named_type type;
 
         c->names[i] = call_arg_name(arg);
         for (size_t before = 0; before < i; before++) {
@@ -259,7 +232,8 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
             arg = arg->op.right;
         TRY(bind_expr(c->b, k, arg, &c->args[i], err));
         c->types[i] = c->args[i]->type;
-        c->plain[i] = domain_of_arg(c->b, k, arg, c->args[i], &c->domains[i]) && c->domains[i] == 0;
+        c->plain[i] = declared_type_of(c->b, k, arg, c->args[i], &type) && type.domain == 0;
+        c->domains[i] = type.domain;
     }
 out:
     return st;

@@ -356,6 +356,14 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
 void bind_note_missing(struct binder *b, const char *id);
 enum status bind_as_null(struct binder *b, const struct expr *e, struct bx **out) MRD_CHECKED;
 
+/* bind_declared.c. `bound` is what `e` has become. Returns false, with the type of `bound`, if it is
+ * not known whether `e` has a domain. */
+bool declared_type_of(struct binder *b, const struct block *k, const struct expr *e,
+                      const struct bx *bound, struct named_type *out);
+/* Makes a call of pg_typeof() return the declared type of its argument. */
+void bind_declared_typeof(struct binder *b, const struct block *k, const struct expr *arg,
+                          const struct bx *bound, struct bx *call);
+
 /* bind_domain.c: e must obey the domain's rules. */
 enum status bind_to_domain(struct binder *b, struct bx *e, const struct named_type *to,
                            struct bx **out, struct err *err) MRD_CHECKED;
@@ -498,6 +506,8 @@ bool names_variable(struct binder *b, const struct expr *e);
 /* Binds a column reference, `name.*` or `$n` as a variable. *out is NULL if there is none. */
 enum status bind_variable(struct binder *b, const struct expr *e, struct bx **out,
                           struct err *err) MRD_CHECKED;
+/* As declared_type_of(), for a variable or a field of one. */
+bool variable_declared_type(struct binder *b, const struct expr *e, struct named_type *io);
 /* Handles a name of both a column and a variable. *out is NULL if the column is meant. 42702 */
 enum status bind_name_conflict(struct binder *b, const struct expr *e, struct bx **out,
                                struct err *err) MRD_CHECKED;

@@ -143,9 +143,10 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
     if (arg->literal != NULL && type_user_id(to.type) != 0 && to.domain == 0)
         arg->literal = e; /* is kept with its type */
     TRY(coerce_typmod(b, arg, to.type, to.typmod, CAST_EXPLICIT, out, err));
-    if ((*out)->kind == BX_VAR && to.typmod < 0 && !type_is_record(to.type)) {
+    if ((*out)->kind == BX_VAR && !type_is_record(to.type)) {
         *out = memcpy(arena_alloc(b->mem, sizeof **out), *out, sizeof **out);
-        (*out)->typmod = -1; /* varchar(5)::varchar has no limit */
+        (*out)->typmod = to.typmod; /* varchar(5)::varchar has no limit */
+        (*out)->var.plain = true;
     }
     if (to.domain != 0)
         TRY(bind_to_domain(b, *out, &to, out, err));

@@ -1,6 +1,7 @@
 /* References to the variables of a PL/pgSQL function: see variables.h. */
 #include "sql/bind/bind_int.h"
 #include "sql/bind/variables.h"
+#include "sql/catalog/names.h"
 
 static const struct bind_variables *variables_of(const struct binder *b)
 {
@@ -115,6 +116,32 @@ enum status bind_variable(struct binder *b, const struct expr *e, struct bx **ou
     TRY(bx_field(b, *out, field, e->pos, out, err));
 out:
     return st;
+}
+
+bool variable_declared_type(struct binder *b, const struct expr *e, struct named_type *io)
+{
+    struct bind_variable v;
+    int used = find(b, e, &v), n = e->kind == EXPR_PARAM ? 1 : e->column.n_names;
+    const struct object *relation =
+        used > 0 && v.rows_of != 0 ? catalog_object_by_id(b->opts->catalog, v.rows_of) : NULL;
+    size_t n_columns = 0;
+    const struct column *c = relation != NULL ? object_columns(relation, &n_columns) : NULL;
+
+    if (used == n && relation != NULL && names_row_type_number(relation) != TYPE_UNKNOWN)
+        io->type = names_row_type_number(relation);
+    if (used == n) {
+        io->domain = v.domain;
+        io->domain_items = v.domain_items;
+        return v.domain != 0;
+    }
+    for (; used + 1 == n && n_columns > 0; n_columns--, c++) {
+        if (!c->hidden && strcmp(c->name, e->column.names[used]) == 0) {
+            io->domain = c->domain;
+            io->domain_items = c->domain_items;
+            return true;
+        }
+    }
+    return false;
 }
 
 enum status bind_name_conflict(struct binder *b, const struct expr *e, struct bx **out,

@@ -18,6 +18,8 @@ struct bind_variable {
     int32_t typmod;
     uint32_t rows_of;          /* the table or view whose row type it has; or 0 */
     const struct datum *value; /* the current value, which tells the fields of other records */
+    uint32_t domain;           /* as a column has them */
+    bool domain_items;
 };
 
 struct bind_variables {

@@ -158,6 +158,7 @@ struct bx {
             unsigned slot;
             const char *table; /* for messages and EXPLAIN; may be NULL */
             const char *name;
+            bool plain; /* a cast has taken it out of its column's domain */
         } var;
         struct {
             const struct func *func;

@@ -184,10 +184,11 @@ static enum status sleep_until(FUNC_ARGS)
     return sleep_ns(env, ((double)args[0].i - (double)func_clock_us(env)) * NS_PER_US, out, err);
 }
 
+/* The binder adds the declared type as a second argument where the value does not have it. */
 static enum status type_of(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    return func_put_int(TYPE_REGTYPE, type_oid(args[0].type), out);
+    return func_put_int(TYPE_REGTYPE, n > 1 ? args[1].i : type_oid(args[0].type), out);
 }
 
 #define NAME(fname, fn)                                                                        \

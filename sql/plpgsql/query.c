@@ -29,8 +29,13 @@ static int find_variable(void *arg, const char *const *names, int n, struct bind
     if (name == NULL)
         return 0;
     type = &f->slots[name->slot].type;
-    *out = (struct bind_variable){name->slot, type->base.type, type->base.typmod, type->rows_of,
-                                  &f->values[name->slot]};
+    *out = (struct bind_variable){name->slot,
+                                  type->base.type,
+                                  type->base.typmod,
+                                  type->rows_of,
+                                  &f->values[name->slot],
+                                  type->base.domain,
+                                  type->base.domain_items};
     return labelled != NULL ? 2 : 1;
 }
 
@@ -63,7 +68,7 @@ static int find_argument(void *arg, const char *const *names, int n, struct bind
     if (n != 1 || number == 0 || number > s->request.n_values)
         return 0;
     value = &s->request.values[number - 1];
-    *out = (struct bind_variable){(unsigned)number - 1, value->type, -1, 0, value};
+    *out = (struct bind_variable){(unsigned)number - 1, value->type, -1, .value = value};
     return 1;
 }
 
