@@ -1,5 +1,5 @@
-/* The declared types of expressions. A value has only the base type of its domain, and NEW or OLD is
- * an anonymous record, but overloads and pg_typeof() go by the declaration. */
+/* The declared types of expressions. A value has only the base type of its domain, and NEW or OLD
+ * is an anonymous record, but overloads and pg_typeof() go by the declaration. */
 #include "sql/bind/bind_int.h"
 #include "sql/bind/result_domain.h"
 #include "sql/bind/routine.h"
@@ -52,7 +52,7 @@ bool declared_type_of(struct binder *b, const struct block *k, const struct expr
     return e->kind == EXPR_CONST;
 }
 
-/* Overloads do not go by this, since an index may have been built with the choice of the base type. */
+/* Overloads do not go by this, since an index may have been built with the base type's choice. */
 static void of_result(const struct bx *call, struct named_type *io)
 {
     const struct routine *r = call->kind == BX_FUNC ? call->func.func->routine : NULL;

@@ -9,8 +9,8 @@
 
 #include "sql/bind/bind.h"
 
-/* Changes the tree of the query. Returns false if the schema is on the path, or the query has no such
- * operator. */
+/* Changes the tree of the query. Returns false if the schema is on the path, or the query has no
+ * such operator. */
 bool citext_qualify(const struct catalog *c, const struct func_env *env, struct stmt *query,
                     struct arena *mem);
 

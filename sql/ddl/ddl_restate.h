@@ -1,5 +1,5 @@
 /*
- * ddl_restate.h - rewrites other objects' stored texts, so that a change leaves their meaning alone.
+ * ddl_restate.h - rewrites other objects' stored texts, so that a change keeps their meaning.
  *
  * Nobody needs a privilege on those objects. Thread: the statement's.
  */
