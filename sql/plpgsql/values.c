@@ -213,24 +213,28 @@ static enum status make_typed_row(struct pl_frame *f, unsigned slot, const struc
     return st == ST_OK ? frame_make_row(f, fields, n_fields, values, n, out, err) : st;
 }
 
-/* Checks a value against the domain of the column `name` of the variable's row type, if any. */
-static enum status check_field(struct pl_frame *f, unsigned slot, struct bytes name,
+/* Stored rows may violate such a domain, and their values must still be assignable. */
+static bool is_unvalidated(const struct catalog *c, uint32_t domain)
+{
+    for (const struct domain *d = domain_of(c, domain); d != NULL; d = domain_of(c, d->over)) {
+        for (size_t i = 0; i < d->n_checks; i++) {
+            if (d->checks[i].not_valid)
+                return true;
+        }
+    }
+    return false;
+}
+
+static enum status check_field(struct pl_frame *f, const struct column *c,
                                const struct datum *value, struct err *err)
 {
-    uint32_t id = f->slots[slot].type.rows_of;
-    const struct object *o =
-        id == 0 ? NULL : catalog_object_by_id(f->host->catalog(f->host->arg), id);
-    size_t n = 0;
-    const struct column *c = o != NULL ? object_columns(o, &n) : NULL;
+    const struct named_type type = {c->type, c->typmod, c->domain, c->domain_items};
     struct err why;
     enum status st;
 
-    for (; n > 0 && (c->domain == 0 || c->hidden || !bytes_eq(bytes_str(c->name), name)); n--)
-        c++;
-    if (n == 0 || c->type != value->type)
+    if (c->type != value->type || is_unvalidated(f->host->catalog(f->host->arg), c->domain))
         return ST_OK;
-    st = check_domain(f, &(struct named_type){c->type, c->typmod, c->domain, c->domain_items},
-                      value, &why);
+    st = check_domain(f, &type, value, &why);
     /* A check that calls PL/pgSQL cannot run here. It does when the row is stored. */
     if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
         return ST_OK;
@@ -239,17 +243,27 @@ static enum status check_field(struct pl_frame *f, unsigned slot, struct bytes n
     return st;
 }
 
-/* A NULL may come from an outer join, which no domain forbids. */
-static enum status check_fields(struct pl_frame *f, unsigned slot, const struct datum *row,
-                                struct err *err)
+/* Checks the target's field, or else all that are not NULL, against the domains of the row
+ * type. A NULL in a whole row may come from an outer join, which no domain forbids. */
+static enum status check_fields(struct pl_frame *f, struct pl_target target,
+                                const struct datum *row, struct err *err)
 {
-    struct record_iter it;
-    struct record_field field;
+    uint32_t id = f->slots[target.slot].type.rows_of;
+    const struct object *o =
+        id == 0 ? NULL : catalog_object_by_id(f->host->catalog(f->host->arg), id);
+    size_t n = 0;
+    const struct column *c = o != NULL ? object_columns(o, &n) : NULL;
+    struct record_place place;
     enum status st = ST_OK;
 
-    for (record_open(row, &it); st == ST_OK && record_next(&it, f->scratch, &field);) {
-        if (!field.value.null)
-            st = check_field(f, slot, field.name, &field.value, err);
+    for (; st == ST_OK && n > 0; n--, c++) {
+        if (c->domain == 0 || c->hidden ||
+            (target.field != NULL && strcmp(target.field, c->name) != 0) ||
+            !record_find_field(row, bytes_str(c->name), &place))
+            continue;
+        place.field = record_fields(row, f->scratch, &(size_t){0})[place.number];
+        if (target.field != NULL || !place.field.value.null)
+            st = check_field(f, c, &place.field.value, err);
     }
     return st;
 }
@@ -274,8 +288,8 @@ static enum status assign_field(struct pl_frame *f, struct pl_target target, str
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                        "record \"%s\" has no field \"%s\"", name, target.field);
     TRY(set_field(f, &place.field, value, err));
-    TRY(check_field(f, target.slot, place.field.name, &place.field.value, err));
     TRY(record_replace_field(&record, &place, f->host->env, f->scratch, &record, err));
+    TRY(check_fields(f, target, &record, err));
     TRY(frame_store(f, target.slot, &record, err));
 out:
     return st;
@@ -341,7 +355,7 @@ enum status frame_assign(struct pl_frame *f, struct pl_target target, struct dat
         const struct datum *values = frame_row_values(f, &value, &n);
 
         TRY(make_typed_row(f, target.slot, values, n, &value, err));
-        TRY(check_fields(f, target.slot, &value, err));
+        TRY(check_fields(f, target, &value, err));
     }
     TRY(frame_store(f, target.slot, &value, err));
 out:

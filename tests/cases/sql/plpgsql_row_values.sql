@@ -15,6 +15,9 @@ EXCEPTION WHEN check_violation THEN
 END $$;
 CREATE TRIGGER take_one BEFORE INSERT ON stock FOR EACH ROW EXECUTE FUNCTION take_one();
 INSERT INTO stock VALUES (2), (1) RETURNING *;
+-- A stored row that violates a new check can still be copied.
+ALTER DOMAIN positive ADD CHECK (VALUE > 5) NOT VALID;
+DO $$ DECLARE r stock; s record; BEGIN SELECT * INTO s FROM stock; r := s; r.n := s.n; END $$;
 -- A set has a row of NULLs where RETURN NEXT is given a NULL.
 CREATE FUNCTION blanks() RETURNS SETOF stock LANGUAGE plpgsql AS $$ DECLARE r stock; BEGIN RETURN NEXT r; RETURN NEXT NULL; END $$;
 SELECT to_json(blanks());
