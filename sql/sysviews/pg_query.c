@@ -4,6 +4,7 @@
  * The tree says how the query is written, its bound form what the expressions are. What neither tells (a natural join, or one with an alias, say) makes
  * the whole text the one that is kept.
  */
+#include "base/arena_array.h"
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
@@ -467,12 +468,34 @@ static void print_query(struct printer *p, const struct select_stmt *s, const st
     p->scope = scope.outer;
 }
 
+/* For binding a text that has been printed for this session. Bare names mean what they do there, but
+ * qualified ones need no USAGE on their schemas, since every role may read a definition. */
+static const struct func_env *reading_env(const struct pg_text_source *from)
+{
+    struct func_env *env = ARENA_COPY(from->mem, from->env, 1, 0);
+    const struct search_path *own = env->path;
+    struct search_path *path;
+    const char **schemas;
+
+    env->user = NULL;
+    if (own == NULL)
+        return env;
+    env->path = path = arena_alloc(from->mem, sizeof *path);
+    schemas = arena_alloc(from->mem, (own->n + 1) * sizeof *schemas);
+    *path = (struct search_path){.schemas = schemas, .database = own->database};
+    for (size_t i = 0; i < own->n; i++) {
+        if (names_check_usage(from->catalog, own, own->schemas[i], NULL) == ST_OK)
+            schemas[path->n++] = own->schemas[i];
+    }
+    return env;
+}
+
 /* False: it has something that is not printed in this way. */
 static bool print_view(const struct pg_text_source *from, const char *sql, const struct view_def *v,
                        struct buf *out)
 {
     struct bind_options opts = {
-        .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
+        .catalog = from->catalog, .env = reading_env(from), .mem = from->mem, .as_written = true};
     struct func_env env = *from->env;
     struct printer p = {.from = from, .text = {.buf = out, .env = &env, .pretty = from->pretty}};
     struct stmt_list list;
@@ -499,7 +522,7 @@ static const char *view_as_written(const struct pg_text_source *from, const stru
     struct stmt_list list;
 
     if (sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK ||
-        !citext_qualify(from->catalog, from->env, list.items[0], from->mem))
+        !citext_qualify(from->catalog, reading_env(from), list.items[0], from->mem))
         return sql;
     return deparse_select(list.items[0]->select, from->mem);
 }
@@ -550,7 +573,7 @@ static bool print_condition(const struct pg_text_source *from, const struct stmt
                             struct buf *out)
 {
     struct bind_options opts = {
-        .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
+        .catalog = from->catalog, .env = reading_env(from), .mem = from->mem, .as_written = true};
     struct func_env env = *from->env;
     struct printer p = {.from = from, .text = {.buf = out, .env = &env, .pretty = from->pretty}};
     struct scope scope = {0};
@@ -581,7 +604,7 @@ static bool find_own_columns(const struct pg_text_source *from, const struct stm
                              struct bind_uses *out, size_t *out_n)
 {
     struct bind_options opts = {
-        .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
+        .catalog = from->catalog, .env = reading_env(from), .mem = from->mem, .as_written = true};
     struct bound bound;
 
     *out = (struct bind_uses){0};
@@ -642,7 +665,8 @@ static void put_as_written(const struct pg_text_source *from, const struct table
         sql_parse(bytes_str(sql), from->mem, &copy, NULL) == ST_OK &&
         use_current_names(from, t, copy.items[0]))
         query = copy.items[0];
-    (void)citext_qualify(from->catalog, from->env, query, from->mem); /* it is printed either way */
+    (void)citext_qualify(from->catalog, reading_env(from), query,
+                         from->mem); /* it is printed either way */
     put_written_condition(out, t, query->select, from->mem);
 }
 
