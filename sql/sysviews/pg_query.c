@@ -4,6 +4,8 @@
  * The tree says how the query is written, its bound form what the expressions are. What neither tells (a natural join, or one with an alias, say) makes
  * the whole text the one that is kept.
  */
+#include "base/arena_array.h"
+#include "sql/bind/citext_operators.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_rule.h"
@@ -466,12 +468,34 @@ static void print_query(struct printer *p, const struct select_stmt *s, const st
     p->scope = scope.outer;
 }
 
+/* For binding a text that has been printed for this session. Bare names mean what they do there, but
+ * qualified ones need no USAGE on their schemas, since every role may read a definition. */
+static const struct func_env *reading_env(const struct pg_text_source *from)
+{
+    struct func_env *env = ARENA_COPY(from->mem, from->env, 1, 0);
+    const struct search_path *own = env->path;
+    struct search_path *path;
+    const char **schemas;
+
+    env->user = NULL;
+    if (own == NULL)
+        return env;
+    env->path = path = arena_alloc(from->mem, sizeof *path);
+    schemas = arena_alloc(from->mem, (own->n + 1) * sizeof *schemas);
+    *path = (struct search_path){.schemas = schemas, .database = own->database};
+    for (size_t i = 0; i < own->n; i++) {
+        if (names_check_usage(from->catalog, own, own->schemas[i], NULL) == ST_OK)
+            schemas[path->n++] = own->schemas[i];
+    }
+    return env;
+}
+
 /* False: it has something that is not printed in this way. */
 static bool print_view(const struct pg_text_source *from, const char *sql, const struct view_def *v,
                        struct buf *out)
 {
     struct bind_options opts = {
-        .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
+        .catalog = from->catalog, .env = reading_env(from), .mem = from->mem, .as_written = true};
     struct func_env env = *from->env;
     struct printer p = {.from = from, .text = {.buf = out, .env = &env, .pretty = from->pretty}};
     struct stmt_list list;
@@ -492,6 +516,17 @@ static bool print_view(const struct pg_text_source *from, const char *sql, const
     return !p.failed;
 }
 
+static const char *view_as_written(const struct pg_text_source *from, const struct view_def *v)
+{
+    const char *sql = kept_query_show(from->catalog, from->env, v, from->mem);
+    struct stmt_list list;
+
+    if (sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK ||
+        !citext_qualify(from->catalog, reading_env(from), list.items[0], from->mem))
+        return sql;
+    return deparse_select(list.items[0]->select, from->mem);
+}
+
 const char *pg_view_text(const struct pg_text_source *from, const struct view_def *v)
 {
     struct view_def unnamed = *v;
@@ -505,8 +540,7 @@ const char *pg_view_text(const struct pg_text_source *from, const struct view_de
             from->catalog, from->env->path,
             arena_printf(from->mem, "%.*s;", (int)out.len, (const char *)out.ptr), from->mem);
     else /* pg_dump cuts the last character off */
-        text = arena_printf(from->mem, " %s;",
-                            kept_query_show(from->catalog, from->env, v, from->mem));
+        text = arena_printf(from->mem, " %s;", view_as_written(from, v));
     buf_fini(&out);
     return text;
 }
@@ -539,7 +573,7 @@ static bool print_condition(const struct pg_text_source *from, const struct stmt
                             struct buf *out)
 {
     struct bind_options opts = {
-        .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
+        .catalog = from->catalog, .env = reading_env(from), .mem = from->mem, .as_written = true};
     struct func_env env = *from->env;
     struct printer p = {.from = from, .text = {.buf = out, .env = &env, .pretty = from->pretty}};
     struct scope scope = {0};
@@ -565,7 +599,42 @@ static bool print_condition(const struct pg_text_source *from, const struct stmt
     return !p.failed;
 }
 
-/* The condition as it was written. After a rename, a subquery gives it the names that it uses. */
+/* Returns false unless the query can be bound. */
+static bool find_own_columns(const struct pg_text_source *from, const struct stmt *query,
+                             struct bind_uses *out, size_t *out_n)
+{
+    struct bind_options opts = {
+        .catalog = from->catalog, .env = reading_env(from), .mem = from->mem, .as_written = true};
+    struct bound bound;
+
+    *out = (struct bind_uses){0};
+    *out_n = 0;
+    opts.uses = out;
+    if (bind_stmt(&opts, query, &bound, NULL) != ST_OK)
+        return false;
+    for (const struct bind_column_use *u = out->columns; u != NULL; u = u->next)
+        ++*out_n;
+    return true;
+}
+
+/* Gives a policy's table and its columns the names of today, in place of aliases. Returns false if
+ * a subquery has taken one of these names, or the former one is still needed. */
+static bool use_current_names(const struct pg_text_source *from, const struct table *t,
+                              struct stmt *query)
+{
+    struct bind_uses uses;
+    size_t before, after;
+
+    if (!find_own_columns(from, query, &uses, &before))
+        return false;
+    for (const struct bind_column_use *u = uses.columns; u != NULL; u = u->next) /* our own tree */
+        ((struct expr *)(uintptr_t)u->at)->column =
+            (struct expr_column){2, .names = {t->name, u->column->name}};
+    query->select->from.items[0]->alias = (struct alias){0};
+    return find_own_columns(from, query, &uses, &after) && after == before;
+}
+
+/* The condition as it was written. If the table has aliases, a subquery provides them. */
 static void put_written_condition(struct buf *out, const struct table *t,
                                   const struct select_stmt *s, struct arena *mem)
 {
@@ -586,6 +655,21 @@ static void put_written_condition(struct buf *out, const struct table *t,
     buf_printf(out, "%s WHERE %s)", alias->columns.n > 0 ? ")" : "", deparse_expr(s->where, mem));
 }
 
+/* `query` is parsed from `sql`. */
+static void put_as_written(const struct pg_text_source *from, const struct table *t,
+                           const char *sql, struct stmt *query, struct buf *out)
+{
+    struct stmt_list copy;
+
+    if (query->select->from.items[0]->alias.name != NULL &&
+        sql_parse(bytes_str(sql), from->mem, &copy, NULL) == ST_OK &&
+        use_current_names(from, t, copy.items[0]))
+        query = copy.items[0];
+    (void)citext_qualify(from->catalog, reading_env(from), query,
+                         from->mem); /* it is printed either way */
+    put_written_condition(out, t, query->select, from->mem);
+}
+
 const char *pg_policy_condition_text(const struct pg_text_source *from, const struct table *t,
                                      const struct view_def *condition)
 {
@@ -597,7 +681,7 @@ const char *pg_policy_condition_text(const struct pg_text_source *from, const st
         return sql;
     if (strstr(sql, " OVER ") != NULL || !print_condition(from, list.items[0], &out)) {
         buf_reset(&out);
-        put_written_condition(&out, t, list.items[0]->select, from->mem);
+        put_as_written(from, t, sql, list.items[0], &out);
     }
     text = arena_strndup(from->mem, (const char *)out.ptr, out.len);
     buf_fini(&out);
