@@ -1,5 +1,5 @@
 /*
- * table_locking.h - strong locks on tables and their partitions (T35).
+ * table_locking.h - strong locks on tables and their partitions (T38).
  *
  * A statement locks only the tables that it names. So a strong lock covers all partitions below its
  * table. Those who reach a partition through its parent are stopped by a lock on its rows.

@@ -2,7 +2,7 @@
  * ddl_writers.h - keeps the writers of a table apart from a change that they would not survive.
  *
  * The change waits for the table's open writers, and holds new ones back until its transaction
- * ends (T35). It does so before it locks anything else, because those writers may still need that.
+ * ends (T38). It does so before it locks anything else, because those writers may still need that.
  * Thread: the change's.
  */
 #ifndef MRD_SQL_DDL_DDL_WRITERS_H

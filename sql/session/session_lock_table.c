@@ -1,7 +1,7 @@
 /*
  * LOCK TABLE, and the implicit locks on tables that a block has altered.
  *
- * Each mode takes a table lock (T35), which may pass over a silent gateway. So the modes that
+ * Each mode takes a table lock (T38), which may pass over a silent gateway. So the modes that
  * exclude writers also lock the whole range of the table's rows, and the modes exclude each other
  * through locks on markers: unused keys under the table's index id 0. ACCESS SHARE locks nothing,
  * because readers have snapshots.

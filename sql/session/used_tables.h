@@ -1,7 +1,7 @@
 /*
  * used_tables.h - the tables and views that a plan uses, and those that a transaction has used.
  *
- * A statement locks the ones that it may write or lock rows of before it runs (T35). Other
+ * A statement locks the ones that it may write or lock rows of before it runs (T38). Other
  * sessions' schema changes are compared with the transaction's list (Q4).
  *
  * Thread: the session's.

@@ -335,7 +335,7 @@ struct profile {
     bool caches;              /* clients have caches */
     bool splits_under_locks;  /* most splits carry locks (T31) */
     bool references;          /* writers of one key lock another, as for a foreign key (T30) */
-    bool table_locks;         /* writers lock tables too (T35) */
+    bool table_locks;         /* writers lock tables too (T38) */
     bool skip_scans;          /* half of the scans seek past some keys (V10) */
     int64_t lease_ns; /* all that goes wrong lasts in proportion: short leases see more of it */
     double loss, duplicate, reorder, late;

@@ -1,5 +1,5 @@
 /*
- * Sessions that take table locks among their row locks (T35).
+ * Sessions that take table locks among their row locks (T38).
  *
  * A silent gateway may be passed over, so exclusion is checked only while no fault can have had an
  * effect. Under faults the checks are those of all sessions: correct histories, and no endless wait.

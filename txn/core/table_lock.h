@@ -1,5 +1,5 @@
 /*
- * table_lock.h - the modes of table locks, and which of them conflict (T35).
+ * table_lock.h - the modes of table locks, and which of them conflict (T38).
  *
  * They are PostgreSQL's, without those that conflict with no writer. Snapshot readers take no lock,
  * so ACCESS EXCLUSIVE is the same as EXCLUSIVE. Pure values.

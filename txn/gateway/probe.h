@@ -21,7 +21,7 @@ void space_take_probe(struct txn_space *s,
 void probe_waits(struct txn *t, struct op *op);
 /* ... and looks whether it is in a circle. */
 void probe_begin(struct txn *t, const struct op *op);
-/* The same for a transaction that waits for a table (T35). */
+/* The same for a transaction that waits for a table (T38). */
 void probe_begin_at_table(struct txn *t);
 
 #endif

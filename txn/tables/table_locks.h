@@ -1,5 +1,5 @@
 /*
- * table_locks.h - locks on whole tables, which order schema changes with writers (T35).
+ * table_locks.h - locks on whole tables, which order schema changes with writers (T38).
  *
  * A lock is recorded only at its transaction's gateway, so a weak one costs no message. Whoever
  * wants a strong one posts a barrier at all gateways, and waits until none has a conflicting lock.

@@ -1,4 +1,4 @@
-/* Table locks and barriers between three gateways (T35). */
+/* Table locks and barriers between three gateways (T38). */
 #include "txn_world.h"
 
 #include "storage/cluster/store_version.h"
