@@ -125,6 +125,7 @@ struct txn_part {
     struct buf first;             /* ... the first key of it */
     struct txn_part *more;        /* the transaction's next one; owned */
     struct txn_part *next, *prev; /* in one of space.open */
+    uint32_t savepoint; /* the highest lock_terms.savepoint that may still have locks here */
     bool listed;
     bool released_by_attempt; /* an aborted commit has released the locks that it took here */
     bool held_before_commit;  /* `term` was set when the last commit attempt began */
@@ -176,10 +177,12 @@ struct txn {
     struct mvcc_read seen; /* newest version met */
     tstamp answered;       /* surely passed */
     struct wbuf writes;
-    bool has_writes;      /* writes is in use */
-    uint32_t n_ahead;     /* parts that have gone ahead of the commit; 0: it carries them itself */
-    uint64_t view;        /* of own writes that reads see: 0 all, else up to number view - 1 */
-    tstamp commit_before; /* of one that has no lease: the bound of a batch (private.c) */
+    bool has_writes;       /* writes is in use */
+    bool has_deleted;      /* it may have buffered a tombstone */
+    uint32_t n_savepoints; /* set or rolled back to so far; numbers its row locks (T37) */
+    uint32_t n_ahead;      /* parts that have gone ahead of the commit; 0: it carries them itself */
+    uint64_t view;         /* of own writes that reads see: 0 all, else up to number view - 1 */
+    tstamp commit_before;  /* of one that has no lease: the bound of a batch (private.c) */
     struct staging *staging;   /* owned (staging.h); NULL: nothing was staged */
     struct privates *privates; /* owned (private.h); NULL: it has no such range */
     struct txn_local *local;   /* or NULL */
@@ -227,6 +230,8 @@ enum status txn_commit_join(struct txn *t, struct commit_wait *w, tstamp *out_ts
                             struct err *err) MRD_CHECKED;
 void txn_list(struct txn_part *p); /* for heartbeats to its leader */
 void txn_unlist(struct txn_part *p);
+/* Returns lock_terms.savepoint for a row lock, once a savepoint has been set (T37). */
+uint32_t txn_lock_savepoint(const struct txn *t);
 /* Initializes a request that names no key, for the leader that has the locks of p. */
 void txn_part_op_init(const struct txn_part *p, struct op *op, enum request_kind kind);
 /* Asks that leader whether it still has them. A split changes p->hold, and adds a part. */

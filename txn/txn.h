@@ -117,6 +117,12 @@ enum txn_lock {
     TXN_LOCK_PLAIN, /* as the isolation level has it: see txn_snapshot */
     TXN_LOCK_SHARED,    /* must stay as it is until the transaction ends */
     TXN_LOCK_EXCLUSIVE, /* SELECT FOR UPDATE, reads before writes */
+    /* These four need txn_can_await() (row_locks.h). They wait for a transaction that is writing the
+     * key, but not for one that has only locked it, and return its newest version. */
+    TXN_LOCK_AWAIT,         /* keeps no lock */
+    TXN_LOCK_AWAIT_DELETER, /* likewise, but waits for all except those who keep the row's keys */
+    TXN_LOCK_IF_ABSENT,     /* locks the key only if it is missing */
+    TXN_LOCK_NEW_KEY,       /* for a key that is expected to be missing: may lock it either way */
     /* txn_get_many. KEY_SHARE: the key must stay there, whatever its value becomes; KEY_UPDATE keeps such locks out, and is wanted
      * by whoever takes the key away, or will have nobody refer to it (foreign keys). */
     TXN_LOCK_KEY_SHARE,
@@ -235,10 +241,13 @@ enum txn_patience_for_locks { TXN_WAITS, TXN_SKIPS, TXN_FAILS };
 struct txn_locking {
     enum txn_lock lock;
     enum txn_patience_for_locks wait;
-    tstamp at; /* instead of the snapshot; 0: the snapshot */
+    tstamp at;       /* instead of the snapshot; 0: the snapshot */
+    bool only_locks; /* the rows will not be written, so TXN_LOCK_AWAIT need not wait for them */
+    bool keeps_keys; /* they will only be updated, and not in a unique key */
 };
 /* With KEY_SHARE only that the row has its key is locked, and the version is that of the snapshot.
- * item.moved: the row has been given that key, at item.ts. If that is after the snapshot, it can be locked there, `at` item.ts. */
+ * item.moved: the row has been given that key, at item.ts. If that is after the snapshot, it can be locked there, `at` item.ts.
+ * At the weak levels a row that has left its key is not found, even if another has taken it (T35). */
 enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,
                           const struct txn_locking *how, struct arena *mem, size_t *out_n,
                           struct err *err) MRD_CHECKED;

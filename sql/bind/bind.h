@@ -92,9 +92,14 @@ struct rte {
     /* FOR UPDATE or DELETE, and other tables refer to this one: nobody may come to refer to its rows */
     bool locks_below; /* a query, whose tables are locked for FOR UPDATE outside it */
     bool lock_keys;
-    bool deleted;   /* DELETE: what looks for children locks the keys anyway */
-    bool key_share; /* FOR KEY SHARE of such a table, and nothing stronger */
-    bool by_ctid;   /* TABLE: WHERE names its rows by ctid, so a changed one is not meant */
+    bool deleted;     /* DELETE: what looks for children locks the keys anyway */
+    bool key_share;   /* FOR KEY SHARE of such a table, and nothing stronger */
+    bool only_locked; /* by a locking clause: its rows are not written. Set by the planner */
+    bool keeps_keys;  /* an UPDATE of no unique column, in a table with foreign keys. Likewise */
+    /* What IN and EXISTS match the block's rows by, if this one is locked. Set by the planner. */
+    struct bx **partner_keys;
+    size_t n_partner_keys;
+    bool by_ctid; /* TABLE: WHERE names its rows by ctid, so a changed one is not meant */
     struct row_value *computed; /* TABLE: what its indexes are over that is no column */
     size_t n_computed;
     /* TABLE: the conditions of row-level security. Its scan tests them before all others (RS1). */
@@ -107,6 +112,12 @@ struct rte {
      * NULL like a column, which tells a missing row from one whose columns are all NULL. */
     bool marks_rows;
 };
+
+/* Returns whether foreign keys may refer to its table, or to a partition of it. */
+static inline bool rte_may_be_referenced(const struct rte *r)
+{
+    return r->table->n_references > 0 || r->table->partitioning != NULL;
+}
 
 /* Returns whether the slot holds a column of the relation, or its row mark. */
 static inline bool rte_has_slot(const struct rte *r, unsigned slot)

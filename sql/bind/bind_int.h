@@ -327,11 +327,6 @@ void bind_note_stars(struct binder *b, const struct query *q, const struct targe
 
 /* bind_rules.c */
 /* Binds what the table's indexes are over that is no column, where there is any. */
-/* Returns whether foreign keys may refer to its table, or to a partition of it. */
-static inline bool rte_may_be_referenced(const struct rte *r)
-{
-    return r->table->n_references > 0 || r->table->partitioning != NULL;
-}
 /* The table whose columns are the slots of a relation that reads `t`. */
 const struct table *bind_layout(struct binder *b, const struct table *t);
 enum status rte_compute(struct binder *b, struct rte *r, struct err *err) MRD_CHECKED;

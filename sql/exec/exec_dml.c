@@ -197,7 +197,7 @@ static struct write_env env_of(struct node *n)
                               .table = dml_of(n)->table,
                               .env = n->run->o.env,
                               .moved = n->run->o.moved,
-                              .yields = dml_of(n)->conflict == CONFLICT_NOTHING,
+                              .conflict = dml_of(n)->conflict,
                               .freed = run_freed(n->run),
                               .known = n->dml.proposed == NULL ? NULL : &n->dml.proposed->known};
 }

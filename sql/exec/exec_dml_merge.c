@@ -2,6 +2,8 @@
  * MERGE: what becomes of each row is settled before the first is written, as the statement found them; then they are written in
  * that order. With a volatile function, each row is written as soon as it is settled.
  */
+#include "sql/exec/exec_dml_merge.h"
+
 #include "base/check.h"
 #include "sql/catalog/partition_image.h"
 #include "sql/exec/exec_dml_stepwise.h"
@@ -16,14 +18,20 @@ static size_t kept_width(const struct dml *d)
     return 2 * d->table->n_columns + 1;
 }
 
-/* The first that fits; NULL: none does. */
-static enum status choose(struct node *n, const struct merge_action **out, struct err *err)
+static bool is_matched(const struct node *n, const struct dml *d)
 {
-    const struct dml *d = n->plan->dml.dml;
     /* This column is NULL only where the join has found no row. */
     uint16_t key = d->table->partitioning != NULL ? image_tableoid(d->table)
                                                   : d->table->indexes[0].parts[0].column;
-    bool matched = !dml_target_row(n)[key].null, fits;
+
+    return !n->frame->slots[d->query->rtes[0]->slot + key].null;
+}
+
+/* The first that fits; NULL: none does. */
+static enum status choose(struct node *n, const struct dml *d, const struct merge_action **out,
+                          struct err *err)
+{
+    bool matched = is_matched(n, d), fits;
     struct eval ev = node_eval(n);
 
     *out = NULL;
@@ -44,6 +52,23 @@ static enum status choose(struct node *n, const struct merge_action **out, struc
         }
     }
     return ST_OK;
+}
+
+enum status merge_foresee(struct node *n, const struct dml *d, enum merge_act *out, struct err *err)
+{
+    const struct merge_action *a;
+    enum status st;
+
+    *out = is_matched(n, d) ? MERGE_UPDATE : MERGE_NOTHING;
+    if (*out == MERGE_NOTHING)
+        return ST_OK;
+    /* The action is chosen again under the lock, and a condition with effects must run only once. */
+    for (a = d->actions; a < d->actions + d->n_actions; a++)
+        if (a->matched && a->cond != NULL && bx_contains(a->cond, BX_EFFECTS))
+            return ST_OK;
+    st = choose(n, d, &a, err);
+    *out = a != NULL ? a->act : MERGE_NOTHING;
+    return st;
 }
 
 /* The outcome must not hang on the order of the source's rows. */
@@ -70,7 +95,7 @@ static enum status settle(struct node *n, const struct datum **out, struct err *
     const struct merge_action *a;
     enum status st = ST_OK;
 
-    TRY(choose(n, &a, err));
+    TRY(choose(n, d, &a, err));
     if (a == NULL)
         return ST_OK;
     if (a->act != MERGE_INSERT) {

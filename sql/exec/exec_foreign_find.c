@@ -6,6 +6,7 @@
 #include "sql/exec/exec_foreign_batch.h"
 #include "sql/limits.h"
 #include "txn/gateway/key_fence.h"
+#include "txn/gateway/row_locks.h"
 
 /* Spans */
 
@@ -291,9 +292,11 @@ out:
 
 static enum status lock_rows(struct search *s, struct mvcc_item *items, size_t n, struct err *err)
 {
+    /* A child that is only looked for ends the statement, and so needs no lock. */
+    enum txn_lock look = txn_can_await(s->f->e.txn) ? TXN_LOCK_AWAIT_DELETER : TXN_LOCK_SHARED;
     enum status st = ST_OK;
 
-    TRY(get_rows(s->f, items, n, s->found != NULL ? child_lock(s->e) : TXN_LOCK_SHARED, err));
+    TRY(get_rows(s->f, items, n, s->found != NULL ? child_lock(s->e) : look, err));
     for (size_t i = 0; i < n; i++)
         TRY(take_row(s, &items[i], err));
 out:

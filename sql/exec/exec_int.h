@@ -160,6 +160,7 @@ struct node {
             struct locked_rel *rels; /* exec_lock_rows.c */
             size_t n_rels;
             struct row_store rows; /* a batch of those below, locked */
+            bool *spared;          /* MERGE: the rows of the batch that need no lock; or NULL */
             size_t at;
             struct datum *last; /* what the node below shows */
             bool ended;         /* it has no more */
@@ -410,6 +411,12 @@ enum status lock_judge(struct node *n, const struct rte *r, tstamp moment, struc
 /* All columns of the row, into the relation's slots. */
 enum status lock_show(struct node *n, const struct rte *r, const struct mvcc_item *item,
                       struct err *err) MRD_CHECKED;
+/* Evaluates the relation's partner_keys for the rows in the slots, into row_mem. */
+enum status lock_partner_keys(struct node *n, const struct rte *r, struct datum **out,
+                              struct err *err) MRD_CHECKED;
+/* Tells whether they still have these values. */
+enum status lock_keeps_partners(struct node *n, const struct rte *r, const struct datum *before,
+                                bool *out, struct err *err) MRD_CHECKED;
 /* FOR UPDATE: nobody may come to refer to the row. */
 enum status lock_note(struct node *n, struct bytes key, struct err *err) MRD_CHECKED;
 

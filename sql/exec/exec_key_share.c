@@ -63,7 +63,7 @@ out:
 static enum status keep_entries(struct node *n, const struct rte *r, const struct index *ix,
                                 struct lookups *l, struct err *err)
 {
-    const struct txn_locking how = {TXN_LOCK_SHARED, r->wait, 0};
+    const struct txn_locking how = {.lock = TXN_LOCK_SHARED, .wait = r->wait};
     struct kept_entry *kept = arena_alloc(l->mem, l->n * sizeof *kept);
     struct mvcc_item *items = arena_alloc(l->mem, l->n * sizeof *items);
     struct txn *t = n->run->o.txn;

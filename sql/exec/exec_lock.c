@@ -37,7 +37,8 @@ static struct txn_locking locking_of(const struct rte *r, tstamp at)
 {
     bool with_key = r->lock_keys && r->lock == TXN_LOCK_EXCLUSIVE;
 
-    return (struct txn_locking){with_key ? TXN_LOCK_ROW_AND_KEY : r->lock, r->wait, at};
+    return (struct txn_locking){with_key ? TXN_LOCK_ROW_AND_KEY : r->lock, r->wait, at,
+                                r->only_locked, r->keeps_keys};
 }
 
 enum status lock_keys(struct node *n, const struct rte *r, struct lookups *l, struct err *err)
@@ -95,7 +96,7 @@ static enum status overtaken(const struct mvcc_item *item, struct err *err)
 {
     return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                    "could not serialize access due to concurrent %s",
-                   item->found ? "update" : "delete");
+                   item->found || item->moved.len > 0 ? "update" : "delete");
 }
 
 enum status lock_show(struct node *n, const struct rte *r, const struct mvcc_item *item,
@@ -118,7 +119,8 @@ out:
 /* Did the version that somebody put there at `since` go on to another key? One that came and left in one transaction has done so at that very time. */
 static bool has_gone_on(const struct mvcc_item *item, tstamp since)
 {
-    return item->moved.len > 0 && (item->ts > since || (item->ts == since && !item->found));
+    return item->moved.len > 0 && !bytes_eq(item->moved, item->key) &&
+           (item->ts > since || (item->ts == since && !item->found));
 }
 
 /* Returns false if the row has moved to another partition. Keys begin with two ids. */
@@ -177,6 +179,28 @@ out:
     return st;
 }
 
+enum status lock_partner_keys(struct node *n, const struct rte *r, struct datum **out,
+                              struct err *err)
+{
+    struct eval ev = node_eval(n);
+    enum status st = ST_OK;
+
+    *out = arena_alloc(n->row_mem, (r->n_partner_keys + 1) * sizeof **out);
+    for (size_t i = 0; st == ST_OK && i < r->n_partner_keys; i++)
+        st = bx_eval(r->partner_keys[i], &ev, &(*out)[i], err);
+    return st;
+}
+
+enum status lock_keeps_partners(struct node *n, const struct rte *r, const struct datum *before,
+                                bool *out, struct err *err)
+{
+    struct datum *now;
+    enum status st = lock_partner_keys(n, r, &now, err);
+
+    *out = st == ST_OK && rows_equal(before, now, r->n_partner_keys);
+    return st;
+}
+
 enum status lock_note(struct node *n, struct bytes key, struct err *err)
 {
     struct freed_keys *kept = run_kept(n->run);
@@ -194,18 +218,41 @@ static enum status is_visible(struct node *n, struct bytes key, bool *out, struc
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
+/* Shows the newest version of the row that the snapshot has at `key`, and tests it. */
+static enum status look_again(struct node *n, struct bytes key, const struct mvcc_item *newest,
+                              bool *out_pass, struct err *err)
+{
+    const struct rte *r = n->plan->scan.rte;
+    struct mvcc_item old = {.key = key};
+    struct eval ev = node_eval(n);
+    struct datum *keys = NULL;
+    enum status st;
+
+    if (r->n_partner_keys > 0 && txn_isolation_of(n->run->o.txn) == TXN_READ_COMMITTED) {
+        st = txn_get(n->run->o.txn, key, TXN_LOCK_LOOSE, n->row_mem, &old.value, NULL, err);
+        if (st != ST_OK)
+            return st == ST_NOTFOUND ? ST_OK : st;
+        TRY(lock_show(n, r, &old, err));
+        TRY(lock_partner_keys(n, r, &keys, err));
+    }
+    TRY(lock_show(n, r, newest, err));
+    TRY(bx_all_true(n->plan->scan.meant->items, n->plan->scan.meant->n, &ev, out_pass, err));
+    if (*out_pass && keys != NULL)
+        st = lock_keeps_partners(n, r, keys, out_pass, err);
+out:
+    return st;
+}
+
 static enum status take(struct node *n, struct mvcc_item item, bool *out_pass, struct err *err)
 {
     const struct rte *r = n->plan->scan.rte;
-    struct eval ev = node_eval(n);
+    const struct bytes key = item.key;
     enum row_fate fate;
     bool visible = true;
     enum status st = ST_OK;
 
     *out_pass = false;
     if (is_direct(n)) {
-        if (item.moved.len > 0 && is_in_same_table(&item))
-            item.moved.len = 0; /* nothing but the key says which row is meant */
         if (!item.found && r->wait != TXN_SKIPS)
             TRY(is_visible(n, item.key, &visible, err));
         if (!visible)
@@ -217,8 +264,7 @@ static enum status take(struct node *n, struct mvcc_item item, bool *out_pass, s
         TRY(scan_show(n, &item, err));
         *out_pass = true;
     } else if (fate == ROW_CHANGED) {
-        TRY(lock_show(n, r, &item, err));
-        TRY(bx_all_true(n->plan->scan.meant->items, n->plan->scan.meant->n, &ev, out_pass, err));
+        TRY(look_again(n, key, &item, out_pass, err));
     }
 out:
     return st;

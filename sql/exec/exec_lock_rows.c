@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/catalog/partition_image.h"
 #include "sql/catalog/row.h"
+#include "sql/exec/exec_dml_merge.h"
 #include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_int.h"
 #include "sql/limits.h"
@@ -103,14 +104,55 @@ out:
     return st;
 }
 
+/* Returns the MERGE whose target the node locks, or NULL. */
+static const struct dml *merge_of(const struct node *n)
+{
+    const struct dml *d = n->run->o.bound->dml;
+
+    return d != NULL && d->kind == DML_MERGE && d->query == n->plan->lock.query ? d : NULL;
+}
+
+/* Adds the current row to the batch. A MERGE locks only the rows that it acts on. */
+static enum status add_row(struct node *n, bool *io_all_deleted, struct err *err)
+{
+    const struct slot_set *slots = &n->plan->lock.slots;
+    enum merge_act act = MERGE_UPDATE;
+    enum status st;
+
+    TRY(limit_slots(n->frame->slots, slots->slots, slots->n, err));
+    if (n->lock.spared != NULL) {
+        arena_reset(n->row_mem);
+        TRY(merge_foresee(n, merge_of(n), &act, err));
+        n->lock.spared[n->lock.rows.n] = act == MERGE_NOTHING;
+    }
+    *io_all_deleted &= act != MERGE_UPDATE;
+    store_add(&n->lock.rows, n->keep_mem,
+              copy_slots(n->frame->slots, slots->slots, slots->n, n->keep_mem));
+    if (act != MERGE_NOTHING)
+        TRY(add_keys(n, err));
+    st = check_budget(n->keep_mem, err);
+out:
+    return st;
+}
+
+/* As DELETE does, it holds no row while it waits for those who refer to it. */
+static enum status lock_as_deleter(struct node *n, const struct rte *r, struct lookups *keys,
+                                   struct err *err)
+{
+    struct rte deleter = *r;
+
+    deleter.lock_keys = rte_may_be_referenced(r);
+    return lock_keys(n, &deleter, keys, err);
+}
+
 /* The next rows, locked. ST_NOTFOUND: there are none. */
 static enum status gather(struct node *n, struct err *err)
 {
-    const struct slot_set *slots = &n->plan->lock.slots;
     struct locked_rel *rels = n->lock.rels;
     size_t batch = n->lock.wanted > 0    ? n->lock.wanted
                    : locks_row_by_row(n) ? 1
                                          : lookups_more(&rels[0].keys, 0);
+    bool all_deleted = true;
     enum status st = next_below(n, err);
 
     TRY(st);
@@ -119,13 +161,10 @@ static enum status gather(struct node *n, struct err *err)
     n->lock.at = 0;
     for (size_t i = 0; i < n->lock.n_rels; i++)
         lookups_begin(n->run, &rels[i].keys, batch);
+    n->lock.spared = merge_of(n) != NULL ? arena_alloc(n->keep_mem, rels[0].keys.batch) : NULL;
     while (st == ST_OK) {
-        TRY(limit_slots(n->frame->slots, slots->slots, slots->n, err));
-        store_add(&n->lock.rows, n->keep_mem,
-                  copy_slots(n->frame->slots, slots->slots, slots->n, n->keep_mem));
-        TRY(add_keys(n, err));
-        TRY(check_budget(n->keep_mem, err));
-        if (lookups_full(&rels[0].keys))
+        TRY(add_row(n, &all_deleted, err));
+        if (n->lock.rows.n == rels[0].keys.batch)
             break;
         st = next_below(n, err);
     }
@@ -133,7 +172,7 @@ static enum status gather(struct node *n, struct err *err)
     if (!n->lock.ended)
         remember_last(n);
     for (size_t i = 0; i < n->lock.n_rels; i++)
-        TRY(lock_keys(n, rels[i].r, &rels[i].keys, err));
+        TRY((all_deleted ? lock_as_deleter : lock_keys)(n, rels[i].r, &rels[i].keys, err));
 out:
     return st;
 }
@@ -195,10 +234,15 @@ out:
 
 static enum status take(struct node *n, bool *out_pass, struct err *err)
 {
+    const struct rte *first = n->lock.rels[0].r; /* all have the same partner keys */
+    struct datum *keys = NULL;
     bool changed = false, gone = false;
     enum status st = ST_OK;
 
     join_show_row(n, &n->plan->lock.slots, n->lock.rows.rows[n->lock.at++]);
+    *out_pass = true;
+    if (n->lock.spared != NULL && n->lock.spared[n->lock.at - 1])
+        return ST_OK;
     for (size_t i = 0; i < n->lock.n_rels; i++) {
         const struct rte *r = n->lock.rels[i].r;
         struct mvcc_item item = *lookups_next(&n->lock.rels[i].keys);
@@ -207,6 +251,8 @@ static enum status take(struct node *n, bool *out_pass, struct err *err)
         if (!gone)
             TRY(lock_judge(n, r, n->lock.moment, &item, &fate, err));
         gone |= fate == ROW_GONE;
+        if (fate == ROW_CHANGED && !changed)
+            TRY(lock_partner_keys(n, first, &keys, err));
         changed |= fate == ROW_CHANGED;
         if (fate == ROW_CHANGED)
             TRY(lock_show(n, storing(n, r), &item, err));
@@ -214,6 +260,12 @@ static enum status take(struct node *n, bool *out_pass, struct err *err)
     *out_pass = !gone;
     if (!gone && changed)
         TRY(look_again(n, out_pass, err));
+    if (*out_pass && changed && txn_isolation_of(n->run->o.txn) == TXN_READ_COMMITTED)
+        TRY(lock_keeps_partners(n, first, keys, out_pass, err));
+    if (!*out_pass && n->lock.spared != NULL) { /* the source's row is now NOT MATCHED */
+        set_null(n, rel_bit(0));
+        *out_pass = true;
+    }
 out:
     return st;
 }

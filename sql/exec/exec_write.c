@@ -10,12 +10,13 @@
 #include "sql/exec/exec_moved.h"
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
+#include "sql/exec/exec_write_await.h"
+#include "sql/exec/exec_write_int.h"
 #include "sql/limits.h"
 #include "sql/services/activity/usage.h"
 #include "sql/types/type_ops.h"
 #include "txn/changes/tracked.h"
-#include "txn/gateway/bulk_reads.h"
-#include "txn/gateway/prefetch.h"
+#include "txn/gateway/row_locks.h"
 
 enum status write_show_key(const struct write_env *w, const struct index *ix,
                            const struct datum *row, const char *verdict, struct err *err)
@@ -56,18 +57,6 @@ struct datum write_row_id(const struct txn *t, uint64_t seq, struct arena *mem)
     return (struct datum){.type = TYPE_BYTEA, .s = bytes_of(p, 20)};
 }
 
-static enum status entry_key(struct write_env *w, struct buf *out, const struct index *ix,
-                             const struct datum *row, struct err *err)
-{
-    buf_reset(out);
-    return row_key(out, w->table, ix, row, err);
-}
-
-static bool is_unique_for(const struct index *ix, const struct datum *row)
-{
-    return ix->unique && (ix->primary || !row_key_has_pk(ix, row));
-}
-
 enum status write_row_key_of_entry(struct write_env *w, const struct index *ix, struct bytes key,
                                    struct bytes value, struct bytes *out, struct err *err)
 {
@@ -101,10 +90,11 @@ out:
     return st;
 }
 
-/* What stands under a key, which is locked. */
-static enum status newest(struct write_env *w, struct bytes key, struct bytes *out_value,
+/* What stands under the key that the pool holds. A key that is free is locked. */
+static enum status newest(struct write_env *w, const struct index *ix, struct bytes *out_value,
                           struct err *err)
 {
+    struct bytes key = buf_bytes(&w->pool->key);
     struct mvcc_item want = {.key = key};
     const struct mvcc_item *known = NULL;
     bool wrote = false;
@@ -114,13 +104,15 @@ static enum status newest(struct write_env *w, struct bytes key, struct bytes *o
         known = bsearch(&want, w->known->items, w->known->n, sizeof want, items_by_key);
     if (known != NULL)
         TRY(txn_wrote_since(w->txn, TXN_VIEW_EMPTY, key, &wrote, err));
-    if (known == NULL && w->yields) {
+    if (known == NULL && w->conflict == CONFLICT_NOTHING) {
+        if (txn_can_await(w->txn))
+            return await_entry(w, ix, out_value, err);
         st = txn_get_newest(w->txn, key, TXN_LOCK_PLAIN, w->mem, out_value, err);
         if (st != ST_NOTFOUND)
             return st;
     }
     if (known == NULL || wrote)
-        return txn_get_newest(w->txn, key, known == NULL ? TXN_LOCK_EXCLUSIVE : TXN_LOCK_SHARED,
+        return txn_get_newest(w->txn, key, known == NULL ? new_key_lock(w) : TXN_LOCK_SHARED,
                               w->mem, out_value, err);
     *out_value = known->value;
     st = known->found ? ST_OK : ST_NOTFOUND;
@@ -128,13 +120,7 @@ out:
     return st;
 }
 
-static bool must_be_free(const struct write_env *w, const struct index *ix, const struct datum *row)
-{
-    return is_unique_for(ix, row) && index_takes(ix, row) &&
-           !(ix->primary && w->table->columns[ix->parts[0].column].hidden);
-}
-
-/* lock: the row, too. Otherwise the entry, which is locked now, says enough: whoever takes it away locks it as well. */
+/* lock: the row, too. Otherwise the entry says enough: whoever takes it away locks it as well. */
 static enum status look_up(struct write_env *w, const struct index *ix, const struct datum *row,
                            bool lock, struct write_conflict *out, struct err *err)
 {
@@ -144,7 +130,7 @@ static enum status look_up(struct write_env *w, const struct index *ix, const st
     if (!must_be_free(w, ix, row))
         return ST_OK;
     TRY(entry_key(w, &w->pool->key, ix, row, err));
-    st = newest(w, buf_bytes(&w->pool->key), &value, err);
+    st = newest(w, ix, &value, err);
     if (st == ST_NOTFOUND)
         return ST_OK;
     if (st != ST_OK)
@@ -236,6 +222,8 @@ static enum status put_entry(struct write_env *w, const struct index *ix, const 
     TRY(entry_key(w, &w->pool->key, ix, row, err));
     buf_reset(&w->pool->value);
     row_value(&w->pool->value, w->table, ix, row);
+    if (ix->primary && !w->is_copy) /* a rewrite repeats an update as a delete and an insert */
+        TRY(txn_begin_row(w->txn, buf_bytes(&w->pool->key), err));
     TRY((is_tracked(w, ix) ? txn_put_tracked : txn_put)(w->txn, buf_bytes(&w->pool->key),
                                                         buf_bytes(&w->pool->value), err));
 out:
@@ -283,196 +271,6 @@ static enum status check_free(struct write_env *w, const struct index *ix,
 
     if (st == ST_OK && conflict.index != NULL)
         st = write_duplicate(w, ix, fresh, err);
-    return st;
-}
-
-static bool parts_differ(const struct index *ix, const struct datum *a, const struct datum *b)
-{
-    for (size_t i = 0; i < ix->n_parts; i++) {
-        const struct datum *x = &a[ix->parts[i].column], *y = &b[ix->parts[i].column];
-
-        if (x->null != y->null || (!x->null && datum_cmp(x, y) != 0))
-            return true;
-    }
-    return false;
-}
-
-static enum status get_all(struct write_env *w, struct mvcc_item *items, size_t n,
-                           enum txn_lock lock, struct arena *mem, struct err *err)
-{
-    enum status st = ST_OK;
-
-    if (w->bulk != NULL)
-        return txn_get_all(w->txn, items, n, lock, w->bulk, mem, err);
-    for (size_t at = 0, got; at < n; at += got) {
-        size_t left = n - at;
-
-        TRY(txn_get_many(w->txn, &items[at], left < TXN_GETS_MAX ? left : TXN_GETS_MAX, lock, mem,
-                         &got, err));
-        TRY(limit_memory(mem, err));
-    }
-out:
-    return st;
-}
-
-/* The rows that have these keys in a secondary index, as far as the snapshot shows. */
-static enum status lock_rows_behind(struct write_env *w, const struct index *ix,
-                                    struct datum *const *rows, size_t n, struct arena *mem,
-                                    struct err *err)
-{
-    struct mvcc_item *items = arena_alloc(mem, n * sizeof *items);
-    size_t n_entries = 0, n_rows = 0;
-    enum status st = ST_OK;
-
-    for (size_t i = 0; i < n; i++) {
-        if (!must_be_free(w, ix, rows[i]))
-            continue;
-        TRY(entry_key(w, &w->pool->key, ix, rows[i], err));
-        items[n_entries++] = (struct mvcc_item){.key = arena_copy(mem, buf_bytes(&w->pool->key))};
-    }
-    qsort(items, n_entries, sizeof *items, items_by_key);
-    TRY(get_all(w, items, n_entries, TXN_LOCK_LOOSE, mem, err));
-    for (size_t i = 0; i < n_entries; i++) {
-        struct bytes key;
-
-        if (!items[i].found)
-            continue;
-        TRY(write_row_key_of_entry(w, ix, items[i].key, items[i].value, &key, err));
-        items[n_rows++] = (struct mvcc_item){.key = key};
-    }
-    qsort(items, n_rows, sizeof *items, items_by_key);
-    st = get_all(w, items, n_rows, TXN_LOCK_EXCLUSIVE, mem, err);
-out:
-    return st;
-}
-
-enum status write_lock_rows_first(struct write_env *w, struct datum *const *rows, size_t n,
-                                  uint64_t arbiters, struct arena *mem, struct err *err)
-{
-    enum status st = ST_OK;
-
-    for (size_t i = 1; i < w->table->n_indexes && st == ST_OK; i++)
-        if (w->table->indexes[i].unique && (arbiters == 0 || (arbiters >> i & 1) != 0))
-            st = lock_rows_behind(w, &w->table->indexes[i], rows, n, mem, err);
-    return st;
-}
-
-/* Those that are there stay as they are. */
-static enum status lock_missing(struct write_env *w, const struct known_keys *k, struct arena *mem,
-                                struct err *err)
-{
-    struct mvcc_item *missing = arena_alloc(mem, k->n * sizeof *missing);
-    size_t n = 0, at = 0;
-    enum status st = ST_OK;
-
-    for (size_t i = 0; i < k->n; i++)
-        if (!k->items[i].found)
-            missing[n++] = (struct mvcc_item){.key = k->items[i].key};
-    TRY(get_all(w, missing, n, TXN_LOCK_EXCLUSIVE, mem, err));
-    for (size_t i = 0; i < k->n; i++)
-        if (!k->items[i].found)
-            k->items[i] = missing[at++];
-out:
-    return st;
-}
-
-static enum status add_wanted_keys(struct write_env *w, const struct datum *old, size_t fresh,
-                                   struct arena *mem, struct known_keys *io, struct err *err)
-{
-    const struct datum *row = old + fresh;
-    enum status st = ST_OK;
-
-    for (size_t i = 0; i < w->table->n_indexes; i++) {
-        const struct index *ix = &w->table->indexes[i];
-
-        if (!must_be_free(w, ix, row) || (fresh > 0 && !parts_differ(ix, old, row)))
-            continue;
-        TRY(entry_key(w, &w->pool->key, ix, row, err));
-        io->items[io->n++] = (struct mvcc_item){.key = arena_copy(mem, buf_bytes(&w->pool->key))};
-    }
-out:
-    return st;
-}
-
-enum status write_look_ahead(struct write_env *w, struct datum *const *rows, size_t n, size_t fresh,
-                             struct arena *mem, struct known_keys *out, struct err *err)
-{
-    struct write_env own = *w;
-    size_t n_keys = 0;
-    enum status st = ST_OK;
-
-    for (size_t i = 0; i < n; i++)
-        n_keys += (w->tables != NULL ? w->tables[i] : w->table)->n_indexes;
-    out->items = arena_alloc(mem, n_keys * sizeof *out->items);
-    out->n = 0;
-    for (size_t i = 0; i < n; i++) {
-        own.table = w->tables != NULL ? w->tables[i] : w->table;
-        TRY(add_wanted_keys(&own, rows[i], fresh, mem, out, err));
-    }
-    qsort(out->items, out->n, sizeof *out->items, items_by_key);
-    TRY(get_all(w, out->items, out->n, w->yields ? TXN_LOCK_PLAIN : TXN_LOCK_EXCLUSIVE, mem, err));
-    if (w->yields)
-        st = lock_missing(w, out, mem, err);
-out:
-    return st;
-}
-
-void write_prefetch_keys(struct write_env *w, const struct datum *old, const struct datum *fresh)
-{
-    for (size_t i = 0; i < w->table->n_indexes; i++) {
-        const struct index *ix = &w->table->indexes[i];
-        struct err ignored; /* the write raises it */
-
-        if (must_be_free(w, ix, fresh) &&
-            (old == NULL || !index_takes(ix, old) || parts_differ(ix, old, fresh)) &&
-            entry_key(w, &w->pool->key, ix, fresh, &ignored) == ST_OK)
-            txn_prefetch_key(w->txn, buf_bytes(&w->pool->key), TXN_LOCK_EXCLUSIVE);
-    }
-}
-
-void write_prefetch_entry(struct write_env *w, const struct index *ix, const struct datum *row)
-{
-    struct err ignored; /* the write raises it */
-
-    if (index_takes(ix, row) && is_unique_for(ix, row) &&
-        entry_key(w, &w->pool->key, ix, row, &ignored) == ST_OK)
-        txn_prefetch_key(w->txn, buf_bytes(&w->pool->key), TXN_LOCK_EXCLUSIVE);
-}
-
-static enum status queue_conflict(struct write_env *w, const struct index *ix,
-                                  const struct datum *row, struct err *err)
-{
-    const struct mvcc_item *entry;
-    struct bytes row_key;
-    enum status st = ST_OK;
-
-    TRY(entry_key(w, &w->pool->key, ix, row, err));
-    entry = bsearch(&(struct mvcc_item){.key = buf_bytes(&w->pool->key)}, w->known->items,
-                    w->known->n, sizeof *entry, items_by_key);
-    if (entry == NULL || !entry->found)
-        return ST_OK;
-    TRY(write_row_key_of_entry(w, ix, entry->key, entry->value, &row_key, err));
-    txn_prefetch_key(w->txn, row_key, TXN_LOCK_EXCLUSIVE);
-out:
-    return st;
-}
-
-enum status write_prefetch_conflicts(struct write_env *w, struct datum *const *rows, size_t n,
-                                     uint64_t arbiters, struct err *err)
-{
-    enum status st = ST_OK;
-
-    txn_prefetch_begin(w->txn);
-    for (size_t i = 1; i < w->table->n_indexes; i++) {
-        const struct index *ix = &w->table->indexes[i];
-
-        for (size_t k = 0; k < n && (arbiters == 0 || (arbiters >> i & 1) != 0); k++) {
-            if (must_be_free(w, ix, rows[k]))
-                TRY(queue_conflict(w, ix, rows[k], err));
-        }
-    }
-    st = txn_prefetch_fetch(w->txn, NULL, err);
-out:
     return st;
 }
 

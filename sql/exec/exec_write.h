@@ -10,7 +10,7 @@
 #include "sql/catalog/row.h"
 #include "sql/exec/exec.h"
 
-/* What was committed under keys that the transaction has locked exclusively, by key. */
+/* What was committed under some keys, by key. The missing ones are locked exclusively. */
 struct known_keys {
     struct mvcc_item *items;
     size_t n;
@@ -25,10 +25,10 @@ struct write_env {
     struct run_pool *pool; /* scratch buffers */
     struct arena *mem;     /* lives as long as the rows that are handed in */
     const struct table *table;
-    const struct func_env *env;     /* for messages */
-    const struct known_keys *known; /* NULL: nothing is */
-    struct moved_rows *moved;       /* NULL: no cursor asks */
-    bool yields; /* ON CONFLICT DO NOTHING: a row that is there is neither waited for nor locked */
+    const struct func_env *env;        /* for messages */
+    const struct known_keys *known;    /* NULL: nothing is */
+    struct moved_rows *moved;          /* NULL: no cursor asks */
+    enum conflict_action conflict;     /* only DO UPDATE needs the lock of a row that is there */
     struct freed_keys *freed;          /* NULL: the transaction ends with the statement */
     bool is_copy;                      /* a rewrite repeats a write that has been counted */
     const struct table *const *tables; /* write_look_ahead(): of each row; NULL: `table` */

@@ -174,8 +174,9 @@ static bool locks_rows(const struct query *q)
 static void want_keys(const struct query *q)
 {
     for (size_t i = 0; i < q->n_rtes; i++) {
-        const struct rte *r = q->rtes[i];
+        struct rte *r = q->rtes[i];
 
+        r->only_locked = true;
         for (uint16_t c = 0; r->lock != TXN_LOCK_NONE && c < r->table->n_columns; c++)
             r->want[c] |= r->table->partitioning != NULL || table_column_in_pk(r->table, c);
     }
@@ -421,6 +422,23 @@ static bool single_point(const struct plan *n)
     return true;
 }
 
+/* Deleting the parent of such a statement's rows fails without waiting for it. */
+static bool keeps_keys_of_children(const struct dml *d)
+{
+    const struct table *t = d->table;
+    bool refers = false;
+
+    if (d->kind != DML_UPDATE || d->instead || d->triggers != NULL || t->partitioning != NULL)
+        return false;
+    for (size_t i = 0; i < t->n_constraints; i++)
+        refers |= t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY;
+    for (uint16_t c = 0; refers && c < t->n_columns; c++)
+        for (size_t i = 0; d->values[c] != NULL && i < t->n_indexes; i++)
+            if (t->indexes[i].unique && index_has_part(&t->indexes[i], c))
+                return false;
+    return refers;
+}
+
 static enum status plan_dml(struct planner *p, const struct dml *d, struct block_plan **out)
 {
     struct wanted_order none = {.n = 0};
@@ -435,8 +453,9 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
             TRY(plan_block(p, d->source, &n->dml.source));
         n->dml.blind = blind_upsert(d);
     } else {
+        d->query->rtes[0]->keeps_keys = keeps_keys_of_children(d);
         TRY(plan_from(p, d->query, &none, &n->child, &met));
-        if (d->kind != DML_MERGE && d->query->n_rtes > 1)
+        if (d->query->n_rtes > 1)
             n->child = plan_lock(p, d->query, n->child, false);
         n->dml.in_place = d->kind != DML_MERGE && single_point(n->child);
         if (d->returning && d->query->n_rtes > 1)

@@ -32,6 +32,20 @@ bool plan_is_repeatable(const struct query *q, rel_set relations)
     return true;
 }
 
+bool plan_follows_writes(const struct query *q, rel_set relations)
+{
+    if (q->rtes[0]->lock == TXN_LOCK_NONE || q->rtes[0]->only_locked)
+        return false;
+    for (size_t i = 0; i < q->n_rtes; i++) {
+        const struct query *inner = (relations >> i & 1) != 0 ? plan_derived_of(q->rtes[i]) : NULL;
+
+        if (inner != NULL && query_contains(inner, BX_VOLATILE) &&
+            query_contains(inner, BX_ROUTINE))
+            return true;
+    }
+    return false;
+}
+
 struct seek {
     struct planner *p;
     const struct query *q;

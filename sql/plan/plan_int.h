@@ -495,6 +495,9 @@ enum status plan_derived(struct planner *p, const struct derived_use *use, struc
 void plan_place_with(struct planner *p, const struct query *q, unsigned rte);
 /* True if running these relations again and again changes nothing but the cost. */
 bool plan_is_repeatable(const struct query *q, rel_set relations);
+/* Returns whether the block writes, and a derived table among these calls a volatile user function.
+ * That sees the statement's earlier rows only if the table is not read ahead into a hash table. */
+bool plan_follows_writes(const struct query *q, rel_set relations);
 /* True if the condition compares something of these relations that is indexed. */
 bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e, rel_set relations);
 

@@ -12,6 +12,7 @@ enum { DYNAMIC_MAX = 10, LOOKUP_COLUMNS_MAX = 16, ROW_BYTES = 96, SLOT_BYTES = 4
 
 /* Fewer are not worth the search for an order. */
 #define MERGE_ROWS_MIN 2000.0
+#define LAST_RESORT    1e12 /* is added to the cost of a way that any other should beat */
 
 enum { ANY_ORDER, IN_ORDER, N_ORDERS };
 
@@ -327,6 +328,8 @@ static void offer_hash(struct ordering_work *w, const struct part *outer, const 
     double probe =
         is_equal_join(w, outer->units, inner->units) ? COST_PROBE : COST_PAIR * inner->rows;
 
+    if (plan_follows_writes(w->q, inner->mask))
+        build += LAST_RESORT;
     for (int o = 0; o < N_ORDERS; o++) {
         const struct join_way *from = &outer->best[o];
 

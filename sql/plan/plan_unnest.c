@@ -569,13 +569,57 @@ static void derive_from_exists(struct planner *p, struct query *q, const struct 
     }
 }
 
+static void add_partner_key(struct planner *p, struct rte *r, struct bx *key)
+{
+    struct bx **keys;
+
+    if (bx_contains(key, BX_EFFECTS))
+        return;
+    keys = arena_alloc(p->mem, (r->n_partner_keys + 1) * sizeof(struct bx *));
+    for (size_t i = 0; i < r->n_partner_keys; i++)
+        keys[i] = r->partner_keys[i];
+    keys[r->n_partner_keys++] = key;
+    r->partner_keys = keys;
+}
+
+/* PostgreSQL runs these subqueries as joins. It tests a row that has changed only against the
+ * partner that the row had before, so the row drops out if a side of an equality has changed. */
+static void find_partner_keys(struct planner *p, const struct query *q, const struct subquery *s,
+                              struct rte *r)
+{
+    struct move m = {p, s->query, q->n_slots};
+    struct hash_key key;
+
+    if (s->negated)
+        return;
+    if ((s->kind == SUBQUERY_IN || s->kind == SUBQUERY_ANY) && !s->correlated) {
+        for (size_t i = 0; i < s->n_left; i++)
+            if (equality_of(s, i) != NULL)
+                add_partner_key(p, r, s->left[i]);
+    } else if (s->kind == SUBQUERY_EXISTS && is_movable(s)) {
+        for (size_t i = 0; i < s->query->n_where; i++)
+            if (plan_asked_key(s->query, s->query->where[i], &key))
+                add_partner_key(p, r, moved(&m, key.outer));
+    }
+}
+
+static void note_partner_keys(struct planner *p, const struct query *q, struct rte *r)
+{
+    r->n_partner_keys = 0;
+    for (size_t i = 0; r->lock != TXN_LOCK_NONE && i < q->n_where; i++)
+        if (q->where[i]->kind == BX_SUBQUERY)
+            find_partner_keys(p, q, q->where[i]->subquery, r);
+}
+
 enum status plan_decorrelate(struct planner *p, struct query *q)
 {
     bool locks = false;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < q->n_rtes; i++)
+    for (size_t i = 0; i < q->n_rtes; i++) {
         locks |= q->rtes[i]->lock != TXN_LOCK_NONE;
+        note_partner_keys(p, q, q->rtes[i]);
+    }
     for (size_t i = 0; locks && i < q->n_where; i++) {
         if (q->where[i]->kind != BX_SUBQUERY)
             continue;

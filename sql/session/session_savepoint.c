@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
+#include "txn/gateway/row_locks.h"
 
 enum { SAVEPOINTS_MAX = 100000 }; /* of one transaction; drivers set one before each statement */
 
@@ -24,6 +25,25 @@ void session_forget_savepoints(struct session *s)
     s->cap_savepoints = 0;
 }
 
+/* A cursor that outlives the savepoint may have locked rows after it that it has yet to return. The
+ * statement that is running and the cursor of a FOR loop around the block were not read meanwhile. */
+static bool has_locking_cursor(const struct session *s, const struct savepoint *since)
+{
+    for (const struct portal *p = s->portals; p != NULL; p = p->next)
+        if (p->made <= since->n_made_portals && !p->ended && !p->done && !p->active && !p->pinned &&
+            p != s->running && (p->prepared->bound.locks || p->prepared->bound.calls_write))
+            return true;
+    return false;
+}
+
+/* The positions of the transaction's own sequences survive a rollback, and so must their locks. */
+static void unlock_rows_since(struct session *s, size_t n)
+{
+    if (s->own_sequences.locked.len == 0 && s->own_sequences.n_states == 0 &&
+        !has_locking_cursor(s, &s->savepoints[n - 1]))
+        txn_unlock_since(s->txn, n);
+}
+
 bool session_keep_savepoints(struct session *s, enum status st)
 {
     if (s->state != SESSION_FAILED || s->n_savepoints == 0)
@@ -31,6 +51,8 @@ bool session_keep_savepoints(struct session *s, enum status st)
     /* The names stay: ROLLBACK TO must say that the transaction is lost, not the savepoint. */
     if (st != ST_REJECT && st != ST_RETRY)
         session_rollback_own(s);
+    else if (s->txn != NULL)
+        unlock_rows_since(s, s->n_savepoints);
     return true;
 }
 
@@ -98,6 +120,7 @@ static enum status restore(struct session *s, size_t n, bool schema_too, struct 
     const struct savepoint *p = &s->savepoints[n - 1];
     enum status st = ST_OK;
 
+    unlock_rows_since(s, n);
     catch_up_again(&s->catch_up);
     if (schema_too)
         TRY(session_schema_back(s, p->changed_schema, err));

@@ -201,6 +201,30 @@ out:
     return st;
 }
 
+enum status mvcc_first_end(struct engine *e, struct mvcc_item *io, tstamp after, tstamp upto,
+                           struct arena *mem, struct err *err)
+{
+    struct engine_cursor *c = NULL;
+    struct mvcc_version v;
+    enum status st;
+
+    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
+    TRY(mvcc_seek_version(c, io->key, upto, err));
+    for (;;) {
+        TRY(mvcc_version(c, &v, err));
+        if (v.ts <= after || !bytes_eq(v.key, io->key))
+            break;
+        if (v.tombstone || v.moved.len > 0) {
+            io->ts = v.ts;
+            io->moved = arena_copy(mem, v.moved);
+        }
+        TRY(engine_next(c, err));
+    }
+out:
+    engine_cursor_close(c);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 /* Many reads with one cursor. Keys ascend, so the cursor only goes forward: by steps where the next key is near, by a
  * seek where steps have not helped. */
 struct many {

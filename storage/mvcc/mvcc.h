@@ -59,6 +59,10 @@ struct mvcc_item {
     struct bytes value;
     struct bytes moved; /* txn_lock_rows: where the row has gone; ts says when. Otherwise empty */
 };
+/* Finds the earliest version of io->key in (after, upto] that is a tombstone or has a note, and sets
+ * io->ts and io->moved to its. Leaves them alone if there is none. */
+enum status mvcc_first_end(struct engine *e, struct mvcc_item *io, tstamp after, tstamp upto,
+                           struct arena *mem, struct err *err) MRD_CHECKED;
 /* As mvcc_get for each item, under one cursor: one slice of work. Keys ascend (equal ones are fine). *out_n, at least
  * one, have been dealt with: fewer than n once max_bytes of values are together, or 2 ms have gone. */
 enum status mvcc_get_many(struct engine *e, struct mvcc_item *items, size_t n, tstamp t,

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "sim_row_locks.h"
 #include "sim_stream.h"
 #include "txn/admin/admin.h"
 #include "txn/changes/tracked.h"
@@ -17,6 +18,7 @@
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/prefetch.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/space_int.h"
 
 enum {
@@ -119,37 +121,9 @@ out:
     return st;
 }
 
-/* Rows that the snapshot shows, or some of them, are locked. Of the others nothing is known. */
-static enum status lock_rows(struct session *s, struct txn *t, struct err *err)
+void session_see_row(struct session *s, const struct mvcc_item *row)
 {
-    struct rng *r = &s->world->rng;
-    const enum txn_lock locks[] = {TXN_LOCK_SHARED, TXN_LOCK_EXCLUSIVE, TXN_LOCK_ROW_AND_KEY};
-    const struct txn_locking how = {locks[rng_below(r, 3)],
-                                    (enum txn_patience_for_locks)rng_below(r, 3), 0};
-    struct mvcc_item items[KEYS];
-    uint8_t k[KEYS];
-    size_t n = 0, at = 0, got;
-    enum status st = ST_OK;
-
-    if (t->isolation == TXN_SERIALIZABLE)
-        TRY(txn_look(t, err));
-    for (uint32_t i = any_key(s); i < KEYS; i++) {
-        k[n] = (uint8_t)('a' + i);
-        items[n] = (struct mvcc_item){.key = key_bytes(&k[n])};
-        n++;
-    }
-    s->sees_at = 0;
-    for (; at < n; at += got) {
-        st = txn_lock_rows(t, items + at, n - at, &how, &s->mem, &got, err);
-        if (st == ST_REJECT && how.wait == TXN_FAILS)
-            return ST_OK;
-        TRY(st);
-        for (size_t i = at; i < at + got; i++)
-            if (items[i].found)
-                see(s, (uint32_t)(k[i] - 'a'), value_of(items[i].value));
-    }
-out:
-    return st;
+    see(s, (uint32_t)(row->key.ptr[0] - 'a'), value_of(row->value));
 }
 
 /* V10: the keys that a skip scan does not want. */
@@ -243,7 +217,9 @@ static enum status read_some(struct session *s, struct txn *t, struct err *err)
     double x = rng_unit(&s->world->rng);
 
     if (t->mode == TXN_READ_WRITE && rng_chance(&s->world->rng, 0.1))
-        return lock_rows(s, t, err);
+        return row_locks_take(s, t, err);
+    if (txn_can_await(t) && rng_chance(&s->world->rng, 0.2))
+        return row_locks_step(s, t, err);
     return x < 0.5 ? get_one(s, t, err) : x < 0.7 ? get_many(s, t, err) : scan(s, t, err);
 }
 

@@ -28,6 +28,8 @@ struct session *session_start(struct world *w, uint32_t client, struct sim_node 
                               const struct sim_job *job);
 void session_give_up(struct session *s);                        /* its client has gone */
 bool session_is_open(const struct world *w, struct txn_id ref); /* that transaction's */
+/* Notes that the transaction has read this row. */
+void session_see_row(struct session *s, const struct mvcc_item *row);
 void sessions_check(struct world *w, int64_t began_before);
 size_t sessions_open(const struct world *w);
 /* Moves the next job of each client that has none to after world.idle_until. */

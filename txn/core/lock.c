@@ -65,11 +65,11 @@ static void push(struct lock_list *list, struct lock *l)
 }
 
 /* Depth: that of the tree, logarithmic by its random priorities. */
-static void overlapping(struct keynode *n, struct bytes start, struct bytes end,
-                        struct lock_list *out)
+void lock_overlapping(struct keynode *n, struct bytes start, struct bytes end,
+                      struct lock_list *out)
 {
     while (n != NULL && bytes_cmp(lock_of(n)->max_end, start) > 0) {
-        overlapping(n->left, start, end, out);
+        lock_overlapping(n->left, start, end, out);
         if (bytes_cmp(n->key, end) >= 0)
             return;
         if (bytes_cmp(lock_of(n)->end, start) > 0 && lock_meets_range(lock_of(n), start, end))
@@ -83,7 +83,7 @@ static void find(struct lock_table *t, const struct keytree *in, const struct lo
     size_t n = 0;
 
     t->found.n = 0;
-    overlapping(in->root, l->node.key, l->end, &t->found);
+    lock_overlapping(in->root, l->node.key, l->end, &t->found);
     if (l->set == NULL)
         return;
     for (size_t i = 0; i < t->found.n; i++)
@@ -130,6 +130,8 @@ static struct lock *lock_new(struct lock_table *t, struct lock_owner *o, struct 
     struct lock *l = xmalloc(sizeof *l + start.len + (point ? 1 : end.len));
 
     *l = (struct lock){.owner = o, .mode = mode, .point = point};
+    if (o != NULL)
+        l->terms = o->terms;
     if (start.len > 0)
         memcpy(l->bytes, start.ptr, start.len);
     l->node.key = bytes_of(l->bytes, start.len);
@@ -257,7 +259,7 @@ static bool waits_for_owner(struct lock_table *t, const struct lock *w, const st
     if (w->point || want->owner->n_held == 0)
         return false;
     t->own.n = 0;
-    overlapping(t->held.root, w->node.key, w->end, &t->own);
+    lock_overlapping(t->held.root, w->node.key, w->end, &t->own);
     for (size_t i = 0; i < t->own.n; i++)
         if (t->own.at[i]->owner == want->owner && conflict(t->own.at[i], w))
             return true;
@@ -424,7 +426,7 @@ static int by_age(const void *a, const void *b)
 }
 
 /* Serves the candidates, the oldest first: one pass is enough, for a grant never frees anybody else. */
-static void serve_candidates(struct lock_table *t, struct lock_events *out)
+void lock_serve(struct lock_table *t, struct lock_events *out)
 {
     size_t n = t->candidates.n;
 
@@ -476,7 +478,7 @@ void lock_wound(struct lock_table *t, struct lock_owner *o, struct lock_events *
     }
     push(&t->found, o->held != NULL ? o->held : o->waiting);
     wound_found(t, out);
-    serve_candidates(t, out);
+    lock_serve(t, out);
 }
 
 /* o has begun to wait. Who holds nothing is in nobody's way. */
@@ -498,7 +500,7 @@ static void find_active(struct lock_table *t, const struct keytree *in, struct b
     size_t n = 0;
 
     t->found.n = 0;
-    overlapping(in->root, start, end, &t->found);
+    lock_overlapping(in->root, start, end, &t->found);
     for (size_t i = 0; i < t->found.n; i++)
         if (t->found.at[i]->owner->state == LOCK_OWNER_ACTIVE)
             t->found.at[n++] = t->found.at[i];
@@ -513,7 +515,7 @@ void lock_wound_range(struct lock_table *t, struct bytes start, struct bytes end
     wound_found(t, out);
     find_active(t, &t->waiting, start, end); /* for those that are protected */
     wound_found(t, out);
-    serve_candidates(t, out); /* of them none is left there */
+    lock_serve(t, out); /* of them none is left there */
 }
 
 static size_t counted_bytes(const struct lock *l)
@@ -525,6 +527,30 @@ static size_t counted_bytes(const struct lock *l)
                : len - LOCK_FREE_BYTES;
 }
 
+/* The locks that cover a request must last as long as its own would have. */
+static void rely_on_found(struct lock_table *t, const struct lock *want)
+{
+    for (size_t i = 0; i < t->found.n; i++)
+        if (covers(t->found.at[i], want))
+            lock_tighten(t->found.at[i], want);
+}
+
+void lock_drop(struct lock_table *t, struct lock *l)
+{
+    size_t n = l->set != NULL ? l->set->keys.n : 1;
+
+    if (l->set != NULL)
+        lock_sets_forget(l);
+    else
+        l->owner->key_bytes -= counted_bytes(l);
+    l->owner->n_held -= n;
+    t->stats.held -= n;
+    lock_unlink(t, l);
+    note_candidates(t, l);
+    lock_free(l);
+    charge_budget(t);
+}
+
 /* Grants the request if it can, and takes `want` unless it returns LOCK_WAITS. */
 static enum lock_answer grant_at_once(struct lock_table *t, struct lock *want)
 {
@@ -533,6 +559,7 @@ static enum lock_answer grant_at_once(struct lock_table *t, struct lock *want)
 
     ASSERT(o->state == LOCK_OWNER_ACTIVE && o->waiting == NULL); /* T1 */
     if (holders.covers) {
+        rely_on_found(t, want);
         free(want);
         return LOCK_GRANTED;
     }
@@ -568,7 +595,7 @@ enum lock_answer lock_acquire(struct lock_table *t, struct lock_owner *o, struct
     t->stats.waits++;
     if (!o->brief)
         end_circles(t, o, out);
-    serve_candidates(t, out);
+    lock_serve(t, out);
     return o->state == LOCK_OWNER_WOUNDED ? LOCK_WOUNDED
            : o->waiting != NULL           ? LOCK_WAITS
                                           : LOCK_GRANTED;
@@ -625,6 +652,7 @@ bool lock_holds(struct lock_table *t, const struct lock_owner *o, struct bytes s
     want = lock_new(t, NULL, start, end, mode);
     want->owner = o->held->owner;
     held = holders_of(t, want).covers;
+    rely_on_found(t, want);
     free(want);
     return held;
 }
@@ -639,7 +667,7 @@ void lock_cancel(struct lock_table *t, struct lock_owner *o, struct lock_events 
 {
     *out = (struct lock_events){NULL, NULL};
     drop_waiting(t, o);
-    serve_candidates(t, out);
+    lock_serve(t, out);
 }
 
 void lock_release(struct lock_table *t, struct lock_owner *o, struct lock_events *out)
@@ -647,7 +675,7 @@ void lock_release(struct lock_table *t, struct lock_owner *o, struct lock_events
     *out = (struct lock_events){NULL, NULL};
     drop_waiting(t, o);
     drop_held(t, o);
-    serve_candidates(t, out);
+    lock_serve(t, out);
 }
 
 /* What the request waits for: those who hold it, or else older ones that wait as well. */

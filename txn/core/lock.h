@@ -37,12 +37,26 @@ enum lock_state {
     LOCK_OWNER_WOUNDED    /* holds nothing any more; its transaction is over */
 };
 
+enum lock_promise {
+    LOCK_WRITES_NOTHING = 1, /* the owner only locks the row */
+    LOCK_KEEPS_KEYS = 2      /* it neither deletes the row nor changes a unique key */
+};
+
+/* What a request says about the use of its lock. Zeroed: the lock lasts as long as its owner. A
+ * request that an existing lock covers leaves that lock on the stricter of the two terms. */
+struct lock_terms {
+    int64_t claim;      /* not 0: lock_drop_claim() may release it */
+    uint32_t savepoint; /* not 0: lock_drop_since() may release it */
+    uint8_t promises;   /* enum lock_promise: lets some waiters pass an exclusive lock */
+};
+
 /* Stands in the struct of a transaction. age and id are the caller's to fill, and asked_mono before each request; the rest zero. */
 struct lock_owner_sets;
 struct lock_owner {
     tstamp age; /* smaller is older; equal ages go by id */
     struct txn_id id;
-    int64_t asked_mono; /* when; for people */
+    int64_t asked_mono;      /* when; for people */
+    struct lock_terms terms; /* the caller's, of the current request */
     /* the caller's: it gives up at once what it would have to wait for, and so hurts nobody whom it meets in a circle */
     bool brief;
     bool elsewhere;        /* the caller's, too: it waits in another table, and has for long */
@@ -89,7 +103,7 @@ bool lock_is_free(struct lock_table *t, struct lock_owner *o, struct bytes start
  * had some. */
 void lock_restore(struct lock_table *t, struct lock_owner *o, struct bytes first,
                   struct bytes last);
-/* Is it held already, by one lock that covers it? */
+/* Is it held already, by one lock that covers it? If so, that now lasts as long as its owner. */
 bool lock_holds(struct lock_table *t, const struct lock_owner *o, struct bytes start,
                 struct bytes end, enum lock_mode mode);
 void lock_protect(struct lock_owner *o); /* active, and not waiting */
@@ -99,6 +113,16 @@ bool lock_has_older_waiter(struct lock_table *t, const struct lock_owner *o, str
 void lock_cancel(struct lock_table *t, struct lock_owner *o, struct lock_events *out);
 /* Gives up everything, the waiting request too. The owner may be freed, once it is out of the events. */
 void lock_release(struct lock_table *t, struct lock_owner *o, struct lock_events *out);
+
+/* These two release some locks of an active owner: those on the key and its existence that have
+ * this claim, and those whose savepoint is at least `savepoint`. */
+void lock_drop_claim(struct lock_table *t, struct lock_owner *o, struct bytes key, int64_t claim,
+                     struct lock_events *out);
+void lock_drop_since(struct lock_table *t, struct lock_owner *o, uint32_t savepoint,
+                     struct lock_events *out);
+/* Returns whether another owner holds the key exclusively, without this promise. */
+bool lock_has_writer(struct lock_table *t, const struct lock_owner *o, struct bytes key,
+                     enum lock_promise unless);
 
 /* Somebody older waits for it, and it waits for itself; or perhaps, if somebody whom it waits for waits elsewhere. */
 bool lock_is_stuck(struct lock_table *t, struct lock_owner *o);

@@ -22,8 +22,9 @@ struct lock {
     bool point;
     bool coarse; /* restored: others may hold some of what it is about */
     int64_t since_mono;
-    bool upgrade;   /* the owner holds something there: whoever waits there waits for it */
-    bool candidate; /* in the list of waiters to look at again */
+    struct lock_terms terms; /* of a set: the strictest of its keys', and no claim */
+    bool upgrade;            /* the owner holds something there: whoever waits there waits for it */
+    bool candidate;          /* in the list of waiters to look at again */
     struct lock *prev, *next; /* the owner's list of held locks */
     struct lock_set *set; /* owned: many points, all between start and end; NULL: it is one lock */
     uint8_t bytes[];
@@ -34,6 +35,7 @@ struct lock_set {
     struct keynode own; /* in owner.sets: the first key */
     struct buf bounds;  /* bytes of start and end */
     struct lock *lock;
+    struct keytree *family; /* the tree that `own` is in */
 };
 
 struct lock_list {
@@ -79,7 +81,27 @@ static inline void lock_resized(struct lock_table *t, struct lock_owner *o, size
 void lock_link(struct lock_table *t, struct lock *l);
 void lock_unlink(struct lock_table *t, struct lock *l);
 
+/* lock.c: appends the locks of a tree that are about a key in [start, end). */
+void lock_overlapping(struct keynode *n, struct bytes start, struct bytes end,
+                      struct lock_list *out);
+/* lock.c: releases and frees one held lock. lock_serve() must follow. */
+void lock_drop(struct lock_table *t, struct lock *l);
+void lock_serve(struct lock_table *t, struct lock_events *out);
+
+/* Makes a held lock last at least as long as `other` asks for. */
+static inline void lock_tighten(struct lock *held, const struct lock *other)
+{
+    if (held->terms.claim != other->terms.claim)
+        held->terms.claim = 0;
+    if (held->terms.savepoint > other->terms.savepoint)
+        held->terms.savepoint = other->terms.savepoint;
+    if (other->mode == LOCK_EXCLUSIVE)
+        held->terms.promises &= other->terms.promises;
+}
+
 /* lock_sets.c */
+
+void lock_sets_forget(struct lock *set); /* its owner is about to release it */
 
 size_t lock_set_bytes(const struct lock_set *s);
 

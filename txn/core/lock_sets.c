@@ -4,14 +4,17 @@
 #include "base/check.h"
 #include "txn/core/lock_int.h"
 
-/* An owner's sets of one mode never overlap, and are in order. */
+/* An owner's sets of one family never overlap, and are in order. Locks that a savepoint may release
+ * are kept apart from the others, of which a single one would make its whole set stay. */
 struct lock_owner_sets {
-    struct keytree by_mode[2];
+    struct keytree families[2][2]; /* by mode, and by whether there is a savepoint */
 };
 
-static struct keytree *sets_of(const struct lock_owner *o, enum lock_mode mode)
+static struct keytree *sets_of(const struct lock *l)
 {
-    return &o->sets->by_mode[mode - LOCK_SHARED];
+    return l->set != NULL
+               ? l->set->family
+               : &l->owner->sets->families[l->mode - LOCK_SHARED][l->terms.savepoint != 0];
 }
 
 size_t lock_set_bytes(const struct lock_set *s)
@@ -38,13 +41,13 @@ static void set_bounds(struct lock *l)
 static void put_in(struct lock_table *t, struct lock *l)
 {
     set_bounds(l);
-    keytree_insert(sets_of(l->owner, l->mode), &l->set->own);
+    keytree_insert(sets_of(l), &l->set->own);
     lock_link(t, l);
 }
 
 static void take_out(struct lock_table *t, struct lock *l)
 {
-    keytree_remove(sets_of(l->owner, l->mode), &l->set->own);
+    keytree_remove(sets_of(l), &l->set->own);
     lock_unlink(t, l);
 }
 
@@ -55,16 +58,19 @@ static struct lock *set_new(struct lock_table *t, const struct lock *like)
     l->owner = like->owner;
     l->mode = like->mode;
     l->since_mono = like->since_mono;
+    l->terms = like->terms;
+    l->terms.claim = 0;
     l->node.rank = ++t->next_rank;
     l->set = xcalloc(1, sizeof *l->set);
     l->set->lock = l;
+    l->set->family = sets_of(like);
     return l;
 }
 
 /* The set that the point is in, or belongs into; NULL: there is none yet. */
 static struct lock *set_for(const struct lock *point)
 {
-    const struct keytree *sets = sets_of(point->owner, point->mode);
+    const struct keytree *sets = sets_of(point);
     struct keynode *n = keytree_below(sets, point->end);
 
     if (n == NULL)
@@ -84,12 +90,14 @@ static void add(struct lock_table *t, const struct lock *l)
     }
     if (set->set->keys.n == KEYSET_MAX) {
         upper = set_new(t, l);
+        upper->terms = set->terms;
         take_out(t, set);
         keyset_share(&set->set->keys, &upper->set->keys);
         put_in(t, set);
         put_in(t, upper);
         set = bytes_cmp(l->node.key, upper->node.key) < 0 ? set : upper;
     }
+    lock_tighten(set, l);
     if (bytes_cmp(set->node.key, l->node.key) < 0) { /* the set keeps its place in the trees */
         size_t before = lock_set_bytes(set->set);
 
@@ -109,8 +117,8 @@ static void add(struct lock_table *t, const struct lock *l)
 static void begin(struct lock_table *t, struct lock_owner *o)
 {
     o->sets = xcalloc(1, sizeof *o->sets);
-    for (size_t i = 0; i < 2; i++)
-        keytree_init(&o->sets->by_mode[i], NULL);
+    for (size_t i = 0; i < 4; i++)
+        keytree_init(&o->sets->families[i / 2][i % 2], NULL);
     for (struct lock *l = o->held, *next; l != NULL; l = next) {
         next = l->next;
         if (l->set != NULL || !l->point)
@@ -140,6 +148,11 @@ void lock_free(struct lock *l)
         free(l->set);
     }
     free(l);
+}
+
+void lock_sets_forget(struct lock *set)
+{
+    keytree_remove(sets_of(set), &set->set->own);
 }
 
 void lock_sets_end(struct lock_owner *o)

@@ -254,6 +254,18 @@ struct readmark_write *readmark_newest(struct readmark *rm, struct bytes key)
     return newest;
 }
 
+void readmark_each_at(struct readmark *rm, struct bytes key,
+                      void (*fn)(void *arg, struct readmark_write *w), void *arg)
+{
+    if (!is_pending(rm, key))
+        return;
+    pthread_mutex_lock(&rm->mu);
+    for (struct keynode *n = keytree_find(&rm->keys, key); n != NULL && bytes_eq(n->key, key);
+         n = keytree_after(&rm->keys, n->key, n->rank))
+        fn(arg, KEYTREE_OWNER(n, struct readmark_key, node)->write);
+    pthread_mutex_unlock(&rm->mu);
+}
+
 struct readmark_write *readmark_only(struct readmark *rm, struct bytes key)
 {
     struct readmark_write *only = NULL;

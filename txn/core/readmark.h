@@ -48,6 +48,9 @@ bool readmark_blocked_range(struct readmark *rm, struct bytes start, struct byte
 /* The write with the highest timestamp that is pending at the key, among those that have one; NULL: none. It lasts as long as whoever
  * ends writes is kept from it. */
 struct readmark_write *readmark_newest(struct readmark *rm, struct bytes key);
+/* Calls fn for each write that lists the key, under the table's mutex. They last as above. */
+void readmark_each_at(struct readmark *rm, struct bytes key,
+                      void (*fn)(void *arg, struct readmark_write *w), void *arg);
 /* The only write that is pending at the key; NULL: there is none, or there are several. Lasts as above. */
 struct readmark_write *readmark_only(struct readmark *rm, struct bytes key);
 void readmark_cancel(struct readmark *rm,

@@ -1,6 +1,6 @@
 /*
  * The cache holds committed data only: own writes are merged in above it. An answer stays true
- * because it was read at a fixed timestamp, or under a lock that lasts as long as the transaction.
+ * because it was read at a fixed timestamp, or under a lock that lasts as long as the answer.
  */
 #include "txn/gateway/prefetch.h"
 
@@ -95,6 +95,15 @@ static void drop_queue(struct prefetch *p)
     p->queue.n = 0;
 }
 
+void prefetch_forget(struct txn *t)
+{
+    t->prefetch->queue.n = 0;
+    for (size_t i = 0; i < 2; i++) {
+        arena_reset(&t->prefetch->generations[i].mem);
+        keytree_init(&t->prefetch->generations[i].entries, NULL);
+    }
+}
+
 void txn_prefetch_begin(struct txn *t)
 {
     struct prefetch *p = t->prefetch;
@@ -136,8 +145,9 @@ static struct read_kind kind_of(const struct request *rq)
 /* Returns whether a read in mode `held` has taken the locks of a read in mode `wanted`. */
 static bool mode_covers(int held, int wanted)
 {
-    return held == wanted || ((held == LOCK_EXCLUSIVE || held == REQUEST_ROW_AND_KEY) &&
-                              (wanted == LOCK_SHARED || wanted == LOCK_EXCLUSIVE));
+    return held == wanted ||
+           ((held == LOCK_EXCLUSIVE || held == REQUEST_ROW_AND_KEY) &&
+            (wanted == LOCK_SHARED || wanted == LOCK_EXCLUSIVE || wanted >= REQUEST_AWAIT));
 }
 
 static struct entry *find(struct prefetch *p, const struct read_kind *kind, struct bytes start,

@@ -12,5 +12,7 @@
  * Otherwise *out_st is its status, which is ST_RETRY if it was queued (txn_prefetch_record).
  * Requires t->prefetch != NULL. */
 bool prefetch_answer(struct txn *t, struct request *rq, struct answer *a, enum status *out_st);
+/* Drops all answers, because their locks may be released. Requires t->prefetch != NULL. */
+void prefetch_forget(struct txn *t);
 
 #endif

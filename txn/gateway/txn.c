@@ -81,7 +81,8 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->proof = NULL;
     t->seen = (struct mvcc_read){0};
     t->answered = 0;
-    t->has_writes = false;
+    t->has_writes = t->has_deleted = false;
+    t->n_savepoints = 0;
     t->n_ahead = 0;
     t->view = t->local_view = 0;
     t->local = NULL;
@@ -171,6 +172,8 @@ int txn_lock_mode(const struct txn *t, enum txn_lock lock)
     if (t->mode == TXN_READ_ONLY || lock == TXN_LOCK_LOOSE ||
         (lock == TXN_LOCK_PLAIN && t->lockless))
         return 0;
+    if (lock >= TXN_LOCK_AWAIT && lock <= TXN_LOCK_NEW_KEY)
+        return REQUEST_AWAIT + (int)(lock - TXN_LOCK_AWAIT);
     if (lock == TXN_LOCK_ROW_AND_KEY)
         return REQUEST_ROW_AND_KEY;
     if (lock >= TXN_LOCK_KEY_SHARE)
@@ -228,8 +231,12 @@ void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_
     op->rq.mode = lock_mode;
     op->rq.background = t->background;
     op->rq.t = t->read_ts;
-    if (t->mode == TXN_READ_WRITE && !is_lockless(op))
-        op->rq.ref = t->ref;
+    if (t->mode != TXN_READ_WRITE || is_lockless(op))
+        return;
+    op->rq.ref = t->ref;
+    if (t->n_savepoints != 0 &&
+        (kind == REQUEST_GET || kind == REQUEST_GETS || kind == REQUEST_LOCK_KEYS))
+        op->rq.ref.terms.savepoint = txn_lock_savepoint(t);
 }
 
 /* Its leader must hear of it from now on; also this node's, which may hand over. */
@@ -326,6 +333,8 @@ void txn_take_part(struct txn *t, const struct op *op)
         p->hold = op->rq.ref.hold;
         p->rests = op->rq.ref.rests;
     }
+    if (op->rq.ref.terms.savepoint > p->savepoint)
+        p->savepoint = op->rq.ref.terms.savepoint;
     for (uint32_t i = 0; i < op->left.n; i++)
         abandoned_add(&p->left, op->left.nodes[i], t->s, t->ref.id);
     if (p->at != op->at) {
@@ -620,6 +629,22 @@ static enum status get_private(struct txn *t, struct bytes key, struct arena *me
     return ST_OK;
 }
 
+static enum status lock_any(struct txn *t, struct bytes key, int mode, uint32_t savepoint,
+                            struct err *err)
+{
+    struct op op;
+    enum status st;
+
+    TRY(txn_validate(t, err));
+    txn_op_init(t, &op, REQUEST_LOCK, mode);
+    op.rq.start = key;
+    op.rq.ref.terms.savepoint = savepoint;
+    st = txn_op_run(t, &op, err);
+    op_fini(&op);
+out:
+    return st;
+}
+
 enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct arena *mem,
                     struct bytes *out_value, tstamp *out_ts, struct err *err)
 {
@@ -632,14 +657,14 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
     TRY(txn_check_key(key, err));
     if (txn_is_private(t, key))
         return get_private(t, key, mem, out_value, out_ts, err);
-    if (lock == TXN_LOCK_EXCLUSIVE)
+    if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_NEW_KEY)
         txn_want(t, key);
     if (mode != 0)
         TRY(txn_validate(t, err));
     TRY(txn_own_value(t, key, &own, err));
     if (own != NULL) {
-        if (mode == LOCK_EXCLUSIVE)
-            TRY(txn_lock_key(t, key, lock, err));
+        if (mode == LOCK_EXCLUSIVE && !local_has(t->local, key))
+            TRY(lock_any(t, key, mode, t->n_savepoints != 0 ? txn_lock_savepoint(t) : 0, err));
         return own_value(own, mem, out_value, out_ts);
     }
     if (local_has(t->local, key))
@@ -653,20 +678,6 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
 
         st = noted != ST_OK ? noted : st;
     }
-out:
-    return st;
-}
-
-static enum status lock_any(struct txn *t, struct bytes key, int mode, struct err *err)
-{
-    struct op op;
-    enum status st;
-
-    TRY(txn_validate(t, err));
-    txn_op_init(t, &op, REQUEST_LOCK, mode);
-    op.rq.start = key;
-    st = txn_op_run(t, &op, err);
-    op_fini(&op);
 out:
     return st;
 }
@@ -689,7 +700,7 @@ enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, st
         return txn_usable(t, err);
     TRY(check_writable(t, err));
     TRY(txn_check_key(key, err));
-    TRY(lock_any(t, key, txn_lock_mode(t, lock), err));
+    TRY(lock_any(t, key, txn_lock_mode(t, lock), 0, err));
 out:
     return st;
 }
@@ -700,7 +711,7 @@ enum status txn_schema_change(struct txn *t, const struct schema_scope *rows, st
 
     ASSERT(!t->schema);
     TRY(check_writable(t, err));
-    TRY(lock_any(t, leader_schema_key(), LOCK_EXCLUSIVE, err));
+    TRY(lock_any(t, leader_schema_key(), LOCK_EXCLUSIVE, 0, err));
     t->schema = true;
     t->narrow = rows != NULL;
     if (rows != NULL)
@@ -747,6 +758,7 @@ static enum status write_key(struct txn *t, const struct record_write *w, struct
             t, range, &(struct record_write){.key = key, .value = value, .tombstone = tombstone},
             err);
     txn_use_writes(t);
+    t->has_deleted |= tombstone;
     if (wbuf_is_full(&t->writes, key.len + value.len + to.len) && txn_may_pipeline(t))
         TRY(staging_spill(t, err));
     st = wbuf_write(&t->writes, w, TXN_WRITES_MAX_BYTES, err);
@@ -881,38 +893,6 @@ void txn_view_close(struct txn *t, uint64_t view)
         local_view_close(t->local, view);
     if ((uint32_t)view > TXN_VIEW_EMPTY)
         wbuf_scan_end(&t->writes, (uint32_t)view - 1);
-}
-
-/* Savepoints: marks of the own writes. */
-
-size_t txn_savepoint(struct txn *t)
-{
-    txn_use_writes(t);
-    if (t->local != NULL) /* whose first mark is where the transaction began */
-        (void)wbuf_mark(&t->local->w);
-    return wbuf_mark(&t->writes);
-}
-
-void txn_release(struct txn *t, size_t savepoint)
-{
-    wbuf_unmark(&t->writes, savepoint);
-    private_release(t, savepoint);
-    if (t->local != NULL)
-        wbuf_unmark(&t->local->w, savepoint + 1);
-}
-
-enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
-{
-    enum status st = txn_usable(t, err);
-
-    if (st != ST_OK)
-        return st;
-    staging_undo(t, t->writes.marks[savepoint - 1].seq);
-    wbuf_go_back(&t->writes, savepoint);
-    private_rollback_to(t, savepoint);
-    if (t->local != NULL)
-        wbuf_go_back(&t->local->w, savepoint + 1);
-    return ST_OK;
 }
 
 /* A value that was handed over with its lock leaves when it is chosen. */

@@ -1,6 +1,7 @@
 /* Many reads with one question. */
 #include "base/check.h"
 #include "txn/gateway/private.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/space_int.h"
 
 static void wake_nobody(void *arg)
@@ -61,7 +62,8 @@ struct way {
     bool loose;   /* TXN_LOCK_LOOSE */
     bool visible; /* request.visible, and request.wait */
     enum txn_patience_for_locks wait;
-    tstamp at; /* txn_locking.at */
+    tstamp at;        /* txn_locking.at */
+    uint8_t promises; /* enum lock_promise */
 };
 
 static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n, struct way way,
@@ -84,6 +86,7 @@ static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n
     txn_op_init(t, &op, REQUEST_GETS, way.mode);
     op.rq.visible = way.visible;
     op.rq.wait = way.wait;
+    op.rq.ref.terms.promises = way.promises;
     if (way.at != 0)
         op.rq.t = way.at;
     op.a.mem = mem;
@@ -204,7 +207,7 @@ static enum status get_many(struct txn *t, struct mvcc_item *items, size_t n, en
         if (way.wait != TXN_WAITS || range != NULL)
             continue;
         TRY(txn_take_wanted(t, items[i].key, lock, err));
-        if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_ROW_AND_KEY)
+        if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_ROW_AND_KEY || lock == TXN_LOCK_NEW_KEY)
             txn_want(t, items[i].key);
     }
     if (range != NULL)
@@ -225,11 +228,20 @@ enum status txn_get_many(struct txn *t, struct mvcc_item *items, size_t n, enum 
                     err);
 }
 
+static uint8_t promises_of(const struct txn *t, const struct txn_locking *how)
+{
+    int promises =
+        (how->only_locks ? LOCK_WRITES_NOTHING : 0) | (how->keeps_keys ? LOCK_KEEPS_KEYS : 0);
+
+    return promises != 0 && txn_can_await(t) ? (uint8_t)promises : 0;
+}
+
 enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,
                           const struct txn_locking *how, struct arena *mem, size_t *out_n,
                           struct err *err)
 {
-    struct way way = {.visible = true, .wait = how->wait, .at = how->at};
+    struct way way = {
+        .visible = true, .wait = how->wait, .at = how->at, .promises = promises_of(t, how)};
     enum status st = get_many(t, items, n, how->lock, way, mem, out_n, err);
 
     /* A row that has changed since the snapshot ends such a transaction, also one that only wanted to share it. */

@@ -428,7 +428,7 @@ size_t wbuf_mark(struct wbuf *w)
         w->marks = xrealloc(w->marks, w->cap_marks * sizeof *w->marks);
     }
     w->marks[w->n_marks] = (struct wbuf_mark){
-        w->seq, w->bytes, w->undo, arena_mark(&w->mem), wspill_upto(w->spill), 0};
+        w->seq, w->bytes, w->undo, arena_mark(&w->mem), wspill_upto(w->spill), 0, 0};
     return ++w->n_marks;
 }
 

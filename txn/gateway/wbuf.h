@@ -30,6 +30,7 @@ struct wbuf_mark {
     struct arena_mark mem;
     uint64_t spilled; /* wspill_upto() then: since it has changed, undo and mem are void */
     size_t twice;     /* as wbuf.bytes may count twice; while the buffer spills */
+    uint32_t locks;   /* the transaction's: lock_terms.savepoint of the first locks after it */
 };
 
 struct wbuf_value {

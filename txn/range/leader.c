@@ -443,6 +443,9 @@ enum status leader_find_locked(struct leader *l, struct leader_ref *ref, struct 
         ref->rests = 0; /* all that an earlier leader had proposed is chosen, and has passed */
     ref->term = term;
     ref->hold = x->hold;
+    x->owner.terms = ref->terms;
+    if (ref->terms.savepoint > x->savepoint)
+        x->savepoint = ref->terms.savepoint;
     x->handed = false;
     x->stuck_mono = 0;
     if (x->gateway != l->o.node)
@@ -495,7 +498,7 @@ enum status leader_acquire_locked(struct leader *l, struct ltxn *x, struct bytes
             "the transaction holds more than %d locks, or locks on more than %d MiB of keys",
             TXN_LOCKS_MAX, LOCK_KEY_BYTES_MAX >> 20);
     if (a == LOCK_WAITS) {
-        w->parked = true;
+        w->parked = w->waited_for_lock = true;
         w->kind = LEADER_WAIT_LOCK;
         w->id = x->node.id;
         x->wait = w;

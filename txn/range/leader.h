@@ -113,6 +113,7 @@ struct leader_wait {
         parked; /* set by the operation that returned: wake will run once, then run the operation again */
     bool moved; /* the same, with ST_RETRY: this tablet does not hold the key; nothing was done */
     /* The leader's, as what follows. */
+    bool waited_for_lock; /* in this run of the operation or an earlier one */
     enum { LEADER_WAIT_NONE, LEADER_WAIT_LOCK, LEADER_WAIT_MARK, LEADER_WAIT_EVENT } kind;
     struct txn_id id;
     struct readmark_waiter mark;
@@ -149,6 +150,7 @@ struct leader_ref {
     tstamp rests;
     /* Not sent: the first lock epoch of the transaction at a leader where this request began it. */
     uint64_t created_hold;
+    struct lock_terms terms; /* of the locks that this request takes; the claim is not sent */
 };
 
 /* All return ST_RETRY 57P03 where this node does not lead (and nothing is held), ST_ABORT 40001 where the
@@ -176,8 +178,9 @@ enum status leader_locked_get(struct leader *l, struct leader_ref *ref, struct b
                               enum lock_mode mode, struct leader_wait *w, struct arena *mem,
                               struct bytes *out_value, tstamp *out_ts, struct mvcc_read *io_seen,
                               struct err *err) MRD_CHECKED;
-/* Locks, shared, that the row has its key. ST_NOTFOUND: it has it no more, and seen->moved says where it is. */
-enum status leader_keep_key(struct leader *l, struct leader_ref *ref, struct bytes key,
+/* Locks, shared, that the row has its key. ST_NOTFOUND: it has it no more, and seen->moved says where it is. At the weak levels *io
+ * gets the newest version after a wait: as in PostgreSQL, what was written under FOR UPDATE counts as a change of the key. */
+enum status leader_keep_key(struct leader *l, struct leader_ref *ref, struct mvcc_item *io,
                             struct leader_wait *w, struct arena *mem, struct mvcc_read *io_seen,
                             struct err *err) MRD_CHECKED;
 

@@ -74,6 +74,7 @@ struct ltxn {
         int64_t since_mono, left_mono;
         struct conflict cause; /* as it went; len 0: it has not, or has come back */
     } waited;
+    uint32_t savepoint;     /* the highest that one of its requests has named (T37) */
     struct txn_id part;     /* likewise, of a PREPARE: the part's; start 0: none */
     struct lcommit *commit; /* proposed; ends with it */
 };
@@ -441,5 +442,10 @@ void leader_schema_dropped_locked(struct leader *l, struct txn_id id);
 enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref,
                                  const struct schema_scope *rows, struct leader_wait *w,
                                  tstamp *out_at_least, struct err *err) MRD_CHECKED;
+
+/* leader_read.c: reads the newest versions of the first *out_n items, once none is pending. */
+enum status leader_newest_of(struct leader *l, struct mvcc_item *items, size_t n,
+                             struct leader_wait *w, struct arena *mem, size_t *out_n,
+                             struct mvcc_read *io_seen, struct err *err) MRD_CHECKED;
 
 #endif

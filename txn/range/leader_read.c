@@ -225,12 +225,29 @@ static struct bytes point_behind(struct bytes key, struct arena *mem)
     return bytes_of(p, key.len + 1);
 }
 
+enum status leader_newest_of(struct leader *l, struct mvcc_item *items, size_t n,
+                             struct leader_wait *w, struct arena *mem, size_t *out_n,
+                             struct mvcc_read *io_seen, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (any_blocked(l, items, n, TSTAMP_MAX, w)) /* T11: their locks were handed on */
+        goto out;
+    not_parked(w);
+    TRY(expose_items(l, items, n, TSTAMP_MAX, err));
+    TRY(mvcc_get_many(l->o.engine, items, n, TSTAMP_MAX,
+                      n > TXN_GETS_MAX ? BULK_GETS_BYTES : LEADER_GETS_BYTES, mem, out_n, io_seen,
+                      err));
+out:
+    return st;
+}
+
 enum status leader_locked_gets(struct leader *l, struct leader_ref *ref, struct mvcc_item *items,
                                size_t n, struct leader_locking how, struct leader_wait *w,
                                struct arena *mem, size_t *out_n, struct mvcc_read *io_seen,
                                struct err *err)
 {
-    size_t done;
+    size_t done = 0;
     enum status st = ST_OK;
 
     leader_begin(w);
@@ -245,24 +262,20 @@ enum status leader_locked_gets(struct leader *l, struct leader_ref *ref, struct 
         if (w->parked)
             goto out;
     }
-    if (any_blocked(l, items, n, TSTAMP_MAX, w)) /* T11: their locks were handed on */
+    TRY(leader_newest_of(l, items, n, w, mem, &done, io_seen, err));
+    if (w->parked)
         goto out;
-    not_parked(w);
-    TRY(expose_items(l, items, n, TSTAMP_MAX, err));
-    TRY(mvcc_get_many(l->o.engine, items, n, TSTAMP_MAX,
-                      n > TXN_GETS_MAX ? BULK_GETS_BYTES : LEADER_GETS_BYTES, mem, &done, io_seen,
-                      err));
     TRY(leader_stands(l, ref, err));
     *out_n = done;
 out:
     return st;
 }
 
-enum status leader_keep_key(struct leader *l, struct leader_ref *ref, struct bytes key,
+enum status leader_keep_key(struct leader *l, struct leader_ref *ref, struct mvcc_item *io,
                             struct leader_wait *w, struct arena *mem, struct mvcc_read *io_seen,
                             struct err *err)
 {
-    struct mvcc_item item = {.key = key};
+    struct mvcc_item item = {.key = io->key};
     size_t n;
     enum status st = ST_OK;
 
@@ -270,7 +283,11 @@ enum status leader_keep_key(struct leader *l, struct leader_ref *ref, struct byt
                            (struct leader_locking){.mode = LOCK_SHARED, .keys = true}, w, mem, &n,
                            io_seen, err));
     if (!w->parked && !item.found)
-        st = mvcc_get(l->o.engine, key, TSTAMP_MAX, mem, &item.value, &item.ts, io_seen, err);
+        return mvcc_get(l->o.engine, io->key, TSTAMP_MAX, mem, &item.value, &item.ts, io_seen, err);
+    if (!w->parked && w->waited_for_lock && ref->weak) {
+        io->value = item.value;
+        io->ts = item.ts;
+    }
 out:
     return st;
 }

@@ -11,6 +11,7 @@
 #include "txn/changes/change_request.h"
 #include "txn/gateway/collector.h"
 #include "txn/range/leader_int.h"
+#include "txn/range/leader_rows.h"
 #include "txn/rpc/request_batch.h"
 
 enum { ROWS_MIN = 16, DIGEST_WAIT_S = 10, MOVED_AT_ONCE = 16 };
@@ -33,9 +34,77 @@ void answer_add(struct answer *a, struct bytes key, tstamp ts, struct bytes valu
     a->row_bytes += key.len + value.len;
 }
 
+static enum status await_items(struct leader *l, struct request *rq, struct mvcc_item *items,
+                               size_t n, struct answer *a, struct leader_wait *w, struct err *err)
+{
+    struct leader_awaiting r = {.items = items,
+                                .n = n,
+                                .mem = a->mem,
+                                .seen = &a->seen,
+                                .unless = rq->mode == REQUEST_AWAIT_DELETER ? LOCK_KEEPS_KEYS
+                                                                            : LOCK_WRITES_NOTHING,
+                                .locks_absent = rq->mode >= REQUEST_IF_ABSENT};
+    enum status st = leader_await_rows(l, &rq->ref, &r, w, err);
+
+    a->n_got = r.n;
+    return st;
+}
+
+/* A NEW_KEY request runs as an exclusive read, which is cheaper, until that meets a lock. */
+static bool tries_lock_first(const struct request *rq, struct leader_wait *w)
+{
+    w->brief = rq->mode == REQUEST_NEW_KEY && !w->waited_for_lock;
+    return w->brief;
+}
+
+static bool has_met_lock(struct leader *l, struct leader_wait *w)
+{
+    w->brief = false;
+    if (!w->parked || !leader_gives_up_lock(l, w))
+        return false;
+    w->parked = false;
+    return true;
+}
+
+static enum status await_key(struct leader *l, struct request *rq, struct answer *a,
+                             struct leader_wait *w, struct err *err)
+{
+    struct mvcc_item item = {.key = rq->start};
+    enum status st;
+
+    if (tries_lock_first(rq, w)) {
+        st = leader_locked_get(l, &rq->ref, rq->start, LOCK_EXCLUSIVE, w, a->mem, &a->value, &a->ts,
+                               &a->seen, err);
+        if (!has_met_lock(l, w))
+            return st;
+    }
+    st = await_items(l, rq, &item, 1, a, w, err);
+    if (st != ST_OK || w->parked)
+        return st;
+    a->value = item.value;
+    a->ts = item.ts;
+    return item.found ? ST_OK : ST_NOTFOUND;
+}
+
+static enum status await_keys(struct leader *l, struct request *rq, struct answer *a,
+                              struct leader_wait *w, struct err *err)
+{
+    if (tries_lock_first(rq, w)) {
+        enum status st = leader_locked_gets(l, &rq->ref, rq->items, rq->n_items,
+                                            (struct leader_locking){.mode = LOCK_EXCLUSIVE}, w,
+                                            a->mem, &a->n_got, &a->seen, err);
+
+        if (!has_met_lock(l, w))
+            return st;
+    }
+    return await_items(l, rq, rq->items, rq->n_items, a, w, err);
+}
+
 static enum status run_get(struct leader *l, struct request *rq, struct answer *a,
                            struct leader_wait *w, struct err *err)
 {
+    if (rq->mode >= REQUEST_AWAIT)
+        return await_key(l, rq, a, w, err);
     if (rq->mode == 0)
         return leader_get_at(l, rq->start, rq->t, w, a->mem, &a->value, &a->ts, &a->seen, err);
     return leader_locked_get(l, &rq->ref, rq->start, (enum lock_mode)rq->mode, w, a->mem, &a->value,
@@ -51,7 +120,7 @@ static enum status lock_seen(struct leader *l, struct request *rq, struct mvcc_i
 
     item->moved = bytes_of(NULL, 0);
     if (rq->mode == REQUEST_KEY_SHARED)
-        return leader_keep_key(l, &rq->ref, item->key, w, a->mem, seen, err);
+        return leader_keep_key(l, &rq->ref, item, w, a->mem, seen, err);
     if (rq->mode == REQUEST_ROW_AND_KEY)
         st = leader_lock_row(l, &rq->ref, item->key, w, a->mem, err);
     if (st != ST_OK || w->parked)
@@ -74,11 +143,42 @@ static enum status unless_lost(struct leader *l, struct request *rq, struct err 
     return st;
 }
 
+/* As lock_seen(), for the very row that is there at t. If that has left the key, it is not found,
+ * and the key is neither waited for nor left locked (T35). */
+static enum status lock_same_row(struct leader *l, struct request *rq, struct mvcc_item *item,
+                                 struct answer *a, struct leader_wait *w, struct mvcc_read *seen,
+                                 struct err *err)
+{
+    enum status st, dropped;
+
+    rq->ref.terms.claim = rq->t;
+    st = lock_seen(l, rq, item, a, w, seen, err);
+    if (w->parked) {
+        if (rq->wait != TXN_WAITS ||
+            leader_locked_row_survives(l, item, rq->t, a->mem, NULL) != ST_NOTFOUND ||
+            !leader_gives_up_lock(l, w))
+            return st;
+        w->parked = false;
+        seen->newest = item->ts;
+        return ST_NOTFOUND;
+    }
+    if ((st == ST_OK || st == ST_NOTFOUND) && seen->newest > rq->t) {
+        enum status same = leader_row_survives(l, item, rq->t, seen->newest, a->mem, err);
+
+        st = same != ST_OK ? same : st;
+    }
+    if (st != ST_NOTFOUND)
+        return st;
+    dropped = leader_drop_claim(l, &rq->ref, item->key, err);
+    return dropped != ST_OK ? dropped : st;
+}
+
 /* Its newest version, locked, if it is there at t. */
 static enum status lock_visible(struct leader *l, struct request *rq, struct mvcc_item *item,
                                 struct answer *a, struct leader_wait *w, struct err *err)
 {
     struct mvcc_read seen = {.moved = &item->moved};
+    bool locks, apart;
     enum status st;
 
     item->moved = bytes_of(NULL, 0);
@@ -86,9 +186,11 @@ static enum status lock_visible(struct leader *l, struct request *rq, struct mvc
     /* Whoever has locks here hears from the lock table that they are lost. */
     if (st == ST_RETRY && !w->parked && !w->moved && rq->ref.term != 0)
         st = rq->mode == REQUEST_KEY_SHARED ? unless_lost(l, rq, err) : ST_OK;
-    if (st == ST_OK && !w->parked && !MUTATED(row_of_the_snapshot))
-        st = lock_seen(l, rq, item, a, w, &seen, err);
-    if (item->moved.len > 0)
+    locks = st == ST_OK && !w->parked && !MUTATED(row_of_the_snapshot);
+    apart = locks && leader_tells_rows_apart(l, &rq->ref);
+    if (locks)
+        st = (apart ? lock_same_row : lock_seen)(l, rq, item, a, w, &seen, err);
+    if (item->moved.len > 0 && !(apart && st == ST_NOTFOUND && item->ts > rq->t))
         item->ts = seen.newest;
     a->seen.n_versions += seen.n_versions;
     if (seen.newest > a->seen.newest)
@@ -135,6 +237,8 @@ static enum status run_gets(struct leader *l, struct request *rq, struct answer 
 {
     if (rq->visible)
         return run_visible(l, rq, a, w, err);
+    if (rq->mode >= REQUEST_AWAIT)
+        return await_keys(l, rq, a, w, err);
     if (rq->mode == 0)
         return leader_gets_at(l, rq->items, rq->n_items, rq->t, w, a->mem, &a->n_got, &a->seen,
                               err);
@@ -282,6 +386,12 @@ static enum status run_validate(struct leader *l, struct request *rq, struct ans
                            &a->resume, err);
 }
 
+static enum status run_on_locks(struct leader *l, struct request *rq, struct err *err)
+{
+    return rq->kind == REQUEST_UNLOCK ? leader_unlock_since(l, &rq->ref, rq->number, err)
+                                      : leader_stands(l, &rq->ref, err);
+}
+
 static slot_no least(slot_no a, slot_no b)
 {
     return a < b ? a : b;
@@ -369,6 +479,7 @@ struct bytes request_key(const struct request *rq, bool *out_below)
     case REQUEST_ERASE:
     case REQUEST_SWEEP:
     case REQUEST_CHANGES:
+    case REQUEST_UNLOCK:
     case REQUEST_KIND_END:
         break;
     }
@@ -478,7 +589,8 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_CARRIED:
         return leader_carried(l, &rq->ref, w, &a->carried, err);
     case REQUEST_STANDS:
-        return leader_stands(l, &rq->ref, err);
+    case REQUEST_UNLOCK:
+        return run_on_locks(l, rq, err);
     case REQUEST_INTENTS:
     case REQUEST_STAGE:
         return run_intents(l, rq, a, w, err);

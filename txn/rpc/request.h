@@ -23,6 +23,13 @@ enum {
 
 /* Modes of GETS besides those of lock.h: not the row is locked, but that it has one, which is the point behind its key. ROW_AND_KEY: both, exclusively. */
 enum { REQUEST_KEY_SHARED = LOCK_EXCLUSIVE + 1, REQUEST_KEY_EXCLUSIVE, REQUEST_ROW_AND_KEY };
+/* Modes of GET and GETS for TXN_LOCK_AWAIT to TXN_LOCK_NEW_KEY, in the same order (T36). */
+enum {
+    REQUEST_AWAIT = REQUEST_ROW_AND_KEY + 1,
+    REQUEST_AWAIT_DELETER,
+    REQUEST_IF_ABSENT,
+    REQUEST_NEW_KEY
+};
 
 struct request {
     enum request_kind kind;
@@ -44,7 +51,7 @@ struct request {
     struct key_span *spans;           /* VALIDATE, SCANS */
     size_t n_spans;
     struct leader_commit commit; /* COMMIT, PREPARE; OUTCOME: its id; INTENTS: its writes */
-    uint32_t number;             /* INTENTS */
+    uint32_t number;             /* INTENTS; UNLOCK: the savepoint */
     struct leader_part part;     /* PREPARE, FATE, DECIDE, KNOWN */
     group_id child;              /* SPLIT; THAW: as leader_thaw's right */
     uint64_t generation;         /* SPLIT, FREEZE to VOID */

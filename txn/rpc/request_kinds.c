@@ -41,6 +41,7 @@ static const unsigned kinds[REQUEST_KIND_END] = {
     [REQUEST_STAGE] = DEFINED | KIND_LARGE | KIND_LOCKS | KIND_WRITES,
     [REQUEST_CHANGES] = DEFINED | KIND_LARGE,
     [REQUEST_CACHE_LEASE] = DEFINED,
+    [REQUEST_UNLOCK] = DEFINED | KIND_LARGE | KIND_LOCKS,
 };
 
 bool request_kind_has(enum request_kind kind, enum request_property property)

@@ -45,6 +45,7 @@ enum request_kind {
     REQUEST_STAGE,       /* as INTENTS, but pipelined; `number` is the generation */
     REQUEST_CHANGES,     /* the changes of a span from a position on (txn/changes/) */
     REQUEST_CACHE_LEASE, /* a read lease for a client cache (txn/cache/) */
+    REQUEST_UNLOCK,      /* releases the locks that were taken since a savepoint */
     REQUEST_KIND_END
 };
 

@@ -1,5 +1,6 @@
 #include "txn/rpc/wire.h"
 
+#include "base/check.h"
 #include "txn/admin/admin.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/rpc/wire_int.h"
@@ -378,6 +379,35 @@ static uint8_t flags_of_kind(const struct request *rq)
     return rq->background ? BACKGROUND : 0;
 }
 
+static bool may_have_terms(enum request_kind kind)
+{
+    return kind == REQUEST_GET || kind == REQUEST_GETS || kind == REQUEST_LOCK ||
+           kind == REQUEST_LOCK_KEYS || kind == REQUEST_UNLOCK;
+}
+
+/* They end the request. A gateway sets none before FEATURE_ROW_LOCK_TERMS is in force. */
+static void put_terms(struct buf *b, const struct request *rq)
+{
+    if (rq->ref.terms.savepoint == 0 && rq->ref.terms.promises == 0)
+        return;
+    ASSERT(may_have_terms(rq->kind));
+    buf_put_u32(b, rq->ref.terms.savepoint);
+    buf_put_u8(b, rq->ref.terms.promises);
+}
+
+static void get_terms(struct rd *rd, struct request *rq)
+{
+    if (!may_have_terms(rq->kind) || rd_left(rd) == 0)
+        return;
+    rq->ref.terms.savepoint = rd_u32(rd);
+    rq->ref.terms.promises = rd_u8(rd);
+}
+
+static bool has_number(enum request_kind kind)
+{
+    return kind == REQUEST_INTENTS || kind == REQUEST_STAGE || kind == REQUEST_UNLOCK;
+}
+
 void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
 {
     struct bytes packed = filter_to_send(rq);
@@ -414,7 +444,7 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
         put_lease_request(b, rq);
     else if (rq->kind == REQUEST_OUTCOME)
         wire_put_id(b, rq->commit.id);
-    if (rq->kind == REQUEST_INTENTS || rq->kind == REQUEST_STAGE)
+    if (has_number(rq->kind))
         buf_put_u32(b, rq->number);
     if (rq->kind == REQUEST_OUTCOME)
         buf_put_u8(b, rq->look);
@@ -436,16 +466,28 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
         buf_put_bytes(b, packed);
     if (rq->reducer.len > 0)
         buf_put_bytes(b, rq->reducer);
+    put_terms(b, rq);
+}
+
+static bool mode_is_sound(const struct request *rq)
+{
+    if (rq->mode >= REQUEST_AWAIT && rq->mode <= REQUEST_NEW_KEY)
+        return (rq->kind == REQUEST_GET || rq->kind == REQUEST_GETS) && !rq->visible;
+    return (rq->mode <= LOCK_EXCLUSIVE || rq->kind == REQUEST_GETS) &&
+           !(rq->mode == REQUEST_KEY_EXCLUSIVE && rq->visible) && rq->mode <= REQUEST_ROW_AND_KEY;
+}
+
+static bool is_in_range(const struct request *rq)
+{
+    return rq->start.len <= TXN_KEY_MAX + MVCC_SUFFIX && rq->end.len <= TXN_KEY_MAX + MVCC_SUFFIX &&
+           rq->ref.age >= 0 && rq->ref.id.start >= 0 && rq->t >= 0;
 }
 
 static bool is_sound(const struct request *rq)
 {
     bool locks = rq->mode != 0;
 
-    if ((rq->mode > LOCK_EXCLUSIVE && rq->kind != REQUEST_GETS) ||
-        (rq->mode == REQUEST_KEY_EXCLUSIVE && rq->visible) || rq->mode > REQUEST_ROW_AND_KEY ||
-        rq->start.len > TXN_KEY_MAX + MVCC_SUFFIX || rq->end.len > TXN_KEY_MAX + MVCC_SUFFIX ||
-        rq->ref.age < 0 || rq->ref.id.start < 0 || rq->t < 0)
+    if (!mode_is_sound(rq) || !is_in_range(rq))
         return false;
     switch (rq->kind) {
     case REQUEST_SPLIT:
@@ -504,6 +546,8 @@ static bool is_sound(const struct request *rq)
         return rq->n_spans <= CACHE_SPANS_MAX && rq->lease.duration_ns > 0;
     case REQUEST_CARRIED:
         return rq->ref.term != 0;
+    case REQUEST_UNLOCK:
+        return rq->ref.term != 0 && rq->number != 0 && rq->number <= rq->ref.terms.savepoint;
     case REQUEST_CHOSEN: /* other nodes get only what is */
     case REQUEST_REACHED:
     case REQUEST_KIND_END:
@@ -581,7 +625,7 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
         good = get_lease_request(&rd, mem, &rq);
     else if (rq.kind == REQUEST_OUTCOME)
         rq.commit.id = wire_get_id(&rd);
-    if (rq.kind == REQUEST_INTENTS || rq.kind == REQUEST_STAGE)
+    if (has_number(rq.kind))
         rq.number = rd_u32(&rd);
     if (rq.kind == REQUEST_OUTCOME)
         rq.look = rd_u8(&rd) != 0;
@@ -599,6 +643,7 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
         get_changes(&rd, &rq);
     if (filtered)
         good = good && (wire_has_reducer(in) ? get_reducer(&rd, &rq) : get_filter(&rd, &rq));
+    get_terms(&rd, &rq);
     if (rd.bad || rd_left(&rd) != 0 || !good || !is_sound(&rq)) {
         st = wire_malformed(err);
         goto out;

@@ -297,16 +297,14 @@ static void get_batch(struct rd *rd, struct answer *a)
     get_rest(rd, a);
 }
 
-static void put_locked_keys(struct buf *b, const struct answer *a)
+/* The answers that begin with the number of items that were dealt with. */
+static void put_progress(struct buf *b, enum request_kind kind, const struct answer *a)
 {
     buf_put_varint(b, a->n_got);
-    buf_put_u64(b, (uint64_t)a->ts);
-}
-
-static void put_validated(struct buf *b, const struct answer *a)
-{
-    buf_put_varint(b, a->n_got);
-    buf_put_bytes(b, a->resume);
+    if (kind == REQUEST_LOCK_KEYS)
+        buf_put_u64(b, (uint64_t)a->ts);
+    if (kind == REQUEST_VALIDATE)
+        buf_put_bytes(b, a->resume);
 }
 
 static void put_value(struct buf *b, enum status st, const struct answer *a)
@@ -334,9 +332,6 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
     case REQUEST_SCAN:
     case REQUEST_SCANS:
         put_rows(b, a);
-        break;
-    case REQUEST_LOCK_KEYS:
-        put_locked_keys(b, a);
         break;
     case REQUEST_COMMIT:
     case REQUEST_VOTE:
@@ -372,11 +367,10 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
         put_digest(b, a);
         break;
     case REQUEST_VALIDATE:
-        put_validated(b, a);
-        break;
+    case REQUEST_LOCK_KEYS:
     case REQUEST_INTENTS:
     case REQUEST_STAGE:
-        buf_put_varint(b, a->n_got);
+        put_progress(b, rq->kind, a);
         break;
     case REQUEST_LOCK:
     case REQUEST_CLOSE:
@@ -391,6 +385,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
     case REQUEST_GATEWAYS:
     case REQUEST_ERASE:
     case REQUEST_SWEEP:
+    case REQUEST_UNLOCK:
     case REQUEST_KIND_END:
         break;
     }
@@ -471,6 +466,7 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
     case REQUEST_GATEWAYS:
     case REQUEST_ERASE:
     case REQUEST_SWEEP:
+    case REQUEST_UNLOCK:
     case REQUEST_KIND_END:
         break;
     }

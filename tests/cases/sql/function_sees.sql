@@ -27,5 +27,12 @@ create table log (n serial);
 create function logged() returns int language sql as 'insert into log default values returning n';
 create table u (a int default logged(), b bigint);
 insert into u (b) values (0), (0) returning a, (select count(*) from log);
-drop table t, u, log;
+-- So does a function in a subquery that is joined to the target.
+create table q (id int primary key, pos int);
+insert into q values (1, 1), (2, 2), (3, 3);
+create function next_pos() returns int language sql as 'select max(pos) + 1 from q';
+update q set pos = s.p from (select id, next_pos() p from q) s where s.id = q.id;
+select pos from q order by pos;
+drop function next_pos;
+drop table t, u, log, q;
 drop function next_id, total, before, two_more, logged;

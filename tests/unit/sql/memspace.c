@@ -500,49 +500,6 @@ tstamp txn_fence_read_at(struct txn *t, tstamp ts)
     return ts;
 }
 
-/* No read goes to another node, so nothing is prefetched and no fence has a timestamp. */
-bool txn_fence_is_behind(const struct txn *t, tstamp ts)
-{
-    abort();
-}
-
-enum status txn_fence_advance(struct txn *t, tstamp *io_ts, struct err *err)
-{
-    abort();
-}
-
-enum status txn_fence_finish(struct txn *t, struct err *err)
-{
-    abort();
-}
-
-uint64_t txn_round_trips(const struct txn *t)
-{
-    return 0;
-}
-
-void txn_prefetch_begin(struct txn *t) {}
-void txn_prefetch_key(struct txn *t, struct bytes key, enum txn_lock lock) {}
-void txn_prefetch_scan(struct txn *t, const struct txn_scan_options *scan) {}
-void txn_prefetch_clear(struct txn *t) {}
-void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum txn_lock lock) {}
-
-enum status txn_prefetch_fetch(struct txn *t, size_t *out_n, struct err *err)
-{
-    ASSERT(out_n == NULL);
-    return ST_OK;
-}
-
-void txn_prefetch_record(struct txn *t)
-{
-    abort();
-}
-
-bool txn_prefetch_stop_recording(struct txn *t)
-{
-    abort();
-}
-
 /* Each filter that can leave is packed, read again and asked, too. Counts the scan. */
 static void open_far_filter(struct txn_scan *sc, const struct txn_scan_options *opts)
 {

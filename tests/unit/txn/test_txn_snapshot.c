@@ -1,4 +1,5 @@
 /* Reads of read-write transactions that take no locks, at every isolation level, on all nodes: T19. */
+#include "txn/gateway/row_locks.h"
 #include "txn_fixture.h"
 
 static struct txn *begin_at(size_t node, enum txn_isolation level)
@@ -121,7 +122,7 @@ static void weak_levels_see_their_snapshots(void **state)
 {
     (void)state;
     for (int level = TXN_REPEATABLE_READ; level <= TXN_READ_COMMITTED; level++) {
-        const struct txn_locking how = {TXN_LOCK_EXCLUSIVE, TXN_WAITS, 0};
+        const struct txn_locking how = {.lock = TXN_LOCK_EXCLUSIVE};
         struct mvcc_item item = {.key = bytes_str("seen")}, gone = {.key = bytes_str("unseen")};
         struct txn *t;
         struct arena mem;
@@ -157,7 +158,7 @@ static void range_that_is_read_again_is_locked_where_it_will_be_written(void **s
     struct txn_space *s = world_space(&w, world_leader(&w));
     struct wants wants = {0};
     const struct txn_options o = {.mode = TXN_READ_WRITE, .wants = &wants};
-    const struct txn_locking how = {TXN_LOCK_SHARED, TXN_SKIPS, 0};
+    const struct txn_locking how = {.lock = TXN_LOCK_SHARED, .wait = TXN_SKIPS};
     const struct txn_scan_options all = {
         .start = bytes_str("want"), .end = bytes_str("wanz"), .lock = TXN_LOCK_PLAIN};
     struct mvcc_item items[] = {{.key = bytes_str("want1")}, {.key = bytes_str("want2")}};
@@ -223,6 +224,91 @@ static void hot_key_that_is_not_to_be_had_is_done_without(void **state)
     wants_clear(&wants);
 }
 
+static void assert_lockable(const char *key, const char *want)
+{
+    struct txn *t = begin_rw(world_space(&w, world_leader(&w)));
+
+    txn_set_lock_timeout(t, 20 * NS_PER_MS);
+    assert_reads(t, key, TXN_LOCK_EXCLUSIVE, want);
+    txn_free(t);
+}
+
+/* T37 */
+static void late_copy_of_an_unlock_releases_nothing(void **state)
+{
+    struct txn *t = begin_at((world_leader(&w) + 1) % WORLD_NODES, TXN_READ_COMMITTED);
+    size_t savepoint = txn_savepoint(t);
+    struct err err;
+    struct op copy;
+
+    (void)state;
+    assert_reads(t, "undone", TXN_LOCK_EXCLUSIVE, "-");
+    txn_part_op_init(&t->part, &copy, REQUEST_UNLOCK);
+    copy.rq.number = t->n_savepoints;
+    copy.rq.ref.terms.savepoint = t->n_savepoints + 1;
+    must(txn_rollback_to(t, savepoint, &err), &err);
+    txn_unlock_since(t, savepoint);
+    assert_lockable("undone", "-");
+    assert_reads(t, "undone", TXN_LOCK_EXCLUSIVE, "-");
+    must(op_run(&copy, &err), &err);
+    op_fini(&copy);
+    assert_lockable("undone", "55P03");
+    txn_free(t);
+}
+
+/* Thousands of locks are kept in sets, which may mix older and newer ones. */
+static void unlock_of_many_keys_keeps_the_older_locks(void **state)
+{
+    struct txn *t = begin_at(world_leader(&w), TXN_READ_COMMITTED);
+    size_t savepoint;
+    struct err err;
+    char key[32];
+
+    (void)state;
+    assert_reads(t, "many1000", TXN_LOCK_EXCLUSIVE, "-");
+    savepoint = txn_savepoint(t);
+    for (int i = 0; i < 3 * LOCK_SINGLES; i++) {
+        (void)snprintf(key, sizeof key, "many%04d", i);
+        assert_reads(t, key, TXN_LOCK_EXCLUSIVE, "-");
+    }
+    must(txn_rollback_to(t, savepoint, &err), &err);
+    txn_unlock_since(t, savepoint);
+    assert_lockable("many1000", "55P03");
+    assert_lockable("many0000", "-");
+    assert_lockable("many3000", "-");
+    assert_reads(t, "many3000", TXN_LOCK_EXCLUSIVE, "-");
+    assert_lockable("many3000", "55P03");
+    txn_free(t);
+}
+
+/* T35: an older snapshot finds no row where the transaction has locked a newer one. */
+static void row_that_is_gone_leaves_its_successor_locked(void **state)
+{
+    struct txn *t, *deleter = begin_rw(world_space(&w, 0));
+    struct mvcc_item item = {.key = bytes_str("reused")};
+    struct arena mem;
+    struct err err;
+    size_t n;
+
+    (void)state;
+    arena_init(&mem, 0);
+    put_surely(world_space(&w, 0), "reused", "old");
+    t = begin_at(0, TXN_READ_COMMITTED);
+    must(txn_delete(deleter, item.key, &err), &err);
+    must(commit(deleter, NULL, &err), &err);
+    put_surely(world_space(&w, 0), "reused", "new");
+    for (int held = 0; held < 2; held++) {
+        must(txn_lock_rows(t, &item, 1, &(struct txn_locking){.lock = TXN_LOCK_EXCLUSIVE}, &mem, &n,
+                           &err),
+             &err);
+        assert_false(item.found);
+        assert_lockable("reused", held ? "55P03" : "new");
+        assert_reads(t, "reused", TXN_LOCK_EXCLUSIVE, "new");
+    }
+    txn_free(t);
+    arena_fini(&mem);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +319,9 @@ int main(void)
         cmocka_unit_test(write_skew_needs_a_weak_level),
         cmocka_unit_test(weak_levels_see_their_snapshots),
         cmocka_unit_test(range_that_is_read_again_is_locked_where_it_will_be_written),
+        cmocka_unit_test(late_copy_of_an_unlock_releases_nothing),
+        cmocka_unit_test(unlock_of_many_keys_keeps_the_older_locks),
+        cmocka_unit_test(row_that_is_gone_leaves_its_successor_locked),
     };
 
     return cmocka_run_group_tests(tests, calm_world_up, world_down);

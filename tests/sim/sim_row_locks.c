@@ -1,0 +1,92 @@
+#include "sim_row_locks.h"
+
+#include "txn/gateway/row_locks.h"
+
+enum { UNDONE_READS = 3 };
+
+enum status row_locks_take(struct session *s, struct txn *t, struct err *err)
+{
+    struct rng *r = &s->world->rng;
+    const enum txn_lock locks[] = {TXN_LOCK_SHARED, TXN_LOCK_EXCLUSIVE, TXN_LOCK_ROW_AND_KEY};
+    struct txn_locking how = {.lock = locks[rng_below(r, 3)]};
+    struct mvcc_item items[KEYS];
+    uint8_t k[KEYS];
+    size_t n = 0, at = 0, got;
+    enum status st = ST_OK;
+
+    how.wait = (enum txn_patience_for_locks)rng_below(r, 3);
+    if (txn_isolation_of(t) == TXN_SERIALIZABLE)
+        TRY(txn_look(t, err));
+    for (uint32_t i = (uint32_t)rng_below(r, KEYS); i < KEYS; i++) {
+        k[n] = (uint8_t)('a' + i);
+        items[n] = (struct mvcc_item){.key = bytes_of(&k[n], 1)};
+        n++;
+    }
+    s->sees_at = 0;
+    for (; at < n; at += got) {
+        st = txn_lock_rows(t, items + at, n - at, &how, &s->mem, &got, err);
+        if (st == ST_REJECT && how.wait == TXN_FAILS)
+            return ST_OK;
+        TRY(st);
+        for (size_t i = at; i < at + got; i++)
+            if (items[i].found)
+                session_see_row(s, &items[i]);
+    }
+out:
+    return st;
+}
+
+/* Only the keys that were absent are locked, so only they are noted. */
+static enum status await_keys(struct session *s, struct txn *t, enum txn_lock lock, struct err *err)
+{
+    uint32_t first = (uint32_t)rng_below(&s->world->rng, KEYS);
+    struct mvcc_item items[KEYS];
+    uint8_t keys[KEYS];
+    enum status st = ST_OK;
+
+    for (uint32_t i = first; i < KEYS; i++) {
+        keys[i] = (uint8_t)('a' + i);
+        items[i] = (struct mvcc_item){.key = bytes_of(&keys[i], 1)};
+    }
+    for (size_t at = first, got; at < KEYS; at += got) {
+        TRY(txn_get_many(t, &items[at], KEYS - at, lock, &s->mem, &got, err));
+        for (uint32_t i = (uint32_t)at; lock >= TXN_LOCK_IF_ABSENT && i < at + got; i++)
+            if (!items[i].found && !s->own[i].there && s->x.n_seen < SEEN_MAX)
+                s->x.seen[s->x.n_seen++] = (struct sim_seen){i, 0, 0};
+    }
+out:
+    return st;
+}
+
+/* The locks of earlier and later reads of the same keys must stay. */
+static enum status lock_and_undo(struct session *s, struct txn *t, struct err *err)
+{
+    struct rng *r = &s->world->rng;
+    size_t savepoint = txn_savepoint(t);
+    enum status st = ST_OK;
+
+    for (int i = 0; i < UNDONE_READS; i++) {
+        uint8_t key = (uint8_t)('a' + rng_below(r, KEYS));
+        struct mvcc_item item = {.key = bytes_of(&key, 1)};
+        size_t got;
+
+        TRY(txn_get_many(t, &item, 1, rng_chance(r, 0.5) ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE,
+                         &s->mem, &got, err));
+    }
+    TRY(txn_rollback_to(t, savepoint, err));
+    txn_unlock_since(t, savepoint);
+    if (rng_chance(r, 0.5))
+        txn_release(t, savepoint);
+out:
+    return st;
+}
+
+enum status row_locks_step(struct session *s, struct txn *t, struct err *err)
+{
+    struct rng *r = &s->world->rng;
+    const enum txn_lock waits[] = {TXN_LOCK_AWAIT, TXN_LOCK_AWAIT_DELETER, TXN_LOCK_IF_ABSENT,
+                                   TXN_LOCK_NEW_KEY};
+
+    return rng_chance(r, 0.5) ? lock_and_undo(s, t, err)
+                              : await_keys(s, t, waits[rng_below(r, 4)], err);
+}

@@ -1,0 +1,66 @@
+/* The calls of the txn layer that have nothing to do in a memspace. */
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "txn/gateway/key_fence.h"
+#include "txn/gateway/near.h"
+#include "txn/gateway/prefetch.h"
+#include "txn/gateway/row_locks.h"
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+/* No read goes to another node, so nothing is prefetched and no fence has a timestamp. */
+bool txn_fence_is_behind(const struct txn *t, tstamp ts)
+{
+    abort();
+}
+
+enum status txn_fence_advance(struct txn *t, tstamp *io_ts, struct err *err)
+{
+    abort();
+}
+
+enum status txn_fence_finish(struct txn *t, struct err *err)
+{
+    abort();
+}
+
+uint64_t txn_round_trips(const struct txn *t)
+{
+    return 0;
+}
+
+void txn_prefetch_begin(struct txn *t) {}
+void txn_prefetch_key(struct txn *t, struct bytes key, enum txn_lock lock) {}
+void txn_prefetch_scan(struct txn *t, const struct txn_scan_options *scan) {}
+void txn_prefetch_clear(struct txn *t) {}
+void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum txn_lock lock) {}
+
+enum status txn_prefetch_fetch(struct txn *t, size_t *out_n, struct err *err)
+{
+    ASSERT(out_n == NULL);
+    return ST_OK;
+}
+
+void txn_prefetch_record(struct txn *t)
+{
+    abort();
+}
+
+bool txn_prefetch_stop_recording(struct txn *t)
+{
+    abort();
+}
+
+/* A memspace keeps every lock, as a cluster below version 3 does. */
+bool txn_can_await(const struct txn *t)
+{
+    return false;
+}
+
+enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err)
+{
+    return ST_OK;
+}
+
+void txn_unlock_since(struct txn *t, size_t savepoint) {}

@@ -1,0 +1,61 @@
+/* Locks that end before their owner does (T35 to T37). */
+#include "base/check.h"
+#include "txn/core/lock_int.h"
+
+/* Fills t->found with the locks on the key, and with n_keys 2 on its existence too. */
+static void find_on_key(struct lock_table *t, struct bytes key, size_t n_keys)
+{
+    buf_assign(&t->key, key);
+    for (size_t i = 0; i < n_keys; i++)
+        buf_put_u8(&t->key, 0x00);
+    t->found.n = 0;
+    lock_overlapping(t->held.root, key, buf_bytes(&t->key), &t->found);
+}
+
+void lock_drop_claim(struct lock_table *t, struct lock_owner *o, struct bytes key, int64_t claim,
+                     struct lock_events *out)
+{
+    ASSERT(o->state == LOCK_OWNER_ACTIVE);
+    ASSERT(claim != 0);
+    for (;;) { /* a release overwrites t->found */
+        struct lock *claimed = NULL;
+
+        find_on_key(t, key, 2);
+        for (size_t i = 0; i < t->found.n; i++)
+            if (t->found.at[i]->owner == o && t->found.at[i]->terms.claim == claim)
+                claimed = t->found.at[i];
+        if (claimed == NULL)
+            break;
+        ASSERT(claimed->set == NULL);
+        lock_drop(t, claimed);
+    }
+    *out = (struct lock_events){NULL, NULL};
+    lock_serve(t, out);
+}
+
+void lock_drop_since(struct lock_table *t, struct lock_owner *o, uint32_t savepoint,
+                     struct lock_events *out)
+{
+    ASSERT(o->state == LOCK_OWNER_ACTIVE);
+    ASSERT(savepoint != 0);
+    for (struct lock *l = o->held, *next; l != NULL; l = next) {
+        next = l->next;
+        if (l->terms.savepoint >= savepoint)
+            lock_drop(t, l);
+    }
+    *out = (struct lock_events){NULL, NULL};
+    lock_serve(t, out);
+}
+
+bool lock_has_writer(struct lock_table *t, const struct lock_owner *o, struct bytes key,
+                     enum lock_promise unless)
+{
+    find_on_key(t, key, 1);
+    for (size_t i = 0; i < t->found.n; i++) {
+        const struct lock *l = t->found.at[i];
+
+        if (l->owner != o && l->mode == LOCK_EXCLUSIVE && (l->terms.promises & unless) == 0)
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,101 @@
+/* Savepoints: marks in the write buffer, and the row locks that were taken after them (T37). */
+#include "base/check.h"
+#include "base/reason.h"
+#include "txn/gateway/carried.h"
+#include "txn/gateway/prefetch_cache.h"
+#include "txn/gateway/private.h"
+#include "txn/gateway/row_locks.h"
+#include "txn/gateway/staging.h"
+#include "txn/space_int.h"
+
+enum { UNLOCK_TIMEOUT_S = 2 }; /* then the remaining locks stay until the transaction ends */
+
+size_t txn_savepoint(struct txn *t)
+{
+    size_t n;
+
+    txn_use_writes(t);
+    if (t->local != NULL) /* whose first mark is where the transaction began */
+        (void)wbuf_mark(&t->local->w);
+    n = wbuf_mark(&t->writes);
+    t->n_savepoints += t->n_savepoints < UINT32_MAX;
+    t->writes.marks[n - 1].locks = t->n_savepoints;
+    return n;
+}
+
+void txn_release(struct txn *t, size_t savepoint)
+{
+    wbuf_unmark(&t->writes, savepoint);
+    private_release(t, savepoint);
+    if (t->local != NULL)
+        wbuf_unmark(&t->local->w, savepoint + 1);
+}
+
+enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
+{
+    enum status st = txn_usable(t, err);
+
+    if (st != ST_OK)
+        return st;
+    staging_undo(t, t->writes.marks[savepoint - 1].seq);
+    wbuf_go_back(&t->writes, savepoint);
+    private_rollback_to(t, savepoint);
+    if (t->local != NULL)
+        wbuf_go_back(&t->local->w, savepoint + 1);
+    return ST_OK;
+}
+
+uint32_t txn_lock_savepoint(const struct txn *t)
+{
+    return t->writes.n_marks > 0 && txn_can_await(t) ? t->n_savepoints : 0;
+}
+
+/* Returns false if the locks stay. */
+static bool unlock_part(struct txn_part *p, uint32_t since, int64_t deadline_mono_ns)
+{
+    struct txn *t = p->txn;
+
+    for (;;) {
+        struct err why; /* the transaction's next request meets the same */
+        struct op op;
+        enum status st;
+
+        txn_part_op_init(p, &op, REQUEST_UNLOCK);
+        op.rq.ref.terms.savepoint = t->n_savepoints;
+        op.rq.number = since;
+        op.deadline_mono_ns = deadline_mono_ns; /* the statement's may have passed */
+        op.lock_timeout_ns = 0;
+        op.cancel = NULL;
+        st = op_run(&op, &why);
+        txn_take_part(t, &op);
+        op_fini(&op);
+        if (st != ST_ABORT || !err_is_abort(&why, REASON_LOCKS_CARRIED))
+            return st == ST_OK;
+        if (txn_follow_split(t, p->group, &why) != ST_OK)
+            return false;
+    }
+}
+
+/* Staged writes, bulk-load spans and schema changes rely on their locks beyond a savepoint. */
+static bool may_unlock(const struct txn *t)
+{
+    return t->state == TXN_OPEN && t->over == NULL && txn_can_await(t) && !t->schema &&
+           t->staging == NULL && t->privates == NULL && t->n_savepoints < UINT32_MAX - 1;
+}
+
+void txn_unlock_since(struct txn *t, size_t savepoint)
+{
+    uint32_t since = t->writes.marks[savepoint - 1].locks;
+    int64_t deadline = space_mono(t->s) + UNLOCK_TIMEOUT_S * (int64_t)NS_PER_S;
+
+    ASSERT(savepoint <= t->writes.n_marks);
+    if (!may_unlock(t))
+        return;
+    if (t->prefetch != NULL)
+        prefetch_forget(t); /* T29 */
+    t->n_savepoints++;
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more)
+        if (p->savepoint >= since && p->at != 0 && p->term != 0 && unlock_part(p, since, deadline))
+            p->savepoint = since - 1;
+    t->n_savepoints++; /* later requests tell a leader that copies of these are outdated */
+}
