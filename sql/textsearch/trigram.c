@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "sql/textsearch/tokens.h"
+#include "sql/types/text_rules.h"
 #include "sql/types/utf8.h"
 
 enum { CHAR_BITS = 21, CHAR_MASK = (1 << CHAR_BITS) - 1 };
@@ -13,7 +15,7 @@ struct splitter {
 
 static void take(struct splitter *s, uint32_t c)
 {
-    bool in_word = c >= 0x80 || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z');
+    bool in_word = (c >= 0x80 && !text_rules_are_corrected()) || ts_is_alphanumeric(c);
 
     if (s->first != 0 && (in_word || s->second != ' '))
         s->found.items[s->found.n++] =

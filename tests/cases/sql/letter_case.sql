@@ -8,3 +8,7 @@ SELECT c, c ~ '^\d$', c ~ '^\D$', c ~ '^[[:digit:]]$', c ~* '^[^\d]$', c ~ '^[\D
 SELECT 'ab'::char(4) ~ 'b$', 'ab'::char(4) ~* 'B  $', 'ab'::char(4) !~ 'b$', 'ab'::char(4)::text ~ 'b$';
 SELECT substring('abcabc' FROM '(a|ab|abc)\1?'), regexp_replace('ababx aax', '(a|ab)\1?', '<\&>', 'g');
 SELECT regexp_substr('aaaa', '(a+?)\1');
+-- Punctuation outside ASCII separates the words of trigrams.
+CREATE EXTENSION pg_trgm;
+SELECT similarity('plan—b', 'b plan'), similarity('«élan»', 'ÉLAN'), similarity('l’été', 'l''été');
+DROP EXTENSION pg_trgm;
