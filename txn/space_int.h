@@ -21,6 +21,7 @@
 #include "txn/rpc/op.h"
 #include "txn/rpc/pool.h"
 #include "txn/rpc/service.h"
+#include "txn/tables/tables_int.h"
 #include "txn/txn.h"
 #include "txn/txn_step.h"
 
@@ -44,7 +45,9 @@ enum {
 struct space_open {
     pthread_mutex_t mu; /* lock 6: a leaf */
     struct txn_part *first;
-    char apart[64]; /* from the next one, for the processor's cache */
+    struct txn *table_holders; /* linked by txn.tables */
+    struct txn *waiters;       /* for a lock at a leader: probe.h */
+    char apart[64];            /* from the next one, for the processor's cache */
 };
 
 /* Who has replicas of a group that this node has none of (nearest.c). */
@@ -64,6 +67,7 @@ struct txn_space {
     struct lock_budget lock_budget;
     struct engine *engine;
     struct wspill_room spill; /* of own writes */
+    bool overrides_holds;     /* the disk is low, and history_holds.c has logged that */
     struct leader *system;    /* of the tablet with the catalog */
     struct routes routes;
     struct pool *pool; /* owned */
@@ -76,6 +80,7 @@ struct txn_space {
     struct cache_relay *caches;               /* owned */
     struct space_open open[SPACE_OPEN_LISTS]; /* by the transaction's id */
     struct schema_gate gate;
+    struct gateway_tables tables;
     _Atomic bool stopped;
     _Atomic bool draining;        /* txn_space_drain was called */
     _Atomic bool releasing_lease; /* the schema lease is no longer renewed */
@@ -125,6 +130,7 @@ struct txn_part {
     struct buf first;             /* ... the first key of it */
     struct txn_part *more;        /* the transaction's next one; owned */
     struct txn_part *next, *prev; /* in one of space.open */
+    uint32_t savepoint; /* the highest lock_terms.savepoint that may still have locks here */
     bool listed;
     bool released_by_attempt; /* an aborted commit has released the locks that it took here */
     bool held_before_commit;  /* `term` was set when the last commit attempt began */
@@ -169,6 +175,7 @@ struct txn {
     bool background;   /* txn_in_background */
     struct err *wound; /* owned; its list's mu: what space_wounded has heard; NULL: nothing */
     struct op *waits; /* for a lock, for 10 ms at least; as the next three its list's mu: probe.h */
+    struct txn *next_waiter;
     group_id waits_in;
     node_id waits_at;
     bool in_circle;        /* wound is about this wait alone */
@@ -176,15 +183,19 @@ struct txn {
     struct mvcc_read seen; /* newest version met */
     tstamp answered;       /* surely passed */
     struct wbuf writes;
-    bool has_writes;      /* writes is in use */
-    uint32_t n_ahead;     /* parts that have gone ahead of the commit; 0: it carries them itself */
-    uint64_t view;        /* of own writes that reads see: 0 all, else up to number view - 1 */
-    tstamp commit_before; /* of one that has no lease: the bound of a batch (private.c) */
+    bool has_writes;       /* writes is in use */
+    bool has_deleted;      /* it may have buffered a tombstone */
+    uint32_t n_savepoints; /* set or rolled back to so far; numbers its row locks (T37) */
+    uint32_t n_ahead;      /* parts that have gone ahead of the commit; 0: it carries them itself */
+    uint64_t view;         /* of own writes that reads see: 0 all, else up to number view - 1 */
+    tstamp commit_before;  /* of one that has no lease: the bound of a batch (private.c) */
     struct staging *staging;   /* owned (staging.h); NULL: nothing was staged */
     struct privates *privates; /* owned (private.h); NULL: it has no such range */
+    struct step_log *steps;    /* owned (steps.h); NULL: no published row was written */
     struct txn_local *local;   /* or NULL */
     uint64_t local_view;       /* as txn_view_use() was told */
     struct op op;              /* the commit */
+    struct txn_tables tables;
     struct txn_done done;
     struct txn_proof *proof; /* owned; NULL: none is wanted, or there is no commit yet */
 };
@@ -227,6 +238,8 @@ enum status txn_commit_join(struct txn *t, struct commit_wait *w, tstamp *out_ts
                             struct err *err) MRD_CHECKED;
 void txn_list(struct txn_part *p); /* for heartbeats to its leader */
 void txn_unlist(struct txn_part *p);
+/* Returns lock_terms.savepoint for a row lock, once a savepoint has been set (T37). */
+uint32_t txn_lock_savepoint(const struct txn *t);
 /* Initializes a request that names no key, for the leader that has the locks of p. */
 void txn_part_op_init(const struct txn_part *p, struct op *op, enum request_kind kind);
 /* Asks that leader whether it still has them. A split changes p->hold, and adds a part. */

@@ -92,9 +92,14 @@ struct rte {
     /* FOR UPDATE or DELETE, and other tables refer to this one: nobody may come to refer to its rows */
     bool locks_below; /* a query, whose tables are locked for FOR UPDATE outside it */
     bool lock_keys;
-    bool deleted;   /* DELETE: what looks for children locks the keys anyway */
-    bool key_share; /* FOR KEY SHARE of such a table, and nothing stronger */
-    bool by_ctid;   /* TABLE: WHERE names its rows by ctid, so a changed one is not meant */
+    bool deleted;     /* DELETE: what looks for children locks the keys anyway */
+    bool key_share;   /* FOR KEY SHARE of such a table, and nothing stronger */
+    bool only_locked; /* by a locking clause: its rows are not written. Set by the planner */
+    bool keeps_keys;  /* an UPDATE of no unique column, in a table with foreign keys. Likewise */
+    /* What IN and EXISTS match the block's rows by, if this one is locked. Set by the planner. */
+    struct bx **partner_keys;
+    size_t n_partner_keys;
+    bool by_ctid; /* TABLE: WHERE names its rows by ctid, so a changed one is not meant */
     struct row_value *computed; /* TABLE: what its indexes are over that is no column */
     size_t n_computed;
     /* TABLE: the conditions of row-level security. Its scan tests them before all others (RS1). */
@@ -107,6 +112,12 @@ struct rte {
      * NULL like a column, which tells a missing row from one whose columns are all NULL. */
     bool marks_rows;
 };
+
+/* Returns whether foreign keys may refer to its table, or to a partition of it. */
+static inline bool rte_may_be_referenced(const struct rte *r)
+{
+    return r->table->n_references > 0 || r->table->partitioning != NULL;
+}
 
 /* Returns whether the slot holds a column of the relation, or its row mark. */
 static inline bool rte_has_slot(const struct rte *r, unsigned slot)
@@ -422,6 +433,19 @@ struct bind_field_use {
     const bool *wanted; /* once the query is bound, whether it uses the field; NULL: it does */
     struct bind_field_use *next;
 };
+/* Functions in FROM that return rows with fields. */
+struct bind_calls_use {
+    const struct from_item *item;
+    const struct rte *rte;
+    const char *const *own_names; /* of its columns, without the aliases */
+    struct bind_calls_use *next;
+};
+/* A name that means a column of a table in the outermost FROM. */
+struct bind_column_use {
+    const struct expr *at;
+    const struct column *column;
+    struct bind_column_use *next;
+};
 /* For whoever keeps what is bound, and must know what it needs. */
 struct bind_uses {
     bool of_query; /* that of a view or a function, which has a list of the columns that it needs */
@@ -430,6 +454,10 @@ struct bind_uses {
     struct bind_literal *literals;
     struct bind_type_use *types;
     struct bind_field_use *fields;
+    struct bind_calls_use *calls;
+    struct bind_column_use *columns;
+    const struct expr **citext; /* comparisons by its operators */
+    size_t n_citext;
 };
 
 /* Who must have rights on what is named. */

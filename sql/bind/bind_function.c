@@ -72,12 +72,9 @@ static const struct object *function_at(struct binder *b, const struct expr_func
     return NULL;
 }
 
-/* The name of an aggregate means that, unless a schema is written before it. */
 bool call_may_be_users(struct binder *b, const struct expr_func *f)
 {
-    const struct object *first = f->builtin ? NULL : function_at(b, f, 0);
-
-    return first != NULL && (!agg_exists(f->schema, f->name) || precedes_builtin(first));
+    return !f->builtin && function_at(b, f, 0) != NULL;
 }
 
 bool call_is_users_aggregate(struct binder *b, const struct expr_func *f)
@@ -207,34 +204,6 @@ static enum status add_candidate(struct call *c, struct candidate *k, struct err
     return ST_OK;
 }
 
-/* Values have their domain's base type, but a cast names the domain and a table's column knows it.
- * Returns false for other arguments. *out is 0 for a type that is not a domain. */
-static bool domain_of_arg(struct binder *b, const struct block *k, const struct expr *e,
-                          const struct bx *bound, uint32_t *out)
-{
-    struct named_type to;
-
-    *out = 0;
-    if (e->kind == EXPR_CAST && bind_type(b, &e->cast.type, &to, NULL) == ST_OK) {
-        *out = to.domain;
-        return true;
-    }
-    if (e->kind != EXPR_COLUMN || bound->kind != BX_VAR)
-        return e->kind == EXPR_CONST;
-    for (unsigned up = 0; k != NULL && up < bound->var.level; up++)
-        k = k->outer;
-    for (size_t i = 0; k != NULL && i < k->query->n_rtes; i++) {
-        const struct rte *r = k->query->rtes[i];
-
-        if (r->table != NULL && bound->var.slot >= r->slot &&
-            bound->var.slot < r->slot + r->n_columns) {
-            *out = r->table->columns[bound->var.slot - r->slot].domain;
-            return true;
-        }
-    }
-    return false;
-}
-
 static enum status bind_args(struct call *c, struct block *k, struct err *err)
 {
     enum status st = ST_OK;
@@ -248,6 +217,7 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
     c->domains = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->domains);
     for (size_t i = 0; i < c->n; i++) {
         const struct expr *arg = c->e->func.args.items[i];
+        struct named_type type;
 
         c->names[i] = call_arg_name(arg);
         for (size_t before = 0; before < i; before++) {
@@ -262,7 +232,8 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
             arg = arg->op.right;
         TRY(bind_expr(c->b, k, arg, &c->args[i], err));
         c->types[i] = c->args[i]->type;
-        c->plain[i] = domain_of_arg(c->b, k, arg, c->args[i], &c->domains[i]) && c->domains[i] == 0;
+        c->plain[i] = declared_type_of(c->b, k, arg, c->args[i], &type) && type.domain == 0;
+        c->domains[i] = type.domain;
     }
 out:
     return st;
@@ -391,6 +362,33 @@ static enum status choose(struct call *c, const struct candidate **out, struct e
     *out = chosen->id != 0 ? candidate_of(chosen) : NULL;
 out:
     return st;
+}
+
+/* A function that has the name of a built-in aggregate is meant if it alone takes the arguments,
+ * or alone takes them as they are. */
+static bool means_aggregate(const struct call *c)
+{
+    const struct expr_func *f = &c->e->func;
+    size_t size = c->n * sizeof *c->types;
+    struct call trial = *c;
+    const struct candidate *own;
+    const struct agg *agg;
+
+    if (!agg_exists(f->schema, f->name) || precedes_builtin(function_at(c->b, f, 0)))
+        return false;
+    if (choose(&trial, &own, NULL) != ST_OK || own == NULL)
+        return true;
+    if (agg_resolve(f->schema, f->name, false, c->types, c->n, 0, &agg, NULL) != ST_OK)
+        return false;
+    if (memcmp(own->func.user_args, c->types, size) != 0)
+        return true;
+    /* In PostgreSQL the aggregates take arrays and users' types only as polymorphic arguments. */
+    for (size_t i = 0; i < c->n; i++) {
+        if (agg->args[i] != c->types[i] || type_is_array(c->types[i]) ||
+            type_user_id(c->types[i]) != 0)
+            return false;
+    }
+    return true;
 }
 
 /* The arguments of the chosen one */
@@ -589,6 +587,8 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     enum status st = ST_OK;
 
     TRY(bind_args(&c, k, err));
+    if (e->func.form != FUNC_PROCEDURE && means_aggregate(&c))
+        return ST_OK;
     TRY(choose_kind(&c, &chosen, err));
     if (chosen == NULL)
         return ST_OK;

@@ -206,6 +206,8 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
                       struct err *err) MRD_CHECKED;
 /* If *io is ctid = value, adds conditions on the primary key, so that the row is looked up. */
 enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
+/* If *io compares ctid with a list or an array, makes it fail for a number that has expired. */
+void bind_ctid_list(struct binder *b, struct bx **io);
 /* Sets rte.by_ctid for the tables of q whose ctid this WHERE condition equates with something. */
 void bind_ctid_note(struct query *q, const struct bx *cond);
 
@@ -239,13 +241,9 @@ void mark_wanted(struct query *q, const struct bx *value);
 void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi, const char *name);
 bool block_has_table(const struct block *k, const char *schema, const char *table);
 
-/* bind_pin.c: each rewrites a name that has just been resolved, if its query is being stored. */
+/* bind_pin.c: notes a name that has just been resolved for opts->uses, and drops its schema. */
 void pin_column(const struct binder *b, const struct block *k, const struct block *home,
                 const struct scope_column *found, const struct expr *e);
-void pin_parameter(const struct binder *b, const struct block *k, const struct bx *found,
-                   const struct expr *e);
-void pin_natural_join(const struct binder *b, const struct block *k, const struct from_item *item,
-                      const struct ident_list *names);
 /* The items of a ROW, in which each t.* is replaced by the columns that it stands for now. */
 struct row_spelling {
     struct expr_list items;
@@ -254,9 +252,6 @@ struct row_spelling {
 void spell_row_item(struct binder *b, const struct expr *item, const struct bx *bound,
                     struct row_spelling *io);
 void pin_row(const struct binder *b, const struct expr *row, const struct row_spelling *spelling);
-/* Binds an output column that is not a star. It keeps its name through those rewrites. */
-enum status bind_output(struct binder *b, struct block *k, const struct target *t, struct bx **out,
-                        const char **out_name, struct err *err) MRD_CHECKED;
 
 /* bind_rights.c */
 /* 42501 without USAGE on the schema of a function, type or sequence that is named. Of a text that is kept it is asked when that is written,
@@ -327,11 +322,6 @@ void bind_note_stars(struct binder *b, const struct query *q, const struct targe
 
 /* bind_rules.c */
 /* Binds what the table's indexes are over that is no column, where there is any. */
-/* Returns whether foreign keys may refer to its table, or to a partition of it. */
-static inline bool rte_may_be_referenced(const struct rte *r)
-{
-    return r->table->n_references > 0 || r->table->partitioning != NULL;
-}
 /* The table whose columns are the slots of a relation that reads `t`. */
 const struct table *bind_layout(struct binder *b, const struct table *t);
 enum status rte_compute(struct binder *b, struct rte *r, struct err *err) MRD_CHECKED;
@@ -360,6 +350,14 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
 /* For a lenient binding: notes a dropped object by its id; replaces an expression that failed. */
 void bind_note_missing(struct binder *b, const char *id);
 enum status bind_as_null(struct binder *b, const struct expr *e, struct bx **out) MRD_CHECKED;
+
+/* bind_declared.c. `bound` is what `e` has become. Returns false, with the type of `bound`, if it is
+ * not known whether `e` has a domain. */
+bool declared_type_of(struct binder *b, const struct block *k, const struct expr *e,
+                      const struct bx *bound, struct named_type *out);
+/* Makes a call of pg_typeof() return the declared type of its argument. */
+void bind_declared_typeof(struct binder *b, const struct block *k, const struct expr *arg,
+                          const struct bx *bound, struct bx *call);
 
 /* bind_domain.c: e must obey the domain's rules. */
 enum status bind_to_domain(struct binder *b, struct bx *e, const struct named_type *to,
@@ -396,6 +394,8 @@ enum status bind_windows(struct binder *b, struct block *k, const struct select_
 /* A call with OVER: becomes the slot of its result. */
 enum status bind_over(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err) MRD_CHECKED;
+/* Once the query is grouped: a volatile key that a target or another window repeats runs once. */
+enum status bind_window_keys(struct binder *b, struct query *q, struct err *err) MRD_CHECKED;
 bool is_window_slot(const struct query *q, unsigned slot);
 /* Does the expression look at the result of a window function of its own block? */
 bool has_window(const struct query *q, const struct bx *e);
@@ -501,6 +501,8 @@ bool names_variable(struct binder *b, const struct expr *e);
 /* Binds a column reference, `name.*` or `$n` as a variable. *out is NULL if there is none. */
 enum status bind_variable(struct binder *b, const struct expr *e, struct bx **out,
                           struct err *err) MRD_CHECKED;
+/* As declared_type_of(), for a variable or a field of one. */
+bool variable_declared_type(struct binder *b, const struct expr *e, struct named_type *io);
 /* Handles a name of both a column and a variable. *out is NULL if the column is meant. 42702 */
 enum status bind_name_conflict(struct binder *b, const struct expr *e, struct bx **out,
                                struct err *err) MRD_CHECKED;
@@ -575,6 +577,8 @@ bool bx_is_address(const struct bx *e);
 /* Sets the type of each such address among `args` to inet, for a second attempt at resolving a
  * call. Returns whether there was one. */
 bool retype_addresses(struct bx *const *args, size_t n, enum sql_type *io_types);
+/* Converts both sides to inet if `op` compares such an address with a literal that is one. */
+void compare_as_addresses(struct binder *b, const char *op, struct bx **left, struct bx **right);
 /* With the type's modifier (-1: none) applied. */
 enum status coerce_typmod(struct binder *b, struct bx *e, enum sql_type to, int32_t typmod,
                           enum cast_context context, struct bx **out, struct err *err) MRD_CHECKED;

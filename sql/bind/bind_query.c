@@ -80,7 +80,8 @@ enum status bind_targets(struct binder *b, struct block *k, const struct target_
             names = more_names;
             cap *= 2;
         }
-        TRY(bind_output(b, k, t, &items[n], &names[n], err));
+        TRY(bind_expr(b, k, t->expr, &items[n], err));
+        names[n] = t->alias != NULL ? t->alias : target_name(t);
         ends[i] = ++n;
     }
     q->targets = items;
@@ -551,6 +552,8 @@ static enum status bind_plain(struct binder *b, struct block *k, const struct se
     TRY(check_self_grouped(q, err));
     if (q->grouped && !b->opts->as_written)
         TRY(bind_grouping(b, k, err));
+    if (q->n_windows > 0 && !b->opts->as_written)
+        TRY(bind_window_keys(b, q, err));
     if (k->gives_rows && !b->opts->as_written)
         TRY(bind_row_calls(b, q, err));
     query_outputs(b, q);

@@ -294,6 +294,13 @@ const char *field_name(struct binder *b, const struct bx *record, size_t i)
     return arena_strndup(b->mem, (const char *)name.ptr, name.len);
 }
 
+/* A relation's own whole row is stored with the names that the query has for its columns. */
+static void note_named_field(struct binder *b, const struct bx *record, size_t i)
+{
+    if (record->kind != BX_FUNC || !func_makes_row(record->func.func))
+        bind_note_field(b, record->type, i, NULL);
+}
+
 enum status bind_row_items(struct binder *b, struct block *k, const struct expr *e,
                            struct bx ***out, size_t *out_n, struct err *err)
 {
@@ -315,6 +322,8 @@ enum status bind_row_items(struct binder *b, struct block *k, const struct expr 
             continue;
         }
         for (size_t f = 0; f < shape_of(b, x)->n; f++) {
+            if (is_all_fields(item) && field_name(b, x, f) != NULL)
+                note_named_field(b, x, f);
             if (field_name(b, x, f) != NULL)
                 bx_append(b, &values, &n,
                           item->kind == EXPR_STAR && x->kind == BX_FUNC
@@ -360,7 +369,9 @@ static enum status field_check(struct binder *b, const struct bx *record, size_t
     struct bx *cond = bx_new(b, BX_OR, TYPE_BOOL, record->pos);
     enum status st;
 
-    TRY(bind_to_domain(b, field_at(b, value, i, record->pos), type, &field, err));
+    field = field_at(b, value, i, record->pos);
+    TRY(type->domain != 0 ? bind_to_domain(b, field, type, &field, err)
+                          : bind_inner_domains(b, &field, err));
     bx_append(b, &cond->list.items, &cond->list.n, is_null(b, value));
     bx_append(b, &cond->list.items, &cond->list.n, is_null(b, field));
     bx_append(b, &cond->list.items, &cond->list.n,
@@ -385,7 +396,7 @@ enum status bind_field_domains(struct binder *b, const struct named_type *types,
     *rules = (struct domain_rules){.schema = "pg_catalog", .name = "record"};
     rules->items = arena_zalloc(b->mem, (shape->n + 1) * sizeof *rules->items);
     for (size_t i = 0; i < shape->n; i++) {
-        if (types[i].domain == 0)
+        if (types[i].domain == 0 && !row_type_has_domain(b->opts->catalog, types[i].type))
             continue;
         rules->items[rules->n].name = "field";
         TRY(field_check(b, record, i, &types[i], &rules->items[rules->n++].cond, err));
@@ -403,18 +414,42 @@ out:
 enum status bind_row_domains(struct binder *b, const struct object *relation, struct bx **io,
                              struct err *err)
 {
-    const struct table *t = relation != NULL ? relation->table : NULL;
+    const struct column *columns;
     struct named_type *types;
-    size_t n = 0;
+    size_t n_columns, n = 0;
 
-    if (t == NULL)
+    if (relation == NULL)
         return ST_OK;
-    types = arena_zalloc(b->mem, (t->n_columns + 1) * sizeof *types);
-    for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
+    columns = object_columns(relation, &n_columns);
+    types = arena_zalloc(b->mem, (n_columns + 1) * sizeof *types);
+    for (size_t i = 0; i < n_columns; i++) {
+        const struct column *c = &columns[i];
+
         if (!c->hidden)
             types[n++] = (struct named_type){c->type, c->typmod, c->domain, c->domain_items};
     }
     return bind_field_domains(b, types, io, err);
+}
+
+enum status bind_inner_domains(struct binder *b, struct bx **io, struct err *err)
+{
+    struct bx *value = *io, *row;
+    enum sql_type type = type_is_array(value->type) ? type_item_of(value->type) : value->type;
+    struct domain_rules *rules;
+    enum status st;
+
+    row = bx_var(b, 0, 0, type, -1, NULL, NULL);
+    st = bind_row_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(type)), &row, err);
+    if (st != ST_OK || row->kind != BX_TYPMOD)
+        return st;
+    rules = arena_alloc(b->mem, sizeof *rules);
+    *rules = *row->typmodded.domain;
+    rules->of_items = type != value->type;
+    row->type = value->type;
+    row->typmodded.arg = value;
+    row->typmodded.domain = rules;
+    *io = row;
+    return ST_OK;
 }
 
 /* A relation's whole row */
@@ -468,6 +503,12 @@ static bool has_row_type(struct binder *b, const struct object *relation, const 
     return own != NULL && own->n == shape_of(b, row)->n && same_types(own, shape_of(b, row));
 }
 
+/* Its whole row is the function's result, with the fields of today. */
+static bool is_one_call(const struct rte *r)
+{
+    return r != NULL && r->kind == RTE_CALLS && r->n_calls == 1 && !r->ordinality;
+}
+
 static enum status whole_row(struct binder *b, struct block *k, struct block *home,
                              const struct scope_column *first, int pos, struct bx **out,
                              struct err *err)
@@ -483,9 +524,10 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
     for (size_t i = 0; i < home->scope.n; i++) {
         const struct scope_column *c = &home->scope.cols[i];
         const struct column *today = column_behind(c);
+        bool hidden = today != NULL ? today->hidden : c->hidden && !is_one_call(r);
 
-        if (scope_owner(c) != scope_owner(first) || (today != NULL ? today->hidden : c->hidden) ||
-            c->table == NULL || strcmp(c->table, first->table) != 0)
+        if (scope_owner(c) != scope_owner(first) || hidden || c->table == NULL ||
+            strcmp(c->table, first->table) != 0)
             continue;
         names[n] = today != NULL ? today->name : c->name;
         own->names[n] = c->hidden ? NULL : c->name;

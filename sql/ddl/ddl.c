@@ -8,6 +8,7 @@
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
@@ -16,6 +17,7 @@
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
+#include "sql/ddl/ddl_writers.h"
 #include "sql/reject.h"
 #include "txn/admin/version.h"
 #include "txn/run.h"
@@ -84,6 +86,7 @@ static enum status read_catalog(struct change *c, const struct ddl_env *env,
     enum status st;
 
     TRY(catalog_cache_current(env->cache, &how, &lease, &now, err));
+    (void)text_rules_use(catalog_expected_text_rules(now, env->space));
     if (env->database >= CATALOG_FIRST_ID && catalog_object_by_id(now, env->database) == NULL)
         TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
                     "the database of this session has been dropped"));
@@ -165,7 +168,7 @@ static enum status run_once(struct order *o, struct claims *claims, bool *out_ou
     TRY(open_change(&c, o->env, &c.earlier, err));
     st = run_watched(&c, o, err);
     if (st == ST_OK && c.changed && claims != NULL)
-        st = ddl_claim_all(&c, err);
+        st = ddl_lock_changed(&c, err);
     o->unchanged = !c.changed;
     o->job = c.job;
 out:
@@ -633,9 +636,12 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
     }
     for (size_t i = 0; i < n; i++)
         TRY(ddl_truncated_too(c, list[i], list, &n, s->cascade, err));
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n; i++)
         if (!is_truncated(&all, list[i]->partition_of))
             TRY(ddl_check_table(c, list[i], RIGHT_TRUNCATE, err));
+    if (s->restart_identity) /* open writers may still need the sequences */
+        TRY(ddl_await_writers(c, list, n, TABLE_EXCLUSIVE, err));
+    for (size_t i = 0; i < n; i++) {
         TRY(truncate(c, list[i], err));
         if (s->restart_identity)
             TRY(restart_identity(c, list[i]->id, err));

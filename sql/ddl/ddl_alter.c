@@ -8,6 +8,7 @@
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
@@ -293,6 +294,8 @@ static enum status set_options(struct alter *a, const struct alter_action *x, st
 
     if (st == ST_OK && x->sets_replica_identity)
         return ddl_set_replica_identity(a->b.c, a->b.t, x, err);
+    if (x->sets_logging)
+        ddl_set_unlogged(a->b.c, a->b.t, x->unlogged);
     if (only_sets_history(a, x))
         txn_frees_room(a->b.c->txn);
     if (st == ST_OK)
@@ -658,6 +661,11 @@ static enum status alter(struct change *c, struct alter a, struct err *err)
     TRY(forget_indexes(&a, err));
     TRY(ddl_tell_parents(c, t, a.b.t, err));
     TRY(put_table(c, a.b.t, err));
+    for (const struct alter_action *x = a.s->actions; x < a.s->actions + a.s->n_actions; x++) {
+        if (x->kind == ALTER_USE_INDEX)
+            TRY(ddl_follow_index_names(
+                c, (struct index_move){t->schema, t->id, x->new_name, NULL, x->name.name}, err));
+    }
 out:
     return st;
 }
@@ -680,4 +688,11 @@ enum status ddl_alter_inheriting(struct change *c, const struct table *t,
                                  struct err *err)
 {
     return alter(c, (struct alter){.old = t, .s = s, .from = from}, err);
+}
+
+enum status ddl_rewrite_rows(struct change *c, const struct table *t, struct err *err)
+{
+    static const struct alter_table_stmt no_actions;
+
+    return alter(c, (struct alter){.old = t, .s = &no_actions, .rewrite = true}, err);
 }

@@ -11,10 +11,12 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_pace.h"
+#include "sql/ddl/ddl_writers.h"
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_write.h"
@@ -426,6 +428,7 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
     struct bind_options opts = {.catalog = c, .env = &k->env, .mem = mem};
     bool computed = table_has_computed(t);
 
+    (void)catalog_use_text_rules(c);
     k->owner = roles_owner_of(c, t, NULL);
     k->env = (struct func_env){.enums = &c->enums, .user = &k->owner, .executor = &executor};
     k->catalog = c;
@@ -464,7 +467,7 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     struct buf start = {0}, end = {0};
     struct arena row_mem;
     struct chunk k = {.mem = &row_mem, .txn = c->txn};
-    bool whole;
+    bool whole, large = false;
     enum status st = ST_OK;
 
     arena_init(&row_mem, 0);
@@ -479,7 +482,9 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     if (whole)
         n_max = k.bytes_max = SIZE_MAX;
     row_put_range(&start, &end, t, &t->indexes[0]);
-    TRY(ddl_claim_table(c, t, err));
+    if (!whole)
+        TRY(ddl_has_rows(c->env, t, n_max, &large, err));
+    TRY(large ? ddl_claim_table(c, t, err) : ddl_lock_table(c, t, TABLE_SHARE, err));
     TRY(fill_rows(&k, buf_bytes(&start), buf_bytes(&end), n_max, err));
     *out = k.done;
 out:

@@ -6,6 +6,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_policy.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
 
@@ -166,6 +167,7 @@ enum status ddl_alter_composite(struct change *c, const struct type_stmt *s, str
     if (old == NULL || old->composite == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a composite type",
                        s->name.name);
+    TRY(ddl_list_known_fields(c, old, err));
     all = attributes_of(c, old->name, old->composite, s->n_attributes);
     for (size_t i = 0; i < s->n_attributes; i++)
         TRY(apply(&all, &s->attributes[i], err));
@@ -189,11 +191,6 @@ enum status ddl_drop_attributes(struct change *c, const struct object *type, con
 
 /* Columns of row types */
 
-static bool has_domain(const struct column *column)
-{
-    return column->domain != 0;
-}
-
 static enum status check_column(const struct change *c, const struct object *o,
                                 const struct column *column, struct err *err)
 {
@@ -203,11 +200,7 @@ static enum status check_column(const struct change *c, const struct object *o,
     if (row_type_depth(c->catalog, column->type) >= COMPOSITE_DEPTH_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "composite types can be nested at most %d levels deep", COMPOSITE_DEPTH_MAX);
-    if (o->view != NULL || !row_type_contains(c->catalog, column->type, has_domain))
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "column \"%s\" cannot have a row type that contains a domain", column->name);
-    return err_hint(err, "Create a composite type with the base types, or use jsonb.");
+    return ST_OK;
 }
 
 static bool returns_rows_of(const struct function_def *f, uint32_t type)

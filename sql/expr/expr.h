@@ -122,6 +122,7 @@ struct bx_over {
     bool steady;       /* its arguments are the same whenever they are asked of a row */
     struct bx_frame *frame;
     unsigned slot; /* where the result goes */
+    unsigned key;  /* not 0: it gives the row's value of this key of its window, counted from 1 */
 };
 
 /* Rows in one order, and the calls that look at them in it. */
@@ -157,6 +158,7 @@ struct bx {
             unsigned slot;
             const char *table; /* for messages and EXPLAIN; may be NULL */
             const char *name;
+            bool plain; /* a cast has taken it out of its column's domain */
         } var;
         struct {
             const struct func *func;

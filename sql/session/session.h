@@ -52,6 +52,7 @@ struct sql_database_options {
     struct faults *faults;      /* borrowed; may be NULL */
     int64_t start_us;           /* when the node started, since the Unix epoch */
     int64_t history_ns;         /* as the stores keep it */
+    int64_t slot_history_ns;    /* for which a replication slot holds history; 0: it holds none */
     struct memory_pool *memory; /* borrowed: for the catalog; may be NULL */
     size_t statement_memory; /* budget of one statement's arena, bytes; 0: 256 MiB; more is 53200 */
     unsigned
@@ -128,6 +129,8 @@ bool sql_login_cached(struct sql_database *db, const char *user, struct sql_logi
 
 struct session_options {
     const char *user, *database, *application_name; /* copied */
+    const char
+        *alias; /* the name by which the client asked for the database, if another; or NULL */
     const struct sql_login
         *login; /* NULL: it is trusted, and the superuser if there is no role of its name */
     const char *client_name; /* address, for the log */
@@ -166,6 +169,8 @@ int64_t session_idle_limit_ms(const struct session *s);
 bool session_has_committed_part(const struct session *s);
 /* Frees the memory that is kept for the next statement. Between calls. */
 void session_shrink(struct session *s);
+/* Call it on a thread that takes the session over in the middle of a transaction. */
+void session_resume(struct session *s);
 
 /* Before the client's turn: settings that clients are told of and that have changed since the last call. */
 void session_report(struct session *s, const struct sql_sink *sink);

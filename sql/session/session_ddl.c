@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "sql/bind/kept.h"
+#include "sql/bind/result_domain.h"
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
@@ -15,7 +16,6 @@
 #include "sql/session/restriction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
-#include "sql/session/session_lock_table.h"
 #include "sql/session/session_matview.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
@@ -143,6 +143,34 @@ out:
     return session_check_timeout(s, st, err);
 }
 
+/* Gives the gathered columns their domains. The query is bound again for that, because planning
+ * has merged its views into it and lost their casts. */
+static enum status declare_columns(struct session *s, const struct prepared *p, struct gathered *g,
+                                   struct err *err)
+{
+    struct column_desc *columns = (struct column_desc *)(uintptr_t)g->rows.columns; /* g's own */
+    struct bind_params params = {.types = p->types, .n = p->n_params, .variables = p->variables};
+    struct arena *mem = run_pool_take(&s->pool);
+    struct bind_options opts = {
+        .catalog = p->catalog, .env = &s->env, .mem = mem, .params = &params};
+    struct bound bound;
+    enum status st = bind_stmt(&opts, p->stmt, &bound, err);
+
+    for (size_t i = 0; st == ST_OK && i < g->rows.n_columns; i++)
+        columns[i].type = result_declared_type(bound.query, i);
+    run_pool_give(&s->pool, mem);
+    return st;
+}
+
+static bool has_domains(const struct catalog *c)
+{
+    for (size_t i = 0; i < c->n_objects; i++) {
+        if (c->objects[i].domain != NULL)
+            return true;
+    }
+    return false;
+}
+
 static enum status gather_from(struct session *s, const struct create_as_stmt *t,
                                struct prepared *p, const struct datum *params, struct gathered *g,
                                struct err *err)
@@ -161,7 +189,9 @@ static enum status gather_from(struct session *s, const struct create_as_stmt *t
         TRY(keep_writes(s, err));
     if (!t->no_data && !g->skip)
         st = session_run_planned(s, p, params, &out, NULL, &count, err);
-    st = end_gathering(p, st, g, err);
+    TRY(end_gathering(p, st, g, err));
+    if (t->kind == CREATE_AS_TABLE && p->stmt->kind == STMT_SELECT && has_domains(p->catalog))
+        TRY(declare_columns(s, p, g, err));
 out:
     return st;
 }
@@ -330,8 +360,6 @@ enum status session_schema_back(struct session *s, bool changed, struct err *err
 void session_forget_own_catalog(struct session *s)
 {
     s->shared_change = false;
-    if (s->locked_altered.items != NULL)
-        ARRAY_FINI(&s->locked_altered);
     if (s->committed != NULL) {
         catalog_unref(s->catalog);
         session_use_catalog(s, s->committed);
@@ -349,6 +377,8 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
 
     s->uses.all = true;
     TRY(session_renew(s, err));
+    if (s->routines.frame == NULL) /* a routine's statement has done what it can */
+        TRY(session_catch_up(s, err));
     session_limit_waits(s);
     env->txn = s->txn;
     *env->changed = false;
@@ -358,7 +388,6 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
         s->shared_change = true;
         TRY(session_own_catalog(s, err));
         TRY(session_check_unused(s, stmt, err));
-        TRY(session_lock_replaced(s, err));
     }
 out:
     return st;

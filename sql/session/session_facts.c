@@ -1,9 +1,11 @@
 /* What functions and types of pg_catalog ask for: definitions as PostgreSQL writes them, names and oids, comments, settings. */
+#include "base/err_text.h"
 #include "base/text.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/trigger.h"
 #include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -230,6 +232,9 @@ static struct bytes answer(const struct session *s, const struct func_question *
         return tell_reset(s, q, mem);
     case FACT_UPDATABLE:
         return tell_updatable(o, q->part, &source);
+    case FACT_INSTEAD:
+        return truth(o != NULL &&
+                     (trigger_events_of(source.catalog, o->id, TRIGGER_INSTEAD) & q->part) != 0);
     case FACT_ARGUMENTS:
     case FACT_IDENTITY:
     case FACT_RESULT:
@@ -506,8 +511,8 @@ static const char *show_types(void *arg, const char *text, struct arena *mem)
 void session_name_types(struct session *s, struct err *err)
 {
     session_name_conflict(s, err);
-    if (err == NULL ||
-        (strstr(err->msg, TYPE_BY_ID) == NULL && strstr(err->detail, TYPE_BY_ID) == NULL))
+    if (err == NULL || (strstr(err_text(err, ERR_MESSAGE), TYPE_BY_ID) == NULL &&
+                        strstr(err_text(err, ERR_DETAIL), TYPE_BY_ID) == NULL))
         return;
     if (session_catalog(s, NULL) ==
         ST_OK) /* a schema change knows more than the statement before it */

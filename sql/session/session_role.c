@@ -10,6 +10,8 @@
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_text_rules.h"
+#include "sql/settings/unheeded.h"
 #include "sql/types/utf8.h"
 
 enum { SUPERUSER_QUORUM_WAIT_S = 2 };
@@ -20,6 +22,7 @@ void session_use_catalog(struct session *s, struct catalog *c)
 {
     s->catalog = c;
     s->env.enums = &c->enums;
+    session_use_text_rules(s);
     catalog_unref(s->who.by);
     s->who.by = catalog_ref(c);
     session_know_roles(s);
@@ -260,8 +263,21 @@ enum status session_set_value(struct session *s, const char *name, const char *v
     return set_value(s, name, value, local, session_in_block(s), err);
 }
 
+void session_warn_unheeded(struct session *s, const char *name, const char *value)
+{
+    const char *instead = setting_unheeded(name, value);
+
+    if (instead != NULL)
+        session_notice(s, SQLSTATE_WARNING, "WARNING", "%s = %s has no effect: %s", name, value,
+                       instead);
+}
+
 enum status session_set_config(struct session *s, const char *name, const char *value, bool local,
                                struct err *err)
 {
-    return set_value(s, name, value, local, true, err);
+    enum status st = set_value(s, name, value, local, true, err);
+
+    if (st == ST_OK)
+        session_warn_unheeded(s, name, value);
+    return st;
 }

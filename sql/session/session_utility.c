@@ -19,6 +19,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_lock_table.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_text_rules.h"
 #include "sql/session/session_trigger.h"
 #include "sql/sysviews/status_tables.h"
 #include "sql/sysviews/virtual.h"
@@ -488,9 +489,13 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
         session_audit(s, t->change == CLUSTER_PURGE
                              ? "change=\"ALTER CLUSTER PURGE DROPPED\" object=\"\""
                              : "change=\"ALTER CLUSTER\" object=\"\"");
-    st = o->cluster_change(o->cluster_info_arg, t, &how, err);
+    st = t->change == CLUSTER_PURGE ? s->db->hooks->before_purge(s, err) : ST_OK;
+    if (st == ST_OK)
+        st = o->cluster_change(o->cluster_info_arg, t, &how, err);
     if (st == ST_RETRY) /* by the user, who has had enough, not by us */
         st = err->st = ST_REJECT;
+    if (st == ST_OK && t->change == CLUSTER_SET_VERSION)
+        session_try_reindex_cluster(s);
     return st;
 }
 
@@ -510,7 +515,7 @@ static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag,
     if (session_is_restore_ddl(stmt))
         return session_restore_ddl(s, stmt, err);
     if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL) {
-        enum status st = session_check_setting(stmt->role->setting, err);
+        enum status st = session_check_setting(s, stmt->role->setting, err);
 
         if (st != ST_OK)
             return st;

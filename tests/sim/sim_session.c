@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "sim_row_locks.h"
 #include "sim_stream.h"
 #include "txn/admin/admin.h"
 #include "txn/changes/tracked.h"
@@ -17,6 +18,7 @@
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/prefetch.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/space_int.h"
 
 enum {
@@ -119,37 +121,9 @@ out:
     return st;
 }
 
-/* Rows that the snapshot shows, or some of them, are locked. Of the others nothing is known. */
-static enum status lock_rows(struct session *s, struct txn *t, struct err *err)
+void session_see_row(struct session *s, const struct mvcc_item *row)
 {
-    struct rng *r = &s->world->rng;
-    const enum txn_lock locks[] = {TXN_LOCK_SHARED, TXN_LOCK_EXCLUSIVE, TXN_LOCK_ROW_AND_KEY};
-    const struct txn_locking how = {locks[rng_below(r, 3)],
-                                    (enum txn_patience_for_locks)rng_below(r, 3), 0};
-    struct mvcc_item items[KEYS];
-    uint8_t k[KEYS];
-    size_t n = 0, at = 0, got;
-    enum status st = ST_OK;
-
-    if (t->isolation == TXN_SERIALIZABLE)
-        TRY(txn_look(t, err));
-    for (uint32_t i = any_key(s); i < KEYS; i++) {
-        k[n] = (uint8_t)('a' + i);
-        items[n] = (struct mvcc_item){.key = key_bytes(&k[n])};
-        n++;
-    }
-    s->sees_at = 0;
-    for (; at < n; at += got) {
-        st = txn_lock_rows(t, items + at, n - at, &how, &s->mem, &got, err);
-        if (st == ST_REJECT && how.wait == TXN_FAILS)
-            return ST_OK;
-        TRY(st);
-        for (size_t i = at; i < at + got; i++)
-            if (items[i].found)
-                see(s, (uint32_t)(k[i] - 'a'), value_of(items[i].value));
-    }
-out:
-    return st;
+    see(s, (uint32_t)(row->key.ptr[0] - 'a'), value_of(row->value));
 }
 
 /* V10: the keys that a skip scan does not want. */
@@ -243,7 +217,9 @@ static enum status read_some(struct session *s, struct txn *t, struct err *err)
     double x = rng_unit(&s->world->rng);
 
     if (t->mode == TXN_READ_WRITE && rng_chance(&s->world->rng, 0.1))
-        return lock_rows(s, t, err);
+        return row_locks_take(s, t, err);
+    if (txn_can_await(t) && rng_chance(&s->world->rng, 0.2))
+        return row_locks_step(s, t, err);
     return x < 0.5 ? get_one(s, t, err) : x < 0.7 ? get_many(s, t, err) : scan(s, t, err);
 }
 
@@ -638,6 +614,7 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
     }
     if (rng_chance(&w->rng, 0.1))
         TRY(txn_lock_key(t, key_bytes(&k), TXN_LOCK_EXCLUSIVE, err));
+    TRY(session_lock_tables(s, t, err));
     for (uint64_t i = 0; i < n; i++) {
         if (lockless)
             TRY(txn_snapshot(t, err));
@@ -653,6 +630,7 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
         if (rng_chance(&w->rng, 0.2)) /* its client thinks */
             fiber_sleep(w, NULL, rng_between(&w->rng, 0, 20 * NS_PER_MS));
     }
+    TRY(session_lock_tables(s, t, err));
     if (w->prof.splits && rng_chance(&w->rng, w->prof.splits_under_locks ? 0.5 : 0.05))
         TRY(read_across_split(s, t, err));
     if (!s->changes_schema && rng_chance(&w->rng, 0.1))
@@ -835,13 +813,4 @@ size_t sessions_open(const struct world *w)
     for (const struct session *s = w->sessions; s != NULL; s = s->next)
         n += !s->over;
     return n;
-}
-
-/* Once nothing goes wrong any more nobody waits for long: not for a lock, not for an answer. */
-void sessions_check(struct world *w, int64_t began_before)
-{
-    for (const struct session *s = w->sessions; s != NULL && !w->prof.lying_clock; s = s->next)
-        if (!s->over && s->node->up && s->life == s->node->life && s->x.began < began_before)
-            sim_fail(w, "client %u waits at n%u since %.3f s", s->client, s->node->id,
-                     (double)(w->now - s->x.began) / 1e9);
 }

@@ -122,6 +122,7 @@ static const struct frontend_backend sql_backend = {
     .get = session_get,
     .idle_limit_ms = session_idle_limit_ms,
     .shrink = session_shrink,
+    .resume = session_resume,
     .has_committed_part = session_has_committed_part,
     .env = session_env,
     .run = session_run,
@@ -455,7 +456,7 @@ static int64_t stats_round(void *arg)
 static void refresh_histories(struct server *sv, const struct txn_patience *how)
 {
     struct err err;
-    bool failed = txn_learn_histories(sv->space, how, &err) != ST_OK;
+    bool failed = sql_database_learn_histories(sv->db, how, &err) != ST_OK;
 
     if (__atomic_load_n(&sv->ending, __ATOMIC_RELAXED))
         return;
@@ -601,6 +602,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .backups = sv->backups,
                                         .start_us = (int64_t)time(NULL) * (NS_PER_S / NS_PER_US),
                                         .history_ns = o->history_ns,
+                                        .slot_history_ns = o->slot_history_ns,
                                         .log = log,
                                         .audit = o->audit,
                                         .metrics = sv->metrics,

@@ -30,6 +30,7 @@ struct wbuf_mark {
     struct arena_mark mem;
     uint64_t spilled; /* wspill_upto() then: since it has changed, undo and mem are void */
     size_t twice;     /* as wbuf.bytes may count twice; while the buffer spills */
+    uint32_t locks;   /* the transaction's: lock_terms.savepoint of the first locks after it */
 };
 
 struct wbuf_value {
@@ -51,7 +52,7 @@ struct wbuf {
     struct keytree tree; /* of struct wbuf_key: what is in memory */
     struct arena mem;
     uint64_t seq; /* of the last write */
-    /* Of keys and of their last values. Keys that are both in memory and in the engine count twice, until they meet there. */
+    /* Of keys, and of their last values and notes. Keys that are both in memory and in the engine count twice, until they meet there. */
     size_t bytes;
     size_t n_scans;                                   /* open: wbuf_scan_begin */
     struct wbuf_scans scans[WBUF_SCANS], *more_scans; /* by seq, which differ */

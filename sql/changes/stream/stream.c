@@ -5,10 +5,12 @@
 #include "base/mutant.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/rules_in_force.h"
 #include "sql/func/func_json.h"
 #include "sql/types/cast.h"
 #include "sql/types/json.h"
 #include "txn/changes/change_reader.h"
+#include "txn/changes/steps.h"
 
 struct followed {
     const struct table *table; /* in stream.catalog */
@@ -37,6 +39,7 @@ struct stream {
     struct txn *reload_txn;
     struct txn_scan *reload_scan;
     struct stream_event respelled; /* the insert that is to follow its delete, if `table` is set */
+    struct step_piece step;        /* of the last event */
 };
 
 /* Tables and spans. */
@@ -118,6 +121,7 @@ static enum status encode_prefix(const struct stream *s, struct followed *f, str
     const struct table *t = f->table;
     const struct index *pk = &t->indexes[0];
     struct func_env env = *s->o.env;
+    enum text_rules rules;
     enum status st = ST_OK;
     struct arena mem;
 
@@ -126,6 +130,7 @@ static enum status encode_prefix(const struct stream *s, struct followed *f, str
                        "the prefix has more values than the key by which table \"%s\" is stored",
                        t->name);
     env.enums = &s->catalog->enums;
+    rules = catalog_use_text_rules(s->catalog);
     arena_init(&mem, 0);
     buf_reset(&f->prefix);
     row_put_start(&f->prefix, t, pk);
@@ -139,6 +144,7 @@ static enum status encode_prefix(const struct stream *s, struct followed *f, str
         st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                      "the prefix is longer than the %d bytes of a key", TXN_KEY_MAX);
 out:
+    (void)text_rules_use(rules);
     arena_fini(&mem);
     return st;
 }
@@ -546,10 +552,18 @@ static enum status next_row(struct stream *s, tstamp through, struct stream_even
 {
     const struct table *t = NULL;
     struct row_change c;
+    bool is_step = false;
     enum status st = ST_OK;
 
     while (t == NULL) {
         TRY(change_reader_next(s->reader, through, &s->o.how, &c, err));
+        is_step = change_is_step(&c);
+        if (is_step && !s->o.with_steps)
+            continue;
+        if (is_step) {
+            TRY(step_decode(&c, &s->step, err));
+            c.at.key = s->step.row_key;
+        }
         t = table_of(s, &c);
     }
     *out = (struct stream_event){.op = !c.has_old  ? STREAM_INSERT
@@ -560,7 +574,8 @@ static enum status next_row(struct stream *s, tstamp through, struct stream_even
                                  .table = t,
                                  .key = c.at.key,
                                  .old_value = c.old_value,
-                                 .new_value = c.new_value};
+                                 .new_value = c.new_value,
+                                 .step = is_step ? &s->step : NULL};
     st = split_respelled(s, out, err);
 out:
     return st;
