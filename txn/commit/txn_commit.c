@@ -264,9 +264,17 @@ void txn_commit(struct txn *t, struct txn_done done)
     op_start(&t->op);
 }
 
+/* The commit may close a deadlock with somebody who waits for its table locks. */
+static enum status show_wait(void *txn, struct op *op, struct err *err)
+{
+    (void)err;
+    probe_waits(txn, op);
+    return ST_OK;
+}
+
 bool txn_commit_leave(struct txn *t, struct txn_told told)
 {
-    bool several;
+    bool several, has_left;
 
     t->n_retries_left = COMMIT_RETRIES_MAX; /* txn_commit_wait follows */
     /* What was only read must have passed before anybody hears of it: that takes a thread. And the writes stay in memory until
@@ -278,7 +286,12 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
         return false;
     t->state = TXN_COMMITTING;
     t->op.told = proof_told(t, told);
-    if (!op_leave(&t->op))
+    t->op.waits_long = show_wait;
+    t->op.waits_arg = t;
+    has_left = op_leave(&t->op);
+    if (t->waits != NULL)
+        probe_waits(t, NULL);
+    if (!has_left)
         return false;
     txn_unlock_tables(t, 0); /* T8 orders it from here on, and its owner may stay away */
     t->renew = t->amend =
@@ -454,14 +467,6 @@ static enum status prepare_anew(struct txn *t, bool *out_several, struct err *er
     if (err != NULL)
         *err = own;
     return st;
-}
-
-/* The commit may close a deadlock with somebody who waits for its table locks. */
-static enum status show_wait(void *txn, struct op *op, struct err *err)
-{
-    (void)err;
-    probe_waits(txn, op);
-    return ST_OK;
 }
 
 /* Leaves the transaction in TXN_COMMITTING, with its locks, if another attempt is to follow. */

@@ -926,6 +926,14 @@ static void sleep_own(struct op *op)
         op_account_sleep(op, from);
 }
 
+/* Deadlock detection must learn of the wait, and may end it. */
+static void sleep_watched(struct op *op)
+{
+    tell_wait(op);
+    if (op->phase != OP_OVER)
+        sleep_own(op);
+}
+
 bool op_leave(struct op *op)
 {
     ASSERT(op->rq.kind == REQUEST_COMMIT && op->phase == OP_TRY);
@@ -933,7 +941,7 @@ bool op_leave(struct op *op)
     while (op->phase != OP_CALLED && op->phase != OP_OVER &&
            (op->phase != OP_TRY || find_here(op) != NULL)) {
         if (!step(op) && op->phase != OP_OVER)
-            sleep_own(op);
+            sleep_watched(op);
     }
     op->told.fn = NULL; /* whatever has to be asked after this, its owner is there again */
     return op->phase == OP_CALLED && op->reply->here;
@@ -944,11 +952,8 @@ enum status op_run(struct op *op, struct err *err)
     if (op->alone_since == 0)
         op->alone_since = space_mono(op->s);
     while (op->phase != OP_OVER) {
-        if (step(op) || op->phase == OP_OVER)
-            continue;
-        tell_wait(op);
-        if (op->phase != OP_OVER)
-            sleep_own(op);
+        if (!step(op) && op->phase != OP_OVER)
+            sleep_watched(op);
     }
     if (op->st != ST_OK && op->st != ST_NOTFOUND && err != NULL)
         *err = op->err;
