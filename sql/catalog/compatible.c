@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "sql/catalog/trigger.h"
 #include "sql/types/type_enum.h"
 
 bool objects_are_equal(const struct object *a, const struct object *b)
@@ -22,6 +23,16 @@ bool object_is_unchanged(const struct object *was, const struct object *is)
 {
     /* Versions share what they have not changed. */
     return was->name == is->name || objects_are_equal(was, is);
+}
+
+bool triggers_are_unchanged(const struct catalog *was, const struct catalog *is, uint32_t table)
+{
+    struct trigger_list a = triggers_of(was, table), b = triggers_of(is, table);
+
+    for (size_t i = 0; a.n == b.n && i < a.n; i++)
+        if (a.items[i]->id != b.items[i]->id || a.items[i]->version != b.items[i]->version)
+            return false;
+    return a.n == b.n;
 }
 
 bool enum_is_compatible(const struct enum_def *was, const struct enum_def *is)

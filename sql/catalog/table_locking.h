@@ -1,8 +1,8 @@
 /*
  * table_locking.h - strong locks on tables and their partitions (T38).
  *
- * A statement locks only the tables that it names. So a strong lock covers all partitions below its
- * table. Those who reach a partition through its parent are stopped by a lock on its rows.
+ * A statement locks no table above those that it names. So a strong lock covers all partitions below
+ * its table.
  *
  * Thread: the transaction's.
  */

@@ -485,7 +485,8 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     if (!whole)
         TRY(ddl_has_rows(c->env, t, n_max, &large, err));
     TRY(large ? ddl_claim_table(c, t, err) : ddl_lock_table(c, t, TABLE_SHARE, err));
-    TRY(fill_rows(&k, buf_bytes(&start), buf_bytes(&end), n_max, err));
+    if (!large) /* the job reads all rows anyway */
+        TRY(fill_rows(&k, buf_bytes(&start), buf_bytes(&end), n_max, err));
     *out = k.done;
 out:
     chunk_fini(&k);

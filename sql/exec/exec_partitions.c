@@ -12,6 +12,25 @@ struct reading {
     struct arena *key_mem;
 };
 
+enum status partitions_use(struct run *r, uint32_t partition, bool only_shares, struct err *err)
+{
+    const struct run_pool *pool = r->o.pool;
+
+    if (r->o.mode != TXN_READ_WRITE || pool->use_partition == NULL)
+        return ST_OK;
+    return pool->use_partition(pool->session, &r->o, partition, only_shares, err);
+}
+
+static enum status lock_member(struct node *n, size_t i, struct err *err)
+{
+    const struct rte *r = n->plan->partitions.rte;
+
+    if (r->lock == TXN_LOCK_NONE || n->partitions.nodes[i] != NULL)
+        return ST_OK;
+    return partitions_use(n->run, r->table->partitioning->items[i].table,
+                          r->lock != TXN_LOCK_EXCLUSIVE, err);
+}
+
 static enum status choose(struct node *n, struct err *err)
 {
     const struct plan *p = n->plan;
@@ -32,8 +51,10 @@ static enum status choose(struct node *n, struct err *err)
     for (size_t k = 0; k < count; k++) {
         size_t i = p->partitions.backwards ? count - 1 - k : k;
 
-        if (kept[i])
-            n->partitions.chosen[n->partitions.n_chosen++].member = i;
+        if (!kept[i])
+            continue;
+        TRY(lock_member(n, i, err));
+        n->partitions.chosen[n->partitions.n_chosen++].member = i;
     }
 out:
     return st;

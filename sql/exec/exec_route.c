@@ -4,6 +4,7 @@
 #include "sql/bind/triggers.h"
 #include "sql/catalog/partition_image.h"
 #include "sql/catalog/rights.h"
+#include "sql/exec/exec_partitions.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
@@ -92,6 +93,7 @@ static enum status new_target(struct router *x, const struct dml *parent, uint32
 
     *d = *x->statement;
     TRY(limit_memory(opts.mem, err));
+    TRY(partitions_use(x->run, id, false, err));
     TRY(partition_image(opts.catalog, layout, id, opts.mem, &d->table, err));
     TRY(map_arbiters(parent, d, err));
     if (d->table->partitioning != NULL)

@@ -236,6 +236,7 @@ void session_open_routines(struct session *s)
     s->pool.interpret = interpret;
     s->pool.fire = session_fire_trigger;
     s->pool.snapshot = session_snapshot_step;
+    s->pool.use_partition = session_use_partition;
     s->pool.session = s;
     s->env.offsets = &s->routines.offsets;
 }

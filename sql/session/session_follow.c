@@ -11,6 +11,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "txn/tables/table_locks.h"
 
 /* The catalog as others have it. */
 static const struct catalog *without_own(const struct session *s)
@@ -242,13 +243,15 @@ static bool is_linked(const struct session *s, uint32_t table)
     return found;
 }
 
+/* A partition that a statement has written through its parent has a table lock of its own. */
 static bool is_written(const struct session *s, uint32_t table)
 {
     struct ids written = gather_used(s, USE_WRITE);
     bool found = is_among(&written, table);
 
     free(written.items);
-    return found;
+    return found && (txn_has_table_lock(s->txn, (struct table_lock){table, TABLE_ROW_EXCLUSIVE}) ||
+                     is_linked(s, table));
 }
 
 /* Under READ COMMITTED a change that only adds to a table is made up for afterwards. Views and

@@ -243,6 +243,7 @@ struct session {
     struct catalog *
         snapped; /* REPEATABLE READ: that of its snapshot, if there is a newer one; a reference, or NULL */
     struct catch_up catch_up;
+    bool replans;   /* the attempt has ended only because its plan was outdated */
     bool unsnapped; /* the statement at hand uses what is not the same there */
     tstamp as_of;   /* 0: none */
     int64_t txn_mono_ns;

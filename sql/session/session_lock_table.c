@@ -16,7 +16,6 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/table_locking.h"
-#include "sql/catalog/trigger.h"
 #include "sql/session/session_mode.h"
 #include "txn/core/conflict.h"
 
@@ -222,19 +221,6 @@ struct altered_reads {
     struct err *err;
 };
 
-static bool same_triggers(const struct session *s, uint32_t table)
-{
-    struct trigger_list own = triggers_of(s->catalog, table);
-    struct trigger_list shared = triggers_of(s->committed, table);
-
-    for (size_t i = 0; own.n == shared.n && i < own.n; i++) {
-        if (own.items[i]->id != shared.items[i]->id ||
-            own.items[i]->version != shared.items[i]->version)
-            return false;
-    }
-    return own.n == shared.n;
-}
-
 /* Returns whether the block has changed more than the privileges of the table. */
 static bool is_redefined(const struct session *s, uint32_t id)
 {
@@ -248,7 +234,8 @@ static bool is_redefined(const struct session *s, uint32_t id)
     own.table = &table;
     own.version = shared->version;
     own.acl = shared->acl;
-    return !objects_are_equal(shared, &own) || !same_triggers(s, id);
+    return !objects_are_equal(shared, &own) ||
+           !triggers_are_unchanged(s->committed, s->catalog, id);
 }
 
 /* Returns whether others can write the table, and the block has changed it or one above it. */

@@ -208,6 +208,53 @@ out:
     return st;
 }
 
+/* A lock that was waited for is given up while the session follows the change, which would
+ * otherwise take the transaction for an earlier writer of the partition. */
+static enum status lock_partition(struct session *s, struct table_lock lock, struct err *err)
+{
+    size_t mark = txn_table_mark(s->txn);
+    bool stale;
+    enum status st = txn_lock_tables(s->txn, &lock, 1, &stale, err);
+
+    if (st != ST_OK || !stale)
+        return st;
+    txn_unlock_tables(s->txn, mark);
+    TRY(session_renew_running(s, err));
+    TRY(txn_lock_tables(s->txn, &lock, 1, &stale, err));
+    if (stale)
+        TRY(session_renew_running(s, err));
+out:
+    return st;
+}
+
+static bool plans_still_fit(const struct catalog *was, const struct catalog *is, uint32_t table)
+{
+    const struct table *now = catalog_table_by_id(is, table);
+
+    return now != NULL && table_is_compatible(catalog_table_by_id(was, table), now) &&
+           triggers_are_unchanged(was, is, table);
+}
+
+enum status session_use_partition(void *session, const struct run_options *run, uint32_t partition,
+                                  bool only_shares, struct err *err)
+{
+    const struct table_lock lock = {partition, only_shares ? TABLE_ROW_SHARE : TABLE_ROW_EXCLUSIVE};
+    struct session *s = session;
+    enum status st;
+
+    if (run->txn != s->txn)
+        return ST_OK;
+    st = lock_partition(s, lock, err);
+    if (st != ST_OK || run->catalog == s->catalog ||
+        plans_still_fit(run->catalog, s->catalog, partition))
+        return st;
+    s->replans = true;
+    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: partition \"%s\" was altered while the statement "
+                   "was running",
+                   catalog_table_by_id(run->catalog, partition)->name);
+}
+
 struct used_mark session_mark_used(const struct session *s)
 {
     return (struct used_mark){s->n_used, txn_table_mark(s->txn)};
@@ -217,7 +264,7 @@ void session_unuse(struct session *s, struct used_mark mark)
 {
     size_t n = s->n_used;
 
-    txn_unlock_tables(s->txn, mark.table_locks);
+    txn_unlock_weak_tables(s->txn, mark.table_locks);
     if (n <= mark.n_used)
         return;
     s->n_used = mark.n_used;

@@ -13,6 +13,7 @@
 #include "txn/core/table_lock.h"
 
 struct prepared;
+struct run_options;
 struct session;
 
 enum use_level {
@@ -50,6 +51,11 @@ void prepared_list_tables(struct prepared *p);
  * renews the catalog and the snapshot, plans p again, and repeats the call. */
 enum status session_use_tables(struct session *s, const struct prepared *p, bool *out_stale,
                                struct err *err) MRD_CHECKED;
+
+/* run_pool.use_partition. If the run's plan does not fit the partition any more, it sets
+ * session.replans and returns a 40001 that leaves the transaction usable. */
+enum status session_use_partition(void *session, const struct run_options *run, uint32_t partition,
+                                  bool only_shares, struct err *err) MRD_CHECKED;
 
 struct used_mark {
     size_t n_used, table_locks;

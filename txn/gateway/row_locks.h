@@ -21,4 +21,8 @@ enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err) MRD_
  * Locks may stay, and do under SERIALIZABLE. */
 void txn_unlock_since(struct txn *t, size_t savepoint);
 
+/* Returns whether the transaction may have written anything since it gave the mark. */
+uint64_t txn_write_mark(const struct txn *t);
+bool txn_wrote_after(const struct txn *t, uint64_t mark);
+
 #endif

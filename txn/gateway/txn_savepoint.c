@@ -45,6 +45,16 @@ enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
     return ST_OK;
 }
 
+uint64_t txn_write_mark(const struct txn *t)
+{
+    return (t->has_writes ? t->writes.seq : 0) + (t->local != NULL ? t->local->w.seq : 0);
+}
+
+bool txn_wrote_after(const struct txn *t, uint64_t mark)
+{
+    return t->staging != NULL || t->privates != NULL || txn_write_mark(t) != mark;
+}
+
 uint32_t txn_lock_savepoint(const struct txn *t)
 {
     return t->writes.n_marks > 0 && txn_can_await(t) ? t->n_savepoints : 0;

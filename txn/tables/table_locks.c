@@ -116,6 +116,15 @@ void txn_unlock_tables(struct txn *t, size_t mark)
         barriers_report(t->s);
 }
 
+void txn_unlock_weak_tables(struct txn *t, size_t mark)
+{
+    size_t n = t->tables.n;
+
+    while (n > mark && t->tables.items[n - 1].lock.mode <= TABLE_ROW_EXCLUSIVE)
+        n--;
+    txn_unlock_tables(t, n);
+}
+
 bool tables_block(const struct txn *t, const struct barrier *b, struct table_lock *out_wanted)
 {
     size_t n = b->overtakes ? t->tables.n_granted : t->tables.n;

@@ -37,5 +37,7 @@ bool txn_has_table_lock(const struct txn *t, struct table_lock lock);
 /* txn_unlock_tables() releases the locks that were taken after the mark; with 0, all of them. */
 size_t txn_table_mark(const struct txn *t);
 void txn_unlock_tables(struct txn *t, size_t mark);
+/* Stops at the latest strong lock, for a caller who keeps the locks on rows that came with it. */
+void txn_unlock_weak_tables(struct txn *t, size_t mark);
 
 #endif
