@@ -213,6 +213,12 @@ static enum status run_claimed(struct order *o, struct err *err)
             break;
         TRY(txn_rollback_to(o->txn, start, err));
         uses_clear(&claims.seen);
+        if (o->env->catch_up == NULL || o->txn != o->env->txn)
+            continue;
+        txn_release(o->txn, start); /* another run must not undo the work */
+        st = o->env->catch_up(o->env->session, err);
+        start = txn_savepoint(o->txn);
+        TRY(st);
     }
     st = confirm_row_error(o->txn, st, err);
 out:
@@ -229,7 +235,7 @@ static enum status change_alone(struct txn *t, void *arg, struct err *err)
 
     o->txn = t;
     if (o->env->show_txn != NULL)
-        o->env->show_txn(o->env->show_arg, t);
+        o->env->show_txn(o->env->session, t);
     txn_set_lock_timeout(t, o->env->lock_timeout_ns);
     TRY(run_claimed(o, err));
     if (!o->unchanged)
@@ -246,7 +252,7 @@ static enum status run_alone(struct order *o, tstamp *out_ts, struct err *err)
     enum status st = txn_run(o->env->space, work, &how, err);
 
     if (o->env->show_txn != NULL)
-        o->env->show_txn(o->env->show_arg, NULL);
+        o->env->show_txn(o->env->session, NULL);
     return st;
 }
 

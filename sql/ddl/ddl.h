@@ -58,7 +58,10 @@ struct ddl_env {
     /* Is told of each transaction that a change begins for itself, and with NULL that it has
      * ended, so that its locks and waits are shown as the session's. May be NULL. */
     void (*show_txn)(void *arg, const struct txn *txn);
-    void *show_arg;
+    /* Brings the rows that `txn` has written up to date with the schema, before a change runs again
+     * because another one came first. May be NULL. */
+    enum status (*catch_up)(void *arg, struct err *err);
+    void *session;               /* the argument of these two */
     unsigned tablets;            /* of each new index, sql_database_options.tablets */
     const struct ddl_rows *rows; /* CREATE TABLE AS; else NULL */
     const struct stmt

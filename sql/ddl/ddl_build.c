@@ -462,7 +462,7 @@ static bool may_be_refused(const struct table *t, const struct index *ix)
 }
 
 static enum status fill_in_change(struct change *c, const struct table *t, const struct index *ix,
-                                  size_t n_max, bool *out, struct err *err)
+                                  enum table_mode mode, size_t n_max, bool *out, struct err *err)
 {
     struct buf start = {0}, end = {0};
     struct arena row_mem;
@@ -484,7 +484,7 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     row_put_range(&start, &end, t, &t->indexes[0]);
     if (!whole)
         TRY(ddl_has_rows(c->env, t, n_max, &large, err));
-    TRY(large ? ddl_claim_table(c, t, err) : ddl_lock_table(c, t, TABLE_SHARE, err));
+    TRY(large ? ddl_claim_table(c, t, err) : ddl_lock_table(c, t, mode, err));
     if (!large) /* the job reads all rows anyway */
         TRY(fill_rows(&k, buf_bytes(&start), buf_bytes(&end), n_max, err));
     *out = k.done;
@@ -496,10 +496,10 @@ out:
     return st;
 }
 
-enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix, bool *out,
-                         struct err *err)
+enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix,
+                         enum table_mode mode, bool *out, struct err *err)
 {
-    return fill_in_change(c, t, ix, ROWS_NOW, out, err);
+    return fill_in_change(c, t, ix, mode, ROWS_NOW, out, err);
 }
 
 enum status ddl_fill_all(struct change *c, const struct table *t, const struct index *ix,
@@ -507,7 +507,7 @@ enum status ddl_fill_all(struct change *c, const struct table *t, const struct i
 {
     bool done;
 
-    return fill_in_change(c, t, ix, SIZE_MAX, &done, err);
+    return fill_in_change(c, t, ix, TABLE_SHARE, SIZE_MAX, &done, err);
 }
 
 /* What a chunk was planned with. */

@@ -42,6 +42,13 @@ static bool is_renamed(const struct object *was, const struct object *is)
     return was->schema != is->schema || strcmp(was->name, is->name) != 0;
 }
 
+/* Other statements change a view's text only to follow a new name, or to keep its meaning. */
+static bool is_replaced(const struct change *c, const struct object *was, const struct object *is)
+{
+    return c->env->stmt != NULL && c->env->stmt->kind == STMT_CREATE_VIEW &&
+           strcmp(was->view->sql, is->view->sql) != 0;
+}
+
 /* Writers of the parent wait for a block, which may put another partition in this one's place.
  * Otherwise old partitions are removed beside the writers of the current ones. */
 static bool stops_parent(const struct change *c, const struct table *was, const struct object *is)
@@ -87,6 +94,9 @@ static void add_affected(struct affected *a, const struct object *was, const str
             txn_own_table(a->change->txn, o->id);
     } else if (o->kind == OBJECT_TABLE) {
         add_table(a, was, is);
+    } else if (o->kind == OBJECT_VIEW) {
+        if (is == NULL || is_renamed(was, is) || is_replaced(a->change, was, is))
+            add(a, was->id, TABLE_EXCLUSIVE);
     } else if (o->kind == OBJECT_SCHEMA) {
         if (is != NULL && strcmp(was->name, is->name) != 0)
             add_users(a, was);

@@ -369,6 +369,19 @@ void session_forget_own_catalog(struct session *s)
         drop_replaced(s, true);
 }
 
+static enum status catch_up_with_schema(void *session, struct err *err)
+{
+    struct session *s = session;
+    enum status st;
+
+    TRY(session_renew(s, err));
+    if (s->routines.frame == NULL) /* a routine's statement has done what it can */
+        TRY(session_catch_up(s, err));
+    session_limit_waits(s);
+out:
+    return st;
+}
+
 static enum status try_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                                 struct err *err)
 {
@@ -376,10 +389,8 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
     enum status st = ST_OK;
 
     s->uses.all = true;
-    TRY(session_renew(s, err));
-    if (s->routines.frame == NULL) /* a routine's statement has done what it can */
-        TRY(session_catch_up(s, err));
-    session_limit_waits(s);
+    TRY(catch_up_with_schema(s, err));
+    env->catch_up = catch_up_with_schema;
     env->txn = s->txn;
     *env->changed = false;
     TRY(ddl_run(env, stmt, &ts, err));
@@ -492,7 +503,7 @@ static struct ddl_env statement_env(struct session *s, bool in_block, bool *chan
                             .notice = session_pass_notice,
                             .notice_arg = s,
                             .show_txn = s->txn == NULL ? show_txn : NULL,
-                            .show_arg = s,
+                            .session = s,
                             .changed = changed,
                             .watch = &s->watch,
                             .deferred = in_block ? &s->deferred : NULL,
