@@ -373,6 +373,7 @@ static enum status assign_record(struct pl_frame *f, unsigned slot,
 
     if (!has_loose_fields(&f->slots[slot])) {
         TRY(make_typed_row(f, slot, values, values != NULL ? n : 0, &record, err));
+        TRY(check_fields(f, (struct pl_target){.slot = slot}, &record, err));
         return frame_store(f, slot, &record, err);
     }
     fields = arena_alloc(f->scratch, (n + 1) * sizeof *fields);

@@ -20,6 +20,14 @@ PREPARE s(int) AS SELECT p, $1 AS k FROM t;
 CREATE TABLE f AS EXECUTE s(1);
 INSERT INTO e VALUES (-1);
 INSERT INTO f VALUES (-1);
+CREATE TABLE g AS SELECT p, coalesce(p, p) AS c, coalesce(p, 1) AS n, (SELECT p FROM t) AS s, greatest(p, p) AS m,
+    CASE WHEN p > 1 THEN p ELSE p END AS k, CASE WHEN p > 1 THEN p END AS l FROM (SELECT p FROM t UNION SELECT p FROM t) u;
+SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 'g'::regclass AND attnum > 0 ORDER BY attnum;
+DROP TABLE g;
+CREATE TABLE g AS WITH RECURSIVE r AS (SELECT p FROM t UNION SELECT p FROM r) TABLE r;
+DROP TABLE g;
+DO $$ DECLARE r t%ROWTYPE; BEGIN SELECT -1, NULL, NULL INTO r; END $$;
+DO $$ DECLARE r t%ROWTYPE; BEGIN FOR r IN SELECT 1, '{-1}'::int[], NULL LOOP END LOOP; END $$;
 DROP VIEW v;
 DROP TABLE t;
 DROP DOMAIN positive;
