@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/trigger.h"
 #include "sql/types/type_enum.h"
 
@@ -25,14 +26,27 @@ bool object_is_unchanged(const struct object *was, const struct object *is)
     return was->name == is->name || objects_are_equal(was, is);
 }
 
+static bool are_same_versions(const struct object *const *a, const struct object *const *b,
+                              size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (a[i]->id != b[i]->id || a[i]->version != b[i]->version)
+            return false;
+    return true;
+}
+
 bool triggers_are_unchanged(const struct catalog *was, const struct catalog *is, uint32_t table)
 {
     struct trigger_list a = triggers_of(was, table), b = triggers_of(is, table);
 
-    for (size_t i = 0; a.n == b.n && i < a.n; i++)
-        if (a.items[i]->id != b.items[i]->id || a.items[i]->version != b.items[i]->version)
-            return false;
-    return a.n == b.n;
+    return a.n == b.n && are_same_versions(a.items, b.items, a.n);
+}
+
+bool policies_are_unchanged(const struct catalog *was, const struct catalog *is, uint32_t table)
+{
+    struct row_policies a = row_policies_of(was, table), b = row_policies_of(is, table);
+
+    return a.n == b.n && are_same_versions(a.items, b.items, a.n);
 }
 
 bool enum_is_compatible(const struct enum_def *was, const struct enum_def *is)

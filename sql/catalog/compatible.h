@@ -13,6 +13,7 @@ bool objects_are_equal(const struct object *a, const struct object *b);
 /* The same for the objects of two catalog snapshots, and usually much faster. */
 bool object_is_unchanged(const struct object *was, const struct object *is);
 bool triggers_are_unchanged(const struct catalog *was, const struct catalog *is, uint32_t table);
+bool policies_are_unchanged(const struct catalog *was, const struct catalog *is, uint32_t table);
 /* Tells whether every value of `was` means the same in `is`: labels were only added. */
 bool enum_is_compatible(const struct enum_def *was, const struct enum_def *is);
 /* Tells whether rows written under `was` can be committed under `is`, given the work of

@@ -228,8 +228,10 @@ static bool is_redefined(const struct session *s, uint32_t id)
     struct object own = *catalog_object_by_id(s->catalog, id);
     struct table table = *own.table;
 
-    if (shared == NULL || shared->table->version == table.version)
-        return shared == NULL;
+    if (shared == NULL || !policies_are_unchanged(s->committed, s->catalog, id))
+        return true;
+    if (shared->table->version == table.version)
+        return false;
     table.version = shared->table->version;
     own.table = &table;
     own.version = shared->version;
@@ -260,18 +262,33 @@ out:
     return st;
 }
 
-static bool lock_scanned(void *arg, const struct plan *scan)
+static bool lock_if_altered(struct altered_reads *a, const struct table *t)
 {
-    struct altered_reads *a = arg;
-    const struct table *t = scan->scan.rte->table;
-
-    if (t->original != NULL)
-        t = t->original;
-    if (!scan->scan.point &&
-        !txn_has_table_lock(a->s->txn, (struct table_lock){t->id, TABLE_SHARE}) &&
+    if (!txn_has_table_lock(a->s->txn, (struct table_lock){t->id, TABLE_SHARE}) &&
         is_altered(a->s, t->id))
         a->st = exclude_writers(a->s, t, a->err);
     return a->st == ST_OK;
+}
+
+/* A row that is locked by its key needs nothing more. */
+static bool lock_scanned(void *arg, const struct plan *scan)
+{
+    const struct rte *r = scan->scan.rte;
+
+    if (scan->scan.point && r->lock != TXN_LOCK_NONE)
+        return true;
+    return lock_if_altered(arg, r->table->original != NULL ? r->table->original : r->table);
+}
+
+/* PL/pgSQL may read any table, and with the snapshot of its caller. */
+static void lock_all_altered(struct altered_reads *a)
+{
+    struct catalog *c = catalog_ref(a->s->catalog); /* a wait may replace the session's */
+
+    for (size_t i = 0; i < c->n_tables && a->st == ST_OK; i++)
+        if (c->tables[i]->partitioning == NULL)
+            (void)lock_if_altered(a, c->tables[i]); /* a->st has the outcome */
+    catalog_unref(c);
 }
 
 static bool lock_all_scanned(struct altered_reads *a, const struct statement_plan *plan,
@@ -292,7 +309,8 @@ enum status session_lock_altered(struct session *s, const struct prepared *p, bo
     struct altered_reads a = {s, ST_OK, err};
     size_t mark = txn_table_mark(s->txn);
 
-    (void)lock_all_scanned(&a, &p->plan, &p->bound); /* a.st has the outcome */
+    if (lock_all_scanned(&a, &p->plan, &p->bound) && p->bound.calls_interpreted)
+        lock_all_altered(&a);
     *io_stale |= txn_table_mark(s->txn) > mark;
     return a.st;
 }

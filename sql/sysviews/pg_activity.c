@@ -136,9 +136,12 @@ static void put_place(struct datum *row, struct bytes key)
 static const char *mode_name(const struct txn_shown_lock *l)
 {
     static const char *const names[TABLE_MODE_END] = {
-        [TABLE_ROW_SHARE] = "RowShareLock",  [TABLE_ROW_EXCLUSIVE] = "RowExclusiveLock",
-        [TABLE_SHARE] = "ShareLock",         [TABLE_SHARE_ROW_EXCLUSIVE] = "ShareRowExclusiveLock",
-        [TABLE_EXCLUSIVE] = "ExclusiveLock", [TABLE_PART_EXCLUSIVE] = "ExclusiveLock",
+        [TABLE_ROW_SHARE] = "RowShareLock",
+        [TABLE_ROW_EXCLUSIVE] = "RowExclusiveLock",
+        [TABLE_SHARE] = "ShareLock",
+        [TABLE_SHARE_ROW_EXCLUSIVE] = "ShareRowExclusiveLock",
+        [TABLE_EXCLUSIVE] = "AccessExclusiveLock",
+        [TABLE_PART_EXCLUSIVE] = "AccessExclusiveLock",
     };
     struct table_lock lock;
 
