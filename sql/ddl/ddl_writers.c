@@ -17,6 +17,8 @@
 struct affected {
     struct change *change;
     struct table_lock_list locks;
+    struct table_lock_list
+        online; /* weak ones, for the tables that a block alters beside writers */
 };
 
 static bool in_block(const struct change *c)
@@ -45,8 +47,9 @@ static bool is_renamed(const struct object *was, const struct object *is)
 /* Other statements change a view's text only to follow a new name, or to keep its meaning. */
 static bool is_replaced(const struct change *c, const struct object *was, const struct object *is)
 {
-    return c->env->stmt != NULL && c->env->stmt->kind == STMT_CREATE_VIEW &&
-           strcmp(was->view->sql, is->view->sql) != 0;
+    return was->view->check != is->view->check ||
+           (c->env->stmt != NULL && c->env->stmt->kind == STMT_CREATE_VIEW &&
+            strcmp(was->view->sql, is->view->sql) != 0);
 }
 
 /* Writers of the parent wait for a block, which may put another partition in this one's place.
@@ -64,6 +67,8 @@ static void add_table(struct affected *a, const struct object *was, const struct
 
     if (is == NULL || is_renamed(was, is) || !table_is_compatible(t, is->table))
         add(a, was->id, TABLE_EXCLUSIVE);
+    else if (in_block(a->change) && has_writers(a->change, was->id))
+        table_locks_add(&a->online, (struct table_lock){was->id, TABLE_ROW_EXCLUSIVE});
     if (!stops_parent(a->change, t, is))
         return;
     while ((t = partition_parent(a->change->catalog, t)) != NULL)
@@ -91,7 +96,7 @@ static void add_affected(struct affected *a, const struct object *was, const str
         add(a, o->schema, is == NULL ? TABLE_EXCLUSIVE : TABLE_SHARE_ROW_EXCLUSIVE);
     } else if (was == NULL) {
         if (o->kind == OBJECT_TABLE && in_block(a->change) && !catalog_is_temp(o->id))
-            txn_own_table(a->change->txn, o->id);
+            txn_record_table_lock(a->change->txn, (struct table_lock){o->id, TABLE_EXCLUSIVE});
     } else if (o->kind == OBJECT_TABLE) {
         add_table(a, was, is);
     } else if (o->kind == OBJECT_VIEW) {
@@ -208,6 +213,25 @@ static bool has_new_lock(const struct affected *a)
     return false;
 }
 
+/* A block may go on to lock a table that it has altered online. So it counts as a writer, and no
+ * other change gets the table's lock only to wait for its definition. It holds no weak lock while it
+ * waits for the definition itself, because that would stop the block that has it. */
+static enum status claim_definitions(const struct affected *a, struct err *err)
+{
+    struct txn *txn = a->change->txn;
+    size_t mark = txn_table_mark(txn);
+    bool stale; /* the claim finds that out */
+    enum status st;
+
+    TRY(txn_lock_tables(txn, a->online.items, a->online.n, &stale, err));
+    txn_unlock_tables(txn, mark);
+    TRY(ddl_claim_all(a->change, err));
+    for (size_t i = 0; i < a->online.n; i++)
+        txn_record_table_lock(txn, a->online.items[i]);
+out:
+    return st;
+}
+
 enum status ddl_lock_changed(struct change *c, struct err *err)
 {
     struct affected a = {.change = c};
@@ -217,9 +241,10 @@ enum status ddl_lock_changed(struct change *c, struct err *err)
     if (in_block(c) && has_new_lock(&a))
         TRY(txn_await_gateways(c->txn, err));
     TRY(exclude(&a, err));
-    TRY(ddl_claim_all(c, err));
+    TRY(claim_definitions(&a, err));
     TRY(lock_rows(&a, err));
 out:
+    ARRAY_FINI(&a.online);
     ARRAY_FINI(&a.locks);
     return st;
 }

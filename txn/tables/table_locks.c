@@ -74,10 +74,8 @@ void tables_grant(struct txn *t, const struct table_lock *locks, size_t n)
     pthread_mutex_unlock(&list->mu);
 }
 
-void txn_own_table(struct txn *t, uint32_t table)
+void txn_record_table_lock(struct txn *t, struct table_lock lock)
 {
-    const struct table_lock lock = {table, TABLE_EXCLUSIVE};
-
     if (!txn_has_table_lock(t, lock))
         tables_grant(t, &lock, 1);
 }

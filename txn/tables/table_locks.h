@@ -29,8 +29,8 @@ enum table_queueing {
 enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, size_t n,
                                enum table_queueing queueing, bool *out_passed_over,
                                struct err *err) MRD_CHECKED;
-/* Records TABLE_EXCLUSIVE on a table that no other transaction can see. */
-void txn_own_table(struct txn *t, uint32_t table);
+/* Records a lock without a wait: a weak one, or one on a table that nobody else can see. */
+void txn_record_table_lock(struct txn *t, struct table_lock lock);
 /* Returns whether the transaction has this lock, or a stronger one. */
 bool txn_has_table_lock(const struct txn *t, struct table_lock lock);
 

@@ -18,9 +18,9 @@ enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, si
     return ST_OK;
 }
 
-void txn_own_table(struct txn *t, uint32_t table)
+void txn_record_table_lock(struct txn *t, struct table_lock lock)
 {
-    (void)t, (void)table;
+    (void)t, (void)lock;
 }
 
 bool txn_has_table_lock(const struct txn *t, struct table_lock lock)
@@ -36,6 +36,11 @@ size_t txn_table_mark(const struct txn *t)
 }
 
 void txn_unlock_tables(struct txn *t, size_t mark)
+{
+    (void)t, (void)mark;
+}
+
+void txn_unlock_weak_tables(struct txn *t, size_t mark)
 {
     (void)t, (void)mark;
 }
