@@ -1,7 +1,9 @@
 #include "recovery/destination/cipher.h"
 
 #include <limits.h>
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
+#include <openssl/hmac.h>
 #include <openssl/kdf.h>
 #include <openssl/rand.h>
 
@@ -43,6 +45,20 @@ void cipher_derive(const uint8_t master[static CIPHER_KEY], struct bytes salt, c
     must(EVP_PKEY_CTX_add1_hkdf_info(kdf, (const uint8_t *)purpose, (int)strlen(purpose)));
     must(EVP_PKEY_derive(kdf, out, &len));
     EVP_PKEY_CTX_free(kdf);
+}
+
+void cipher_mac(const uint8_t key[static CIPHER_KEY], struct bytes data,
+                uint8_t out[static CIPHER_MAC])
+{
+    uint8_t whole[EVP_MAX_MD_SIZE];
+
+    must(HMAC(EVP_sha256(), key, CIPHER_KEY, data.ptr, data.len, whole, NULL) != NULL);
+    memcpy(out, whole, CIPHER_MAC);
+}
+
+bool cipher_equal(const void *a, const void *b, size_t len)
+{
+    return CRYPTO_memcmp(a, b, len) == 0;
 }
 
 static EVP_CIPHER_CTX *begin(const uint8_t *key, uint64_t nonce, struct bytes associated,

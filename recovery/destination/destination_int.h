@@ -26,6 +26,8 @@ struct destination_entry {
 
     const char *bucket, *prefix; /* the prefix is "" or ends with a slash */
     const char *endpoint, *credentials_file, *ca_file, *s3_region;
+    const char *bucket_url; /* without a final slash */
+    bool is_virtual_host;   /* the bucket is in the endpoint's host name, not in the path */
     int64_t timeout_ns;
     int64_t attempts;
     struct http_client *http; /* owned */

@@ -26,11 +26,13 @@ enum option {
     OPTION_CA,
     OPTION_TIMEOUT,
     OPTION_ATTEMPTS,
+    OPTION_ADDRESSING,
     N_OPTIONS
 };
 
-static const char *const option_names[N_OPTIONS] = {
-    "key", "region", "endpoint", "credentials", "s3-region", "ca", "timeout", "attempts"};
+static const char *const option_names[N_OPTIONS] = {"key",         "region",    "endpoint",
+                                                    "credentials", "s3-region", "ca",
+                                                    "timeout",     "attempts",  "addressing"};
 
 static bool consists_of(const char *text, const char *allowed)
 {
@@ -146,7 +148,7 @@ static enum status parse_option(char *value, struct arena *mem, const struct des
             e, can_quote ? arena_printf(mem, "unknown option \"%s\"", name) : "unknown option",
             err);
         return err_hint(err, "The options are key and region, and for S3 also endpoint, "
-                             "credentials, s3-region, ca, timeout and attempts.");
+                             "credentials, s3-region, addressing, ca, timeout and attempts.");
     }
     if (values[i] != NULL)
         return refuse(e, arena_printf(mem, "%s= is given twice", option_names[i]), err);
@@ -168,7 +170,41 @@ static bool is_endpoint(const char *url)
            consists_of(url + scheme, LOWER UPPER DIGITS ".:[]_-");
 }
 
-static enum status apply_s3_options(char **values, struct destination_entry *e, struct err *err)
+/* Returns false for an IP address. The port may follow. */
+static bool is_host_name(const char *host, struct arena *mem)
+{
+    const char *name = arena_printf(mem, "%.*s", (int)strcspn(host, ":"), host);
+    const char *last = strrchr(name, '.');
+
+    return name[0] != '[' && !consists_of(last != NULL ? last + 1 : name, DIGITS);
+}
+
+static enum status apply_addressing(const char *style, struct arena *mem,
+                                    struct destination_entry *e, struct err *err)
+{
+    const char *host = strstr(e->endpoint, "://") + 3;
+
+    if (style == NULL || strcasecmp(style, "path") == 0) {
+        e->bucket_url = arena_printf(mem, "%s/%s", e->endpoint, e->bucket);
+        return ST_OK;
+    }
+    if (strcasecmp(style, "virtual-host") != 0)
+        return refuse(e, "addressing= must be path or virtual-host", err);
+    if (!is_host_name(host, mem))
+        return refuse(e, "addressing=virtual-host requires an endpoint with a host name", err);
+    if (!consists_of(e->bucket, LOWER DIGITS ".-"))
+        return refuse(e,
+                      "addressing=virtual-host requires a bucket's name of lower-case letters, "
+                      "digits and . -",
+                      err);
+    e->endpoint = e->bucket_url =
+        arena_printf(mem, "%.*s%s.%s", (int)(host - e->endpoint), e->endpoint, e->bucket, host);
+    e->is_virtual_host = true;
+    return ST_OK;
+}
+
+static enum status apply_s3_options(char **values, struct arena *mem, struct destination_entry *e,
+                                    struct err *err)
 {
     if (values[OPTION_ENDPOINT] == NULL || values[OPTION_CREDENTIALS] == NULL)
         return refuse(e, "S3 requires endpoint=URL and credentials=FILE", err);
@@ -191,7 +227,7 @@ static enum status apply_s3_options(char **values, struct destination_entry *e, 
     if (values[OPTION_ATTEMPTS] != NULL && units_number("attempts", values[OPTION_ATTEMPTS], 1,
                                                         ATTEMPTS_MAX, &e->attempts, NULL) != ST_OK)
         return refuse(e, "attempts= must be a number between 1 and 100", err);
-    return ST_OK;
+    return apply_addressing(values[OPTION_ADDRESSING], mem, e, err);
 }
 
 enum status destination_parse(const char *line, struct arena *mem, struct destination_entry *out,
@@ -213,7 +249,7 @@ enum status destination_parse(const char *line, struct arena *mem, struct destin
     if (locality_name_len(bytes_str(out->region)) != strlen(out->region))
         return refuse(out, "region= must be the name of one region, as in --locality", err);
     if (out->directory == NULL)
-        TRY(apply_s3_options(values, out, err));
+        TRY(apply_s3_options(values, mem, out, err));
 out:
     return st;
 }

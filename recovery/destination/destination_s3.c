@@ -1,6 +1,6 @@
 /*
- * A destination in an S3 bucket, addressed by path: ENDPOINT/BUCKET/PREFIX/PATH. It uses only PUT,
- * ranged GET, HEAD, DELETE and ListObjectsV2. Every request is idempotent, so all are repeated
+ * A destination in an S3 bucket: HOST/BUCKET/PREFIX/PATH or BUCKET.HOST/PREFIX/PATH. It uses only
+ * PUT, ranged GET, HEAD, DELETE and ListObjectsV2. Every request is idempotent, so all are repeated
  * after a timeout, a broken connection, a conflict or a 5xx status.
  */
 #include <ctype.h>
@@ -48,7 +48,7 @@ static void exchange_init(struct exchange *x, const struct destination_call *c, 
                                        .timeout_ns = e->timeout_ns,
                                        .cancel = c->cancel},
                            .response = {.body = &x->body}};
-    buf_printf(&x->url, "%s/%s/%s%s", e->endpoint, e->bucket, e->prefix, c->path);
+    buf_printf(&x->url, "%s/%s%s", e->bucket_url, e->prefix, c->path);
 }
 
 static void exchange_fini(struct exchange *x)
@@ -281,7 +281,7 @@ static enum status list_page(const struct destination_call *c, struct bytes pref
     exchange_init(&x, c, "GET", "list");
     x.request.response_max = PAGE_BYTES_MAX;
     buf_reset(&x.url);
-    buf_printf(&x.url, "%s/%s?", c->entry->endpoint, c->entry->bucket);
+    buf_printf(&x.url, "%s%s?", c->entry->bucket_url, c->entry->is_virtual_host ? "/" : "");
     if (io_token->len > 0) {
         buf_printf(&x.url, "continuation-token=");
         put_encoded(&x.url, buf_bytes(io_token));

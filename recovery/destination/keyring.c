@@ -60,6 +60,32 @@ const struct keyring_key *keyring_find(const struct keyring *ring, const uint8_t
     return NULL;
 }
 
+void keyring_sign(const struct keyring_key *key, struct bytes text,
+                  char out[static KEYRING_SIGNATURE_TEXT])
+{
+    uint8_t signing[CIPHER_KEY], mac[CIPHER_MAC];
+
+    cipher_derive(key->secret, bytes_of(NULL, 0), "meridian backup signing key", signing,
+                  sizeof signing);
+    cipher_mac(signing, text, mac);
+    explicit_bzero(signing, sizeof signing);
+    (void)hex_encode(bytes_of(mac, sizeof mac), out);
+}
+
+bool keyring_has_signed(const struct keyring *ring, struct bytes text, const char *signature)
+{
+    char expected[KEYRING_SIGNATURE_TEXT];
+
+    if (strlen(signature) != sizeof expected - 1)
+        return false;
+    for (size_t i = 0; i < ring->n_keys; i++) {
+        keyring_sign(&ring->keys[i], text, expected);
+        if (cipher_equal(expected, signature, sizeof expected))
+            return true;
+    }
+    return false;
+}
+
 enum status keyring_create(const char *path, char out_id[static KEYRING_ID_TEXT], struct err *err)
 {
     struct keyring_key key;

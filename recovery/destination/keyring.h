@@ -12,7 +12,12 @@
 
 #include "recovery/destination/cipher.h"
 
-enum { KEYRING_KEYS_MAX = 64, KEYRING_ID = 8, KEYRING_ID_TEXT = 2 * KEYRING_ID + 1 };
+enum {
+    KEYRING_KEYS_MAX = 64,
+    KEYRING_ID = 8,
+    KEYRING_ID_TEXT = 2 * KEYRING_ID + 1,
+    KEYRING_SIGNATURE_TEXT = 2 * CIPHER_MAC + 1
+};
 
 struct keyring_key {
     uint8_t id[KEYRING_ID]; /* derived from the key; reveals nothing about it */
@@ -32,6 +37,12 @@ enum status keyring_load(const char *path, struct keyring *out, struct err *err)
 void keyring_fini(struct keyring *ring);
 /* The key with this id, or NULL. */
 const struct keyring_key *keyring_find(const struct keyring *ring, const uint8_t *id);
+
+/* Writes the signature that one key gives the text, in hexadecimal. */
+void keyring_sign(const struct keyring_key *key, struct bytes text,
+                  char out[static KEYRING_SIGNATURE_TEXT]);
+/* Whether some key of the ring gives the text this signature. */
+bool keyring_has_signed(const struct keyring *ring, struct bytes text, const char *signature);
 
 /* Creates a key file with one new key, readable only by its owner. Never replaces a file. */
 enum status keyring_create(const char *path, char out_id[static KEYRING_ID_TEXT],

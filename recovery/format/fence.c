@@ -1,47 +1,21 @@
 #include "recovery/format/fence.h"
 
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "recovery/format/stored_file.h"
 
-enum { FENCE_BYTES_MAX = 4096 };
+enum { FENCE_BYTES_MAX = 8192 };
 
-struct fence_file {
-    struct destination_ref at;
-    char path[DESTINATION_PATH_MAX + 2];
-};
-
-static struct fence_file fence_of(const struct backup_folder *folder)
+static struct stored_file fence_of(const struct backup_folder *folder)
 {
-    struct fence_file f = {.at = {folder->destination, NULL, folder->cancel}};
+    struct stored_file f = {.at = {folder->destination, NULL, folder->cancel}, .name = "fence"};
 
-    (void)snprintf(f.path, sizeof f.path, "%s/fence", folder->cluster_id);
+    (void)snprintf(f.path, sizeof f.path, "%s/%s", folder->cluster_id, f.name);
     return f;
-}
-
-enum status backup_fence_write(const struct backup_folder *folder, const struct backup_fence *fence,
-                               struct err *err)
-{
-    struct fence_file f = fence_of(folder);
-    json_t *document;
-    uint64_t size;
-    char *text;
-    enum status st = destination_size(f.at, f.path, &size, err);
-
-    if (st != ST_NOTFOUND)
-        return st;
-    /* json_string() returns NULL for NULL and for invalid UTF-8, and "o*" then omits the field. */
-    document = json_pack("{sI sI so* so*}", "at", (json_int_t)fence->at, "restored_to",
-                         (json_int_t)fence->restored_to, "reason", json_string(fence->reason),
-                         "successor", json_string(fence->successor));
-    text = json_dumps(document, JSON_INDENT(1));
-    ASSERT(text != NULL); /* out of memory */
-    st = destination_put(f.at, f.path, bytes_str(text), err);
-    free(text);
-    json_decref(document);
-    return st;
 }
 
 static const char *get_text(const json_t *document, const char *field, struct arena *mem)
@@ -51,21 +25,111 @@ static const char *get_text(const json_t *document, const char *field, struct ar
     return text != NULL ? arena_strdup(mem, text) : "";
 }
 
-enum status backup_fence_read(const struct backup_folder *folder, struct arena *mem,
-                              struct backup_fence *out, struct err *err)
+static struct backup_fence fence_in(const json_t *document, struct arena *mem)
 {
-    struct fence_file f = fence_of(folder);
-    json_t *document = NULL;
-    struct buf text = {0};
-    enum status st;
-
-    TRY(destination_get(f.at, f.path, 0, FENCE_BYTES_MAX, &text, err));
-    document = json_loadb((const char *)text.ptr, text.len, 0, NULL);
-    *out = (struct backup_fence){.at = json_integer_value(json_object_get(document, "at")),
+    return (struct backup_fence){.at = json_integer_value(json_object_get(document, "at")),
                                  .restored_to =
                                      json_integer_value(json_object_get(document, "restored_to")),
                                  .reason = get_text(document, "reason", mem),
                                  .successor = get_text(document, "successor", mem)};
+}
+
+/* The path is signed too, so that the fence of one cluster cannot be copied to another. */
+static struct bytes signed_text(const struct stored_file *f, const json_t *document,
+                                struct arena *mem)
+{
+    struct backup_fence fence = fence_in(document, mem);
+
+    return bytes_str(arena_printf(mem, "%s %" PRId64 " %" PRId64 " %zu %s %s", f->path, fence.at,
+                                  fence.restored_to, strlen(fence.reason), fence.reason,
+                                  fence.successor));
+}
+
+/* Every key signs, because the fenced cluster may not have the newest keys of its successor. */
+static enum status sign(const struct stored_file *f, json_t *document, struct arena *mem,
+                        struct err *err)
+{
+    struct bytes text = signed_text(f, document, mem);
+    char signature[KEYRING_SIGNATURE_TEXT];
+    struct keyring ring;
+    json_t *signatures;
+    enum status st = stored_file_keys(f, &ring, err);
+
+    if (st != ST_OK || ring.n_keys == 0)
+        return st;
+    signatures = json_array();
+    for (size_t i = 0; i < ring.n_keys; i++) {
+        keyring_sign(&ring.keys[i], text, signature);
+        json_array_append_new(signatures, json_string(signature));
+    }
+    json_object_set_new(document, "signatures", signatures);
+    keyring_fini(&ring);
+    return ST_OK;
+}
+
+static enum status check_signatures(const struct stored_file *f, const json_t *document,
+                                    struct arena *mem, bool *out_valid, struct err *err)
+{
+    const json_t *signatures = json_object_get(document, "signatures");
+    struct bytes text = signed_text(f, document, mem);
+    struct keyring ring;
+    enum status st = stored_file_keys(f, &ring, err);
+
+    if (st != ST_OK)
+        return st;
+    *out_valid = ring.admits_unencrypted;
+    for (size_t i = 0; !*out_valid && i < json_array_size(signatures); i++) {
+        const char *signature = json_string_value(json_array_get(signatures, i));
+
+        *out_valid = signature != NULL && keyring_has_signed(&ring, text, signature);
+    }
+    keyring_fini(&ring);
+    return ST_OK;
+}
+
+enum status backup_fence_write(const struct backup_folder *folder, const struct backup_fence *fence,
+                               struct err *err)
+{
+    struct stored_file f = fence_of(folder);
+    struct backup_fence existing;
+    json_t *document = NULL;
+    char *text = NULL;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    st = backup_fence_read(folder, &mem, &existing, err);
+    if (st == ST_OK ? !existing.lacks_signature : st != ST_NOTFOUND)
+        goto out;
+    /* json_string() returns NULL for NULL and for invalid UTF-8, and "o*" then omits the field. */
+    document = json_pack("{sI sI so* so*}", "at", (json_int_t)fence->at, "restored_to",
+                         (json_int_t)fence->restored_to, "reason", json_string(fence->reason),
+                         "successor", json_string(fence->successor));
+    TRY(sign(&f, document, &mem, err));
+    text = json_dumps(document, JSON_INDENT(1));
+    ASSERT(text != NULL); /* out of memory */
+    TRY(destination_put(f.at, f.path, bytes_str(text), err));
+out:
+    free(text);
+    json_decref(document);
+    arena_fini(&mem);
+    return st;
+}
+
+enum status backup_fence_read(const struct backup_folder *folder, struct arena *mem,
+                              struct backup_fence *out, struct err *err)
+{
+    struct stored_file f = fence_of(folder);
+    json_t *document = NULL;
+    struct buf text = {0};
+    bool valid = false;
+    enum status st;
+
+    TRY(destination_get(f.at, f.path, 0, FENCE_BYTES_MAX, &text, err));
+    document = json_loadb((const char *)text.ptr, text.len, 0, NULL);
+    TRY(check_signatures(&f, document, mem, &valid, err));
+    *out = fence_in(document, mem);
+    out->lacks_signature = !valid;
 out:
     json_decref(document);
     buf_fini(&text);

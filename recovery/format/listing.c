@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/version.h"
 #include "recovery/format/manifest_int.h"
 #include "recovery/format/verification_mark.h"
 
@@ -54,26 +55,95 @@ struct backup_entry *backup_listing_find(const struct backup_listing *l, const c
     return bsearch(&key, l->entries, l->n_entries, sizeof key, by_interval);
 }
 
-static enum status list_marks(const struct backup_folder *folder, struct arena *mem,
-                              struct backup_listing *l, struct err *err)
-{
+/* The objects of verified/. */
+struct marks {
+    const struct backup_folder *folder;
+    struct keyring ring;
     struct destination_object *objects;
-    enum status st;
     size_t n;
+};
 
-    TRY(stored_file_list(folder, NULL, BACKUP_VERIFIED, mem, &objects, &n, err));
-    for (size_t i = 0; i < n; i++) {
+/* Returns the backup of the i-th mark, or NULL if it has none or a later result already. */
+static struct backup_entry *entry_to_mark(const struct marks *m, size_t i,
+                                          const struct backup_listing *l,
+                                          struct verification_mark *out)
+{
+    struct backup_entry *e = verification_mark_parse(m->objects[i].name, out)
+                                 ? backup_listing_find(l, out->manifest)
+                                 : NULL;
+
+    if (e == NULL || out->at <= e->failed || out->at < e->verified)
+        return NULL;
+    return out->passed && out->at == e->verified ? NULL : e;
+}
+
+/* The marks of backups up to `unsigned_to` need no signature. */
+static void apply_marks(const struct marks *m, tstamp unsigned_to, struct backup_listing *l)
+{
+    for (size_t i = 0; i < m->n; i++) {
         struct verification_mark mark;
-        struct backup_entry *e = verification_mark_parse(objects[i].name, &mark)
-                                     ? backup_listing_find(l, mark.manifest)
-                                     : NULL;
+        struct backup_entry *e = entry_to_mark(m, i, l, &mark);
 
-        if (e == NULL || mark.at <= e->failed || mark.at < e->verified)
+        if (e == NULL ||
+            (e->to > unsigned_to && !verification_mark_counts(m->folder, &m->ring, &mark)))
             continue;
         e->verified = mark.passed ? mark.at : 0;
         e->failed = mark.passed ? 0 : mark.at;
     }
+}
+
+/* Among the backups whose newest mark was ignored, finds the last one from before signatures were
+ * required, or 0. The cluster version never falls, so this usually reads one manifest, or none. */
+static enum status find_unsigned_to(const struct marks *m, const struct backup_listing *l,
+                                    tstamp *out, struct err *err)
+{
+    enum status st = ST_OK;
+    struct arena mem;
+    bool *ignored;
+
+    arena_init(&mem, 0);
+    ignored = arena_zalloc(&mem, l->n_entries + 1);
+    for (size_t i = 0; i < m->n; i++) {
+        const struct backup_entry *e = entry_to_mark(m, i, l, &(struct verification_mark){0});
+
+        if (e != NULL)
+            ignored[e - l->entries] = true;
+    }
+    *out = 0;
+    for (size_t i = l->n_entries; i-- > 0 && *out == 0 && st != ST_RETRY;) {
+        struct backup_manifest manifest;
+        struct arena one;
+
+        if (!ignored[i])
+            continue;
+        arena_init(&one, 0);
+        st = backup_manifest_load(m->folder, l->entries[i].name, &one, &manifest, err);
+        if (st == ST_OK && manifest.cluster_version < feature_version(FEATURE_BACKUP_SIGNATURES))
+            *out = l->entries[i].to;
+        arena_fini(&one);
+    }
+    arena_fini(&mem);
+    return st == ST_RETRY ? st : ST_OK; /* a manifest that cannot be read proves nothing */
+}
+
+static enum status list_marks(const struct backup_folder *folder, struct arena *mem,
+                              struct backup_listing *l, struct err *err)
+{
+    struct stored_file directory = stored_file_of(folder, NULL, BACKUP_VERIFIED, "");
+    struct marks m = {.folder = folder};
+    tstamp unsigned_to;
+    enum status st;
+
+    /* Listing needs no key. Whatever acts on a mark also reads manifests, and fails without it. */
+    if (stored_file_keys(&directory, &m.ring, NULL) != ST_OK)
+        m.ring = (struct keyring){.admits_unencrypted = true};
+    TRY(stored_file_list(folder, NULL, BACKUP_VERIFIED, mem, &m.objects, &m.n, err));
+    apply_marks(&m, 0, l);
+    TRY(find_unsigned_to(&m, l, &unsigned_to, err));
+    if (unsigned_to != 0)
+        apply_marks(&m, unsigned_to, l);
 out:
+    keyring_fini(&m.ring);
     return st;
 }
 

@@ -1,7 +1,8 @@
 /*
  * listing.h - what a destination holds: clusters, their backups, and the restorable intervals.
  *
- * Everything here is derived from the names of objects, so it needs no key and reads no manifest.
+ * Everything here is derived from the names of objects, so it needs no key. If the key is there,
+ * marks of verification that were made without it are ignored, which may read manifests (BF10).
  * A chain is a full backup and the incremental backups that continue it without a gap. An
  * incremental backup continues any state at a timestamp in [from, to), so a chain need not restart
  * at a new full backup, and backups may overlap.

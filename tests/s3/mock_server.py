@@ -7,7 +7,8 @@ checked as AWS documents it, for the key "tester" with the secret "testing".
 Each line "METHOD FAULT" of DIR/faults is used up by the next request with that method, which may be
 LIST. Every request is appended to DIR/requests. If DIR/server.crt exists, it speaks TLS.
 A fault STATUS or STATUS:CODE also renames DIR/next_credentials to DIR/credentials. Uploads need
-Content-MD5, as in a bucket with Object Lock.
+Content-MD5, as in a bucket with Object Lock. A request to the host BUCKET.localhost has no
+bucket in its path.
 """
 import base64
 import hashlib
@@ -135,12 +136,14 @@ class Handler(BaseHTTPRequestHandler):
         url = urlsplit(self.path)
         query = dict(parse_qsl(url.query, keep_blank_values=True))
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        bucket, is_virtual, _ = self.headers["Host"].partition(".localhost")
+        path = f"/{bucket}{url.path}" if is_virtual else url.path
         self.fault = take_fault("LIST" if query else self.command, self.path)
         if self.fault not in (None, "cut"):
             self.fail()
         elif not self.is_signed(url.path, query, body):
             self.refuse(403, "SignatureDoesNotMatch")
-        elif url.path.split("/")[1] != "backups":
+        elif path.split("/")[1] != "backups":
             self.refuse(404, "NoSuchBucket")
         elif query:
             with LOCK:
@@ -148,7 +151,7 @@ class Handler(BaseHTTPRequestHandler):
             self.answer(200, page)
         else:
             with LOCK:
-                self.serve_object(ROOT / url.path[1:], body)
+                self.serve_object(ROOT / path[1:], body)
 
     do_GET = do_HEAD = do_PUT = do_DELETE = serve
 

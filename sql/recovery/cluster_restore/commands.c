@@ -288,7 +288,7 @@ static enum status look_for_outage(struct command *cmd, struct err *err)
     if (destinations_find(cmd->r->o.destinations, view.state.destination, &folder.destination,
                           &why) != ST_OK)
         return ST_OK;
-    st = fence_probe(folder, &why);
+    st = fence_probe(cmd->r, folder, &why);
     if (st == ST_OK)
         return restore_check_successor(cmd->r, &folder, &cmd->mem, &(tstamp){0}, err);
     if (st == ST_RETRY)

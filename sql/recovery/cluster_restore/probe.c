@@ -1,7 +1,8 @@
-/* Finds within seconds whether a destination answers. Its own retries may take minutes. */
+/* Looks for a fence, and gives up within seconds. A destination's own retries may take minutes. */
 #include "base/clock.h"
 #include "recovery/format/fence.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
+#include "txn/admin/version.h"
 
 enum { PROBE_S = 10, TIMER_POLL_MS = 10 };
 
@@ -22,7 +23,15 @@ static void *run_timer(void *arg)
     return NULL;
 }
 
-enum status fence_probe(struct backup_folder folder, struct err *err)
+/* Until the cluster is finalized, its successor may run a release that signs nothing. */
+bool fence_counts(const struct cluster_restore *r, const struct backup_fence *fence)
+{
+    return !fence->lacks_signature ||
+           !version_allows(txn_cluster_version(r->o.space), FEATURE_BACKUP_SIGNATURES);
+}
+
+enum status fence_probe(const struct cluster_restore *r, struct backup_folder folder,
+                        struct err *err)
 {
     struct timer timer = {folder.cancel, mono_now() + PROBE_S * (int64_t)NS_PER_S, false};
     struct backup_fence fence;
@@ -35,6 +44,12 @@ enum status fence_probe(struct backup_folder folder, struct err *err)
         folder.cancel = &timer.over;
     arena_init(&mem, 0);
     st = backup_fence_read(&folder, &mem, &fence, err);
+    if (st == ST_OK && !fence_counts(r, &fence)) {
+        log_event(r->o.log, LOG_WARN, "cluster.fence_ignored", "destination=\"%s\" cluster=%s",
+                  destination_name(folder.destination), folder.cluster_id);
+        st = err_set(err, ST_NOTFOUND, SQLSTATE_DATA_CORRUPTED,
+                     "the fence was not made with the key of the destination");
+    }
     arena_fini(&mem);
     __atomic_store_n(&timer.over, true, __ATOMIC_RELAXED);
     if (timed)

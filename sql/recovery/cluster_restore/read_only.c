@@ -77,7 +77,7 @@ static enum status search_fence(struct cluster_restore *r, const struct txn_pati
         struct backup_folder folder = {destinations_at(r->o.destinations, i), out->cluster_id,
                                        how->cancel};
         struct err why;
-        enum status read = fence_probe(folder, &why);
+        enum status read = fence_probe(r, folder, &why);
 
         if (read == ST_OK)
             out->found = folder.destination;
@@ -119,7 +119,7 @@ enum status cluster_restore_admit_backup(struct cluster_restore *r,
         return cluster_mode_explain(mode.kind, err);
     }
     /* The backup itself reports a destination that cannot be read. */
-    if (mode.kind != CLUSTER_MODE_FENCED && fence_probe(*folder, err) == ST_OK)
+    if (mode.kind != CLUSTER_MODE_FENCED && fence_probe(r, *folder, err) == ST_OK)
         TRY(switch_mode(r, CLUSTER_MODE_FENCED, &how, err));
 out:
     return st;

@@ -95,9 +95,14 @@ enum status standby_create_job(struct cluster_restore *r, struct txn *t,
 
 /* probe.c */
 
+struct backup_fence;
+
+/* Whether this cluster obeys a fence that it has read (BF10). */
+bool fence_counts(const struct cluster_restore *r, const struct backup_fence *fence);
 /* Looks for the folder's fence, for ten seconds at most. ST_OK: there is one. ST_NOTFOUND: there is
- * none. ST_RETRY: the destination does not answer. */
-enum status fence_probe(struct backup_folder folder, struct err *err) MRD_CHECKED;
+ * none that counts. ST_RETRY: the destination does not answer. */
+enum status fence_probe(const struct cluster_restore *r, struct backup_folder folder,
+                        struct err *err) MRD_CHECKED;
 
 /* read_only.c */
 

@@ -214,7 +214,8 @@ struct backup_manifest model_backup(struct model *m, tstamp from, tstamp to, boo
                                       digest_of(m, EU_END, MODEL_KEYS, to)};
     struct backup_object object = {.name = "table t"};
     struct backup_dead_span dead[MODEL_DEAD];
-    struct backup_manifest b = {.kind = from == 0 ? BACKUP_FULL : BACKUP_INCREMENTAL,
+    struct backup_manifest b = {.cluster_version = m->cluster_version,
+                                .kind = from == 0 ? BACKUP_FULL : BACKUP_INCREMENTAL,
                                 .from = from,
                                 .to = to,
                                 .dead = dead,

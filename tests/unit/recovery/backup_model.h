@@ -18,6 +18,7 @@ struct model {
     char root[64]; /* holds home/, eu/ and key files */
     struct destinations *destinations;
     struct backup_folder folder;
+    uint32_t cluster_version;      /* of the next backups */
     ARRAY_OF(struct backup_record) /* in the order of a file */
     struct backup_dead_span dead[MODEL_DEAD];
 };

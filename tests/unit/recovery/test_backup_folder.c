@@ -8,6 +8,7 @@
 #include "recovery/destination/s3_credentials.h"
 #include "recovery/format/fence.h"
 #include "recovery/format/retention.h"
+#include "recovery/format/stored_file.h"
 #include "recovery/format/verify.h"
 #include "tests/unit/recovery/backup_asserts.h"
 
@@ -28,6 +29,11 @@ static void bad_lines_are_refused_without_echoing_secrets(void **state)
         {"main /a key=a key=SECRET", "key= is given twice"},
         {"main /a region=EU,US", "region= must be"},
         {"main /a endpoint=SECRET", "applies only to S3"},
+        {"main s3://b endpoint=http://h credentials=c addressing=SECRET", "path or virtual-host"},
+        {"main s3://b endpoint=http://127.0.0.1:1 credentials=c addressing=virtual-host",
+         "host name"},
+        {"main s3://b endpoint=http://[::1] credentials=c addressing=virtual-host", "host name"},
+        {"main s3://B_ endpoint=http://h credentials=c addressing=virtual-host", "lower-case"},
         {"main s3://b", "requires endpoint=URL and credentials=FILE"},
         {"main s3://id:SECRET@b", "the bucket's name"},
         {"main s3://b/../c", "path in the bucket"},
@@ -269,8 +275,10 @@ static void first_fence_stays_until_it_is_removed(void **state)
     (void)state;
     model_init(&m, 6, true);
     assert_int_equal(backup_fence_read(&m.folder, &m.mem, &fence, &err), ST_NOTFOUND);
-    assert_ok(backup_fence_write(&m.folder, &(struct backup_fence){2, 1, "promote", NULL}, &err));
-    assert_ok(backup_fence_write(&m.folder, &(struct backup_fence){4, 3, "recover", "x"}, &err));
+    assert_ok(
+        backup_fence_write(&m.folder, &(struct backup_fence){2, 1, "promote", NULL, false}, &err));
+    assert_ok(
+        backup_fence_write(&m.folder, &(struct backup_fence){4, 3, "recover", "x", false}, &err));
     assert_ok(backup_fence_read(&m.folder, &m.mem, &fence, &err));
     assert_true(fence.at == 2 && fence.restored_to == 1 && fence.successor[0] == '\0');
     assert_string_equal(fence.reason, "promote");
@@ -278,6 +286,121 @@ static void first_fence_stays_until_it_is_removed(void **state)
     assert_ok(backup_fence_read(&m.folder, &m.mem, &fence, &err));
     assert_int_equal(remove(model_path(&m, "home/c1/fence")), 0);
     assert_int_equal(backup_fence_read(&m.folder, &m.mem, &fence, &err), ST_NOTFOUND);
+    model_fini(&m);
+}
+
+static bool fence_lacks_signature(struct model *m)
+{
+    struct backup_fence fence;
+    struct err err;
+
+    assert_ok(backup_fence_read(&m->folder, &m->mem, &fence, &err));
+    return fence.lacks_signature;
+}
+
+/* Configures a key file with this text. */
+static void use_keys(struct model *m, const char *text)
+{
+    model_write_file(model_path(m, "ring"), bytes_str(text));
+    assert_int_equal(chmod(model_path(m, "ring"), 0600), 0);
+    model_configure(m, "ring");
+}
+
+#define KEY_A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\n"
+#define KEY_B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb\n"
+
+static void fence_is_signed_for_its_cluster_and_contents(void **state)
+{
+    const struct backup_fence real = {.at = 2, .reason = "promote", .successor = "next"};
+    const char *path;
+    struct bytes text;
+    struct model m;
+    struct err err;
+
+    (void)state;
+    model_init(&m, 7, false);
+    path = model_path(&m, "home/c1/fence");
+    assert_ok(backup_fence_write(&m.folder, &real, &err));
+    assert_false(fence_lacks_signature(&m));
+    use_keys(&m, KEY_A "unencrypted\n");
+    assert_false(fence_lacks_signature(&m));
+    use_keys(&m, KEY_B KEY_A);
+    assert_true(fence_lacks_signature(&m));
+    assert_ok(backup_fence_write(&m.folder, &real, &err));
+    use_keys(&m, KEY_A);
+    assert_false(fence_lacks_signature(&m));
+
+    text = model_read_file(&m, path);
+    *(char *)memmem(text.ptr, text.len, "next", 4) = 't';
+    model_write_file(path, text);
+    assert_true(fence_lacks_signature(&m));
+    assert_ok(backup_fence_write(&m.folder, &real, &err));
+    assert_int_equal(rename(model_path(&m, "home/c1"), model_path(&m, "home/d2")), 0);
+    m.folder.cluster_id = "d2";
+    assert_true(fence_lacks_signature(&m));
+    model_fini(&m);
+}
+
+static struct backup_entry entry_of(struct model *m, const char *name)
+{
+    struct backup_listing l;
+    struct err err;
+
+    assert_ok(backup_list(&m->folder, &m->mem, &l, &err));
+    return *backup_listing_find(&l, name);
+}
+
+static void marks_made_without_the_key_are_ignored(void **state)
+{
+    struct destination_object *marks;
+    struct backup_manifest old, new;
+    const char *signature;
+    struct model m;
+    struct err err;
+    size_t n;
+
+    (void)state;
+    model_init(&m, 8, false);
+    use_keys(&m, KEY_A);
+    m.cluster_version = 3;
+    old = model_backup(&m, 0, 100, true);
+    new = model_backup(&m, 0, 300, true);
+    verify_at(&m, 100, 1);
+    assert_ok(stored_file_list(&m.folder, NULL, BACKUP_VERIFIED, &m.mem, &marks, &n, &err));
+    assert_int_equal(n, 2);
+    assert_string_equal(marks[0].name, arena_printf(&m.mem, "%s.1.ok", old.name)); /* for 0.2.0 */
+    signature = strrchr(marks[1].name, '.');
+    for (int i = 0; i < 2; i++, signature = "") {
+        model_write_file(model_path(&m, "home/c1/verified/%s.1.ok%s", new.name, signature),
+                         bytes_str(""));
+        model_write_file(model_path(&m, "home/c1/verified/%s.1.failed%s", old.name, signature),
+                         bytes_str(""));
+    }
+    use_keys(&m, KEY_B KEY_A);
+    assert_int_equal(entry_of(&m, old.name).verified, 1);
+    assert_string_equal(expire_before(&m, MODEL_END), "[100,100][300,300]");
+    use_keys(&m, KEY_A "unencrypted\n");
+    assert_string_equal(expire_before(&m, MODEL_END), "[300,300]");
+    assert_ok(stored_file_list(&m.folder, NULL, BACKUP_VERIFIED, &m.mem, &marks, &n, &err));
+    assert_int_equal(n, 2);
+    model_fini(&m);
+}
+
+static void backups_before_version_3_need_no_signed_mark(void **state)
+{
+    const char *names[4];
+    struct model m;
+
+    (void)state;
+    model_init(&m, 9, true);
+    for (int i = 0; i < 4; i++) {
+        m.cluster_version = i < 2 ? 2 : 3;
+        names[i] = model_backup(&m, 0, 100 * (tstamp)(i + 1), true).name;
+        verify_at(&m, 100 * (tstamp)(i + 1), 1);
+        model_write_file(model_path(&m, "home/c1/verified/%s.2.ok", names[i]), bytes_str(""));
+    }
+    for (int i = 0; i < 4; i++)
+        assert_int_equal(entry_of(&m, names[i]).verified, i < 2 ? 2 : 1);
     model_fini(&m);
 }
 
@@ -314,6 +437,9 @@ int main(void)
         cmocka_unit_test(retention_keeps_the_newest_verified_full_backup),
         cmocka_unit_test(only_old_files_that_no_manifest_names_are_deleted),
         cmocka_unit_test(first_fence_stays_until_it_is_removed),
+        cmocka_unit_test(fence_is_signed_for_its_cluster_and_contents),
+        cmocka_unit_test(marks_made_without_the_key_are_ignored),
+        cmocka_unit_test(backups_before_version_3_need_no_signed_mark),
         cmocka_unit_test(times_are_read_as_they_are_printed),
     };
 
