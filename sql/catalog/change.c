@@ -289,6 +289,27 @@ out:
     return st;
 }
 
+static bool is_seen_from(const struct catalog *all, uint32_t id, uint32_t database)
+{
+    const struct object *o = catalog_object_by_id(all, id);
+
+    return o != NULL && (catalog_home(all, o) == 0 || catalog_home(all, o) == database);
+}
+
+bool catalog_changed_for(const struct catalog *was, const struct catalog *is, uint32_t database)
+{
+    struct journal j;
+
+    if (journal_of(is, &j, NULL) != ST_OK || was->version < j.since ||
+        j.mode.kind != CLUSTER_MODE_READ_WRITE || catalog_text_rules(was) != j.rules)
+        return true;
+    for (size_t i = 0; i < j.n; i++)
+        if (j.items[i].changed >= was->version && (is_seen_from(was, j.items[i].id, database) ||
+                                                   is_seen_from(is, j.items[i].id, database)))
+            return true;
+    return false;
+}
+
 /* Ids */
 
 enum status catalog_take_id(struct txn_space *space, const struct catalog *version,

@@ -16,6 +16,10 @@
 enum status catalog_read(struct txn *t, struct catalog *known, const struct system_views *views,
                          struct catalog **out, struct err *err) MRD_CHECKED;
 
+/* Returns false if the changes between two catalogs of all databases are known to have written only
+ * objects that sessions of this database do not see. */
+bool catalog_changed_for(const struct catalog *was, const struct catalog *is, uint32_t database);
+
 /* The id of a new object, in a transaction of its own: none is given twice, whatever becomes of who asked. 54000: there are no more. */
 enum status catalog_take_id(struct txn_space *space, const struct catalog *version,
                             const struct txn_patience *how, uint32_t *out_id,

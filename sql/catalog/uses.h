@@ -37,6 +37,7 @@ struct uses {
     bool lists;        /* keeps the rows, too: */
     catalog_row *rows; /* each once; owned */
     size_t n, cap;
+    size_t *slots; /* a hash table with 2 * cap entries: indexes into `rows` plus 1, or 0; owned */
 };
 
 void uses_add(struct uses *u, catalog_row row);

@@ -176,6 +176,7 @@ out:
     if (st != ST_ABORT)
         tell_notices(&c, o->env);
     buf_fini(&c.notices);
+    uses_fini(&c.touched_rows);
     catalog_unref(c.named);
     catalog_unref(c.catalog);
     arena_fini(&mem);
@@ -212,7 +213,7 @@ static enum status run_claimed(struct order *o, struct err *err)
         if (!outdated || i == CHANGE_TRIES)
             break;
         TRY(txn_rollback_to(o->txn, start, err));
-        uses_clear(&claims.seen);
+        claims_restart(&claims);
     }
     st = confirm_row_error(o->txn, st, err);
 out:
@@ -369,11 +370,16 @@ struct table *table_copy(struct change *c, const struct table *t, size_t more_in
 enum status ddl_take_id(struct change *c, uint32_t *out, struct err *err)
 {
     struct txn_patience how = ddl_patience(c->env);
+    enum status st;
 
-    if (c->env->temp_id == NULL)
-        return catalog_take_id(c->env->space, c->catalog, &how, out, err);
-    *out = (*c->env->temp_id)++;
-    return ST_OK;
+    if (c->env->temp_id != NULL) {
+        *out = (*c->env->temp_id)++;
+        return ST_OK;
+    }
+    st = catalog_take_id(c->env->space, c->catalog, &how, out, err);
+    if (st == ST_OK && c->claims != NULL)
+        uses_add(&c->claims->new_ids, *out);
+    return st;
 }
 
 struct touched {
@@ -388,11 +394,17 @@ static void remember(struct change *c, uint32_t id, const struct table *now)
 
     *t = (struct touched){id, now, c->touched};
     c->touched = t;
+    c->touched_rows.lists = true;
+    uses_add(&c->touched_rows, id);
+    for (size_t i = 0; now != NULL && i < now->n_indexes; i++)
+        uses_add(&c->touched_rows, row_of_name(now->schema, now->indexes[i].name));
 }
 
 const struct table *ddl_latest(const struct change *c, const struct table *t)
 {
-    for (const struct touched *x = c->touched; t != NULL && x != NULL; x = x->next) {
+    if (t == NULL || !uses_has(&c->touched_rows, t->id))
+        return t;
+    for (const struct touched *x = c->touched; x != NULL; x = x->next) {
         if (x->id == t->id)
             return x->now;
     }
@@ -401,6 +413,8 @@ const struct table *ddl_latest(const struct change *c, const struct table *t)
 
 bool ddl_made_index(const struct change *c, const struct table *self, const char *name)
 {
+    if (!uses_has(&c->touched_rows, row_of_name(c->schema, name)))
+        return false;
     for (const struct touched *x = c->touched; x != NULL; x = x->next) {
         if (x->now != NULL && x->now->schema == c->schema && (self == NULL || x->id != self->id) &&
             table_index(x->now, name) != NULL)

@@ -4,13 +4,19 @@
  *
  * Which rows these are is known once the change has run, by a catalog that it read without locks. So it locks them afterwards, and counts if the catalog is
  * still the same then. Otherwise it runs again, with the locks that it has; as a rule it needs no others, and then it counts whatever has changed elsewhere.
+ *
+ * Changes in other databases do not make it run again, unless it writes outside its own database.
  */
 #include "base/check.h"
+#include "sql/catalog/partition.h"
+#include "sql/catalog/snapshot.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_partition.h"
 
 void claims_init(struct claims *k)
 {
-    *k = (struct claims){.shared.lists = true, .exclusive.lists = true, .seen.lists = true};
+    *k = (struct claims){
+        .shared.lists = true, .exclusive.lists = true, .seen.lists = true, .new_ids.lists = true};
 }
 
 void claims_fini(struct claims *k)
@@ -18,43 +24,75 @@ void claims_fini(struct claims *k)
     uses_fini(&k->shared);
     uses_fini(&k->exclusive);
     uses_fini(&k->seen);
+    uses_fini(&k->new_ids);
 }
 
-/* Locks those of `wanted` that are not so yet. *io_fresh: others could change what the run has gone by, for one of them. */
-static enum status lock_more(struct change *c, const struct uses *wanted, enum txn_lock lock,
-                             bool *io_fresh, struct err *err)
+void claims_restart(struct claims *k)
+{
+    uses_clear(&k->seen);
+    k->n_seen_locked = 0;
+}
+
+/* Locks the rows of `wanted` from index `from` on. Sets *io_fresh if one of them was not locked
+ * yet, so that others could change what the run has relied on. */
+static enum status lock_more(struct change *c, const struct uses *wanted, size_t from,
+                             enum txn_lock lock, bool *io_fresh, struct err *err)
 {
     struct claims *k = c->claims;
     struct uses *held = lock == TXN_LOCK_EXCLUSIVE ? &k->exclusive : &k->shared;
     size_t first = held->n;
 
-    for (size_t i = 0; i < wanted->n; i++) {
+    for (size_t i = from; i < wanted->n; i++) {
         catalog_row row = wanted->rows[i];
-        bool temp = catalog_is_temp(row_is_name(row) ? row_schema(row) : (uint32_t)row);
+        uint32_t id = row_is_name(row) ? row_schema(row) : (uint32_t)row;
 
-        if (row == 0 || temp || uses_has(held, row) || uses_has(&k->exclusive, row))
+        if (row == 0 || catalog_is_temp(id) || uses_has(held, row) || uses_has(&k->exclusive, row))
             continue;
-        /* Others who shared an object may have made something depend on it; of a name they have only seen that it is free. */
-        *io_fresh |= !row_is_name(row) || !uses_has(&k->shared, row);
+        /* Others who shared an object may have made something depend on it; of a name they have only seen that it is free.
+         * Nobody else knows a new id. Each run takes other ones, so no run would count if they did. */
+        if (!uses_has(&k->new_ids, id))
+            *io_fresh |= !row_is_name(row) || !uses_has(&k->shared, row);
         uses_add(held, row);
     }
     return held->n == first ? ST_OK
                             : catalog_lock(c->txn, held->rows + first, held->n - first, lock, err);
 }
 
-static enum status claim(struct change *c, const struct uses *writes, struct err *err)
+/* Finds whether the run's catalog has changed in this database, or in any if that is 0. */
+static enum status check_catalog(struct change *c, uint32_t database, struct err *err)
 {
     struct txn_patience how = ddl_patience(c->env);
+    struct catalog *was = NULL, *is = NULL;
     struct txn_schema_lease lease;
+    enum status st;
+
+    TRY(txn_schema_latest(c->env->space, &how, &lease, err));
+    if (lease.from == c->catalog->version || database == 0) {
+        c->outdated = lease.from != c->catalog->version;
+        goto out;
+    }
+    TRY(catalog_cache_current(c->env->cache, &how, &lease, &is, err));
+    was = catalog_of_database(c->catalog, 0);
+    c->outdated = catalog_changed_for(was, is, database);
+out:
+    catalog_unref(was);
+    catalog_unref(is);
+    return st;
+}
+
+static enum status claim(struct change *c, const struct uses *writes, uint32_t database,
+                         struct err *err)
+{
+    struct claims *k = c->claims;
     bool fresh = false;
     enum status st;
 
-    TRY(lock_more(c, writes, TXN_LOCK_EXCLUSIVE, &fresh, err));
-    TRY(lock_more(c, &c->claims->seen, TXN_LOCK_SHARED, &fresh, err));
+    TRY(lock_more(c, writes, 0, TXN_LOCK_EXCLUSIVE, &fresh, err));
+    TRY(lock_more(c, &k->seen, k->n_seen_locked, TXN_LOCK_SHARED, &fresh, err));
+    k->n_seen_locked = k->seen.n;
     if (!fresh)
         return ST_OK;
-    TRY(txn_schema_latest(c->env->space, &how, &lease, err));
-    c->outdated = lease.from != c->catalog->version;
+    TRY(check_catalog(c, database, err));
     if (c->outdated)
         st = err_set(
             err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
@@ -71,14 +109,32 @@ static enum status claim_row(struct change *c, catalog_row row, struct err *err)
     if (c->claims == NULL)
         return ST_OK;
     uses_add(&one, row);
-    st = claim(c, &one, err);
+    st = claim(c, &one, c->env->database, err);
     uses_fini(&one);
     return st;
 }
 
+static void add_tree(struct uses *rows, const struct catalog *c, uint32_t id)
+{
+    const struct table *t = catalog_table_by_id(c, id);
+
+    uses_add(rows, id);
+    for (size_t i = 0; t != NULL && t->partitioning != NULL && i < t->partitioning->n; i++)
+        add_tree(rows, c, t->partitioning->items[i].table);
+}
+
 enum status ddl_claim_table(struct change *c, const struct table *t, struct err *err)
 {
-    return claim_row(c, t->id, err);
+    struct uses rows = {.lists = true};
+    enum status st;
+
+    if (c->claims == NULL || !ddl_is_in_tree(c, t) || uses_has(&c->claims->exclusive, t->id))
+        return claim_row(c, t->id, err);
+    add_tree(&rows, c->catalog, c->tree);
+    uses_add(&rows, t->id);
+    st = claim(c, &rows, c->env->database, err);
+    uses_fini(&rows);
+    return st;
 }
 
 enum status ddl_claim_name(struct change *c, uint32_t schema, const char *name, struct err *err)
@@ -86,17 +142,49 @@ enum status ddl_claim_name(struct change *c, uint32_t schema, const char *name, 
     return claim_row(c, row_of_name(schema, name), err);
 }
 
+/* Finds the only database that the writes concern, or 0. A change of roles or databases may have
+ * searched all databases. */
+static enum status find_database(const struct change *c, const struct catalog *all,
+                                 const struct catalog_writes *w, uint32_t *out, struct err *err)
+{
+    enum status st = ST_OK;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    *out = c->env->database;
+    for (size_t i = 0; i < w->n && *out != 0; i++) {
+        const struct object *o = catalog_object_by_id(all, w->items[i].id);
+        struct object created;
+
+        if (o == NULL && w->items[i].gone)
+            continue;
+        arena_reset(&mem);
+        if (o == NULL) {
+            TRY(object_decode(w->items[i].row, &mem, &created, err));
+            o = &created;
+        }
+        /* What stands in a new object has the home of that one. */
+        if (!uses_has(&c->claims->new_ids, o->schema) && catalog_home(all, o) != *out)
+            *out = 0;
+    }
+out:
+    arena_fini(&mem);
+    return st;
+}
+
 enum status ddl_claim_all(struct change *c, struct err *err)
 {
     struct catalog *all = catalog_of_database(c->catalog, 0);
     struct uses changed = {.lists = true};
     struct catalog_writes w;
+    uint32_t database;
     enum status st;
 
     TRY(catalog_written(c->txn, c->mem, &w, err));
     catalog_writes_since(&w, &c->earlier);
     TRY(catalog_writes_mean(all, &w, &changed, &c->claims->seen, err));
-    TRY(claim(c, &changed, err));
+    TRY(find_database(c, all, &w, &database, err));
+    TRY(claim(c, &changed, database, err));
 out:
     uses_fini(&changed);
     catalog_unref(all);

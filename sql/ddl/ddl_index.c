@@ -163,8 +163,8 @@ static enum status add_to_partitioned(struct change *c, const struct create_inde
     }
     ix->state = INDEX_PUBLIC;
     TRY(put_table(c, copy, err));
-    for (size_t i = 0; !s->table.only && i < copy->partitioning->n; i++)
-        TRY(ddl_inherit_tree(c, ddl_member(c, copy, i), copy, ix->id, err));
+    if (!s->table.only)
+        TRY(ddl_inherit_members(c, copy, ix->id, err));
 out:
     return st;
 }

@@ -20,6 +20,8 @@ struct changed_role {
 /* The rows of the catalog that one statement has locked, in all its runs; and what the present run has looked up. */
 struct claims {
     struct uses shared, exclusive, seen;
+    size_t n_seen_locked; /* the first so many of `seen` are locked */
+    struct uses new_ids;  /* of the objects that it creates */
 };
 
 struct place; /* sql/catalog/placement.h */
@@ -33,9 +35,11 @@ struct change {
     /* The same, without temporary objects where the change is the cluster's: what it may name. */
     struct catalog *named;
     struct arena *mem;
-    uint32_t schema;                /* in which it makes names */
-    uint32_t owner;                 /* of what it makes: a role */
-    struct touched *touched;        /* tables that it has written so far */
+    uint32_t schema;          /* in which it makes names */
+    uint32_t owner;           /* of what it makes: a role */
+    struct touched *touched;  /* tables that it has written so far */
+    struct uses touched_rows; /* their ids and the names of their indexes; owned */
+    uint32_t tree; /* the table whose partitions it is going through (ddl_is_in_tree), or 0 */
     struct new_sequence *sequences; /* that it has made */
     struct altered_sequence *altered_sequences;
     const struct changed_role *roles; /* that it has written so far */
@@ -59,6 +63,8 @@ struct change {
 /* ddl_claim.c. ST_ABORT with c->outdated: the catalog has changed meanwhile. */
 void claims_init(struct claims *k);
 void claims_fini(struct claims *k);
+/* Forgets what the last run has looked up. */
+void claims_restart(struct claims *k);
 /* Before the rows of a table are read, which takes long, and means nothing if somebody else changes the table. */
 enum status ddl_claim_table(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
 /* Locks a name exclusively, against changes that have looked it up. */

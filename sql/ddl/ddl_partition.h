@@ -86,6 +86,12 @@ enum status ddl_alter_tree(struct change *c, const struct table *t,
 /* Applies ddl_inherit() to an existing partition and to those below it. */
 enum status ddl_inherit_tree(struct change *c, const struct table *t, const struct table *parent,
                              uint32_t first, struct err *err) MRD_CHECKED;
+/* Does that for each partition of `t`. */
+enum status ddl_inherit_members(struct change *c, const struct table *t, uint32_t first,
+                                struct err *err) MRD_CHECKED;
+/* Returns whether the change has reached this partition on its way through a tree. The others will
+ * need the same locks, so they are all taken at once. */
+bool ddl_is_in_tree(const struct change *c, const struct table *t);
 /* Drops the indexes that are attached to `ix`, at all levels below `t`. */
 enum status ddl_drop_attached(struct change *c, const struct table *t, const struct index *ix,
                               bool cascade, struct err *err) MRD_CHECKED;

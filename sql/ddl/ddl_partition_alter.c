@@ -189,15 +189,17 @@ static enum status alter_members(struct change *c, const struct table *was,
     const struct table *now = ddl_latest(c, was);
     const struct inheritance from = {now, s->table.only ? INHERITS_NOTHING : was->next_index_id};
     bool has_news = now->next_index_id > from.first;
+    uint32_t outer = c->tree;
     enum status st = ST_OK;
 
+    c->tree = outer != 0 ? outer : now->id;
     for (size_t i = 0; i < now->partitioning->n; i++) {
         const struct table *t = ddl_member(c, now, i);
         struct alter_table_stmt own = {
             .actions = arena_alloc(c->mem, (s->n_actions + 1) * sizeof *own.actions)};
 
         if (s->table.only && !ddl_has_not_nulls_of(t, now))
-            return refuse_only(now, err);
+            TRY(refuse_only(now, err));
         for (size_t k = 0; k < s->n_actions; k++) {
             own.actions[own.n_actions] = s->actions[k];
             own.n_actions += pass_on(c, was, t, s->table.only, &own.actions[own.n_actions]);
@@ -206,6 +208,7 @@ static enum status alter_members(struct change *c, const struct table *was,
             TRY(alter_level(c, t, &own, from, err));
     }
 out:
+    c->tree = outer;
     return st;
 }
 
@@ -249,6 +252,25 @@ enum status ddl_inherit_tree(struct change *c, const struct table *t, const stru
 {
     return alter_level(c, t, &(struct alter_table_stmt){0}, (struct inheritance){parent, first},
                        err);
+}
+
+enum status ddl_inherit_members(struct change *c, const struct table *t, uint32_t first,
+                                struct err *err)
+{
+    enum status st = ST_OK;
+
+    c->tree = t->id;
+    for (size_t i = 0; i < t->partitioning->n && st == ST_OK; i++)
+        st = ddl_inherit_tree(c, ddl_member(c, t, i), t, first, err);
+    c->tree = 0;
+    return st;
+}
+
+bool ddl_is_in_tree(const struct change *c, const struct table *t)
+{
+    while (c->tree != 0 && t != NULL && t->partition_of != c->tree)
+        t = partition_parent(c->catalog, t);
+    return c->tree != 0 && t != NULL;
 }
 
 enum status ddl_drop_attached(struct change *c, const struct table *t, const struct index *ix,

@@ -13,6 +13,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/catalog/table_locking.h"
+#include "sql/ddl/ddl_partition.h"
 
 struct affected {
     struct change *change;
@@ -221,6 +222,8 @@ enum status ddl_lock_table(struct change *c, const struct table *t, enum table_m
     enum status st = ST_OK;
 
     add(&a, t->id, mode);
+    if (has_new_lock(&a) && ddl_is_in_tree(c, t))
+        add(&a, c->tree, mode);
     if (has_new_lock(&a))
         TRY(txn_await_gateways(c->txn, err));
     TRY(exclude(&a, err));
