@@ -57,6 +57,7 @@ struct sql_database_options {
     size_t statement_memory; /* budget of one statement's arena, bytes; 0: 256 MiB; more is 53200 */
     unsigned
         tablets; /* tests: each new index is cut into so many, up to SQL_TABLETS_MAX; 0, 1: none is */
+    size_t tablets_max; /* at which only superusers may split tablets; 0: no limit */
     /* Borrowed. Where sorts, groups and joins put rows above that; NULL: nowhere, it is 53200 for them, too. */
     const char *spill_dir;
     unsigned max_connections;    /* for the setting of that name; 0: its default */

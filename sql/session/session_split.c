@@ -10,6 +10,7 @@
 #include "sql/func/func.h"
 #include "sql/session/session_int.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/map.h"
 
 enum { MERGE_WAIT_S = 10, MERGE_PAUSE_MS = 200, MERGE_ATTEMPTS_MIN = 16 };
 
@@ -156,6 +157,37 @@ out:
     return st;
 }
 
+/* Fails if splits at these keys, which descend, would take an ordinary role past --max-tablets. */
+static enum status check_room(struct session *s, const struct bytes *keys, size_t n,
+                              struct arena *mem, struct err *err)
+{
+    struct txn_patience how = {.cancel = &s->cancel, .deadline_mono_ns = session_deadline(s)};
+    size_t max = s->db->opts.tablets_max, n_new = 0;
+    struct txn_tablet tablet = {0};
+    enum status st = ST_OK;
+    bool exceeds = false;
+
+    if (max == 0 || s->env.user->superuser)
+        return ST_OK;
+    for (size_t i = 0; i < n && n_new <= max; i++) {
+        if (i > 0 && bytes_eq(keys[i], keys[i - 1]))
+            continue;
+        if (i == 0 || bytes_cmp(keys[i], tablet.start) < 0)
+            TRY(txn_tablet_at(s->db->opts.space, keys[i], &how, mem, &tablet, err));
+        n_new += !bytes_eq(tablet.start, keys[i]);
+    }
+    if (n_new > 0)
+        TRY(map_exceeds(s->db->opts.space, n_new, max, &how, &exceeds, err));
+    if (!exceeds)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+                  "cannot split: the cluster would have more than %zu tablets", max);
+    st = err_hint(err, "Remove split points with UNSPLIT AT or MERGE, or raise --max-tablets. "
+                       "A superuser may exceed this limit.");
+out:
+    return st;
+}
+
 static int descending(const void *a, const void *b)
 {
     return bytes_cmp(*(const struct bytes *)b, *(const struct bytes *)a);
@@ -177,10 +209,15 @@ static enum status move_borders(struct session *s, const struct split_stmt *t,
         TRY(put_key(s, at, &t->at->rows[i], mem, &key, err));
         keys[i] = arena_copy(mem, buf_bytes(&key));
     }
-    if (!t->unsplit)
+    if (!t->unsplit) {
         qsort(keys, t->at->n_rows, sizeof *keys, descending);
-    for (size_t i = 0; i < t->at->n_rows; i++)
+        TRY(check_room(s, keys, t->at->n_rows, mem, err));
+    }
+    for (size_t i = 0; i < t->at->n_rows; i++) {
+        if (!t->unsplit && i > 0) /* other sessions may be splitting too */
+            TRY(check_room(s, &keys[i], 1, mem, err));
         TRY(move_border(s, t, keys[i], err));
+    }
 out:
     buf_fini(&key);
     return st;

@@ -511,7 +511,8 @@ static const struct option_def defs[] = {
      "Split a tablet that serves more keys per second than this, if the split divides the load; "
      "0 disables it (default 20000).",
      NUMBER(split_load), .min = 0, .max = INT64_MAX},
-    {"max-tablets", "N", "Stop splitting automatically at this number of tablets (default 1000).",
+    {"max-tablets", "N",
+     "Stop splitting at this number of tablets, except for superusers (default 1000).",
      NUMBER(max_tablets), .min = 1, .max = 100000},
     {"workers", "N",
      "Threads that replicate and apply writes, each for a share of the tablets: 1 to 16 (default: "

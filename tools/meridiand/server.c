@@ -610,6 +610,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .memory = &sv->sql_memory,
                                         .statement_memory = (size_t)o->statement_memory,
                                         .tablets = o->tablets,
+                                        .tablets_max = (size_t)o->max_tablets,
                                         .spill_dir = o->data,
                                         .max_connections = o->max_connections,
                                         .status = {cluster_info_rows, &sv->info},
@@ -646,9 +647,7 @@ enum { STOP_QUESTION = 3, STOP_WAIT_MS = 400 }; /* first byte; node_info.h has o
 
 static void ignore_answer(void *arg, node_id node, struct bytes answer)
 {
-    (void)arg;
-    (void)node;
-    (void)answer; /* whether it has ended is seen */
+    (void)arg, (void)node, (void)answer; /* whether it has ended is seen */
 }
 
 static void stop_node(void *arg, node_id node)

@@ -5,6 +5,7 @@
 #include "base/system_tables.h"
 #include "storage/mvcc/mvcc.h"
 #include "txn/admin/admin.h"
+#include "txn/run.h"
 #include "txn/space_int.h"
 
 enum {
@@ -132,6 +133,70 @@ struct route map_find(struct txn_space *s, struct bytes key, bool below, unsigne
     }
     arena_fini(&own);
     return out;
+}
+
+/* Counting. */
+
+struct count {
+    size_t n, limit;
+};
+
+static enum status count_rows(struct txn *t, void *arg, struct err *err)
+{
+    struct buf start = {0}, end = {0};
+    struct txn_scan *scan = NULL;
+    struct count *count = arg;
+    struct bytes key, value;
+    enum status st;
+
+    put_key(&start, &(struct bytes){0});
+    put_key(&end, NULL);
+    TRY(txn_scan_open(
+        t, &(struct txn_scan_options){.start = buf_bytes(&start), .end = buf_bytes(&end)}, &scan,
+        err));
+    count->n = 1; /* the first tablet has no row */
+    while (count->n < count->limit && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
+        count->n++;
+    st = st == ST_NOTFOUND ? ST_OK : st;
+out:
+    txn_scan_close(scan);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+static enum status count_by_leaders(struct txn_space *s, const struct txn_patience *how,
+                                    struct count *count, struct err *err)
+{
+    struct txn_tablet tablet = {0};
+    enum status st = ST_OK;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    count->n = 0;
+    do
+        TRY(txn_tablet_at(s, tablet.end, how, &mem, &tablet, err));
+    while (++count->n < count->limit && tablet.end.len > 0);
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+/* This node knows of its own splits at once, but may hold few of the tablets. The map has all, but
+ * may keep rows of merged ones. Asking every leader is exact, but slow, so it only confirms. */
+enum status map_exceeds(struct txn_space *s, size_t n_more, size_t max,
+                        const struct txn_patience *how, bool *out_exceeds, struct err *err)
+{
+    struct count count = {txn_count_tablets(s), n_more > max ? 0 : max - n_more + 1};
+    enum status st = ST_OK;
+
+    if (count.n < count.limit)
+        TRY(txn_run(s, (struct txn_work){count_rows, &count, .mode = TXN_READ_ONLY}, how, err));
+    if (count.n >= count.limit)
+        TRY(count_by_leaders(s, how, &count, err));
+    *out_exceeds = count.n >= count.limit;
+out:
+    return st;
 }
 
 /* Writing. */

@@ -20,4 +20,10 @@ struct txn_space;
 struct route map_find(struct txn_space *s, struct bytes key, bool below, unsigned n,
                       struct arena *mem);
 
+/* Finds whether the cluster would have more than `max` tablets with `n_more` new ones. It may
+ * overlook the splits of the last moments on other nodes, but never counts too many. */
+enum status map_exceeds(struct txn_space *s, size_t n_more, size_t max,
+                        const struct txn_patience *how, bool *out_exceeds,
+                        struct err *err) MRD_CHECKED;
+
 #endif
