@@ -79,10 +79,11 @@ class Oracle:
         # aborted must still find its deadlock on PostgreSQL.
         reads = [[step] for step, outcome in self.outcomes.items()
                  if step.role is Role.READ and outcome.result != SKIPPED]
-        reads += [steps for steps in changes if steps not in movable
-                  and not any(self.outcomes[step].result in ABORTS for step in steps)]
+        reads += [steps for steps in changes if steps not in movable and not any(
+            self.outcomes[step].result in ABORTS or self.has_met_job(step) for step in steps)]
         failed = [step for change in movable for step in self.late_violations(change)]
         failed += filter(self.is_certain_error, self.outcomes)
+        failed += filter(self.has_met_job, self.outcomes)
         orders = (moved for order in self.arrivals() for moved in self.moves(order, movable))
         return any(self.is_explained_by(order, reads, failed)
                    for order in itertools.islice(orders, RUNS_MAX))
@@ -113,6 +114,14 @@ class Oracle:
         before = list(self.outcomes)[:outcome.sent]
         return all(self.agrees(self.run_alone(before, [step], end), [step])
                    for end in ("ROLLBACK", "COMMIT"))
+
+    def has_met_job(self, step: Step) -> bool:
+        """A schema change may be refused while an online change of another session runs."""
+        return self.outcomes[step].result == "ERROR 55006" \
+            and step.role in (Role.CHANGE, Role.ONLINE) \
+            and any(other.role is Role.ONLINE and other.session != step.session
+                    and not self.precedes(other, step) and not self.precedes(step, other)
+                    for other in self.outcomes)
 
     def arrivals(self) -> Iterator[Order]:
         """The orders in which the steps may have reached a server, for all that clients can tell.
