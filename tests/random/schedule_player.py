@@ -24,7 +24,8 @@ FIRST_POLL_S, LAST_POLL_S = 0.002, 0.05
 PATIENCE_S = 30
 # Dropped columns and dead rows pile up in tables that are used again.
 PLAYS_PER_SCHEMA = 500
-# The transactions of a schema change's job, and those that advance a sequence, have no session.
+# A schema change's job, and these kinds, may wait in a transaction that belongs to no session.
+HAVE_HELPERS = ("nextval", "advisory_lock")
 OTHER_WAITS = "SELECT waits_for FROM meridian.locks WHERE state = 'waits' AND session_id IS NULL"
 
 Waits = dict[int, set[int]]  # for each session that is busy, the sessions that block it
@@ -141,7 +142,7 @@ class Server:
         lists = self.admin.run(f"SELECT {calls}")[0].split("|")
         waits = {}
         for (i, step), pids in zip(busy.items(), lists):
-            has_helper = step.role in (Role.CHANGE, Role.ONLINE) or step.kind == "nextval"
+            has_helper = step.role in (Role.CHANGE, Role.ONLINE) or step.kind in HAVE_HELPERS
             if pids == "{}" and has_helper and not self.is_postgres:
                 pids = ",".join(self.admin.run(OTHER_WAITS))
             # A session that has ended its transaction may be shown for a moment longer.
