@@ -6,6 +6,7 @@
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_inverted.h"
 #include "sql/exec/exec_partial.h"
+#include "sql/exec/exec_partitions.h"
 #include "sql/exec/exec_push.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
@@ -270,9 +271,16 @@ static void count_scan(const struct node *n)
 enum status scan_start(struct node *n, struct err *err)
 {
     const struct plan *p = n->plan;
-    struct buf key = n->run->o.pool->key2;
+    const struct rte *r = p->scan.rte;
+    struct buf key;
     enum status st = ST_OK;
 
+    /* A plan that is pruned to one partition has no node above this one to lock it. */
+    if (r->lock != TXN_LOCK_NONE && r->table->original != NULL)
+        st = partitions_use(n->run, r->table->id, r->lock != TXN_LOCK_EXCLUSIVE, err);
+    if (st != ST_OK)
+        return st;
+    key = n->run->o.pool->key2;
     count_scan(n);
     spans_clear(&n->scan.spans);
     n->scan.at = 0;
@@ -283,7 +291,7 @@ enum status scan_start(struct node *n, struct err *err)
     forget_lookups(&n->scan.rows);
     forget_lookups(&n->scan.locked);
     buf_reset(&key);
-    row_put_start(&key, p->scan.rte->table, p->scan.index);
+    row_put_start(&key, r->table, p->scan.index);
     /* The subqueries in the bounds may use the pool's buffers themselves. */
     n->run->o.pool->key2 = (struct buf){0};
     TRY(p->gates.n == 0 ? build_spans(n, &key, err) : build_unless_gated(n, &key, err));
