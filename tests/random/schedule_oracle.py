@@ -82,11 +82,13 @@ class Oracle:
         reads += [steps for steps in changes if steps not in movable and not any(
             self.outcomes[step].result in ABORTS or self.has_met_job(step) for step in steps)]
         failed = [step for change in movable for step in self.late_violations(change)]
-        failed += filter(self.is_certain_error, self.outcomes)
         failed += filter(self.has_met_job, self.outcomes)
+        # A step with a certain error may still be needed, as the other member of a deadlock.
+        certain = list(filter(self.is_certain_error, self.outcomes))
+        choices = [failed + certain, failed] if certain and self.victims else [failed + certain]
         orders = (moved for order in self.arrivals() for moved in self.moves(order, movable))
-        return any(self.is_explained_by(order, reads, failed)
-                   for order in itertools.islice(orders, RUNS_MAX))
+        return any(self.is_explained_by(order, reads, choice)
+                   for order in itertools.islice(orders, RUNS_MAX) for choice in choices)
 
     def late_violations(self, change: Transaction) -> Iterator[Step]:
         """A constraint that is added online also holds for the rows of open transactions. So a
