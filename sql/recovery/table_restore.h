@@ -2,7 +2,7 @@
  * table_restore.h - RESTORE TABLE and RESTORE DATABASE: the statement and its job.
  *
  * The statement resolves names, checks what it can, and waits for the job. The job runs SQL in a
- * session of its own. docs/internals/recovery.md has the phases and the invariants RT1 to RT7.
+ * session of its own. docs/internals/recovery.md has the phases and the invariants RT1 to RT8.
  *
  * Thread: the statement runs on its session's, and the rest on the job's (job_task.h).
  */
@@ -43,6 +43,7 @@ struct restore_run {
     struct restore_spec request;
     struct restore_source *source;
     struct catalog *then;    /* the source's catalog of the request's database; a reference */
+    struct catalog *named;   /* `then` with the staged names; a reference, or NULL */
     struct session *session; /* of the first superuser, in the database that is written */
 
     /* The checkpoint. */
@@ -57,8 +58,14 @@ struct restore_run {
 enum status restore_open_session(struct restore_run *run, struct err *err) MRD_CHECKED;
 void restore_close_session(struct restore_run *run);
 enum status restore_sql(struct restore_run *run, const char *sql, struct err *err) MRD_CHECKED;
+/* Adds a line to the warnings. */
+void restore_warn(struct restore_run *run, const char *fmt, ...) MRD_PRINTF(2, 3);
+/* Finds the staged object that was made from the source's object with this id. It is valid until
+ * the session's next statement. */
+enum status restore_find_staged(struct restore_run *run, uint32_t id, const struct object **out,
+                                struct err *err) MRD_CHECKED;
 /* Runs fn in a transaction block, which commits only if this attempt is still the current one
- * (RT2). It is repeated after a conflict. */
+ * (RT2). It is repeated after a conflict. The warnings of a failed try are forgotten. */
 enum status restore_in_transaction(struct restore_run *run,
                                    enum status (*fn)(struct restore_run *run, void *arg,
                                                      struct err *err),
@@ -70,6 +77,8 @@ enum status restore_read_checkpoint(struct restore_run *run, struct err *err) MR
 
 /* table_restore_staged.c: new tables, or a new database. Continues from the checkpoint. */
 enum status restore_staged(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* table_restore_copy.c: RT8, for the staged objects, in the session's transaction. */
+enum status restore_make_inert(struct restore_run *run, struct err *err) MRD_CHECKED;
 /* table_restore_publish.c: moves staged tables to their names, in the session's transaction. */
 enum status restore_publish_tables(struct restore_run *run, struct err *err) MRD_CHECKED;
 /* table_restore_replace.c: WITH (replace). */

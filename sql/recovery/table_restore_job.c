@@ -117,6 +117,7 @@ static enum status run_attempt(void *arg, struct job_task *task, struct err *err
     job_task_progress(task, run.n_rows, "");
 out:
     restore_close_session(&run);
+    catalog_unref(run.named);
     catalog_unref(run.then);
     restore_source_close(run.source);
     arena_fini(&run.mem);

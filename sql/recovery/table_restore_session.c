@@ -1,10 +1,13 @@
 /* The session in which a restore job runs SQL, its fenced transactions, and its checkpoint. */
+#include <stdarg.h>
+#include <stdio.h>
+
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore.h"
 
-enum { CHECKPOINT_FORMAT = 1, TRANSACTION_TRIES = 20 };
+enum { CHECKPOINT_FORMAT = 1, TRANSACTION_TRIES = 20, WARNINGS_BYTES = 4096 };
 
 static void cancel_statement(void *session)
 {
@@ -89,12 +92,50 @@ enum status restore_sql(struct restore_run *run, const char *sql, struct err *er
     return st;
 }
 
+void restore_warn(struct restore_run *run, const char *fmt, ...)
+{
+    char line[WARNINGS_BYTES / 4];
+    const char *all;
+    va_list args;
+
+    if (run->warnings.len > WARNINGS_BYTES)
+        return;
+    va_start(args, fmt);
+    (void)vsnprintf(line, sizeof line, fmt, args); /* a long one is cut */
+    va_end(args);
+    all = arena_printf(&run->mem, "%.*s%s\n", (int)run->warnings.len,
+                       run->warnings.len > 0 ? (const char *)run->warnings.ptr : "", line);
+    if (strlen(all) > WARNINGS_BYTES)
+        all = arena_printf(&run->mem, "%sfurther warnings are not listed\n", all);
+    run->warnings = bytes_str(all);
+}
+
+enum status restore_find_staged(struct restore_run *run, uint32_t id, const struct object **out,
+                                struct err *err)
+{
+    const struct object *was = catalog_object_by_id(run->named, id);
+    const struct qual_name name = {.schema = catalog_schema_name(run->named, was->schema),
+                                   .name = was->name};
+    struct session *s = run->session;
+    enum status st = session_catalog(s, err);
+
+    if (st != ST_OK)
+        return st;
+    *out = names_find(s->catalog, NULL, &name);
+    if (*out == NULL || (*out)->kind != was->kind)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
+                       "%s \"%s\" was dropped while it was being restored",
+                       object_kind_name(was->kind), was->name);
+    return ST_OK;
+}
+
 static enum status try_transaction(struct restore_run *run,
                                    enum status (*fn)(struct restore_run *, void *, struct err *),
                                    void *arg, struct err *err)
 {
     static const struct sql_sink nowhere;
     struct session *s = run->session;
+    const struct bytes warnings = run->warnings;
     enum status st;
 
     TRY(restore_sql(run, "BEGIN", err));
@@ -103,6 +144,8 @@ static enum status try_transaction(struct restore_run *run,
     TRY(job_task_fence(s->txn, run->job, job_task_attempt(run->task), err));
     TRY(session_run(s, "COMMIT", &nowhere, err));
 out:
+    if (st != ST_OK)
+        run->warnings = warnings;
     if (session_state(s) != SESSION_IDLE && session_run(s, "ROLLBACK", &nowhere, NULL) != ST_OK)
         session_rollback(s);
     return st;

@@ -17,17 +17,16 @@
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 
-enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250, WARNINGS_BYTES = 4096 };
+enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250 };
 
-enum stage { BEFORE_ROWS, AFTER_ROWS, WITH_NAME };
+enum stage { BEFORE_ROWS, AFTER_ROWS, WITH_NAME, NEVER };
 
 struct staged {
     struct restore_run *run;
-    struct catalog *named; /* the source's objects under their staged names; a reference */
     struct {
         ARRAY_OF(struct dump_statement)
     } script;
-    bool *omitted; /* for each object of `named`: it could not be created */
+    bool *omitted; /* for each object of `run->named`: it could not be created */
 };
 
 /* The script */
@@ -45,6 +44,8 @@ static enum stage stage_of(const struct staged *g, const struct dump_statement *
 {
     const struct restore_run *run = g->run;
 
+    if (statement->part == DUMP_EXPIRY && run->request.inert)
+        return NEVER;
     if (statement->part == DUMP_EXPIRY || statement->part == DUMP_DATABASE)
         return WITH_NAME;
     if (statement->part == DUMP_LATE_INDEX)
@@ -58,9 +59,11 @@ static enum stage stage_of(const struct staged *g, const struct dump_statement *
 
 static void print_database(struct staged *g, const struct dump_options *o)
 {
-    const char *name = staging_database(g->run->job, o->mem);
+    const struct restore_run *run = g->run;
+    struct dump_options of_database = *o;
+    const char *name = staging_database(run->job, o->mem);
     const char *owner =
-        dump_ident(roles_name(g->named, NULL, rights_database(g->named).owner), o->mem);
+        dump_ident(roles_name(run->named, NULL, rights_database(run->named).owner), o->mem);
     /* Only superusers can connect until the database gets its default privileges back. */
     const struct dump_statement access[] = {
         {.sql = arena_printf(o->mem, "REVOKE ALL ON DATABASE %s FROM PUBLIC, %s", name, owner)},
@@ -69,10 +72,11 @@ static void print_database(struct staged *g, const struct dump_options *o)
         {.sql = arena_printf(o->mem, "GRANT ALL ON DATABASE %s TO %s", name, owner),
          .part = DUMP_DATABASE}};
 
-    for (size_t i = 0; i < sizeof access / sizeof access[0]; i++)
+    of_database.omit_privileges = run->request.inert;
+    for (size_t i = 0; i < (run->request.inert ? 1 : sizeof access / sizeof access[0]); i++)
         add_statement(g, &access[i]);
     dump_database_contents(o);
-    dump_database_properties(o, g->run->request.source_database, name);
+    dump_database_properties(&of_database, run->request.source_database, name);
 }
 
 static enum status print_script(struct staged *g, struct err *err)
@@ -87,20 +91,21 @@ static enum status print_script(struct staged *g, struct err *err)
                              .carry_residency = true,
                              .rows_follow = true,
                              .detach_partitions = true,
+                             .omit_privileges = r->inert && r->kind == RESTORE_TABLES,
                              .omit_placement = r->drop_placement,
                              .omit_outside_parents = r->drop_foreign_keys};
     struct session_names saved;
     enum status st = ST_OK;
 
     if (r->kind == RESTORE_DATABASE)
-        g->named = catalog_ref(run->then);
+        run->named = catalog_ref(run->then);
     else
-        TRY(staging_catalog(run->source->all, r, run->job, &g->named, err));
-    o.catalog = g->named;
-    g->omitted = arena_zalloc(&run->mem, (g->named->n_objects + 1) * sizeof *g->omitted);
+        TRY(staging_catalog(run->source->all, r, run->job, &run->named, err));
+    o.catalog = run->named;
+    g->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *g->omitted);
     for (size_t i = 0; i < r->n_tables; i++)
-        tables[i] = catalog_object_by_id(g->named, r->tables[i].source);
-    session_enter_catalog(run->session, g->named, &saved);
+        tables[i] = catalog_object_by_id(run->named, r->tables[i].source);
+    session_enter_catalog(run->session, run->named, &saved);
     if (r->kind == RESTORE_DATABASE)
         print_database(g, &o);
     else
@@ -108,26 +113,6 @@ static enum status print_script(struct staged *g, struct err *err)
     session_leave_catalog(run->session, &saved);
 out:
     return st;
-}
-
-/* Finds the staged object that was made from the source's object with this id. */
-static enum status find_staged(const struct staged *g, uint32_t id, const struct object **out,
-                               struct err *err)
-{
-    const struct object *was = catalog_object_by_id(g->named, id);
-    const struct qual_name name = {.schema = catalog_schema_name(g->named, was->schema),
-                                   .name = was->name};
-    struct session *s = g->run->session;
-    enum status st = session_catalog(s, err);
-
-    if (st != ST_OK)
-        return st;
-    *out = names_find(s->catalog, NULL, &name);
-    if (*out == NULL || (*out)->kind != was->kind)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
-                       "%s \"%s\" was dropped while it was being restored",
-                       object_kind_name(was->kind), was->name);
-    return ST_OK;
 }
 
 /* PHASE_CREATE. An attempt that finds it unfinished starts it over. */
@@ -149,7 +134,7 @@ static enum status run_part(struct restore_run *run, void *arg, struct err *err)
         const struct dump_statement *statement = &g->script.items[i];
 
         if (stage_of(g, statement) != part->stage ||
-            (statement->of != NULL && g->omitted[statement->of - g->named->objects]))
+            (statement->of != NULL && g->omitted[statement->of - run->named->objects]))
             continue;
         st = restore_sql(run, statement->sql, err);
         part->failed = st == ST_REJECT ? statement : NULL;
@@ -162,26 +147,12 @@ out:
     return st;
 }
 
-static void warn_omitted(struct restore_run *run, const char *kind, const char *name,
-                         const struct err *why)
-{
-    const char *note;
-
-    if (run->warnings.len > WARNINGS_BYTES)
-        return;
-    note = arena_printf(&run->mem, "%.*s%s %s is not restored: %s\n", (int)run->warnings.len,
-                        (const char *)run->warnings.ptr, kind, name, why->msg);
-    if (strlen(note) > WARNINGS_BYTES)
-        note = arena_printf(&run->mem, "%sfurther objects that are not restored are not listed\n",
-                            note);
-    run->warnings = bytes_str(note);
-}
-
 /* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
  * must not keep the rows from coming back. Returns false if the error is of another kind. */
 static bool omit_failed(struct script_part *part, const struct err *why)
 {
     const struct staged *g = part->g;
+    struct restore_run *run = g->run;
     const struct object *o = part->failed != NULL ? part->failed->of : NULL;
 
     if (o == NULL || (o->view == NULL && o->function == NULL) ||
@@ -191,10 +162,10 @@ static bool omit_failed(struct script_part *part, const struct err *why)
         if (s->of == o) /* it exists, and must not stay without its owner or privileges */
             return false;
     }
-    g->omitted[o - g->named->objects] = true;
+    g->omitted[o - run->named->objects] = true;
     part->failed = NULL;
-    warn_omitted(g->run, object_kind_name(o->kind), names_show_full(g->named, o, &g->run->mem),
-                 why);
+    restore_warn(run, "%s %s is not restored: %s", object_kind_name(o->kind),
+                 names_show_full(run->named, o, &run->mem), why->msg);
     return true;
 }
 
@@ -231,7 +202,7 @@ static enum status set_position(struct restore_run *run, void *arg, struct err *
     struct sequence_state state, newest = p->state;
     enum status st;
 
-    TRY(find_staged(p->g, p->sequence, &staged, err));
+    TRY(restore_find_staged(run, p->sequence, &staged, err));
     TRY(follow_original(run, catalog_object_by_id(run->then, p->sequence), &newest, err));
     TRY(sequence_get(run->session->txn, staged->id, TXN_LOCK_EXCLUSIVE, &state, err));
     state.last = newest.last;
@@ -311,7 +282,7 @@ static enum status await_residency(const struct staged *g, uint32_t source_id, u
     enum status st;
 
     for (;;) {
-        TRY(find_staged(g, source_id, &o, err));
+        TRY(restore_find_staged(run, source_id, &o, err));
         st = residency_check_new(run->db->opts.space, s->catalog, &s->env, o->table, err);
         if (st != ST_REJECT ||
             strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) != 0)
@@ -389,7 +360,7 @@ static enum status add_foreign_key(const struct staged *g, const struct dump_sta
     const struct object *o;
     enum status st;
 
-    TRY(find_staged(g, statement->table->id, &o, err));
+    TRY(restore_find_staged(run, statement->table->id, &o, err));
     /* If it is there, this is the statement for its comment, or an earlier attempt has added it. */
     if (table_constraint(o->table, k->name) == NULL)
         TRY(restore_in_transaction(
@@ -406,7 +377,8 @@ static enum status add_foreign_key(const struct staged *g, const struct dump_sta
     TRY(restore_sql(
         run,
         arena_printf(&run->mem, "ALTER TABLE %s VALIDATE CONSTRAINT %s",
-                     names_show_full(g->named, catalog_object_by_id(g->named, statement->table->id),
+                     names_show_full(run->named,
+                                     catalog_object_by_id(run->named, statement->table->id),
                                      &run->mem),
                      dump_ident(k->name, &run->mem)),
         err));
@@ -422,20 +394,21 @@ static enum status add_index(const struct staged *g, const struct dump_statement
     struct restore_run *run = g->run;
     bool creates = strncmp(statement->sql, "CREATE", strlen("CREATE")) == 0;
     const struct object *o;
-    enum status st = find_staged(g, statement->table->id, &o, err);
+    enum status st = restore_find_staged(run, statement->table->id, &o, err);
 
     if (st != ST_OK || creates == (table_index(o->table, statement->index->name) != NULL))
         return st;
     st = restore_in_transaction(run, run_one, arena_strdup(&run->mem, statement->sql), err);
     if (st != ST_REJECT || !creates || strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
         return st;
-    warn_omitted(run, "index", statement->index->name, err);
+    restore_warn(run, "index %s is not restored: %s", statement->index->name, err->msg);
     return ST_OK;
 }
 
 /* Partitions come before their parents, which then attach the indexes under their own names. */
 static enum status add_indexes(const struct staged *g, struct err *err)
 {
+    const struct restore_run *run = g->run;
     enum status st = ST_OK;
 
     for (int level = PARTITION_LEVELS_MAX; level >= 0; level--) {
@@ -444,7 +417,7 @@ static enum status add_indexes(const struct staged *g, struct err *err)
             const struct table *t = s->part == DUMP_LATE_INDEX ? s->table : NULL;
             int depth = -1;
 
-            for (; t != NULL; t = partition_parent(g->named, t))
+            for (; t != NULL; t = partition_parent(run->named, t))
                 depth++;
             if (depth == level)
                 TRY(add_index(g, s, err));
@@ -456,11 +429,18 @@ out:
 
 /* Publishing */
 
+static enum status run_last_part(struct restore_run *run, void *part, struct err *err)
+{
+    enum status st = run_part(run, part, err);
+
+    return st == ST_OK && run->request.inert ? restore_make_inert(run, err) : st;
+}
+
 static enum status publish_tables(struct restore_run *run, void *part, struct err *err)
 {
     enum status st;
 
-    TRY(run_part(run, part, err));
+    TRY(run_last_part(run, part, err));
     TRY(restore_publish_tables(run, err));
     TRY(restore_save(run, run->session->txn, PHASE_DONE, err));
 out:
@@ -502,7 +482,7 @@ static enum status finish(const struct staged *g, struct err *err)
     }
     if (run->request.kind == RESTORE_TABLES)
         return restore_in_transaction(run, publish_tables, &last, err);
-    TRY(restore_in_transaction(run, run_part, &last, err));
+    TRY(restore_in_transaction(run, run_last_part, &last, err));
     TRY(job_task_transact(run->task, publish_database, run, err));
 out:
     return st;
@@ -538,6 +518,5 @@ out:
         (void)err_hint(err, "Restore the referenced rows first, or add WITH (foreign_keys = "
                             "'drop') to restore the table without this constraint.");
     ARRAY_FINI(&g.script);
-    catalog_unref(g.named);
     return st;
 }

@@ -24,7 +24,7 @@ struct planning {
     struct txn_patience how;
     struct arena mem;
     struct restore_spec request;
-    bool allow_transit;
+    bool allow_transit, live;
     tstamp as_of;            /* the restored tables have every commit up to here */
     struct catalog *now;     /* of the session's database; a reference */
     struct search_path path; /* the session's, without its check of today's privileges */
@@ -90,6 +90,7 @@ static enum status read_options(struct planning *p, struct err *err)
     TRY(backup_stmt_boolean(t, "latest", &r->latest, err));
     TRY(backup_stmt_boolean(t, "partial", &r->partial, err));
     TRY(backup_stmt_boolean(t, "allow_transit", &p->allow_transit, err));
+    TRY(backup_stmt_boolean(t, "live", &p->live, err));
     TRY(backup_stmt_text(t, "cluster", &r->cluster_id, err));
     TRY(drop_option(t, "placement", &r->drop_placement, err));
     TRY(drop_option(t, "foreign_keys", &r->drop_foreign_keys, err));
@@ -340,6 +341,31 @@ out:
     return st;
 }
 
+static bool has_new_name(const struct planning *p)
+{
+    const struct restore_spec *r = &p->request;
+    const struct table *t;
+    struct qual_name name;
+
+    if (r->kind == RESTORE_DATABASE)
+        return strcmp(r->new_name, database_name(p)) != 0;
+    t = catalog_table_by_id(p->then, r->tables[0].source); /* AS takes a single table */
+    name = restore_new_name(r, t);
+    return strcmp(name.schema, t->schema_name) != 0 || strcmp(name.name, t->name) != 0;
+}
+
+/* Returns whether it has dropped the foreign keys, about which the statement says nothing. */
+static bool choose_inert(struct planning *p)
+{
+    struct restore_spec *r = &p->request;
+
+    r->inert = !p->live && has_new_name(p);
+    if (!r->inert || r->kind != RESTORE_TABLES || backup_stmt_option(p->t, "foreign_keys") != NULL)
+        return false;
+    r->drop_foreign_keys = true;
+    return true;
+}
+
 static void warn(void *session, const char *text)
 {
     session_notice(session, SQLSTATE_WARNING, "WARNING", "%s", text);
@@ -359,6 +385,7 @@ static enum status check_request(struct planning *p, struct err *err)
     struct session_names saved;
     enum status st;
 
+    check.warns_of_foreign_keys = choose_inert(p);
     if (!p->allow_transit)
         TRY(restore_choose_regions(&p->request, p->then, p->now, db->topology, &p->mem, err));
     check.may_read_rows = restore_may_run_on(&p->request, db->topology, txn_node(db->space));

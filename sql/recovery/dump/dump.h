@@ -40,6 +40,7 @@ struct dump_options {
     /* A table that has its residency from the cluster's policy keeps it wherever it is created. */
     bool carry_residency;
     bool omit_placement;
+    bool omit_privileges; /* objects keep those of a new one */
     /* A partition whose partitioned table is not printed becomes an ordinary table. */
     bool detach_partitions;
     bool rows_follow; /* a populated materialized view is created empty, but readable */

@@ -136,7 +136,7 @@ void dump_privileges(const struct dumper *d, const struct object *o)
     const struct column *columns = object_columns(o, &n);
     struct grant_target t;
 
-    if (rights_of_kind(o->kind) == 0)
+    if (rights_of_kind(o->kind) == 0 || d->o->omit_privileges)
         return;
     t = target_of(d, o,
                   arena_printf(d->mem, "%s %s",
@@ -164,7 +164,8 @@ void dump_database_privileges(const struct dumper *d, const char *name)
     struct grant_target t = target_of(d, &database, arena_printf(d->mem, "DATABASE %s", name));
 
     t.part = DUMP_DATABASE;
-    put_acl(d, &t);
+    if (!d->o->omit_privileges)
+        put_acl(d, &t);
 }
 
 void dump_default_privileges(const struct dumper *d, const struct object *defaults)

@@ -19,7 +19,8 @@ struct restore_check {
     /* Gets what the restore will leave out, or has found changed. */
     void (*warn)(void *arg, const char *text);
     void *arg;
-    bool may_read_rows; /* this node is inside their residencies */
+    bool warns_of_foreign_keys; /* they are dropped although the statement does not say so */
+    bool may_read_rows;         /* this node is inside their residencies */
 };
 
 /* Requires that the new names are free; that roles, schemas, types, functions, sequences and

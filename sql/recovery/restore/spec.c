@@ -12,6 +12,8 @@ enum {
     FLAG_PARTIAL = 16,
     FLAGS_ALL = 31
 };
+/* These follow the tables. Release 0.2.0 neither writes nor reads them. */
+enum { LATER_INERT = 1, LATER_ALL = 1 };
 
 void restore_spec_encode(struct buf *out, const struct restore_spec *r)
 {
@@ -34,6 +36,7 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
         buf_put_varint(out, r->tables[i].source);
         buf_put_varint(out, r->tables[i].current);
     }
+    buf_put_varint(out, r->inert ? LATER_INERT : 0);
 }
 
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
@@ -42,7 +45,7 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     struct rd rd = rd_of(in);
     uint8_t format = rd_u8(&rd);
     struct restore_spec r = {.kind = (enum restore_kind)rd_u8(&rd)};
-    uint64_t flags = rd_varint(&rd);
+    uint64_t flags = rd_varint(&rd), later;
 
     r.same_cluster = (flags & FLAG_SAME_CLUSTER) != 0;
     r.latest = (flags & FLAG_LATEST) != 0;
@@ -64,8 +67,10 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
         r.tables[i].source = (uint32_t)rd_varint(&rd);
         r.tables[i].current = (uint32_t)rd_varint(&rd);
     }
-    if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || r.kind < RESTORE_DATABASE ||
-        r.kind > RESTORE_REPLACE)
+    later = rd_left(&rd) > 0 ? rd_varint(&rd) : 0;
+    r.inert = (later & LATER_INERT) != 0;
+    if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
+        r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "the description of a restore job is damaged or has an unknown format");
     *out = r;

@@ -30,6 +30,7 @@ struct restore_spec {
     bool partial;      /* WITH (latest, partial) */
     bool drop_placement;
     bool drop_foreign_keys;
+    bool inert; /* a copy under a new name, without WITH (live) */
     uint32_t source_database;
     uint32_t database;      /* the one that receives the tables */
     const char *new_schema; /* of AS schema.name */

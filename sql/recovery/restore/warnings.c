@@ -119,6 +119,20 @@ static void warn_of_indexes(const struct restore_check *c, const struct object *
     }
 }
 
+static void warn_of_foreign_keys(const struct restore_check *c, const struct object *o)
+{
+    const struct table *t = o->table;
+
+    for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
+        if (k->foreign != NULL && !restore_spec_has(c->request, k->foreign->parent))
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "the copy of table %s lacks foreign key %s%s; WITH (live) "
+                                         "would keep that as it was",
+                                         check_shown(c, o), k->name,
+                                         k->foreign->interleaved ? " and is not interleaved" : ""));
+    }
+}
+
 static void warn_of_columns(const struct restore_check *c, const struct row_mapping *m)
 {
     for (size_t i = 0; i < m->from->n_columns; i++) {
@@ -237,6 +251,8 @@ void check_warn(const struct restore_check *c)
             continue;
         warn_of_oids(c, o);
         warn_of_indexes(c, o);
+        if (c->warns_of_foreign_keys)
+            warn_of_foreign_keys(c, o);
     }
     for (size_t i = 0; i < r->n_tables; i++) {
         const struct object *o = catalog_object_by_id(then, r->tables[i].source);

@@ -208,7 +208,7 @@ class Test:
         admin.run("CREATE DATABASE loaded")
         self.client("psql", "-Xq", "loaded", script=dump)
         admin.run("BACKUP TO main")
-        admin.run("RESTORE DATABASE source FROM main AS restored")
+        admin.run("RESTORE DATABASE source FROM main AS restored WITH (live)")
         for database, skipped in ("loaded", left_out), ("restored", ()):
             with closing(Connection(self.port, database)) as copy:
                 self.compare(database, source, describe(copy), skipped)

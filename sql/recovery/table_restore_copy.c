@@ -1,0 +1,202 @@
+/*
+ * Makes a copy under a new name inert and private, and says what it lacks. The script has already
+ * left out its privileges, its expiry and its foreign keys to tables in use.
+ */
+#include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
+#include "sql/catalog/publication.h"
+#include "sql/catalog/rights.h"
+#include "sql/catalog/trigger.h"
+#include "sql/recovery/dump/dump.h"
+#include "sql/recovery/restore/check.h"
+#include "sql/recovery/restore/staging.h"
+#include "sql/recovery/table_restore.h"
+
+struct copy {
+    struct restore_run *run;
+    const struct object *was; /* the table at the source */
+    const char *staged;       /* the qualified name that the copy has so far */
+};
+
+static void warn(const struct copy *c, const char *how)
+{
+    struct restore_run *run = c->run;
+
+    restore_warn(run, "the copy of table %s %s; WITH (live) would keep that as it was",
+                 names_show_full(run->then, c->was, &run->mem), how);
+}
+
+static enum status alter(const struct copy *c, const char *action, struct err *err)
+{
+    return restore_sql(c->run, arena_printf(&c->run->mem, "ALTER TABLE %s %s", c->staged, action),
+                       err);
+}
+
+static enum status stop_triggers(const struct copy *c, struct err *err)
+{
+    const struct trigger_list all = triggers_of(c->run->then, c->was->id);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct trigger *t = all.items[i]->trigger;
+
+        /* A single partition is restored without the triggers of its parent. */
+        if (t->state == TRIGGER_DISABLED || (t->inherited && c->run->request.n_tables > 0))
+            continue;
+        warn(c, "has its triggers disabled");
+        return alter(c, "DISABLE TRIGGER USER", err);
+    }
+    return ST_OK;
+}
+
+static bool grants_to_others(const struct object *o, uint32_t owner)
+{
+    for (size_t i = 0; o != NULL && o->acl != NULL && i < o->acl->n; i++) {
+        if (o->acl->items[i].grantee != owner)
+            return true;
+    }
+    return false;
+}
+
+static bool had_privileges(const struct copy *c)
+{
+    const struct catalog *then = c->run->then;
+    const struct table *t = c->was->table;
+    bool had = grants_to_others(c->was, c->was->owner);
+
+    for (size_t i = 0; i < t->n_columns; i++)
+        had |= grants_to_others(rights_column(then, c->was, t->columns[i].id), c->was->owner);
+    return had;
+}
+
+/* Members of pg_read_all_data need no privilege, so only row-level security holds them back. The
+ * policies of then may show more than today's. */
+static enum status hide_rows(const struct copy *c, bool from_owner, struct err *err)
+{
+    struct restore_run *run = c->run;
+    const struct row_policies all = row_policies_of(run->then, c->was->id);
+    enum status st;
+
+    TRY(alter(c, "ENABLE ROW LEVEL SECURITY", err));
+    if (from_owner)
+        TRY(alter(c, "FORCE ROW LEVEL SECURITY", err));
+    for (size_t i = 0; i < all.n; i++)
+        TRY(restore_sql(run,
+                        arena_printf(&run->mem, "DROP POLICY %s ON %s",
+                                     dump_ident(row_policy_name(all.items[i]), &run->mem),
+                                     c->staged),
+                        err));
+    warn(c, "has row-level security without any policy");
+out:
+    return st;
+}
+
+/* The original is found by its id, because anybody may have taken its name since. */
+static enum status follow_original(const struct copy *c, struct err *err)
+{
+    struct restore_run *run = c->run;
+    struct catalog *now = catalog_ref(run->session->catalog);
+    const struct object *original =
+        run->request.same_cluster ? catalog_object_by_id(now, c->was->id) : NULL;
+    enum status st = ST_OK;
+
+    if (original != NULL && original->table->row_security)
+        TRY(hide_rows(c, original->table->force_row_security, err));
+    if (original != NULL && original->owner != c->was->owner) {
+        const char *owner = dump_ident(roles_name(now, NULL, original->owner), &run->mem);
+
+        TRY(alter(c, arena_printf(&run->mem, "OWNER TO %s", owner), err));
+        warn(c, arena_printf(&run->mem, "belongs to today's owner, %s", owner));
+    }
+out:
+    catalog_unref(now);
+    return st;
+}
+
+static bool would_be_published(const struct copy *c)
+{
+    const struct catalog *now = c->run->session->catalog;
+    uint32_t schema = catalog_schema(now, restore_new_name(&c->run->request, c->was->table).schema);
+    size_t n;
+    const struct object *const *all = catalog_publications(now, &n);
+
+    for (size_t i = 0; !c->was->table->unlogged && i < n; i++) {
+        if (all[i]->publication->all_tables || publication_lists(all[i]->publication, schema))
+            return true;
+    }
+    return false;
+}
+
+/* An unlogged table is as durable as any, but only a publication that names it sends it. */
+static enum status stay_unpublished(const struct copy *c, struct err *err)
+{
+    struct restore_run *run = c->run;
+    const struct object *staged;
+    enum status st;
+
+    if (!would_be_published(c))
+        return ST_OK;
+    TRY(alter(c, "SET UNLOGGED", err));
+    TRY(restore_find_staged(run, c->was->id, &staged, err));
+    if (staged->table->unlogged)
+        warn(c, "is unlogged, so that no publication sends it");
+    else
+        restore_warn(run, "the copy of table %s is published, because the upgrade is not finalized",
+                     names_show_full(run->then, c->was, &run->mem));
+out:
+    return st;
+}
+
+static enum status make_table_inert(const struct copy *c, struct err *err)
+{
+    enum status st;
+
+    if (c->was->table->ttl_column != 0)
+        warn(c, "has no row expiry");
+    TRY(stop_triggers(c, err));
+    if (c->run->request.kind == RESTORE_DATABASE) /* it is closed as a whole, and has no slots */
+        return ST_OK;
+    if (had_privileges(c))
+        warn(c, "grants no privileges");
+    TRY(session_catalog(c->run->session, err));
+    TRY(follow_original(c, err));
+    TRY(session_catalog(c->run->session, err));
+    TRY(stay_unpublished(c, err));
+out:
+    return st;
+}
+
+/* Any other owner could let itself in, and use privileges that have been revoked since. */
+static enum status close_database(struct restore_run *run, struct err *err)
+{
+    const char *name = staging_database(run->job, &run->mem);
+
+    restore_warn(run,
+                 "database \"%s\" is a copy that only superusers can connect to; WITH (live) would "
+                 "keep its owner and privileges",
+                 run->request.new_name);
+    return restore_sql(run,
+                       arena_printf(&run->mem,
+                                    "ALTER DATABASE %s OWNER TO CURRENT_USER; "
+                                    "GRANT ALL ON DATABASE %s TO CURRENT_USER",
+                                    name, name),
+                       err);
+}
+
+enum status restore_make_inert(struct restore_run *run, struct err *err)
+{
+    const struct catalog *then = run->then;
+    enum status st = ST_OK;
+
+    if (run->request.kind == RESTORE_DATABASE)
+        TRY(close_database(run, err));
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        struct copy c = {.run = run, .was = o};
+
+        if (o->table == NULL || !restore_includes(&run->request, then, o))
+            continue;
+        c.staged = names_show_full(run->named, catalog_object_by_id(run->named, o->id), &run->mem);
+        TRY(make_table_inert(&c, err));
+    }
+out:
+    return st;
+}
