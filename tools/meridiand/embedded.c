@@ -15,8 +15,10 @@
 
 /* Exists from a clean stop until the next start. */
 #define CLEAN_STOP "stopped"
+/* Holds the name of the store's cluster, unless that is the default. */
+#define CLUSTER_NAME "cluster"
 
-enum { CLOCK_WAIT_MAX_S = 2 };
+enum { CLOCK_WAIT_MAX_S = 2, CLUSTER_NAME_BYTES = 256 };
 
 static void replace(char **to, const char *value)
 {
@@ -48,9 +50,40 @@ static enum status check_reachable(const struct options *o, const struct embedde
     return err_hint(err, "Add --listen-pg, or use a shorter path.");
 }
 
+/* Returns false if no name is recorded. */
+static bool read_cluster_name(const struct embedded_dir *d, char out[static CLUSTER_NAME_BYTES])
+{
+    int fd = openat(d->fd, CLUSTER_NAME, O_RDONLY | O_CLOEXEC);
+    ssize_t len = fd >= 0 ? read(fd, out, CLUSTER_NAME_BYTES - 1) : 0;
+
+    if (fd >= 0)
+        (void)close(fd); /* it was only read */
+    out[len > 0 ? len : 0] = '\0';
+    return len > 0;
+}
+
+enum status embedded_keep_name(struct embedded_dir *d, const struct options *o, struct err *err)
+{
+    char name[CLUSTER_NAME_BYTES];
+    size_t len = strlen(o->cluster);
+    enum status st = ST_OK;
+    int fd;
+
+    if (strcmp(o->cluster, read_cluster_name(d, name) ? name : OPTIONS_CLUSTER) == 0)
+        return ST_OK;
+    fd = openat(d->fd, CLUSTER_NAME, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (fd < 0 || write(fd, o->cluster, len) != (ssize_t)len || fsync(fd) != 0 || fsync(d->fd) != 0)
+        st = err_set(err, ST_REJECT, SQLSTATE_IO_ERROR,
+                     "cannot record the cluster's name in \"%s\": %s", d->path, strerror(errno));
+    if (fd >= 0)
+        (void)close(fd); /* it is synced */
+    return st;
+}
+
 enum status embedded_begin(struct options *o, struct embedded_dir **out, struct err *err)
 {
     char clock[sizeof "local:/" EMBEDDED_CLOCK + EMBEDDED_SOCKET_DIR_MAX];
+    char name[CLUSTER_NAME_BYTES];
     struct embedded_dir *d = NULL;
     enum status st;
 
@@ -64,6 +97,8 @@ enum status embedded_begin(struct options *o, struct embedded_dir **out, struct 
     embedded_unlock(d, EMBEDDED_LAUNCH);
     o->stopped_cleanly = unlinkat(d->fd, CLEAN_STOP, 0) == 0;
     (void)snprintf(clock, sizeof clock, "local:%s/" EMBEDDED_CLOCK, d->socket_dir); /* it fits */
+    if (strcmp(o->cluster, OPTIONS_CLUSTER) == 0 && read_cluster_name(d, name))
+        replace(&o->cluster, name);
     replace(&o->time, clock);
     replace(&o->data, d->path);
     replace(&o->socket_dir, d->socket_dir);

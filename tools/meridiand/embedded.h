@@ -16,6 +16,9 @@ enum status embedded_begin(struct options *o, struct embedded_dir **out,
 /* Refuses a store that knows other nodes, before it runs on the embedded clock. */
 enum status embedded_check_alone(struct store *store, const struct options *o,
                                  struct err *err) MRD_CHECKED;
+/* Records the cluster's name, which the store has accepted, so that later starts need no flag. */
+enum status embedded_keep_name(struct embedded_dir *d, const struct options *o,
+                               struct err *err) MRD_CHECKED;
 /* Prints a URL for applications and lets the shells connect. tcp_addr may be NULL. */
 enum status embedded_announce(struct embedded_dir *d, const char *tcp_addr,
                               struct err *err) MRD_CHECKED;

@@ -121,6 +121,8 @@ static enum status run_node(struct process *p, struct err *err)
     else
         TRY(embedded_leave(p->opts->data, err));
     TRY(server_open(p->opts, p->log, die, p->log, &p->server, err));
+    if (p->embedded != NULL)
+        TRY(embedded_keep_name(p->embedded, p->opts, err));
     TRY(announce(p, err));
     log_event(p->log, LOG_INFO, "node.stop", "signal=%d", wait_for_stop(p));
     notify_supervisor(p->log, "STOPPING=1");

@@ -583,7 +583,7 @@ const struct option_def *options_table(size_t *out_n)
 
 void options_init(struct options *o)
 {
-    *o = (struct options){.cluster = xstrdup("meridian"),
+    *o = (struct options){.cluster = xstrdup(OPTIONS_CLUSTER),
                           .cluster_version = VERSION_LATEST,
                           .listen_pg = xstrdup("127.0.0.1:5433"),
                           .listen_rpc = xstrdup(OPTIONS_RPC_ADDR),

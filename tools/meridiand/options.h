@@ -25,6 +25,7 @@ enum {
     OPTIONS_LEASE_S = 2
 };
 
+#define OPTIONS_CLUSTER  "meridian"
 #define OPTIONS_RPC_ADDR "127.0.0.1:4700"
 
 struct options {
