@@ -59,13 +59,17 @@ static enum status move_table(const struct move *m, struct err *err)
     const struct catalog *then = m->run->then;
     const struct table *t = m->was;
     struct arena *mem = &m->run->mem;
+    const struct object *staged;
+    uint64_t present = 0;
     enum status st;
 
-    TRY(session_catalog(m->run->session, err));
+    TRY(restore_find_staged(m->run, t->id, &staged, err));
+    for (size_t i = 0; i < t->n_indexes; i++) /* some may have been left out */
+        present |= (uint64_t)(table_index(staged->table, t->indexes[i].name) != NULL) << i;
     for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
         const char *name = t->indexes[i].name;
 
-        if (t->indexes[i].state == INDEX_PUBLIC)
+        if ((present >> i & 1) != 0)
             TRY(rename_staged(m, "INDEX", name, free_name(m, name), err));
     }
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {

@@ -26,7 +26,9 @@ struct staged {
     struct {
         ARRAY_OF(struct dump_statement)
     } script;
-    bool *omitted; /* for each object of `run->named`: it could not be created */
+    /* What could not be created, for each object of `run->named`: itself, or index i for bit i. */
+    bool *omitted;
+    uint64_t *omitted_indexes;
 };
 
 /* The script */
@@ -103,6 +105,7 @@ static enum status print_script(struct staged *g, struct err *err)
         TRY(staging_catalog(run->source->all, r, run->job, &run->named, err));
     o.catalog = run->named;
     g->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *g->omitted);
+    g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
     for (size_t i = 0; i < r->n_tables; i++)
         tables[i] = catalog_object_by_id(run->named, r->tables[i].source);
     session_enter_catalog(run->session, run->named, &saved);
@@ -113,6 +116,36 @@ static enum status print_script(struct staged *g, struct err *err)
     session_leave_catalog(run->session, &saved);
 out:
     return st;
+}
+
+static uint64_t index_bit(const struct dump_statement *statement)
+{
+    return statement->index == NULL ? 0
+                                    : UINT64_C(1) << (statement->index - statement->table->indexes);
+}
+
+static bool is_omitted(const struct staged *g, const struct dump_statement *statement)
+{
+    size_t at;
+
+    if (statement->of == NULL)
+        return false;
+    at = (size_t)(statement->of - g->run->named->objects);
+    return g->omitted[at] || (g->omitted_indexes[at] & index_bit(statement)) != 0;
+}
+
+/* An index whose function needs a session, or which the table's owner may not execute, cannot be
+ * built. That must not keep the rows from coming back. Returns false for any other error. */
+static bool omit_index(const struct staged *g, const struct dump_statement *statement,
+                       const struct err *why)
+{
+    if (statement->index == NULL || strncmp(statement->sql, "CREATE", strlen("CREATE")) != 0 ||
+        (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
+         strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0))
+        return false;
+    g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
+    restore_warn(g->run, "index %s is not restored: %s", statement->index->name, why->msg);
+    return true;
 }
 
 /* PHASE_CREATE. An attempt that finds it unfinished starts it over. */
@@ -133,8 +166,7 @@ static enum status run_part(struct restore_run *run, void *arg, struct err *err)
     for (size_t i = part->from; i < part->to; i++) {
         const struct dump_statement *statement = &g->script.items[i];
 
-        if (stage_of(g, statement) != part->stage ||
-            (statement->of != NULL && g->omitted[statement->of - run->named->objects]))
+        if (stage_of(g, statement) != part->stage || is_omitted(g, statement))
             continue;
         st = restore_sql(run, statement->sql, err);
         part->failed = st == ST_REJECT ? statement : NULL;
@@ -155,6 +187,10 @@ static bool omit_failed(struct script_part *part, const struct err *why)
     struct restore_run *run = g->run;
     const struct object *o = part->failed != NULL ? part->failed->of : NULL;
 
+    if (o != NULL && omit_index(g, part->failed, why)) {
+        part->failed = NULL;
+        return true;
+    }
     if (o == NULL || (o->view == NULL && o->function == NULL) ||
         strncmp(why->sqlstate, "42", 2) != 0)
         return false;
@@ -386,8 +422,7 @@ out:
     return st;
 }
 
-/* An index whose function needs a session cannot be built, and must not keep the rows from coming
- * back. Its other statements are then skipped. */
+/* If the index is left out, its other statements are skipped. */
 static enum status add_index(const struct staged *g, const struct dump_statement *statement,
                              struct err *err)
 {
@@ -399,10 +434,7 @@ static enum status add_index(const struct staged *g, const struct dump_statement
     if (st != ST_OK || creates == (table_index(o->table, statement->index->name) != NULL))
         return st;
     st = restore_in_transaction(run, run_one, arena_strdup(&run->mem, statement->sql), err);
-    if (st != ST_REJECT || !creates || strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
-        return st;
-    restore_warn(run, "index %s is not restored: %s", statement->index->name, err->msg);
-    return ST_OK;
+    return st == ST_REJECT && omit_index(g, statement, err) ? ST_OK : st;
 }
 
 /* Partitions come before their parents, which then attach the indexes under their own names. */
