@@ -2,13 +2,14 @@
  * table_restore.h - RESTORE TABLE and RESTORE DATABASE: the statement and its job.
  *
  * The statement resolves names, checks what it can, and waits for the job. The job runs SQL in a
- * session of its own. docs/internals/recovery.md has the phases and the invariants RT1 to RT8.
+ * session of its own. docs/internals/recovery.md has the phases and the invariants RT1 to RT9.
  *
  * Thread: the statement runs on its session's, and the rest on the job's (job_task.h).
  */
 #ifndef MRD_SQL_TABLE_RESTORE_H
 #define MRD_SQL_TABLE_RESTORE_H
 
+#include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/source.h"
 #include "sql/recovery/restore/spec.h"
 #include "sql/recovery/session_backup.h"
@@ -64,6 +65,9 @@ void restore_warn(struct restore_run *run, const char *fmt, ...) MRD_PRINTF(2, 3
  * the session's next statement. */
 enum status restore_find_staged(struct restore_run *run, uint32_t id, const struct object **out,
                                 struct err *err) MRD_CHECKED;
+/* The same in the catalog that the session has already, so that earlier results stay valid. */
+enum status restore_find_in_catalog(struct restore_run *run, uint32_t id, const struct object **out,
+                                    struct err *err) MRD_CHECKED;
 /* Runs fn in a transaction block, which commits only if this attempt is still the current one
  * (RT2). It is repeated after a conflict. The warnings of a failed try are forgotten. */
 enum status restore_in_transaction(struct restore_run *run,
@@ -77,6 +81,17 @@ enum status restore_read_checkpoint(struct restore_run *run, struct err *err) MR
 
 /* table_restore_staged.c: new tables, or a new database. Continues from the checkpoint. */
 enum status restore_staged(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* How the script is printed. The caller adds the catalog and `emit`. */
+struct dump_options restore_dump_options(struct restore_run *run);
+
+/* table_restore_verify.c: RT9 */
+typedef bool (*restore_omitted_fn)(const void *arg, const struct dump_statement *statement);
+/* Warns of each difference, except in the statements of `named` that were left out. */
+enum status restore_verify_definitions(struct restore_run *run, restore_omitted_fn is_omitted,
+                                       const void *arg, struct err *err) MRD_CHECKED;
+/* Warns of faults in indexes and constraints. XX001 if rows are missing or extra. */
+enum status restore_verify_rows(struct restore_run *run, struct err *err) MRD_CHECKED;
+
 /* table_restore_copy.c: RT8, for the staged objects, in the session's transaction. */
 enum status restore_make_inert(struct restore_run *run, struct err *err) MRD_CHECKED;
 /* table_restore_publish.c: moves staged tables to their names, in the session's transaction. */

@@ -110,23 +110,27 @@ void restore_warn(struct restore_run *run, const char *fmt, ...)
     run->warnings = bytes_str(all);
 }
 
-enum status restore_find_staged(struct restore_run *run, uint32_t id, const struct object **out,
-                                struct err *err)
+enum status restore_find_in_catalog(struct restore_run *run, uint32_t id, const struct object **out,
+                                    struct err *err)
 {
     const struct object *was = catalog_object_by_id(run->named, id);
     const struct qual_name name = {.schema = catalog_schema_name(run->named, was->schema),
                                    .name = was->name};
-    struct session *s = run->session;
-    enum status st = session_catalog(s, err);
 
-    if (st != ST_OK)
-        return st;
-    *out = names_find(s->catalog, NULL, &name);
+    *out = names_find(run->session->catalog, NULL, &name);
     if (*out == NULL || (*out)->kind != was->kind)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                        "%s \"%s\" was dropped while it was being restored",
                        object_kind_name(was->kind), was->name);
     return ST_OK;
+}
+
+enum status restore_find_staged(struct restore_run *run, uint32_t id, const struct object **out,
+                                struct err *err)
+{
+    enum status st = session_catalog(run->session, err);
+
+    return st == ST_OK ? restore_find_in_catalog(run, id, out, err) : st;
 }
 
 static enum status try_transaction(struct restore_run *run,

@@ -81,21 +81,26 @@ static void print_database(struct staged *g, const struct dump_options *o)
     dump_database_properties(&of_database, run->request.source_database, name);
 }
 
+struct dump_options restore_dump_options(struct restore_run *run)
+{
+    const struct restore_spec *r = &run->request;
+
+    return (struct dump_options){.env = session_env(run->session),
+                                 .mem = &run->mem,
+                                 .carry_residency = true,
+                                 .rows_follow = true,
+                                 .detach_partitions = true,
+                                 .omit_privileges = r->inert && r->kind == RESTORE_TABLES,
+                                 .omit_placement = r->drop_placement,
+                                 .omit_outside_parents = r->drop_foreign_keys};
+}
+
 static enum status print_script(struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
     const struct restore_spec *r = &run->request;
     const struct object **tables = arena_alloc(&run->mem, (r->n_tables + 1) * sizeof *tables);
-    struct dump_options o = {.env = session_env(run->session),
-                             .mem = &run->mem,
-                             .emit = add_statement,
-                             .arg = g,
-                             .carry_residency = true,
-                             .rows_follow = true,
-                             .detach_partitions = true,
-                             .omit_privileges = r->inert && r->kind == RESTORE_TABLES,
-                             .omit_placement = r->drop_placement,
-                             .omit_outside_parents = r->drop_foreign_keys};
+    struct dump_options o = restore_dump_options(run);
     struct session_names saved;
     enum status st = ST_OK;
 
@@ -104,6 +109,8 @@ static enum status print_script(struct staged *g, struct err *err)
     else
         TRY(staging_catalog(run->source->all, r, run->job, &run->named, err));
     o.catalog = run->named;
+    o.emit = add_statement;
+    o.arg = g;
     g->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *g->omitted);
     g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
     for (size_t i = 0; i < r->n_tables; i++)
@@ -124,8 +131,9 @@ static uint64_t index_bit(const struct dump_statement *statement)
                                     : UINT64_C(1) << (statement->index - statement->table->indexes);
 }
 
-static bool is_omitted(const struct staged *g, const struct dump_statement *statement)
+static bool is_omitted(const void *arg, const struct dump_statement *statement)
 {
+    const struct staged *g = arg;
     size_t at;
 
     if (statement->of == NULL)
@@ -512,6 +520,8 @@ static enum status finish(const struct staged *g, struct err *err)
             stage_of(g, &g->script.items[i]) == AFTER_ROWS)
             TRY(add_foreign_key(g, &g->script.items[i], err));
     }
+    TRY(restore_verify_definitions(run, is_omitted, g, err));
+    TRY(restore_verify_rows(run, err));
     if (run->request.kind == RESTORE_TABLES)
         return restore_in_transaction(run, publish_tables, &last, err);
     TRY(restore_in_transaction(run, run_last_part, &last, err));

@@ -267,6 +267,8 @@ static enum status insert_rows(struct loader *l, struct txn *t, struct datum *co
             TRY(write_find_conflict(&w, rows[i], 0, false, &conflict, err));
         if (conflict.index != NULL)
             return write_duplicate(&w, conflict.index, rows[i], err);
+        if (FAULT(l->o->faults, "restore.lose_row"))
+            continue;
         TRY(write_insert(&w, rows[i], err));
         for (size_t k = 0; l->has_other_rules && k < l->to->n_indexes; k++)
             TRY(ddl_check_key(&w, &l->to->indexes[k], rows[i], err));

@@ -1,0 +1,173 @@
+/* Checks staged objects against their source before they are published (RT9). */
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "sql/catalog/names.h"
+#include "sql/recovery/restore/compare.h"
+#include "sql/recovery/restore/staging.h"
+#include "sql/recovery/session_dump.h"
+#include "sql/recovery/table_restore.h"
+
+enum { SHOWN_BYTES = 400 };
+
+/* Definitions */
+
+struct side {
+    struct restore_run *run;
+    struct definitions texts;
+    restore_omitted_fn is_omitted; /* NULL: nothing is */
+    const void *arg;
+};
+
+static void add_statement(void *arg, const struct dump_statement *statement)
+{
+    struct side *side = arg;
+
+    if (side->is_omitted == NULL || !side->is_omitted(side->arg, statement))
+        definitions_add(&side->texts, statement, &side->run->mem);
+}
+
+/* Placement is left out, because a policy of the cluster may rightly become the table's own. */
+static void print_side(struct side *side, struct catalog *c, const struct object *const *tables)
+{
+    struct restore_run *run = side->run;
+    struct dump_options o = restore_dump_options(run);
+    struct session_names saved;
+
+    o.catalog = c;
+    o.emit = add_statement;
+    o.arg = side;
+    o.omit_placement = true;
+    o.rows_follow = false;
+    session_enter_catalog(run->session, c, &saved);
+    if (run->request.kind == RESTORE_DATABASE)
+        dump_database_contents(&o);
+    else
+        dump_objects(&o, tables, run->request.n_tables);
+    session_leave_catalog(run->session, &saved);
+}
+
+static void warn_of_difference(void *arg, const char *text, bool is_restored)
+{
+    struct restore_run *run = arg;
+    struct buf line = {0};
+    const char *staging = arena_printf(&run->mem, "%s_", staging_database(run->job, &run->mem));
+    const char *at = text;
+
+    /* It becomes one line without the staging schemas, and is cut before a character. */
+    for (; *at != '\0' && (line.len < SHOWN_BYTES || (*at & 0xC0) == 0x80); at++) {
+        if (strncmp(at, staging, strlen(staging)) == 0 && strchr(at, '.') != NULL)
+            at = strchr(at, '.');
+        else if (*at != '\n' && *at != ' ')
+            buf_put_u8(&line, (uint8_t)*at);
+        else if (at[1] != '\n' && at[1] != ' ')
+            buf_put_u8(&line, ' ');
+    }
+    restore_warn(run, "a definition differs; only the %s has: %s%s",
+                 is_restored ? "restored schema" : "source", buf_finish(&line, &run->mem),
+                 *at != '\0' ? " ..." : "");
+}
+
+enum status restore_verify_definitions(struct restore_run *run, restore_omitted_fn is_omitted,
+                                       const void *arg, struct err *err)
+{
+    const struct restore_spec *r = &run->request;
+    const struct object **tables = arena_alloc(&run->mem, (r->n_tables + 1) * sizeof *tables);
+    struct side source = {.run = run, .is_omitted = is_omitted, .arg = arg};
+    struct side restored = {.run = run};
+    enum status st;
+
+    for (size_t i = 0; i < r->n_tables; i++)
+        tables[i] = catalog_object_by_id(run->named, r->tables[i].source);
+    print_side(&source, run->named, tables);
+    TRY(session_catalog(run->session, err));
+    for (size_t i = 0; i < r->n_tables; i++)
+        TRY(restore_find_in_catalog(run, r->tables[i].source, &tables[i], err));
+    print_side(&restored, run->session->catalog, tables);
+    definitions_compare(&source.texts, &restored.texts, warn_of_difference, run);
+out:
+    ARRAY_FINI(&source.texts);
+    ARRAY_FINI(&restored.texts);
+    return st;
+}
+
+/* Rows */
+
+static bool add_count(void *arg, const struct datum *values, size_t n)
+{
+    (void)n;
+    *(uint64_t *)arg += (uint64_t)values[0].i;
+    return true;
+}
+
+static bool count_row(void *arg, const struct datum *values, size_t n)
+{
+    (void)values, (void)n;
+    ++*(uint64_t *)arg;
+    return true;
+}
+
+/* A fault is no reason to withhold the rows: the source may have had it, as after the change of a
+ * function. The warning shows no values, since they may have a residency. */
+static enum status check_table(struct restore_run *run, const char *staged, const char *shown,
+                               struct err *err)
+{
+    uint64_t n_faults = 0;
+    const struct sql_sink sink = {.arg = &n_faults, .row = count_row};
+    enum status st =
+        session_run(run->session, arena_printf(&run->mem, "CHECK TABLE %s", staged), &sink, err);
+
+    if (st == ST_OK && n_faults > 0)
+        restore_warn(run, "table %s is restored with %" PRIu64 " fault%s; CHECK TABLE lists them",
+                     shown, n_faults, n_faults == 1 ? "" : "s");
+    if (st != ST_REJECT)
+        return st;
+    restore_warn(run, "table %s could not be checked: CHECK TABLE fails with %s", shown,
+                 err->sqlstate);
+    return job_task_check(run->task, err);
+}
+
+/* Deletes in a table in use cascade to the staged tables that are interleaved in it. */
+static bool may_lose_rows(const struct restore_spec *r, const struct table *t)
+{
+    return r->kind == RESTORE_TABLES && !r->drop_foreign_keys && t->n_levels > 0 &&
+           !restore_spec_has(r, t->levels[0].table);
+}
+
+enum status restore_verify_rows(struct restore_run *run, struct err *err)
+{
+    const struct catalog *then = run->then;
+    uint64_t n_rows = 0;
+    const struct sql_sink sink = {.arg = &n_rows, .row = add_count};
+    bool exact = true;
+    enum status st = ST_OK;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        const uint64_t n_before = n_rows;
+        const char *staged, *shown;
+
+        if (o->table == NULL || o->table->partitioning != NULL || o->table->unpopulated ||
+            !restore_includes(&run->request, then, o))
+            continue;
+        staged = names_show_full(run->named, catalog_object_by_id(run->named, o->id), &run->mem);
+        shown = names_show_full(then, o, &run->mem);
+        exact &= !may_lose_rows(&run->request, o->table);
+        job_task_progress(run->task, run->n_rows,
+                          arena_printf(&run->mem, "the check of %s", shown));
+        TRY(job_task_check(run->task, err));
+        TRY(session_run(run->session,
+                        arena_printf(&run->mem, "SELECT pg_catalog.count(*) FROM %s", staged),
+                        &sink, err));
+        if (n_rows > n_before)
+            TRY(check_table(run, staged, shown, err));
+    }
+    if (n_rows == run->n_rows || (n_rows < run->n_rows && !exact))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                  "the restored tables have %" PRIu64 " rows, but the source has %" PRIu64, n_rows,
+                  run->n_rows);
+    st = err_hint(err, "Nothing was published. Run the restore again, and report it if it fails "
+                       "again.");
+out:
+    return st;
+}
