@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "recovery/backup/backups.h"
+#include "sql/recovery/table_restore.h"
 #include "txn/jobs/job_task.h"
 
 enum { SECONDS_PER_DAY = 24 * 3600, EVERY_DEFAULT_S = 10, KEEP_DEFAULT_DAYS = 14 };
@@ -201,7 +202,7 @@ enum status session_verify_backup(struct session *s, const struct backup_stmt *t
                                   const struct row_out *out, struct err *err)
 {
     struct backup_folder folder;
-    bool detached = false;
+    bool detached = false, schemas = true;
     struct backups *b;
     struct arena mem;
     struct job job;
@@ -212,6 +213,7 @@ enum status session_verify_backup(struct session *s, const struct backup_stmt *t
     TRY(backups_of(s, &b, err));
     TRY(backup_stmt_boolean(t, "detached", &detached, err));
     TRY(backup_stmt_as_of(s, t, &at, err));
+    TRY(backup_stmt_boolean(t, "schemas", &schemas, err));
     TRY(choose_folder(s, b, t, &mem, &folder, err));
     TRY(backup_verify_start(b, &folder, at != 0 ? at : BACKUP_NEWEST, &job.id, err));
     if (detached) {
@@ -219,6 +221,9 @@ enum status session_verify_backup(struct session *s, const struct backup_stmt *t
         goto out;
     }
     TRY(await_job(s, job.id, &mem, &job, err));
+    if (schemas)
+        TRY(table_restore_try_schemas(s, t->destination.name, folder.cluster_id,
+                                      backup_verification_of(&job).t, err));
     send_verification(out, &job);
 out:
     arena_fini(&mem);

@@ -281,7 +281,7 @@ static enum status create_objects(const struct staged *g, struct err *err)
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         struct position p = {.g = g, .sequence = o->id};
 
-        if (o->sequence == NULL || !restore_includes(&run->request, then, o))
+        if (o->sequence == NULL || run->request.trial || !restore_includes(&run->request, then, o))
             continue;
         TRY(restore_sequence_position(run->source, then, o, &p.state, err));
         TRY(restore_in_transaction(run, set_position, &p, err));
@@ -380,7 +380,8 @@ static enum status load_tables(const struct staged *g, struct err *err)
     enum status st;
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->table != NULL && o->id >= run->table && restore_includes(&run->request, then, o))
+        if (o->table != NULL && o->id >= run->table && !run->request.trial &&
+            restore_includes(&run->request, then, o))
             TRY(load_table(g, o, err));
     }
     TRY(job_task_transact(run->task, end_loading, run, err));
@@ -505,7 +506,10 @@ static enum status publish_database(void *arg, struct txn *t, struct err *err)
     const struct ddl_env env = change_env(run);
     enum status st = restore_save(run, t, PHASE_DONE, err);
 
-    return st == ST_OK ? staging_publish_database(&env, t, &run->request, run->job, err) : st;
+    if (st != ST_OK)
+        return st;
+    return run->request.trial ? staging_drop(&env, t, &run->request, run->job, err)
+                              : staging_publish_database(&env, t, &run->request, run->job, err);
 }
 
 static enum status finish(const struct staged *g, struct err *err)
@@ -521,10 +525,12 @@ static enum status finish(const struct staged *g, struct err *err)
             TRY(add_foreign_key(g, &g->script.items[i], err));
     }
     TRY(restore_verify_definitions(run, is_omitted, g, err));
-    TRY(restore_verify_rows(run, err));
+    if (!run->request.trial)
+        TRY(restore_verify_rows(run, err));
     if (run->request.kind == RESTORE_TABLES)
         return restore_in_transaction(run, publish_tables, &last, err);
     TRY(restore_in_transaction(run, run_last_part, &last, err));
+    restore_close_session(run); /* a database that is in use cannot be dropped */
     TRY(job_task_transact(run->task, publish_database, run, err));
 out:
     return st;

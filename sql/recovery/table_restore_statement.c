@@ -1,6 +1,7 @@
 /* RESTORE TABLE and RESTORE DATABASE: from the statement to a checked request, and its job. */
 #include "recovery/backup/backups.h"
 #include "recovery/format/listing.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/regions.h"
@@ -8,6 +9,7 @@
 #include "sql/recovery/table_restore.h"
 #include "sql/reject.h"
 #include "sql/session/session_mode.h"
+#include "txn/admin/version.h"
 #include "txn/run.h"
 
 enum { DESCRIBED_TABLES_MAX = 3 };
@@ -30,6 +32,7 @@ struct planning {
     struct search_path path; /* the session's, without its check of today's privileges */
     struct restore_source *source;
     struct catalog *then; /* the source's catalog of the database; a reference */
+    const char *tried;    /* the database that VERIFY BACKUP tries, for its warnings; or NULL */
 };
 
 /* Options */
@@ -52,6 +55,29 @@ static enum status conflicting(const char *a, const char *b, struct err *err)
     return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "%s cannot be used with %s", a, b);
 }
 
+/* A node of release 0.2.0 that took the job over would ignore the option. Any feature of cluster
+ * version 3 shows that there is no such node. */
+static bool has_later_options(const struct session *s)
+{
+    return version_allows(txn_cluster_version(s->db->opts.space), FEATURE_DATABASE_LOCKS);
+}
+
+static enum status require_later_option(const struct session *s, const char *name, struct err *err)
+{
+    if (has_later_options(s))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "option \"%s\" requires cluster version 3", name);
+    return err_hint(err, "Finalize the upgrade first.");
+}
+
+/* A trial stores no rows, so it needs no placement. */
+static void make_trial(struct restore_spec *r)
+{
+    r->trial = r->drop_placement = true;
+    r->new_name = "";
+}
+
 static enum status check_combination(const struct planning *p, struct err *err)
 {
     const struct backup_stmt *t = p->t;
@@ -64,6 +90,8 @@ static enum status check_combination(const struct planning *p, struct err *err)
                        "option \"partial\" requires option \"latest\"");
     if (r->latest && t->as_of != NULL)
         return conflicting("option \"latest\"", "AS OF SYSTEM TIME", err);
+    if (r->trial && t->new_name.name != NULL)
+        return conflicting("option \"trial\"", "a new name", err);
     if (r->kind != RESTORE_REPLACE)
         return ST_OK;
     if (t->new_name.name != NULL || r->drop_placement || r->drop_foreign_keys)
@@ -91,6 +119,7 @@ static enum status read_options(struct planning *p, struct err *err)
     TRY(backup_stmt_boolean(t, "partial", &r->partial, err));
     TRY(backup_stmt_boolean(t, "allow_transit", &p->allow_transit, err));
     TRY(backup_stmt_boolean(t, "live", &p->live, err));
+    TRY(backup_stmt_boolean(t, "trial", &r->trial, err));
     TRY(backup_stmt_text(t, "cluster", &r->cluster_id, err));
     TRY(drop_option(t, "placement", &r->drop_placement, err));
     TRY(drop_option(t, "foreign_keys", &r->drop_foreign_keys, err));
@@ -105,6 +134,10 @@ static enum status read_options(struct planning *p, struct err *err)
                   : r->kind == RESTORE_DATABASE ? t->database.name
                                                 : "";
     TRY(check_combination(p, err));
+    if (r->trial) {
+        TRY(require_later_option(p->s, "trial", err));
+        make_trial(r);
+    }
     TRY(backup_stmt_as_of(p->s, t, &r->ts, err));
 out:
     return st;
@@ -359,16 +392,22 @@ static bool choose_inert(struct planning *p)
 {
     struct restore_spec *r = &p->request;
 
-    r->inert = !p->live && has_new_name(p);
+    r->inert = !p->live && !r->trial && has_new_name(p);
     if (!r->inert || r->kind != RESTORE_TABLES || backup_stmt_option(p->t, "foreign_keys") != NULL)
         return false;
     r->drop_foreign_keys = true;
     return true;
 }
 
-static void warn(void *session, const char *text)
+static void warn(void *arg, const char *text)
 {
-    session_notice(session, SQLSTATE_WARNING, "WARNING", "%s", text);
+    const struct planning *p = arg;
+
+    if (p->tried != NULL)
+        session_notice(p->s, SQLSTATE_WARNING, "WARNING", "in a restore of database \"%s\": %s",
+                       p->tried, text);
+    else
+        session_notice(p->s, SQLSTATE_WARNING, "WARNING", "%s", text);
 }
 
 static enum status check_request(struct planning *p, struct err *err)
@@ -381,7 +420,7 @@ static enum status check_request(struct planning *p, struct err *err)
                                   .now = p->now,
                                   .space = db->space,
                                   .warn = warn,
-                                  .arg = p->s};
+                                  .arg = p};
     struct session_names saved;
     enum status st;
 
@@ -434,9 +473,10 @@ static size_t list_tables(struct planning *p)
 static const char *describe(struct planning *p)
 {
     const struct restore_spec *r = &p->request;
-    const char *text = r->kind == RESTORE_DATABASE
-                           ? arena_printf(&p->mem, "database %s", database_name(p))
-                           : "table";
+    const char *text =
+        r->kind == RESTORE_DATABASE
+            ? arena_printf(&p->mem, "%sdatabase %s", r->trial ? "trial of " : "", database_name(p))
+            : "table";
     char time[BACKUP_TIME_TEXT];
 
     for (size_t i = 0; i < r->n_tables && i < DESCRIBED_TABLES_MAX; i++)
@@ -482,16 +522,11 @@ static void pass_warnings(struct planning *p, struct bytes lines)
     char *rest = lines.len > 0 ? arena_strndup(&p->mem, (const char *)lines.ptr, lines.len) : NULL;
 
     while (rest != NULL && *rest != '\0')
-        warn(p->s, strsep(&rest, "\n"));
+        warn(p, strsep(&rest, "\n"));
 }
 
-static enum status run_job(struct planning *p, size_t n_tables, uint64_t id,
-                           const struct row_out *out, struct err *err)
+static enum status await_job(struct planning *p, uint64_t id, uint64_t *out_n_rows, struct err *err)
 {
-    struct datum row[] = {{.type = TYPE_INT8, .i = (int64_t)id},
-                          {.type = TYPE_TIMESTAMPTZ, .i = p->as_of / 1000},
-                          {.type = TYPE_INT8, .i = (int64_t)n_tables},
-                          {.type = TYPE_INT8}};
     const struct ddl_env waiter = {.jobs = p->s->db->opts.jobs,
                                    .cancel = &p->s->cancel,
                                    .leave = &p->s->left,
@@ -505,11 +540,21 @@ static enum status run_job(struct planning *p, size_t n_tables, uint64_t id,
     TRY(ddl_wait(&waiter, id, err));
     TRY(job_get(p->s->db->opts.jobs, id, NULL, &p->mem, &job, err));
     result = rd_of(job.at);
-    row[3].i = (int64_t)rd_varint(&result);
+    *out_n_rows = rd_varint(&result);
     pass_warnings(p, rd_bytes(&result));
-    (void)out->row(out->arg, row, sizeof row / sizeof row[0]); /* the caller notes a refusal */
 out:
     return st;
+}
+
+static void send_result(const struct planning *p, uint64_t job, size_t n_tables, uint64_t n_rows,
+                        const struct row_out *out)
+{
+    const struct datum row[] = {{.type = TYPE_INT8, .i = (int64_t)job},
+                                {.type = TYPE_TIMESTAMPTZ, .i = p->as_of / 1000},
+                                {.type = TYPE_INT8, .i = (int64_t)n_tables},
+                                {.type = TYPE_INT8, .i = (int64_t)n_rows}};
+
+    (void)out->row(out->arg, row, sizeof row / sizeof row[0]); /* the caller notes a refusal */
 }
 
 enum status table_restore_statement(struct session *s, const struct backup_stmt *t,
@@ -517,7 +562,7 @@ enum status table_restore_statement(struct session *s, const struct backup_stmt 
 {
     struct planning p = {.s = s, .t = t, .how = session_patience(s)};
     size_t n_tables = 0;
-    uint64_t job = 0;
+    uint64_t job = 0, n_rows = 0;
     enum status st;
 
     if (s->no_writes || settings_read_only(s->settings))
@@ -540,11 +585,92 @@ enum status table_restore_statement(struct session *s, const struct backup_stmt 
     TRY(create_job(&p, &job, err));
     restore_source_close(p.source); /* the job has its own */
     p.source = NULL;
-    TRY(run_job(&p, n_tables, job, out, err));
+    TRY(await_job(&p, job, &n_rows, err));
+    send_result(&p, job, n_tables, n_rows, out);
 out:
     catalog_unref(p.then);
     catalog_unref(p.now);
     restore_source_close(p.source);
     arena_fini(&p.mem);
+    return st;
+}
+
+/* The trials of VERIFY BACKUP */
+
+static bool is_empty(const struct catalog *c)
+{
+    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
+        if (o->kind != OBJECT_SCHEMA && dump_is_content(c, o))
+            return false;
+    }
+    return true;
+}
+
+/* A refusal is only a warning: the backup is intact, and no owner may make its verification fail. */
+static enum status try_database(const struct planning *common, uint32_t id, const char *name,
+                                struct err *err)
+{
+    const struct backup_stmt t = {.verb = BACKUP_STMT_RESTORE_DATABASE, .database = {.name = name}};
+    struct planning p = *common;
+    uint64_t job = 0, n_rows;
+    enum status st = ST_OK;
+
+    arena_init(&p.mem, 0);
+    p.t = &t;
+    p.tried = name;
+    p.request.source_database = id;
+    p.then = catalog_of_database(p.source->all, id);
+    if (is_empty(p.then))
+        goto out;
+    TRY(check_request(&p, err));
+    TRY(create_job(&p, &job, err));
+    TRY(await_job(&p, job, &n_rows, err));
+out:
+    if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
+        session_notice(p.s, SQLSTATE_WARNING, "WARNING",
+                       "RESTORE DATABASE \"%s\" would fail: %s%s%s", name, err->msg,
+                       err->detail[0] != '\0' ? ". " : "", err->detail);
+        st = ST_OK;
+    }
+    catalog_unref(p.then);
+    arena_fini(&p.mem);
+    return st;
+}
+
+enum status table_restore_try_schemas(struct session *s, const char *destination,
+                                      const char *cluster_id, tstamp ts, struct err *err)
+{
+    struct planning p = {.s = s, .how = session_patience(s), .as_of = ts};
+    const struct catalog *all;
+    enum status st;
+
+    p.request = (struct restore_spec){.kind = RESTORE_DATABASE,
+                                      .destination = destination,
+                                      .cluster_id = cluster_id,
+                                      .ts = ts,
+                                      .database = s->database,
+                                      .new_schema = "",
+                                      .regions = ""};
+    make_trial(&p.request);
+    s->batch.kept = true;
+    TRY(session_catalog(s, err));
+    if (s->no_writes || settings_read_only(s->settings) || !session_cluster_is_writable(s) ||
+        !has_later_options(s)) {
+        session_notice(s, SQLSTATE_OK, "NOTICE", "the restore of the schemas was not tried: %s",
+                       has_later_options(s) ? "that needs writes" : "the upgrade is not finalized");
+        return ST_OK;
+    }
+    p.now = catalog_ref(s->catalog);
+    TRY(table_restore_open_source(s->db, &p.request, &p.how, &p.source, err));
+    all = p.source->all;
+    TRY(try_database(&p, CATALOG_THE_DATABASE, CATALOG_DATABASE_NAME, err));
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        if (o->kind == OBJECT_DATABASE && o->id != CATALOG_THE_DATABASE &&
+            !is_staging_name(o->name))
+            TRY(try_database(&p, o->id, o->name, err));
+    }
+out:
+    catalog_unref(p.now);
+    restore_source_close(p.source);
     return st;
 }

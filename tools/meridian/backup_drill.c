@@ -66,7 +66,8 @@ static void print_help(void)
     (void)puts(
         "usage: meridian backup drill [flags] [NAME]\n\n"
         "Restores the backups in destination NAME into a scratch cluster on this machine, runs\n"
-        "CHECK TABLE on every table, and reports the time taken and the data that would be lost.\n"
+        "CHECK TABLE on every table, tries the restore of each database's schema, and reports the\n"
+        "time taken and the data that would be lost.\n"
         "It writes nothing to the destination. Placement policies are dropped.\n\n"
         "  --config FILE       Take the destinations from a node's configuration file.\n"
         "  --destination SPEC  A destination, as for meridiand; may be repeated.\n"
@@ -76,8 +77,9 @@ static void print_help(void)
         "  --nodes N           Nodes of the scratch cluster, 1 to 9 (default 1).\n"
         "  --dir DIRECTORY     Keep the stores and logs in this new or empty directory (default:\n"
         "                      a directory under $TMPDIR or /var/tmp that is removed).\n\n"
-        "Exit codes: 0 success; 1 a backup is damaged or a table is inconsistent; 64 invalid "
-        "flags;\n70 any other failure.");
+        "Exit codes: 0 success; 1 a backup is damaged, a table is inconsistent or a schema cannot "
+        "be\n"
+        "restored; 64 invalid flags; 70 any other failure.");
 }
 
 static enum status add_destination(struct drill *d, const char *spec, struct err *err)
@@ -376,14 +378,40 @@ static int check_database(struct drill *d, const char *database)
     return code;
 }
 
+static void print_warning(void *database, const struct mrd_error *notice)
+{
+    if (strcmp(notice->severity, "WARNING") == 0)
+        (void)printf("warning: in a restore of database %s: %s\n", *(const char **)database,
+                     notice->message);
+}
+
+/* The cluster was restored key by key. A single database is restored by running its schema. */
+static void try_schema(struct drill *d, struct mrd_conn *c, const char *database)
+{
+    const char *statement = arena_printf(
+        &d->mem, "RESTORE DATABASE %s FROM HISTORY AS OF SYSTEM TIME '-1us' WITH (trial)",
+        quoted(d, database, '"', false));
+
+    mrd_on_notice(c, print_warning, &database);
+    if (mrd_run(c, statement, NULL) != MRD_OK && !interrupted) {
+        (void)printf("not restorable by itself: database %s: %s\n", database,
+                     mrd_error(c)->message);
+        d->n_faults++;
+    }
+    mrd_on_notice(c, NULL, NULL);
+}
+
 static int check_all(struct drill *d, struct mrd_conn *c)
 {
     int64_t began = mono_now();
     struct names databases = {0};
     int code = query_names(d, c, "SELECT datname FROM pg_catalog.pg_database", &databases);
 
-    for (size_t i = 0; code == EXIT_SUCCESS && i < databases.n; i++)
+    for (size_t i = 0; code == EXIT_SUCCESS && i < databases.n; i++) {
         code = check_database(d, databases.items[i]);
+        if (code == EXIT_SUCCESS)
+            try_schema(d, c, databases.items[i]);
+    }
     ARRAY_FINI(&databases);
     if (code != EXIT_SUCCESS)
         return code;

@@ -13,7 +13,7 @@ enum {
     FLAGS_ALL = 31
 };
 /* These follow the tables. Release 0.2.0 neither writes nor reads them. */
-enum { LATER_INERT = 1, LATER_ALL = 1 };
+enum { LATER_INERT = 1, LATER_TRIAL = 2, LATER_ALL = 3 };
 
 void restore_spec_encode(struct buf *out, const struct restore_spec *r)
 {
@@ -36,7 +36,7 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
         buf_put_varint(out, r->tables[i].source);
         buf_put_varint(out, r->tables[i].current);
     }
-    buf_put_varint(out, r->inert ? LATER_INERT : 0);
+    buf_put_varint(out, (r->inert ? LATER_INERT : 0) | (r->trial ? LATER_TRIAL : 0));
 }
 
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
@@ -69,6 +69,7 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     }
     later = rd_left(&rd) > 0 ? rd_varint(&rd) : 0;
     r.inert = (later & LATER_INERT) != 0;
+    r.trial = (later & LATER_TRIAL) != 0;
     if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
         r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,

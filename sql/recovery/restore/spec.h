@@ -31,10 +31,11 @@ struct restore_spec {
     bool drop_placement;
     bool drop_foreign_keys;
     bool inert; /* a copy under a new name, without WITH (live) */
+    bool trial; /* the database is created without rows, and dropped; it has no new name */
     uint32_t source_database;
     uint32_t database;      /* the one that receives the tables */
     const char *new_schema; /* of AS schema.name */
-    const char *new_name;   /* of AS name; always set for a database */
+    const char *new_name;   /* of AS name; set for a database, except in a trial */
     const char *regions;    /* where the job may run, as " eu us "; empty: anywhere */
     struct restore_table *tables;
     size_t n_tables;
