@@ -57,7 +57,7 @@ static const struct handler handlers[] = {
     [BACKUP_STMT_RESTORE_DATABASE] = {.tag = "RESTORE",
                                       .run = table_restore_statement,
                                       .options = {"cluster", "placement", "latest", "partial",
-                                                  "allow_transit", "live", "trial"},
+                                                  "allow_transit", "live", "trial", "skip"},
                                       .columns = table_restore_columns},
     [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE",
                                    .run = table_restore_statement,

@@ -92,7 +92,7 @@ struct dump_options restore_dump_options(struct restore_run *run)
                                  .detach_partitions = true,
                                  .omit_privileges = r->inert && r->kind == RESTORE_TABLES,
                                  .omit_placement = r->drop_placement,
-                                 .omit_outside_parents = r->drop_foreign_keys};
+                                 .omit_outside_parents = r->drop_foreign_keys || r->n_skipped > 0};
 }
 
 static enum status print_script(struct staged *g, struct err *err)
@@ -110,6 +110,8 @@ static enum status print_script(struct staged *g, struct err *err)
         TRY(staging_catalog(run->source->all, r, run->job, &run->named, err));
     o.catalog = run->named;
     o.emit = add_statement;
+    o.skipped = r->skipped;
+    o.n_skipped = r->n_skipped;
     o.arg = g;
     g->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *g->omitted);
     g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));

@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/regions.h"
+#include "sql/recovery/restore/skip.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 #include "sql/reject.h"
@@ -27,6 +28,7 @@ struct planning {
     struct arena mem;
     struct restore_spec request;
     bool allow_transit, live;
+    const char *skip;        /* the option's value, or NULL */
     tstamp as_of;            /* the restored tables have every commit up to here */
     struct catalog *now;     /* of the session's database; a reference */
     struct search_path path; /* the session's, without its check of today's privileges */
@@ -134,6 +136,9 @@ static enum status read_options(struct planning *p, struct err *err)
                   : r->kind == RESTORE_DATABASE ? t->database.name
                                                 : "";
     TRY(check_combination(p, err));
+    TRY(backup_stmt_text(t, "skip", &p->skip, err));
+    if (p->skip != NULL)
+        TRY(require_later_option(p->s, "skip", err));
     if (r->trial) {
         TRY(require_later_option(p->s, "trial", err));
         make_trial(r);
@@ -425,6 +430,8 @@ static enum status check_request(struct planning *p, struct err *err)
     enum status st;
 
     check.warns_of_foreign_keys = choose_inert(p);
+    if (p->skip != NULL)
+        TRY(restore_choose_skipped(&check, p->skip, &p->request, err));
     if (!p->allow_transit)
         TRY(restore_choose_regions(&p->request, p->then, p->now, db->topology, &p->mem, err));
     check.may_read_rows = restore_may_run_on(&p->request, db->topology, txn_node(db->space));

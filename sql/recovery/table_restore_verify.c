@@ -39,6 +39,8 @@ static void print_side(struct side *side, struct catalog *c, const struct object
     o.arg = side;
     o.omit_placement = true;
     o.rows_follow = false;
+    o.skipped = run->request.skipped;
+    o.n_skipped = c == run->named ? run->request.n_skipped : 0;
     session_enter_catalog(run->session, c, &saved);
     if (run->request.kind == RESTORE_DATABASE)
         dump_database_contents(&o);

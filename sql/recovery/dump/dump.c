@@ -481,6 +481,8 @@ void dump_database_contents(const struct dump_options *o)
         if (dump_is_content(c, &c->objects[i]))
             d.states[i] = DUMP_WAITING;
     }
+    for (size_t i = 0; i < o->n_skipped; i++)
+        d.states[dump_index_of(&d, catalog_object_by_id(c, o->skipped[i]))] = DUMP_OUTSIDE;
     print_selected(&d);
     dump_publications(&d);
     for (size_t i = 0; i < c->n_objects; i++) { /* last, or they would apply to the above */

@@ -46,6 +46,9 @@ struct dump_options {
     bool rows_follow; /* a populated materialized view is created empty, but readable */
     /* Leaves out foreign keys to tables that are not printed, and interleaving in such tables. */
     bool omit_outside_parents;
+    /* Ids of objects that dump_database_contents() leaves out. Nothing else may need them. */
+    const uint32_t *skipped;
+    size_t n_skipped;
 };
 
 /* Prints schemas, types, sequences, functions, tables and views, with their comments, owners and

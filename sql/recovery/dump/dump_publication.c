@@ -17,7 +17,7 @@ static void put_member(const struct dumper *d, const char *publication, uint32_t
 {
     const struct object *o = catalog_object_by_id(d->catalog, id);
 
-    if (publication_member_is(d->catalog, id, OBJECT_TABLE))
+    if (publication_member_is(d->catalog, id, OBJECT_TABLE) && dump_is_printed(d, id))
         dump_emit(d, DUMP_DATABASE, "ALTER PUBLICATION %s ADD TABLE %s", publication,
                   dump_name(d, o));
     else if (publication_member_is(d->catalog, id, OBJECT_SCHEMA))

@@ -424,6 +424,8 @@ static enum status check_database(const struct restore_check *c, struct err *err
     }
     TRY(check_roles(c, &database, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (restore_skips(c->request, o->id))
+            continue;
         if (o->kind == OBJECT_DEFAULTS || o->kind == OBJECT_PUBLICATION || dump_is_content(then, o))
             TRY(check_roles(c, o, err));
         if (o->table != NULL && dump_is_content(then, o))

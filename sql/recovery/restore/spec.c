@@ -37,6 +37,9 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
         buf_put_varint(out, r->tables[i].current);
     }
     buf_put_varint(out, (r->inert ? LATER_INERT : 0) | (r->trial ? LATER_TRIAL : 0));
+    buf_put_varint(out, r->n_skipped);
+    for (size_t i = 0; i < r->n_skipped; i++)
+        buf_put_varint(out, r->skipped[i]);
 }
 
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
@@ -70,6 +73,11 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     later = rd_left(&rd) > 0 ? rd_varint(&rd) : 0;
     r.inert = (later & LATER_INERT) != 0;
     r.trial = (later & LATER_TRIAL) != 0;
+    r.n_skipped = rd_left(&rd) > 0 ? (size_t)rd_varint(&rd) : 0;
+    rd.bad |= r.n_skipped > rd_left(&rd);
+    r.skipped = arena_alloc(mem, (rd.bad ? 1 : r.n_skipped + 1) * sizeof *r.skipped);
+    for (size_t i = 0; !rd.bad && i < r.n_skipped; i++)
+        r.skipped[i] = (uint32_t)rd_varint(&rd);
     if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
         r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
@@ -78,13 +86,22 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     return ST_OK;
 }
 
+bool restore_skips(const struct restore_spec *r, uint32_t id)
+{
+    for (size_t i = 0; i < r->n_skipped; i++) {
+        if (r->skipped[i] == id)
+            return true;
+    }
+    return false;
+}
+
 bool restore_spec_has(const struct restore_spec *r, uint32_t table)
 {
     for (size_t i = 0; i < r->n_tables; i++) {
         if (r->tables[i].source == table)
             return true;
     }
-    return r->kind == RESTORE_DATABASE;
+    return r->kind == RESTORE_DATABASE && !restore_skips(r, table);
 }
 
 bool restore_includes(const struct restore_spec *r, const struct catalog *c, const struct object *o)
@@ -92,6 +109,6 @@ bool restore_includes(const struct restore_spec *r, const struct catalog *c, con
     if (o->table == NULL && o->sequence == NULL)
         return false;
     if (r->kind == RESTORE_DATABASE)
-        return dump_is_content(c, o);
+        return dump_is_content(c, o) && !restore_skips(r, o->id);
     return restore_spec_has(r, o->table != NULL ? o->id : o->sequence->owner);
 }

@@ -39,6 +39,8 @@ struct restore_spec {
     const char *regions;    /* where the job may run, as " eu us "; empty: anywhere */
     struct restore_table *tables;
     size_t n_tables;
+    uint32_t *skipped; /* the source's ids of what a database is restored without */
+    size_t n_skipped;
 };
 
 void restore_spec_encode(struct buf *out, const struct restore_spec *r);
@@ -46,6 +48,7 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r);
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
                                 struct err *err) MRD_CHECKED;
 
+bool restore_skips(const struct restore_spec *r, uint32_t id);
 /* Is the source's table with this id restored? */
 bool restore_spec_has(const struct restore_spec *r, uint32_t table);
 /* Is this table or sequence of the source's catalog `c` restored? */

@@ -1,0 +1,122 @@
+#include "sql/recovery/restore/skip.h"
+
+#include "sql/bind/refs.h"
+#include "sql/catalog/matview.h"
+#include "sql/recovery/restore/check_int.h"
+
+static void add(const struct catalog *then, struct restore_spec *r, const struct object *o)
+{
+    if (restore_skips(r, o->id))
+        return;
+    r->skipped[r->n_skipped++] = o->id;
+    for (const struct object *q = then->objects; q < then->objects + then->n_objects; q++) {
+        if (q->sequence != NULL && q->sequence->owner == o->id)
+            r->skipped[r->n_skipped++] = q->id;
+    }
+}
+
+/* Adds all objects of the name that the list begins with, and returns its length; or 0. */
+static size_t add_named(const struct restore_check *c, struct restore_spec *r, const char *list)
+{
+    const struct catalog *then = c->then->catalog;
+    size_t found = 0;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        const char *name;
+        size_t len;
+
+        if ((o->table == NULL && o->view == NULL && o->function == NULL) ||
+            !dump_is_content(then, o))
+            continue;
+        name = check_shown(c, o);
+        len = strlen(name);
+        if (strncmp(list, name, len) != 0 || strchr(", ", list[len]) == NULL) /* or at the end */
+            continue;
+        add(then, r, o);
+        found = len;
+    }
+    return found;
+}
+
+static void add_dependents(const struct restore_check *c, struct restore_spec *r, uint32_t id)
+{
+    const struct catalog *then = c->then->catalog;
+
+    for (const struct ref_link *l = refs_to(then, id); l != NULL; l = l->next) {
+        const struct object *o = l->from;
+
+        if ((object_query(o) == NULL && o->function == NULL) || restore_skips(r, o->id) ||
+            !dump_is_content(then, o))
+            continue;
+        add(then, r, o);
+        c->warn(c->arg, arena_printf(c->then->mem, "%s %s is skipped too", object_noun(o),
+                                     check_shown(c, o)));
+    }
+}
+
+/* A table would lose a column, a check or a policy, which must not happen in passing. */
+static enum status check_unneeded(const struct restore_check *c, const struct object *skipped,
+                                  struct err *err)
+{
+    const struct catalog *then = c->then->catalog;
+
+    for (const struct ref_link *l = refs_to(then, skipped->id); l != NULL; l = l->next) {
+        const struct object *o = l->from;
+        bool is_foreign_key = o->table != NULL && l->ref->part == PART_CONSTRAINT &&
+                              o->table->constraints[l->ref->at].foreign != NULL;
+
+        if (o->policy != NULL || o->trigger != NULL)
+            o = catalog_object_by_id(then, o->schema);
+        if (l->ref->strength == REF_OWNER || is_foreign_key || restore_skips(c->request, o->id) ||
+            !dump_is_content(then, o))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                      "cannot skip %s %s, because %s %s needs it", object_noun(skipped),
+                      check_shown(c, skipped), object_noun(o), check_shown(c, o));
+        return err_hint(err, "Skip both, or neither.");
+    }
+    return ST_OK;
+}
+
+static void warn_of_references(const struct restore_check *c, const struct table *t)
+{
+    for (size_t i = 0; t != NULL && i < t->n_references; i++) {
+        const struct object *child = catalog_object_by_id(c->then->catalog, t->references[i].child);
+        const struct constraint *k =
+            table_constraint_by_id(child->table, t->references[i].constraint);
+
+        if (!restore_skips(c->request, child->id))
+            c->warn(c->arg, arena_printf(c->then->mem, "foreign key %s of table %s is skipped too",
+                                         k->name, check_shown(c, child)));
+    }
+}
+
+enum status restore_choose_skipped(const struct restore_check *c, const char *names,
+                                   struct restore_spec *io, struct err *err)
+{
+    const struct catalog *then = c->then->catalog;
+    enum status st = ST_OK;
+
+    io->skipped = arena_alloc(c->then->mem, (then->n_objects + 1) * sizeof *io->skipped);
+    for (names += strspn(names, ", "); *names != '\0'; names += strspn(names, ", ")) {
+        size_t len = add_named(c, io, names);
+
+        if (len == 0) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                          "the database had no table, view or function %.*s to skip",
+                          (int)strcspn(names, ","), names);
+            return err_hint(err, "Write its schema and name as SHOW CREATE prints them.");
+        }
+        names += len;
+    }
+    for (size_t i = 0; i < io->n_skipped; i++)
+        add_dependents(c, io, io->skipped[i]);
+    for (size_t i = 0; i < io->n_skipped; i++) {
+        const struct object *o = catalog_object_by_id(then, io->skipped[i]);
+
+        TRY(check_unneeded(c, o, err));
+        warn_of_references(c, o->table);
+    }
+out:
+    return st;
+}
