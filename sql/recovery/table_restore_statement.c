@@ -613,7 +613,7 @@ static bool is_empty(const struct catalog *c)
     return true;
 }
 
-/* A refusal is only a warning: the backup is intact, and no owner may make its verification fail. */
+/* A refusal is only a warning: the backup is intact, and no owner may fail its verification. */
 static enum status try_database(const struct planning *common, uint32_t id, const char *name,
                                 struct err *err)
 {
