@@ -17,17 +17,18 @@
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 
-enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250, WARNINGS_BYTES = 4096 };
+enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250 };
 
-enum stage { BEFORE_ROWS, AFTER_ROWS, WITH_NAME };
+enum stage { BEFORE_ROWS, AFTER_ROWS, WITH_NAME, NEVER };
 
 struct staged {
     struct restore_run *run;
-    struct catalog *named; /* the source's objects under their staged names; a reference */
     struct {
         ARRAY_OF(struct dump_statement)
     } script;
-    bool *omitted; /* for each object of `named`: it could not be created */
+    /* What could not be created, for each object of `run->named`: itself, or index i for bit i. */
+    bool *omitted;
+    uint64_t *omitted_indexes;
 };
 
 /* The script */
@@ -45,6 +46,8 @@ static enum stage stage_of(const struct staged *g, const struct dump_statement *
 {
     const struct restore_run *run = g->run;
 
+    if (statement->part == DUMP_EXPIRY && run->request.inert)
+        return NEVER;
     if (statement->part == DUMP_EXPIRY || statement->part == DUMP_DATABASE)
         return WITH_NAME;
     if (statement->part == DUMP_LATE_INDEX)
@@ -58,9 +61,11 @@ static enum stage stage_of(const struct staged *g, const struct dump_statement *
 
 static void print_database(struct staged *g, const struct dump_options *o)
 {
-    const char *name = staging_database(g->run->job, o->mem);
+    const struct restore_run *run = g->run;
+    struct dump_options of_database = *o;
+    const char *name = staging_database(run->job, o->mem);
     const char *owner =
-        dump_ident(roles_name(g->named, NULL, rights_database(g->named).owner), o->mem);
+        dump_ident(roles_name(run->named, NULL, rights_database(run->named).owner), o->mem);
     /* Only superusers can connect until the database gets its default privileges back. */
     const struct dump_statement access[] = {
         {.sql = arena_printf(o->mem, "REVOKE ALL ON DATABASE %s FROM PUBLIC, %s", name, owner)},
@@ -69,10 +74,25 @@ static void print_database(struct staged *g, const struct dump_options *o)
         {.sql = arena_printf(o->mem, "GRANT ALL ON DATABASE %s TO %s", name, owner),
          .part = DUMP_DATABASE}};
 
-    for (size_t i = 0; i < sizeof access / sizeof access[0]; i++)
+    of_database.omit_privileges = run->request.inert;
+    for (size_t i = 0; i < (run->request.inert ? 1 : sizeof access / sizeof access[0]); i++)
         add_statement(g, &access[i]);
     dump_database_contents(o);
-    dump_database_properties(o, g->run->request.source_database, name);
+    dump_database_properties(&of_database, run->request.source_database, name);
+}
+
+struct dump_options restore_dump_options(struct restore_run *run)
+{
+    const struct restore_spec *r = &run->request;
+
+    return (struct dump_options){.env = session_env(run->session),
+                                 .mem = &run->mem,
+                                 .carry_residency = true,
+                                 .rows_follow = true,
+                                 .detach_partitions = true,
+                                 .omit_privileges = r->inert && r->kind == RESTORE_TABLES,
+                                 .omit_placement = r->drop_placement,
+                                 .omit_outside_parents = r->drop_foreign_keys || r->n_skipped > 0};
 }
 
 static enum status print_script(struct staged *g, struct err *err)
@@ -80,27 +100,24 @@ static enum status print_script(struct staged *g, struct err *err)
     struct restore_run *run = g->run;
     const struct restore_spec *r = &run->request;
     const struct object **tables = arena_alloc(&run->mem, (r->n_tables + 1) * sizeof *tables);
-    struct dump_options o = {.env = session_env(run->session),
-                             .mem = &run->mem,
-                             .emit = add_statement,
-                             .arg = g,
-                             .carry_residency = true,
-                             .rows_follow = true,
-                             .detach_partitions = true,
-                             .omit_placement = r->drop_placement,
-                             .omit_outside_parents = r->drop_foreign_keys};
+    struct dump_options o = restore_dump_options(run);
     struct session_names saved;
     enum status st = ST_OK;
 
     if (r->kind == RESTORE_DATABASE)
-        g->named = catalog_ref(run->then);
+        run->named = catalog_ref(run->then);
     else
-        TRY(staging_catalog(run->source->all, r, run->job, &g->named, err));
-    o.catalog = g->named;
-    g->omitted = arena_zalloc(&run->mem, (g->named->n_objects + 1) * sizeof *g->omitted);
+        TRY(staging_catalog(run->source->all, r, run->job, &run->named, err));
+    o.catalog = run->named;
+    o.emit = add_statement;
+    o.skipped = r->skipped;
+    o.n_skipped = r->n_skipped;
+    o.arg = g;
+    g->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *g->omitted);
+    g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
     for (size_t i = 0; i < r->n_tables; i++)
-        tables[i] = catalog_object_by_id(g->named, r->tables[i].source);
-    session_enter_catalog(run->session, g->named, &saved);
+        tables[i] = catalog_object_by_id(run->named, r->tables[i].source);
+    session_enter_catalog(run->session, run->named, &saved);
     if (r->kind == RESTORE_DATABASE)
         print_database(g, &o);
     else
@@ -110,24 +127,35 @@ out:
     return st;
 }
 
-/* Finds the staged object that was made from the source's object with this id. */
-static enum status find_staged(const struct staged *g, uint32_t id, const struct object **out,
-                               struct err *err)
+static uint64_t index_bit(const struct dump_statement *statement)
 {
-    const struct object *was = catalog_object_by_id(g->named, id);
-    const struct qual_name name = {.schema = catalog_schema_name(g->named, was->schema),
-                                   .name = was->name};
-    struct session *s = g->run->session;
-    enum status st = session_catalog(s, err);
+    return statement->index == NULL ? 0
+                                    : UINT64_C(1) << (statement->index - statement->table->indexes);
+}
 
-    if (st != ST_OK)
-        return st;
-    *out = names_find(s->catalog, NULL, &name);
-    if (*out == NULL || (*out)->kind != was->kind)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
-                       "%s \"%s\" was dropped while it was being restored",
-                       object_kind_name(was->kind), was->name);
-    return ST_OK;
+static bool is_omitted(const void *arg, const struct dump_statement *statement)
+{
+    const struct staged *g = arg;
+    size_t at;
+
+    if (statement->of == NULL)
+        return false;
+    at = (size_t)(statement->of - g->run->named->objects);
+    return g->omitted[at] || (g->omitted_indexes[at] & index_bit(statement)) != 0;
+}
+
+/* An index whose function needs a session, or which the table's owner may not execute, cannot be
+ * built. That must not keep the rows from coming back. Returns false for any other error. */
+static bool omit_index(const struct staged *g, const struct dump_statement *statement,
+                       const struct err *why)
+{
+    if (statement->index == NULL || strncmp(statement->sql, "CREATE", strlen("CREATE")) != 0 ||
+        (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
+         strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0))
+        return false;
+    g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
+    restore_warn(g->run, "index %s is not restored: %s", statement->index->name, why->msg);
+    return true;
 }
 
 /* PHASE_CREATE. An attempt that finds it unfinished starts it over. */
@@ -148,8 +176,7 @@ static enum status run_part(struct restore_run *run, void *arg, struct err *err)
     for (size_t i = part->from; i < part->to; i++) {
         const struct dump_statement *statement = &g->script.items[i];
 
-        if (stage_of(g, statement) != part->stage ||
-            (statement->of != NULL && g->omitted[statement->of - g->named->objects]))
+        if (stage_of(g, statement) != part->stage || is_omitted(g, statement))
             continue;
         st = restore_sql(run, statement->sql, err);
         part->failed = st == ST_REJECT ? statement : NULL;
@@ -162,28 +189,18 @@ out:
     return st;
 }
 
-static void warn_omitted(struct restore_run *run, const char *kind, const char *name,
-                         const struct err *why)
-{
-    const char *note;
-
-    if (run->warnings.len > WARNINGS_BYTES)
-        return;
-    note = arena_printf(&run->mem, "%.*s%s %s is not restored: %s\n", (int)run->warnings.len,
-                        (const char *)run->warnings.ptr, kind, name, why->msg);
-    if (strlen(note) > WARNINGS_BYTES)
-        note = arena_printf(&run->mem, "%sfurther objects that are not restored are not listed\n",
-                            note);
-    run->warnings = bytes_str(note);
-}
-
 /* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
  * must not keep the rows from coming back. Returns false if the error is of another kind. */
 static bool omit_failed(struct script_part *part, const struct err *why)
 {
     const struct staged *g = part->g;
+    struct restore_run *run = g->run;
     const struct object *o = part->failed != NULL ? part->failed->of : NULL;
 
+    if (o != NULL && omit_index(g, part->failed, why)) {
+        part->failed = NULL;
+        return true;
+    }
     if (o == NULL || (o->view == NULL && o->function == NULL) ||
         strncmp(why->sqlstate, "42", 2) != 0)
         return false;
@@ -191,10 +208,10 @@ static bool omit_failed(struct script_part *part, const struct err *why)
         if (s->of == o) /* it exists, and must not stay without its owner or privileges */
             return false;
     }
-    g->omitted[o - g->named->objects] = true;
+    g->omitted[o - run->named->objects] = true;
     part->failed = NULL;
-    warn_omitted(g->run, object_kind_name(o->kind), names_show_full(g->named, o, &g->run->mem),
-                 why);
+    restore_warn(run, "%s %s is not restored: %s", object_kind_name(o->kind),
+                 names_show_full(run->named, o, &run->mem), why->msg);
     return true;
 }
 
@@ -231,7 +248,7 @@ static enum status set_position(struct restore_run *run, void *arg, struct err *
     struct sequence_state state, newest = p->state;
     enum status st;
 
-    TRY(find_staged(p->g, p->sequence, &staged, err));
+    TRY(restore_find_staged(run, p->sequence, &staged, err));
     TRY(follow_original(run, catalog_object_by_id(run->then, p->sequence), &newest, err));
     TRY(sequence_get(run->session->txn, staged->id, TXN_LOCK_EXCLUSIVE, &state, err));
     state.last = newest.last;
@@ -266,7 +283,7 @@ static enum status create_objects(const struct staged *g, struct err *err)
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         struct position p = {.g = g, .sequence = o->id};
 
-        if (o->sequence == NULL || !restore_includes(&run->request, then, o))
+        if (o->sequence == NULL || run->request.trial || !restore_includes(&run->request, then, o))
             continue;
         TRY(restore_sequence_position(run->source, then, o, &p.state, err));
         TRY(restore_in_transaction(run, set_position, &p, err));
@@ -311,7 +328,7 @@ static enum status await_residency(const struct staged *g, uint32_t source_id, u
     enum status st;
 
     for (;;) {
-        TRY(find_staged(g, source_id, &o, err));
+        TRY(restore_find_staged(run, source_id, &o, err));
         st = residency_check_new(run->db->opts.space, s->catalog, &s->env, o->table, err);
         if (st != ST_REJECT ||
             strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) != 0)
@@ -365,7 +382,8 @@ static enum status load_tables(const struct staged *g, struct err *err)
     enum status st;
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->table != NULL && o->id >= run->table && restore_includes(&run->request, then, o))
+        if (o->table != NULL && o->id >= run->table && !run->request.trial &&
+            restore_includes(&run->request, then, o))
             TRY(load_table(g, o, err));
     }
     TRY(job_task_transact(run->task, end_loading, run, err));
@@ -389,7 +407,7 @@ static enum status add_foreign_key(const struct staged *g, const struct dump_sta
     const struct object *o;
     enum status st;
 
-    TRY(find_staged(g, statement->table->id, &o, err));
+    TRY(restore_find_staged(run, statement->table->id, &o, err));
     /* If it is there, this is the statement for its comment, or an earlier attempt has added it. */
     if (table_constraint(o->table, k->name) == NULL)
         TRY(restore_in_transaction(
@@ -406,7 +424,8 @@ static enum status add_foreign_key(const struct staged *g, const struct dump_sta
     TRY(restore_sql(
         run,
         arena_printf(&run->mem, "ALTER TABLE %s VALIDATE CONSTRAINT %s",
-                     names_show_full(g->named, catalog_object_by_id(g->named, statement->table->id),
+                     names_show_full(run->named,
+                                     catalog_object_by_id(run->named, statement->table->id),
                                      &run->mem),
                      dump_ident(k->name, &run->mem)),
         err));
@@ -414,28 +433,25 @@ out:
     return st;
 }
 
-/* An index whose function needs a session cannot be built, and must not keep the rows from coming
- * back. Its other statements are then skipped. */
+/* If the index is left out, its other statements are skipped. */
 static enum status add_index(const struct staged *g, const struct dump_statement *statement,
                              struct err *err)
 {
     struct restore_run *run = g->run;
     bool creates = strncmp(statement->sql, "CREATE", strlen("CREATE")) == 0;
     const struct object *o;
-    enum status st = find_staged(g, statement->table->id, &o, err);
+    enum status st = restore_find_staged(run, statement->table->id, &o, err);
 
     if (st != ST_OK || creates == (table_index(o->table, statement->index->name) != NULL))
         return st;
     st = restore_in_transaction(run, run_one, arena_strdup(&run->mem, statement->sql), err);
-    if (st != ST_REJECT || !creates || strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
-        return st;
-    warn_omitted(run, "index", statement->index->name, err);
-    return ST_OK;
+    return st == ST_REJECT && omit_index(g, statement, err) ? ST_OK : st;
 }
 
 /* Partitions come before their parents, which then attach the indexes under their own names. */
 static enum status add_indexes(const struct staged *g, struct err *err)
 {
+    const struct restore_run *run = g->run;
     enum status st = ST_OK;
 
     for (int level = PARTITION_LEVELS_MAX; level >= 0; level--) {
@@ -444,7 +460,7 @@ static enum status add_indexes(const struct staged *g, struct err *err)
             const struct table *t = s->part == DUMP_LATE_INDEX ? s->table : NULL;
             int depth = -1;
 
-            for (; t != NULL; t = partition_parent(g->named, t))
+            for (; t != NULL; t = partition_parent(run->named, t))
                 depth++;
             if (depth == level)
                 TRY(add_index(g, s, err));
@@ -456,11 +472,18 @@ out:
 
 /* Publishing */
 
+static enum status run_last_part(struct restore_run *run, void *part, struct err *err)
+{
+    enum status st = run_part(run, part, err);
+
+    return st == ST_OK && run->request.inert ? restore_make_inert(run, err) : st;
+}
+
 static enum status publish_tables(struct restore_run *run, void *part, struct err *err)
 {
     enum status st;
 
-    TRY(run_part(run, part, err));
+    TRY(run_last_part(run, part, err));
     TRY(restore_publish_tables(run, err));
     TRY(restore_save(run, run->session->txn, PHASE_DONE, err));
 out:
@@ -485,7 +508,10 @@ static enum status publish_database(void *arg, struct txn *t, struct err *err)
     const struct ddl_env env = change_env(run);
     enum status st = restore_save(run, t, PHASE_DONE, err);
 
-    return st == ST_OK ? staging_publish_database(&env, t, &run->request, run->job, err) : st;
+    if (st != ST_OK)
+        return st;
+    return run->request.trial ? staging_drop(&env, t, &run->request, run->job, err)
+                              : staging_publish_database(&env, t, &run->request, run->job, err);
 }
 
 static enum status finish(const struct staged *g, struct err *err)
@@ -500,9 +526,13 @@ static enum status finish(const struct staged *g, struct err *err)
             stage_of(g, &g->script.items[i]) == AFTER_ROWS)
             TRY(add_foreign_key(g, &g->script.items[i], err));
     }
+    TRY(restore_verify_definitions(run, is_omitted, g, err));
+    if (!run->request.trial)
+        TRY(restore_verify_rows(run, err));
     if (run->request.kind == RESTORE_TABLES)
         return restore_in_transaction(run, publish_tables, &last, err);
-    TRY(restore_in_transaction(run, run_part, &last, err));
+    TRY(restore_in_transaction(run, run_last_part, &last, err));
+    restore_close_session(run); /* a database that is in use cannot be dropped */
     TRY(job_task_transact(run->task, publish_database, run, err));
 out:
     return st;
@@ -538,6 +568,5 @@ out:
         (void)err_hint(err, "Restore the referenced rows first, or add WITH (foreign_keys = "
                             "'drop') to restore the table without this constraint.");
     ARRAY_FINI(&g.script);
-    catalog_unref(g.named);
     return st;
 }

@@ -40,11 +40,15 @@ struct dump_options {
     /* A table that has its residency from the cluster's policy keeps it wherever it is created. */
     bool carry_residency;
     bool omit_placement;
+    bool omit_privileges; /* objects keep those of a new one */
     /* A partition whose partitioned table is not printed becomes an ordinary table. */
     bool detach_partitions;
     bool rows_follow; /* a populated materialized view is created empty, but readable */
     /* Leaves out foreign keys to tables that are not printed, and interleaving in such tables. */
     bool omit_outside_parents;
+    /* Ids of objects that dump_database_contents() leaves out. Nothing else may need them. */
+    const uint32_t *skipped;
+    size_t n_skipped;
 };
 
 /* Prints schemas, types, sequences, functions, tables and views, with their comments, owners and
