@@ -414,17 +414,15 @@ out:
 enum status bind_row_domains(struct binder *b, const struct object *relation, struct bx **io,
                              struct err *err)
 {
-    const struct column *columns;
+    const struct column *c;
     struct named_type *types;
     size_t n_columns, n = 0;
 
     if (relation == NULL)
         return ST_OK;
-    columns = object_columns(relation, &n_columns);
+    c = object_columns(relation, &n_columns);
     types = arena_zalloc(b->mem, (n_columns + 1) * sizeof *types);
-    for (size_t i = 0; i < n_columns; i++) {
-        const struct column *c = &columns[i];
-
+    for (size_t i = 0; i < n_columns; i++, c++) {
         if (!c->hidden)
             types[n++] = (struct named_type){c->type, c->typmod, c->domain, c->domain_items};
     }

@@ -64,3 +64,14 @@ enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err)
 }
 
 void txn_unlock_since(struct txn *t, size_t savepoint) {}
+
+/* No statement is planned again here. */
+uint64_t txn_write_mark(const struct txn *t)
+{
+    return 0;
+}
+
+bool txn_wrote_after(const struct txn *t, uint64_t mark)
+{
+    return true;
+}
