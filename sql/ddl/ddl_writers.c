@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/compatible.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
@@ -173,6 +174,9 @@ static const struct table *with_rows_to_lock(const struct affected *a, size_t i)
     const struct table *t = catalog_table_by_id(c->catalog, a->locks.items[i].table);
 
     if (t == NULL || t->partitioning != NULL || ddl_rows_are_own(c, t))
+        return NULL;
+    /* A job only drops a staged table, whose rows may lie between those of a table in use. */
+    if (c->env->sequences == NULL && is_staging_name(t->schema_name))
         return NULL;
     return in_block(c) || (t->partition_of != 0 && has_open_root(a, t)) ? t : NULL;
 }
