@@ -1,8 +1,8 @@
 /*
  * table_locking.h - strong locks on tables and their partitions (T38).
  *
- * A statement locks no table above those that it names. So a strong lock covers all partitions below
- * its table.
+ * A statement locks no table above those that it names. So a strong lock covers all partitions
+ * below its table.
  *
  * Thread: the transaction's.
  */

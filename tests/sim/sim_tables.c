@@ -2,7 +2,7 @@
  * Sessions that take table locks among their row locks (T38).
  *
  * A silent gateway may be passed over, so exclusion is checked only while no fault can have had an
- * effect. Under faults the checks are those of all sessions: correct histories, and no endless wait.
+ * effect. Under faults the checks are those of all sessions: correct histories, no endless wait.
  */
 #include "sim_session.h"
 
