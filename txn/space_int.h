@@ -190,6 +190,7 @@ struct txn {
     uint64_t view;         /* of own writes that reads see: 0 all, else up to number view - 1 */
     tstamp commit_before;  /* of one that has no lease: the bound of a batch (private.c) */
     struct staging *staging;   /* owned (staging.h); NULL: nothing was staged */
+    struct wbuf *moves;        /* owned (row_moves.h); NULL: no row has changed its key */
     struct privates *privates; /* owned (private.h); NULL: it has no such range */
     struct step_log *steps;    /* owned (steps.h); NULL: no published row was written */
     struct txn_local *local;   /* or NULL */
@@ -225,6 +226,8 @@ enum status txn_usable(const struct txn *t, struct err *err) MRD_CHECKED;
 enum status txn_own_value(struct txn *t, struct bytes key, const struct wbuf_value **out,
                           struct err *err) MRD_CHECKED;
 void txn_use_writes(struct txn *t); /* txn.writes is in use from now on */
+/* Buffers a write of any kind. */
+enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *err) MRD_CHECKED;
 void txn_saw(struct txn *t, const struct mvcc_read *seen);
 /* What was read has passed, and is chosen: as txn_answer, of a transaction whose commit proves its locks. */
 enum status txn_pass(struct txn *t, struct err *err) MRD_CHECKED;

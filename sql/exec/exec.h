@@ -47,9 +47,10 @@ struct run_pool {
     enum status (*fire)(void *session, const struct trigger_call *call, struct err *err);
     /* READ COMMITTED: takes a new snapshot for a statement of a volatile SQL function. */
     enum status (*snapshot)(void *session, const struct run_options *step, struct err *err);
-    /* Takes the table lock of a partition whose rows the run is about to lock or write (T38). */
+    /* Takes the table lock of a partition whose rows the run is about to lock or write (T38).
+     * `scan` is the lock of the scan that reads them, or TXN_LOCK_NONE for a new row. */
     enum status (*use_partition)(void *session, const struct run_options *run, uint32_t partition,
-                                 bool only_shares, struct err *err);
+                                 enum txn_lock scan, struct err *err);
     const struct trigger_call *trigger; /* the innermost that is running; or NULL */
     void *session;
     /* Tables that no residency keeps from taking rows, under the catalog with that `from`. */

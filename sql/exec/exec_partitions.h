@@ -10,7 +10,7 @@
 #include "sql/exec/exec_int.h"
 
 /* Calls run_pool.use_partition, if the run has a session. */
-enum status partitions_use(struct run *r, uint32_t partition, bool only_shares,
+enum status partitions_use(struct run *r, uint32_t partition, enum txn_lock scan,
                            struct err *err) MRD_CHECKED;
 
 enum status partitions_next(struct node *n, struct err *err) MRD_CHECKED;

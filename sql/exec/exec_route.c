@@ -93,7 +93,7 @@ static enum status new_target(struct router *x, const struct dml *parent, uint32
 
     *d = *x->statement;
     TRY(limit_memory(opts.mem, err));
-    TRY(partitions_use(x->run, id, false, err));
+    TRY(partitions_use(x->run, id, TXN_LOCK_NONE, err));
     TRY(partition_image(opts.catalog, layout, id, opts.mem, &d->table, err));
     TRY(map_arbiters(parent, d, err));
     if (d->table->partitioning != NULL)

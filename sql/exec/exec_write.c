@@ -18,6 +18,7 @@
 #include "sql/types/type_ops.h"
 #include "txn/changes/tracked.h"
 #include "txn/gateway/row_locks.h"
+#include "txn/gateway/row_moves.h"
 
 __attribute__((noinline)) enum status write_show_key(const struct write_env *w,
                                                      const struct index *ix,
@@ -357,6 +358,8 @@ static enum status drop_entry(struct write_env *w, const struct index *ix, const
     struct bytes key = buf_bytes(&w->pool->key);
     enum status st = ST_OK;
 
+    if (ix->primary)
+        TRY(txn_row_leaves(w->txn, key, bytes_of(NULL, 0), err));
     TRY((is_tracked(w, ix) ? txn_delete_tracked : txn_delete)(w->txn, key, err));
     if (w->freed != NULL && !ix->primary &&
         (is_unique_for(ix, row) || ix->deferrable || leads_to_children(w->table, ix)))
@@ -376,6 +379,7 @@ static enum status leave_key(struct write_env *w, const struct datum *old,
     TRY(entry_key(w, &w->pool->key, pk, old, err));
     from = arena_copy(w->mem, buf_bytes(&w->pool->key));
     TRY(entry_key(w, &w->pool->key, pk, fresh, err));
+    TRY(txn_row_leaves(w->txn, from, buf_bytes(&w->pool->key), err));
     st = (is_tracked(w, pk) ? txn_move_tracked : txn_move)(w->txn, from, buf_bytes(&w->pool->key),
                                                            err);
 out:
@@ -544,14 +548,17 @@ enum status write_move_out(struct write_env *w, const struct datum *old, const s
                            struct err *err)
 {
     const struct index *pk = &w->table->indexes[0];
+    struct bytes from, start;
     enum status st;
 
-    TRY(write_delete(w, old, err));
     TRY(entry_key(w, &w->pool->key, pk, old, err));
+    from = arena_copy(w->mem, buf_bytes(&w->pool->key));
     buf_reset(&w->pool->value);
     row_put_start(&w->pool->value, to, &to->indexes[0]);
-    st = (is_tracked(w, pk) ? txn_move_tracked : txn_move)(w->txn, buf_bytes(&w->pool->key),
-                                                           buf_bytes(&w->pool->value), err);
+    start = arena_copy(w->mem, buf_bytes(&w->pool->value));
+    TRY(txn_row_leaves(w->txn, from, start, err));
+    TRY(write_delete(w, old, err));
+    st = (is_tracked(w, pk) ? txn_move_tracked : txn_move)(w->txn, from, start, err);
 out:
     return st;
 }

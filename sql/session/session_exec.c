@@ -603,13 +603,6 @@ bool session_block_may_retry(const struct session *s, const struct err *why)
            (why != NULL && memcmp(why->sqlstate, SQLSTATE_DEADLOCK_DETECTED, 5) == 0);
 }
 
-/* Any statement of a block can be planned again, as long as it has written nothing. */
-static bool may_replan(const struct session *s, uint64_t write_mark)
-{
-    return s->replans && s->txn != NULL && s->routines.frame == NULL &&
-           !txn_wrote_after(s->txn, write_mark);
-}
-
 enum status session_run_planned(struct session *s, struct prepared *p, const struct datum *params,
                                 const struct row_out *out, const struct stats_room *stats,
                                 uint64_t *out_count, struct err *err)
@@ -617,18 +610,19 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
     struct attempt a = {.s = s, .p = p, .params = params, .out = out, .stats = stats};
     bool alone = s->txn == NULL, first = session_may_begin_again(s);
     size_t n_notifies = session_mark_actions(s);
-    uint64_t write_mark = alone ? 0 : txn_write_mark(s->txn);
     tstamp age = 0;
     enum status st;
 
     buffer_init_apart(&a.held, s->db->opts.spill_dir, run_pool_take(&s->pool), 0);
-    s->routines.may_retry |= s->routines.frame == NULL;
+    if (s->routines.frame == NULL) {
+        s->routines.may_retry = true;
+        s->write_mark = alone ? 0 : txn_write_mark(s->txn);
+    }
     for (int i = 0;; i++) {
         st = attempt_once(&a, age, err);
         if (st != ST_ABORT ||
-            !(first   ? session_block_may_retry(s, err)
-              : alone ? a.own
-                      : may_replan(s, write_mark)) ||
+            !((s->replans && session_can_replan(s)) ||
+              (first ? session_block_may_retry(s, err) : alone && a.own)) ||
             a.delivered || i + 1 >= AUTOCOMMIT_TRIES ||
             __atomic_load_n(&s->cancel, __ATOMIC_RELAXED) ||
             (s->feed != NULL && !s->feed->again(s->feed->arg)))

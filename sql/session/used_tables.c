@@ -9,6 +9,7 @@
 #include "sql/catalog/trigger.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_lock_table.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/tables/table_locks.h"
 
 /* What a statement, or a referential action, does to the rows of a table. */
@@ -210,13 +211,14 @@ out:
 
 /* A lock that was waited for is given up while the session follows the change, which would
  * otherwise take the transaction for an earlier writer of the partition. */
-static enum status lock_partition(struct session *s, struct table_lock lock, struct err *err)
+static enum status lock_partition(struct session *s, struct table_lock lock, bool *out_stale,
+                                  struct err *err)
 {
     size_t mark = txn_table_mark(s->txn);
     bool stale;
-    enum status st = txn_lock_tables(s->txn, &lock, 1, &stale, err);
+    enum status st = txn_lock_tables(s->txn, &lock, 1, out_stale, err);
 
-    if (st != ST_OK || !stale)
+    if (st != ST_OK || !*out_stale)
         return st;
     txn_unlock_tables(s->txn, mark);
     TRY(session_renew_running(s, err));
@@ -235,19 +237,31 @@ static bool plans_still_fit(const struct catalog *was, const struct catalog *is,
            triggers_are_unchanged(was, is, table);
 }
 
-enum status session_use_partition(void *session, const struct run_options *run, uint32_t partition,
-                                  bool only_shares, struct err *err)
+bool session_can_replan(const struct session *s)
 {
+    return s->txn != NULL && s->routines.frame == NULL && s->routines.may_retry &&
+           !txn_wrote_after(s->txn, s->write_mark);
+}
+
+enum status session_use_partition(void *session, const struct run_options *run, uint32_t partition,
+                                  enum txn_lock scan, struct err *err)
+{
+    bool only_shares = scan != TXN_LOCK_NONE && scan != TXN_LOCK_EXCLUSIVE, stale;
     const struct table_lock lock = {partition, only_shares ? TABLE_ROW_SHARE : TABLE_ROW_EXCLUSIVE};
     struct session *s = session;
     enum status st;
 
     if (run->txn != s->txn)
         return ST_OK;
-    st = lock_partition(s, lock, err);
-    if (st != ST_OK || run->catalog == s->catalog ||
-        plans_still_fit(run->catalog, s->catalog, partition))
+    st = lock_partition(s, lock, &stale, err);
+    if (st != ST_OK)
         return st;
+    /* PostgreSQL locks the partitions that a statement scans before it takes the snapshot. */
+    stale = stale && scan != TXN_LOCK_NONE && txn_isolation_of(s->txn) == TXN_READ_COMMITTED &&
+            session_can_replan(s);
+    if (!stale &&
+        (run->catalog == s->catalog || plans_still_fit(run->catalog, s->catalog, partition)))
+        return ST_OK;
     s->replans = true;
     return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                    "could not serialize access: partition \"%s\" was altered while the statement "

@@ -11,6 +11,7 @@
 
 #include "sql/catalog/catalog.h"
 #include "txn/core/table_lock.h"
+#include "txn/txn.h"
 
 struct prepared;
 struct run_options;
@@ -52,10 +53,12 @@ void prepared_list_tables(struct prepared *p);
 enum status session_use_tables(struct session *s, const struct prepared *p, bool *out_stale,
                                struct err *err) MRD_CHECKED;
 
-/* run_pool.use_partition. If the run's plan does not fit the partition any more, it sets
+/* Returns whether the running statement could start again, having written and shown nothing. */
+bool session_can_replan(const struct session *s);
+/* run_pool.use_partition. If the run's plan or snapshot is outdated after that, it sets
  * session.replans and returns a 40001 that leaves the transaction usable. */
 enum status session_use_partition(void *session, const struct run_options *run, uint32_t partition,
-                                  bool only_shares, struct err *err) MRD_CHECKED;
+                                  enum txn_lock scan, struct err *err) MRD_CHECKED;
 
 struct used_mark {
     size_t n_used, table_locks;

@@ -13,6 +13,7 @@
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/probe.h"
+#include "txn/gateway/row_moves.h"
 #include "txn/gateway/staging.h"
 #include "txn/rpc/op_time.h"
 #include "txn/space_int.h"
@@ -230,6 +231,13 @@ static enum status lock_before_schema_change(struct txn *t, struct err *err)
     return commit_lock_writes(t, err);
 }
 
+static inline enum status complete_writes(struct txn *t, struct err *err)
+{
+    enum status st = t->moves != NULL ? row_moves_settle(t, err) : ST_OK;
+
+    return st == ST_OK ? private_flush(t, err) : st;
+}
+
 void txn_commit(struct txn *t, struct txn_done done)
 {
     struct err err;
@@ -243,7 +251,7 @@ void txn_commit(struct txn *t, struct txn_done done)
         done.fn(done.arg, st, 0, st == ST_OK ? NULL : &err);
         return;
     }
-    st = private_flush(t, &err);
+    st = complete_writes(t, &err);
     if (st == ST_OK)
         st = lock_before_schema_change(t, &err);
     if (st == ST_OK && txn_is_large(t))
@@ -279,7 +287,7 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
     t->n_retries_left = COMMIT_RETRIES_MAX; /* txn_commit_wait follows */
     /* What was only read must have passed before anybody hears of it: that takes a thread. And the writes stay in memory until
      * txn_commit_wait, which may be long. */
-    if (t->local != NULL || t->privates != NULL || writes_nothing(t) ||
+    if (t->local != NULL || t->privates != NULL || t->moves != NULL || writes_nothing(t) ||
         t->writes.bytes > LEAVE_BYTES || txn_is_large(t) ||
         (rests_on_reads(t) && !tt_after(t->s->o.tt, t->seen.newest)) ||
         prepare(t, &several, NULL) != ST_OK || several)
@@ -526,7 +534,7 @@ enum status txn_commit_wait(struct txn *t, tstamp *out_ts, struct err *err)
         t->state = TXN_ENDED;
         goto answer;
     }
-    TRY(private_flush(t, err));
+    TRY(complete_writes(t, err));
     TRY(lock_before_schema_change(t, err));
     if (t->state != TXN_COMMITTING && rests_on_reads(t))
         TRY(txn_pass(t, err));
@@ -565,6 +573,8 @@ void txn_free(struct txn *t)
     proof_drop(t);
     if (t->has_writes)
         wbuf_fini(&t->writes);
+    if (t->moves != NULL)
+        row_moves_free(t);
     if (t->steps != NULL)
         step_log_free(t->steps);
     buf_fini(&t->part.first);

@@ -89,6 +89,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->local = NULL;
     t->privates = NULL;
     t->staging = NULL;
+    t->moves = NULL;
     t->steps = NULL;
     t->name_guarded = false;
     t->commit_before = TSTAMP_MAX;
@@ -737,7 +738,7 @@ void txn_use_writes(struct txn *t)
 }
 
 /* A deletion may say where the row has gone. */
-static enum status write_key(struct txn *t, const struct record_write *w, struct err *err)
+enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *err)
 {
     struct bytes key = w->key, value = w->value, to = w->moved;
     bool tombstone = w->tombstone;
@@ -773,12 +774,12 @@ out:
 
 enum status txn_put(struct txn *t, struct bytes key, struct bytes value, struct err *err)
 {
-    return write_key(t, &(struct record_write){.key = key, .value = value}, err);
+    return txn_buffer(t, &(struct record_write){.key = key, .value = value}, err);
 }
 
 enum status txn_delete(struct txn *t, struct bytes key, struct err *err)
 {
-    return write_key(t, &(struct record_write){.key = key, .tombstone = true}, err);
+    return txn_buffer(t, &(struct record_write){.key = key, .tombstone = true}, err);
 }
 
 enum status txn_move(struct txn *t, struct bytes key, struct bytes to, struct err *err)
@@ -786,20 +787,20 @@ enum status txn_move(struct txn *t, struct bytes key, struct bytes to, struct er
     enum status st;
 
     TRY(txn_check_key(to, err));
-    st = write_key(t, &(struct record_write){.key = key, .tombstone = true, .moved = to}, err);
+    st = txn_buffer(t, &(struct record_write){.key = key, .tombstone = true, .moved = to}, err);
 out:
     return st;
 }
 
 enum status txn_put_tracked(struct txn *t, struct bytes key, struct bytes value, struct err *err)
 {
-    return write_key(t, &(struct record_write){.key = key, .value = value, .tracked = true}, err);
+    return txn_buffer(t, &(struct record_write){.key = key, .value = value, .tracked = true}, err);
 }
 
 enum status txn_delete_tracked(struct txn *t, struct bytes key, struct err *err)
 {
-    return write_key(t, &(struct record_write){.key = key, .tombstone = true, .tracked = true},
-                     err);
+    return txn_buffer(t, &(struct record_write){.key = key, .tombstone = true, .tracked = true},
+                      err);
 }
 
 enum status txn_move_tracked(struct txn *t, struct bytes key, struct bytes to, struct err *err)
@@ -807,7 +808,7 @@ enum status txn_move_tracked(struct txn *t, struct bytes key, struct bytes to, s
     const struct record_write w = {.key = key, .tombstone = true, .moved = to, .tracked = true};
     enum status st = txn_check_key(to, err);
 
-    return st != ST_OK ? st : write_key(t, &w, err);
+    return st != ST_OK ? st : txn_buffer(t, &w, err);
 }
 
 enum status txn_written(struct txn *t, struct bytes start, struct bytes end, struct arena *mem,

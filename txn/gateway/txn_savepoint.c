@@ -17,6 +17,8 @@ size_t txn_savepoint(struct txn *t)
     txn_use_writes(t);
     if (t->local != NULL) /* whose first mark is where the transaction began */
         (void)wbuf_mark(&t->local->w);
+    if (t->moves != NULL)
+        (void)wbuf_mark(t->moves);
     n = wbuf_mark(&t->writes);
     t->n_savepoints += t->n_savepoints < UINT32_MAX;
     t->writes.marks[n - 1].locks = t->n_savepoints;
@@ -26,6 +28,8 @@ size_t txn_savepoint(struct txn *t)
 void txn_release(struct txn *t, size_t savepoint)
 {
     wbuf_unmark(&t->writes, savepoint);
+    if (t->moves != NULL)
+        wbuf_unmark(t->moves, savepoint);
     private_release(t, savepoint);
     if (t->local != NULL)
         wbuf_unmark(&t->local->w, savepoint + 1);
@@ -39,6 +43,8 @@ enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
         return st;
     staging_undo(t, t->writes.marks[savepoint - 1].seq);
     wbuf_go_back(&t->writes, savepoint);
+    if (t->moves != NULL)
+        wbuf_go_back(t->moves, savepoint);
     private_rollback_to(t, savepoint);
     if (t->local != NULL)
         wbuf_go_back(&t->local->w, savepoint + 1);

@@ -340,6 +340,15 @@ out:
     return st;
 }
 
+void wbuf_drop_note(struct wbuf *w, struct bytes key)
+{
+    struct wbuf_value *v = key_of(keytree_find(&w->tree, key))->newest;
+
+    ASSERT(v->seq == w->seq);
+    w->bytes -= v->moved.len;
+    v->moved = bytes_of(NULL, 0);
+}
+
 enum status wbuf_put(struct wbuf *w, struct bytes key, struct bytes value, bool tombstone,
                      size_t bytes_max, struct err *err)
 {
@@ -386,7 +395,11 @@ enum status wbuf_get_at(struct wbuf *w, struct bytes key, uint64_t seq,
     st = wspill_get(w->spill, key, seq, &v, err);
     if (st != ST_OK)
         return st == ST_NOTFOUND ? ST_OK : st;
-    w->found = (struct wbuf_value){.value = v.value, .tombstone = v.tombstone, .seq = v.seq};
+    w->found = (struct wbuf_value){.value = v.value,
+                                   .tombstone = v.tombstone,
+                                   .tracked = v.tracked,
+                                   .seq = v.seq,
+                                   .moved = v.moved};
     *out = &w->found;
     return ST_OK;
 }

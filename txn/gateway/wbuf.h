@@ -86,6 +86,8 @@ enum status wbuf_move(struct wbuf *w, struct bytes key, struct bytes to, size_t 
 /* Buffers any write: one that wbuf_put or wbuf_move would make, tracked or not. */
 enum status wbuf_write(struct wbuf *w, const struct record_write *write, size_t bytes_max,
                        struct err *err) MRD_CHECKED;
+/* Takes the note that it has inherited from the last write, which must be one of this key. */
+void wbuf_drop_note(struct wbuf *w, struct bytes key);
 /* As it was after write number seq, which an open scan or view holds on to. *out is good until the next call; NULL: not written. */
 enum status wbuf_get_at(struct wbuf *w, struct bytes key, uint64_t seq,
                         const struct wbuf_value **out, struct err *err) MRD_CHECKED;

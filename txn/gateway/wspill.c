@@ -252,9 +252,10 @@ enum status wspill_get(struct wspill *s, struct bytes key, uint64_t seq, struct 
     } while (st == ST_RETRY);
     if (st == ST_OK) {
         buf_assign(&s->value, row.v.value);
+        buf_put(&s->value, row.v.moved.ptr, row.v.moved.len);
         *out = row.v;
-        out->value = buf_bytes(&s->value);
-        out->moved = bytes_of(NULL, 0);
+        out->value.ptr = s->value.ptr;
+        out->moved.ptr = row.v.moved.len > 0 ? s->value.ptr + row.v.value.len : NULL;
     }
 out:
     engine_cursor_close(c);

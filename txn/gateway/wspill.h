@@ -46,7 +46,7 @@ struct wspill_value {
     struct bytes value;
     bool tombstone;
     uint64_t seq;
-    struct bytes moved; /* as record_write.moved; not from wspill_get */
+    struct bytes moved; /* as record_write.moved */
     bool tracked;       /* as record_write.tracked */
 };
 enum status wspill_get(struct wspill *s, struct bytes key, uint64_t seq, struct wspill_value *out,

@@ -6,6 +6,7 @@
 #include "txn/gateway/near.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/row_locks.h"
+#include "txn/gateway/row_moves.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
@@ -74,4 +75,9 @@ uint64_t txn_write_mark(const struct txn *t)
 bool txn_wrote_after(const struct txn *t, uint64_t mark)
 {
     return true;
+}
+
+enum status txn_row_leaves(struct txn *t, struct bytes key, struct bytes to, struct err *err)
+{
+    return ST_OK;
 }
