@@ -99,6 +99,7 @@ struct upkeep {
     struct keeps told;            /* upkeep_tell_histories */
     tstamp told_ts;               /* 0: the rows here count */
     _Atomic int64_t protected_ts; /* store_protect_history */
+    _Atomic bool awaits_holds;    /* it was given 0: only the histories that it is told count */
     bool overrides_protection;    /* the disk is low, and that was logged */
     struct buf trim_resume;       /* the progress through the change index */
 };
@@ -413,6 +414,7 @@ void upkeep_tell_histories(struct upkeep *u, const struct keep_range *rows, size
 
 void store_protect_history(struct store *s, tstamp ts)
 {
+    s->upkeep->awaits_holds |= ts == 0;
     atomic_store(&s->upkeep->protected_ts, ts);
 }
 
@@ -432,15 +434,13 @@ static tstamp protection_limit(struct upkeep *u)
 /* False: nothing was told. */
 static bool take_told(struct upkeep *u)
 {
-    bool told;
-
     pthread_mutex_lock(&u->mu);
-    told = u->told_ts != 0;
-    if (told)
+    if (u->told_ts != 0)
         keeps_copy(&u->told, &u->keeps_mem, &u->keeps);
-    u->keeps_ts = told ? u->told_ts : TSTAMP_MAX;
+    u->keeps_ts = u->told_ts != 0 || (u->awaits_holds && !store_read_only(u->store)) ? u->told_ts
+                                                                                     : TSTAMP_MAX;
     pthread_mutex_unlock(&u->mu);
-    return told;
+    return u->keeps_ts != 0 && u->keeps_ts != TSTAMP_MAX;
 }
 
 /* As was told, or as the rows of the catalog's tablet say, which may not be here, or not yet: then nothing is known, and nothing goes too early. */
