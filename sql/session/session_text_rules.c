@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/err_text.h"
 #include "sql/bind/stored_values.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_text_rules.h"
 #include "txn/admin/version.h"
@@ -22,6 +23,19 @@ void session_resume(struct session *s)
 }
 
 /* The change of the rules gives a new version to each table that depends on them. */
+static bool is_rebuilt(const struct catalog *older, const struct catalog *newer, uint32_t id)
+{
+    const struct table *was = catalog_table_by_id(older, id), *is = catalog_table_by_id(newer, id);
+
+    if (was == NULL || is == NULL)
+        return was != is;
+    for (size_t i = 0; was->partitioning != NULL && i < was->partitioning->n; i++) {
+        if (is_rebuilt(older, newer, was->partitioning->items[i].table))
+            return true;
+    }
+    return was->version != is->version;
+}
+
 bool session_text_rules_end_txn(const struct session *s, const struct catalog *newer)
 {
     enum text_rules had = catalog_text_rules(s->catalog);
@@ -29,10 +43,8 @@ bool session_text_rules_end_txn(const struct session *s, const struct catalog *n
     if (catalog_expected_text_rules(newer, s->db->opts.space) ==
         (had != TEXT_RULES_NONE ? had : text_rules_now()))
         return false;
-    for (size_t i = 0; i < newer->n_tables; i++) {
-        const struct table *was = catalog_table_by_id(s->catalog, newer->tables[i]->id);
-
-        if (was == NULL || was->version != newer->tables[i]->version)
+    for (size_t i = 0; i < s->n_used; i++) {
+        if (is_rebuilt(s->catalog, newer, s->used[i].id))
             return true;
     }
     return s->shared_change || s->local != NULL;
