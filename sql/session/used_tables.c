@@ -195,6 +195,8 @@ enum status session_use_tables(struct session *s, const struct prepared *p, bool
     enum status st = ST_OK;
 
     *out_stale = false;
+    if (s->gives_way)
+        txn_give_way_at_tables(s->txn);
     if (p->tables.n_locks > 0)
         TRY(txn_lock_tables(s->txn, p->tables.locks, p->tables.n_locks, out_stale, err));
     if (s->shared_change && !*out_stale)

@@ -13,7 +13,7 @@ void txn_tables_init(struct txn_tables *tables)
     tables->items = tables->room;
     tables->cap = TABLE_LOCKS_INLINE;
     tables->n = tables->n_granted = 0;
-    tables->is_awaited = tables->has_barriers = false;
+    tables->is_awaited = tables->gives_way = tables->has_barriers = false;
 }
 
 bool txn_has_table_lock(const struct txn *t, struct table_lock lock)
@@ -26,6 +26,12 @@ bool txn_has_table_lock(const struct txn *t, struct table_lock lock)
             return true;
     }
     return false;
+}
+
+void txn_give_way_at_tables(struct txn *t)
+{
+    if (t->tables.n == 0) /* no other thread sees it yet */
+        t->tables.gives_way = true;
 }
 
 size_t txn_table_mark(const struct txn *t)
@@ -127,6 +133,8 @@ bool tables_block(const struct txn *t, const struct barrier *b, struct table_loc
 {
     size_t n = b->overtakes ? t->tables.n_granted : t->tables.n;
 
+    if (t->tables.gives_way)
+        return false;
     for (size_t i = 0; i < n && !txn_id_eq(t->ref.id, b->owner); i++) {
         const struct held_table *held = &t->tables.items[i];
         const struct table_lock *wanted = barrier_conflict(b, held->lock);

@@ -20,6 +20,9 @@
 enum status txn_lock_tables(struct txn *t, const struct table_lock *locks, size_t n,
                             bool *out_stale, struct err *err) MRD_CHECKED;
 
+/* Before the first lock: nobody waits for the transaction's weak locks, so a change aborts it. */
+void txn_give_way_at_tables(struct txn *t);
+
 enum table_queueing {
     TABLE_QUEUES, /* later transactions wait behind the request, however long it waits */
     TABLE_YIELDS  /* it lets them pass while it waits for a long transaction */

@@ -31,6 +31,7 @@ struct txn_tables {
     size_t n, cap;
     size_t n_granted;        /* it waits for the others */
     bool is_awaited;         /* a barrier has counted it */
+    bool gives_way;          /* barriers do not wait for it */
     bool has_barriers;       /* only its own thread uses this */
     struct txn *next, *prev; /* in space_open.table_holders, while n > 0 */
     struct held_table room[TABLE_LOCKS_INLINE];

@@ -44,3 +44,8 @@ void txn_unlock_weak_tables(struct txn *t, size_t mark)
 {
     (void)t, (void)mark;
 }
+
+void txn_give_way_at_tables(struct txn *t)
+{
+    (void)t;
+}
