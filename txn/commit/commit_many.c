@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/commit/commit_retry.h"
+#include "txn/gateway/probe.h"
 #include "txn/space_int.h"
 
 enum {
@@ -189,6 +190,10 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
     if (m->phase == COMMIT || m->phase == PREPARE) {
         op->pass = &t->pass;
         op->may_yield = commit_may_yield(t);
+    }
+    if (m->phase > WHERE && m->phase <= PREPARE && t->tables.n > 0) {
+        op->waits_long = probe_commit_waits;
+        op->waits_arg = t;
     }
     if (m->phase == REVOKE)
         op->rq.commit.firm_until = BOUND_IN_THE_PAST;
@@ -619,6 +624,8 @@ static void next_phase(struct many *m)
 {
     const struct leg *failed = first_failed(m);
 
+    if (m->t != NULL && m->t->waits != NULL)
+        probe_waits(m->t, NULL);
     for (size_t i = 0; i < m->n_legs; i++) {
         if (!m->legs[i]->runs)
             continue;

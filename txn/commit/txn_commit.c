@@ -146,6 +146,8 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     c->versioned = is_versioned(t, group);
     t->op.pass = &t->pass;
     t->op.may_yield = commit_may_yield(t);
+    t->op.waits_long = probe_commit_waits;
+    t->op.waits_arg = t;
     c->blind = t->op.at == 0;
     if (t->has_writes && t->n_ahead == 0)
         c->writes = wbuf_writes(&t->writes, &c->n_writes);
@@ -218,6 +220,8 @@ static void on_finished(struct op *op, enum status st, struct err *err)
     struct txn_done done = t->done;
     struct err why = *err;
 
+    if (t->waits != NULL)
+        probe_waits(t, NULL);
     st = conclude(t, st);
     done.fn(done.arg, st, st == ST_OK ? ts : 0, st == ST_OK ? NULL : &why);
 }
@@ -272,14 +276,6 @@ void txn_commit(struct txn *t, struct txn_done done)
     op_start(&t->op);
 }
 
-/* The commit may close a deadlock with somebody who waits for its table locks. */
-static enum status show_wait(void *txn, struct op *op, struct err *err)
-{
-    (void)err;
-    probe_waits(txn, op);
-    return ST_OK;
-}
-
 bool txn_commit_leave(struct txn *t, struct txn_told told)
 {
     bool several, has_left;
@@ -294,8 +290,6 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
         return false;
     t->state = TXN_COMMITTING;
     t->op.told = proof_told(t, told);
-    t->op.waits_long = show_wait;
-    t->op.waits_arg = t;
     has_left = op_leave(&t->op);
     if (t->waits != NULL)
         probe_waits(t, NULL);
@@ -482,8 +476,6 @@ static enum status attempt_single(struct txn *t, tstamp *out_ts, struct err *err
 {
     enum status st;
 
-    t->op.waits_long = show_wait;
-    t->op.waits_arg = t;
     st = op_run(&t->op, err);
     if (t->waits != NULL)
         probe_waits(t, NULL);

@@ -270,6 +270,25 @@ void probe_waits(struct txn *t, struct op *op)
     pthread_mutex_unlock(&list->mu);
 }
 
+/* Of several participants that wait, the last is shown. One in a cycle outlasts the others. */
+enum status probe_commit_waits(void *txn, struct op *op, struct err *err)
+{
+    struct txn *t = txn;
+    struct space_open *list = txn_open_list(t);
+
+    (void)err;
+    pthread_mutex_lock(&list->mu);
+    if (t->waits == NULL) {
+        t->next_waiter = list->waiters;
+        list->waiters = t;
+    }
+    t->waits = &t->op;
+    t->waits_in = op->rq.group;
+    t->waits_at = op->at;
+    pthread_mutex_unlock(&list->mu);
+    return ST_OK;
+}
+
 void probe_begin(struct txn *t, const struct op *op)
 {
     const struct probe p = {.of = {t->ref.id, t->ref.id, t->ref.id, t->ref.age, t->ref.weak},

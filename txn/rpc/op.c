@@ -968,6 +968,8 @@ static bool run_async(struct task *j)
 
     while (step(op))
         ;
+    if (op->phase != OP_OVER)
+        tell_wait(op);
     /* A decision that has met a hand-over holds its locks until it is sent again. */
     if (op->phase == OP_PAUSED && op->pause_ns <= (int64_t)ALARM_MAX_US * NS_PER_US)
         space_alarm(s, op->due);
