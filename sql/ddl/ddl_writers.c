@@ -21,6 +21,7 @@ enum { UNDO_WAIT_MS = 250 };
 
 struct affected {
     struct change *change;
+    const struct catalog *committed; /* set if the transaction has changed the schema before */
     struct table_lock_list locks;
     bool is_undo; /* a job removes an index that it has not finished */
     struct table_lock_list
@@ -76,13 +77,23 @@ static bool drops_unfinished_index(const struct table *was, const struct table *
     return false;
 }
 
+/* Two online changes may add up to one that is not, as when a column takes another's old name. */
+static bool is_online(const struct affected *a, const struct object *was, const struct object *is)
+{
+    const struct table *first =
+        a->committed != NULL ? catalog_table_by_id(a->committed, was->id) : NULL;
+
+    return is != NULL && !is_renamed(was, is) && table_is_compatible(was->table, is->table) &&
+           (first == NULL || table_is_compatible(first, is->table));
+}
+
 static void add_table(struct affected *a, const struct object *was, const struct object *is)
 {
     const struct table *t = was->table;
 
     a->is_undo |= a->change->env->stmt == NULL && !in_block(a->change) && is != NULL &&
                   drops_unfinished_index(t, is->table);
-    if (is == NULL || is_renamed(was, is) || !table_is_compatible(t, is->table))
+    if (!is_online(a, was, is))
         add(a, was->id, TABLE_EXCLUSIVE);
     else if (in_block(a->change) && has_writers(a->change, was->id))
         table_locks_add(&a->online, (struct table_lock){was->id, TABLE_ROW_EXCLUSIVE});
@@ -131,11 +142,17 @@ static void add_affected(struct affected *a, const struct object *was, const str
 static enum status find_affected(struct affected *a, struct err *err)
 {
     struct change *c = a->change;
+    struct txn_patience how = ddl_patience(c->env);
+    struct txn_schema_lease lease;
+    struct catalog *committed = NULL;
     struct catalog_writes w;
     struct arena mem;
     enum status st;
 
     arena_init(&mem, 0);
+    if (c->earlier.n > 0)
+        TRY(catalog_cache_current(c->env->cache, &how, &lease, &committed, err));
+    a->committed = committed;
     TRY(catalog_written(c->txn, c->mem, &w, err));
     catalog_writes_since(&w, &c->earlier);
     for (size_t i = 0; i < w.n; i++) {
@@ -149,6 +166,8 @@ static enum status find_affected(struct affected *a, struct err *err)
             add_affected(a, was, w.items[i].gone ? NULL : &is);
     }
 out:
+    a->committed = NULL;
+    catalog_unref(committed);
     arena_fini(&mem);
     return st;
 }
@@ -157,10 +176,10 @@ out:
 static enum table_queueing queueing_of(const struct change *c)
 {
     const struct stmt *stmt = c->env->stmt;
-    bool is_online = stmt == NULL || c->job != 0 || stmt->kind == STMT_PUBLICATION ||
-                     (stmt->kind == STMT_DROP && stmt->drop->concurrently);
+    bool yields = stmt == NULL || c->job != 0 || stmt->kind == STMT_PUBLICATION ||
+                  (stmt->kind == STMT_DROP && stmt->drop->concurrently);
 
-    return is_online && !in_block(c) ? TABLE_YIELDS : TABLE_QUEUES;
+    return yields && !in_block(c) ? TABLE_YIELDS : TABLE_QUEUES;
 }
 
 /* The commit will have to wait out the lease of a silent gateway. That is done first, so that no
