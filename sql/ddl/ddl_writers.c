@@ -271,8 +271,8 @@ static bool has_new_lock(const struct affected *a)
 }
 
 /* A block may go on to lock a table that it has altered online. So it counts as a writer, and no
- * other change gets the table's lock only to wait for its definition. It holds no weak lock while it
- * waits for the definition itself, because that would stop the block that has it. */
+ * other change gets the table's lock only to wait for its definition. It holds no weak lock while
+ * it waits for the definition itself, because that would stop the block that has it. */
 static enum status claim_definitions(const struct affected *a, struct err *err)
 {
     struct txn *txn = a->change->txn;
