@@ -40,8 +40,8 @@ void table_wait_end(struct table_wait *w)
     struct table_wait **at = &g->waits;
 
     pthread_mutex_lock(&g->mu);
-    while (*at != w)
-        at = &(*at)->next;
+    for (; *at != w; at = &(*at)->next)
+        ASSERT(*at != NULL);
     *at = w->next;
     pthread_mutex_unlock(&g->mu);
 }
@@ -100,6 +100,8 @@ enum status table_wait_sleep(struct table_wait *w, int64_t until_mono, struct er
 
     pthread_mutex_lock(&s->tables.mu);
     is_blocked = w->blockers.n > 0;
+    for (size_t i = 0; i < w->blockers.n; i++) /* T38: its own locks never stop a transaction */
+        ASSERT(!txn_id_eq(w->blockers.ids[i], w->txn->ref.id));
     if (is_blocked && w->blocked_mono == 0) {
         w->blocked_mono = now;
         w->probe_mono = now + FIRST_PROBE_MS * (int64_t)NS_PER_MS;
