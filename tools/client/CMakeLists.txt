@@ -6,7 +6,7 @@ include(GNUInstallDirs)
 add_library(meridian_objects OBJECT
   compat.c connect.c copy.c nearest.c rows.c session_state.c stmt.c transaction.c value.c)
 target_sources(meridian_objects PRIVATE
-  host_order.c notification.c watch.c watch_link.c watch_message.c watch_sql.c)
+  host_order.c lost_answer.c notification.c watch.c watch_link.c watch_message.c watch_sql.c)
 target_sources(meridian_objects PRIVATE
   cache.c cache_conn.c cache_holders.c cache_listener.c cache_table.c stored_rows.c)
 target_sources(meridian_objects PRIVATE

@@ -75,6 +75,8 @@ struct mrd_conn {
     struct session_state session;
     bool settling;   /* the outcome of a commit is being queried, which needs no session state */
     bool was_in_txn; /* when the last statement was sent */
+    bool rest_may_commit; /* a loss before the end of the open rows leaves the outcome unknown */
+    bool has_left_txn; /* a COMMIT, or a statement outside a transaction, since this was cleared */
     bool result_changed; /* the last 0A000 was about a prepared statement's result type */
     bool deallocated;    /* the session has dropped all prepared statements */
     bool ended;          /* the server has said that it ends the connection */
@@ -165,6 +167,13 @@ MRD_HIDDEN PGresult *conn_next_result(struct mrd_conn *c);
 /* Whether the server refused to begin the statement because it is stopping, so that the statement
  * can be sent to another node. */
 MRD_HIDDEN bool conn_was_refused(const struct mrd_conn *c, enum mrd_status st, int n_tried);
+
+/* lost_answer.c */
+MRD_HIDDEN bool sql_may_commit(const char *sql, bool in_txn);
+/* Turns the last error into MRD_UNKNOWN (08007). */
+MRD_HIDDEN enum mrd_status conn_in_doubt(struct mrd_conn *c);
+/* The text was sent, and ended with st. Returns MRD_UNKNOWN for MRD_LOST if it may have committed. */
+MRD_HIDDEN enum mrd_status conn_judge_loss(struct mrd_conn *c, enum mrd_status st, const char *sql);
 
 /* session_state.c, in the order of a connection's life. */
 MRD_HIDDEN void session_state_attached(struct mrd_conn *c);

@@ -360,9 +360,11 @@ PGresult *conn_next_result(struct mrd_conn *c)
 {
     PGresult *res = PQgetResult(c->pg);
 
-    if (PQresultStatus(res) == PGRES_COMMAND_OK)
+    if (PQresultStatus(res) == PGRES_COMMAND_OK) {
         c->deallocated |= strcmp(PQcmdStatus(res), "DISCARD ALL") == 0 ||
                           strcmp(PQcmdStatus(res), "DEALLOCATE ALL") == 0;
+        c->has_left_txn |= strcmp(PQcmdStatus(res), "COMMIT") == 0;
+    }
     return res;
 }
 
@@ -387,6 +389,7 @@ enum mrd_status conn_ready(struct mrd_conn *c)
         c->between_statements(c);
     if (mrd_connected(c)) {
         c->was_in_txn = PQtransactionStatus(c->pg) != PQTRANS_IDLE;
+        c->has_left_txn |= !c->was_in_txn;
         if (!c->ended)
             return MRD_OK;
     }

@@ -57,9 +57,9 @@ static enum mrd_status copy_once(struct mrd_conn *c, const char *sql, const stru
 
         (void)rows_drain(c, NULL); /* the first error is the one that counts */
         c->error = first;
-        return st;
+        return conn_judge_loss(c, st, sql);
     }
-    return rows_drain(c, rows);
+    return conn_judge_loss(c, rows_drain(c, rows), sql);
 }
 
 enum mrd_status mrd_copy(struct mrd_conn *c, const char *sql, const struct mrd_copy *io,

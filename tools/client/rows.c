@@ -87,8 +87,11 @@ static enum mrd_status take(struct mrd_rows *r)
     if (r->res == NULL)
         return MRD_DONE;
     session_state_answered(c, r->res);
-    if (is_error(r->res))
-        return conn_failed(c, r->res);
+    if (is_error(r->res)) {
+        enum mrd_status st = conn_failed(c, r->res);
+
+        return st == MRD_LOST && c->open == r && c->rest_may_commit ? conn_in_doubt(c) : st;
+    }
     if (end_copy(c, r->res))
         return conn_misuse(c, "COPY must be run as a single statement with mrd_copy");
     r->held = PQresultStatus(r->res) == PGRES_SINGLE_TUPLE;

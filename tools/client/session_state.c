@@ -12,51 +12,9 @@
 #include <strings.h>
 
 #include "client_int.h"
+#include "sql_words.h"
 
 static const char settings_parameter[] = "meridian_session_settings";
-
-static bool is_word_char(char c)
-{
-    return isalnum((unsigned char)c) || c == '_';
-}
-
-static bool is_one_of(const char *text, const char *const *words)
-{
-    for (; *words != NULL; words++) {
-        size_t len = strlen(*words);
-
-        if (strncasecmp(text, *words, len) == 0 && !is_word_char(text[len]))
-            return true;
-    }
-    return false;
-}
-
-static const char *skip_blanks_and_comments(const char *p)
-{
-    for (int depth = 0; *p != '\0';) {
-        if (p[0] == '/' && p[1] == '*') {
-            depth++;
-            p += 2;
-        } else if (depth > 0 && p[0] == '*' && p[1] == '/') {
-            depth--;
-            p += 2;
-        } else if (depth == 0 && p[0] == '-' && p[1] == '-') {
-            p += strcspn(p, "\r\n");
-        } else if (depth > 0 || isspace((unsigned char)*p)) {
-            p++;
-        } else {
-            break;
-        }
-    }
-    return p;
-}
-
-static const char *next_word(const char *p)
-{
-    while (is_word_char(*p))
-        p++;
-    return skip_blanks_and_comments(p);
-}
 
 static bool statement_creates_state(const char *p)
 {

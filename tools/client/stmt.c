@@ -76,6 +76,11 @@ struct order {
     bool plain; /* text that may hold several statements, without values */
 };
 
+static const char *text_of(const struct order *o)
+{
+    return o->stmt != NULL ? o->stmt->sql : o->sql;
+}
+
 static enum mrd_status send_order(const struct order *o)
 {
     if (o->stmt != NULL)
@@ -91,7 +96,7 @@ static enum mrd_status run(const struct order *o, int64_t *affected)
     do {
         st = send_order(o);
         if (st == MRD_OK)
-            st = rows_drain(o->c, affected);
+            st = conn_judge_loss(o->c, rows_drain(o->c, affected), text_of(o));
     } while (conn_was_refused(o->c, st, n++));
     return st;
 }
@@ -104,8 +109,11 @@ static enum mrd_status query(const struct order *o, enum fetch how, struct mrd_r
     do {
         st = send_order(o);
         if (st == MRD_OK)
-            st = rows_open(o->c, how, out);
+            st = conn_judge_loss(o->c, rows_open(o->c, how, out), text_of(o));
     } while (conn_was_refused(o->c, st, n++));
+    o->c->rest_may_commit = st == MRD_OK &&
+                            (how == FETCH_STREAM || (o->plain && strchr(o->sql, ';') != NULL)) &&
+                            sql_may_commit(text_of(o), o->c->was_in_txn);
     return st;
 }
 

@@ -149,7 +149,7 @@ static enum mrd_status settle(struct attempt *a)
     return a->c->error.status = st == MRD_ERROR ? MRD_UNKNOWN : st;
 }
 
-static enum mrd_status commit(struct attempt *a)
+static enum mrd_status commit(struct attempt *a, bool is_own)
 {
     bool changes_session = session_state_is_pending(a->c);
     enum mrd_status st = MRD_OK;
@@ -162,6 +162,8 @@ static enum mrd_status commit(struct attempt *a)
     st = mrd_run(a->c, "COMMIT", NULL);
     if (st != MRD_LOST && st != MRD_UNKNOWN)
         return st;
+    if (!is_own) /* the outcome of another transaction would be asked for */
+        return conn_in_doubt(a->c);
     generation = mrd_connected(a->c) ? a->c->generation : 0;
     st = settle(a);
     if (changes_session && st != MRD_RETRY && generation != a->c->generation)
@@ -173,21 +175,24 @@ static enum mrd_status once(struct attempt *a, mrd_work work, void *arg)
 {
     struct mrd_conn *c = a->c;
     char sql[160];
+    bool is_partial; /* the work has committed something itself, so it must not run again */
     enum mrd_status st;
 
     begin_text(a, sql, sizeof sql);
     st = a->options->read_only ? mrd_run(c, sql, NULL) : learn_id(a, sql);
+    c->has_left_txn = false;
     if (st == MRD_OK)
         st = work(c, arg);
     if (c->open != NULL)
         mrd_rows_close(c->open);
+    is_partial = c->has_left_txn && !a->options->read_only;
     if (st == MRD_OK && mrd_txn_state(c) == MRD_FAILED_TRANSACTION)
         st = c->error.status != MRD_OK ? c->error.status : MRD_ERROR; /* work overlooked an error */
     if (st == MRD_OK)
-        st = commit(a);
+        st = commit(a, !is_partial);
     if (st != MRD_OK)
         roll_back(c);
-    return st;
+    return is_partial && (st == MRD_RETRY || st == MRD_LOST) ? conn_in_doubt(c) : st;
 }
 
 enum mrd_status mrd_transaction(struct mrd_conn *c, const struct mrd_txn_options *options,

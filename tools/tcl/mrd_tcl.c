@@ -226,7 +226,7 @@ static int run_transaction(struct handle *h, Tcl_Interp *ip, const struct mrd_tx
     struct script s = {.ip = ip, .body = body};
     enum mrd_status st = mrd_transaction(h->conn, options, run_script, &s);
 
-    if (st != MRD_OK && s.code != TCL_ERROR)
+    if (st == MRD_UNKNOWN || (st != MRD_OK && s.code != TCL_ERROR))
         return fail(ip, mrd_error(h->conn)); /* BEGIN or COMMIT failed, not the script */
     return s.code;
 }
