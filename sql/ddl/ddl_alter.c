@@ -68,7 +68,7 @@ static enum status fill_column(struct alter *a, struct column *c, struct err *er
     TRY(bx_eval(bound, &ev, v, err));
     if (!v->null) {
         c->missing = v;
-        c->since = a->old->version + 1;
+        c->since = a->b.t->missing_until = a->old->version + 1;
     }
 out:
     return st;
