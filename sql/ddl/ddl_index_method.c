@@ -4,6 +4,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_operator_class.h"
 #include "sql/types/range.h"
 
 static bool uses(const struct create_index_stmt *s, const char *method)
@@ -81,6 +82,8 @@ static enum status check_ordered(const struct change *c, const struct create_ind
 {
     if (row_check_key_type(column, err) != ST_OK)
         return err == NULL ? ST_REJECT : err_position(err, col->pos);
+    if (!uses(s, "gist") && !uses(s, "brin"))
+        return ddl_check_operator_class(col->opclass, column->type, s->unique, err);
     if (!uses(s, "gist") || col->opclass != NULL)
         return ST_OK;
     if (!type_is_range(column->type))

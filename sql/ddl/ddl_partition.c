@@ -4,6 +4,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
+#include "sql/ddl/ddl_operator_class.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/reject.h"
@@ -150,8 +151,12 @@ enum status ddl_set_partition_key(struct building *b, const struct partition_by 
     if (by->strategy == PARTITION_LIST && by->n_columns > 1)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot use \"list\" partition strategy with more than one column");
-    for (size_t i = 0; i < by->n_columns; i++)
+    for (size_t i = 0; i < by->n_columns; i++) {
         TRY(add_key_part(b, by->strategy, by->columns[i].expr, &columns[i], err));
+        TRY(ddl_check_operator_class(by->columns[i].opclass,
+                                     b->t->columns[table_column_of_id(b->t, columns[i])].type, true,
+                                     err));
+    }
     b->t->partitioning = partitioning_with(&p, NULL, 0, b->c->mem);
 out:
     return st;
