@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/func/func_json.h"
@@ -331,7 +332,8 @@ static bool same_key_columns(const struct table *a, const struct table *b, size_
         const struct column *x = &a->columns[a->indexes[0].parts[i].column];
         const struct column *y = &b->columns[b->indexes[0].parts[i].column];
 
-        if (x->id != y->id && strcmp(x->name, y->name) != 0)
+        if (x->id != y->id &&
+            (strcmp(x->name, y->name) != 0 || table_find_column(a, y->id) != NULL))
             return false;
     }
     return true;
