@@ -16,6 +16,7 @@ struct table {
 
 struct registry {
     struct registry_node head;
+    _Atomic int n_levels; /* that have ever had a node; a search may start at any level */
     struct table *_Atomic table;
     struct group *_Atomic first;
     struct group *last;
@@ -152,6 +153,8 @@ void registry_place(struct registry *r, struct group *g)
     ASSERT(!g->place.placed);
     atomic_store_explicit(&g->place.placed_by, range, memory_order_release);
     g->place.placed = true;
+    if (levels_of(g->number) > atomic_load(&r->n_levels))
+        atomic_store(&r->n_levels, levels_of(g->number));
     for (int i = REGISTRY_LEVELS - 1; i >= 0; i--) {
         while ((next = next_of(at, i)) != NULL && bytes_cmp(start_of(next), start) < 0)
             at = next;
@@ -196,7 +199,7 @@ struct group *registry_at(const struct registry *r, struct bytes key)
     const struct registry_node *at = &r->head;
     struct registry_node *next, *found = NULL;
 
-    for (int i = REGISTRY_LEVELS - 1; i >= 0; i--)
+    for (int i = atomic_load(&r->n_levels) - 1; i >= 0; i--)
         while ((next = next_of(at, i)) != NULL && bytes_cmp(start_of(next), key) <= 0)
             at = found = next;
     if (found == NULL || !range_holds(tablet_range(group_at(found)->tablet), key))

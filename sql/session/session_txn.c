@@ -676,7 +676,7 @@ static bool may_write(const struct session *s)
  * only reads has no use for an age, except to abort writers. */
 static enum status wanted_age(struct session *s, tstamp *out, struct err *err)
 {
-    tstamp age = strtoll(settings_get(s->settings, "transaction_age", NULL), NULL, 10);
+    tstamp age = settings_transaction_age(s->settings);
     tstamp oldest;
     enum status st = ST_OK;
 
@@ -691,11 +691,6 @@ static enum status wanted_age(struct session *s, tstamp *out, struct err *err)
     *out = age != 0 ? age : session_kept_age(s);
 out:
     return st;
-}
-
-static bool on(struct session *s, const char *name)
-{
-    return strcmp(settings_get(s->settings, name, NULL), "on") == 0;
 }
 
 /* *io_at stays unless the modes name a time. */
@@ -793,7 +788,7 @@ static enum status do_begin(struct session *s, const struct txn_modes *m, struct
         session_rollback_own(s); /* a snapshot, which nothing can be written to */
         s->batch.stream = false;
     }
-    if (modes.access == ACCESS_UNSET && on(s, "default_transaction_read_only"))
+    if (modes.access == ACCESS_UNSET && settings_read_only(s->settings))
         modes.access = ACCESS_READ_ONLY;
     if (s->txn != NULL) {
         TRY(change_modes(s, &modes, err));

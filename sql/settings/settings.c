@@ -212,7 +212,7 @@ struct settings {
     struct charset charset;
     struct search_path path;
     char *path_names[PATH_MAX_SCHEMAS];
-    int64_t timeout_ns, lock_timeout_ns;
+    int64_t timeout_ns, lock_timeout_ns, transaction_age;
     bool replica;
     int64_t idle_ms, idle_in_txn_ms;
     struct log_settings log;
@@ -836,6 +836,8 @@ static void refresh(struct settings *s, int i)
         s->log.min_duration_ns = parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "lock_timeout") == 0) {
         s->lock_timeout_ns = parse_ms(s->values[i].now) * 1000000;
+    } else if (strcmp(defs[i].name, "transaction_age") == 0) {
+        s->transaction_age = strtoll(s->values[i].now, NULL, 10);
     } else if (strcmp(defs[i].name, "idle_session_timeout") == 0) {
         s->idle_ms = parse_ms(s->values[i].now);
     } else if (strcmp(defs[i].name, "idle_in_transaction_session_timeout") == 0) {
@@ -1176,6 +1178,11 @@ const char *settings_application_name(const struct settings *s)
 int64_t settings_lock_timeout_ns(const struct settings *s)
 {
     return s->lock_timeout_ns;
+}
+
+int64_t settings_transaction_age(const struct settings *s)
+{
+    return s->transaction_age;
 }
 
 int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn)

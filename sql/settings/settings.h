@@ -98,6 +98,7 @@ enum isolation settings_isolation(const struct settings *s); /* default_transact
 int64_t settings_timeout_ns(struct settings *s);             /* statement_timeout; 0 none */
 int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn); /* 0 none */
 int64_t settings_sender_timeout_ms(const struct settings *s);          /* not positive: none */
+int64_t settings_transaction_age(const struct settings *s);            /* 0 none */
 int64_t settings_lock_timeout_ns(const struct settings *s);            /* 0 none */
 
 /* Each value includes the statements of those before it. */

@@ -485,6 +485,7 @@ static enum status still_open_locked(struct leader *l, const struct leader_commi
                                      struct err *err)
 {
     struct tablet *tablet = group_tablet(l->o.group);
+    bool is_known;
     tstamp s;
 
     if (MUTATED(commit_without_outcome))
@@ -493,10 +494,11 @@ static enum status still_open_locked(struct leader *l, const struct leader_commi
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
                        "could not serialize access: a commit or abort of the transaction is "
                        "already in progress");
-    if (tablet_outcome(tablet, c->id, &s) == ST_OK && s != 0)
+    is_known = tablet_outcome(tablet, c->id, &s) == ST_OK;
+    if (is_known && s != 0)
         return err_set(err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
                        "a transaction with the same id has already committed");
-    if (tablet_outcome(tablet, c->id, &s) == ST_OK)
+    if (is_known)
         return err_abort_for(err, REASON_ATTEMPT_ABORTED, "the transaction was aborted");
     if (is_too_old(l, c))
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
