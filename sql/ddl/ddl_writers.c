@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
@@ -87,17 +88,30 @@ static bool is_online(const struct affected *a, const struct object *was, const 
            (first == NULL || table_is_compatible(first, is->table));
 }
 
+/* An open writer would go on with NULL in the place of a dropped sequence's values. */
+static bool loses_default(const struct change *c, const struct table *was, const struct table *is)
+{
+    for (size_t i = 0;
+         c->env->stmt != NULL && c->env->stmt->kind == STMT_DROP && i < was->n_columns; i++) {
+        const struct column *now = table_find_column(is, was->columns[i].id);
+
+        if (was->columns[i].default_sql != NULL && now != NULL && now->default_sql == NULL)
+            return true;
+    }
+    return false;
+}
+
 static void add_table(struct affected *a, const struct object *was, const struct object *is)
 {
     const struct table *t = was->table;
 
     a->is_undo |= a->change->env->stmt == NULL && !in_block(a->change) && is != NULL &&
                   drops_unfinished_index(t, is->table);
-    if (!is_online(a, was, is))
+    if (!is_online(a, was, is) || loses_default(a->change, t, is->table))
         add(a, was->id, TABLE_EXCLUSIVE);
     else if (in_block(a->change) && has_writers(a->change, was->id))
         table_locks_add(&a->online, (struct table_lock){was->id, TABLE_ROW_EXCLUSIVE});
-    if (!stops_parent(a->change, t, is))
+    if (!stops_parent(a->change, t, is) || MUTATED(table_parent_not_locked))
         return;
     while ((t = partition_parent(a->change->catalog, t)) != NULL)
         table_locks_add(&a->locks, (struct table_lock){t->id, TABLE_PART_EXCLUSIVE});
@@ -128,7 +142,8 @@ static void add_affected(struct affected *a, const struct object *was, const str
     } else if (o->kind == OBJECT_TABLE) {
         add_table(a, was, is);
     } else if (o->kind == OBJECT_VIEW) {
-        if (is == NULL || is_renamed(was, is) || is_replaced(a->change, was, is))
+        if ((is == NULL || is_renamed(was, is) || is_replaced(a->change, was, is)) &&
+            !MUTATED(table_view_not_locked))
             add(a, was->id, TABLE_EXCLUSIVE);
     } else if (o->kind == OBJECT_SCHEMA) {
         if (is != NULL && strcmp(was->name, is->name) != 0)

@@ -48,9 +48,11 @@ struct run_pool {
     /* READ COMMITTED: takes a new snapshot for a statement of a volatile SQL function. */
     enum status (*snapshot)(void *session, const struct run_options *step, struct err *err);
     /* Takes the table lock of a partition whose rows the run is about to lock or write (T38).
-     * `scan` is the lock of the scan that reads them, or TXN_LOCK_NONE for a new row. */
+     * `scan` is the lock of the scan that reads them, or TXN_LOCK_NONE for a new row. In that
+     * case it may set *out_catalog to a newer catalog, from which the partition must be bound. */
     enum status (*use_partition)(void *session, const struct run_options *run, uint32_t partition,
-                                 enum txn_lock scan, struct err *err);
+                                 enum txn_lock scan, const struct catalog **out_catalog,
+                                 struct err *err);
     const struct trigger_call *trigger; /* the innermost that is running; or NULL */
     void *session;
     /* Tables that no residency keeps from taking rows, under the catalog with that `from`. */
@@ -117,6 +119,8 @@ enum status run_next(struct run *r, const struct datum **out_values, struct err 
 void run_set_deadline(struct run *r, int64_t deadline_mono_ns);
 /* It reads through this view of its transaction, which its owner has in use whenever it asks for a row. */
 void run_set_view(struct run *r, uint64_t view);
+/* The caller takes at most so many rows (0: all), so FOR UPDATE must lock no more. */
+void run_limit_locks(struct run *r, uint64_t rows);
 /* Tells the statistics how many rows a writing statement has changed in each table. */
 void run_count_writes(const struct run *r, struct stats_cache *stats);
 uint64_t run_affected(const struct run *r); /* rows inserted, updated, deleted */

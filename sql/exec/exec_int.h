@@ -373,6 +373,7 @@ void join_take_row(const struct node *n, const struct slot_set *set, struct datu
 
 /* exec_tail.c: about so many rows will be asked for, so scans begin with small slices. 0: all. */
 void node_expect_rows(struct node *n, uint64_t rows);
+void block_limit_locks(struct block_run *b, uint64_t rows); /* as run_limit_locks() */
 
 /* exec_join.c */
 void join_set_null(struct node *n, const struct slot_set *set);

@@ -12,13 +12,14 @@ struct reading {
     struct arena *key_mem;
 };
 
-enum status partitions_use(struct run *r, uint32_t partition, enum txn_lock scan, struct err *err)
+enum status partitions_use(struct run *r, uint32_t partition, enum txn_lock scan,
+                           const struct catalog **out_catalog, struct err *err)
 {
     const struct run_pool *pool = r->o.pool;
 
     if (r->o.mode != TXN_READ_WRITE || pool->use_partition == NULL)
         return ST_OK;
-    return pool->use_partition(pool->session, &r->o, partition, scan, err);
+    return pool->use_partition(pool->session, &r->o, partition, scan, out_catalog, err);
 }
 
 static enum status lock_member(struct node *n, size_t i, struct err *err)
@@ -27,7 +28,7 @@ static enum status lock_member(struct node *n, size_t i, struct err *err)
 
     if (r->lock == TXN_LOCK_NONE || n->partitions.nodes[i] != NULL)
         return ST_OK;
-    return partitions_use(n->run, r->table->partitioning->items[i].table, r->lock, err);
+    return partitions_use(n->run, r->table->partitioning->items[i].table, r->lock, NULL, err);
 }
 
 static enum status choose(struct node *n, struct err *err)

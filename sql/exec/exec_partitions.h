@@ -11,7 +11,7 @@
 
 /* Calls run_pool.use_partition, if the run has a session. */
 enum status partitions_use(struct run *r, uint32_t partition, enum txn_lock scan,
-                           struct err *err) MRD_CHECKED;
+                           const struct catalog **out_catalog, struct err *err) MRD_CHECKED;
 
 enum status partitions_next(struct node *n, struct err *err) MRD_CHECKED;
 void partitions_rescan(struct node *n);

@@ -64,9 +64,9 @@ static enum status map_arbiters(const struct dml *parent, struct dml *io, struct
 }
 
 /* Triggers see rows as the partition itself has them. */
-static enum status add_triggers(const struct router *x, struct dml *io, struct err *err)
+static enum status add_triggers(const struct router *x, struct bind_options opts, struct dml *io,
+                                struct err *err)
 {
-    const struct bind_options opts = options_of(x);
     const struct table *t = io->table;
     bool *assigned, *own;
     enum status st;
@@ -86,14 +86,14 @@ static enum status add_triggers(const struct router *x, struct dml *io, struct e
 static enum status new_target(struct router *x, const struct dml *parent, uint32_t id,
                               struct destination *out, struct err *err)
 {
-    const struct bind_options opts = options_of(x);
+    struct bind_options opts = options_of(x);
     const struct table *layout = x->statement->table;
     struct dml *d = &out->dml;
     enum status st;
 
     *d = *x->statement;
     TRY(limit_memory(opts.mem, err));
-    TRY(partitions_use(x->run, id, TXN_LOCK_NONE, err));
+    TRY(partitions_use(x->run, id, TXN_LOCK_NONE, &opts.catalog, err));
     TRY(partition_image(opts.catalog, layout, id, opts.mem, &d->table, err));
     TRY(map_arbiters(parent, d, err));
     if (d->table->partitioning != NULL)
@@ -101,7 +101,7 @@ static enum status new_target(struct router *x, const struct dml *parent, uint32
     d->foreign = table_has_late_checks(d->table);
     if (d->kind != DML_DELETE)
         TRY(bind_rules(&opts, d->table, &d->rules, err));
-    TRY(add_triggers(x, d, err));
+    TRY(add_triggers(x, opts, d, err));
 out:
     return st;
 }

@@ -122,6 +122,8 @@ static enum status take_rows(struct invocation *v, struct run *run, bool last, s
     struct datum value;
     enum status st;
 
+    if (last && r->result != NULL && !r->func.gives_rows)
+        run_limit_locks(run, 1);
     while ((st = run_next(run, &row, err)) == ST_OK) {
         if (!last || r->result == NULL || (v->results->n > 0 && !r->func.gives_rows))
             continue;

@@ -277,7 +277,7 @@ enum status scan_start(struct node *n, struct err *err)
 
     /* A plan that is pruned to one partition has no node above this one to lock it. */
     if (r->lock != TXN_LOCK_NONE && r->table->original != NULL)
-        st = partitions_use(n->run, r->table->id, r->lock, err);
+        st = partitions_use(n->run, r->table->id, r->lock, NULL, err);
     if (st != ST_OK)
         return st;
     key = n->run->o.pool->key2;

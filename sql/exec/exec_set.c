@@ -180,8 +180,10 @@ static enum status sub_start(struct run *r, const struct subquery *s, const stru
 
 static enum status exists_value(struct sub_state *state, const struct subquery *s, struct err *err)
 {
-    enum status st = block_next(state->block, err);
+    enum status st;
 
+    block_limit_locks(state->block, 1);
+    st = block_next(state->block, err);
     if (st != ST_OK && st != ST_NOTFOUND)
         return st;
     state->value = datum_bool((st == ST_OK) != s->negated);

@@ -197,6 +197,18 @@ static void hint_limit(struct node *n, uint64_t rows)
         node_expect_rows(n, rows);
 }
 
+void block_limit_locks(struct block_run *b, uint64_t rows)
+{
+    if (b->root->run->o.bound->locks)
+        hint_limit(b->root, rows);
+}
+
+void run_limit_locks(struct run *r, uint64_t rows)
+{
+    if (!r->o.plan->writes)
+        block_limit_locks(r->root, rows);
+}
+
 static enum status limit_start(struct node *n, struct err *err)
 {
     enum status st = ST_OK;

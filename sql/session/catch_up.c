@@ -477,6 +477,24 @@ enum status session_catch_up_nested(struct session *s, struct err *err)
     return st;
 }
 
+enum status session_catch_up_unwritten(struct session *s, uint32_t table, struct err *err)
+{
+    struct catch_up *c = &s->catch_up;
+    size_t i = 0;
+    enum status st = ST_OK;
+
+    while (i < c->n && c->items[i].id != table)
+        i++;
+    if (i == c->n)
+        return ST_OK;
+    TRY(check_unwritten(s, catalog_table_by_id(c->items[i].was, table), err));
+    TRY(check_unwritten(s, catalog_table_by_id(s->catalog, table), err));
+    catalog_unref(c->items[i].was);
+    c->items[i] = c->items[--c->n];
+out:
+    return st;
+}
+
 enum status session_check_caught_up(const struct session *s, const struct bound *b, struct err *err)
 {
     const struct catch_up *c = &s->catch_up;

@@ -13,6 +13,9 @@ struct routine_frame {
     bool may_commit;          /* only DO and CALL lead to it, outside a transaction block */
     bool read_only;           /* it is not volatile: it reads what its caller reads */
     uint64_t view;            /* the buffer view that its statements use */
+    /* Where the rows of its running statement go, if that can start again; otherwise NULL. */
+    const struct pl_sink *attempt;
+    uint64_t write_mark; /* txn_write_mark() before that statement */
 
     /* What the session had before, and gets back. */
     struct run *running;

@@ -2,9 +2,11 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/bind/routine.h"
 #include "sql/limits.h"
 #include "sql/session/routine_frame.h"
+#include "txn/gateway/row_locks.h"
 
 /* The transaction */
 
@@ -278,6 +280,7 @@ enum status routine_run_plan(struct session *s, struct prepared *p,
     TRY(session_open_run(s, p, request->values, NULL, &run, err));
     if (!p->plan.views)
         run_set_view(run, s->routines.frame->view);
+    run_limit_locks(run, sink->limit);
     while ((st = session_next_row(s, p, run, sink->count == 0, &row, err)) == ST_OK) {
         TRY(sink->row(sink, row, err));
         if (++sink->count == sink->limit && !p->plan.writes)
@@ -293,7 +296,7 @@ out:
     return st;
 }
 
-static enum status execute_planned(struct session *s, const struct pl_request *request,
+static enum status attempt_planned(struct session *s, const struct pl_request *request,
                                    struct pl_sink *sink, struct err *err)
 {
     struct prepared *p = NULL;
@@ -301,9 +304,28 @@ static enum status execute_planned(struct session *s, const struct pl_request *r
 
     TRY(routine_start(s, request, &p, err));
     TRY(routine_plan(s, p, request, request->values, err));
+    s->routines.frame->attempt = sink;
+    s->routines.frame->write_mark = txn_write_mark(s->txn);
     TRY(routine_run_plan(s, p, request, sink, err));
 out:
     prepared_unref(p);
+    return st;
+}
+
+/* T38: a statement that has waited for a partition starts again. */
+static enum status execute_planned(struct session *s, const struct pl_request *request,
+                                   struct pl_sink *sink, struct err *err)
+{
+    bool again;
+    enum status st;
+
+    do {
+        s->replans = false;
+        st = attempt_planned(s, request, sink, err);
+        again = st == ST_ABORT && s->replans && session_can_replan(s) &&
+                !MUTATED(table_routine_not_replanned);
+        s->routines.frame->attempt = NULL;
+    } while (again);
     return st;
 }
 

@@ -13,6 +13,7 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
+#include "sql/session/altered_tables.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -359,7 +360,7 @@ enum status session_schema_back(struct session *s, bool changed, struct err *err
 
 void session_forget_own_catalog(struct session *s)
 {
-    s->shared_change = false;
+    s->shared_change = s->has_altered = false;
     if (s->committed != NULL) {
         catalog_unref(s->catalog);
         session_use_catalog(s, s->committed);
@@ -400,6 +401,7 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
         TRY(session_own_catalog(s, err));
         TRY(session_check_unused(s, stmt, err));
     }
+    altered_note(s, stmt);
 out:
     return st;
 }

@@ -267,6 +267,7 @@ struct session {
     uint32_t next_temp_id;
     bool temp_changed;  /* since the catalog that holds outside transactions was made */
     bool shared_change; /* the open transaction has changed the schema of the cluster */
+    bool has_altered;   /* it has run a schema change, with or without an effect */
     struct on_commit_table {
         uint32_t id;
         bool drop; /* else its rows are deleted */

@@ -1,16 +1,12 @@
 /*
- * LOCK TABLE, and the implicit locks on tables that a block has altered.
- *
  * Each mode takes a table lock (T38), which may pass over a silent gateway. So the modes that
  * exclude writers also lock the whole range of the table's rows, and the modes exclude each other
- * through locks on markers: unused keys under the table's index id 0. ACCESS SHARE locks nothing,
- * because readers have snapshots.
+ * through locks on markers: unused keys under the table's index id 0. A read-only transaction needs
+ * no lock for ACCESS SHARE, because it keeps the schema of its snapshot.
  */
 #include "sql/session/session_lock_table.h"
 
 #include "base/check.h"
-#include "sql/bind/routine.h"
-#include "sql/catalog/compatible.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
@@ -119,6 +115,13 @@ out:
     return st;
 }
 
+static bool may_write(const struct session *s)
+{
+    return session_cluster_is_writable(s) &&
+           (s->txn != NULL ? s->mode == TXN_READ_WRITE && !s->never_writes
+                           : !settings_read_only(s->settings));
+}
+
 /* Makes sure that the session has a transaction that can hold locks. */
 static enum status enter_transaction(struct session *s, struct err *err)
 {
@@ -147,6 +150,21 @@ static enum status lock_tree(struct txn *txn, const struct catalog *c, const str
     return st;
 }
 
+/* A view is locked together with the relations that it reads. */
+static void add_reached(struct table_lock_list *io, const struct catalog *c, struct table_lock lock)
+{
+    const struct object *o = catalog_object_by_id(c, lock.table);
+
+    for (size_t i = 0; o != NULL && o->view != NULL && i < io->n; i++)
+        if (io->items[i].table == lock.table)
+            return;
+    if (o == NULL || (o->table == NULL && o->view == NULL))
+        return;
+    table_locks_add_tree(io, c, lock);
+    for (size_t i = 0; o->view != NULL && i < o->view->n_needs; i++)
+        add_reached(io, c, (struct table_lock){o->view->needs[i].object, lock.mode});
+}
+
 static enum status take_table_lock(struct txn *txn, const struct catalog *c, struct table_lock lock,
                                    struct err *err)
 {
@@ -154,17 +172,17 @@ static enum status take_table_lock(struct txn *txn, const struct catalog *c, str
     bool stale; /* the callers renew their catalog in any case */
     enum status st;
 
-    if (lock.mode <= TABLE_ROW_EXCLUSIVE)
-        return txn_lock_tables(txn, &lock, 1, &stale, err);
-    table_locks_add_tree(&all, c, lock);
-    st = txn_exclude_tables(txn, all.items, all.n, TABLE_QUEUES, NULL, err);
+    add_reached(&all, c, lock);
+    st = lock.mode <= TABLE_ROW_EXCLUSIVE
+             ? txn_lock_tables(txn, all.items, all.n, &stale, err)
+             : txn_exclude_tables(txn, all.items, all.n, TABLE_QUEUES, NULL, err);
     ARRAY_FINI(&all);
     return st;
 }
 
 /* The name may lead to another table, or to other partitions, when the wait is over. */
 static enum status lock_named(struct session *s, const struct qual_name *name,
-                              enum table_lock_mode mode, struct err *err)
+                              enum table_lock_mode mode, bool takes_locks, struct err *err)
 {
     struct catalog *catalog = NULL; /* the session may move to a newer one while it waits */
     enum status st;
@@ -175,11 +193,11 @@ static enum status lock_named(struct session *s, const struct qual_name *name,
         catalog_unref(catalog);
         catalog = catalog_ref(s->catalog);
         TRY(find_relation(s, name, mode, &o, err));
-        if (mode == LOCK_ACCESS_SHARE || catalog_is_temp(o->id))
+        if (!takes_locks || catalog_is_temp(o->id))
             break;
         TRY(take_table_lock(s->txn, catalog, (struct table_lock){o->id, modes[mode].table}, err));
         TRY(session_catalog(s, err));
-        if (s->catalog == catalog)
+        if (s->catalog == catalog && mode != LOCK_ACCESS_SHARE)
             TRY(lock_tree(s->txn, catalog, o->table, &modes[mode], err));
         TRY(session_catalog(s, err));
     } while (s->catalog != catalog);
@@ -191,7 +209,7 @@ out:
 enum status session_lock_tables(struct session *s, const struct maintenance_stmt *lock,
                                 struct err *err)
 {
-    bool takes_locks = lock->mode != LOCK_ACCESS_SHARE;
+    bool takes_locks = lock->mode != LOCK_ACCESS_SHARE || may_write(s);
     enum status st = ST_OK;
 
     if (!session_in_block(s) && s->routines.frame == NULL)
@@ -203,7 +221,7 @@ enum status session_lock_tables(struct session *s, const struct maintenance_stmt
     if (takes_locks && lock->nowait)
         txn_set_lock_timeout(s->txn, 1);
     for (size_t i = 0; st == ST_OK && i < lock->tables.n; i++) {
-        st = lock_named(s, &lock->tables.items[i], lock->mode, err);
+        st = lock_named(s, &lock->tables.items[i], lock->mode, takes_locks, err);
         if (lock->nowait)
             st = conflict_say_refused(err, st, "relation", lock->tables.items[i].name);
     }
@@ -213,46 +231,7 @@ out:
     return session_check_timeout(s, st, err);
 }
 
-/* Tables that the block has altered */
-
-struct altered_reads {
-    struct session *s;
-    enum status st;
-    struct err *err;
-};
-
-/* Returns whether the block has changed more than the privileges of the table. */
-static bool is_redefined(const struct session *s, uint32_t id)
-{
-    const struct object *shared = catalog_object_by_id(s->committed, id);
-    struct object own = *catalog_object_by_id(s->catalog, id);
-    struct table table = *own.table;
-
-    if (shared == NULL || !policies_are_unchanged(s->committed, s->catalog, id))
-        return true;
-    if (shared->table->version == table.version)
-        return false;
-    table.version = shared->table->version;
-    own.table = &table;
-    own.version = shared->version;
-    own.acl = shared->acl;
-    return !objects_are_equal(shared, &own) ||
-           !triggers_are_unchanged(s->committed, s->catalog, id);
-}
-
-/* Returns whether others can write the table, and the block has changed it or one above it. */
-static bool is_altered(const struct session *s, uint32_t id)
-{
-    const struct table *t = catalog_table_by_id(s->catalog, id);
-
-    if (catalog_is_temp(id) || catalog_table_by_id(s->committed, id) == NULL)
-        return false;
-    while (t != NULL && !is_redefined(s, t->id))
-        t = partition_parent(s->catalog, t);
-    return t != NULL;
-}
-
-static enum status exclude_writers(struct session *s, const struct table *t, struct err *err)
+enum status session_exclude_writers(struct session *s, const struct table *t, struct err *err)
 {
     enum status st;
 
@@ -260,57 +239,4 @@ static enum status exclude_writers(struct session *s, const struct table *t, str
     TRY(table_lock_rows(s->txn, t, TXN_LOCK_SHARED, err));
 out:
     return st;
-}
-
-static bool lock_if_altered(struct altered_reads *a, const struct table *t)
-{
-    if (!txn_has_table_lock(a->s->txn, (struct table_lock){t->id, TABLE_SHARE}) &&
-        is_altered(a->s, t->id))
-        a->st = exclude_writers(a->s, t, a->err);
-    return a->st == ST_OK;
-}
-
-/* A row that is locked by its key needs nothing more. */
-static bool lock_scanned(void *arg, const struct plan *scan)
-{
-    const struct rte *r = scan->scan.rte;
-
-    if (scan->scan.point && r->lock != TXN_LOCK_NONE)
-        return true;
-    return lock_if_altered(arg, r->table->original != NULL ? r->table->original : r->table);
-}
-
-/* PL/pgSQL may read any table, and with the snapshot of its caller. */
-static void lock_all_altered(struct altered_reads *a)
-{
-    struct catalog *c = catalog_ref(a->s->catalog); /* a wait may replace the session's */
-
-    for (size_t i = 0; i < c->n_tables && a->st == ST_OK; i++)
-        if (c->tables[i]->partitioning == NULL)
-            (void)lock_if_altered(a, c->tables[i]); /* a->st has the outcome */
-    catalog_unref(c);
-}
-
-static bool lock_all_scanned(struct altered_reads *a, const struct statement_plan *plan,
-                             const struct bound *b)
-{
-    bool ok = plan_each_scan(plan, b, lock_scanned, a);
-
-    for (const struct routine *r = b->routines; ok && r != NULL; r = r->next) {
-        for (size_t i = 0; ok && i < r->n_steps && r->steps[i].plan != NULL; i++)
-            ok = lock_all_scanned(a, r->steps[i].plan, &r->steps[i].bound);
-    }
-    return ok;
-}
-
-enum status session_lock_altered(struct session *s, const struct prepared *p, bool *io_stale,
-                                 struct err *err)
-{
-    struct altered_reads a = {s, ST_OK, err};
-    size_t mark = txn_table_mark(s->txn);
-
-    if (lock_all_scanned(&a, &p->plan, &p->bound) && p->bound.calls_interpreted)
-        lock_all_altered(&a);
-    *io_stale |= txn_table_mark(s->txn) > mark;
-    return a.st;
 }

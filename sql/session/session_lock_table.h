@@ -1,5 +1,5 @@
 /*
- * session_lock_table.h - strong locks: LOCK TABLE, and a block's scans of altered tables.
+ * session_lock_table.h - LOCK TABLE.
  *
  * Threads: the session's.
  */
@@ -12,9 +12,8 @@
 enum status session_lock_tables(struct session *s, const struct maintenance_stmt *lock,
                                 struct err *err) MRD_CHECKED;
 
-/* Q4: locks the tables that p scans and that the block has altered against writers. Sets *io_stale
- * if that takes a new lock, so that p needs a new snapshot. Requires shared_change. */
-enum status session_lock_altered(struct session *s, const struct prepared *p, bool *io_stale,
-                                 struct err *err) MRD_CHECKED;
+/* Waits for the table's open writers, and holds new ones back until the transaction ends. */
+enum status session_exclude_writers(struct session *s, const struct table *t,
+                                    struct err *err) MRD_CHECKED;
 
 #endif

@@ -6,6 +6,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/reject.h"
+#include "sql/session/altered_tables.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -153,6 +154,8 @@ static enum status take_value(struct session *s, int64_t oid, bool uncached, int
     const struct object *o, *shared;
     enum status st = ST_OK;
 
+    if (s->has_altered)
+        TRY(altered_lock_numbered(s, true, err));
     TRY(sequence_of(s, oid, 0, &o, err));
     TRY(check_writable(s, o, "nextval", err));
     shared = shared_sequence(s, o);
@@ -205,6 +208,8 @@ static enum status set(void *arg, int64_t oid, int64_t value, bool called, struc
     const struct object *o, *shared;
     enum status st = ST_OK;
 
+    if (s->has_altered)
+        TRY(altered_lock_numbered(s, false, err));
     TRY(sequence_of(s, oid, RIGHT_UPDATE, &o, err));
     TRY(check_writable(s, o, "setval", err));
     shared = shared_sequence(s, o);
@@ -225,6 +230,8 @@ static enum status read(void *arg, int64_t oid, int64_t *out_last, bool *out_cal
     const struct object *o, *shared;
     enum status st = ST_OK;
 
+    if (s->has_altered)
+        TRY(altered_lock_numbered(s, false, err));
     TRY(sequence_of(s, oid, 0, &o, err)); /* whoever reads it as a relation has been asked */
     shared = shared_sequence(s, o);
     if (shared == NULL)

@@ -2,13 +2,14 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/bind/bind_access.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
-#include "sql/session/session_int.h"
-#include "sql/session/session_lock_table.h"
+#include "sql/session/altered_tables.h"
+#include "sql/session/routine_frame.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/tables/table_locks.h"
 
@@ -31,7 +32,8 @@ struct listing {
 
 static bool implies(const struct used *known, struct used u)
 {
-    return known->id == u.id && known->how >= u.how && known->is_linked == u.is_linked;
+    return known->id == u.id && known->how >= u.how && known->is_linked == u.is_linked &&
+           known->is_altered >= u.is_altered;
 }
 
 static void add_used(struct listing *l, struct used u)
@@ -71,7 +73,7 @@ static void add_access(void *arg, const struct relation_access *a)
                          : a->locks_rows        ? USE_LOCK
                                                 : USE_READ;
 
-    add_used(arg, (struct used){a->object->id, how, false});
+    add_used(arg, (struct used){.id = a->object->id, .how = how});
     if (a->changes != 0)
         add_changes(arg, (struct row_changes){a->object->id, a->changes, a->columns});
 }
@@ -90,7 +92,9 @@ static bool updates_any(const struct table *t, struct row_changes c, const uint3
 
 static void add_child(struct listing *l, uint32_t child, enum fk_action action, unsigned rights)
 {
-    add_used(l, (struct used){child, fk_action_writes(action) ? USE_WRITE : USE_LOCK, true});
+    add_used(l, (struct used){.id = child,
+                              .how = fk_action_writes(action) ? USE_WRITE : USE_LOCK,
+                              .is_linked = true});
     if (fk_action_writes(action))
         add_changes(l, (struct row_changes){child, rights, NULL});
 }
@@ -105,7 +109,7 @@ static void add_linked(struct listing *l, struct row_changes c)
 
         if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY &&
             ((c.rights & RIGHT_INSERT) != 0 || updates_any(t, c, fk->columns, fk->n)))
-            add_used(l, (struct used){fk->parent, USE_LOCK, true});
+            add_used(l, (struct used){.id = fk->parent, .how = USE_LOCK, .is_linked = true});
     }
     for (size_t i = 0; i < t->n_references; i++) {
         const struct table *child = catalog_table_by_id(l->catalog, t->references[i].child);
@@ -177,7 +181,7 @@ static enum status check_snapshot(struct session *s, const struct prepared *p, s
                    "the transaction's snapshot");
 }
 
-static void note(struct session *s, struct used u)
+void session_note_used(struct session *s, struct used u)
 {
     for (size_t i = 0; i < s->n_used; i++)
         if (implies(&s->used[i], u))
@@ -199,14 +203,14 @@ enum status session_use_tables(struct session *s, const struct prepared *p, bool
         txn_give_way_at_tables(s->txn);
     if (p->tables.n_locks > 0)
         TRY(txn_lock_tables(s->txn, p->tables.locks, p->tables.n_locks, out_stale, err));
-    if (s->shared_change && !*out_stale)
-        TRY(session_lock_altered(s, p, out_stale, err));
+    if (s->has_altered && !*out_stale)
+        TRY(altered_lock_read(s, p, out_stale, err));
     if (*out_stale)
         return ST_OK;
     if (s->snapped != NULL)
         TRY(check_snapshot(s, p, err));
     for (size_t i = 0; i < p->tables.n_used; i++)
-        note(s, p->tables.used[i]);
+        session_note_used(s, p->tables.used[i]);
 out:
     return st;
 }
@@ -241,19 +245,43 @@ static bool plans_still_fit(const struct catalog *was, const struct catalog *is,
 
 bool session_can_replan(const struct session *s)
 {
-    return s->txn != NULL && s->routines.frame == NULL && s->routines.may_retry &&
-           !txn_wrote_after(s->txn, s->write_mark);
+    const struct routine_frame *frame = s->routines.frame;
+
+    if (s->txn == NULL)
+        return false;
+    if (frame == NULL)
+        return s->routines.may_retry && !txn_wrote_after(s->txn, s->write_mark);
+    return frame->attempt != NULL && frame->attempt->count == 0 &&
+           !txn_wrote_after(s->txn, frame->write_mark);
+}
+
+/* A run binds a partition for new rows when the first one arrives, so it can use a newer
+ * descriptor than its own catalog has. The rows must still belong there, and fit. */
+static bool takes_routed_rows(const struct catalog *was, const struct catalog *is, uint32_t id)
+{
+    const struct table *old = catalog_table_by_id(was, id), *now = catalog_table_by_id(is, id);
+
+    if (now == NULL || now->partition_of != old->partition_of || now->partitioning != NULL ||
+        now->n_references > 0 || now->n_columns != old->n_columns ||
+        !triggers_are_unchanged(was, is, id))
+        return false;
+    for (size_t i = 0; i < now->n_columns; i++)
+        if (now->columns[i].id != old->columns[i].id ||
+            strcmp(now->columns[i].name, old->columns[i].name) != 0)
+            return false;
+    return true;
 }
 
 enum status session_use_partition(void *session, const struct run_options *run, uint32_t partition,
-                                  enum txn_lock scan, struct err *err)
+                                  enum txn_lock scan, const struct catalog **out_catalog,
+                                  struct err *err)
 {
     bool only_shares = scan != TXN_LOCK_NONE && scan != TXN_LOCK_EXCLUSIVE, stale;
     const struct table_lock lock = {partition, only_shares ? TABLE_ROW_SHARE : TABLE_ROW_EXCLUSIVE};
     struct session *s = session;
     enum status st;
 
-    if (run->txn != s->txn)
+    if (run->txn != s->txn || MUTATED(table_partition_not_locked))
         return ST_OK;
     st = lock_partition(s, lock, &stale, err);
     if (st != ST_OK)
@@ -264,6 +292,12 @@ enum status session_use_partition(void *session, const struct run_options *run, 
     if (!stale &&
         (run->catalog == s->catalog || plans_still_fit(run->catalog, s->catalog, partition)))
         return ST_OK;
+    if (scan == TXN_LOCK_NONE && !session_can_replan(s) &&
+        takes_routed_rows(run->catalog, s->catalog, partition)) {
+        *out_catalog = s->catalog;
+        s->run_from = s->catalog->from; /* deferred checks may keep the descriptor */
+        return session_catch_up_unwritten(s, partition, err);
+    }
     s->replans = true;
     return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                    "could not serialize access: partition \"%s\" was altered while the statement "
@@ -285,5 +319,5 @@ void session_unuse(struct session *s, struct used_mark mark)
         return;
     s->n_used = mark.n_used;
     for (size_t i = mark.n_used; i < n; i++)
-        note(s, (struct used){s->used[i].id, USE_READ, s->used[i].is_linked});
+        session_note_used(s, (struct used){.id = s->used[i].id, .is_linked = s->used[i].is_linked});
 }

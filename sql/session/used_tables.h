@@ -30,7 +30,8 @@ enum use_level {
 struct used {
     uint32_t id;
     enum use_level how;
-    bool is_linked; /* it is not named, but reached through a foreign key */
+    bool is_linked;  /* it is not named, but reached through a foreign key */
+    bool is_altered; /* a schema change of the transaction has named it */
 };
 
 /* In the plan's memory. */
@@ -53,12 +54,15 @@ void prepared_list_tables(struct prepared *p);
 enum status session_use_tables(struct session *s, const struct prepared *p, bool *out_stale,
                                struct err *err) MRD_CHECKED;
 
+void session_note_used(struct session *s, struct used u);
+
 /* Returns whether the running statement could start again, having written and shown nothing. */
 bool session_can_replan(const struct session *s);
 /* run_pool.use_partition. If the run's plan or snapshot is outdated after that, it sets
  * session.replans and returns a 40001 that leaves the transaction usable. */
 enum status session_use_partition(void *session, const struct run_options *run, uint32_t partition,
-                                  enum txn_lock scan, struct err *err) MRD_CHECKED;
+                                  enum txn_lock scan, const struct catalog **out_catalog,
+                                  struct err *err) MRD_CHECKED;
 
 struct used_mark {
     size_t n_used, table_locks;

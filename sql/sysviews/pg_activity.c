@@ -6,6 +6,7 @@
 #include "sql/services/activity/usage.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_statements.h"
+#include "txn/core/idmap.h"
 #include "txn/core/table_lock.h"
 
 static void put_time(struct datum *cell, int64_t us)
@@ -51,8 +52,23 @@ static void put_client(struct datum *row, const char *client, struct arena *mem)
 static bool waits_for_lock(const struct activity_view *v, struct txn_id id)
 {
     for (size_t i = 0; i < v->n_holders; i++)
-        if (v->holders[i].waits && v->holders[i].id.start == id.start &&
-            v->holders[i].id.counter == id.counter && v->holders[i].id.gateway == id.gateway)
+        if (v->holders[i].waits && txn_id_eq(v->holders[i].id, id))
+            return true;
+    return false;
+}
+
+static const char *lock_event(const struct activity_view *v, struct txn_id id)
+{
+    for (size_t i = 0; i < v->n_locks; i++)
+        if (v->locks[i].waits && txn_id_eq(v->locks[i].by, id) && !virtual_is_point(&v->locks[i]))
+            return "relation";
+    return "tuple";
+}
+
+static bool anybody_waits(const struct activity_view *v)
+{
+    for (size_t i = 0; i < v->n_holders; i++)
+        if (v->holders[i].waits)
             return true;
     return false;
 }
@@ -68,7 +84,9 @@ static void put_doing(const struct activity_view *v, const struct activity_sessi
     put_time(&row[pg_stat_activity_query_start], s->statement_us);
     put_time(&row[pg_stat_activity_state_change], s->state_us);
     pg_put_text(&row[pg_stat_activity_wait_event_type], rests ? "Client" : locked ? "Lock" : NULL);
-    pg_put_text(&row[pg_stat_activity_wait_event], rests ? "ClientRead" : locked ? "tuple" : NULL);
+    pg_put_text(&row[pg_stat_activity_wait_event], rests    ? "ClientRead"
+                                                   : locked ? lock_event(v, s->txn)
+                                                            : NULL);
     pg_put_text(&row[pg_stat_activity_state], activity_state_name(s->state));
     pg_put_text(&row[pg_stat_activity_query], s->statement);
     pg_put_text(&row[pg_stat_activity_backend_type], "client backend");
@@ -98,6 +116,14 @@ static enum status fill_activity(const struct virtual_source *from, struct virtu
     (void)err;
     if (!look(from, ACTIVITY_SESSIONS | ACTIVITY_HOLDERS, out->mem, &v))
         return ST_OK;
+    if (anybody_waits(&v)) { /* the list of locks can be long, so it is fetched only now */
+        struct activity_view more = {0};
+
+        activities_ask(from->env->activities, 0,
+                       &(struct activity_question){.what = ACTIVITY_LOCKS}, out->mem, &more);
+        v.locks = more.locks;
+        v.n_locks = more.n_locks;
+    }
     for (size_t i = 0; i < v.n_sessions; i++) {
         const struct activity_session *s = &v.sessions[i];
         struct datum *row = PG_ROW(out, stat_activity);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/admin/version.h"
 #include "txn/core/idmap.h"
 #include "txn/rpc/wire.h"
@@ -277,6 +278,8 @@ enum status probe_commit_waits(void *txn, struct op *op, struct err *err)
     struct space_open *list = txn_open_list(t);
 
     (void)err;
+    if (MUTATED(table_commit_wait_hidden))
+        return ST_OK;
     pthread_mutex_lock(&list->mu);
     if (t->waits == NULL) {
         t->next_waiter = list->waiters;

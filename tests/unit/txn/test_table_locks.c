@@ -181,6 +181,34 @@ static void deadlock_aborts_the_younger(void **state)
     txn_free(older.txn);
 }
 
+static void *ask_and_end(void *arg)
+{
+    struct asker *a = arg;
+
+    (void)ask(a);
+    txn_unlock_tables(a->txn, 0);
+    txn_rollback(a->txn);
+    return NULL;
+}
+
+static void deadlock_with_a_commit_is_found(void **state)
+{
+    struct asker change = {.txn = begin_rw(world_space(*state, 0)), .lock = change_a};
+    struct txn *writer = holder_of(world_space(*state, 1), write_a);
+    struct err err;
+    tstamp ts;
+
+    must(txn_lock_key(change.txn, bytes_str("k"), TXN_LOCK_EXCLUSIVE, &err), &err);
+    assert_int_equal(put_str(writer, "k", "v"), ST_OK);
+    txn_set_lock_timeout(change.txn,
+                         20 * (int64_t)NS_PER_S); /* ends the test if nothing else does */
+    assert_int_equal(pthread_create(&change.thread, NULL, ask_and_end, &change), 0);
+    world_wait(waits_or_is_done, &change, "the request waits");
+    must(commit(writer, &ts, &err), &err);
+    assert_int_equal(finish(&change), ST_ABORT);
+    txn_free(change.txn);
+}
+
 static void late_post_is_lifted(void **state)
 {
     struct txn_space *owner = world_space(*state, 0), *other = world_space(*state, 1);
@@ -235,6 +263,7 @@ int main(void)
         CASE(second_barrier_overtakes),        CASE(yielding_request_lets_writers_pass),
         CASE(deadlock_aborts_the_younger),     CASE(late_post_is_lifted),
         CASE(barrier_of_dead_gateway_expires), CASE(barrier_reaches_new_gateway),
+        CASE(deadlock_with_a_commit_is_found),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
