@@ -4,6 +4,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/triggers.h"
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
@@ -905,6 +906,8 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
         TRY(check_params(opts->params, err));
     TRY(bind_row_security(&b, stmt, err));
     TRY(bind_check_rights(&b, err));
+    if (out->dml != NULL && dml_triggers_see_order(out->dml, b.impure))
+        shared->calls = FUNC_VOLATILE;
     out->impure = b.impure;
     out->calls = shared->calls;
     if (opts->shared == NULL) {
