@@ -48,6 +48,7 @@ struct row_value {
      * evaluated only for rows that one of them takes. 0: it is evaluated for every row. */
     uint64_t guards;
     const struct func_user *owner; /* of the table: the value is computed with its privileges */
+    bool has_other_style; /* the same expression in a query of this session may differ from it */
 };
 
 /* One relation of a FROM clause. */

@@ -7,6 +7,7 @@
 #include "sql/bind/field_domains.h"
 #include "sql/bind/partition_key.h"
 #include "sql/bind/routine.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row_type.h"
 #include "sql/func/func_record.h"
@@ -233,6 +234,7 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
                               CAST_ASSIGNMENT, &values[n].value, err));
         TRY(settle_unknown(&r.b, values[n].value, &values[n].value, err));
         values[n].guards = guards_of(t, i);
+        values[n].has_other_style = stored_differs_in_style(values[n].value, opts->env->style);
         values[n].owner = owner;
         values[n++].column = i;
     }

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
@@ -423,14 +424,16 @@ static enum status fill_from(struct chunk *k, struct job_slice *s, struct err *e
 }
 
 static enum status chunk_init(struct chunk *k, const struct catalog *c, const struct table *t,
-                              const struct index *ix, struct arena *mem, struct err *err)
+                              const struct index *ix, const struct zone *zone, struct arena *mem,
+                              struct err *err)
 {
     struct bind_options opts = {.catalog = c, .env = &k->env, .mem = mem};
     bool computed = table_has_computed(t);
 
     (void)catalog_use_text_rules(c);
     k->owner = roles_owner_of(c, t, NULL);
-    k->env = (struct func_env){.enums = &c->enums, .user = &k->owner, .executor = &executor};
+    k->env = (struct func_env){
+        .enums = &c->enums, .user = &k->owner, .executor = &executor, .zone = zone};
     k->catalog = c;
     k->bytes_max = CHUNK_BYTES;
     k->table = t;
@@ -471,7 +474,8 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     enum status st = ST_OK;
 
     arena_init(&row_mem, 0);
-    TRY(chunk_init(&k, c->catalog, t, ix, c->mem, err));
+    TRY(chunk_init(&k, c->catalog, t, ix, c->env->env != NULL ? c->env->env->zone : NULL, c->mem,
+                   err));
     k.env.cancel = c->env->cancel;
     k.env.deadline_mono_ns = c->env->deadline_mono_ns;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
@@ -499,6 +503,11 @@ out:
 enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix,
                          enum table_mode mode, bool *out, struct err *err)
 {
+    const struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+
+    *out = false;
+    if (c->env->txn == NULL && !stored_differs_in_zone(&opts, t, ix))
+        return ST_OK;
     return fill_in_change(c, t, ix, mode, ROWS_NOW, out, err);
 }
 
@@ -566,7 +575,7 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
         goto out;
     }
     TRY(job_begin(s, &k.txn, err));
-    TRY(chunk_init(&k, catalog, table, ix, s->mem, err));
+    TRY(chunk_init(&k, catalog, table, ix, NULL, s->mem, err));
     txn_set_schema(k.txn, &lease);
     schema = (struct chunk_schema){b, catalog, k.txn};
     if (s->deadline_mono_ns == 0)

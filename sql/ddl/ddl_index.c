@@ -198,8 +198,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
     if (t->partitioning != NULL)
         return add_to_partitioned(c, s, copy, ix, err);
     TRY(ddl_cut_new(c, t, copy, err));
-    if (c->env->txn != NULL)
-        TRY(ddl_fill_now(c, copy, ix, TABLE_SHARE, &filled, err));
+    TRY(ddl_fill_now(c, copy, ix, TABLE_SHARE, &filled, err));
     if (filled)
         ix->state = INDEX_PUBLIC;
     TRY(put_table(c, copy, err));

@@ -550,7 +550,7 @@ enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint3
 bool ddl_is_filled(const struct job_slice *s);
 /* Out of the list of a table_copy(). */
 void ddl_remove_index(struct table *copy, const struct index *ix);
-/* In a block: all entries at once. *out: false if there are too many rows for that, and a job may do it after COMMIT. */
+/* Makes all entries at once, in a block or if they depend on the session. *out: false if a job must. */
 enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix,
                          enum table_mode mode, bool *out, struct err *err) MRD_CHECKED;
 /* All entries at once, however many rows there are. */

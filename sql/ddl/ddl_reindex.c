@@ -83,8 +83,7 @@ static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_
     twin->replica_identity = false;
     twin->parent_link = 0;
     TRY(ddl_cut_new(c, t, copy, err));
-    if (c->env->txn != NULL)
-        TRY(ddl_fill_now(c, copy, twin, TABLE_EXCLUSIVE, &filled, err));
+    TRY(ddl_fill_now(c, copy, twin, TABLE_EXCLUSIVE, &filled, err));
     if (filled)
         TRY(ddl_replace_index(c, copy, old->id, twin->id, err));
     TRY(put_table(c, copy, err));

@@ -4,6 +4,7 @@
  * taken out again.
  */
 #include "base/check.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
@@ -91,8 +92,13 @@ bool ddl_job_can_verify(struct change *c, const struct table *t, const struct al
     if (k != NULL && k->check_sql != NULL &&
         sql_parse_kept_expr(k->check_sql, c->mem, &check, NULL) != ST_OK)
         return false;
-    return check == NULL ||
-           (bind_check(&opts, t, check, NULL, &bound, NULL) == ST_OK && !bind_needs_session(bound));
+    if (check == NULL)
+        return true;
+    if (bind_check(&opts, t, check, NULL, &bound, NULL) != ST_OK || bind_needs_session(bound))
+        return false;
+    opts.as_written = false; /* which binds the bodies of functions too */
+    return bind_check(&opts, t, check, NULL, &bound, NULL) == ST_OK &&
+           !stored_reads_time_settings(bound);
 }
 
 enum status ddl_verify_action(struct change *c, const void *stmt, struct err *err)

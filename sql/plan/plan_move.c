@@ -89,9 +89,10 @@ struct rte *moved_rte(struct move *m, const struct rte *r, size_t n_before)
     out->calls = moved_list(m, r->calls, r->n_calls);
     out->policies = r->n_policies > 0 ? moved_list(m, r->policies, r->n_policies) : NULL;
     out->computed = arena_alloc(m->p->mem, (r->n_computed + 1) * sizeof *out->computed);
-    for (size_t i = 0; i < r->n_computed; i++)
-        out->computed[i] = (struct row_value){r->computed[i].column, moved(m, r->computed[i].value),
-                                              r->computed[i].guards, r->computed[i].owner};
+    for (size_t i = 0; i < r->n_computed; i++) {
+        out->computed[i] = r->computed[i];
+        out->computed[i].value = moved(m, r->computed[i].value);
+    }
     return out;
 }
 

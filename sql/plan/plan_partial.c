@@ -13,6 +13,9 @@ bool partial_has_all(struct planner *p, const struct rte *r, const struct index 
 
     if (!ix->partial)
         return true;
+    for (size_t i = 0; i < r->n_computed; i++)
+        if (r->computed[i].column == ix->where && r->computed[i].has_other_style)
+            return false;
     conds = arena_alloc(p->mem, (pool->n + 1) * sizeof *conds);
     for (size_t i = 0; i < pool->n; i++) {
         if (!pool->items[i].used && (pool->items[i].mask & ~known) == 0)

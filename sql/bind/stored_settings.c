@@ -1,0 +1,99 @@
+#include "sql/bind/stored_settings.h"
+
+#include "sql/bind/routine.h"
+#include "sql/catalog/row.h"
+#include "sql/types/zone.h"
+
+struct search {
+    const struct text_style *style; /* NULL: it looks for the zone */
+    const struct routine *seen[ROUTINES_MAX];
+    size_t n_seen;
+};
+
+static bool is_read_by_setting(const struct search *s, enum sql_type type, bool is_mutable)
+{
+    const struct text_style *style = s->style;
+
+    if (type_is_array(type))
+        type = type_item_of(type);
+    if (style == NULL)
+        return is_mutable && (type == TYPE_TIMESTAMPTZ || type == TYPE_TIMETZ);
+    if (type == TYPE_TIMESTAMPTZ || type == TYPE_TIMESTAMP || type == TYPE_DATE)
+        return is_mutable &&
+               (style->date_form != DATE_FORM_ISO || style->date_order != DATE_ORDER_MDY);
+    if (type == TYPE_INTERVAL)
+        return is_mutable && style->interval != INTERVAL_POSTGRES;
+    if (type == TYPE_FLOAT4 || type == TYPE_FLOAT8)
+        return style->float_cut != 0;
+    return type == TYPE_BYTEA && style->bytea_escape;
+}
+
+static bool is_new_routine(struct search *s, const struct routine *r)
+{
+    for (size_t i = 0; i < s->n_seen; i++)
+        if (s->seen[i] == r)
+            return false;
+    if (s->n_seen < ROUTINES_MAX)
+        s->seen[s->n_seen++] = r;
+    return true;
+}
+
+static enum walk_step stop_at_setting(void *arg, const struct bx *e, unsigned level)
+{
+    struct search *s = arg;
+    const struct routine *r = e->kind == BX_FUNC ? e->func.func->routine : NULL;
+    bool is_mutable = bx_has(e, BX_MUTABLE), found;
+
+    (void)level;
+    if (e->kind != BX_FUNC && e->kind != BX_CAST)
+        return WALK_ON;
+    if (r != NULL)
+        return r->value != NULL && is_new_routine(s, r) && bx_visit(r->value, stop_at_setting, s)
+                   ? WALK_STOP
+                   : WALK_ON;
+    if (e->kind == BX_FUNC && e->func.n == 0) /* now() is the same in all sessions */
+        return WALK_ON;
+    found = is_read_by_setting(s, e->type, is_mutable);
+    if (e->kind == BX_CAST)
+        found |= is_read_by_setting(s, e->cast.arg->type, is_mutable);
+    for (size_t i = 0; e->kind == BX_FUNC && i < e->func.n; i++)
+        found |= is_read_by_setting(s, e->func.args[i]->type, is_mutable);
+    return found ? WALK_STOP : WALK_ON;
+}
+
+bool stored_differs_in_style(const struct bx *e, const struct text_style *style)
+{
+    return style != NULL && bx_visit(e, stop_at_setting, &(struct search){.style = style});
+}
+
+bool stored_reads_time_settings(const struct bx *e)
+{
+    static const struct text_style other = {.date_form = DATE_FORM_SQL, .interval = INTERVAL_ISO};
+
+    return stored_differs_in_style(e, &other) || bx_visit(e, stop_at_setting, &(struct search){0});
+}
+
+static bool is_utc(const struct zone *z)
+{
+    return z == NULL || (z->n == 0 && z->first_s == 0 && !z->has_dst);
+}
+
+bool stored_differs_in_zone(const struct bind_options *opts, const struct table *t,
+                            const struct index *ix)
+{
+    struct row_value *values;
+    struct search s = {0};
+    size_t n;
+
+    if (opts->env == NULL || is_utc(opts->env->zone) || !table_has_computed(t) ||
+        bind_computed(opts, t, 0, &values, &n, NULL) != ST_OK) /* the build reports that */
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        uint16_t column = values[i].column;
+
+        if (((ix->partial && ix->where == column) || index_has_part(ix, column)) &&
+            bx_visit(values[i].value, stop_at_setting, &s))
+            return true;
+    }
+    return false;
+}
