@@ -3,6 +3,7 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
+#include "txn/tables/table_locks.h"
 
 enum status session_check_matview(struct session *s, const struct stmt *stmt, struct err *err)
 {
@@ -59,8 +60,8 @@ static enum status check_concurrently(const struct create_as_stmt *refresh, cons
                          "the materialized view.");
 }
 
-enum status session_find_refreshed(struct session *s, const struct create_as_stmt *refresh,
-                                   const struct table **out, struct err *err)
+static enum status find_refreshed(struct session *s, const struct create_as_stmt *refresh,
+                                  const struct table **out, struct err *err)
 {
     const struct object *o = names_find(s->catalog, s->env.path, &refresh->name);
     enum status st = ST_OK;
@@ -83,4 +84,27 @@ enum status session_find_refreshed(struct session *s, const struct create_as_stm
     *out = o->table;
 out:
     return st;
+}
+
+/* A REFRESH that is part of a transaction cannot run again if another one overtakes it. So they
+ * take turns, and each runs its query after the wait. */
+enum status session_find_refreshed(struct session *s, const struct create_as_stmt *refresh,
+                                   const struct table **out, struct err *err)
+{
+    enum status st;
+
+    TRY(find_refreshed(s, refresh, out, err));
+    while (s->txn != NULL && s->mode == TXN_READ_WRITE && !catalog_is_temp((*out)->id)) {
+        const struct table_lock lock = {(*out)->id, TABLE_EXCLUSIVE};
+
+        if (txn_has_table_lock(s->txn, lock))
+            break;
+        s->touched = true; /* a silent restart would lose the lock */
+        session_limit_waits(s);
+        TRY(txn_exclude_tables(s->txn, &lock, 1, TABLE_QUEUES, NULL, err));
+        TRY(session_catalog(s, err));
+        TRY(find_refreshed(s, refresh, out, err));
+    }
+out:
+    return session_check_timeout(s, st, err);
 }
