@@ -93,8 +93,10 @@ typedef bool (*restore_omitted_fn)(const void *arg, const struct dump_statement 
 /* Warns of each difference, except in the statements of `named` that were left out. */
 enum status restore_verify_definitions(struct restore_run *run, restore_omitted_fn is_omitted,
                                        const void *arg, struct err *err) MRD_CHECKED;
-/* Warns of faults in indexes and constraints. XX001 if rows are missing or extra. */
-enum status restore_verify_rows(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* XX001 if the loaded rows or index entries differ from the source. */
+enum status restore_verify_digests(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* Warns of the faults that CHECK TABLE finds. */
+enum status restore_verify_constraints(struct restore_run *run, struct err *err) MRD_CHECKED;
 
 /* table_restore_copy.c: RT8, for the staged objects, in the session's transaction. */
 enum status restore_make_inert(struct restore_run *run, struct err *err) MRD_CHECKED;

@@ -386,6 +386,9 @@ static enum status load_tables(const struct staged *g, struct err *err)
             restore_includes(&run->request, then, o))
             TRY(load_table(g, o, err));
     }
+    /* Later, foreign keys let the tables in use change the staged rows. */
+    if (!run->request.trial)
+        TRY(restore_verify_digests(run, err));
     TRY(job_task_transact(run->task, end_loading, run, err));
 out:
     return st;
@@ -528,7 +531,7 @@ static enum status finish(const struct staged *g, struct err *err)
     }
     TRY(restore_verify_definitions(run, is_omitted, g, err));
     if (!run->request.trial)
-        TRY(restore_verify_rows(run, err));
+        TRY(restore_verify_constraints(run, err));
     if (run->request.kind == RESTORE_TABLES)
         return restore_in_transaction(run, publish_tables, &last, err);
     TRY(restore_in_transaction(run, run_last_part, &last, err));

@@ -1,4 +1,5 @@
 /* RESTORE TABLE and RESTORE DATABASE: from the statement to a checked request, and its job. */
+#include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backups.h"
 #include "recovery/format/listing.h"
 #include "sql/catalog/dump_options.h"
@@ -57,20 +58,9 @@ static enum status conflicting(const char *a, const char *b, struct err *err)
     return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "%s cannot be used with %s", a, b);
 }
 
-/* A node of release 0.2.0 that took the job over would ignore the option. Any feature of cluster
- * version 3 shows that there is no such node. */
 static bool has_later_options(const struct session *s)
 {
-    return version_allows(txn_cluster_version(s->db->opts.space), FEATURE_DATABASE_LOCKS);
-}
-
-static enum status require_later_option(const struct session *s, const char *name, struct err *err)
-{
-    if (has_later_options(s))
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "option \"%s\" requires cluster version 3", name);
-    return err_hint(err, "Finalize the upgrade first.");
+    return version_allows(txn_cluster_version(s->db->opts.space), FEATURE_SELECTIVE_RECOVERY);
 }
 
 /* A trial stores no rows, so it needs no placement. */
@@ -137,12 +127,11 @@ static enum status read_options(struct planning *p, struct err *err)
                                                 : "";
     TRY(check_combination(p, err));
     TRY(backup_stmt_text(t, "skip", &p->skip, err));
-    if (p->skip != NULL)
-        TRY(require_later_option(p->s, "skip", err));
-    if (r->trial) {
-        TRY(require_later_option(p->s, "trial", err));
+    /* A node of release 0.2.0 that took the job over would ignore these. */
+    if (p->skip != NULL || r->trial)
+        TRY(cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err));
+    if (r->trial)
         make_trial(r);
-    }
     TRY(backup_stmt_as_of(p->s, t, &r->ts, err));
 out:
     return st;

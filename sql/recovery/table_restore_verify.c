@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/compare.h"
+#include "sql/recovery/restore/digest.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
@@ -95,13 +96,6 @@ out:
 
 /* Rows */
 
-static bool add_count(void *arg, const struct datum *values, size_t n)
-{
-    (void)n;
-    *(uint64_t *)arg += (uint64_t)values[0].i;
-    return true;
-}
-
 static bool count_row(void *arg, const struct datum *values, size_t n)
 {
     (void)values, (void)n;
@@ -129,47 +123,62 @@ static enum status check_table(struct restore_run *run, const char *staged, cons
     return job_task_check(run->task, err);
 }
 
-/* Deletes in a table in use cascade to the staged tables that are interleaved in it. */
-static bool may_lose_rows(const struct restore_spec *r, const struct table *t)
+static bool has_rows(const struct restore_run *run, const struct object *o)
 {
-    return r->kind == RESTORE_TABLES && !r->drop_foreign_keys && t->n_levels > 0 &&
-           !restore_spec_has(r, t->levels[0].table);
+    return o->table != NULL && o->table->partitioning == NULL && !o->table->unpopulated &&
+           restore_includes(&run->request, run->then, o);
 }
 
-enum status restore_verify_rows(struct restore_run *run, struct err *err)
+static enum status begin_check(struct restore_run *run, const struct object *o, struct err *err)
+{
+    job_task_progress(
+        run->task, run->n_rows,
+        arena_printf(&run->mem, "the check of %s", names_show_full(run->then, o, &run->mem)));
+    return job_task_check(run->task, err);
+}
+
+enum status restore_verify_digests(struct restore_run *run, struct err *err)
 {
     const struct catalog *then = run->then;
-    uint64_t n_rows = 0;
-    const struct sql_sink sink = {.arg = &n_rows, .row = add_count};
-    bool exact = true;
+    struct restore_comparison c = {.space = run->db->opts.space,
+                                   .stop = job_task_stop_flag(run->task),
+                                   .source = run->source};
     enum status st = ST_OK;
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        const uint64_t n_before = n_rows;
-        const char *staged, *shown;
+        const struct object *staged;
 
-        if (o->table == NULL || o->table->partitioning != NULL || o->table->unpopulated ||
-            !restore_includes(&run->request, then, o))
+        if (!has_rows(run, o))
+            continue;
+        TRY(begin_check(run, o, err));
+        TRY(restore_find_staged(run, o->id, &staged, err));
+        c.tables = (struct mapping_options){run->source->all, run->session->catalog, o->table,
+                                            staged->table, &run->request};
+        TRY(restore_compare_digests(&c, err));
+    }
+out:
+    return st;
+}
+
+enum status restore_verify_constraints(struct restore_run *run, struct err *err)
+{
+    const struct catalog *then = run->then;
+    enum status st = ST_OK;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        uint64_t n_rows = 0;
+        const struct sql_sink sink = {.arg = &n_rows, .row = count_row};
+        const char *staged;
+
+        if (!has_rows(run, o))
             continue;
         staged = names_show_full(run->named, catalog_object_by_id(run->named, o->id), &run->mem);
-        shown = names_show_full(then, o, &run->mem);
-        exact &= !may_lose_rows(&run->request, o->table);
-        job_task_progress(run->task, run->n_rows,
-                          arena_printf(&run->mem, "the check of %s", shown));
-        TRY(job_task_check(run->task, err));
-        TRY(session_run(run->session,
-                        arena_printf(&run->mem, "SELECT pg_catalog.count(*) FROM %s", staged),
+        TRY(begin_check(run, o, err));
+        TRY(session_run(run->session, arena_printf(&run->mem, "SELECT 1 FROM %s LIMIT 1", staged),
                         &sink, err));
-        if (n_rows > n_before)
-            TRY(check_table(run, staged, shown, err));
+        if (n_rows > 0)
+            TRY(check_table(run, staged, names_show_full(then, o, &run->mem), err));
     }
-    if (n_rows == run->n_rows || (n_rows < run->n_rows && !exact))
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                  "the restored tables have %" PRIu64 " rows, but the source has %" PRIu64, n_rows,
-                  run->n_rows);
-    st = err_hint(err, "Nothing was published. Run the restore again, and report it if it fails "
-                       "again.");
 out:
     return st;
 }

@@ -249,6 +249,21 @@ out:
     return st;
 }
 
+/* The fault points do the damage that the comparison of digests must find. */
+static enum status insert_row(const struct loader *l, struct write_env *w, struct datum *row,
+                              struct err *err)
+{
+    size_t last = l->to->n_columns - 1;
+
+    if (FAULT(l->o->faults, "restore.lose_row"))
+        return ST_OK;
+    if (FAULT(l->o->faults, "restore.lose_value"))
+        datum_set_null(&row[last], l->to->columns[last].type);
+    else if (FAULT(l->o->faults, "restore.lose_entries"))
+        return write_entry(w, &l->to->indexes[0], row, err);
+    return write_insert(w, row, err);
+}
+
 static enum status insert_rows(struct loader *l, struct txn *t, struct datum *const *rows,
                                struct err *err)
 {
@@ -267,9 +282,7 @@ static enum status insert_rows(struct loader *l, struct txn *t, struct datum *co
             TRY(write_find_conflict(&w, rows[i], 0, false, &conflict, err));
         if (conflict.index != NULL)
             return write_duplicate(&w, conflict.index, rows[i], err);
-        if (FAULT(l->o->faults, "restore.lose_row"))
-            continue;
-        TRY(write_insert(&w, rows[i], err));
+        TRY(insert_row(l, &w, rows[i], err));
         for (size_t k = 0; l->has_other_rules && k < l->to->n_indexes; k++)
             TRY(ddl_check_key(&w, &l->to->indexes[k], rows[i], err));
     }
