@@ -10,6 +10,7 @@
 #include "recovery/backup/backup_run.h"
 #include "recovery/backup/backup_scope.h"
 #include "recovery/backup/backup_survey.h"
+#include "recovery/format/database_folder.h"
 #include "txn/admin/protection.h"
 
 enum { ARGS_FORMAT = 1, DIGESTS_EVERY_S = 24 * 3600 };
@@ -55,6 +56,8 @@ static void encode_args(struct buf *out, const struct job_args *args)
     buf_put_u8(out, (uint8_t)args->order.digests);
     buf_put_u8(out, args->scheduled);
     buf_put_u64(out, (uint64_t)args->from);
+    if (args->order.database != 0)
+        buf_put_varint(out, args->order.database);
 }
 
 static bool decode_args(struct bytes encoded, struct arena *mem, struct job_args *out)
@@ -68,6 +71,7 @@ static bool decode_args(struct bytes encoded, struct arena *mem, struct job_args
     out->order.digests = rd_u8(&in);
     out->scheduled = rd_u8(&in) != 0;
     out->from = (tstamp)rd_u64(&in);
+    out->order.database = rd_left(&in) > 0 ? (uint32_t)rd_varint(&in) : 0;
     return format == ARGS_FORMAT && !in.bad;
 }
 
@@ -139,6 +143,14 @@ struct backup_result backup_result_of(const struct job *job)
 const char *backup_chain_owner(const char *destination, struct arena *mem)
 {
     return arena_printf(mem, "next backup to %s", destination);
+}
+
+/* Returns the destination, and the database if there is only one. */
+static const char *chain_name(const struct backup_order *order, struct arena *mem)
+{
+    return order->database == 0
+               ? order->destination
+               : arena_printf(mem, "%s of database %u", order->destination, order->database);
 }
 
 static const char *job_owner(uint64_t job, struct arena *mem)
@@ -223,6 +235,8 @@ static enum status make_plan(struct attempt *a, bool full, struct err *err)
     plan.to = order->as_of;
     if (plan.to == 0)
         TRY(backups_now(a->b, &plan.to, err));
+    if (plan.from != 0 && order->database != 0)
+        TRY(backup_scope_check_base(a->b, &a->folder, plan.to, &plan.from, err));
     if (plan.from != 0 && order->digests == BACKUP_DIGESTS_DAILY)
         TRY(has_recent_digests(a, &listing, now, &digested, err));
     plan.digests = order->digests != BACKUP_DIGESTS_NEVER && !digested;
@@ -287,6 +301,8 @@ static enum status take_backup(struct attempt *a, struct backup_result *out, str
         return backups_malformed("arguments of a backup job", err);
     TRY(backups_own_folder(a->b, a->args.order.destination, job_task_stop_flag(a->task), &a->mem,
                            &a->folder, err));
+    a->folder.cluster_id =
+        database_folder_name(a->folder.cluster_id, a->args.order.database, &a->mem);
     if (a->plan.number == 0)
         TRY(make_plan(a, a->args.order.full, err));
     st = carry_out_plan(a, out, err);
@@ -343,13 +359,15 @@ static enum status end(void *arg, const struct job *job, struct txn *t, struct e
     plan = decode_plan(checkpoint);
     ASSERT(job_ended(job));
     cleanup.destination = args.order.destination;
+    cleanup.database = args.order.database;
     cleanup.kept_plan = plan.publishing ? plan.number : 0;
     TRY(backup_pieces_end(b, t, &cleanup, err));
     TRY(protection_release(t, job_owner(job->id, &mem), err));
     if (job->state != JOB_DONE || MUTATED(backup_end_unprotected))
         goto out;
     if (!args.scheduled) {
-        st = protect_chain(t, backup_chain_owner(args.order.destination, &mem), plan.to, err);
+        st =
+            protect_chain(t, backup_chain_owner(chain_name(&args.order, &mem), &mem), plan.to, err);
         goto out;
     }
     TRY(backups_own_folder(b, args.order.destination, NULL, &mem, &folder, err));
@@ -386,7 +404,7 @@ static enum status create(struct txn *t, void *arg, struct err *err)
     encode_args(&args, &c->args);
     order.args = buf_bytes(&args);
     order.what = arena_printf(&mem, "%sbackup to %s", c->args.order.full ? "full " : "",
-                              c->args.order.destination);
+                              chain_name(&c->args.order, &mem));
     txn_frees_room(t);
     TRY(job_create(c->b->o.jobs, t, &order, &c->job, err));
     if (needed != 0)
@@ -400,15 +418,15 @@ out:
 enum status backup_job_for_schedule(struct backups *b, struct txn *t, const char *destination,
                                     tstamp from, tstamp to, uint64_t *out_job, struct err *err)
 {
-    struct creation c = {.b = b,
-                         .args = {{destination, from == 0, to, BACKUP_DIGESTS_ALWAYS}, true, from}};
+    struct creation c = {
+        .b = b, .args = {{destination, from == 0, to, BACKUP_DIGESTS_ALWAYS, 0}, true, from}};
     enum status st = create(t, &c, err);
 
     *out_job = c.job;
     return st;
 }
 
-enum status backup_check_start(struct backups *b, const char *destination,
+enum status backup_check_start(struct backups *b, const char *destination, uint32_t database,
                                const struct txn_patience *how, struct err *err)
 {
     const struct backup_survey_options options = {.destination = destination,
@@ -422,6 +440,7 @@ enum status backup_check_start(struct backups *b, const char *destination,
 
     arena_init(&mem, 0);
     TRY(backups_own_folder(b, destination, how->cancel, &mem, &folder, err));
+    folder.cluster_id = database_folder_name(folder.cluster_id, database, &mem);
     TRY(backup_survey(b, &options, &mem, &survey, err));
     for (size_t i = 0; i < survey.n_nodes; i++) {
         if (survey.nodes[i].st == ST_REJECT) {
@@ -470,7 +489,7 @@ enum status backup_start(struct backups *b, const struct backup_order *order,
     struct creation c = {.b = b, .args = {.order = *order}};
     enum status st;
 
-    TRY(backup_check_start(b, order->destination, how, err));
+    TRY(backup_check_start(b, order->destination, order->database, how, err));
     if (order->as_of != 0)
         TRY(check_cluster_existed(b, order->as_of, how, err));
     TRY(backups_transact(b, how, create, &c, err));

@@ -4,6 +4,7 @@
 #include "base/keycodec.h"
 #include "base/system_tables.h"
 #include "base/text.h"
+#include "recovery/format/database_folder.h"
 #include "recovery/format/stored_file.h"
 
 enum { PIECE_FILE = 1, PIECE_DIGESTS = 2, BATCH_ROWS = 256 };
@@ -207,6 +208,8 @@ enum status backup_pieces_end(struct backups *b, struct txn *t, const struct bac
     buf_put_bytes(&args, bytes_str(what->destination));
     buf_put_varint(&args, what->job);
     buf_put_varint(&args, what->kept_plan);
+    if (what->database != 0)
+        buf_put_varint(&args, what->database);
     order.args = buf_bytes(&args);
     order.what = arena_printf(&batch.mem, "after backup job %llu", (unsigned long long)what->job);
     st = job_create(b->o.jobs, t, &order, &id, err);
@@ -240,9 +243,12 @@ static enum status run_cleanup(void *arg, struct job_task *task, struct err *err
     what.destination = rd_text(&args, &mem);
     what.job = rd_varint(&args);
     what.kept_plan = rd_varint(&args);
+    what.database = rd_left(&args) > 0 ? (uint32_t)rd_varint(&args) : 0;
     TRY(args.bad ? backups_malformed("arguments of a backup cleanup", err) : ST_OK);
     reachable = backups_own_folder(arg, what.destination, job_task_stop_flag(task), &mem, &folder,
                                    &ignored) == ST_OK;
+    if (reachable)
+        folder.cluster_id = database_folder_name(folder.cluster_id, what.database, &mem);
     do {
         TRY(job_task_transact(task, read_batch, &batch, err));
         for (size_t i = 0; reachable && i < batch.n_unwanted; i++)

@@ -41,6 +41,7 @@ struct backup_cleanup {
     const char *destination;
     uint64_t job;
     uint64_t kept_plan; /* whose files a manifest may name; 0 if there is none */
+    uint32_t database;  /* as in struct backup_order */
 };
 
 /* In the transaction that ends a backup job: deletes its pieces if they are few and their files

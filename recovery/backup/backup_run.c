@@ -425,6 +425,11 @@ enum status backup_run_collect(struct backup_run *run, struct err *err)
     enum status st;
 
     TRY(backup_scope_read(run->b, o->folder, o->from, o->to, &run->mem, &run->scope, err));
+    if (run->scope.outside.n > 0) /* BF2: a file without versions covers them */
+        *ARRAY_PUSH(&run->files) = (struct backup_file){.name = "",
+                                                        .region = "",
+                                                        .spans = run->scope.outside.items,
+                                                        .n_spans = run->scope.outside.n};
     TRY(run_rounds(run, BACKUP_REQUEST_EXPORT, o->from != 0 ? o->from : o->to, &run->exported,
                    err));
     if (!o->digests)
@@ -433,7 +438,9 @@ enum status backup_run_collect(struct backup_run *run, struct err *err)
         if (run->scope.all.items[i].missing_region != NULL)
             *ARRAY_PUSH(&run->digested) = run->scope.all.items[i].span;
     }
-    qsort(run->exporters.items, run->exporters.n, sizeof *run->exporters.items, by_exported_start);
+    if (run->exporters.n > 0)
+        qsort(run->exporters.items, run->exporters.n, sizeof *run->exporters.items,
+              by_exported_start);
     st = run_rounds(run, BACKUP_REQUEST_DIGEST, o->to, &run->digested, err);
 out:
     return st;
@@ -456,6 +463,8 @@ enum status backup_run_publish(struct backup_run *run, struct backup_result *out
                                 .n_digests = run->digests.n,
                                 .objects = scope->catalog.objects,
                                 .n_objects = scope->catalog.n_objects,
+                                .properties = scope->catalog.properties,
+                                .n_properties = scope->catalog.n_properties,
                                 .schema_sql = scope->catalog.schema_sql};
     enum status st;
 

@@ -230,7 +230,7 @@ enum status backup_schedule_create(struct backups *b, const struct backup_schedu
     enum status st;
 
     TRY(check_intervals(schedule, err));
-    TRY(backup_check_start(b, schedule->destination, how, err));
+    TRY(backup_check_start(b, schedule->destination, 0, how, err));
     TRY(check_reachable(b, schedule->destination, how->cancel, err));
     st = backups_transact(b, how, create, &(struct creation){b, schedule}, err);
 out:

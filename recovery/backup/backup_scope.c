@@ -2,6 +2,7 @@
 
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backups_int.h"
+#include "recovery/format/database_folder.h"
 #include "txn/admin/erase.h"
 
 /* Residency */
@@ -110,12 +111,78 @@ out:
     return st;
 }
 
+/* A single database */
+
+/* Returns the first of the ascending spans that ends after the key. */
+static size_t first_ending_after(const struct key_span *spans, size_t n, struct bytes key)
+{
+    size_t low = 0;
+
+    while (low < n) {
+        size_t middle = low + (n - low) / 2;
+
+        if (key_before_end(key, spans[middle].end))
+            n = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
+static void limit_to_database(struct backup_scope *scope)
+{
+    const struct key_span *own = scope->catalog.spans;
+    size_t n = key_spans_unite(scope->catalog.spans, scope->catalog.n_spans), n_dead = 0;
+    struct bytes next = {0};
+
+    for (size_t i = 0; i < n; next = own[i++].end)
+        *ARRAY_PUSH(&scope->outside) = (struct key_span){next, own[i].start};
+    *ARRAY_PUSH(&scope->outside) = (struct key_span){.start = next};
+    for (size_t i = 0; i < scope->dead.n; i++) {
+        size_t k = first_ending_after(own, n, scope->dead.items[i].span.start);
+
+        if (k < n && key_span_overlaps(own[k], scope->dead.items[i].span))
+            scope->dead.items[n_dead++] = scope->dead.items[i];
+    }
+    scope->dead.n = n_dead;
+}
+
+enum status backup_scope_check_base(struct backups *b, const struct backup_folder *folder,
+                                    tstamp to, tstamp *io_from, struct err *err)
+{
+    struct backup_catalog_query query = {*io_from, false, folder->cancel,
+                                         database_folder_id(folder->cluster_id)};
+    struct backup_catalog was, is;
+    struct arena mem;
+    size_t n;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(b->catalog.read(b->catalog.arg, &query, &mem, &was, err));
+    query.at = to;
+    TRY(b->catalog.read(b->catalog.arg, &query, &mem, &is, err));
+    n = key_spans_unite(was.spans, was.n_spans);
+    for (size_t i = 0; i < is.n_spans; i++) {
+        size_t k = first_ending_after(was.spans, n, is.spans[i].start);
+
+        if (k == n || !key_span_contains(was.spans[k], is.spans[i].start))
+            *io_from = 0;
+    }
+out:
+    arena_fini(&mem);
+    if (st == ST_OK || strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) != 0)
+        return st;
+    *io_from = 0;
+    return ST_OK;
+}
+
 enum status backup_scope_read(struct backups *b, const struct backup_folder *folder, tstamp from,
                               tstamp to, struct arena *mem, struct backup_scope *out,
                               struct err *err)
 {
     struct txn_options opts = {.mode = TXN_READ_ONLY, .read_ts = from, .cancel = folder->cancel};
-    const struct backup_catalog_query query = {to, from == 0, folder->cancel};
+    const struct backup_catalog_query query = {to, from == 0, folder->cancel,
+                                               database_folder_id(folder->cluster_id)};
     struct txn *at_from = NULL, *at_to = NULL;
     enum status st;
 
@@ -131,6 +198,8 @@ enum status backup_scope_read(struct backups *b, const struct backup_folder *fol
     if (b->catalog.read != NULL)
         TRY(b->catalog.read(b->catalog.arg, &query, mem, &out->catalog, err));
     cut_by_residency(folder->destination, out);
+    if (query.database != 0)
+        limit_to_database(out);
 out:
     txn_free(at_from);
     txn_free(at_to);
@@ -141,6 +210,7 @@ void backup_scope_fini(struct backup_scope *scope)
 {
     ARRAY_FINI(&scope->all);
     ARRAY_FINI(&scope->dead);
+    ARRAY_FINI(&scope->outside);
 }
 
 /* What remains */
@@ -178,6 +248,8 @@ struct work_spans backup_scope_remaining(const struct backup_scope *scope, tstam
 
     for (size_t i = 0; i < done->n; i++)
         *ARRAY_PUSH(&holes) = done->items[i];
+    for (size_t i = 0; i < scope->outside.n; i++)
+        *ARRAY_PUSH(&holes) = scope->outside.items[i];
     for (size_t i = 0; i < scope->dead.n; i++) {
         if (scope->dead.items[i].ts <= live_at)
             *ARRAY_PUSH(&holes) = scope->dead.items[i].span;

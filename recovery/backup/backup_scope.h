@@ -2,7 +2,8 @@
  * backup_scope.h - which keys a backup must cover, and where each of them may be read and stored.
  *
  * Work is defined by keys, never by objects: the whole key space, less the spans that were already
- * dropped, cut where the residency changes. Thread: any; backup_scope_read() blocks.
+ * dropped, cut where the residency changes. Only the backup of a single database leaves more out.
+ * Thread: any; the functions that take a folder block.
  */
 #ifndef MRD_RECOVERY_BACKUP_BACKUP_SCOPE_H
 #define MRD_RECOVERY_BACKUP_BACKUP_SCOPE_H
@@ -31,7 +32,8 @@ struct backup_scope {
     struct work_spans all; /* the whole key space */
     struct {
         ARRAY_OF(struct backup_dead_span)
-    } dead; /* all that have a record at `from` or at `to` */
+    } dead;                   /* all that have a record at `from` or at `to` */
+    struct key_spans outside; /* for a single database: all keys that are not its own, ascending */
     struct backup_catalog catalog;
     uint32_t cluster_version;
 };
@@ -41,6 +43,9 @@ struct backup_scope {
 enum status backup_scope_read(struct backups *b, const struct backup_folder *folder, tstamp from,
                               tstamp to, struct arena *mem, struct backup_scope *out,
                               struct err *err) MRD_CHECKED;
+/* BK12: sets *io_from to 0 if a backup of the folder's database up to `to` cannot continue it. */
+enum status backup_scope_check_base(struct backups *b, const struct backup_folder *folder,
+                                    tstamp to, tstamp *io_from, struct err *err) MRD_CHECKED;
 /* Also after a failure. */
 void backup_scope_fini(struct backup_scope *scope);
 

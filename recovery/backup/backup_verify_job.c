@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "recovery/backup/backup_survey.h"
 #include "recovery/backup/backups_int.h"
+#include "recovery/format/database_folder.h"
 #include "recovery/format/reader.h"
 
 enum { ARGS_FORMAT = 1, REGION_TIMEOUT_S = 7 * 24 * 3600 };
@@ -275,7 +276,9 @@ enum status backup_verify_create(struct backups *b, struct txn *txn,
     struct buf args = {0};
     enum status st;
 
-    (void)snprintf(what, sizeof what, "backups in %s", destination_name(folder->destination));
+    (void)snprintf(what, sizeof what, "%sbackups in %s",
+                   database_folder_id(folder->cluster_id) != 0 ? "database " : "",
+                   destination_name(folder->destination));
     encode_chain(&args, folder, t);
     txn_frees_room(txn);
     st =

@@ -53,12 +53,18 @@ struct backup_catalog {
     const struct backup_object *objects;
     size_t n_objects;
     const char *schema_sql;
+    /* For a single database only. */
+    struct key_span *spans; /* of its tables and sequences, in any order */
+    size_t n_spans;
+    const struct backup_property *properties;
+    size_t n_properties;
 };
 
 struct backup_catalog_query {
     tstamp at;
     bool full;
     const bool *cancel;
+    uint32_t database; /* 0: the whole cluster. 3D000 if it does not exist at that time. */
 };
 
 struct backup_catalog_source {
@@ -95,6 +101,7 @@ struct backup_order {
     bool full;    /* false: incremental if an earlier backup can be continued */
     tstamp as_of; /* 0: when the job starts */
     enum backup_digests digests;
+    uint32_t database; /* the id of the only one to back up; 0: the whole cluster */
 };
 
 struct backup_result {

@@ -68,7 +68,7 @@ void backup_end_tracking(struct backups *b, int64_t now_mono);
 
 void backup_job_register(struct backups *b);
 /* The checks of backup_start(). */
-enum status backup_check_start(struct backups *b, const char *destination,
+enum status backup_check_start(struct backups *b, const char *destination, uint32_t database,
                                const struct txn_patience *how, struct err *err) MRD_CHECKED;
 /* Creates a backup job for a schedule, in t. It records digests and is verified afterwards. It is
  * incremental from `from`, or full if that is 0, and ends at `to`, or at its start if that is 0. */

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/version.h"
+#include "recovery/format/database_folder.h"
 #include "recovery/format/manifest_int.h"
 #include "recovery/format/verification_mark.h"
 
@@ -184,6 +185,23 @@ static const struct backup_entry *next_link(const struct backup_listing *l, tsta
     return best;
 }
 
+/* BF11: replaces the intervals with the ends of the backups in them. */
+static void keep_ends(struct backup_listing *l, struct arena *mem)
+{
+    struct backup_interval *ends = arena_alloc(mem, l->n_entries * sizeof *ends);
+    size_t n = 0, k = 0;
+
+    for (const struct backup_entry *e = l->entries; e < l->entries + l->n_entries; e++) {
+        while (k < l->n_intervals && l->intervals[k].to < e->to)
+            k++;
+        if (k < l->n_intervals && l->intervals[k].from <= e->to && !e->superseded &&
+            (n == 0 || ends[n - 1].to != e->to))
+            ends[n++] = (struct backup_interval){e->to, e->to};
+    }
+    l->intervals = ends;
+    l->n_intervals = n;
+}
+
 static void find_intervals(struct backup_listing *l, struct arena *mem)
 {
     size_t next = 0;
@@ -201,6 +219,8 @@ static void find_intervals(struct backup_listing *l, struct arena *mem)
         ASSERT(interval.from <= interval.to);
         l->intervals[l->n_intervals++] = interval;
     }
+    if (database_folder_id(l->cluster_id) != 0)
+        keep_ends(l, mem);
 }
 
 enum status backup_list(const struct backup_folder *folder, struct arena *mem,
@@ -318,6 +338,7 @@ enum status backup_chain_at(const struct backup_listing *listing, tstamp t, stru
 {
     struct backup_chain c = {.entries = arena_alloc(mem, listing->n_entries * sizeof *c.entries)};
     char text[BACKUP_TIME_TEXT];
+    tstamp reached;
 
     if (listing->n_intervals == 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -334,7 +355,9 @@ enum status backup_chain_at(const struct backup_listing *listing, tstamp t, stru
             c.entries[0] = &listing->entries[i];
             c.n_entries = 1;
         }
-    if (c.n_entries == 0 || extend(listing, c.entries[0]->to, c.to, &c) < c.to) {
+    reached = c.n_entries == 0 ? 0 : extend(listing, c.entries[0]->to, c.to, &c);
+    if (c.n_entries == 0 || reached < c.to ||
+        (reached > c.to && database_folder_id(listing->cluster_id) != 0)) { /* BF11 */
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "no backup in destination \"%s\" covers %s", listing->destination,
                       backup_time_text(t, text));
@@ -425,6 +448,7 @@ enum status backup_choose_cluster(struct destination *d, const char *wanted, con
 {
     const char **ids, *match = NULL;
     size_t n, n_matches = 0;
+    bool has_databases = false;
     struct buf all = {0};
     enum status st;
 
@@ -432,6 +456,10 @@ enum status backup_choose_cluster(struct destination *d, const char *wanted, con
     for (size_t i = 0; i < n; i++) {
         struct backup_listing l = {0};
 
+        if (database_folder_id(ids[i]) != 0 && (wanted == NULL || strcmp(wanted, ids[i]) != 0)) {
+            has_databases = true;
+            continue;
+        }
         TRY(list_manifests(&(struct backup_folder){d, ids[i], cancel}, mem, &l, err));
         if (l.n_entries == 0)
             continue;
@@ -442,6 +470,8 @@ enum status backup_choose_cluster(struct destination *d, const char *wanted, con
             n_matches++;
         }
     }
+    if (all.len == 0 && has_databases)
+        TRY(database_folder_refuse(d, err));
     if (n_matches != 1)
         TRY(refuse_choice(d, wanted, n_matches, buf_bytes(&all), err));
     *out_id = match;

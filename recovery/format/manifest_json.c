@@ -7,9 +7,13 @@
 
 #include "base/check.h"
 #include "base/hex.h"
+#include "recovery/format/database_folder.h"
 #include "recovery/format/manifest_int.h"
 
 enum { MANIFEST_FORMAT = 1, DIGEST_BYTES = 16 };
+
+/* In "requires". A release that lacks it would take the backup for that of an empty cluster. */
+#define SINGLE_DATABASE "backups of a single database"
 
 static void set(json_t *object, const char *name, json_t *value_take)
 {
@@ -127,11 +131,13 @@ static int put_text(const char *text, size_t len, void *out)
 
 void manifest_to_json(const struct backup_manifest *m, struct buf *out)
 {
-    json_t *root = json_object();
+    json_t *root = json_object(), *required;
     int failed;
 
     set(root, "format", json_integer(MANIFEST_FORMAT));
-    add_array(root, "requires");
+    required = add_array(root, "requires");
+    if (m->cluster_id != NULL && database_folder_id(m->cluster_id) != 0)
+        append(required, text_value(SINGLE_DATABASE));
     set(root, "kind", text_value(backup_kind_name(m->kind)));
     set(root, "from", json_integer(m->from));
     set(root, "to", json_integer(m->to));
@@ -299,12 +305,17 @@ static void get_manifest(struct parser *p, const json_t *root, struct backup_man
     get_properties(p, json_object_get(root, "properties"), m);
 }
 
-/* This release knows no optional feature, so any entry of "requires" is one that it lacks. */
 static enum status check_requirements(const struct stored_file *f, const json_t *root,
                                       struct err *err)
 {
-    const char *feature = json_string_value(json_array_get(json_object_get(root, "requires"), 0));
+    const json_t *all = json_object_get(root, "requires");
+    const char *feature = NULL;
 
+    for (size_t i = 0; feature == NULL && i < json_array_size(all); i++) {
+        feature = json_string_value(json_array_get(all, i));
+        if (feature != NULL && strcmp(feature, SINGLE_DATABASE) == 0)
+            feature = NULL;
+    }
     if (json_integer_value(json_object_get(root, "format")) > MANIFEST_FORMAT)
         feature = "a later manifest format";
     if (feature == NULL)

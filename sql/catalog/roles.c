@@ -53,6 +53,21 @@ static const struct object built_in[] = {
      .schema = CATALOG_ROLES,
      .name = "pg_write_all_data",
      .role = &plain},
+    {.kind = OBJECT_ROLE,
+     .id = ROLES_BACKUP_ALL_DATA_ID,
+     .schema = CATALOG_ROLES,
+     .name = "pg_backup_all_data",
+     .role = &plain},
+    {.kind = OBJECT_ROLE,
+     .id = ROLES_BACKUP_OWN_DATA_ID,
+     .schema = CATALOG_ROLES,
+     .name = "pg_backup_own_data",
+     .role = &plain},
+    {.kind = OBJECT_ROLE,
+     .id = ROLES_RESTORE_OWN_DATA_ID,
+     .schema = CATALOG_ROLES,
+     .name = "pg_restore_own_data",
+     .role = &plain},
 };
 enum { N_BUILT_IN = sizeof built_in / sizeof built_in[0] };
 _Static_assert((int)N_BUILT_IN == (int)ROLES_BUILT_IN, "others count them, too");

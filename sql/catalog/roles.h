@@ -3,7 +3,8 @@
  *
  * A role is an object of the catalog like others; names of roles are a set of their own. Some are there without a row: the superuser from
  * whom all comes, until it is altered; pg_database_owner, to whom the schema public belongs; pg_monitor, pg_read_all_stats,
- * pg_signal_backend, pg_read_all_data and pg_write_all_data, which are there to be granted. Pure functions over a snapshot; no threads.
+ * pg_signal_backend, pg_read_all_data, pg_write_all_data and the roles for backups and restores, which
+ * are there to be granted. Pure functions over a snapshot; no threads.
  */
 #ifndef MRD_SQL_ROLES_H
 #define MRD_SQL_ROLES_H
@@ -22,7 +23,10 @@ enum {
     ROLES_SIGNAL_BACKEND_ID,
     ROLES_READ_ALL_DATA_ID,
     ROLES_WRITE_ALL_DATA_ID,
-    ROLES_BUILT_IN = 7 /* with the superuser */
+    ROLES_BACKUP_ALL_DATA_ID,
+    ROLES_BACKUP_OWN_DATA_ID,
+    ROLES_RESTORE_OWN_DATA_ID,
+    ROLES_BUILT_IN = 10 /* with the superuser */
 };
 
 /* As this user, or NULL, knows them: whom the server trusts without a role of his name is the superuser, under that name. NULL: there is

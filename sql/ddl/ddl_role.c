@@ -46,10 +46,13 @@ enum status ddl_find_role(const struct change *c, const struct role_name *name,
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "role \"%s\" does not exist",
                        name->name);
     *out = o;
-    if (o->id != ROLES_READ_ALL_DATA_ID && o->id != ROLES_WRITE_ALL_DATA_ID)
+    if (o->id < ROLES_READ_ALL_DATA_ID || o->id > ROLES_RESTORE_OWN_DATA_ID)
         return ST_OK;
     how = ddl_patience(c->env);
-    return cluster_require(c->env->space, FEATURE_DATA_ROLES, &how, err);
+    return cluster_require(c->env->space,
+                           o->id <= ROLES_WRITE_ALL_DATA_ID ? FEATURE_DATA_ROLES
+                                                            : FEATURE_SELECTIVE_RECOVERY,
+                           &how, err);
 }
 
 /* As this change has left it: a statement may name it more than once. */

@@ -25,6 +25,7 @@ static const struct opening {
     {{"verify"}, BACKUP_STMT_VERIFY},
     {{"restore", "cluster"}, BACKUP_STMT_RESTORE_CLUSTER},
     {{"restore", "database"}, BACKUP_STMT_RESTORE_DATABASE},
+    {{"restore", "schema"}, BACKUP_STMT_RESTORE_SCHEMA},
     {{"restore"}, BACKUP_STMT_RESTORE_TABLE},
     {{"alter", "cluster", "promote"}, BACKUP_STMT_PROMOTE},
     {{"alter", "cluster", "set", "read", "only"}, BACKUP_STMT_READ_ONLY},
@@ -133,6 +134,14 @@ static void take_destination(struct words *w, const char *preposition, struct ba
     s->destination = words_name(w);
 }
 
+static void take_of_database(struct words *w, struct backup_stmt *s)
+{
+    if (!words_accept(w, "of"))
+        return;
+    words_expect(w, "database");
+    s->database = words_name(w);
+}
+
 /* Statements */
 
 static void take_schedule(struct words *w, struct backup_stmt *s)
@@ -150,6 +159,8 @@ static void take_restore_objects(struct words *w, struct backup_stmt *s)
 {
     if (s->verb == BACKUP_STMT_RESTORE_DATABASE) {
         s->database = words_name(w);
+    } else if (s->verb == BACKUP_STMT_RESTORE_SCHEMA) {
+        s->schema = words_name(w);
     } else {
         words_expect(w, "table");
         do
@@ -168,15 +179,17 @@ static void take_restore_objects(struct words *w, struct backup_stmt *s)
     if (s->tables.n > 1)
         parser_fail(w->p, SQLSTATE_SYNTAX_ERROR, s->new_name.pos,
                     "RESTORE ... AS takes a single table");
-    if (s->verb == BACKUP_STMT_RESTORE_DATABASE && s->new_name.schema != NULL)
-        parser_fail(w->p, SQLSTATE_SYNTAX_ERROR, s->new_name.pos,
-                    "a database name cannot be qualified");
+    if (s->verb != BACKUP_STMT_RESTORE_TABLE && s->new_name.schema != NULL)
+        parser_fail(w->p, SQLSTATE_SYNTAX_ERROR, s->new_name.pos, "a %s name cannot be qualified",
+                    s->schema.name != NULL ? "schema" : "database");
 }
 
 static void take_clauses(struct words *w, struct backup_stmt *s)
 {
     switch (s->verb) {
     case BACKUP_STMT_BACKUP:
+        if (words_accept(w, "database"))
+            s->database = words_name(w);
         take_destination(w, "to", s);
         s->full = words_accept(w, "full");
         take_as_of(w, s);
@@ -186,10 +199,12 @@ static void take_clauses(struct words *w, struct backup_stmt *s)
         take_schedule(w, s);
         break;
     case BACKUP_STMT_SHOW_BACKUPS:
+        take_of_database(w, s);
         take_destination(w, "in", s);
         break;
     case BACKUP_STMT_VERIFY:
         words_expect(w, "backup");
+        take_of_database(w, s);
         take_destination(w, "in", s);
         take_as_of(w, s);
         break;
@@ -198,6 +213,7 @@ static void take_clauses(struct words *w, struct backup_stmt *s)
         take_as_of(w, s);
         break;
     case BACKUP_STMT_RESTORE_DATABASE:
+    case BACKUP_STMT_RESTORE_SCHEMA:
     case BACKUP_STMT_RESTORE_TABLE:
         take_restore_objects(w, s);
         break;

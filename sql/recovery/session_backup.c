@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/units.h"
+#include "sql/catalog/rights.h"
 #include "sql/parse/parse.h"
 #include "sql/recovery/session_cluster_restore.h"
 #include "sql/recovery/session_scrub.h"
@@ -13,7 +14,7 @@
 #include "sql/session/session_text_rules.h"
 #include "txn/jobs/jobs.h"
 
-enum { OPTIONS_MAX = 8 };
+enum { OPTIONS_MAX = 9 };
 
 struct handler {
     const char *tag;
@@ -22,6 +23,7 @@ struct handler {
     const char *options[OPTIONS_MAX + 1]; /* the names that WITH accepts */
     const struct backup_column *columns;  /* NULL: it returns no rows */
     bool read_only;                       /* it may run in a transaction block */
+    uint32_t role;                        /* that may run it besides superusers; or 0 */
 };
 
 static enum status reindex_cluster(struct session *s, const struct backup_stmt *t,
@@ -35,6 +37,7 @@ static const struct handler handlers[] = {
     [BACKUP_STMT_BACKUP] = {.tag = "BACKUP",
                             .run = session_take_backup,
                             .options = {"detached", "digests"},
+                            .role = ROLES_BACKUP_ALL_DATA_ID,
                             .columns = take_backup_columns},
     [BACKUP_STMT_CREATE_SCHEDULE] = {.tag = "CREATE BACKUP SCHEDULE",
                                      .run = session_create_schedule,
@@ -43,15 +46,18 @@ static const struct handler handlers[] = {
     [BACKUP_STMT_SHOW_BACKUPS] = {.tag = "SHOW",
                                   .run = session_show_backups,
                                   .options = {"cluster"},
+                                  .role = ROLES_BACKUP_ALL_DATA_ID,
                                   .columns = show_backups_columns,
                                   .read_only = true},
     [BACKUP_STMT_SHOW_SCHEDULES] = {.tag = "SHOW",
                                     .run = session_show_schedules,
+                                    .role = ROLES_BACKUP_ALL_DATA_ID,
                                     .columns = show_schedules_columns,
                                     .read_only = true},
     [BACKUP_STMT_VERIFY] = {.tag = "VERIFY BACKUP",
                             .run = session_verify_backup,
                             .options = {"cluster", "detached", "schemas"},
+                            .role = ROLES_BACKUP_ALL_DATA_ID,
                             .columns = verify_backup_columns},
 
     [BACKUP_STMT_RESTORE_DATABASE] = {.tag = "RESTORE",
@@ -59,10 +65,18 @@ static const struct handler handlers[] = {
                                       .options = {"cluster", "placement", "latest", "partial",
                                                   "allow_transit", "live", "trial", "skip"},
                                       .columns = table_restore_columns},
+    [BACKUP_STMT_RESTORE_SCHEMA] = {.tag = "RESTORE",
+                                    .run = table_restore_statement,
+                                    .options = {"foreign_keys", "cluster", "placement", "latest",
+                                                "partial", "allow_transit", "live", "dependents"},
+                                    .role = ROLES_RESTORE_OWN_DATA_ID,
+                                    .columns = table_restore_columns},
     [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE",
                                    .run = table_restore_statement,
                                    .options = {"replace", "foreign_keys", "cluster", "placement",
-                                               "latest", "partial", "allow_transit", "live"},
+                                               "latest", "partial", "allow_transit", "live",
+                                               "dependents"},
+                                   .role = ROLES_RESTORE_OWN_DATA_ID,
                                    .columns = table_restore_columns},
 
     [BACKUP_STMT_RESTORE_CLUSTER] = {.tag = "RESTORE",
@@ -102,6 +116,66 @@ static enum status check_option(const struct handler *h, const struct backup_opt
                     : err_hint(err, "The options of this statement are: %s.", known);
 }
 
+/* A transaction may read an earlier catalog. That of the roles is not renewed for a superuser. */
+static struct catalog *todays_catalog(const struct session *s)
+{
+    return s->env.user->superuser ? s->catalog : s->who.by;
+}
+
+const char *backup_stmt_database(const struct session *s, const struct backup_stmt *t,
+                                 uint32_t *out_id)
+{
+    const char *name =
+        strcmp(t->database.name, "postgres") == 0 ? CATALOG_DATABASE_NAME : t->database.name;
+    struct catalog *all = catalog_of_database(todays_catalog(s), 0);
+
+    *out_id = catalog_database(all, name);
+    catalog_unref(all);
+    return name;
+}
+
+bool session_has_role(const struct session *s, uint32_t role)
+{
+    return s->env.user->superuser || roles_has_rights_of(s->who.by, s->env.user->role, role);
+}
+
+static bool owns_database(const struct session *s, const struct backup_stmt *t)
+{
+    struct catalog *c;
+    uint32_t id;
+    bool owns;
+
+    (void)backup_stmt_database(s, t, &id);
+    if (id == 0)
+        return false;
+    c = catalog_of_database(todays_catalog(s), id);
+    owns = session_has_role(s, rights_database(c).owner);
+    catalog_unref(c);
+    return owns;
+}
+
+/* A restore checks each of its objects later. */
+static enum status check_role(struct session *s, const struct handler *h,
+                              const struct backup_stmt *t, struct err *err)
+{
+    enum status st = session_check_superuser(s, "back up, restore or recover the cluster", err);
+
+    if (st != ST_REJECT || h->role == 0 ||
+        strcmp(err->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0)
+        return st;
+    if (session_has_role(s, h->role) ||
+        (t->database.name != NULL && session_has_role(s, ROLES_BACKUP_OWN_DATA_ID) &&
+         owns_database(s, t)))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "must be superuser to back up, restore or recover the cluster");
+    return err_hint(err, "Members of %s may run this statement too%s.",
+                    roles_name(s->who.by, NULL, h->role),
+                    t->database.name != NULL
+                        ? ", and so may the owner of the database as a member of pg_backup_own_data"
+                        : "");
+}
+
 static void audit(const struct session *s, const struct handler *h)
 {
     char fields[64];
@@ -118,6 +192,7 @@ enum status session_backup_stmt(struct session *s, const struct backup_stmt *t,
     enum status st = ST_OK;
 
     (void)snprintf(tag, tag_size, "%s", h->tag);
+    TRY(check_role(s, h, t, err));
     if (!h->read_only)
         TRY(session_check_alone(s, h->tag, err));
     for (size_t i = 0; i < t->n_options; i++)

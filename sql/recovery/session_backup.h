@@ -2,7 +2,7 @@
  * session_backup.h - runs the statements for backup, restore and disaster recovery.
  *
  * session_backup.c holds the table of handlers, one row for each verb of ast_backup.h, and checks
- * what all have in common: the role is a superuser, the options are known, and a statement that
+ * what all have in common: the role has the right, the options are known, and a statement that
  * changes something is outside a transaction block. For sql/session only. Thread: the session's.
  */
 #ifndef MRD_SQL_SESSION_BACKUP_H
@@ -28,6 +28,11 @@ struct backup_column {
     enum sql_type type;
 };
 
+/* Returns the name of the statement's database, and its id of today or 0. */
+const char *backup_stmt_database(const struct session *s, const struct backup_stmt *t,
+                                 uint32_t *out_id);
+/* Does the session's role have the privileges of this one? Superusers have those of all. */
+bool session_has_role(const struct session *s, uint32_t role);
 /* Returns NULL if the option is absent. */
 const struct backup_option *backup_stmt_option(const struct backup_stmt *t, const char *name);
 /* These leave *io as it is if the option is absent. 22023: its value is invalid. */

@@ -1,7 +1,10 @@
 #include "sql/recovery/session_take_backup.h"
 
 #include "base/clock.h"
+#include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backups.h"
+#include "recovery/format/database_folder.h"
+#include "sql/catalog/roles.h"
 #include "sql/recovery/table_restore.h"
 #include "txn/jobs/job_task.h"
 
@@ -137,6 +140,24 @@ static void send_backup(const struct row_out *out, const struct job *job)
     (void)out->row(out->arg, row, N_COLUMNS(take_backup_columns)); /* nothing follows */
 }
 
+static enum status find_database(struct session *s, const struct backup_stmt *t, uint32_t *out,
+                                 struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+    const char *name;
+    enum status st;
+
+    TRY(cluster_require(s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &how, err));
+    if (s->env.user->superuser) /* other roles keep the catalog by which they were admitted */
+        TRY(session_catalog(s, err));
+    name = backup_stmt_database(s, t, out);
+    if (*out == 0)
+        st = err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
+                     "database \"%s\" does not exist", name);
+out:
+    return st;
+}
+
 enum status session_take_backup(struct session *s, const struct backup_stmt *t,
                                 const struct row_out *out, struct err *err)
 {
@@ -154,6 +175,8 @@ enum status session_take_backup(struct session *s, const struct backup_stmt *t,
     TRY(backup_stmt_boolean(t, "digests", &digests, err));
     if (backup_stmt_option(t, "digests") != NULL)
         order.digests = digests ? BACKUP_DIGESTS_ALWAYS : BACKUP_DIGESTS_NEVER;
+    if (t->database.name != NULL)
+        TRY(find_database(s, t, &order.database, err));
     TRY(backup_stmt_as_of(s, t, &order.as_of, err));
     TRY(backup_start(b, &order, &how, &job.id, err));
     if (detached) {
@@ -168,6 +191,25 @@ out:
 }
 
 /* VERIFY BACKUP */
+
+/* The owner of a database sees only its folder, whatever other databases had its name. */
+static enum status choose_database_folder(struct session *s, const struct backup_stmt *t, tstamp at,
+                                          struct arena *mem, struct backup_folder *out,
+                                          struct err *err)
+{
+    struct database_search search = {.t = at};
+    enum status st;
+
+    TRY(backup_stmt_text(t, "cluster", &search.cluster, err));
+    if (s->env.user->superuser) /* other roles keep the catalog by which they were admitted */
+        TRY(session_catalog(s, err));
+    search.name = backup_stmt_database(s, t, &search.id);
+    search.only_by_id = !session_has_role(s, ROLES_BACKUP_ALL_DATA_ID);
+    TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, mem, out, err));
+    TRY(database_folder_choose(out, &search, mem, err));
+out:
+    return st;
+}
 
 /* The folder that a restore of tables would read. */
 static enum status choose_folder(struct session *s, struct backups *b, const struct backup_stmt *t,
@@ -214,7 +256,8 @@ enum status session_verify_backup(struct session *s, const struct backup_stmt *t
     TRY(backup_stmt_boolean(t, "detached", &detached, err));
     TRY(backup_stmt_as_of(s, t, &at, err));
     TRY(backup_stmt_boolean(t, "schemas", &schemas, err));
-    TRY(choose_folder(s, b, t, &mem, &folder, err));
+    TRY(t->database.name != NULL ? choose_database_folder(s, t, at, &mem, &folder, err)
+                                 : choose_folder(s, b, t, &mem, &folder, err));
     TRY(backup_verify_start(b, &folder, at != 0 ? at : BACKUP_NEWEST, &job.id, err));
     if (detached) {
         send_detached(out, job.id, verify_backup_columns);
@@ -279,12 +322,18 @@ enum status session_show_backups(struct session *s, const struct backup_stmt *t,
     TRY(backups_of(s, &b, err));
     TRY(backup_stmt_text(t, "cluster", &wanted, err));
     TRY(destinations_find(backups_destinations(b), t->destination.name, &folder.destination, err));
-    if (wanted != NULL)
+    if (t->database.name != NULL) {
+        TRY(choose_database_folder(s, t, BACKUP_NEWEST, &mem, &folder, err));
+        chosen = folder.cluster_id;
+    } else if (wanted != NULL) {
         TRY(backup_choose_cluster(folder.destination, wanted, NULL, &s->cancel, &mem, &chosen,
                                   err));
-    else
+    } else {
         TRY(backup_list_clusters(folder.destination, &s->cancel, &mem, &ids, &n, err));
+    }
     for (size_t i = 0; i < n && connected; i++) {
+        if (ids != &chosen && database_folder_id(ids[i]) != 0)
+            continue;
         folder.cluster_id = ids[i];
         TRY(backup_list(&folder, &mem, &listing, err));
         sound = backup_listing_sound(&listing, &mem);

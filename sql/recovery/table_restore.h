@@ -1,8 +1,8 @@
 /*
- * table_restore.h - RESTORE TABLE and RESTORE DATABASE: the statement and its job.
+ * table_restore.h - RESTORE TABLE, SCHEMA and DATABASE: the statement and its job.
  *
  * The statement resolves names, checks what it can, and waits for the job. The job runs SQL in a
- * session of its own. docs/internals/recovery.md has the phases and the invariants RT1 to RT9.
+ * session of its own. docs/internals/recovery.md has the phases and the invariants RT1 to RT10.
  *
  * Thread: the statement runs on its session's, and the rest on the job's (job_task.h).
  */
@@ -87,6 +87,8 @@ enum status restore_read_checkpoint(struct restore_run *run, struct err *err) MR
 enum status restore_staged(struct restore_run *run, struct err *err) MRD_CHECKED;
 /* How the script is printed. The caller adds the catalog and `emit`. */
 struct dump_options restore_dump_options(struct restore_run *run);
+/* The request's tables and other objects in `run->named`, in the run's memory. */
+const struct object **restore_named_objects(struct restore_run *run, size_t *out_n);
 
 /* table_restore_verify.c: RT9 */
 typedef bool (*restore_omitted_fn)(const void *arg, const struct dump_statement *statement);
@@ -100,8 +102,11 @@ enum status restore_verify_constraints(struct restore_run *run, struct err *err)
 
 /* table_restore_copy.c: RT8, for the staged objects, in the session's transaction. */
 enum status restore_make_inert(struct restore_run *run, struct err *err) MRD_CHECKED;
-/* table_restore_publish.c: moves staged tables to their names, in the session's transaction. */
+/* table_restore_publish.c: gives the staged objects their names and dependents, in the session's
+ * transaction. */
 enum status restore_publish_tables(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* Does that try again to create the indexes that were left out? */
+bool restore_retries_indexes(const struct restore_run *run);
 /* table_restore_replace.c: WITH (replace). */
 enum status restore_replace(struct restore_run *run, struct err *err) MRD_CHECKED;
 

@@ -40,7 +40,8 @@ static enum status stop_triggers(const struct copy *c, struct err *err)
         const struct trigger *t = all.items[i]->trigger;
 
         /* A single partition is restored without the triggers of its parent. */
-        if (t->state == TRIGGER_DISABLED || (t->inherited && c->run->request.n_tables > 0))
+        if (t->state == TRIGGER_DISABLED ||
+            (t->inherited && !restore_spec_has(&c->run->request, c->was->table->partition_of)))
             continue;
         warn(c, "has its triggers disabled");
         return alter(c, "DISABLE TRIGGER USER", err);
@@ -119,27 +120,30 @@ static bool would_be_published(const struct copy *c)
     size_t n;
     const struct object *const *all = catalog_publications(now, &n);
 
-    for (size_t i = 0; !c->was->table->unlogged && i < n; i++) {
+    for (size_t i = 0; i < n; i++) {
         if (all[i]->publication->all_tables || publication_lists(all[i]->publication, schema))
             return true;
     }
     return false;
 }
 
-/* An unlogged table is as durable as any, but only a publication that names it sends it. */
+/* An unlogged table is as durable as any, but only a publication that names it sends it. That
+ * holds also for publications that are created later. */
 static enum status stay_unpublished(const struct copy *c, struct err *err)
 {
     struct restore_run *run = c->run;
     const struct object *staged;
     enum status st;
 
-    if (!would_be_published(c))
+    if (c->was->table->unlogged || c->was->table->query != NULL)
         return ST_OK;
     TRY(alter(c, "SET UNLOGGED", err));
     TRY(restore_find_staged(run, c->was->id, &staged, err));
+    if (c->run->request.schema != 0) /* close_schema() says it once */
+        return ST_OK;
     if (staged->table->unlogged)
         warn(c, "is unlogged, so that no publication sends it");
-    else
+    else if (would_be_published(c))
         restore_warn(run, "the copy of table %s is published, because the upgrade is not finalized",
                      names_show_full(run->then, c->was, &run->mem));
 out:
@@ -155,7 +159,7 @@ static enum status make_table_inert(const struct copy *c, struct err *err)
     TRY(stop_triggers(c, err));
     if (c->run->request.kind == RESTORE_DATABASE) /* it is closed as a whole, and has no slots */
         return ST_OK;
-    if (had_privileges(c))
+    if (c->run->request.schema == 0 && had_privileges(c))
         warn(c, "grants no privileges");
     TRY(session_catalog(c->run->session, err));
     TRY(follow_original(c, err));
@@ -182,6 +186,35 @@ static enum status close_database(struct restore_run *run, struct err *err)
                        err);
 }
 
+/* A new function may be executed by everybody, and members of pg_read_all_data see all schemas. */
+static enum status close_schema(struct restore_run *run, struct err *err)
+{
+    const struct restore_spec *r = &run->request;
+    const char *name = staging_schema(run->job, r->schema, &run->mem);
+    const struct object *original;
+    enum status st;
+
+    restore_warn(
+        run,
+        "schema \"%s\" is a copy that grants no privileges, and its tables are unlogged, so "
+        "that no publication sends them; WITH (live) would keep that as it was",
+        r->new_schema);
+    TRY(restore_sql(
+        run, arena_printf(&run->mem, "REVOKE ALL ON ALL ROUTINES IN SCHEMA %s FROM PUBLIC", name),
+        err));
+    TRY(session_catalog(run->session, err));
+    original = r->same_cluster ? catalog_object_by_id(run->session->catalog, r->schema) : NULL;
+    if (original != NULL && original->name[0] != '\0')
+        st = restore_sql(
+            run,
+            arena_printf(
+                &run->mem, "ALTER SCHEMA %s OWNER TO %s", name,
+                dump_ident(roles_name(run->session->catalog, NULL, original->owner), &run->mem)),
+            err);
+out:
+    return st;
+}
+
 enum status restore_make_inert(struct restore_run *run, struct err *err)
 {
     const struct catalog *then = run->then;
@@ -189,6 +222,8 @@ enum status restore_make_inert(struct restore_run *run, struct err *err)
 
     if (run->request.kind == RESTORE_DATABASE)
         TRY(close_database(run, err));
+    if (run->request.schema != 0)
+        TRY(close_schema(run, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         struct copy c = {.run = run, .was = o};
 

@@ -1,9 +1,16 @@
-/* Gives staged tables their names. Their indexes and sequences are renamed where needed. */
+/*
+ * Gives staged objects their names, and other objects the parts that depended on them. The indexes
+ * and sequences of tables are renamed where needed.
+ */
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/check.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/staging.h"
+#include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 
 struct move {
@@ -78,9 +85,159 @@ static enum status move_table(const struct move *m, struct err *err)
     }
     TRY(rename_staged(m, "TABLE", t->name, m->to.name, err));
     TRY(restore_sql(m->run,
-                    arena_printf(mem, "ALTER TABLE %s.%s SET SCHEMA %s", m->staging,
+                    arena_printf(mem, "ALTER %s %s.%s SET SCHEMA %s",
+                                 t->query != NULL ? "MATERIALIZED VIEW" : "TABLE", m->staging,
                                  dump_ident(m->to.name, mem), dump_ident(m->to.schema, mem)),
                     err));
+out:
+    return st;
+}
+
+/* A view, function or domain, unless it was left out. */
+static enum status move_object(struct restore_run *run, const struct object *was, struct err *err)
+{
+    static const struct search_path none;
+    struct arena *mem = &run->mem;
+    const struct object *o;
+    const struct catalog *now;
+    const char *name;
+    enum status st;
+
+    TRY(session_catalog(run->session, err));
+    now = run->session->catalog;
+    o = restore_namesake(run->named, catalog_object_by_id(run->named, was->id), now, mem);
+    if (o == NULL)
+        return ST_OK;
+    name = names_show_full(now, o, mem);
+    if (o->function != NULL)
+        name = arena_printf(mem, "%s(%s)", name,
+                            function_types_text(now, &none, o->function, ",", mem));
+    st = restore_sql(run,
+                     arena_printf(mem, "ALTER %s %s SET SCHEMA %s",
+                                  o->function != NULL ? "ROUTINE" : object_kinds[o->kind].keyword,
+                                  name,
+                                  dump_ident(catalog_schema_name(run->then, was->schema), mem)),
+                     err);
+out:
+    return st;
+}
+
+/* Functions come first, while the types in their signatures have their staged names. */
+static enum status move_objects(struct restore_run *run, enum object_kind kind, struct err *err)
+{
+    const struct restore_spec *r = &run->request;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < r->n_objects; i++) {
+        const struct object *o = catalog_object_by_id(run->then, r->objects[i]);
+
+        if (o->kind == kind && o->schema != r->schema)
+            TRY(move_object(run, o, err));
+    }
+out:
+    return st;
+}
+
+static enum status set_persistence(struct restore_run *run, const char *schema, const char *word,
+                                   struct err *err)
+{
+    const struct restore_spec *r = &run->request;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; !r->inert && i < r->n_tables; i++) {
+        const struct table *t = catalog_table_by_id(run->then, r->tables[i].source);
+
+        if (t->schema == r->schema && t->query == NULL && !t->unlogged)
+            TRY(restore_sql(run,
+                            arena_printf(&run->mem, "ALTER TABLE %s.%s SET %s", schema,
+                                         dump_ident(t->name, &run->mem), word),
+                            err));
+    }
+out:
+    return st;
+}
+
+/* Publications of all tables take up a table when it becomes logged, but not when its schema gets
+ * another name. */
+static enum status rename_schema(struct restore_run *run, struct err *err)
+{
+    const char *staging = staging_schema(run->job, run->request.schema, &run->mem);
+    const char *name = dump_ident(run->request.new_schema, &run->mem);
+    enum status st;
+
+    TRY(set_persistence(run, staging, "UNLOGGED", err));
+    TRY(restore_sql(run, arena_printf(&run->mem, "ALTER SCHEMA %s RENAME TO %s", staging, name),
+                    err));
+    TRY(set_persistence(run, name, "LOGGED", err));
+out:
+    return st;
+}
+
+/* A part that no longer holds must not keep the rows from coming back. The warning has no detail,
+ * since that may show values. */
+static enum status add_part(struct restore_run *run, const struct dependent *d, struct err *err)
+{
+    struct dump_options o = restore_dump_options(run);
+    struct session_names saved;
+    const char *sql;
+    enum status st;
+
+    o.catalog = run->then;
+    session_enter_catalog(run->session, run->then, &saved);
+    sql = dependent_sql(d, &o);
+    session_leave_catalog(run->session, &saved);
+    if (sql == NULL || sql[0] == '\0')
+        return ST_OK;
+    TRY(restore_sql(run, "SAVEPOINT dependent", err));
+    st = restore_sql(run, sql, err);
+    if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
+        restore_warn(run, "%s is not restored: %s", d->shown, err->msg);
+        st = restore_sql(run, "ROLLBACK TO dependent", err);
+    }
+    TRY(st);
+    TRY(restore_sql(run, "RELEASE dependent", err));
+out:
+    return st;
+}
+
+static enum status add_dependents(struct restore_run *run, struct err *err)
+{
+    struct dependents all;
+    enum status st;
+
+    TRY(session_catalog(run->session, err));
+    all = restore_find_dependents(&run->request, run->then, run->session->catalog, &run->mem);
+    for (size_t i = 0; i < all.n; i++)
+        TRY(add_part(run, &all.items[i], err));
+out:
+    return st;
+}
+
+bool restore_retries_indexes(const struct restore_run *run)
+{
+    const struct restore_spec *r = &run->request;
+
+    return r->schema != 0 && strcmp(r->new_schema, catalog_schema_name(run->then, r->schema)) == 0;
+}
+
+/* The index of a partitioned table creates those of its partitions. */
+static enum status add_missing_indexes(struct restore_run *run, const struct object *was,
+                                       struct err *err)
+{
+    const struct table *t = was->table;
+    enum status st = ST_OK;
+
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        struct dependent d = {.kind = DEPENDENT_INDEX, .object = was, .at = i};
+
+        TRY(session_catalog(run->session, err));
+        d.now = restore_namesake(run->then, was, run->session->catalog, &run->mem);
+        if (d.now == NULL || table_index(d.now->table, t->indexes[i].name) != NULL ||
+            (t->indexes[i].parent_link != 0 && d.now->table->partition_of != 0))
+            continue;
+        d.shown = arena_printf(&run->mem, "index %s", t->indexes[i].name);
+        TRY(add_part(run, &d, err));
+    }
 out:
     return st;
 }
@@ -88,23 +245,32 @@ out:
 enum status restore_publish_tables(struct restore_run *run, struct err *err)
 {
     const struct restore_spec *r = &run->request;
-    enum status st = ST_OK;
+    size_t n;
+    const uint32_t *schemas = staging_schemas(run->then, r, &run->mem, &n);
+    enum status st;
 
+    TRY(move_objects(run, OBJECT_FUNCTION, err));
+    TRY(move_objects(run, OBJECT_VIEW, err));
+    TRY(move_objects(run, OBJECT_DOMAIN, err));
     for (size_t i = 0; i < r->n_tables; i++) {
         const struct table *t = catalog_table_by_id(run->then, r->tables[i].source);
         const struct move m = {run, t, staging_schema(run->job, t->schema, &run->mem),
                                restore_new_name(r, t)};
 
-        TRY(move_table(&m, err));
+        if (t->schema != r->schema)
+            TRY(move_table(&m, err));
     }
-    for (size_t i = 0; i < r->n_tables; i++) {
-        const struct table *t = catalog_table_by_id(run->then, r->tables[i].source);
-
+    if (r->schema != 0)
+        TRY(rename_schema(run, err));
+    for (size_t i = r->schema != 0; i < n; i++)
         TRY(restore_sql(run,
-                        arena_printf(&run->mem, "DROP SCHEMA IF EXISTS %s",
-                                     staging_schema(run->job, t->schema, &run->mem)),
+                        arena_printf(&run->mem, "DROP SCHEMA %s",
+                                     staging_schema(run->job, schemas[i], &run->mem)),
                         err));
-    }
+    for (size_t i = 0; restore_retries_indexes(run) && i < r->n_tables; i++)
+        TRY(add_missing_indexes(run, catalog_object_by_id(run->then, r->tables[i].source), err));
+    if (r->dependents)
+        st = add_dependents(run, err);
 out:
     return st;
 }

@@ -95,11 +95,49 @@ struct dump_options restore_dump_options(struct restore_run *run)
                                  .omit_outside_parents = r->drop_foreign_keys || r->n_skipped > 0};
 }
 
+const struct object **restore_named_objects(struct restore_run *run, size_t *out_n)
+{
+    const struct restore_spec *r = &run->request;
+    const struct object **all;
+
+    *out_n = r->n_tables + r->n_objects;
+    all = arena_alloc(&run->mem, (*out_n + 1) * sizeof *all);
+    for (size_t i = 0; i < *out_n; i++)
+        all[i] = catalog_object_by_id(run->named, i < r->n_tables ? r->tables[i].source
+                                                                  : r->objects[i - r->n_tables]);
+    return all;
+}
+
+/* The schema stays closed until the transaction that publishes it. */
+static void add_schema_statement(void *arg, const struct dump_statement *statement)
+{
+    add_statement(arg, &(struct dump_statement){.sql = statement->sql, .part = DUMP_DATABASE});
+}
+
+static enum status print_schema(struct staged *g, struct dump_options o, struct err *err)
+{
+    struct restore_run *run = g->run;
+    struct session_names saved;
+    struct catalog *c;
+    enum status st = staging_schema_catalog(run->source->all, &run->request, run->job, &c, err);
+
+    if (st != ST_OK)
+        return st;
+    o.catalog = c;
+    o.emit = add_schema_statement;
+    session_enter_catalog(run->session, c, &saved);
+    dump_schema_properties(&o, catalog_object_by_id(c, run->request.schema));
+    session_leave_catalog(run->session, &saved);
+    catalog_unref(c);
+    return ST_OK;
+}
+
 static enum status print_script(struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
     const struct restore_spec *r = &run->request;
-    const struct object **tables = arena_alloc(&run->mem, (r->n_tables + 1) * sizeof *tables);
+    const struct object **objects;
+    size_t n;
     struct dump_options o = restore_dump_options(run);
     struct session_names saved;
     enum status st = ST_OK;
@@ -115,14 +153,15 @@ static enum status print_script(struct staged *g, struct err *err)
     o.arg = g;
     g->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *g->omitted);
     g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
-    for (size_t i = 0; i < r->n_tables; i++)
-        tables[i] = catalog_object_by_id(run->named, r->tables[i].source);
+    objects = restore_named_objects(run, &n);
     session_enter_catalog(run->session, run->named, &saved);
     if (r->kind == RESTORE_DATABASE)
         print_database(g, &o);
     else
-        dump_objects(&o, tables, r->n_tables);
+        dump_objects(&o, objects, n);
     session_leave_catalog(run->session, &saved);
+    if (r->schema != 0)
+        st = print_schema(g, o, err);
 out:
     return st;
 }
@@ -145,16 +184,23 @@ static bool is_omitted(const void *arg, const struct dump_statement *statement)
 }
 
 /* An index whose function needs a session, or which the table's owner may not execute, cannot be
- * built. That must not keep the rows from coming back. Returns false for any other error. */
+ * built. That must not keep the rows from coming back. Nor can one be built yet whose function's
+ * body names the schema that is being restored. Returns false for any other error. */
 static bool omit_index(const struct staged *g, const struct dump_statement *statement,
                        const struct err *why)
 {
+    bool is_retried = restore_retries_indexes(g->run);
+    bool lacks_name = strncmp(why->sqlstate, "42", 2) == 0 ||
+                      strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
+
     if (statement->index == NULL || strncmp(statement->sql, "CREATE", strlen("CREATE")) != 0 ||
         (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
-         strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0))
+         strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
+         !(lacks_name && g->run->request.schema != 0)))
         return false;
     g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
-    restore_warn(g->run, "index %s is not restored: %s", statement->index->name, why->msg);
+    if (!is_retried)
+        restore_warn(g->run, "index %s is not restored: %s", statement->index->name, why->msg);
     return true;
 }
 
@@ -202,7 +248,8 @@ static bool omit_failed(struct script_part *part, const struct err *why)
         return true;
     }
     if (o == NULL || (o->view == NULL && o->function == NULL) ||
-        strncmp(why->sqlstate, "42", 2) != 0)
+        (strncmp(why->sqlstate, "42", 2) != 0 &&
+         strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) != 0))
         return false;
     for (const struct dump_statement *s = g->script.items; s < part->failed; s++) {
         if (s->of == o) /* it exists, and must not stay without its owner or privileges */
@@ -211,7 +258,8 @@ static bool omit_failed(struct script_part *part, const struct err *why)
     g->omitted[o - run->named->objects] = true;
     part->failed = NULL;
     restore_warn(run, "%s %s is not restored: %s", object_kind_name(o->kind),
-                 names_show_full(run->named, o, &run->mem), why->msg);
+                 names_show_full(run->then, catalog_object_by_id(run->then, o->id), &run->mem),
+                 why->msg);
     return true;
 }
 

@@ -1,11 +1,15 @@
-/* RESTORE TABLE and RESTORE DATABASE: from the statement to a checked request, and its job. */
+/* RESTORE TABLE, SCHEMA and DATABASE: from the statement to a checked request, and its job. */
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backups.h"
+#include "recovery/format/database_folder.h"
 #include "recovery/format/listing.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/check.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/regions.h"
+#include "sql/recovery/restore/rights.h"
 #include "sql/recovery/restore/skip.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
@@ -29,6 +33,7 @@ struct planning {
     struct arena mem;
     struct restore_spec request;
     bool allow_transit, live;
+    bool limited;            /* the role is no superuser */
     const char *skip;        /* the option's value, or NULL */
     tstamp as_of;            /* the restored tables have every commit up to here */
     struct catalog *now;     /* of the session's database; a reference */
@@ -84,6 +89,9 @@ static enum status check_combination(const struct planning *p, struct err *err)
         return conflicting("option \"latest\"", "AS OF SYSTEM TIME", err);
     if (r->trial && t->new_name.name != NULL)
         return conflicting("option \"trial\"", "a new name", err);
+    if (r->dependents && (t->new_name.name != NULL || r->kind == RESTORE_REPLACE))
+        return conflicting("option \"dependents\"",
+                           t->new_name.name != NULL ? "a new name" : "option \"replace\"", err);
     if (r->kind != RESTORE_REPLACE)
         return ST_OK;
     if (t->new_name.name != NULL || r->drop_placement || r->drop_foreign_keys)
@@ -112,6 +120,7 @@ static enum status read_options(struct planning *p, struct err *err)
     TRY(backup_stmt_boolean(t, "allow_transit", &p->allow_transit, err));
     TRY(backup_stmt_boolean(t, "live", &p->live, err));
     TRY(backup_stmt_boolean(t, "trial", &r->trial, err));
+    TRY(backup_stmt_boolean(t, "dependents", &r->dependents, err));
     TRY(backup_stmt_text(t, "cluster", &r->cluster_id, err));
     TRY(drop_option(t, "placement", &r->drop_placement, err));
     TRY(drop_option(t, "foreign_keys", &r->drop_foreign_keys, err));
@@ -125,10 +134,17 @@ static enum status read_options(struct planning *p, struct err *err)
     r->new_name = t->new_name.name != NULL      ? t->new_name.name
                   : r->kind == RESTORE_DATABASE ? t->database.name
                                                 : "";
+    if (t->schema.name != NULL) {
+        r->new_schema = t->new_name.name != NULL ? t->new_name.name : t->schema.name;
+        r->new_name = "";
+    }
     TRY(check_combination(p, err));
+    if (p->limited && (p->allow_transit || r->drop_placement))
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "must be superuser to restore rows outside their residency");
     TRY(backup_stmt_text(t, "skip", &p->skip, err));
     /* A node of release 0.2.0 that took the job over would ignore these. */
-    if (p->skip != NULL || r->trial)
+    if (p->skip != NULL || r->trial || r->dependents || t->schema.name != NULL)
         TRY(cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err));
     if (r->trial)
         make_trial(r);
@@ -138,30 +154,6 @@ out:
 }
 
 /* The source */
-
-/* By default this cluster's backups, or else those of the only other cluster. */
-static enum status choose_cluster(struct planning *p, struct err *err)
-{
-    struct restore_spec *r = &p->request;
-    struct backup_folder own, source;
-    enum status st;
-
-    if (p->s->db->opts.backups == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "this server does not support backups");
-    TRY(backups_own_folder(p->s->db->opts.backups, r->destination, p->how.cancel, &p->mem, &own,
-                           err));
-    source = own;
-    if (r->latest) /* only a lost cluster has salvaged versions */
-        TRY(backup_choose_cluster(own.destination, r->cluster_id, own.cluster_id, p->how.cancel,
-                                  &p->mem, &source.cluster_id, err));
-    else
-        TRY(backup_choose_source(&source, r->cluster_id, &p->mem, err));
-    r->cluster_id = source.cluster_id;
-    r->same_cluster = strcmp(r->cluster_id, own.cluster_id) == 0;
-out:
-    return st;
-}
 
 static const char *database_name(const struct planning *p)
 {
@@ -173,19 +165,58 @@ static const char *database_name(const struct planning *p)
     return strcmp(name, "postgres") == 0 ? CATALOG_DATABASE_NAME : name;
 }
 
+/* By default this cluster's backups, or else those of the only other cluster. */
+static enum status choose_folder(struct planning *p, struct err *err)
+{
+    struct restore_spec *r = &p->request;
+    const struct database_search search = {.name = database_name(p),
+                                           .id = r->kind == RESTORE_DATABASE ? 0 : p->s->database,
+                                           .only_by_id = p->limited,
+                                           .cluster = r->cluster_id,
+                                           .t = r->ts,
+                                           .or_cluster = true};
+    struct backup_folder own, source;
+    enum status st;
+
+    if (p->s->db->opts.backups == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "this server does not support backups");
+    TRY(backups_own_folder(p->s->db->opts.backups, r->destination, p->how.cancel, &p->mem, &own,
+                           err));
+    if (p->limited)
+        TRY(restore_require_keys(&own, err));
+    source = own;
+    if (r->latest) /* only a lost cluster has salvaged versions */
+        TRY(backup_choose_cluster(own.destination, r->cluster_id, own.cluster_id, p->how.cancel,
+                                  &p->mem, &source.cluster_id, err));
+    else
+        TRY(database_folder_choose(&source, &search, &p->mem, err));
+    r->cluster_id = source.cluster_id;
+    r->same_cluster = strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.cluster_id) == 0;
+    if (p->limited && !r->same_cluster)
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "must be superuser to restore from the backups of another cluster");
+    if (database_folder_id(r->cluster_id) != 0)
+        st = cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err);
+out:
+    return st;
+}
+
 /* Tables come from the session's database even if it had another name then. 0: there is none. */
 static uint32_t database_at(const struct planning *p, const struct catalog *all)
 {
     if (p->request.kind != RESTORE_DATABASE && p->request.same_cluster &&
         catalog_object_by_id(all, p->s->database) != NULL)
         return p->s->database;
+    if (p->limited && p->s->database != CATALOG_THE_DATABASE)
+        return 0; /* another tenant may have had the name */
     return catalog_database(all, database_name(p));
 }
 
 struct dropped {
     const struct planning *p;
     struct catalog *all_now;
-    const struct qual_name *table; /* NULL: the database */
+    const struct qual_name *table; /* NULL: the schema or database */
 };
 
 static bool has_dropped(void *arg, struct catalog *all)
@@ -199,6 +230,13 @@ static bool has_dropped(void *arg, struct catalog *all)
 
         id = o != NULL && o->table != NULL ? o->id : 0;
         catalog_unref(c);
+    } else if (id != 0 && d->p->t->schema.name != NULL) {
+        struct catalog *c = catalog_of_database(all, id);
+
+        id = catalog_schema(c, d->p->t->schema.name);
+        catalog_unref(c);
+        if (id == CATALOG_PUBLIC) /* when it is dropped, it gets a descriptor without a name */
+            return catalog_schema_name(d->all_now, id)[0] == '\0';
     }
     return id >= CATALOG_FIRST_ID && catalog_object_by_id(d->all_now, id) == NULL;
 }
@@ -213,10 +251,15 @@ static enum status find_drop(struct planning *p, const struct qual_name *table, 
     catalog_unref(d.all_now);
     if (st != ST_NOTFOUND)
         return st;
-    (void)err_set(
-        err, ST_REJECT, table != NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_INVALID_CATALOG_NAME,
-        "the retained history has no dropped %s \"%s\"", table != NULL ? "table" : "database",
-        table != NULL ? table->name : database_name(p));
+    if (p->t->schema.name != NULL)
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
+                      "the retained history has no dropped schema \"%s\"", p->t->schema.name);
+    else
+        (void)err_set(err, ST_REJECT,
+                      table != NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_INVALID_CATALOG_NAME,
+                      "the retained history has no dropped %s \"%s\"",
+                      table != NULL ? "table" : "database",
+                      table != NULL ? table->name : database_name(p));
     return err_hint(err, "To undo TRUNCATE, DELETE or UPDATE, add AS OF SYSTEM TIME. For an "
                          "earlier drop, restore from a backup.");
 }
@@ -265,7 +308,7 @@ static enum status open_source(struct planning *p, struct err *err)
         if (r->ts == 0)
             TRY(find_time_of_drop(p, err));
     } else {
-        TRY(choose_cluster(p, err));
+        TRY(choose_folder(p, err));
     }
     TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
     r->ts = p->as_of = p->source->ts;
@@ -353,17 +396,51 @@ static enum status check_references(const struct planning *p, const struct table
     return ST_OK;
 }
 
+/* An extension is installed once in a database, so it comes along only if it is gone. */
+static enum status find_schema(struct planning *p, struct err *err)
+{
+    const struct catalog *then = p->then;
+    struct restore_spec *r = &p->request;
+
+    r->schema = is_staging_name(p->t->schema.name) ? 0 : catalog_schema(then, p->t->schema.name);
+    if (r->schema == 0)
+        return missing_at_source(p, SQLSTATE_INVALID_SCHEMA_NAME, "schema", p->t->schema.name, err);
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->extension != NULL ? o->extension->schema == r->schema &&
+                                       extension_installed(p->now, o->extension->of) == NULL
+                                 : o->schema == r->schema && dump_is_content(then, o))
+            restore_spec_add(r, o);
+    }
+    return ST_OK;
+}
+
+/* The job adds the parts of other objects. */
+static void add_dependent_objects(struct planning *p)
+{
+    const struct dependents all = restore_find_dependents(&p->request, p->then, p->now, &p->mem);
+
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.items[i].kind == DEPENDENT_OBJECT)
+            restore_spec_add(&p->request, all.items[i].object);
+    }
+}
+
 static enum status find_tables(struct planning *p, struct err *err)
 {
     const struct qual_name_list *names = &p->t->tables;
     struct restore_spec *r = &p->request;
     enum status st = ST_OK;
 
-    r->tables = arena_zalloc(&p->mem, (names->n + 1) * sizeof *r->tables);
+    r->tables = arena_zalloc(&p->mem, (p->then->n_objects + 1) * sizeof *r->tables);
+    r->objects = arena_zalloc(&p->mem, (p->then->n_objects + 1) * sizeof *r->objects);
     for (; r->n_tables < names->n; r->n_tables++)
         TRY(find_table(p, &names->items[r->n_tables], &r->tables[r->n_tables], err));
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
         TRY(check_references(p, catalog_table_by_id(p->now, r->tables[i].current), err));
+    if (p->t->schema.name != NULL)
+        TRY(find_schema(p, err));
+    if (r->dependents)
+        add_dependent_objects(p);
 out:
     return st;
 }
@@ -376,6 +453,8 @@ static bool has_new_name(const struct planning *p)
 
     if (r->kind == RESTORE_DATABASE)
         return strcmp(r->new_name, database_name(p)) != 0;
+    if (r->schema != 0)
+        return strcmp(r->new_schema, p->t->schema.name) != 0;
     t = catalog_table_by_id(p->then, r->tables[0].source); /* AS takes a single table */
     name = restore_new_name(r, t);
     return strcmp(name.schema, t->schema_name) != 0 || strcmp(name.name, t->name) != 0;
@@ -404,6 +483,19 @@ static void warn(void *arg, const char *text)
         session_notice(p->s, SQLSTATE_WARNING, "WARNING", "%s", text);
 }
 
+/* The job's own session has no quotas. */
+static enum status check_quotas(const struct planning *p, struct err *err)
+{
+    const struct restore_spec *r = &p->request;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < r->n_tables && tenancy_may_be_limited(&p->s->tenancy); i++)
+        TRY(tenancy_check_storage(&p->s->tenancy,
+                                  catalog_object_by_id(p->then, r->tables[i].source)->owner, err));
+out:
+    return st;
+}
+
 static enum status check_request(struct planning *p, struct err *err)
 {
     const struct dump_options then = {.catalog = p->then, .env = &p->s->env, .mem = &p->mem};
@@ -418,7 +510,12 @@ static enum status check_request(struct planning *p, struct err *err)
     struct session_names saved;
     enum status st;
 
+    check.keeps_names = p->t->new_name.name == NULL;
     check.warns_of_foreign_keys = choose_inert(p);
+    if (p->limited) {
+        TRY(restore_check_rights(&check, p->s->env.user->role, err));
+        TRY(check_quotas(p, err));
+    }
     if (p->skip != NULL)
         TRY(restore_choose_skipped(&check, p->skip, &p->request, err));
     if (!p->allow_transit)
@@ -472,14 +569,16 @@ static const char *describe(struct planning *p)
     const char *text =
         r->kind == RESTORE_DATABASE
             ? arena_printf(&p->mem, "%sdatabase %s", r->trial ? "trial of " : "", database_name(p))
-            : "table";
+        : r->schema != 0 ? arena_printf(&p->mem, "schema %s", p->t->schema.name)
+                         : "table";
+    size_t n_named = p->t->tables.n;
     char time[BACKUP_TIME_TEXT];
 
-    for (size_t i = 0; i < r->n_tables && i < DESCRIBED_TABLES_MAX; i++)
+    for (size_t i = 0; i < n_named && i < DESCRIBED_TABLES_MAX; i++)
         text = arena_printf(&p->mem, "%s%s %s", text, i > 0 ? "," : "",
                             catalog_table_by_id(p->then, r->tables[i].source)->name);
     return arena_printf(
-        &p->mem, "%s%s from %s as of %s", text, r->n_tables > DESCRIBED_TABLES_MAX ? ", ..." : "",
+        &p->mem, "%s%s from %s as of %s", text, n_named > DESCRIBED_TABLES_MAX ? ", ..." : "",
         p->t->from_history ? "history" : r->destination, backup_time_text(p->as_of, time));
 }
 
@@ -556,7 +655,8 @@ static void send_result(const struct planning *p, uint64_t job, size_t n_tables,
 enum status table_restore_statement(struct session *s, const struct backup_stmt *t,
                                     const struct row_out *out, struct err *err)
 {
-    struct planning p = {.s = s, .t = t, .how = session_patience(s)};
+    struct planning p = {
+        .s = s, .t = t, .how = session_patience(s), .limited = !s->env.user->superuser};
     size_t n_tables = 0;
     uint64_t job = 0, n_rows = 0;
     enum status st;
@@ -651,9 +751,11 @@ enum status table_restore_try_schemas(struct session *s, const char *destination
     s->batch.kept = true;
     TRY(session_catalog(s, err));
     if (s->no_writes || settings_read_only(s->settings) || !session_cluster_is_writable(s) ||
-        !has_later_options(s)) {
+        !has_later_options(s) || !s->env.user->superuser) {
         session_notice(s, SQLSTATE_OK, "NOTICE", "the restore of the schemas was not tried: %s",
-                       has_later_options(s) ? "that needs writes" : "the upgrade is not finalized");
+                       !s->env.user->superuser ? "that needs a superuser"
+                       : has_later_options(s)  ? "that needs writes"
+                                               : "the upgrade is not finalized");
         return ST_OK;
     }
     p.now = catalog_ref(s->catalog);

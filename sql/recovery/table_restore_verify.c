@@ -2,8 +2,10 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/compare.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/digest.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
@@ -29,7 +31,8 @@ static void add_statement(void *arg, const struct dump_statement *statement)
 }
 
 /* Placement is left out, because a policy of the cluster may rightly become the table's own. */
-static void print_side(struct side *side, struct catalog *c, const struct object *const *tables)
+static void print_side(struct side *side, struct catalog *c, const struct object *const *objects,
+                       size_t n)
 {
     struct restore_run *run = side->run;
     struct dump_options o = restore_dump_options(run);
@@ -46,7 +49,7 @@ static void print_side(struct side *side, struct catalog *c, const struct object
     if (run->request.kind == RESTORE_DATABASE)
         dump_database_contents(&o);
     else
-        dump_objects(&o, tables, run->request.n_tables);
+        dump_objects(&o, objects, n);
     session_leave_catalog(run->session, &saved);
 }
 
@@ -74,19 +77,23 @@ static void warn_of_difference(void *arg, const char *text, bool is_restored)
 enum status restore_verify_definitions(struct restore_run *run, restore_omitted_fn is_omitted,
                                        const void *arg, struct err *err)
 {
-    const struct restore_spec *r = &run->request;
-    const struct object **tables = arena_alloc(&run->mem, (r->n_tables + 1) * sizeof *tables);
+    size_t n, n_staged = 0;
+    const struct object **objects = restore_named_objects(run, &n);
     struct side source = {.run = run, .is_omitted = is_omitted, .arg = arg};
     struct side restored = {.run = run};
     enum status st;
 
-    for (size_t i = 0; i < r->n_tables; i++)
-        tables[i] = catalog_object_by_id(run->named, r->tables[i].source);
-    print_side(&source, run->named, tables);
+    print_side(&source, run->named, objects, n);
     TRY(session_catalog(run->session, err));
-    for (size_t i = 0; i < r->n_tables; i++)
-        TRY(restore_find_in_catalog(run, r->tables[i].source, &tables[i], err));
-    print_side(&restored, run->session->catalog, tables);
+    for (size_t i = 0; i < n; i++) {
+        const struct catalog *now = run->session->catalog;
+        const struct object *o = objects[i];
+
+        objects[n_staged] = o->extension != NULL ? extension_installed(now, o->extension->of)
+                                                 : restore_namesake(run->named, o, now, &run->mem);
+        n_staged += objects[n_staged] != NULL;
+    }
+    print_side(&restored, run->session->catalog, objects, n_staged);
     definitions_compare(&source.texts, &restored.texts, warn_of_difference, run);
 out:
     ARRAY_FINI(&source.texts);
@@ -140,9 +147,8 @@ static enum status begin_check(struct restore_run *run, const struct object *o, 
 enum status restore_verify_digests(struct restore_run *run, struct err *err)
 {
     const struct catalog *then = run->then;
-    struct restore_comparison c = {.space = run->db->opts.space,
-                                   .stop = job_task_stop_flag(run->task),
-                                   .source = run->source};
+    struct restore_comparison c = {
+        .space = run->db->opts.space, .stop = job_task_stop_flag(run->task), .source = run->source};
     enum status st = ST_OK;
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {

@@ -3,6 +3,7 @@
 #include "base/mutant.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "placement/upgrade/upgrade.h"
+#include "recovery/format/database_folder.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 
 struct command {
@@ -130,6 +131,8 @@ static enum status choose_backup(struct command *cmd, const struct restore_reque
     TRY(backup_choose_cluster(folder.destination, request->cluster,
                               cluster_id_format(&own, own_text), folder.cancel, &cmd->mem,
                               &folder.cluster_id, err));
+    if (database_folder_id(folder.cluster_id) != 0)
+        TRY(database_folder_refuse(folder.destination, err));
     TRY(backup_reader_open(&folder, request->as_of, &reader, err));
     TRY(check_name(r, reader, err));
     TRY(restore_check_version(r, reader, cmd->how, err));

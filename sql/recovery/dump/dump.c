@@ -411,6 +411,21 @@ void dump_objects(const struct dump_options *o, const struct object *const *obje
     print_selected(&d);
 }
 
+void dump_schema_properties(const struct dump_options *o, const struct object *schema)
+{
+    const struct dumper d = dumper_of(o);
+    const struct catalog *c = o->catalog;
+
+    put_comments(&d, schema);
+    dump_owner(&d, schema);
+    dump_privileges(&d, schema);
+    for (const struct object *k = c->objects; k < c->objects + c->n_objects; k++) {
+        if (k->kind == OBJECT_DEFAULTS && catalog_defaults_scope(k) == schema->id &&
+            !o->omit_privileges)
+            dump_default_privileges(&d, k);
+    }
+}
+
 /* Databases */
 
 void dump_create_database(const struct dump_options *o, const char *name)

@@ -55,6 +55,9 @@ struct dump_options {
  * privileges. A table brings its indexes, constraints, policies and sequences. */
 void dump_objects(const struct dump_options *o, const struct object *const *objects, size_t n);
 
+/* Prints the comment, owner, privileges and default privileges of a schema that exists. */
+void dump_schema_properties(const struct dump_options *o, const struct object *schema);
+
 /* Prints CREATE DATABASE for the catalog's database, under this name. */
 void dump_create_database(const struct dump_options *o, const char *name);
 /* Prints the privileges and settings of that database. `id` is its id among all databases. */

@@ -2,8 +2,107 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/hex.h"
+#include "recovery/format/database_folder.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/snapshot.h"
+#include "sql/recovery/dump/dump.h"
 #include "sql/sysviews/virtual_pg.h"
+
+enum { DATABASE_CATALOG_FORMAT = 1 };
+
+/* A single database */
+
+struct selection {
+    const struct catalog *all;
+    bool *roles; /* for each of its objects */
+};
+
+/* A predefined role has no descriptor, unless it was altered. */
+static void select_role(void *arg, const struct object *role)
+{
+    const struct selection *s = arg;
+    const struct object *stored = catalog_object_by_id(s->all, role->id);
+
+    if (stored != NULL)
+        s->roles[stored - s->all->objects] = true;
+}
+
+static bool belongs_to(const struct catalog *all, const struct object *o, uint32_t database)
+{
+    if (o->kind == OBJECT_DATABASE)
+        return o->id == database;
+    if (o->kind == OBJECT_SETTING)
+        return o->schema == database && strncmp(o->name, SETTING_PLAIN, strlen(SETTING_PLAIN)) == 0;
+    if (o->kind == OBJECT_PLACEMENT && o->schema == CATALOG_THE_DATABASE)
+        return true; /* tables may have their residency from it */
+    return o->schema == database || catalog_home(all, o) == database;
+}
+
+const char *backup_catalog_encode(struct catalog *all, uint32_t database, struct arena *mem)
+{
+    static const struct role only_a_name = {.connections = -1};
+    struct selection s = {all, arena_zalloc(mem, (all->n_objects + 1) * sizeof *s.roles)};
+    struct buf out = {0}, row = {0};
+    const char *text;
+
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        if (belongs_to(all, o, database))
+            dump_each_role(all, o, select_role, &s);
+    }
+    buf_put_u8(&out, DATABASE_CATALOG_FORMAT);
+    buf_put_u8(&out, (uint8_t)catalog_text_rules(all));
+    for (size_t i = 0; i < all->n_objects; i++) {
+        struct object o = all->objects[i];
+
+        if (!s.roles[i] && !belongs_to(all, &o, database))
+            continue;
+        if (o.role != NULL)
+            o.role = &only_a_name;
+        buf_reset(&row);
+        object_encode(&row, &o);
+        buf_put_varint(&out, o.id);
+        buf_put_bytes(&out, buf_bytes(&row));
+    }
+    text = hex_encode(buf_bytes(&out), arena_alloc(mem, 2 * out.len + 1));
+    buf_fini(&row);
+    buf_fini(&out);
+    return text;
+}
+
+enum status backup_catalog_decode(const char *property, struct catalog **out, struct err *err)
+{
+    struct {
+        ARRAY_OF(struct catalog_edit)
+    } edits = {0};
+    size_t len = strlen(property) / 2;
+    uint8_t *bytes = xcalloc(len + 1, 1);
+    bool sound = hex_decode(property, bytes, len);
+    struct rd in = rd_of(bytes_of(bytes, len));
+    uint8_t format = rd_u8(&in), rules = rd_u8(&in);
+    struct catalog *empty = NULL;
+    enum status st;
+
+    for (uint64_t previous = 0; sound && !in.bad && rd_left(&in) > 0;) {
+        uint64_t id = rd_varint(&in);
+
+        sound = id > previous && id < CATALOG_TEMP;
+        previous = id;
+        *ARRAY_PUSH(&edits) = (struct catalog_edit){.id = (uint32_t)id, .row = rd_bytes(&in)};
+    }
+    if (!sound || in.bad || format != DATABASE_CATALOG_FORMAT || rules > TEXT_RULES_CORRECTED)
+        TRY(err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                    "the catalog in the backup is damaged or has an unknown format"));
+    empty = catalog_empty(&system_views, (enum text_rules)rules);
+    st = catalog_edited(empty, edits.items, edits.n, NULL, out, err);
+out:
+    catalog_unref(empty);
+    ARRAY_FINI(&edits);
+    free(bytes);
+    return st;
+}
+
+/* A whole cluster */
 
 static enum status edit_of(const struct backup_record *record, size_t prefix_len, struct arena *mem,
                            struct catalog_edit *out, struct err *err)
@@ -38,7 +137,7 @@ static enum status read_text_rules(struct backup_reader *r, enum text_rules *out
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
-enum status backup_catalog_load(struct backup_reader *r, struct catalog **out, struct err *err)
+static enum status load_rows(struct backup_reader *r, struct catalog **out, struct err *err)
 {
     struct {
         ARRAY_OF(struct catalog_edit)
@@ -72,4 +171,16 @@ out:
     buf_fini(&start);
     buf_fini(&end);
     return st;
+}
+
+enum status backup_catalog_load(struct backup_reader *r, struct catalog **out, struct err *err)
+{
+    size_t n;
+    const struct backup_manifest *all = backup_reader_manifests(r, &n);
+    const char *property;
+
+    if (n == 0 || database_folder_id(all[n - 1].cluster_id) == 0)
+        return load_rows(r, out, err);
+    property = backup_manifest_property(&all[n - 1], BACKUP_PROPERTY_CATALOG);
+    return backup_catalog_decode(property != NULL ? property : "", out, err);
 }

@@ -13,4 +13,11 @@
 enum status backup_catalog_load(struct backup_reader *r, struct catalog **out,
                                 struct err *err) MRD_CHECKED;
 
+/* Returns what a backup of one database holds of the catalog: the database's own objects, the names
+ * of the roles that they name, and the cluster's placement. It is a property of the manifest. */
+const char *backup_catalog_encode(struct catalog *all, uint32_t database, struct arena *mem);
+/* Returns a reference to a catalog that has only those objects. */
+enum status backup_catalog_decode(const char *property, struct catalog **out,
+                                  struct err *err) MRD_CHECKED;
+
 #endif

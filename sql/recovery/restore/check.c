@@ -21,7 +21,9 @@ struct subject {
 
 struct qual_name restore_new_name(const struct restore_spec *r, const struct table *t)
 {
-    return (struct qual_name){.schema = r->new_schema[0] != '\0' ? r->new_schema : t->schema_name,
+    bool moves = r->new_schema[0] != '\0' && (r->schema == 0 || r->schema == t->schema);
+
+    return (struct qual_name){.schema = moves ? r->new_schema : t->schema_name,
                               .name = r->new_name[0] != '\0' ? r->new_name : t->name};
 }
 
@@ -170,9 +172,7 @@ static void require_object(void *arg, const struct object *needed)
     const struct restore_check *c = s->c;
     const struct object *found;
 
-    if (s->st != ST_OK ||
-        restore_spec_has(c->request,
-                         needed->sequence != NULL ? needed->sequence->owner : needed->id))
+    if (s->st != ST_OK || restore_creates(c->request, c->then->catalog, needed))
         return;
     found = check_counterpart(c, needed);
     if (found != NULL) {
@@ -189,7 +189,8 @@ static void require_object(void *arg, const struct object *needed)
                     : object_is_type(needed) ? SQLSTATE_UNDEFINED_OBJECT
                                              : SQLSTATE_UNDEFINED_TABLE,
                     "%s %s does not exist", object_kind_name(needed->kind), check_shown(c, needed));
-    (void)err_detail(s->err, "Table %s needs it.", check_shown(c, s->object));
+    (void)err_detail(s->err, "%s %s needs it.", s->object->table != NULL ? "Table" : "Type",
+                     check_shown(c, s->object));
     (void)err_hint(s->err, "Create it first, or restore the whole database under another name.");
 }
 
@@ -237,20 +238,25 @@ static enum status check_parents(const struct restore_check *c, const struct obj
     return ST_OK;
 }
 
-static enum status check_name(const struct restore_check *c, size_t i, struct err *err)
+static enum status check_name(const struct restore_check *c, const struct object *o,
+                              struct err *err)
 {
-    const struct restore_spec *r = c->request;
     const struct qual_name name =
-        restore_new_name(r, catalog_table_by_id(c->then->catalog, r->tables[i].source));
+        o->table != NULL
+            ? restore_new_name(c->request, o->table)
+            : (struct qual_name){.schema = catalog_schema_name(c->then->catalog, o->schema),
+                                 .name = o->name};
     uint32_t schema = catalog_schema(c->now, name.schema);
     const struct index *ix;
 
+    if (o->schema == c->request->schema || o->extension != NULL)
+        return ST_OK; /* the schema is new */
     if (schema == 0 || schema == CATALOG_TEMP) {
         (void)reject_no_schema(name.schema, 0, err);
         return err_hint(err, "Create the schema first, or restore the table AS schema.name.");
     }
-    if (catalog_object(c->now, schema, name.name) == NULL &&
-        catalog_index(c->now, schema, name.name, &ix) == NULL)
+    if (o->function != NULL || (catalog_object(c->now, schema, name.name) == NULL &&
+                                catalog_index(c->now, schema, name.name, &ix) == NULL))
         return ST_OK;
     (void)reject_relation_exists(name.name, 0, err);
     return err_hint(err, "Restore the table AS another name, or overwrite its rows with WITH "
@@ -395,7 +401,7 @@ static enum status check_table(const struct restore_check *c, size_t i, struct e
     struct subject s = {c, o, ST_OK, err};
     enum status st;
 
-    TRY(check_name(c, i, err));
+    TRY(check_name(c, o, err));
     TRY(check_roles(c, o, err));
     for (const struct object *q = then->objects; q < then->objects + then->n_objects; q++) {
         if (q->sequence != NULL && q->sequence->owner == o->id)
@@ -405,6 +411,43 @@ static enum status check_table(const struct restore_check *c, size_t i, struct e
     TRY(s.st);
     TRY(check_parents(c, o, err));
     TRY(check_residency(c, o->table, err));
+out:
+    return st;
+}
+
+/* A view or function that lacks something is left out with a warning. */
+static enum status check_object(const struct restore_check *c, const struct object *o,
+                                struct err *err)
+{
+    struct subject s = {c, o, ST_OK, err};
+    enum status st;
+
+    TRY(check_name(c, o, err));
+    TRY(check_roles(c, o, err));
+    if (o->view == NULL && o->function == NULL)
+        dump_each_need(c->then, o, require_object, &s);
+    st = s.st;
+out:
+    return st;
+}
+
+static enum status check_schema(const struct restore_check *c, struct err *err)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct object schema = rights_schema(then, c->request->schema);
+    const char *name = c->request->new_schema;
+    enum status st;
+
+    if (catalog_schema(c->now, name) != 0) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_SCHEMA, "schema \"%s\" already exists",
+                      name);
+        return err_hint(err, "Restore the schema AS another name, or drop it first.");
+    }
+    TRY(check_roles(c, &schema, err));
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->kind == OBJECT_DEFAULTS && catalog_defaults_scope(o) == schema.id)
+            TRY(check_roles(c, o, err));
+    }
 out:
     return st;
 }
@@ -443,6 +486,10 @@ enum status restore_check(const struct restore_check *c, struct err *err)
 
     if (r->kind == RESTORE_DATABASE)
         TRY(check_database(c, err));
+    if (r->schema != 0)
+        TRY(check_schema(c, err));
+    for (size_t i = 0; i < r->n_objects; i++)
+        TRY(check_object(c, catalog_object_by_id(then, r->objects[i]), err));
     for (size_t i = 0; r->kind != RESTORE_DATABASE && i < r->n_tables; i++)
         TRY(check_partitions(c, i, err));
     for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)

@@ -20,6 +20,7 @@ struct restore_check {
     void (*warn)(void *arg, const char *text);
     void *arg;
     bool warns_of_foreign_keys; /* they are dropped although the statement does not say so */
+    bool keeps_names;           /* the statement has no AS */
     bool may_read_rows;         /* this node is inside their residencies */
 };
 

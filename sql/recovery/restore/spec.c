@@ -13,7 +13,27 @@ enum {
     FLAGS_ALL = 31
 };
 /* These follow the tables. Release 0.2.0 neither writes nor reads them. */
-enum { LATER_INERT = 1, LATER_TRIAL = 2, LATER_ALL = 3 };
+enum { LATER_INERT = 1, LATER_TRIAL = 2, LATER_DEPENDENTS = 4, LATER_ALL = 7 };
+
+static void put_ids(struct buf *out, const uint32_t *ids, size_t n)
+{
+    buf_put_varint(out, n);
+    for (size_t i = 0; i < n; i++)
+        buf_put_varint(out, ids[i]);
+}
+
+/* A list that an earlier release did not write is empty. */
+static uint32_t *read_ids(struct rd *rd, struct arena *mem, size_t *out_n)
+{
+    uint32_t *ids;
+
+    *out_n = rd_left(rd) > 0 ? (size_t)rd_varint(rd) : 0;
+    rd->bad |= *out_n > rd_left(rd);
+    ids = arena_alloc(mem, (rd->bad ? 1 : *out_n + 1) * sizeof *ids);
+    for (size_t i = 0; !rd->bad && i < *out_n; i++)
+        ids[i] = (uint32_t)rd_varint(rd);
+    return ids;
+}
 
 void restore_spec_encode(struct buf *out, const struct restore_spec *r)
 {
@@ -36,10 +56,11 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
         buf_put_varint(out, r->tables[i].source);
         buf_put_varint(out, r->tables[i].current);
     }
-    buf_put_varint(out, (r->inert ? LATER_INERT : 0) | (r->trial ? LATER_TRIAL : 0));
-    buf_put_varint(out, r->n_skipped);
-    for (size_t i = 0; i < r->n_skipped; i++)
-        buf_put_varint(out, r->skipped[i]);
+    buf_put_varint(out, (r->inert ? LATER_INERT : 0) | (r->trial ? LATER_TRIAL : 0) |
+                            (r->dependents ? LATER_DEPENDENTS : 0));
+    put_ids(out, r->skipped, r->n_skipped);
+    put_ids(out, r->objects, r->n_objects);
+    buf_put_varint(out, r->schema);
 }
 
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
@@ -73,11 +94,10 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     later = rd_left(&rd) > 0 ? rd_varint(&rd) : 0;
     r.inert = (later & LATER_INERT) != 0;
     r.trial = (later & LATER_TRIAL) != 0;
-    r.n_skipped = rd_left(&rd) > 0 ? (size_t)rd_varint(&rd) : 0;
-    rd.bad |= r.n_skipped > rd_left(&rd);
-    r.skipped = arena_alloc(mem, (rd.bad ? 1 : r.n_skipped + 1) * sizeof *r.skipped);
-    for (size_t i = 0; !rd.bad && i < r.n_skipped; i++)
-        r.skipped[i] = (uint32_t)rd_varint(&rd);
+    r.dependents = (later & LATER_DEPENDENTS) != 0;
+    r.skipped = read_ids(&rd, mem, &r.n_skipped);
+    r.objects = read_ids(&rd, mem, &r.n_objects);
+    r.schema = rd_left(&rd) > 0 ? (uint32_t)rd_varint(&rd) : 0;
     if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
         r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
@@ -101,6 +121,10 @@ bool restore_spec_has(const struct restore_spec *r, uint32_t table)
         if (r->tables[i].source == table)
             return true;
     }
+    for (size_t i = 0; i < r->n_objects; i++) {
+        if (r->objects[i] == table)
+            return true;
+    }
     return r->kind == RESTORE_DATABASE && !restore_skips(r, table);
 }
 
@@ -110,5 +134,19 @@ bool restore_includes(const struct restore_spec *r, const struct catalog *c, con
         return false;
     if (r->kind == RESTORE_DATABASE)
         return dump_is_content(c, o) && !restore_skips(r, o->id);
-    return restore_spec_has(r, o->table != NULL ? o->id : o->sequence->owner);
+    return restore_spec_has(r, o->table != NULL || o->sequence->owner == 0 ? o->id
+                                                                           : o->sequence->owner);
+}
+
+bool restore_creates(const struct restore_spec *r, const struct catalog *c, const struct object *o)
+{
+    return restore_includes(r, c, o) || restore_spec_has(r, o->id);
+}
+
+void restore_spec_add(struct restore_spec *r, const struct object *o)
+{
+    if (o->table != NULL)
+        r->tables[r->n_tables++] = (struct restore_table){.source = o->id};
+    else if (o->sequence == NULL || o->sequence->owner == 0)
+        r->objects[r->n_objects++] = o->id;
 }

@@ -1,5 +1,5 @@
 /*
- * spec.h - what a RESTORE TABLE or RESTORE DATABASE is to do, with all names resolved.
+ * spec.h - what a RESTORE TABLE, SCHEMA or DATABASE is to do, with all names resolved.
  *
  * It is stored as the arguments of the restore's job. Thread: plain values.
  */
@@ -10,7 +10,7 @@
 
 enum restore_kind {
     RESTORE_DATABASE = 1,
-    RESTORE_TABLES, /* as new tables */
+    RESTORE_TABLES, /* as new tables, which may be those of a whole schema */
     RESTORE_REPLACE /* the rows of existing tables */
 };
 
@@ -41,6 +41,10 @@ struct restore_spec {
     size_t n_tables;
     uint32_t *skipped; /* the source's ids of what a database is restored without */
     size_t n_skipped;
+    uint32_t schema;   /* of RESTORE SCHEMA, the source's id; `new_schema` is its new name */
+    bool dependents;   /* WITH (dependents) */
+    uint32_t *objects; /* the source's ids of what is restored besides tables and their sequences */
+    size_t n_objects;
 };
 
 void restore_spec_encode(struct buf *out, const struct restore_spec *r);
@@ -49,10 +53,14 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
                                 struct err *err) MRD_CHECKED;
 
 bool restore_skips(const struct restore_spec *r, uint32_t id);
-/* Is the source's table with this id restored? */
+/* Is the source's table with this id restored, or is it one of `objects`? */
 bool restore_spec_has(const struct restore_spec *r, uint32_t table);
 /* Is this table or sequence of the source's catalog `c` restored? */
 bool restore_includes(const struct restore_spec *r, const struct catalog *c,
                       const struct object *o);
+/* The same for an object of any kind, if tables or a schema are restored. */
+bool restore_creates(const struct restore_spec *r, const struct catalog *c, const struct object *o);
+/* Adds an object of the source to `tables` or `objects`, which must have room. */
+void restore_spec_add(struct restore_spec *r, const struct object *o);
 
 #endif

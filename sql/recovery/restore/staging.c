@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "sql/catalog/change.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/parse/parse.h"
@@ -22,24 +23,40 @@ const char *staging_schema(uint64_t job, uint32_t schema, struct arena *mem)
 
 /* The source's catalog */
 
-struct ids {
-    ARRAY_OF(uint32_t)
-};
-
 struct edits {
     ARRAY_OF(struct catalog_edit)
 };
 
-/* Returns the position of the id, which is appended if it is new. */
-static size_t add_id(struct ids *ids, uint32_t id)
+static uint32_t schema_of(const struct object *o)
+{
+    return o->extension != NULL ? o->extension->schema : o->schema;
+}
+
+/* Returns n if the id is not there. */
+static size_t position_of(const uint32_t *ids, size_t n, uint32_t id)
 {
     size_t i = 0;
 
-    while (i < ids->n && ids->items[i] != id)
+    while (i < n && ids[i] != id)
         i++;
-    if (i == ids->n)
-        *ARRAY_PUSH(ids) = id;
     return i;
+}
+
+const uint32_t *staging_schemas(const struct catalog *source, const struct restore_spec *r,
+                                struct arena *mem, size_t *out_n)
+{
+    uint32_t *ids = arena_alloc(mem, (r->n_tables + r->n_objects + 1) * sizeof *ids);
+    size_t n = r->schema != 0;
+
+    ids[0] = r->schema;
+    for (size_t i = 0; i < r->n_tables + r->n_objects; i++) {
+        uint32_t id = i < r->n_tables ? r->tables[i].source : r->objects[i - r->n_tables];
+
+        ids[n] = schema_of(catalog_object_by_id(source, id));
+        n += position_of(ids, n, ids[n]) == n;
+    }
+    *out_n = n;
+    return ids;
 }
 
 static void add_edit(struct edits *edits, const struct object *o, struct arena *mem)
@@ -52,41 +69,78 @@ static void add_edit(struct edits *edits, const struct object *o, struct arena *
     buf_fini(&row);
 }
 
+static enum status apply_edits(struct catalog *source_all, const struct restore_spec *r,
+                               struct edits *edits_take, struct catalog **out, struct err *err)
+{
+    struct catalog *edited = NULL;
+    enum status st =
+        catalog_edited(source_all, edits_take->items, edits_take->n, NULL, &edited, err);
+
+    if (st == ST_OK)
+        *out = catalog_of_database(edited, r->source_database);
+    catalog_unref(edited);
+    ARRAY_FINI(edits_take);
+    return st;
+}
+
 enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
                             struct catalog **out, struct err *err)
 {
-    uint32_t first_id = source_all->objects[source_all->n_objects - 1].id + 1;
-    struct catalog *edited = NULL;
+    uint32_t first_id = CATALOG_FIRST_ID;
+    const uint32_t *schemas;
     struct edits edits = {0};
-    struct ids schemas = {0};
     struct arena mem;
+    size_t n;
     enum status st;
 
     arena_init(&mem, 0);
+    schemas = staging_schemas(source_all, r, &mem, &n);
+    if (source_all->n_objects > 0)
+        first_id += source_all->objects[source_all->n_objects - 1].id;
     for (size_t i = 0; i < source_all->n_objects; i++) {
         struct object o = source_all->objects[i];
+        struct installation moved;
+        uint32_t schema;
 
-        if (!restore_includes(r, source_all, &o))
+        if (!restore_creates(r, source_all, &o))
             continue;
-        o.schema = first_id + (uint32_t)add_id(&schemas, o.schema);
+        schema = first_id + (uint32_t)position_of(schemas, n, schema_of(&o));
+        if (o.extension != NULL) {
+            moved = (struct installation){o.extension->of, o.extension->database, schema};
+            o.extension = &moved;
+        } else {
+            o.schema = schema;
+        }
         add_edit(&edits, &o, &mem);
     }
-    for (size_t i = 0; i < schemas.n; i++) {
+    for (size_t i = 0; i < n; i++) {
         const struct object schema = {
             .kind = OBJECT_SCHEMA,
             .id = first_id + (uint32_t)i,
             .version = 1,
             .schema = r->source_database == CATALOG_THE_DATABASE ? 0 : r->source_database,
-            .name = staging_schema(job, schemas.items[i], &mem)};
+            .name = staging_schema(job, schemas[i], &mem)};
 
         add_edit(&edits, &schema, &mem);
     }
-    TRY(catalog_edited(source_all, edits.items, edits.n, NULL, &edited, err));
-    *out = catalog_of_database(edited, r->source_database);
-out:
-    catalog_unref(edited);
-    ARRAY_FINI(&edits);
-    ARRAY_FINI(&schemas);
+    st = apply_edits(source_all, r, &edits, out, err);
+    arena_fini(&mem);
+    return st;
+}
+
+enum status staging_schema_catalog(struct catalog *source_all, const struct restore_spec *r,
+                                   uint64_t job, struct catalog **out, struct err *err)
+{
+    struct object schema = rights_schema(source_all, r->schema);
+    struct edits edits = {0};
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    schema.name = staging_schema(job, r->schema, &mem);
+    schema.version++;
+    add_edit(&edits, &schema, &mem);
+    st = apply_edits(source_all, r, &edits, out, err);
     arena_fini(&mem);
     return st;
 }
@@ -181,13 +235,11 @@ static void put_database(struct change_script *s, struct catalog *source_all,
 static void put_schemas(struct change_script *s, const struct catalog *source_all,
                         const struct restore_spec *r, uint64_t job)
 {
-    struct ids schemas = {0};
+    size_t n;
+    const uint32_t *schemas = staging_schemas(source_all, r, &s->mem, &n);
 
-    for (size_t i = 0; i < r->n_tables; i++)
-        (void)add_id(&schemas, catalog_table_by_id(source_all, r->tables[i].source)->schema);
-    for (size_t i = 0; i < schemas.n; i++)
-        buf_printf(&s->sql, "CREATE SCHEMA %s;", staging_schema(job, schemas.items[i], &s->mem));
-    ARRAY_FINI(&schemas);
+    for (size_t i = 0; i < n; i++)
+        buf_printf(&s->sql, "CREATE SCHEMA %s;", staging_schema(job, schemas[i], &s->mem));
 }
 
 enum status staging_create(const struct ddl_env *env, struct txn *t, struct catalog *source_all,

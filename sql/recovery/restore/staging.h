@@ -17,9 +17,15 @@ const char *staging_database(uint64_t job, struct arena *mem);
 const char *staging_schema(uint64_t job, uint32_t schema, struct arena *mem);
 
 /* Returns a reference to the source's catalog of the request's database, in which the restored
- * tables and their sequences have moved to the staging schemas. */
+ * objects have moved to the staging schemas. */
 enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
                             struct catalog **out, struct err *err) MRD_CHECKED;
+/* The same for the catalog in which the restored schema itself has its staging name. */
+enum status staging_schema_catalog(struct catalog *source_all, const struct restore_spec *r,
+                                   uint64_t job, struct catalog **out, struct err *err) MRD_CHECKED;
+/* Returns the ids of the source's schemas that have a staging schema, in mem. */
+const uint32_t *staging_schemas(const struct catalog *source, const struct restore_spec *r,
+                                struct arena *mem, size_t *out_n);
 
 /* The following are schema changes of the server's own in `t`, whose commit must follow. `env` is
  * that of jobs. */

@@ -1,107 +1,22 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
-#include "base/array.h"
 #include "sql/bind/bind.h"
-#include "sql/bind/refs.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
-#include "sql/catalog/policy.h"
-#include "sql/catalog/trigger.h"
-#include "sql/ddl/ddl_cascade.h"
 #include "sql/recovery/restore/check_int.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
 
-static void warn_of_part(const struct restore_check *c, const char *noun, const char *name,
-                         const struct object *of)
+static void warn_of_dependents(const struct restore_check *c)
 {
-    c->warn(c->arg, arena_printf(c->then->mem, "%s %s of %s %s is not restored", noun, name,
-                                 object_noun(of), check_shown(c, of)));
-}
+    const struct dependents all =
+        restore_find_dependents(c->request, c->then->catalog, c->now, c->then->mem);
 
-static void warn_of_rule(const struct restore_check *c, const struct object *rule)
-{
-    const struct object *table = catalog_object_by_id(c->then->catalog, rule->schema);
-    const struct object *now = check_counterpart(c, table);
-
-    if (now != NULL && catalog_object(c->now, now->id, rule->name) == NULL)
-        warn_of_part(c, rule->policy != NULL ? "policy" : "trigger",
-                     rule->policy != NULL ? row_policy_name(rule) : trigger_name(rule), table);
-}
-
-static void warn_of_lost_part(const struct restore_check *c, const struct ref_link *l)
-{
-    static const char *const nouns[] = {[PART_COLUMN] = "column",
-                                        [PART_DEFAULT] = "the default of column",
-                                        [PART_GENERATED] = "column",
-                                        [PART_CONSTRAINT] = "constraint",
-                                        [PART_INDEX] = "index"};
-    const struct ref *r = l->ref;
-
-    if (r->part < PART_COLUMN || r->part > PART_INDEX || l->from->table == NULL ||
-        (r->part == PART_CONSTRAINT && l->from->table->constraints[r->at].foreign != NULL) ||
-        (l->next != NULL && l->next->from == l->from && l->next->ref->part == r->part &&
-         l->next->ref->at == r->at) ||
-        (c->request->same_cluster && catalog_object_by_id(c->now, r->id) != NULL))
-        return;
-    if (check_counterpart(c, l->from) != NULL)
-        warn_of_part(c, nouns[r->part], ddl_part_name(l->from, r), l->from);
-}
-
-/* Names what refers to `lost`, directly or not, and is missing today. */
-static void warn_of_lost(const struct restore_check *c, const struct object *lost, bool *seen)
-{
-    const struct catalog *then = c->then->catalog;
-    struct {
-        ARRAY_OF(uint32_t)
-    } pending = {0};
-
-    *ARRAY_PUSH(&pending) = lost->id;
-    while (pending.n > 0) {
-        uint32_t id = pending.items[--pending.n];
-
-        for (const struct ref_link *l = refs_to(then, id); l != NULL; l = l->next) {
-            const struct object *o = l->from;
-            bool is_rule = o->policy != NULL || o->trigger != NULL;
-
-            if (l->ref->strength != REF_NORMAL || seen[o - then->objects] ||
-                restore_spec_has(c->request, is_rule ? o->schema : o->id))
-                continue;
-            if (!is_rule && object_query(o) == NULL && o->function == NULL) {
-                warn_of_lost_part(c, l);
-                continue;
-            }
-            seen[o - then->objects] = true;
-            if (is_rule) {
-                warn_of_rule(c, o);
-            } else if (check_counterpart(c, o) == NULL) {
-                c->warn(c->arg, arena_printf(c->then->mem, "%s %s is not restored", object_noun(o),
-                                             check_shown(c, o)));
-                *ARRAY_PUSH(&pending) = o->id;
-            }
-        }
-    }
-    ARRAY_FINI(&pending);
-}
-
-/* DROP TABLE ... CASCADE took them along, and they belong to other objects. */
-static void warn_of_dependents(const struct restore_check *c, const struct table *t, bool *seen)
-{
-    const struct catalog *then = c->then->catalog;
-
-    for (size_t i = 0; i < t->n_references; i++) {
-        const struct object *child = catalog_object_by_id(then, t->references[i].child);
-        const struct constraint *k =
-            table_constraint_by_id(child->table, t->references[i].constraint);
-
-        if (!restore_spec_has(c->request, child->id) && check_counterpart(c, child) != NULL)
-            warn_of_part(c, "foreign key", k->name, child);
-    }
-    warn_of_lost(c, catalog_object_by_id(then, t->id), seen);
-    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->sequence != NULL && o->sequence->owner == t->id)
-            warn_of_lost(c, o, seen);
+    for (const struct dependent *d = all.items; d < all.items + all.n; d++) {
+        if (!c->request->dependents || d->kind == DEPENDENT_COLUMN)
+            c->warn(c->arg, arena_printf(c->then->mem, "%s is not restored", d->shown));
     }
 }
 
@@ -215,7 +130,7 @@ static void warn_of_need(void *arg, const struct object *needed)
     const struct object *now = *seen ? NULL : check_counterpart(c, needed);
 
     *seen = true;
-    if (now == NULL || restore_includes(c->request, c->then->catalog, needed))
+    if (now == NULL || restore_creates(c->request, c->then->catalog, needed))
         return;
     if (needed->sequence != NULL)
         warn_of_sequence(c, needed, now);
@@ -242,7 +157,6 @@ void check_warn(const struct restore_check *c)
     const struct restore_spec *r = c->request;
     const struct catalog *then = c->then->catalog;
     struct needs needs = {c, arena_zalloc(c->then->mem, (then->n_objects + 1) * sizeof(bool))};
-    bool *warned = arena_zalloc(c->then->mem, (then->n_objects + 1) * sizeof(bool));
 
     if (r->kind == RESTORE_DATABASE)
         warn_of_builtin_names(c);
@@ -262,8 +176,8 @@ void check_warn(const struct restore_check *c)
         if (r->kind == RESTORE_REPLACE) {
             check_map_columns(c, i, &m);
             warn_of_columns(c, &m);
-        } else if (r->new_name[0] == '\0') {
-            warn_of_dependents(c, o->table, warned);
         }
     }
+    if (r->kind == RESTORE_TABLES && c->keeps_names)
+        warn_of_dependents(c);
 }

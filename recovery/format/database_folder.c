@@ -1,0 +1,187 @@
+#include "recovery/format/database_folder.h"
+
+#include <inttypes.h>
+#include <strings.h>
+
+#include "base/units.h"
+#include "recovery/format/stored_file.h"
+
+/* No prefix of a cluster's id, which is hexadecimal, selects such a folder. */
+#define PREFIX "tenant-"
+
+const char *database_folder_name(const char *cluster_id, uint32_t database, struct arena *mem)
+{
+    return database == 0 ? cluster_id
+                         : arena_printf(mem, PREFIX "%s-%" PRIu32, cluster_id, database);
+}
+
+uint32_t database_folder_id(const char *folder)
+{
+    const char *hyphen =
+        strncmp(folder, PREFIX, strlen(PREFIX)) == 0 ? strrchr(folder + strlen(PREFIX), '-') : NULL;
+    int64_t id;
+
+    if (hyphen == NULL || units_number("id", hyphen + 1, 1, UINT32_MAX, &id, NULL) != ST_OK)
+        return 0;
+    return (uint32_t)id;
+}
+
+const char *database_folder_cluster(const char *folder, struct arena *mem)
+{
+    if (database_folder_id(folder) == 0)
+        return folder;
+    folder += strlen(PREFIX);
+    return arena_strndup(mem, folder, (size_t)(strrchr(folder, '-') - folder));
+}
+
+enum status database_folder_refuse(const struct destination *d, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "the backups in destination \"%s\" hold single databases, not a cluster",
+                  destination_name(d));
+    return err_hint(err, "Use RESTORE DATABASE or VERIFY BACKUP OF DATABASE. \"meridian backup\" "
+                         "takes the name of their folder as --cluster-id.");
+}
+
+/* Choosing */
+
+struct choice {
+    const struct database_search *search;
+    const char *own; /* this cluster's id */
+    struct arena *mem;
+    const char *folder; /* the best so far, or NULL */
+    tstamp reach;       /* its newest time; 0 if it does not cover the time that is wanted */
+    bool ambiguous;     /* several other clusters have one */
+};
+
+static tstamp reach_of(const struct backup_listing *l, tstamp t, struct arena *mem)
+{
+    struct backup_chain chain;
+
+    if (t != BACKUP_NEWEST && backup_chain_at(l, t, mem, &chain, NULL) != ST_OK)
+        return 0;
+    return l->n_intervals > 0 ? l->intervals[l->n_intervals - 1].to : 0;
+}
+
+/* A folder whose manifest cannot be read must not keep other databases from being restored. */
+static enum status has_name(const struct choice *c, const struct backup_folder *folder,
+                            const struct backup_listing *l, bool *out, struct err *err)
+{
+    const char *name = NULL;
+    struct backup_manifest m;
+    struct arena mem;
+    size_t i = 0;
+    enum status st;
+
+    while (i + 1 < l->n_entries &&
+           (c->search->t == BACKUP_NEWEST || l->entries[i].to < c->search->t))
+        i++;
+    arena_init(&mem, 0);
+    st = backup_manifest_load(folder, l->entries[i].name, &mem, &m, err);
+    if (st == ST_OK)
+        name = backup_manifest_property(&m, BACKUP_PROPERTY_DATABASE);
+    *out = name != NULL && strcmp(name, c->search->name) == 0;
+    arena_fini(&mem);
+    return st == ST_RETRY ? st : ST_OK;
+}
+
+static void offer(struct choice *c, const char *folder, tstamp reach)
+{
+    if (c->folder != NULL) {
+        const char *had = database_folder_cluster(c->folder, c->mem);
+        const char *has = database_folder_cluster(folder, c->mem);
+
+        if (strcmp(had, has) == 0 ? reach <= c->reach : strcmp(has, c->own) != 0) {
+            c->ambiguous |= strcmp(had, has) != 0 && strcmp(had, c->own) != 0;
+            return;
+        }
+        c->ambiguous &= strcmp(has, c->own) != 0;
+    }
+    c->folder = folder;
+    c->reach = reach;
+}
+
+static enum status consider(struct choice *c, const struct backup_folder *folder, struct err *err)
+{
+    const struct database_search *s = c->search;
+    const char *cluster = database_folder_cluster(folder->cluster_id, c->mem);
+    bool matches = strcmp(cluster, c->own) == 0 && database_folder_id(folder->cluster_id) == s->id;
+    struct backup_listing l;
+    enum status st;
+
+    if ((s->only_by_id && !matches) ||
+        (s->cluster != NULL && strncasecmp(cluster, s->cluster, strlen(s->cluster)) != 0 &&
+         strcmp(folder->cluster_id, s->cluster) != 0))
+        return ST_OK;
+    TRY(backup_list(folder, c->mem, &l, err));
+    if (l.n_entries == 0)
+        return ST_OK;
+    if (!matches)
+        TRY(has_name(c, folder, &l, &matches, err));
+    if (matches)
+        offer(c, folder->cluster_id, reach_of(&l, s->t, c->mem));
+out:
+    return st;
+}
+
+/* The backups of a whole cluster are used if they reach as far. */
+static enum status add_cluster(struct choice *c, struct backup_folder folder, struct err *err)
+{
+    struct backup_listing l;
+    tstamp reach;
+    enum status st;
+
+    if (c->search->cluster != NULL && database_folder_id(c->search->cluster) != 0)
+        return ST_OK;
+    if (c->search->cluster == NULL) {
+        TRY(backup_list(&folder, c->mem, &l, err));
+        if (l.n_entries > 0)
+            offer(c, c->own, 0);
+    }
+    folder.cluster_id = database_folder_cluster(c->folder, c->mem);
+    TRY(backup_list(&folder, c->mem, &l, err));
+    reach = reach_of(&l, c->search->t, c->mem);
+    if (l.n_entries > 0 && reach >= c->reach)
+        c->folder = folder.cluster_id;
+out:
+    return st;
+}
+
+enum status database_folder_choose(struct backup_folder *io_own,
+                                   const struct database_search *search, struct arena *mem,
+                                   struct err *err)
+{
+    struct choice c = {.search = search, .own = io_own->cluster_id, .mem = mem};
+    struct backup_folder folder = *io_own;
+    const char **names;
+    size_t n;
+    enum status st;
+
+    TRY(backup_list_clusters(folder.destination, folder.cancel, mem, &names, &n, err));
+    for (size_t i = 0; i < n; i++) {
+        folder.cluster_id = names[i];
+        if (database_folder_id(names[i]) != 0)
+            TRY(consider(&c, &folder, err));
+    }
+    if (c.folder == NULL && search->or_cluster) {
+        st = backup_choose_source(io_own, search->cluster, mem, err);
+        if (st == ST_OK ? database_folder_id(io_own->cluster_id) == 0
+                        : strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
+            return st;
+    }
+    if (c.folder == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                       "destination \"%s\" holds no backup of database \"%s\"",
+                       destination_name(folder.destination), search->name);
+    if (search->or_cluster)
+        TRY(add_cluster(&c, *io_own, err));
+    if (c.ambiguous) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "destination \"%s\" holds backups of database \"%s\" from several clusters",
+                      destination_name(folder.destination), search->name);
+        return err_hint(err, "Select one by its id: WITH (cluster = 'ID').");
+    }
+    io_own->cluster_id = c.folder;
+out:
+    return st;
+}

@@ -1,0 +1,50 @@
+/*
+ * dependents.h - what DROP ... CASCADE took along with the restored objects.
+ *
+ * It is whatever refers to them at the source, directly or not, and is missing today. Thread: any.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_DEPENDENTS_H
+#define MRD_SQL_RECOVERY_RESTORE_DEPENDENTS_H
+
+#include "sql/recovery/dump/dump.h"
+#include "sql/recovery/restore/spec.h"
+
+enum dependent_kind {
+    DEPENDENT_OBJECT, /* a view, materialized view, function or domain */
+    DEPENDENT_RULE,   /* a policy or trigger */
+    DEPENDENT_DEFAULT,
+    DEPENDENT_CONSTRAINT,
+    DEPENDENT_INDEX,
+    DEPENDENT_MEMBERSHIP, /* in a publication */
+    DEPENDENT_COLUMN      /* it cannot be restored, since its rows have changed */
+};
+
+/* The objects are the source's. */
+struct dependent {
+    enum dependent_kind kind;
+    const struct object
+        *object;               /* the dependent, or the object or publication that it is part of */
+    const struct object *now;  /* today's counterpart of that; NULL for DEPENDENT_OBJECT */
+    const struct object *item; /* the rule, or the member of the publication; else NULL */
+    size_t at;                 /* the position of a column, constraint or index */
+    const char *shown;         /* "policy p of table public.t" */
+};
+
+struct dependents {
+    struct dependent *items;
+    size_t n;
+};
+
+/* Lists them in mem, apart from what the request restores. */
+struct dependents restore_find_dependents(const struct restore_spec *r, const struct catalog *then,
+                                          const struct catalog *now, struct arena *mem);
+/* Returns the statements that add a dependent to its object again, in o->mem. `o` has the source's
+ * catalog. NULL for DEPENDENT_OBJECT and DEPENDENT_COLUMN. */
+const char *dependent_sql(const struct dependent *d, const struct dump_options *o);
+
+/* Returns today's object with the name and kind of one at the source, or NULL. A function must also
+ * have the same arguments. */
+const struct object *restore_namesake(const struct catalog *then, const struct object *o,
+                                      const struct catalog *now, struct arena *mem);
+
+#endif

@@ -1,0 +1,178 @@
+#include "sql/recovery/restore/rights.h"
+
+#include "base/check.h"
+#include "recovery/format/stored_file.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/rights.h"
+#include "sql/recovery/restore/check_int.h"
+#include "sql/recovery/restore/dependents.h"
+
+struct applicant {
+    const struct restore_check *c;
+    uint32_t role;
+    enum status st; /* the first refusal */
+    struct err *err;
+};
+
+enum status restore_require_keys(const struct backup_folder *folder, struct err *err)
+{
+    for (size_t i = 0; i < destination_n_entries(folder->destination); i++) {
+        const struct stored_file f =
+            stored_file_of(folder, destination_region(folder->destination, i), BACKUP_DATA, "");
+        struct keyring ring;
+        enum status st = stored_file_keys(&f, &ring, err);
+        bool admits_forgeries;
+
+        if (st != ST_OK)
+            return st;
+        admits_forgeries = ring.admits_unencrypted;
+        keyring_fini(&ring);
+        if (!admits_forgeries)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                      "must be superuser to restore from destination \"%s\"",
+                      destination_name(folder->destination));
+        return err_detail(err, "It admits unencrypted files, which anybody who can write to it "
+                               "could have made.");
+    }
+    return ST_OK;
+}
+
+/* Memberships are today's, also for an object of the source. */
+static void require_owner(struct applicant *a, const struct object *o)
+{
+    if (a->st != ST_OK || o == NULL || rights_owns(a->c->now, a->role, o))
+        return;
+    a->st = err_set(a->err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of %s %s",
+                    object_noun(o), o->kind == OBJECT_DEFAULTS ? "privileges" : o->name);
+    (void)err_detail(a->err,
+                     "A role that is no superuser restores only what it owned at that time, "
+                     "and owns today if it still exists.");
+}
+
+static void require(struct applicant *a, const struct object *o, unsigned rights)
+{
+    if (a->st == ST_OK && o != NULL)
+        a->st = rights_check(a->c->now, a->role, o, rights, a->err);
+}
+
+/* A missing schema is reported by restore_check(). */
+static void require_on_schema(struct applicant *a, const char *name, unsigned rights)
+{
+    uint32_t id = catalog_schema(a->c->now, name);
+    const struct object schema = rights_schema(a->c->now, id);
+
+    if (id != 0)
+        require(a, &schema, rights);
+}
+
+/* Privileges on relations are checked when a view, default or policy is used, but a trigger runs
+ * its function without a check. Any overload of today may be the one that the text binds to. */
+static void require_need(void *arg, const struct object *needed)
+{
+    struct applicant *a = arg;
+    const struct restore_check *c = a->c;
+    const struct object *now = check_counterpart(c, needed), *const * overloads;
+    size_t n;
+
+    if (now == NULL || restore_creates(c->request, c->then->catalog, needed))
+        return;
+    require_on_schema(a, catalog_schema_name(c->now, now->schema), RIGHT_USAGE);
+    if (object_is_type(now))
+        require(a, now, RIGHT_USAGE);
+    overloads = catalog_functions(c->now, now->schema, now->name, &n);
+    for (size_t i = 0; now->function != NULL && i < n; i++)
+        require(a, overloads[i], RIGHT_EXECUTE);
+}
+
+static void require_parents(struct applicant *a, const struct table *t)
+{
+    const struct restore_check *c = a->c;
+
+    for (size_t i = 0; !c->request->drop_foreign_keys && i < t->n_constraints; i++) {
+        const struct foreign_key *key = t->constraints[i].foreign;
+        const struct object *parent;
+
+        if (key == NULL || restore_spec_has(c->request, key->parent))
+            continue;
+        parent = check_counterpart(c, catalog_object_by_id(c->then->catalog, key->parent));
+        if (key->interleaved)
+            require_owner(a, parent);
+        else
+            require(a, parent, RIGHT_REFERENCES);
+    }
+}
+
+static void require_object(struct applicant *a, const struct object *o)
+{
+    const struct restore_check *c = a->c;
+
+    require_owner(a, o);
+    require_owner(a, catalog_object_by_id(c->now, o->id));
+    if (c->request->kind == RESTORE_REPLACE)
+        return;
+    if (o->schema != c->request->schema && o->sequence == NULL)
+        require_on_schema(a,
+                          o->table != NULL ? restore_new_name(c->request, o->table).schema
+                                           : catalog_schema_name(c->then->catalog, o->schema),
+                          RIGHT_CREATE);
+    dump_each_need(c->then, o, require_need, a);
+    if (o->table != NULL)
+        require_parents(a, o->table);
+}
+
+static void require_schema(struct applicant *a)
+{
+    const struct catalog *then = a->c->then->catalog, *now = a->c->now;
+    const struct object schema = rights_schema(then, a->c->request->schema);
+    const struct object *original = catalog_object_by_id(now, schema.id);
+    const struct object database = rights_database(now);
+
+    require(a, &database, RIGHT_CREATE);
+    require_owner(a, &schema);
+    require_owner(a, original != NULL && original->name[0] != '\0' ? original : NULL);
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->kind == OBJECT_DEFAULTS && catalog_defaults_scope(o) == schema.id)
+            require_owner(a, o);
+    }
+}
+
+static void require_dependents(struct applicant *a)
+{
+    const struct restore_check *c = a->c;
+    const struct dependents all =
+        restore_find_dependents(c->request, c->then->catalog, c->now, c->then->mem);
+
+    for (const struct dependent *d = all.items; d < all.items + all.n; d++) {
+        if (d->kind == DEPENDENT_COLUMN)
+            continue;
+        require_owner(a, d->object);
+        require_owner(a, d->now);
+        if (d->kind != DEPENDENT_MEMBERSHIP)
+            dump_each_need(c->then, d->object, require_need, a);
+        else if (d->item->table == NULL && a->st == ST_OK)
+            a->st = err_set(a->err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                            "must be superuser to add a schema to a publication");
+    }
+}
+
+enum status restore_check_rights(const struct restore_check *c, uint32_t role, struct err *err)
+{
+    const struct restore_spec *r = c->request;
+    const struct catalog *then = c->then->catalog;
+    struct applicant a = {c, role, ST_OK, err};
+
+    ASSERT(r->same_cluster); /* the ids of owners mean the same roles */
+    ASSERT(r->kind != RESTORE_DATABASE);
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->extension == NULL && restore_creates(r, then, o)) /* it needs CREATE, as a schema */
+            require_object(&a, o);
+    }
+    for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
+        require_owner(&a, catalog_object_by_id(c->now, r->tables[i].current));
+    if (r->schema != 0)
+        require_schema(&a);
+    if (r->dependents)
+        require_dependents(&a);
+    return a.st;
+}
