@@ -204,7 +204,7 @@ static enum status choose_database_folder(struct session *s, const struct backup
     if (s->env.user->superuser) /* other roles keep the catalog by which they were admitted */
         TRY(session_catalog(s, err));
     search.name = backup_stmt_database(s, t, &search.id);
-    search.only_by_id = !session_has_role(s, ROLES_BACKUP_ALL_DATA_ID);
+    search.only_by_id = !session_has_role(s, ROLES_BACKUP_CLUSTER_ID);
     TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, mem, out, err));
     TRY(database_folder_choose(out, &search, mem, err));
 out:
