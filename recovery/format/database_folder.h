@@ -35,7 +35,8 @@ struct database_search {
 };
 
 /* Changes this cluster's folder to the one with the newest backup of the database, or with one that
- * covers search->t. Other clusters count only as in backup_choose_source(). 42704: there is none. */
+ * covers search->t. Other clusters count only as in backup_choose_source(). 42704: there is
+ * none. */
 enum status database_folder_choose(struct backup_folder *io_own,
                                    const struct database_search *search, struct arena *mem,
                                    struct err *err) MRD_CHECKED;

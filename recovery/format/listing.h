@@ -48,8 +48,8 @@ enum status backup_list_clusters(struct destination *d, const bool *cancel, stru
                                  const char ***out_ids, size_t *out_n, struct err *err) MRD_CHECKED;
 /* Chooses the cluster to restore from: `wanted` (an id or a unique prefix of one) or, if that is
  * NULL, the only one with backups other than `except` (may be NULL). 42704 if there is none, 22023
- * if there are several; the detail lists them. The folder of a single database counts only if `wanted` is its
- * whole name; 0A000 if there are no others. */
+ * if there are several; the detail lists them. The folder of a single database counts only if
+ * `wanted` is its whole name; 0A000 if there are no others. */
 enum status backup_choose_cluster(struct destination *d, const char *wanted, const char *except,
                                   const bool *cancel, struct arena *mem, const char **out_id,
                                   struct err *err) MRD_CHECKED;

@@ -3,8 +3,8 @@
  *
  * A role is an object of the catalog like others; names of roles are a set of their own. Some are there without a row: the superuser from
  * whom all comes, until it is altered; pg_database_owner, to whom the schema public belongs; pg_monitor, pg_read_all_stats,
- * pg_signal_backend, pg_read_all_data, pg_write_all_data and the roles for backups and restores, which
- * are there to be granted. Pure functions over a snapshot; no threads.
+ * pg_signal_backend, pg_read_all_data, pg_write_all_data and the roles for backups and restores,
+ * which are there to be granted. Pure functions over a snapshot; no threads.
  */
 #ifndef MRD_SQL_ROLES_H
 #define MRD_SQL_ROLES_H

@@ -6,6 +6,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/settings/settings.h"
 
 struct applicant {
     const struct restore_check *c;
@@ -103,6 +104,21 @@ static void require_parents(struct applicant *a, const struct table *t)
     }
 }
 
+/* A superuser may have given these options to the role's function, and taken them away since. */
+static void require_plain_function(struct applicant *a, const struct object *o)
+{
+    const struct function_def *f = o->function;
+    bool is_privileged = f->options.leakproof == 't';
+
+    for (size_t i = 0; i < f->n_settings; i++)
+        is_privileged |= settings_is_restricted(f->settings[i].name);
+    if (a->st != ST_OK || !is_privileged)
+        return;
+    a->st = err_set(a->err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                    "must be superuser to restore function %s", check_shown(a->c, o));
+    (void)err_detail(a->err, "It is LEAKPROOF, or sets a parameter that only superusers may set.");
+}
+
 static void require_object(struct applicant *a, const struct object *o)
 {
     const struct restore_check *c = a->c;
@@ -119,6 +135,8 @@ static void require_object(struct applicant *a, const struct object *o)
     dump_each_need(c->then, o, require_need, a);
     if (o->table != NULL)
         require_parents(a, o->table);
+    if (o->function != NULL)
+        require_plain_function(a, o);
 }
 
 static void require_schema(struct applicant *a)
