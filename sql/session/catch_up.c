@@ -9,16 +9,23 @@
 #include "sql/session/routine_frame.h"
 #include "txn/gateway/prefetch.h"
 
+static struct outdated_table *find_outdated(const struct catch_up *c, uint32_t table)
+{
+    for (size_t i = 0; i < c->n; i++)
+        if (c->items[i].id == table)
+            return &c->items[i];
+    return NULL;
+}
+
 void catch_up_note(struct catch_up *c, struct catalog *was, uint32_t table)
 {
+    struct outdated_table *known = find_outdated(c, table);
+
     c->pending = true;
-    for (size_t i = 0; i < c->n; i++) {
-        if (c->items[i].id == table) {
-            c->items[i].is_current = false;
-            return;
-        }
-    }
-    *ARRAY_PUSH(c) = (struct outdated_table){.id = table, .was = catalog_ref(was)};
+    if (known != NULL)
+        known->is_current = false;
+    else
+        *ARRAY_PUSH(c) = (struct outdated_table){.id = table, .was = catalog_ref(was)};
 }
 
 void catch_up_again(struct catch_up *c)
@@ -360,6 +367,25 @@ static enum status check_not_changed(const struct session *s, uint32_t table, st
                    "that was altered concurrently");
 }
 
+/* No rollback to a savepoint brings rows back, so the table is done with for good. */
+enum status session_catch_up_unwritten(struct session *s, uint32_t table, struct err *err)
+{
+    struct catch_up *c = &s->catch_up;
+    struct outdated_table *outdated = find_outdated(c, table);
+    const struct table *is = catalog_table_by_id(s->catalog, table);
+    enum status st = ST_OK;
+
+    if (outdated == NULL)
+        return ST_OK;
+    TRY(check_unwritten(s, catalog_table_by_id(outdated->was, table), err));
+    if (is != NULL)
+        TRY(check_unwritten(s, is, err));
+    catalog_unref(outdated->was);
+    *outdated = c->items[--c->n];
+out:
+    return st;
+}
+
 static enum status update_table(struct session *s, struct outdated_table outdated, struct err *err)
 {
     struct catalog *now = catalog_ref(s->catalog); /* a wait for a lock may replace the session's */
@@ -369,11 +395,8 @@ static enum status update_table(struct session *s, struct outdated_table outdate
     enum status st;
 
     if (j.is == NULL || !table_is_compatible(j.was, j.is)) {
-        st = check_unwritten(s, j.was, err); /* usually after partition_has_left() */
-        if (st == ST_OK && j.is != NULL)
-            st = check_unwritten(s, j.is, err);
         catalog_unref(now);
-        return st;
+        return session_catch_up_unwritten(s, outdated.id, err); /* see partition_has_left() */
     }
     arena_init(&j.mem, s->pool.budget);
     arena_init(&j.row_mem, s->pool.budget);
@@ -425,7 +448,7 @@ enum status session_catch_up(struct session *s, struct err *err)
         s->uses.all = true;
         st = session_renew(s, err);
         c->pending = false;
-        for (size_t i = 0; st == ST_OK && i < c->n; i++)
+        for (size_t i = c->n; st == ST_OK && i-- > 0;) /* downwards, since items may go */
             st = catch_up_table(s, c->items[i], err);
     }
     c->pending = st != ST_OK;
@@ -474,24 +497,6 @@ enum status session_catch_up_nested(struct session *s, struct err *err)
     }
     if (st != ST_OK)
         catch_up_again(&s->catch_up);
-    return st;
-}
-
-enum status session_catch_up_unwritten(struct session *s, uint32_t table, struct err *err)
-{
-    struct catch_up *c = &s->catch_up;
-    size_t i = 0;
-    enum status st = ST_OK;
-
-    while (i < c->n && c->items[i].id != table)
-        i++;
-    if (i == c->n)
-        return ST_OK;
-    TRY(check_unwritten(s, catalog_table_by_id(c->items[i].was, table), err));
-    TRY(check_unwritten(s, catalog_table_by_id(s->catalog, table), err));
-    catalog_unref(c->items[i].was);
-    c->items[i] = c->items[--c->n];
-out:
     return st;
 }
 

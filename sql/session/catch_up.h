@@ -44,8 +44,7 @@ enum status session_catch_up(struct session *s, struct err *err) MRD_CHECKED;
  * write under their old plans, and leaves the work pending for the end of the outermost one. */
 enum status session_catch_up_nested(struct session *s, struct err *err) MRD_CHECKED;
 bool session_can_catch_up_nested(const struct session *s); /* it has work to do */
-/* Lets a running statement write a partition that has changed, or 40001 if the transaction has
- * written it before. */
+/* Lets the transaction go on with a partition that has changed; 40001 if it has written to it. */
 enum status session_catch_up_unwritten(struct session *s, uint32_t table,
                                        struct err *err) MRD_CHECKED;
 /* 40001 if such a statement reaches a table that was skipped. `b` is NULL if it has no plan. */

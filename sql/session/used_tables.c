@@ -292,7 +292,7 @@ enum status session_use_partition(void *session, const struct run_options *run, 
     if (!stale &&
         (run->catalog == s->catalog || plans_still_fit(run->catalog, s->catalog, partition)))
         return ST_OK;
-    if (scan == TXN_LOCK_NONE && !session_can_replan(s) &&
+    if (scan == TXN_LOCK_NONE && (s->feed != NULL || !session_can_replan(s)) &&
         takes_routed_rows(run->catalog, s->catalog, partition)) {
         *out_catalog = s->catalog;
         s->run_from = s->catalog->from; /* deferred checks may keep the descriptor */
