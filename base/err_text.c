@@ -122,8 +122,8 @@ static uint32_t new_id(void)
 void err_put_textv(struct err *err, enum err_part part, const char *fmt, va_list ap)
 {
     static const char more[] = "...";
-    char *field = (char *)err + parts[part].offset;
-    size_t size = parts[part].size, len, cut;
+    char none[1], *field = part == ERR_DATATYPE ? none : (char *)err + parts[part].offset;
+    size_t size = part == ERR_DATATYPE ? sizeof none : parts[part].size, len, cut;
     struct long_text *t;
     va_list again;
     int n;
@@ -157,10 +157,15 @@ void err_put_text(struct err *err, enum err_part part, const char *fmt, ...)
     va_end(ap);
 }
 
+static const char *field_of(const struct err *err, enum err_part part)
+{
+    return part == ERR_DATATYPE ? "" : (const char *)err + parts[part].offset;
+}
+
 /* A part that has been overwritten or emptied since, perhaps to hide a value, has no long text. */
 static struct long_text *find_text(const struct err *err, enum err_part part)
 {
-    const char *field = (const char *)err + parts[part].offset;
+    const char *field = field_of(err, part);
 
     for (struct long_text *t = err->whole != 0 ? thread_texts() : NULL; t != NULL; t = t->next) {
         if (t->id == err->whole && t->part == part && strlen(field) == t->cut &&
@@ -174,7 +179,7 @@ const char *err_text(const struct err *err, enum err_part part)
 {
     const struct long_text *t = find_text(err, part);
 
-    return t != NULL ? t->text : (const char *)err + parts[part].offset;
+    return t != NULL ? t->text : field_of(err, part);
 }
 
 /* Copies of an error share its id and may add texts, so all texts with the id are pinned. */

@@ -12,7 +12,8 @@
 
 enum { ERR_TEXT_MAX = 1 << 20 }; /* bytes of one text; a longer one ends in "..." */
 
-enum err_part { ERR_MESSAGE, ERR_DETAIL, ERR_HINT, ERR_CONTEXT };
+/* struct err has no room for the name of a data type, so only its thread knows that part. */
+enum err_part { ERR_MESSAGE, ERR_DETAIL, ERR_HINT, ERR_CONTEXT, ERR_DATATYPE };
 
 /* Replaces one text of the error. No argument may point into that part of `err`. */
 void err_put_text(struct err *err, enum err_part part, const char *fmt, ...) MRD_PRINTF(3, 4);

@@ -67,8 +67,9 @@ struct rte {
     const char **names;
     enum sql_type *types;
     int32_t *typmods;
-    bool *want;   /* columns that anybody looks at */
-    bool *hidden; /* columns that no name means */
+    struct type_decl *decls; /* for the binder alone */
+    bool *want;              /* columns that anybody looks at */
+    bool *hidden;            /* columns that no name means */
     /* NULL, or for each hidden column: it has a name that was looked for here. Noted for bind_options.uses. */
     bool *shadowing;
     bool asked;                       /* an expression looks at one of them */
@@ -394,6 +395,7 @@ struct bind_params {
     const int32_t *typmods;
     const struct bind_variables *variables; /* of a PL/pgSQL function (variables.h); or NULL */
     const enum sql_type *declared; /* may name domains, whose base types are in `types`; or NULL */
+    const struct type_decl *decls; /* of a function's parameters; or NULL */
 };
 
 /* An object of the catalog, and where it was mentioned; or what a star stands for. */

@@ -261,6 +261,15 @@ static enum status bind_agg(struct binder *b, struct block *k, const struct expr
         *out = bx_new(b, BX_AGG, type, e->pos);
         (*out)->agg = a;
     }
+    bx_declare_call(b, *out, a->agg, NULL, a->args, a->n_args);
+    if (f->within_group &&
+        (strcmp(f->name, "mode") == 0 || strcmp(f->name, "percentile_disc") == 0)) {
+        const struct bx *key =
+            a->order[0].key; /* the result is one of these, or an array of them */
+
+        (*out)->decl =
+            type == key->type ? decl_of_result(key) : decl_of_array(decl_of_result(key), key->type);
+    }
 out:
     return st;
 }
@@ -458,12 +467,11 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
     if (func_is_setval(func))
         (void)bypass_sequence_cache(NULL, &args[1]); /* it never stops the walk */
     TRY(bind_func_call(b, func, args, f->args.n, e->pos, out, err));
-    if (func->sees_unknown && strcmp(func->name, "pg_typeof") == 0)
-        bind_declared_typeof(b, k, f->args.items[0], args[0], *out);
+    if (f->args.n == 1)
+        bind_declaration_query(b, func, f->args.items[0], args[0], out);
     if ((*out)->kind == BX_FUNC) {
         (*out)->func.worded = f->form == FUNC_SQL;
         TRY(bind_call_result(b, k, e, *out, err));
-        bind_written_collation(b, e, out);
         if (func->shaped && type_is_composite((*out)->type))
             TRY(bind_row_domains(
                 b, catalog_object_by_id(b->opts->catalog, type_user_id((*out)->type)), out, err));
@@ -562,6 +570,8 @@ static enum status subquery_compare(struct binder *b, struct subquery *s, const 
         TRY(oper_resolve(NULL, op, s->left[i]->type, column->type, pos, &cmp[i], err));
         right[i] = column;
         TRY(fit_operands(b, cmp[i], pos, &s->left[i], &right[i], err));
+        cmp[i] = func_collated(cmp[i], collation_of_all((struct bx *[]){s->left[i], right[i]}, 2),
+                               b->mem);
         s->hashable &= cmp[i]->cmp == CMP_EQ && s->left[i]->type == right[i]->type;
     }
     s->cmp = cmp;
@@ -643,6 +653,7 @@ static struct bx *subquery_column(struct binder *b, struct subquery *s, unsigned
     x->typmod = o->typmod;
     x->subquery = s;
     x->column = column;
+    bx_declare(b, x);
     return x;
 }
 
@@ -712,6 +723,7 @@ enum status bind_subquery(struct binder *b, struct block *k, const struct expr *
                         &s->collect, err));
         x->type = agg_type(s->collect, s->query->out_vars[0]->type);
         x->typmod = s->query->out_vars[0]->typmod;
+        bx_declare(b, x);
     } else if (s->kind == SUBQUERY_EXISTS) {
         drop_volatile_targets(b, s->query);
     } else {

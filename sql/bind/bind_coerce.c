@@ -1,4 +1,5 @@
 /* Types: casts where they are allowed, inferred parameters, folding of constants. */
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
@@ -6,6 +7,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row_type.h"
+#include "sql/parse/collation.h"
 #include "sql/reject.h"
 #include "sql/types/array.h"
 #include "sql/types/type_name.h"
@@ -31,6 +33,7 @@ static bool child_is_plain(void *arg, struct bx **child)
 
 void bx_stand_for(struct bx *constant, struct bx *e)
 {
+    constant->decl = e->decl;
     if (!bx_each(e, child_is_plain, NULL))
         constant->stands_for = e;
 }
@@ -39,9 +42,11 @@ void bx_stand_for(struct bx *constant, struct bx *e)
  * the execution, which may never come by. */
 enum status bx_fold(struct binder *b, struct bx *e, struct bx **out, struct err *err)
 {
-    struct bx *k = b->opts->as_written ? NULL : bx_folded(e, b->opts->env, b->mem);
+    struct bx *k;
 
     (void)err;
+    bx_declare(b, e);
+    k = b->opts->as_written ? NULL : bx_folded(e, b->opts->env, b->mem);
     if (k != NULL)
         bx_stand_for(k, e);
     *out = k != NULL ? k : e;
@@ -159,6 +164,11 @@ static enum status note_composite(struct binder *b, const struct expr *at, const
     return ST_OK;
 }
 
+static bool lacks_array_nulls(const struct func_env *env)
+{
+    return env != NULL && env->style != NULL && env->style->no_array_nulls;
+}
+
 /* For opts->uses. */
 static enum status note_literal(struct binder *b, const struct expr *at, const struct datum *v,
                                 struct err *err)
@@ -171,7 +181,8 @@ static enum status note_literal(struct binder *b, const struct expr *at, const s
         return note_composite(b, at, v, err);
     if (strchr("DETR",
                type_info(type_is_array(v->type) ? type_item_of(v->type) : v->type)->category) !=
-        NULL)
+            NULL ||
+        (type_is_array(v->type) && lacks_array_nulls(b->opts->env)))
         add_literal(b, at, v->type, datum_text(v, b->mem));
     return ST_OK;
 }
@@ -181,9 +192,18 @@ static const struct func_env *literal_env(const struct binder *b, const struct e
 {
     const struct bind_options *o = b->opts;
     bool stored = literal != NULL && literal->kind == EXPR_CONST && literal->konst.stored;
+    const struct func_env *env = o->env;
 
+    if (stored && lacks_array_nulls(env)) { /* a stored literal means the same to every session */
+        struct func_env *own = ARENA_COPY(b->mem, env, 1, 0);
+        struct text_style *style = ARENA_COPY(b->mem, env->style, 1, 0);
+
+        style->no_array_nulls = false;
+        own->style = style;
+        env = own;
+    }
     return index_names_env(
-        (struct index_names){o->catalog, o->env, stored, o->as_written || o->lenient}, to, b->mem);
+        (struct index_names){o->catalog, env, stored, o->as_written || o->lenient}, to, b->mem);
 }
 
 static enum status input_literal(struct binder *b, const struct bx *e, enum sql_type to,
@@ -192,6 +212,8 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
     struct bx *k = bx_new(b, BX_CONST, to, e->pos);
     enum status st = ST_OK;
 
+    if (e->decl.collation != COLLATION_NONE && type_is_collatable(to))
+        k->decl = e->decl;
     if (e->konst.null)
         k->konst = datum_null(to);
     else
@@ -219,6 +241,8 @@ static void infer_param(struct binder *b, struct bx *e, enum sql_type to)
     if (*known == TYPE_UNKNOWN)
         *known = to;
     e->type = *known;
+    if (e->decl.collation != COLLATION_NONE && !type_is_collatable(e->type))
+        e->decl = (struct type_decl){0};
 }
 
 static enum status apply_cast(struct binder *b, struct bx *e, const struct cast *cast,

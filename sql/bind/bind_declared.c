@@ -1,81 +1,446 @@
-/* The declared types of expressions. A value has only the base type of its domain, and NEW or OLD
- * is an anonymous record, but overloads and pg_typeof() go by the declaration. */
+#include "sql/bind/declared.h"
+
+#include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
-#include "sql/bind/result_domain.h"
+#include "sql/bind/kept.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
+#include "sql/func/func_array.h"
+#include "sql/func/func_record.h"
+#include "sql/parse/collation.h"
+#include "sql/parse/deparse.h"
+#include "sql/types/text_rules.h"
+#include "sql/types/type_name.h"
 
-/* A query's column whose domain is not known may still have one. */
-static bool of_query_column(const struct query *q, size_t i, struct named_type *out)
+static const struct type_decl plain;
+
+/* Declarations in the catalog */
+
+struct type_decl decl_of_type(const struct named_type *t)
 {
-    enum sql_type declared;
-
-    if (i >= q->n_visible || (declared = result_declared_type(q, i)) == q->out_vars[i]->type)
-        return false;
-    out->domain = type_user_id(declared);
-    out->domain_items = type_is_array(declared);
-    return true;
+    return (struct type_decl){t->domain, t->collation, .domain_items = t->domain_items};
 }
 
-static bool of_column(const struct block *k, const struct bx *var, struct named_type *out)
+struct type_decl decl_of_column(const struct column *c)
 {
-    for (unsigned up = 0; k != NULL && up < var->var.level; up++)
-        k = k->outer;
-    for (size_t i = 0; k != NULL && i < k->query->n_rtes; i++) {
-        const struct rte *r = k->query->rtes[i];
-        size_t column = var->var.slot - r->slot;
+    return (struct type_decl){c->domain, c->collation, .domain_items = c->domain_items};
+}
 
-        if (!rte_has_slot(r, var->var.slot) || column >= r->n_columns)
-            continue;
-        if (r->table != NULL) {
-            out->domain = r->table->columns[column].domain;
-            out->domain_items = r->table->columns[column].domain_items;
-            return true;
-        }
-        if (r->kind == RTE_QUERY || r->kind == RTE_WITH)
-            return of_query_column(r->kind == RTE_QUERY ? r->query : r->with->query, column, out);
+struct type_decl decl_of_function_type(const struct catalog *c, const struct function_type *t)
+{
+    const struct domain *d = domain_of(c, t->domain);
+
+    return (struct type_decl){t->domain, d != NULL ? d->collation : 0,
+                              .domain_items = t->domain_items};
+}
+
+struct type_decl decl_of_field(const struct object *relation, size_t i)
+{
+    size_t n = 0;
+    const struct column *c = relation != NULL ? object_columns(relation, &n) : NULL;
+
+    for (; n > 0; n--, c++) {
+        if (!c->hidden && i-- == 0)
+            return decl_of_column(c);
     }
-    return false;
+    return plain;
 }
 
-bool declared_type_of(struct binder *b, const struct block *k, const struct expr *e,
-                      const struct bx *bound, struct named_type *out)
+struct type_decl decl_of_output(const struct catalog *c, const struct function_def *f, size_t i)
 {
-    if (e->kind == EXPR_CAST && bind_type(b, &e->cast.type, out, NULL) == ST_OK)
-        return true;
-    *out = (struct named_type){.type = bound->type, .typmod = bound->typmod};
-    if (e->kind == EXPR_COLUMN && bound->kind == BX_VAR)
-        return of_column(k, bound, out);
-    if (e->kind == EXPR_COLUMN || e->kind == EXPR_PARAM)
-        return variable_declared_type(b, e, out);
-    return e->kind == EXPR_CONST;
+    if (f->result.rows_of != 0)
+        return decl_of_field(catalog_object_by_id(c, f->result.rows_of), i);
+    for (size_t k = 0; k < f->n_args; k++) {
+        if (function_arg_goes_out(&f->args[k]) && i-- == 0)
+            return decl_of_function_type(c, &f->args[k].type);
+    }
+    return plain;
 }
 
-/* Overloads do not go by this, since an index may have been built with the base type's choice. */
-static void of_result(const struct bx *call, struct named_type *io)
+struct type_decl decl_of_record_field(struct binder *b, const struct bx *record, size_t i)
 {
-    const struct routine *r = call->kind == BX_FUNC ? call->func.func->routine : NULL;
+    const struct catalog *c = b->opts->catalog;
+    const struct func *f = record->kind == BX_FUNC ? record->func.func : NULL;
+    const struct object *relation = type_is_composite(record->type)
+                                        ? catalog_object_by_id(c, type_user_id(record->type))
+                                        : NULL;
 
-    if (r == NULL)
+    if (relation != NULL && relation->view == NULL)
+        return decl_of_field(relation, i);
+    if (f != NULL && func_makes_row(f) && ROW_FIRST_VALUE + i < record->func.n)
+        return decl_of_result(record->func.args[ROW_FIRST_VALUE + i]);
+    if (f == NULL || f->routine == NULL || relation != NULL)
+        return plain;
+    return decl_of_output(c, f->routine->object->function, i);
+}
+
+void column_declare(struct column *io, struct type_decl decl)
+{
+    io->domain = decl.domain;
+    io->domain_items = decl.domain_items;
+    /* A descriptor can hold a collation only from the version of the corrected rules on. */
+    if (collation_is_ascii(decl.collation) && text_rules_are_corrected())
+        io->collation = decl.collation;
+}
+
+/* Combining them */
+
+static uint32_t collation_of(const struct bx *e)
+{
+    return e->decl.collation == COLLATION_NONE && e->type == TYPE_NAME ? COLLATION_C
+                                                                       : e->decl.collation;
+}
+
+/* An explicit collation comes first, and the default one last. PostgreSQL refuses to choose between
+ * two others of the same strength; those that exist here all behave alike. */
+static void add_collation(struct type_decl *io, const struct bx *e)
+{
+    if (io->is_explicit || (!e->decl.is_explicit && collation_is_ascii(io->collation)))
         return;
-    io->domain = r->object->function->result.domain;
-    io->domain_items = r->object->function->result.domain_items;
+    io->collation = collation_of(e);
+    io->is_explicit = e->decl.is_explicit;
 }
 
-void bind_declared_typeof(struct binder *b, const struct block *k, const struct expr *arg,
-                          const struct bx *bound, struct bx *call)
+static struct type_decl merge_collations(struct bx *const *items, size_t n)
 {
-    struct named_type type;
-    struct datum oid = {.type = TYPE_REGTYPE};
+    struct type_decl all = plain;
 
-    if (!declared_type_of(b, k, arg, bound, &type))
-        of_result(bound, &type);
-    if (b->opts->as_written || (type.domain == 0 && !type_is_composite(type.type)))
+    for (size_t i = 0; i < n; i++)
+        add_collation(&all, items[i]);
+    return all;
+}
+
+uint32_t collation_of_all(struct bx *const *items, size_t n)
+{
+    return merge_collations(items, n).collation;
+}
+
+static bool same_domain(struct type_decl a, struct type_decl b)
+{
+    return a.domain == b.domain && a.domain_items == b.domain_items;
+}
+
+static void take_domain(struct type_decl *io, struct type_decl from)
+{
+    io->domain = from.domain;
+    io->domain_items = from.domain_items;
+}
+
+/* Alternatives have a domain only if it is the same for all. */
+struct type_decl decl_common(struct bx *const *items, size_t n)
+{
+    struct type_decl all = merge_collations(items, n);
+    size_t i = 0;
+
+    while (i < n && same_domain(items[i]->decl, items[0]->decl))
+        i++;
+    if (n > 0 && i == n)
+        take_domain(&all, items[0]->decl);
+    return all;
+}
+
+/* There are no arrays of a domain over an array. */
+struct type_decl decl_of_array(struct type_decl item, enum sql_type item_type)
+{
+    if (type_is_array(item_type) && !item.domain_items)
+        item.domain = 0;
+    item.domain_items = item.domain != 0;
+    return item;
+}
+
+/* A domain over an array says nothing about one of its items. */
+static struct type_decl domain_of_item(struct type_decl array)
+{
+    return (struct type_decl){.domain = array.domain_items ? array.domain : 0};
+}
+
+struct type_decl decl_of_result(const struct bx *e)
+{
+    return (struct type_decl){e->decl.domain, e->decl.collation,
+                              .domain_items = e->decl.domain_items};
+}
+
+/* Calls */
+
+static enum sql_type declared_arg(const struct func *f, size_t i)
+{
+    return f->routine != NULL ? function_input(f->routine->object->function, i)->type.type
+                              : func_arg_type(f, i);
+}
+
+static bool is_array_family(enum sql_type t)
+{
+    return t == FUNC_ARRAY || t == FUNC_COMPATIBLE_ARRAY;
+}
+
+/* The polymorphic type that t is, or is an array of; UNKNOWN if there is none. */
+static enum sql_type family_of(enum sql_type t)
+{
+    if (t == FUNC_COMPATIBLE || t == FUNC_COMPATIBLE_ARRAY)
+        return FUNC_COMPATIBLE;
+    return t == FUNC_ELEMENT || t == FUNC_ARRAY ? FUNC_ELEMENT : TYPE_UNKNOWN;
+}
+
+/* The domain that the polymorphic type `wanted` stands for in a call. Arguments that had no type
+ * (`before`, which may be NULL) do not count. */
+static struct type_decl polymorphic_domain(const struct func *f, struct bx *const *args, size_t n,
+                                           const enum sql_type *before, enum sql_type wanted)
+{
+    struct type_decl element = plain;
+    enum sql_type type = TYPE_UNKNOWN;
+
+    for (size_t i = 0; i < n; i++) {
+        bool array = is_array_family(declared_arg(f, i));
+        struct type_decl own = array ? domain_of_item(args[i]->decl) : args[i]->decl;
+
+        if (family_of(declared_arg(f, i)) != family_of(wanted) ||
+            (before != NULL && before[i] == TYPE_UNKNOWN))
+            continue;
+        if (own.domain == 0 || (element.domain != 0 && !same_domain(own, element)))
+            return plain;
+        element = own;
+        type = array ? type_item_of(args[i]->type) : args[i]->type;
+    }
+    return is_array_family(wanted) ? decl_of_array(element, type) : element;
+}
+
+const struct type_decl *decls_of_call(struct binder *b, const struct function_def *f,
+                                      struct bx *const *args, size_t n)
+{
+    enum sql_type *types = arena_alloc(b->mem, (n + 1) * sizeof *types);
+    struct type_decl *decls = arena_alloc(b->mem, (n + 1) * sizeof *decls);
+    const struct func as_declared = {.n_args = (int)n, .user_args = types};
+    bool any = false;
+
+    for (size_t i = 0; i < n; i++)
+        types[i] = function_input(f, i)->type.type;
+    for (size_t i = 0; i <= n; i++) {
+        const struct function_type *t = i < n ? &function_input(f, i)->type : &f->result;
+        bool polymorphic = family_of(t->type) != TYPE_UNKNOWN;
+
+        decls[i] = polymorphic ? polymorphic_domain(&as_declared, args, n, NULL, t->type)
+                               : decl_of_function_type(b->opts->catalog, t);
+        any |= polymorphic && decls[i].domain != 0;
+    }
+    return any ? decls : NULL;
+}
+
+enum status bind_untyped_as_domain(struct binder *b, const enum sql_type *before, struct bx *call,
+                                   struct err *err)
+{
+    const struct func *f = call->func.func;
+    struct bx **args = call->func.args;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; family_of(f->result) != TYPE_UNKNOWN && i < call->func.n; i++) {
+        enum sql_type declared = declared_arg(f, i);
+        struct type_decl d;
+
+        if (before[i] != TYPE_UNKNOWN || family_of(declared) != family_of(f->result))
+            continue;
+        d = polymorphic_domain(f, args, call->func.n, before, declared);
+        if (d.domain != 0)
+            TRY(bind_to_domain(
+                b, args[i],
+                &(struct named_type){args[i]->type, -1, d.domain, .domain_items = d.domain_items},
+                &args[i], err));
+    }
+out:
+    return st;
+}
+
+static struct type_decl decl_of_call(struct binder *b, const struct func *f, struct bx *const *args,
+                                     size_t n)
+{
+    const struct function_def *def = f->routine != NULL ? f->routine->object->function : NULL;
+    enum sql_type result = def != NULL ? def->result.type : f->result;
+    struct type_decl all = merge_collations(args, n);
+
+    if (family_of(result) != TYPE_UNKNOWN) {
+        take_domain(&all, polymorphic_domain(f, args, n, NULL, result));
+    } else if (def != NULL) {
+        struct type_decl own = decl_of_function_type(b->opts->catalog, &def->result);
+
+        take_domain(&all, own);
+        all.collation = all.collation != COLLATION_NONE ? all.collation : own.collation;
+    } else if (f == &func_array_of && n > 0) {
+        all = decl_of_array(decl_common(args, n), args[0]->type);
+    } else if (f == &func_array_item) {
+        take_domain(&all, domain_of_item(args[0]->decl));
+    } else if (f == &func_array_slice && args[0]->decl.domain_items) {
+        take_domain(&all, args[0]->decl);
+    }
+    return all;
+}
+
+static void set_decl(struct bx *e, struct type_decl decl)
+{
+    if (decl.collation != COLLATION_NONE && !type_is_collatable(e->type)) {
+        decl.collation = COLLATION_NONE;
+        decl.is_explicit = false;
+    }
+    decl.is_written = false;
+    e->decl = decl;
+}
+
+void bx_declare_call(struct binder *b, struct bx *result, const struct agg *agg,
+                     const struct func *f, struct bx *const *args, size_t n)
+{
+    struct type_decl all = agg != NULL ? merge_collations(args, n) : decl_of_call(b, f, args, n);
+    const struct object *o =
+        agg != NULL && agg->id != 0 ? catalog_object_by_id(b->opts->catalog, agg->id) : NULL;
+
+    if (o != NULL)
+        take_domain(&all, decl_of_function_type(b->opts->catalog, &o->function->result));
+    else if (agg != NULL && n == 1 && strcmp(agg->name, "array_agg") == 0)
+        all = decl_of_array(args[0]->decl, args[0]->type);
+    else if (agg != NULL && n == 1 && result->type == args[0]->type && args[0]->decl.domain_items)
+        take_domain(&all, args[0]->decl); /* min() and max() */
+    set_decl(result, all);
+}
+
+static struct type_decl decl_of_case(struct binder *b, const struct bx *e)
+{
+    struct bx **results = arena_alloc(b->mem, (e->kase.n + 1) * sizeof *results);
+
+    for (size_t i = 0; i < e->kase.n; i++)
+        results[i] = e->kase.whens[i].then;
+    results[e->kase.n] = e->kase.otherwise;
+    return decl_common(results, e->kase.n + 1);
+}
+
+static struct type_decl decl_of_subquery(const struct bx *e)
+{
+    const struct subquery *s = e->subquery;
+    const struct bx *column = s->query->out_vars[e->column];
+
+    return s->kind == SUBQUERY_ARRAY ? decl_of_array(column->decl, column->type) : column->decl;
+}
+
+static struct type_decl decl_of_typmod(struct binder *b, const struct bx *e)
+{
+    const struct domain_rules *rules = e->typmodded.domain;
+    const struct domain *d = rules != NULL ? domain_of(b->opts->catalog, rules->id) : NULL;
+
+    if (d != NULL && d->collation != COLLATION_NONE)
+        return (struct type_decl){rules->id, d->collation, .domain_items = rules->of_items};
+    return (struct type_decl){d != NULL ? rules->id : 0, e->typmodded.arg->decl.collation,
+                              d != NULL && rules->of_items,
+                              .is_explicit = e->typmodded.arg->decl.is_explicit};
+}
+
+void bx_declare(struct binder *b, struct bx *e)
+{
+    struct type_decl all;
+
+    if (e->kind == BX_FUNC) {
+        set_decl(e, decl_of_call(b, e->func.func, e->func.args, e->func.n));
+        e->func.func =
+            func_collated(e->func.func, collation_of_all(e->func.args, e->func.n), b->mem);
+    } else if (e->kind == BX_ANY) {
+        e->any.op = func_collated(
+            e->any.op, collation_of_all((struct bx *[]){e->any.arg, e->any.array}, 2), b->mem);
+    } else if (e->kind == BX_CAST) {
+        set_decl(e, merge_collations(&e->cast.arg, 1));
+    } else if (e->kind == BX_TYPMOD) {
+        set_decl(e, decl_of_typmod(b, e));
+    } else if (e->kind == BX_CASE) {
+        set_decl(e, decl_of_case(b, e));
+    } else if (e->kind == BX_COALESCE) {
+        set_decl(e, decl_common(e->list.items, e->list.n));
+    } else if (e->kind == BX_MINMAX) {
+        set_decl(e, decl_common(e->minmax.items, e->minmax.n));
+    } else if (e->kind == BX_NULLIF) { /* it has the type that its operator takes */
+        all = merge_collations((struct bx *[]){e->distinct.left, e->distinct.right}, 2);
+        if (e->distinct.left->decl.domain_items)
+            take_domain(&all, e->distinct.left->decl);
+        set_decl(e, all);
+    } else if (e->kind == BX_SUBQUERY) {
+        set_decl(e, decl_of_subquery(e));
+    }
+}
+
+/* Asking for them */
+
+static void answer_typeof(struct binder *b, const struct expr *written, const struct bx *arg,
+                          struct bx *call)
+{
+    /* The value of NEW or OLD is an anonymous record. */
+    enum sql_type row = arg->kind == BX_PARAM ? variable_row_type(b, written) : TYPE_UNKNOWN;
+    struct named_type type = {row != TYPE_UNKNOWN ? row : arg->type, -1, arg->decl.domain,
+                              .domain_items = arg->decl.domain_items};
+    struct datum oid = {.type = TYPE_REGTYPE, .i = type_oid(named_type_declared(&type))};
+
+    if (type.domain == 0 && !type_is_composite(type.type))
         return;
-    oid.i = type_oid(named_type_declared(&type));
     if (call->kind == BX_CONST)
         call->konst = oid;
     else /* there is room for one more */
         call->func.args[call->func.n++] = bx_const(b, oid, call->pos);
+}
+
+void bind_declaration_query(struct binder *b, const struct func *f, const struct expr *written,
+                            const struct bx *arg, struct bx **io)
+{
+    struct buf text = {0};
+
+    if (b->opts->as_written)
+        return;
+    if (f->sees_unknown && strcmp(f->name, "pg_typeof") == 0)
+        answer_typeof(b, written, arg, *io);
+    if (arg->decl.collation == COLLATION_NONE || strcmp(f->name, "pg_collation_for") != 0)
+        return;
+    deparse_ident(&text, collation_name(arg->decl.collation));
+    *io = bx_const(b, (struct datum){.type = TYPE_TEXT, .s = arena_copy(b->mem, buf_bytes(&text))},
+                   (*io)->pos);
+    buf_fini(&text);
+}
+
+/* Spares the binding of most views. No view needs itself, so the recursion ends. */
+static bool may_have_declarations(const struct catalog *c, const struct view_def *v)
+{
+    if (strstr(v->sql, "COLLATE") != NULL || strstr(v->sql, TYPE_BY_ID_SCHEMA) != NULL ||
+        strstr(v->sql, NAMES_FUNCTION) != NULL)
+        return true;
+    for (size_t i = 0; i < v->n_needs; i++) {
+        const struct object *o = catalog_object_by_id(c, v->needs[i].object);
+
+        if (o != NULL && o->view != NULL && may_have_declarations(c, o->view))
+            return true;
+        for (size_t k = 0; o != NULL && o->table != NULL && k < o->table->n_columns; k++) {
+            if (o->table->columns[k].domain != 0 || o->table->columns[k].collation != 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+const struct column *view_declared_columns(const struct bind_options *opts,
+                                           const struct object *view)
+{
+    const struct view_def *v = view->view;
+    struct column *columns;
+    const struct select_stmt *s;
+    struct stmt stmt = {.kind = STMT_SELECT};
+    struct arena mem;
+    struct bind_options own = {
+        .catalog = opts->catalog, .env = opts->env, .mem = &mem, .as_written = true};
+    struct bound bound;
+    struct err why;
+
+    if (!may_have_declarations(opts->catalog, v))
+        return v->columns;
+    columns = ARENA_COPY(opts->mem, v->columns, v->n_columns, 1);
+    arena_init(&mem, 0);
+    if (kept_query_parse(v, &mem, &s, &why) == ST_OK) {
+        stmt.select = (struct select_stmt *)(uintptr_t)s;
+        if (bind_stmt(&own, &stmt, &bound, &why) == ST_OK &&
+            bound.query->n_visible == v->n_columns) {
+            for (size_t i = 0; i < v->n_columns; i++)
+                column_declare(&columns[i], bound.query->out_vars[i]->decl);
+        }
+    }
+    arena_fini(&mem);
+    return columns;
 }

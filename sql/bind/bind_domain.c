@@ -12,13 +12,21 @@ const struct domain *domain_of(const struct catalog *c, uint32_t id)
     return o == NULL ? NULL : o->domain;
 }
 
-enum status bind_value_check(const struct bind_options *opts, enum sql_type type,
-                             const struct expr *e, struct bx **out, struct err *err)
+static enum status bind_collated_check(const struct bind_options *opts, enum sql_type type,
+                                       uint32_t collation, const struct expr *e, struct bx **out,
+                                       struct err *err)
 {
-    const struct column value = {.id = 1, .name = DOMAIN_VALUE, .type = type, .typmod = -1};
+    const struct column value = {
+        .id = 1, .name = DOMAIN_VALUE, .type = type, .typmod = -1, .collation = collation};
     const struct table row = {.name = "", .columns = &value, .n_columns = 1};
 
     return bind_check(opts, &row, e, NULL, out, err);
+}
+
+enum status bind_value_check(const struct bind_options *opts, enum sql_type type,
+                             const struct expr *e, struct bx **out, struct err *err)
+{
+    return bind_collated_check(opts, type, COLLATION_NONE, e, out, err);
 }
 
 static size_t count_rules(const struct catalog *c, const struct domain *d)
@@ -39,6 +47,8 @@ static int by_name(const void *a, const void *b)
 static enum status add_rules(const struct bind_options *opts, const struct domain *d,
                              struct domain_rules *out, struct err *err)
 {
+    /* In its checks, the value has the collation of the type below the domain. */
+    const struct domain *over = domain_of(opts->catalog, d->over);
     size_t first = out->n;
     struct expr *e;
     enum status st = ST_OK;
@@ -49,7 +59,8 @@ static enum status add_rules(const struct bind_options *opts, const struct domai
         r->name = d->checks[i].name;
         r->not_valid = d->checks[i].not_valid;
         TRY(sql_parse_kept_expr(d->checks[i].sql, opts->mem, &e, err));
-        TRY(bind_value_check(opts, d->base, e, &r->cond, err));
+        TRY(bind_collated_check(opts, d->base, over != NULL ? over->collation : COLLATION_NONE, e,
+                                &r->cond, err));
     }
     qsort(&out->items[first], out->n - first, sizeof *out->items, by_name);
 out:
@@ -91,6 +102,8 @@ enum status bind_to_domain(struct binder *b, struct bx *e, const struct named_ty
     st = bind_domain(&opts, to->domain, to->domain_items, &x->typmodded.domain, err);
     x->typmod = e->typmod;
     x->typmodded.arg = e;
+    if (st == ST_OK)
+        bx_declare(b, x);
     *out = x;
     return st;
 }

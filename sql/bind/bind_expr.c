@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
+#include "sql/types/text_rules.h"
 #include "sql/types/type_name.h"
 
 enum status bind_unsupported(struct err *err, int pos, const char *what)
@@ -100,9 +101,11 @@ enum status bind_func_call(struct binder *b, const struct func *f, struct bx **a
         null |= e->func.args[i]->kind == BX_CONST && e->func.args[i]->konst.null;
     }
     e->type = func_type_in(&settled, f->result);
+    TRY(bind_untyped_as_domain(b, types, e, err));
     /* Never called, whatever the other arguments are: x / 0 = NULL is no error. */
     if (null && !f->lax && !f->gives_rows) {
         *out = bx_const(b, datum_null(e->type), pos);
+        bx_declare(b, e);
         bx_stand_for(*out, e);
         return ST_OK;
     }
@@ -135,6 +138,19 @@ static enum status resolve_operator(const char *schema, const char *op, struct b
     return st;
 }
 
+/* ~<~ and its siblings compare citext in lower case and by bytes, as the plain operators do here. */
+static const char *citext_operator(struct binder *b, const char *op, enum sql_type left,
+                                   enum sql_type right)
+{
+    size_t len = strlen(op);
+
+    if (len < 3 || op[0] != '~' || op[len - 1] != '~' || (op[1] != '<' && op[1] != '>') ||
+        (left != right && left != TYPE_UNKNOWN && right != TYPE_UNKNOWN) ||
+        !text_rules_are_collated())
+        return op;
+    return arena_strndup(b->mem, op + 1, len - 2);
+}
+
 enum status bind_operator(struct binder *b, const char *schema, const char *op, struct bx *left,
                           struct bx *right, int pos, struct bx **out, struct err *err)
 {
@@ -153,8 +169,10 @@ enum status bind_operator(struct binder *b, const char *schema, const char *op, 
         extension_installed(b->opts->catalog, extension_by_id(TRGM_MARK_ID)) != NULL)
         TRY(coerce(b, left, TYPE_TEXT, CAST_IMPLICIT, &left, err)); /* else it is ambiguous */
     /* Dumps name these by the extension's schema, which may be renamed after the text is stored. */
-    if (left->type == TYPE_CITEXT || right->type == TYPE_CITEXT)
+    if (left->type == TYPE_CITEXT || right->type == TYPE_CITEXT) {
         schema = NULL;
+        op = citext_operator(b, op, left->type, right->type);
+    }
     if (schema == NULL || oper_resolve(NULL, op, left->type, right->type, pos, &f, NULL) != ST_OK ||
         !oper_is_trigram(f))
         TRY(resolve_operator(schema, op, (struct bx *[]){left, right}, pos, &f, err));
@@ -224,9 +242,10 @@ struct bx *bx_param(struct binder *b, unsigned i, int pos)
 
     x->param = i;
     x->typmod = p->typmods != NULL ? p->typmods[i] : -1;
-    if (b->arguments == NULL)
-        return x;
-    *x = *b->arguments[i];
+    if (b->arguments != NULL)
+        *x = *b->arguments[i];
+    if (p->decls != NULL)
+        x->decl = p->decls[i];
     if (x->kind == BX_CAST)
         x->cast.arg = memcpy(arena_alloc(b->mem, sizeof *x), x->cast.arg, sizeof *x);
     return x;
@@ -390,6 +409,12 @@ static enum status bind_in(struct binder *b, struct block *k, const struct expr 
 
     TRY(bind_expr(b, k, e->in.arg, &arg, err));
     TRY(bind_items(b, k, &e->in.list, &items, err));
+    for (size_t i = 0; bx_is_address(arg) && i < e->in.list.n; i++) {
+        struct bx *address = arg;
+
+        if (items[i]->type == TYPE_UNKNOWN) /* then make_in() compares each item by itself */
+            compare_as_addresses(b, "=", &address, &items[i]);
+    }
     TRY(make_in(b, arg, items, e->in.list.n, e->in.negated, e->pos, out, err));
     bind_ctid_list(b, out);
 out:
@@ -556,6 +581,7 @@ static enum status bind_case(struct binder *b, struct block *k, const struct exp
     for (size_t i = 0; i < n; i++)
         x->kase.whens[i].then = thens[i + 1];
     x->kase.otherwise = thens[0];
+    bx_declare(b, x);
     *out = x;
 out:
     return st;

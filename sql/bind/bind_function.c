@@ -12,6 +12,7 @@
 #include "sql/func/func_record.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
+#include "sql/types/text_rules.h"
 
 /* A function as it would take the call's arguments. */
 struct candidate {
@@ -204,6 +205,15 @@ static enum status add_candidate(struct call *c, struct candidate *k, struct err
     return ST_OK;
 }
 
+/* An index may hold the results of a function's body, in which the earlier text rules see the domain
+ * of only some arguments. */
+static bool chooses_by_domain(const struct binder *b, const struct expr *arg,
+                              const struct bx *bound)
+{
+    return text_rules_are_collated() || !b->opts->by_names || arg->kind == EXPR_CAST ||
+           arg->kind == EXPR_CONST || (arg->kind == EXPR_COLUMN && bound->kind == BX_VAR);
+}
+
 static enum status bind_args(struct call *c, struct block *k, struct err *err)
 {
     enum status st = ST_OK;
@@ -217,7 +227,7 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
     c->domains = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->domains);
     for (size_t i = 0; i < c->n; i++) {
         const struct expr *arg = c->e->func.args.items[i];
-        struct named_type type;
+        bool by_domain;
 
         c->names[i] = call_arg_name(arg);
         for (size_t before = 0; before < i; before++) {
@@ -232,8 +242,9 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
             arg = arg->op.right;
         TRY(bind_expr(c->b, k, arg, &c->args[i], err));
         c->types[i] = c->args[i]->type;
-        c->plain[i] = declared_type_of(c->b, k, arg, c->args[i], &type) && type.domain == 0;
-        c->domains[i] = type.domain;
+        by_domain = chooses_by_domain(c->b, arg, c->args[i]);
+        c->plain[i] = by_domain && c->args[i]->decl.domain == 0;
+        c->domains[i] = by_domain ? c->args[i]->decl.domain : 0;
     }
 out:
     return st;
@@ -429,6 +440,7 @@ static enum status gather(struct call *c, const struct candidate *k, size_t firs
     array->func.n = c->n - first;
     for (size_t i = first; i < c->n; i++)
         TRY(coerce(c->b, c->args[i], item, CAST_IMPLICIT, &c->args[i], err));
+    bx_declare(c->b, array);
     *out = array;
 out:
     return st;
@@ -460,9 +472,10 @@ static enum status fit_arg(struct binder *b, const struct function_type *t, enum
     enum status st = ST_OK;
 
     TRY(coerce(b, *io, type, CAST_ASSIGNMENT, io, err)); /* a default may need it */
-    if (t->domain != 0 && !b->opts->as_written)
-        TRY(bind_to_domain(b, *io, &(struct named_type){type, -1, t->domain, t->domain_items}, io,
-                           err));
+    if (t->domain != 0 && t->domain != (*io)->decl.domain && !b->opts->as_written)
+        TRY(bind_to_domain(
+            b, *io, &(struct named_type){type, -1, t->domain, .domain_items = t->domain_items}, io,
+            err));
     if (type == TYPE_RECORD && relation != NULL) {
         TRY(shape_of_relation(b, relation, &shape, err));
         TRY(coerce_record(b, *io, shape, CAST_IMPLICIT, io, err));
@@ -498,6 +511,8 @@ static enum status settle_args(struct binder *b, struct bx **args, size_t n,
         TRY(fit_arg(b, &function_input(f, i)->type, use->types[i], &args[i], err));
         use->typmods[i] = shape_number(b, args[i]->type, args[i]->typmod);
     }
+    use->decls = decls_of_call(b, f, args, n);
+    use->collation = collation_of_all(args, n);
 out:
     return st;
 }
@@ -611,6 +626,7 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     b->impure |= r->func.volatility == FUNC_VOLATILE;
     if (r->func.volatility > binder_shared(b)->calls)
         binder_shared(b)->calls = r->func.volatility;
+    bx_declare(b, x);
     if (b->opts->as_written)
         as_written(&c, chosen, x);
     *out = x;
@@ -659,8 +675,10 @@ enum status bind_users_aggregate(struct binder *b, const struct expr *e, struct 
     const struct candidate *chosen;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < c.n; i++)
+    for (size_t i = 0; i < c.n; i++) {
         types[i] = args[i]->type;
+        domains[i] = args[i]->decl.domain;
+    }
     if (c.n == 0 && !e->func.star)
         return reject_at(err, e->pos, SQLSTATE_WRONG_OBJECT_TYPE,
                          "%s(*) must be used to call a parameterless aggregate function",

@@ -174,10 +174,12 @@ static bool replace(void *arg, struct bx **child)
     if (key < q->n_group_keys) {
         if (e->kind != BX_VAR)
             *child = bx_var(g->b, 0, q->group_slots[key], e->type, e->typmod, NULL, NULL);
+        (*child)->decl = e->decl;
         return true;
     }
     if (e->kind == BX_AGG) {
         *child = bx_var(g->b, 0, e->agg->slot, e->type, e->typmod, NULL, e->agg->agg->name);
+        (*child)->decl = e->decl;
         return true;
     }
     if (bx_is_grouping(e)) {

@@ -5,6 +5,7 @@
 #define MRD_SQL_BIND_INT_H
 
 #include "sql/bind/bind.h"
+#include "sql/bind/declared.h"
 #include "sql/types/record.h"
 
 /* A name that can be seen in a block. */
@@ -218,8 +219,6 @@ enum status bind_check_published(const struct binder *b, const struct dml *d,
 /* bind_collate.c */
 enum status bind_collate(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                          struct err *err) MRD_CHECKED;
-/* *io is the call of a built-in function. If that is COLLATION FOR of something with a COLLATE in it, the answer takes its place. */
-void bind_written_collation(struct binder *b, const struct expr *call, struct bx **io);
 
 /* bind_row.c */
 /* Does it compare or test rows, column by column? Then bind_row() binds it. */
@@ -350,14 +349,6 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
 /* For a lenient binding: notes a dropped object by its id; replaces an expression that failed. */
 void bind_note_missing(struct binder *b, const char *id);
 enum status bind_as_null(struct binder *b, const struct expr *e, struct bx **out) MRD_CHECKED;
-
-/* bind_declared.c. `bound` is what `e` has become. Returns false, with the type of `bound`, if it is
- * not known whether `e` has a domain. */
-bool declared_type_of(struct binder *b, const struct block *k, const struct expr *e,
-                      const struct bx *bound, struct named_type *out);
-/* Makes a call of pg_typeof() return the declared type of its argument. */
-void bind_declared_typeof(struct binder *b, const struct block *k, const struct expr *arg,
-                          const struct bx *bound, struct bx *call);
 
 /* bind_domain.c: e must obey the domain's rules. */
 enum status bind_to_domain(struct binder *b, struct bx *e, const struct named_type *to,
@@ -501,8 +492,8 @@ bool names_variable(struct binder *b, const struct expr *e);
 /* Binds a column reference, `name.*` or `$n` as a variable. *out is NULL if there is none. */
 enum status bind_variable(struct binder *b, const struct expr *e, struct bx **out,
                           struct err *err) MRD_CHECKED;
-/* As declared_type_of(), for a variable or a field of one. */
-bool variable_declared_type(struct binder *b, const struct expr *e, struct named_type *io);
+/* Returns the row type of the table whose row the variable e holds, or TYPE_UNKNOWN. */
+enum sql_type variable_row_type(struct binder *b, const struct expr *e);
 /* Handles a name of both a column and a variable. *out is NULL if the column is meant. 42702 */
 enum status bind_name_conflict(struct binder *b, const struct expr *e, struct bx **out,
                                struct err *err) MRD_CHECKED;
@@ -540,7 +531,9 @@ struct routine_use {
     int32_t *typmods;
     struct func_types settled;
     int32_t shape;
-    bool stored; /* see bind_options */
+    const struct type_decl *decls; /* see struct routine */
+    uint32_t collation;            /* of the arguments */
+    bool stored;                   /* see bind_options */
 };
 enum status routine_for(struct binder *b, const struct routine_use *use, struct routine **out,
                         struct err *err) MRD_CHECKED;

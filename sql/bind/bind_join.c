@@ -1,4 +1,5 @@
 /* Joins in FROM: ON, USING and NATURAL, and the names that a join gives its columns. */
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/reject.h"
@@ -65,8 +66,9 @@ static enum status merge_column(struct binder *b, struct block *k, const struct 
         bool right = item->join.join == JOIN_RIGHT ||
                      (item->join.join != JOIN_LEFT && pair[0] != l->value && pair[1] == r->value);
 
-        out->value = right ? pair[1] : pair[0];
+        out->value = ARENA_COPY(b->mem, right ? pair[1] : pair[0], 1, 0);
     }
+    out->value->decl = decl_common(pair, 2);
 out:
     return st;
 }
@@ -95,8 +97,11 @@ static void give_name(struct binder *b, struct scope_column *c, const struct fro
     c->join = join;
     c->table = table;
     c->name = name;
-    if (c->value->kind == BX_VAR) /* a star is written out by these */
-        c->value = bx_var(b, 0, c->value->var.slot, c->value->type, c->value->typmod, table, name);
+    if (c->value->kind != BX_VAR)
+        return;
+    c->value = ARENA_COPY(b->mem, c->value, 1, 0);
+    c->value->var.table = table; /* a star is written out by these */
+    c->value->var.name = name;
 }
 
 /* USING and NATURAL: merged columns come first in the scope of the join. */

@@ -7,6 +7,7 @@
 #include "sql/bind/triggers.h"
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"
+#include "sql/parse/collation.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
 
@@ -43,9 +44,11 @@ void query_outputs(struct binder *b, struct query *q)
 {
     q->out_slot = query_slots(q, q->n_targets);
     q->out_vars = arena_alloc(b->mem, (q->n_targets + 1) * sizeof *q->out_vars);
-    for (size_t i = 0; i < q->n_targets; i++)
+    for (size_t i = 0; i < q->n_targets; i++) {
         q->out_vars[i] = bx_var(b, 0, q->out_slot + (unsigned)i, q->targets[i]->type,
                                 q->targets[i]->typmod, NULL, i < q->n_visible ? q->names[i] : NULL);
+        q->out_vars[i]->decl = decl_of_result(q->targets[i]);
+    }
 }
 
 enum status bind_targets(struct binder *b, struct block *k, const struct target_list *targets,
@@ -597,6 +600,12 @@ static enum status bind_values(struct binder *b, struct block *k, const struct s
             if (q->rows[r][c]->typmod != q->out_vars[c]->typmod &&
                 !type_is_record(q->out_vars[c]->type))
                 q->out_vars[c]->typmod = -1;
+    for (size_t c = 0; c < width; c++) {
+        for (size_t r = 0; r < s->n_rows; r++)
+            column[r] = q->rows[r][c];
+        q->out_vars[c]->decl = decl_common(column, s->n_rows);
+        q->out_vars[c]->decl.is_explicit = false;
+    }
     TRY(bind_order(b, k, &s->order_by, err));
 out:
     return st;
@@ -622,6 +631,8 @@ enum status retype_output(struct binder *b, struct query *q, size_t i, enum sql_
     }
     q->out_vars[i]->type = type;
     q->out_vars[i]->typmod = -1;
+    q->out_vars[i]->decl = (struct type_decl){
+        .collation = type_is_collatable(type) ? q->out_vars[i]->decl.collation : COLLATION_NONE};
 out:
     return st;
 }
@@ -654,6 +665,7 @@ static enum status unify_outputs(struct binder *b, struct query *q, const struct
             bx_var(b, 0, 0, type,
                    l->out_vars[i]->typmod == r->out_vars[i]->typmod ? l->out_vars[i]->typmod : -1,
                    NULL, q->names[i]);
+        q->targets[i]->decl = decl_common((struct bx *[]){l->out_vars[i], r->out_vars[i]}, 2);
     }
 out:
     return st;

@@ -130,7 +130,7 @@ enum status bx_row(struct binder *b, struct bx **values, const char *const *name
             TRY(settle_unknown(b, values[i], &values[i], err));
         fields[i] = (struct record_field){
             bytes_str(name), values[i]->typmod,
-            datum_null(values[i]->type == TYPE_UNKNOWN ? TYPE_TEXT : values[i]->type)};
+            .value = datum_null(values[i]->type == TYPE_UNKNOWN ? TYPE_TEXT : values[i]->type)};
     }
     TRY(shape_add(b, fields, n, &number, err));
     *out = row_of(b, values, number, pos);
@@ -190,6 +190,7 @@ static struct bx *field_at(struct binder *b, struct bx *record, size_t i, int po
     struct bx *e = call_of(b, &func_field, f->value.type, 4, pos);
 
     e->typmod = f->typmod;
+    e->decl = decl_of_record_field(b, record, i);
     e->func.args[0] = record;
     e->func.args[1] = bx_const(b, (struct datum){.type = TYPE_INT4, .i = (int64_t)i}, pos);
     e->func.args[2] = text_const(b, f->name, pos);
@@ -222,8 +223,7 @@ enum status coerce_record(struct binder *b, struct bx *e, int32_t number, enum c
     TRY(check_count(TYPE_RECORD, from, to, e->pos, err));
     if (from == NULL || same_types(from, to)) {
         e = *out;
-        *out = arena_alloc(b->mem, sizeof **out);
-        **out = *e;
+        *out = memcpy(arena_alloc(b->mem, sizeof *e), e, sizeof *e);
         (*out)->typmod = number;
         return ST_OK;
     }
@@ -424,7 +424,8 @@ enum status bind_row_domains(struct binder *b, const struct object *relation, st
     types = arena_zalloc(b->mem, (n_columns + 1) * sizeof *types);
     for (size_t i = 0; i < n_columns; i++, c++) {
         if (!c->hidden)
-            types[n++] = (struct named_type){c->type, c->typmod, c->domain, c->domain_items};
+            types[n++] =
+                (struct named_type){c->type, c->typmod, c->domain, c->domain_items, c->collation};
     }
     return bind_field_domains(b, types, io, err);
 }

@@ -1,10 +1,13 @@
 /* The bodies of functions that are written in SQL: see routine.h. */
 #include "sql/bind/routine.h"
 
+#include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/field_domains.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/rights.h"
+#include "sql/parse/collation.h"
 #include "sql/parse/parse.h"
 #include "sql/parse/stmt_kinds.h"
 
@@ -72,10 +75,18 @@ static void body_init(struct body *body, struct binder *b, const struct routine_
     const struct function_def *f = use->object->function;
     size_t n = function_count(f, function_arg_comes_in);
     const char **names = arena_alloc(b->mem, (n + 1) * sizeof *names);
+    struct type_decl *decls = arena_alloc(b->mem, (n + 1) * sizeof *decls);
 
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         names[i] = function_input(f, i)->name;
-    *body = (struct body){.params = {use->types, n, use->object->name, names, use->typmods}};
+        decls[i] = use->decls != NULL
+                       ? use->decls[i]
+                       : decl_of_function_type(b->opts->catalog, &function_input(f, i)->type);
+        if (use->collation != COLLATION_NONE && type_is_collatable(use->types[i]))
+            decls[i].collation = use->collation;
+    }
+    *body = (struct body){
+        .params = {use->types, n, use->object->name, names, use->typmods, .decls = decls}};
     body->opts = (struct bind_options){.rights = callers_rights(b),
                                        .catalog = b->opts->catalog,
                                        .env = body_env(b, use),
@@ -188,16 +199,58 @@ static enum status bind_record_result(struct binder *b, const struct routine *r,
     return st == ST_OK ? ST_OK : mismatch(b, r, why.detail, err);
 }
 
+/* A value that has the domain already is not checked again. */
+static enum status give_domain(struct binder *b, struct type_decl to, struct bx **io,
+                               struct err *err)
+{
+    if (to.domain == 0 || (*io)->decl.domain == to.domain)
+        return ST_OK;
+    return bind_to_domain(
+        b, *io, &(struct named_type){.domain = to.domain, .domain_items = to.domain_items}, io,
+        err);
+}
+
+/* The same for the n columns of a row. Those that do not fit are left to bind_record_result(). */
+static enum status give_field_domains(struct binder *b, const struct routine *r, size_t n,
+                                      struct bx ***io, struct err *err)
+{
+    const struct shape *shape = shape_at(b, r->shape);
+    enum status st = ST_OK;
+
+    if (shape == NULL || shape->n != n)
+        return ST_OK;
+    *io = ARENA_COPY(b->mem, *io, n, 1);
+    for (size_t i = 0; i < n; i++) {
+        struct type_decl to = decl_of_output(b->opts->catalog, r->object->function, i);
+        struct bx *value;
+
+        if (to.domain == 0 || (*io)[i]->decl.domain == to.domain || type_is_row((*io)[i]->type) ||
+            coerce_typmod(b, (*io)[i], shape->fields[i].value.type, shape->fields[i].typmod,
+                          CAST_ASSIGNMENT, &value, NULL) != ST_OK)
+            continue;
+        TRY(give_domain(b, to, &value, err));
+        (*io)[i] = value;
+    }
+out:
+    return st;
+}
+
 /* The function's value, of the columns of its last statement. */
 static enum status bind_result(struct binder *b, const struct routine *r, const struct query *q,
                                struct bx **columns, struct bx **out, struct err *err)
 {
-    const struct function_type *declared = &r->object->function->result;
+    const struct function_def *f = r->object->function;
     enum sql_type type = r->func.result;
     enum status st = ST_OK;
 
-    if (type_is_row(type))
-        return bind_record_result(b, r, q, columns, out, err);
+    if (type_is_row(type)) {
+        TRY(give_field_domains(b, r, q->n_visible, &columns, err));
+        TRY(bind_record_result(b, r, q, columns, out, err));
+        if (q->n_visible == 1 && columns[0]->type == TYPE_RECORD && type_is_composite(type))
+            TRY(bind_row_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(type)), out,
+                                 err));
+        return ST_OK;
+    }
     if (q->n_visible != 1)
         return mismatch(b, r, "Final statement must return exactly one column.", err);
     if (columns[0]->type != type && cast_find(columns[0]->type, type, CAST_ASSIGNMENT) == NULL)
@@ -206,10 +259,10 @@ static enum status bind_result(struct binder *b, const struct routine *r, const 
             arena_printf(b->mem, "Actual return type is %s.", type_called(columns[0]->type).s),
             err);
     TRY(coerce(b, columns[0], type, CAST_ASSIGNMENT, out, err));
-    if (declared->domain != 0)
-        TRY(bind_to_domain(b, *out,
-                           &(struct named_type){type, -1, declared->domain, declared->domain_items},
-                           out, err));
+    TRY(give_domain(b,
+                    r->decls != NULL ? r->decls[r->func.n_args]
+                                     : decl_of_function_type(b->opts->catalog, &f->result),
+                    out, err));
 out:
     return st;
 }
@@ -243,9 +296,11 @@ static enum status bind_last(struct body *body, struct routine *r, struct err *e
     if (is_one_expression(r))
         return bind_result(&body->b, r, q, q->targets, &r->value, err);
     columns = arena_alloc(body->b.mem, (q->n_visible + 1) * sizeof *columns);
-    for (unsigned i = 0; i < q->n_visible; i++)
+    for (unsigned i = 0; i < q->n_visible; i++) {
         columns[i] =
             bx_var(&body->b, 0, i, q->out_vars[i]->type, q->out_vars[i]->typmod, NULL, NULL);
+        columns[i]->decl = q->out_vars[i]->decl;
+    }
     return bind_result(&body->b, r, q, columns, &r->result, err);
 }
 
@@ -327,8 +382,12 @@ static enum status routine_new(struct binder *b, const struct routine_use *use,
     if (all->n_routines++ >= ROUTINES_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
                        "a statement may call at most %d different functions", ROUTINES_MAX);
-    *r = (struct routine){
-        .object = o, .typmods = use->typmods, .asked_shape = use->shape, .stored = use->stored};
+    *r = (struct routine){.object = o,
+                          .typmods = use->typmods,
+                          .decls = use->decls,
+                          .collation = use->collation,
+                          .asked_shape = use->shape,
+                          .stored = use->stored};
     r->func = (struct func){.name = o->name,
                             .n_args = (int)function_count(f, function_arg_comes_in),
                             .user_args = use->types,
@@ -348,10 +407,12 @@ static enum status routine_new(struct binder *b, const struct routine_use *use,
 static bool is_for(const struct routine *r, const struct routine_use *use)
 {
     bool same = r->object->id == use->object->id && r->asked_shape == use->shape &&
-                r->stored == use->stored;
+                r->stored == use->stored && r->collation == use->collation;
 
     for (int i = 0; same && i < r->func.n_args; i++)
-        same = r->func.user_args[i] == use->types[i] && r->typmods[i] == use->typmods[i];
+        same = r->func.user_args[i] == use->types[i] && r->typmods[i] == use->typmods[i] &&
+               (r->decls != NULL ? r->decls[i].domain : 0) ==
+                   (use->decls != NULL ? use->decls[i].domain : 0);
     return same;
 }
 
@@ -441,6 +502,7 @@ static bool can_inline(const struct rte *r, const struct bx *call)
         const struct bx *column = body->query->out_vars[i];
 
         if (column->type != r->types[i] || type_is_record(column->type) ||
+            (r->decls[i].domain != 0 && r->decls[i].domain != column->decl.domain) ||
             (r->typmods[i] != -1 && r->typmods[i] != column->typmod))
             return false;
     }
@@ -464,7 +526,8 @@ enum status routine_inline(struct binder *b, struct rte *r, struct err *err)
     if (f == NULL || r->n_calls != 1 || r->ordinality || b->opts->uses != NULL ||
         b->opts->as_written || b->levels > INLINE_LEVELS_MAX || !can_inline(r, call))
         return ST_OK;
-    use = (struct routine_use){.object = f->object, .shape = f->asked_shape};
+    use = (struct routine_use){
+        .object = f->object, .shape = f->asked_shape, .decls = f->decls, .collation = f->collation};
     use.types = arena_alloc(b->mem, (call->func.n + 1) * sizeof *use.types);
     use.typmods = arena_alloc(b->mem, (call->func.n + 1) * sizeof *use.typmods);
     for (size_t i = 0; i < call->func.n; i++) {

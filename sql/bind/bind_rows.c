@@ -40,7 +40,8 @@ static enum status shape_of_columns(struct binder *b, struct bx *io, struct err 
 
         if (type == FUNC_ELEMENT)
             type = type_item_of(io->func.args[0]->type);
-        fields[i] = (struct record_field){bytes_str(f->columns->names[i]), -1, datum_null(type)};
+        fields[i] =
+            (struct record_field){bytes_str(f->columns->names[i]), -1, .value = datum_null(type)};
     }
     return shape_add(b, fields, f->columns->n, &io->typmod, err);
 }
@@ -111,7 +112,7 @@ static enum status bind_written_shape(struct binder *b, const struct alias *a,
         }
         TRY(bind_type(b, &a->types[i], &out_types[i], err));
         fields[i] = (struct record_field){bytes_str(name), out_types[i].typmod,
-                                          datum_null(out_types[i].type)};
+                                          .value = datum_null(out_types[i].type)};
     }
     TRY(shape_add(b, fields, a->columns.n, out, err));
 out:
@@ -223,16 +224,22 @@ static void add_columns(struct binder *b, struct rte *r, const struct bound_call
         r->widths[i] = shape != NULL ? shape->n : 0;
         for (size_t k = 0; k < r->widths[i]; k++, at++) {
             const struct record_field *f = &shape->fields[k];
+            struct named_type written;
 
             r->names[at] = arena_strndup(b->mem, (const char *)f->name.ptr, f->name.len);
             r->types[at] = f->value.type;
             r->typmods[at] = f->typmod;
+            r->decls[at] = decl_of_record_field(b, all->calls[i], k);
+            if (item->alias.types != NULL && at < n_aliases &&
+                bind_type(b, &item->alias.types[at], &written, NULL) == ST_OK)
+                r->decls[at] = decl_of_type(&written);
             r->hidden[at] = known != NULL && !field_list_has(known, i, r->names[at]);
             bind_note_field(b, all->calls[i]->type, k, at < n_aliases ? NULL : &r->want[at]);
         }
         if (r->widths[i] > 0)
             continue;
         r->names[at] = column_name(r, all->calls[i], all->written[i]);
+        r->decls[at] = decl_of_result(all->calls[i]);
         r->types[at++] = all->calls[i]->type;
     }
     if (r->ordinality) {
@@ -354,6 +361,7 @@ static bool lift(void *arg, struct bx **child)
     if (bx_gives_rows(e)) {
         *child = bx_var(l->b, 0, add_call(&inner, e)->slot, e->type, e->typmod, NULL,
                         e->func.func->name);
+        (*child)->decl = e->decl;
         inner.level++;
     }
     l->level = inner.level > l->level ? inner.level : l->level;

@@ -40,6 +40,7 @@ static void scope_add_column(struct binder *b, struct block *k, struct rte *r, u
     c->column = i;
     c->hidden = r->hidden[i];
     c->value = bx_var(b, 0, r->slot + i, r->types[i], r->typmods[i], r->alias, r->names[i]);
+    c->value->decl = r->decls[i];
 }
 
 void scope_add_rte(struct binder *b, struct block *k, struct rte *r)
@@ -67,6 +68,8 @@ void scope_add_shown(struct binder *b, struct block *k, struct rte *r, const str
             .value = c->expr != NULL ? NULL
                                      : bx_var(b, 0, r->slot + c->column, r->types[c->column],
                                               r->typmods[c->column], r->alias, c->name)};
+        if (c->expr == NULL)
+            k->scope.cols[k->scope.n - 1].value->decl = r->decls[c->column];
     }
 }
 
@@ -459,6 +462,7 @@ struct rte *rte_new(struct binder *b, struct block *k, enum rte_kind kind, size_
     r->names = arena_zalloc(b->mem, n * sizeof *r->names);
     r->types = arena_zalloc(b->mem, n * sizeof *r->types);
     r->typmods = arena_zalloc(b->mem, n * sizeof *r->typmods);
+    r->decls = arena_zalloc(b->mem, n * sizeof *r->decls);
     r->want = arena_zalloc(b->mem, n * sizeof *r->want);
     r->uses = arena_zalloc(b->mem, n * sizeof *r->uses);
     r->hidden = arena_zalloc(b->mem, n * sizeof *r->hidden);
@@ -530,6 +534,7 @@ struct rte *rte_of_table(struct binder *b, struct block *k, const struct table *
         r->names[i] = t->columns[i].name;
         r->types[i] = t->columns[i].type;
         r->typmods[i] = t->columns[i].typmod;
+        r->decls[i] = decl_of_column(&t->columns[i]);
         r->hidden[i] = t->columns[i].hidden;
     }
     return r;
@@ -673,6 +678,7 @@ struct rte *rte_of_query(struct binder *b, struct block *k, struct query *q)
         r->names[i] = q->names[i];
         r->types[i] = q->out_vars[i]->type;
         r->typmods[i] = q->out_vars[i]->typmod;
+        r->decls[i] = q->out_vars[i]->decl;
     }
     return r;
 }

@@ -16,7 +16,9 @@ static void add_node(void *arg, const struct bx *e, unsigned level)
     (void)level;
     *sum = hash_add(*sum, e->type);
     if (e->kind == BX_FUNC && e->func.func->id == 0)
-        *sum = hash_add(*sum, (uintptr_t)e->func.func);
+        *sum = hash_add(*sum, e->func.func->original != NULL
+                                  ? (uintptr_t)e->func.func->original + e->func.func->collation
+                                  : (uintptr_t)e->func.func);
     if (e->kind == BX_TYPMOD && e->typmodded.domain != NULL)
         *sum = hash_add(*sum, e->typmodded.domain->id);
 }

@@ -1,6 +1,7 @@
 /* Types as written, and enums as the catalog keeps them in texts: by the ids of types and the codes of labels. */
 #include <stdlib.h>
 
+#include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
 #include "sql/catalog/extension.h"
@@ -115,6 +116,42 @@ out:
     return st;
 }
 
+/* inet_client_addr()::text has the netmask, as the cast of an inet does. A definition that is to be
+ * stored gets that step in its text, so that those of earlier releases keep their meaning. */
+static enum status address_as_inet(struct binder *b, const struct expr *cast, struct bx **io,
+                                   struct err *err)
+{
+    struct expr *call = cast->cast.arg;
+
+    if (call->kind != EXPR_FUNC || call->func.builtin || !bx_is_address(*io))
+        return ST_OK;
+    if (b->opts->uses != NULL)
+        *call = (struct expr){.kind = EXPR_CAST,
+                              .pos = call->pos,
+                              .depth = call->depth + 1,
+                              .cast = {ARENA_COPY(b->mem, call, 1, 0),
+                                       {.schema = "pg_catalog", .name = "inet", .pos = call->pos}}};
+    return coerce(b, *io, TYPE_INET, CAST_EXPLICIT, io, err);
+}
+
+/* The value stays as it is, but a printed definition must show the cast. */
+static void leave_domain(struct binder *b, struct bx **io)
+{
+    static const struct cast as_it_is = {.relabel = true, .immutable = true};
+    struct bx *arg = *io;
+
+    if (!b->opts->as_written) {
+        arg->decl.domain = 0;
+        arg->decl.domain_items = false;
+        return;
+    }
+    *io = bx_new(b, BX_CAST, arg->type, arg->pos);
+    (*io)->cast.arg = arg;
+    (*io)->cast.cast = &as_it_is;
+    (*io)->cast.context = CAST_EXPLICIT;
+    bx_declare(b, *io);
+}
+
 enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err)
 {
@@ -140,13 +177,22 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
         TRY(bind_array(b, k, e->cast.arg, to.type, &arg, err));
     else
         TRY(bind_expr(b, k, e->cast.arg, &arg, err));
+    if (to.type == TYPE_TEXT || to.type == TYPE_VARCHAR)
+        TRY(address_as_inet(b, e, &arg, err));
     if (arg->literal != NULL && type_user_id(to.type) != 0 && to.domain == 0)
         arg->literal = e; /* is kept with its type */
+    /* A value that has the domain already may be older than a check that is NOT VALID. */
+    if (to.domain != 0 && arg->decl.domain == to.domain && arg->type == to.type &&
+        !b->opts->as_written) {
+        *out = arg;
+        return ST_OK;
+    }
     TRY(coerce_typmod(b, arg, to.type, to.typmod, CAST_EXPLICIT, out, err));
+    if (to.domain == 0 && (*out)->decl.domain != 0)
+        leave_domain(b, out);
     if ((*out)->kind == BX_VAR && !type_is_record(to.type)) {
         *out = memcpy(arena_alloc(b->mem, sizeof **out), *out, sizeof **out);
         (*out)->typmod = to.typmod; /* varchar(5)::varchar has no limit */
-        (*out)->var.plain = true;
     }
     if (to.domain != 0)
         TRY(bind_to_domain(b, *out, &to, out, err));

@@ -55,6 +55,7 @@ static enum status variable_param(struct binder *b, const struct bind_variable *
     struct bx *x = bx_new(b, BX_PARAM, v->type, pos);
 
     x->param = v->slot;
+    x->decl = v->decl;
     x->typmod = type_is_record(v->type) ? -1 : v->typmod;
     *out = x;
     if (relation != NULL)
@@ -98,7 +99,9 @@ enum status bind_variable(struct binder *b, const struct expr *e, struct bx **ou
 {
     struct bind_variable v;
     int used = find(b, e, &v), n = e->kind == EXPR_PARAM ? 1 : e->column.n_names;
+    const struct shape *shape;
     const char *field;
+    size_t i = 0;
     enum status st = ST_OK;
 
     *out = NULL;
@@ -113,35 +116,26 @@ enum status bind_variable(struct binder *b, const struct expr *e, struct bx **ou
     if (!has_field(shape_of(b, *out), field))
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                        "record \"%s\" has no field \"%s\"", e->column.names[used - 1], field);
+    shape = shape_of(b, *out);
     TRY(bx_field(b, *out, field, e->pos, out, err));
+    while (!bytes_eq(shape->fields[i].name, bytes_str(field)))
+        i++;
+    if (v.rows_of != 0)
+        (*out)->decl = decl_of_field(catalog_object_by_id(b->opts->catalog, v.rows_of), i);
+    else if (v.fields != NULL)
+        (*out)->decl = v.fields[i];
 out:
     return st;
 }
 
-bool variable_declared_type(struct binder *b, const struct expr *e, struct named_type *io)
+enum sql_type variable_row_type(struct binder *b, const struct expr *e)
 {
     struct bind_variable v;
-    int used = find(b, e, &v), n = e->kind == EXPR_PARAM ? 1 : e->column.n_names;
+    int used = e->kind == EXPR_PARAM || e->kind == EXPR_COLUMN ? find(b, e, &v) : 0;
     const struct object *relation =
         used > 0 && v.rows_of != 0 ? catalog_object_by_id(b->opts->catalog, v.rows_of) : NULL;
-    size_t n_columns = 0;
-    const struct column *c = relation != NULL ? object_columns(relation, &n_columns) : NULL;
 
-    if (used == n && relation != NULL && names_row_type_number(relation) != TYPE_UNKNOWN)
-        io->type = names_row_type_number(relation);
-    if (used == n) {
-        io->domain = v.domain;
-        io->domain_items = v.domain_items;
-        return v.domain != 0;
-    }
-    for (; used + 1 == n && n_columns > 0; n_columns--, c++) {
-        if (!c->hidden && strcmp(c->name, e->column.names[used]) == 0) {
-            io->domain = c->domain;
-            io->domain_items = c->domain_items;
-            return true;
-        }
-    }
-    return false;
+    return relation != NULL ? names_row_type_number(relation) : TYPE_UNKNOWN;
 }
 
 enum status bind_name_conflict(struct binder *b, const struct expr *e, struct bx **out,

@@ -435,6 +435,7 @@ enum status bind_over(struct binder *b, struct block *k, const struct expr *e, s
     TRY(window_of(b, k->query, &spec, &w, err));
     known = remember_call(b, k->query, w, call);
     *out = bx_var(b, 0, known->slot, type, -1, NULL, f->name);
+    bx_declare_call(b, *out, call->agg, call->func, call->args, call->n_args);
     (*out)->pos = e->pos;
 out:
     return st;
@@ -465,6 +466,7 @@ static enum status key_value(struct binder *b, struct query *q, struct bx_window
     w->calls = ARENA_COPY(b->mem, w->calls, w->n_calls, 1);
     w->calls[w->n_calls++] = call;
     *out = bx_var(b, 0, call->slot, key->type, key->typmod, NULL, "key");
+    (*out)->decl = decl_of_result(key);
     return st;
 }
 

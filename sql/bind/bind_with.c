@@ -320,6 +320,10 @@ static struct rte *make_rte(struct binder *b, struct block *k, struct with_query
         r->names[i] = w->names[i];
         r->types[i] = w->query->out_vars[i]->type;
         r->typmods[i] = w->query->out_vars[i]->typmod;
+        r->decls[i] = w->query->out_vars[i]->decl;
+        if (w->step != NULL && w->step->out_vars != NULL && i < w->step->n_visible)
+            r->decls[i] =
+                decl_common((struct bx *[]){w->query->out_vars[i], w->step->out_vars[i]}, 2);
     }
     w->n_mentions++;
     w->mention = r;

@@ -8,6 +8,7 @@
 #define MRD_SQL_BIND_VARIABLES_H
 
 #include "sql/types/datum.h"
+#include "sql/types/type_decl.h"
 
 /* The meaning of a name that fits both a column and a variable. */
 enum name_conflict { NAME_CONFLICT_ERROR, NAME_CONFLICT_USE_VARIABLE, NAME_CONFLICT_USE_COLUMN };
@@ -18,8 +19,8 @@ struct bind_variable {
     int32_t typmod;
     uint32_t rows_of;          /* the table or view whose row type it has; or 0 */
     const struct datum *value; /* the current value, which tells the fields of other records */
-    uint32_t domain;           /* as a column has them */
-    bool domain_items;
+    struct type_decl decl;
+    const struct type_decl *fields; /* of a record that holds a query's row; or NULL */
 };
 
 struct bind_variables {

@@ -72,6 +72,7 @@ struct column {
     /* Whose rules its values obey, or the items of its arrays; type and typmod are what lies below it. 0: none */
     uint32_t domain;
     bool domain_items;
+    uint32_t collation; /* its own or its domain's (sql/types/type_decl.h); 0: that of its type */
     bool not_null;
     bool no_new_null; /* writers obey NOT NULL already; the rows that are there are being asked */
     bool hidden;      /* the row id of a table without a primary key */
@@ -391,6 +392,7 @@ struct domain {
     bool not_null;
     const struct domain_check *checks;
     size_t n_checks;
+    uint32_t collation; /* as a column has it */
 };
 
 /* CREATE TYPE ... AS (...). See sql/catalog/row_type.h. */

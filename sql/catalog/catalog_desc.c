@@ -15,14 +15,6 @@ enum { FORMAT_AFTER_BUILTIN = 4 }; /* laid out as FORMAT_OWNED */
  * new comes without a new format; it is written only where there are any. An unknown tag is an error: what it says must be obeyed.
  */
 enum { TABLE_PLAIN = 1, TABLE_SECTIONS = 2 };
-/* Bits of a column. */
-enum {
-    COLUMN_NOT_NULL_BIT = 1,
-    COLUMN_HIDDEN_BIT = 2,
-    COLUMN_DEFAULT_BIT = 4,
-    COLUMN_NO_NEW_NULL_BIT = 8,
-    COLUMN_IDENTITY_SHIFT = 4
-};
 enum { CONSTRAINT_NOT_VALID = 0x80 }; /* beside its kind */
 enum {                                /* beside how it matches */
        FOREIGN_INTERLEAVED = 0x20,
@@ -231,21 +223,6 @@ bool table_has_computed(const struct table *t)
 bool table_column_in_pk(const struct table *t, uint16_t column)
 {
     return index_has_part(&t->indexes[0], column);
-}
-
-void column_encode(struct buf *out, const struct column *c)
-{
-    buf_put_varint(out, c->id);
-    put_string(out, c->name);
-    buf_put_varint(out, type_oid(c->type));
-    buf_put_u32(out, (uint32_t)c->typmod);
-    buf_put_u8(out, (uint8_t)((c->not_null ? COLUMN_NOT_NULL_BIT : 0) |
-                              (c->hidden ? COLUMN_HIDDEN_BIT : 0) |
-                              (c->default_sql != NULL ? COLUMN_DEFAULT_BIT : 0) |
-                              (c->no_new_null ? COLUMN_NO_NEW_NULL_BIT : 0) |
-                              c->identity << COLUMN_IDENTITY_SHIFT));
-    if (c->default_sql != NULL)
-        put_string(out, c->default_sql);
 }
 
 static void encode_index(struct buf *out, const struct index *ix)
@@ -566,24 +543,6 @@ void object_encode(struct buf *out, const struct object *o)
     if (owned)
         encode_owned(out, o);
     body_encode(out, o);
-}
-
-void column_decode(struct rd *r, struct arena *mem, struct column *out)
-{
-    uint8_t flags;
-
-    out->id = (uint32_t)rd_varint(r);
-    out->name = rd_text(r, mem);
-    out->type = type_by_oid((uint32_t)rd_varint(r));
-    out->typmod = (int32_t)rd_u32(r);
-    flags = rd_u8(r);
-    out->not_null = (flags & COLUMN_NOT_NULL_BIT) != 0;
-    out->hidden = (flags & COLUMN_HIDDEN_BIT) != 0;
-    out->default_sql = (flags & COLUMN_DEFAULT_BIT) != 0 ? rd_text(r, mem) : NULL;
-    out->no_new_null = (flags & COLUMN_NO_NEW_NULL_BIT) != 0;
-    out->identity = (enum column_identity)(flags >> COLUMN_IDENTITY_SHIFT);
-    if (out->type == TYPE_UNKNOWN || flags >> COLUMN_IDENTITY_SHIFT > IDENTITY_BY_DEFAULT)
-        r->bad = true;
 }
 
 static void decode_index(struct rd *r, struct arena *mem, size_t n_columns, struct index *out)

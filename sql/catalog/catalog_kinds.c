@@ -3,6 +3,7 @@
 #include "sql/catalog/catalog_int.h"
 #include "sql/catalog/function.h"
 #include "sql/func/agg.h"
+#include "sql/parse/collation.h"
 
 enum {
     SEQUENCE_FORMAT = 1,
@@ -21,7 +22,7 @@ enum {
     PLACEMENT_FORMAT = 1,          /* the text that policy_print makes */
     PLACED_ROWS_FORMAT = 1
 };
-enum { DOMAIN_NOT_NULL_BIT = 1, DOMAIN_DEFAULT_BIT = 2 };
+enum { DOMAIN_NOT_NULL_BIT = 1, DOMAIN_DEFAULT_BIT = 2, DOMAIN_COLLATION_BIT = 4 };
 enum { ROLE_EXPIRES_BIT = 1, ROLE_PASSWORD_BIT = 2 };
 
 static void encode_sequence(struct buf *out, const struct sequence *s)
@@ -318,9 +319,12 @@ static void encode_domain(struct buf *out, const struct domain *d)
     buf_put_u32(out, (uint32_t)d->typmod);
     buf_put_varint(out, d->over);
     buf_put_u8(out, (uint8_t)((d->not_null ? DOMAIN_NOT_NULL_BIT : 0) |
-                              (d->default_sql != NULL ? DOMAIN_DEFAULT_BIT : 0)));
+                              (d->default_sql != NULL ? DOMAIN_DEFAULT_BIT : 0) |
+                              (d->collation != COLLATION_NONE ? DOMAIN_COLLATION_BIT : 0)));
     if (d->default_sql != NULL)
         put_string(out, d->default_sql);
+    if (d->collation != COLLATION_NONE)
+        buf_put_varint(out, d->collation);
     buf_put_varint(out, d->n_checks);
     for (size_t i = 0; i < d->n_checks; i++) {
         put_string(out, d->checks[i].name);
@@ -342,6 +346,7 @@ static bool decode_domain(struct rd *r, struct arena *mem, struct object *o)
     flags = rd_u8(r);
     d->not_null = (flags & DOMAIN_NOT_NULL_BIT) != 0;
     d->default_sql = (flags & DOMAIN_DEFAULT_BIT) != 0 ? rd_text(r, mem) : NULL;
+    d->collation = (flags & DOMAIN_COLLATION_BIT) != 0 ? (uint32_t)rd_varint(r) : COLLATION_NONE;
     d->n_checks = get_count(r, CATALOG_CONSTRAINTS_MAX);
     d->checks = checks = arena_alloc(mem, (d->n_checks + 1) * sizeof *checks);
     for (size_t i = 0; i < d->n_checks; i++) {
@@ -350,7 +355,8 @@ static bool decode_domain(struct rd *r, struct arena *mem, struct object *o)
         checks[i].not_valid = rd_u8(r) != 0;
     }
     return !r->bad && format == DOMAIN_FORMAT && rd_left(r) == 0 && d->base != TYPE_UNKNOWN &&
-           flags <= (DOMAIN_NOT_NULL_BIT | DOMAIN_DEFAULT_BIT);
+           flags <= (DOMAIN_NOT_NULL_BIT | DOMAIN_DEFAULT_BIT | DOMAIN_COLLATION_BIT) &&
+           collation_name(d->collation) != NULL;
 }
 
 static void encode_composite(struct buf *out, const struct composite *t)

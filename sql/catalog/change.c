@@ -56,8 +56,12 @@ enum text_rules version_row_text_rules(struct bytes row)
     struct rd r = rd_of(row);
     uint8_t format = rd_u8(&r);
 
-    if (format == MARK_RULES_FORMAT)
-        return rd_u8(&r) == TEXT_RULES_CORRECTED ? TEXT_RULES_CORRECTED : TEXT_RULES_NONE;
+    if (format == MARK_RULES_FORMAT) {
+        uint8_t rules = rd_u8(&r);
+
+        return rules >= TEXT_RULES_CORRECTED && rules <= TEXT_RULES_LATEST ? (enum text_rules)rules
+                                                                           : TEXT_RULES_NONE;
+    }
     return format > 0 && format <= MARK_FORMAT ? TEXT_RULES_ORIGINAL : TEXT_RULES_NONE;
 }
 
@@ -71,9 +75,9 @@ enum text_rules catalog_expected_text_rules(const struct catalog *c, struct txn_
     if (version_allows(txn_cluster_version(space), FEATURE_TEXT_RULES) ||
         store_version_state(txn_store_version(space)).bootstrap >=
             feature_version(FEATURE_TEXT_RULES))
-        return TEXT_RULES_CORRECTED;
+        return TEXT_RULES_LATEST;
     /* The bootstrap may have ended between the two questions. */
-    return version_allows(txn_cluster_version(space), FEATURE_TEXT_RULES) ? TEXT_RULES_CORRECTED
+    return version_allows(txn_cluster_version(space), FEATURE_TEXT_RULES) ? TEXT_RULES_LATEST
                                                                           : TEXT_RULES_ORIGINAL;
 }
 
@@ -519,7 +523,7 @@ static enum status choose_first_rules(const struct seal *s, struct journal *j, s
     struct err why;
     enum status st = cluster_require(s->space, FEATURE_TEXT_RULES, s->how, &why);
 
-    j->rules = st == ST_OK ? TEXT_RULES_CORRECTED : TEXT_RULES_ORIGINAL;
+    j->rules = st == ST_OK ? TEXT_RULES_LATEST : TEXT_RULES_ORIGINAL;
     if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
         return ST_OK;
     if (err != NULL)
@@ -533,7 +537,7 @@ static enum status change_rules(const struct seal *s, const struct catalog *last
     enum status st = ST_OK;
 
     if (s->rebuilt != NULL)
-        j->rules = TEXT_RULES_CORRECTED;
+        j->rules = TEXT_RULES_LATEST;
     else if (s->mode != NULL && s->mode->text_rules != TEXT_RULES_NONE)
         j->rules = s->mode->text_rules;
     else if (j->rules == TEXT_RULES_NONE)

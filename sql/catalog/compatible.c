@@ -81,7 +81,8 @@ static bool stores_same_values(const struct column *was, const struct column *is
 {
     return is != NULL && was->type == is->type && was->typmod == is->typmod &&
            was->domain == is->domain && was->domain_items == is->domain_items &&
-           was->since == is->since && (was->missing == NULL) == (is->missing == NULL) &&
+           was->collation == is->collation && was->since == is->since &&
+           (was->missing == NULL) == (is->missing == NULL) &&
            same_text(was->generated_sql, is->generated_sql);
 }
 

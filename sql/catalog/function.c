@@ -62,7 +62,8 @@ enum sql_type function_polymorphic_type(const char *name)
 
 static enum sql_type declared_type(const struct function_type *t)
 {
-    return named_type_declared(&(struct named_type){t->type, -1, t->domain, t->domain_items});
+    return named_type_declared(
+        &(struct named_type){t->type, -1, t->domain, .domain_items = t->domain_items});
 }
 
 uint32_t function_type_oid(const struct function_type *t)

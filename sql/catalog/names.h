@@ -75,8 +75,9 @@ const char *names_show_index(const struct table *t, const struct index *ix, stru
 struct named_type {
     enum sql_type type;
     int32_t typmod;
-    uint32_t domain;   /* id; type and typmod are what lies below it. 0: it is none */
-    bool domain_items; /* it is an array of the domain */
+    uint32_t domain;    /* id; type and typmod are what lies below it. 0: it is none */
+    bool domain_items;  /* it is an array of the domain */
+    uint32_t collation; /* as a column has it */
 };
 /* As people know it. */
 enum sql_type named_type_declared(const struct named_type *t);

@@ -117,7 +117,7 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
     if (o->domain != NULL) {
         type = o->domain->base;
         *out = (struct named_type){array ? type_array_of(type) : type, o->domain->typmod, o->id,
-                                   array};
+                                   array, o->domain->collation};
         return ST_OK;
     }
     type = object_type(o);

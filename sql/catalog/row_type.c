@@ -18,7 +18,7 @@ struct record_field *row_type_fields(const struct object *o, struct arena *mem, 
 
         if (!c->hidden)
             fields[(*out_n)++] =
-                (struct record_field){bytes_str(c->name), c->typmod, datum_null(c->type)};
+                (struct record_field){bytes_str(c->name), c->typmod, .value = datum_null(c->type)};
     }
     return fields;
 }

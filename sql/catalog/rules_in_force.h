@@ -25,7 +25,7 @@ static inline enum text_rules catalog_use_text_rules(const struct catalog *c)
  * first change is going to record. catalog_seal() aborts a change that has assumed others. */
 enum text_rules catalog_expected_text_rules(const struct catalog *c, struct txn_space *space);
 
-/* Like catalog_seal(), and puts TEXT_RULES_CORRECTED in force. ST_ABORT unless the catalog still
+/* Like catalog_seal(), and puts TEXT_RULES_LATEST in force. ST_ABORT unless the catalog still
  * has the version `rebuilt`, because a newer one may have an index that was not rebuilt. */
 enum status catalog_seal_text_rules(struct catalog_cache *cache, struct txn_space *space,
                                     struct txn *t, const struct txn_patience *how, tstamp rebuilt,

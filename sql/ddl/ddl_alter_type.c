@@ -290,11 +290,15 @@ enum status alter_type(struct alter *a, const struct alter_action *x, struct err
     TRY(ddl_refuse_view_column(ch, a->old, c, err));
     was = *c;
     TRY(ddl_column_type(ch, x->type, c, err));
+    TRY(ddl_collate(c->type, x->collation, &c->collation, err));
     a->ask |= c->domain != 0 && c->domain != was.domain;
     if (c->identity != IDENTITY_NONE)
         TRY(alter_retype_identity(a, c, err));
     TRY(check_indexes(a->b.t, c, err));
-    same = x->expr == NULL && same_bytes(&was, c->type, c->typmod);
+    /* Under another collation, indexes and checks may compute other values. */
+    same = x->expr == NULL && same_bytes(&was, c->type, c->typmod) &&
+           (collation_is_ascii(was.collation) == collation_is_ascii(c->collation) ||
+            (!table_has_computed(a->old) && a->old->n_constraints == 0));
     if (same) {
         TRY(retype_missing(a, c));
     } else {

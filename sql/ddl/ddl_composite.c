@@ -51,11 +51,13 @@ static enum status check_free(const struct attributes *all, const char *name, st
                    "column \"%s\" of relation \"%s\" already exists", name, all->type_name);
 }
 
-static enum status set_type(const struct attributes *all, const struct type_name *type,
+static enum status set_type(const struct attributes *all, const struct alter_action *x,
                             struct column *io, struct err *err)
 {
-    enum status st = ddl_column_type(all->c, type, io, err);
+    enum status st = ddl_column_type(all->c, x->type, io, err);
 
+    if (st == ST_OK)
+        st = ddl_collate(io->type, x->collation, &io->collation, err);
     if (st != ST_OK || io->domain == 0)
         return st;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -72,7 +74,7 @@ static enum status add(struct attributes *all, const struct alter_action *x, str
         return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
                        "composite types can have at most %d attributes", CATALOG_COLUMNS_MAX);
     TRY(check_free(all, fresh.name, err));
-    TRY(set_type(all, x->type, &fresh, err));
+    TRY(set_type(all, x, &fresh, err));
     all->columns[all->n++] = fresh;
 out:
     return st;
@@ -93,7 +95,7 @@ static enum status apply(struct attributes *all, const struct alter_action *x, s
     if (column == NULL)
         return reject_no_column_of(x->name.name, all->type_name, 0, err);
     if (x->kind == ALTER_TYPE)
-        return set_type(all, x->type, column, err);
+        return set_type(all, x, column, err);
     if (x->kind == ALTER_DROP_COLUMN) {
         all->n--;
         memmove(column, column + 1, (size_t)(all->columns + all->n - column) * sizeof *column);

@@ -11,7 +11,10 @@
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/ast_walk.h"
+#include "sql/parse/collation.h"
 #include "sql/reject.h"
+#include "sql/types/text_rules.h"
+#include "sql/types/type_name.h"
 
 static enum status check_key_columns(const struct building *b, const struct ident_list *names,
                                      struct index_part *out, struct err *err)
@@ -226,6 +229,24 @@ enum status ddl_column_type(const struct change *c, const struct type_name *name
     out->typmod = t.typmod;
     out->domain = t.domain;
     out->domain_items = t.domain_items;
+    out->collation = t.collation;
+    return ST_OK;
+}
+
+enum status ddl_collate(enum sql_type type, const char *name, uint32_t *io_collation,
+                        struct err *err)
+{
+    uint32_t chosen = collation_called(name);
+
+    if (name == NULL)
+        return ST_OK;
+    if (!type_is_collatable(type))
+        return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                       "collations are not supported by type %s", type_called(type).s);
+    /* A descriptor can hold a collation only from the version of the corrected rules on. */
+    if (text_rules_are_corrected() &&
+        (chosen != COLLATION_DEFAULT || *io_collation != COLLATION_NONE || type == TYPE_NAME))
+        *io_collation = chosen;
     return ST_OK;
 }
 
@@ -244,6 +265,7 @@ enum status ddl_add_column(struct building *b, const struct column_def *def, str
     if (c->type == TYPE_UNKNOWN)
         return reject_at(err, def->type.pos, SQLSTATE_INVALID_TABLE_DEFINITION,
                          "column \"%s\" has pseudo-type unknown", c->name);
+    TRY(ddl_collate(c->type, def->collation, &c->collation, err));
     b->t->n_columns++;
     for (size_t i = 0; i < def->n_constraints; i++)
         TRY(ddl_add_column_option(b, c, &def->constraints[i], err));

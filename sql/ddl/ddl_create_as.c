@@ -1,4 +1,5 @@
 /* CREATE TABLE AS: the table and its rows in one transaction, so that nobody sees a part of them. */
+#include "sql/bind/declared.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
@@ -12,19 +13,6 @@
 
 enum { ROWS_PER_LOOK = 256 }; /* at whether the statement is cancelled */
 
-/* Splits a type that names a domain, or an array of one, into the domain and the base type. */
-static void resolve_domain(const struct catalog *c, struct column *io)
-{
-    const struct domain *d = domain_of(c, type_user_id(io->type));
-
-    if (d == NULL)
-        return;
-    io->domain = type_user_id(io->type);
-    io->domain_items = type_is_array(io->type);
-    io->type = io->domain_items ? type_array_of(d->base) : d->base;
-    io->typmod = d->typmod;
-}
-
 static enum status make_columns(const struct catalog *c, const struct create_as_stmt *s,
                                 const struct ddl_rows *r, struct column *out, struct err *err)
 {
@@ -37,7 +25,9 @@ static enum status make_columns(const struct catalog *c, const struct create_as_
             .name = i < s->columns.n ? s->columns.items[i].name : r->columns[i].name,
             .type = r->columns[i].type,
             .typmod = type_is_record(r->columns[i].type) ? -1 : r->columns[i].typmod};
-        resolve_domain(c, &out[i]);
+        column_declare(&out[i], r->columns[i].decl);
+        if (domain_of(c, out[i].domain) != NULL)
+            out[i].typmod = domain_of(c, out[i].domain)->typmod;
         if (names_check_column_type(out[i].name, out[i].type, err) != ST_OK)
             return ST_REJECT;
         for (size_t k = 0; k < i; k++) {

@@ -146,6 +146,8 @@ enum status ddl_create_domain(struct change *c, const struct type_stmt *s, struc
     d.base = base.type;
     d.typmod = base.typmod;
     d.over = base.domain;
+    d.collation = base.collation;
+    TRY(ddl_collate(d.base, def->collation, &d.collation, err));
     d.default_sql = over == NULL ? NULL : over->default_sql;
     work_init(&w, c, s->name.name, &d, def->n_constraints);
     for (size_t i = 0; i < def->n_constraints; i++) {

@@ -1,5 +1,6 @@
 /* CREATE TABLE (LIKE other INCLUDING ...): parts of another table's descriptor, under ids of the new one's own. */
 #include "base/check.h"
+#include "sql/bind/declared.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/sequence.h"
@@ -46,13 +47,15 @@ out:
 
 enum status ddl_like_columns(struct building *b, const struct table_like *like, struct err *err)
 {
+    const struct bind_options opts = {
+        .catalog = b->c->catalog, .env = b->c->env->env, .mem = b->c->mem};
     const struct object *o;
     const struct column *from;
     size_t n;
     enum status st = ST_OK;
 
     TRY(find_model(b->c, like, &o, err));
-    from = o->table != NULL ? o->table->columns : o->view->columns;
+    from = o->table != NULL ? o->table->columns : view_declared_columns(&opts, o);
     n = o->table != NULL ? o->table->n_columns : o->view->n_columns;
     for (size_t i = 0; i < n; i++) {
         struct column *c = &b->columns[b->t->n_columns];
@@ -67,6 +70,7 @@ enum status ddl_like_columns(struct building *b, const struct table_like *like, 
                              .typmod = from[i].typmod,
                              .domain = from[i].domain,
                              .domain_items = from[i].domain_items,
+                             .collation = from[i].collation,
                              .not_null = from[i].not_null};
         if ((like->parts & LIKE_DEFAULTS) != 0 && from[i].identity == IDENTITY_NONE)
             c->default_sql = from[i].default_sql;

@@ -24,6 +24,10 @@ static enum status check_column(const struct table *t, const struct column *want
     if (own->type != wanted->type || own->typmod != wanted->typmod ||
         own->domain != wanted->domain || own->domain_items != wanted->domain_items)
         return mismatch("has a different type for column", wanted->name, t, err);
+    /* Release 0.2.0 kept no collations, so one of the two may have lost its own. */
+    if (collation_is_ascii(own->collation) != collation_is_ascii(wanted->collation) &&
+        (table_has_computed(t) || t->n_constraints > 0))
+        return mismatch("has a different collation for column", wanted->name, t, err);
     if (wanted->not_null && !own->not_null)
         return mismatch("must have NOT NULL for column", wanted->name, t, err);
     if (!same_text(own->generated_sql, wanted->generated_sql))

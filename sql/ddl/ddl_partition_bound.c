@@ -39,6 +39,7 @@ static enum status evaluate(const struct joining *j, struct expr *e, size_t part
         .catalog = j->c->named, .env = j->c->env->env, .mem = j->c->mem};
     const struct eval ev = {.env = opts.env, .mem = opts.mem};
     bool is_range = t->partitioning->strategy == PARTITION_RANGE;
+    const struct domain_rules *domain;
     struct bx *bound;
     enum status st;
 
@@ -53,6 +54,10 @@ static enum status evaluate(const struct joining *j, struct expr *e, size_t part
     TRY(bind_value(&opts, e, key->type, key->typmod, &bound, err));
     TRY(bx_eval(bound, &ev, &out->value, err));
     out->value.type = key->type;
+    if (key->domain != 0) {
+        TRY(bind_domain(&opts, key->domain, key->domain_items, &domain, err));
+        TRY(domain_check(domain, &out->value, opts.env, opts.mem, err));
+    }
     if (is_range && out->value.null)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot specify NULL in range bound");

@@ -257,6 +257,7 @@ static void take_new_type(const struct rewrite *w, const struct table *t, struct
     column->type = converted->type;
     column->typmod = converted->typmod;
     column->n_conversions = converted->n_conversions;
+    column->collation = converted->collation;
     column->domain = 0;
     column->domain_items = false;
     column->default_sql = column->default_sql == NULL ? NULL : w->default_sql;

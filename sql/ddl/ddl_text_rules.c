@@ -223,7 +223,7 @@ static enum status check_bounds(struct rebuild *r, struct err *err)
 {
     const struct partitioning *p = r->t->partitioning;
 
-    (void)text_rules_use(TEXT_RULES_CORRECTED);
+    (void)text_rules_use(TEXT_RULES_LATEST);
     p = partitioning_with(p, p->items, p->n, &r->mem);
     for (size_t i = 1; i < p->n_slices; i++) {
         if (p->slices[i - 1].partition != p->slices[i].partition &&
@@ -242,7 +242,7 @@ static enum status check_placed_values(struct rebuild *r, struct err *err)
     if (placed == NULL ||
         r->t->columns[table_column_of_id(r->t, placed->column)].type != TYPE_CITEXT)
         return ST_OK;
-    (void)text_rules_use(TEXT_RULES_CORRECTED);
+    (void)text_rules_use(TEXT_RULES_LATEST);
     for (size_t i = 0; i < placed->n; i++) {
         struct rd code = rd_of(placed->values[i].value);
         struct datum value;
@@ -326,8 +326,8 @@ static enum status rebuild_table(struct correction *all, struct change *c, const
                         .t = t,
                         .owner = roles_owner_of(c->catalog, t, NULL),
                         .env = *c->env->env,
-                        .was.id = TEXT_RULES_ORIGINAL,
-                        .is.id = TEXT_RULES_CORRECTED};
+                        .was.id = catalog_text_rules(c->catalog),
+                        .is.id = TEXT_RULES_LATEST};
     enum status st;
 
     r.env.user = &r.owner;
@@ -337,7 +337,7 @@ static enum status rebuild_table(struct correction *all, struct change *c, const
     TRY(check_no_job(t, err));
     TRY(t->partitioning != NULL ? check_bounds(&r, err) : rebuild_rows(&r, err));
     *out_changed = r.needs_rewrite || r.differing.n > 0;
-    (void)text_rules_use(TEXT_RULES_CORRECTED);
+    (void)text_rules_use(TEXT_RULES_LATEST);
     c->schema = t->schema;
     t = ddl_latest(c, t);
     TRY(r.needs_rewrite ? ddl_rewrite_rows(c, t, err) : put_table(c, table_copy(c, t, 0), err));
@@ -422,7 +422,8 @@ static enum status rebuild_all(struct change *c, const void *arg, struct err *er
 
     all->n_rows = all->n_collisions = 0;
     all->version = catalog->version;
-    all->is_needless = catalog_text_rules(catalog) != TEXT_RULES_ORIGINAL;
+    all->is_needless = catalog_text_rules(catalog) == TEXT_RULES_NONE ||
+                       catalog_text_rules(catalog) == TEXT_RULES_LATEST;
     if (all->is_needless)
         return ST_OK;
     if (mode != CLUSTER_MODE_READ_WRITE) {

@@ -223,12 +223,21 @@ static enum status check_not_null(const struct rules_env *e, const struct datum 
     return ST_OK;
 }
 
+/* Returns whether it is SET c = c. */
+static bool keeps_value(const struct dml *update, size_t column)
+{
+    const struct bx *value = update->values[column];
+
+    return value->kind == BX_VAR && value->var.level == 0 &&
+           value->var.slot == update->query->rtes[0]->slot + column;
+}
+
 static bool may_assign(const struct dml *update, size_t column)
 {
     if (update->table->columns[column].generated_sql != NULL)
         return true;
     if (update->kind == DML_UPDATE)
-        return update->values[column] != NULL;
+        return update->values[column] != NULL && !keeps_value(update, column);
     if (update->kind == DML_INSERT)
         return update->conflict_values[column] != NULL;
     for (size_t i = 0; i < update->n_actions; i++)

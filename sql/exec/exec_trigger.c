@@ -120,7 +120,7 @@ static enum status to_record(const struct trigger_target *t, const struct datum 
 
         if (c->hidden)
             continue;
-        fields[n] = (struct record_field){bytes_str(c->name), c->typmod, row[i]};
+        fields[n] = (struct record_field){bytes_str(c->name), c->typmod, .value = row[i]};
         fields[n++].value.type = c->type;
     }
     return record_make(fields, n, t->run->o.env, t->mem, out, err);

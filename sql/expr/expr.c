@@ -1,4 +1,5 @@
 #include "sql/expr/expr.h"
+#include "base/err_text.h"
 
 #include "base/check.h"
 #include "sql/expr/routine_call.h"
@@ -363,6 +364,14 @@ static enum status eval_cast(const struct bx *e, const struct eval *ev, struct d
     return st == ST_OK ? check_call(ev, &v, 1, out, err) : st;
 }
 
+static enum status name_domain(const struct domain_rules *d, const char *constraint,
+                               struct err *err)
+{
+    if (err != NULL)
+        err_put_text(err, ERR_DATATYPE, "%s", d->name);
+    return err_table(err, d->schema, NULL, NULL, constraint);
+}
+
 static enum status check_one(const struct domain_rules *d, const struct datum *value,
                              const struct func_env *env, struct arena *mem, struct err *err)
 {
@@ -374,7 +383,7 @@ static enum status check_one(const struct domain_rules *d, const struct datum *v
     if (value->null && d->not_null) {
         (void)err_set(err, ST_REJECT, SQLSTATE_NOT_NULL_VIOLATION,
                       "domain %s does not allow null values", d->name);
-        return err_table(err, d->schema, NULL, NULL, NULL);
+        return name_domain(d, NULL, err);
     }
     TRY(limit_stack(err));
     for (size_t i = 0; i < d->n; i++) {
@@ -384,7 +393,7 @@ static enum status check_one(const struct domain_rules *d, const struct datum *v
         (void)err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION,
                       "value for domain %s violates check constraint \"%s\"", d->name,
                       d->items[i].name);
-        return err_table(err, d->schema, NULL, NULL, d->items[i].name);
+        return name_domain(d, d->items[i].name, err);
     }
 out:
     return st;

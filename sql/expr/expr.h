@@ -15,6 +15,7 @@
 #include "sql/func/func.h"
 #include "sql/parse/ast.h"
 #include "sql/types/cast.h"
+#include "sql/types/type_decl.h"
 
 struct query;
 struct block_plan;
@@ -145,6 +146,7 @@ struct bx {
     enum sql_type type;
     int32_t typmod;
     int pos;
+    struct type_decl decl; /* for the binder, and for those who print it */
     /* BX_CONST: what it was computed from without looking at all of it, or NULL. `NULL > t.y` is NULL, and must still
      * obey the rules of grouping. For the binder alone. */
     struct bx *stands_for;
@@ -158,7 +160,6 @@ struct bx {
             unsigned slot;
             const char *table; /* for messages and EXPLAIN; may be NULL */
             const char *name;
-            bool plain; /* a cast has taken it out of its column's domain */
         } var;
         struct {
             const struct func *func;

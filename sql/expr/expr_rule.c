@@ -9,6 +9,7 @@
 #include "sql/func/func_array.h"
 #include "sql/func/func_extension.h"
 #include "sql/func/func_record.h"
+#include "sql/parse/collation.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
 
@@ -205,7 +206,7 @@ static void print_const(struct printer *p, const struct bx *e, bool bare)
 static void print_cast_to(struct printer *p, const struct bx *e, const struct bx *arg,
                           enum sql_type type, int32_t typmod)
 {
-    if (arg->kind == BX_CONST && arg->type == type) {
+    if (arg->kind == BX_CONST && arg->type == type && !arg->decl.is_written) {
         print_const(p, arg, true);
     } else {
         open(p);
@@ -306,8 +307,6 @@ static void print_call(struct printer *p, const struct bx *e)
 {
     const char *name = e->func.func->name;
 
-    if (strcmp(name, "pg_collation_for") == 0) /* the COLLATE in it is not here any more */
-        fail(p);
     if (strncmp(name, "_pg_", 4) == 0 && e->func.func->id == 0)
         put(p, "information_schema.");
     if (is_word(e)) {
@@ -687,7 +686,7 @@ static void print_agg(struct printer *p, const struct bx *e)
 }
 
 /* implicit: casts that nobody has written are shown. */
-static void print(struct printer *p, const struct bx *e, bool implicit)
+static void print_node(struct printer *p, const struct bx *e, bool implicit)
 {
     switch (e->kind) {
     case BX_CONST:
@@ -752,6 +751,21 @@ static void print(struct printer *p, const struct bx *e, bool implicit)
         fail(p);
         return;
     }
+}
+
+static void print(struct printer *p, const struct bx *e, bool implicit)
+{
+    bool bare = !p->text.pretty || shape_of(e) == SHAPE_CLOSED || shape_of(e) == SHAPE_CAST;
+
+    if (!e->decl.is_written) {
+        print_node(p, e, implicit);
+        return;
+    }
+    put(p, bare ? "(" : "((");
+    print_node(p, e, implicit);
+    put(p, bare ? " COLLATE " : ") COLLATE ");
+    deparse_ident(p->text.buf, collation_name(e->decl.collation));
+    put(p, ")");
 }
 
 void rule_trim(struct buf *out)

@@ -1,5 +1,6 @@
 /* Walking and comparing bound expressions. */
 #include "sql/expr/expr.h"
+#include "sql/expr/routine_call.h"
 
 #include "sql/expr/expr_match.h"
 #include "sql/func/func_record.h"
@@ -121,7 +122,11 @@ static bool same_domain(const struct domain_rules *a, const struct domain_rules 
 /* One that is written in SQL may have been bound twice, and with different search paths. */
 static bool same_func(const struct func *a, const struct func *b)
 {
-    return a == b || (a->id != 0 && a->id == b->id && a->resolution == b->resolution);
+    if (a->original != NULL)
+        return a->original == b->original && a->collation == b->collation;
+    return a == b || (a->id != 0 && a->id == b->id && a->resolution == b->resolution &&
+                      (a->routine == NULL || a->routine->value != NULL || b->routine == NULL ||
+                       a->routine->collation == b->routine->collation));
 }
 
 /* Compares everything but the subexpressions. */
@@ -159,7 +164,7 @@ static bool same_node(const struct bx *a, const struct bx *b, enum sameness how)
     case BX_IN:
         return a->in.negated == b->in.negated && a->in.eq == b->in.eq;
     case BX_ANY:
-        return a->any.all == b->any.all && a->any.op == b->any.op;
+        return a->any.all == b->any.all && same_func(a->any.op, b->any.op);
     case BX_CASE:
         return a->kase.n == b->kase.n && (a->kase.arg == NULL) == (b->kase.arg == NULL);
     case BX_CAST:

@@ -8,6 +8,7 @@
 #define MRD_SQL_EXPR_ROUTINE_CALL_H
 
 #include "sql/expr/expr.h"
+#include "sql/types/type_decl.h"
 
 struct bind_options;
 struct bound;
@@ -17,10 +18,13 @@ struct routine {
     struct func func; /* without polymorphic types */
     const struct object *object;
     const int32_t *typmods; /* the shapes of arguments that are records; -1 each otherwise */
-    int32_t asked_shape;    /* that the calling query gives its result; or -1 */
-    int32_t shape;          /* of the result; or -1 */
-    bool stored;            /* see bind_options */
-    bool named;             /* a call has found it by its name, not by its id */
+    /* Of each parameter that comes in, and then of the result; NULL: as they are declared. */
+    const struct type_decl *decls;
+    uint32_t collation;  /* of the call, which its parameters take */
+    int32_t asked_shape; /* that the calling query gives its result; or -1 */
+    int32_t shape;       /* of the result; or -1 */
+    bool stored;         /* see bind_options */
+    bool named;          /* a call has found it by its name, not by its id */
     struct routine *next;
 
     const struct err *failure; /* why it cannot be called; or NULL */

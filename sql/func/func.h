@@ -80,7 +80,10 @@ struct func {
     struct routine *routine;            /* written in SQL: its body, instead of `call` and `next` */
     uint32_t id;                        /* and its object in the catalog */
     uint64_t resolution;                /* a hash of what the names in a one-expression body mean */
-    bool gives_rows;                    /* any number of results */
+    /* Where the collation changes a built-in function's result, the binder calls a copy of it. */
+    const struct func *original; /* of such a copy; else NULL */
+    uint32_t collation;          /* of such a copy; `call` finds it in its env */
+    bool gives_rows;             /* any number of results */
     /* Gives records whose fields the query names. They come as one more argument: a record of NULLs. */
     bool shaped;
     bool lax; /* sees NULL arguments; otherwise the caller answers NULL if any argument is NULL */
@@ -209,6 +212,8 @@ extern const struct func func_bytes_like_escaped; /* the latter, of bytea */
 
 /* j[k]... = v as a function of (j, what stands for a NULL j, v, k...). */
 extern const struct func func_jsonb_assign;
+/* Returns f, or a copy in mem if the collation changes what it does. */
+const struct func *func_collated(const struct func *f, uint32_t collation, struct arena *mem);
 /* Is it one of pg_trgm's operators? */
 bool oper_is_trigram(const struct func *f);
 

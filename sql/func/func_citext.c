@@ -110,10 +110,16 @@ static struct datum literally(struct bytes s, struct arena *mem)
     return as_text(bytes_of(pattern, n));
 }
 
+static uint32_t func_collation(const struct func_env *env)
+{
+    return env != NULL ? env->collation : 0;
+}
+
 static enum status strpos(FUNC_ARGS)
 {
-    const struct datum lower[] = {as_text(utf8_lower(args[0].s, mem)),
-                                  as_text(utf8_lower(args[1].s, mem))};
+    const struct datum lower[] = {
+        as_text(utf8_in_case(args[0].s, TEXT_LOWER, func_collation(env), mem)),
+        as_text(utf8_in_case(args[1].s, TEXT_LOWER, func_collation(env), mem))};
 
     return call_text("strpos", env, lower, n, mem, out, err);
 }
@@ -144,13 +150,15 @@ out:
 
 static enum status translate(FUNC_ARGS)
 {
-    struct datum all[] = {as_text(args[0].s), as_text(utf8_lower(args[1].s, mem)), args[2]};
+    struct datum all[] = {as_text(args[0].s),
+                          as_text(utf8_in_case(args[1].s, TEXT_LOWER, func_collation(env), mem)),
+                          args[2]};
     struct datum lower_done;
     enum status st;
 
     TRY(call_text("translate", env, all, n, mem, &lower_done, err));
     all[0] = lower_done;
-    all[1] = as_text(utf8_upper(args[1].s, mem));
+    all[1] = as_text(utf8_in_case(args[1].s, TEXT_UPPER, func_collation(env), mem));
     st = call_text("translate", env, all, n, mem, out, err);
 out:
     return st;

@@ -507,13 +507,15 @@ static enum status make_time(const struct reading *r, struct bytes text, struct 
     return ST_OK;
 }
 
-static enum status read_text(const struct datum *args, struct arena *mem, struct reading *r,
-                             struct civil *out, struct err *err)
+static enum status read_text(const struct func_env *env, const struct datum *args,
+                             struct arena *mem, struct reading *r, struct civil *out,
+                             struct err *err)
 {
     struct format f;
     enum status st = ST_OK;
 
     TRY(format_read(args[1].s, mem, &f, err));
+    TRY(format_check_language(&f, env, err));
     r->s = arena_strndup(mem, (const char *)args[0].s.ptr, args[0].s.len);
     r->err = err;
     TRY(r->exact ? read_exactly(r, &f) : read_all(r, &f));
@@ -532,7 +534,7 @@ static enum status to_date(FUNC_ARGS)
 {
     struct reading r = {0};
     struct civil c;
-    enum status st = read_text(args, mem, &r, &c, err);
+    enum status st = read_text(env, args, mem, &r, &c, err);
 
     FUNC_UNUSED;
     if (st == ST_OK && !date_ok(civil_days(&c)))
@@ -551,7 +553,7 @@ static enum status to_timestamp(FUNC_ARGS)
     enum status st = ST_OK;
 
     FUNC_UNUSED;
-    TRY(read_text(args, mem, &r, &c, err));
+    TRY(read_text(env, args, mem, &r, &c, err));
     TRY(civil_to_timestamp(&c, 0, &local, err));
     zone_s = r.zone_sign * (r.v[PART_ZONE_HOUR] * 3600 + r.v[PART_ZONE_MINUTE] * 60);
     if (r.zone_sign == 0)
@@ -596,7 +598,7 @@ enum status format_read_exactly(struct bytes text, struct bytes pattern, struct 
     enum status st = ST_OK;
 
     TRY(format_read(pattern, mem, &f, err));
-    TRY(read_text(args, mem, &r, &c, err));
+    TRY(read_text(NULL, args, mem, &r, &c, err));
     *out_zone_s = r.zone_sign * (r.v[PART_ZONE_HOUR] * 3600 + r.v[PART_ZONE_MINUTE] * 60);
     *out = (struct datum){.type = type_of_pattern(&f)};
     if (out->type == TYPE_UNKNOWN)

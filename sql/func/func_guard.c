@@ -57,13 +57,34 @@ static enum status call_scalar(void *arg)
     return c->func->call(c->env, c->args, c->n_args, c->mem, c->out, c->err);
 }
 
+/* Not inlined, so that other calls have no environment in their frames. */
+static __attribute__((noinline)) enum status run_collated(enum status (*fn)(void *), struct call *c)
+{
+    struct rows_state *rows = c->state;
+    const struct func_env *outer = rows != NULL ? rows->env : c->env;
+    struct func_env env = outer != NULL ? *outer : (struct func_env){0};
+    struct call own = *c;
+    enum status st;
+
+    env.collation = c->func->collation;
+    own.env = &env;
+    if (rows != NULL)
+        rows->env = &env;
+    st = run(fn, &own);
+    if (rows != NULL)
+        rows->env = outer;
+    return st;
+}
+
 enum status func_call_guarded(const struct func *f, FUNC_ARGS)
 {
     struct call c = {
         .func = f, .env = env, .args = args, .n_args = n, .mem = mem, .out = out, .err = err};
 
     /* Reading a field of a record allocates at most one number, and row loops do little else. */
-    return f == &func_field ? call_scalar(&c) : run(call_scalar, &c);
+    if (f == &func_field)
+        return call_scalar(&c);
+    return f->original != NULL ? run_collated(call_scalar, &c) : run(call_scalar, &c);
 }
 
 static enum status call_next(void *arg)
@@ -77,7 +98,7 @@ enum status rows_next(ROWS_ARGS)
 {
     struct call c = {.func = s->func, .state = s, .mem = mem, .out = out, .err = err};
 
-    return run(call_next, &c);
+    return s->func->original != NULL ? run_collated(call_next, &c) : run(call_next, &c);
 }
 
 static enum status call_step(void *arg)

@@ -155,7 +155,7 @@ enum status func_put_row(const struct func_columns *columns, const struct datum 
     struct record_field fields[FUNC_COLUMNS_MAX];
 
     for (size_t i = 0; i < columns->n; i++)
-        fields[i] = (struct record_field){bytes_str(columns->names[i]), -1, values[i]};
+        fields[i] = (struct record_field){bytes_str(columns->names[i]), -1, .value = values[i]};
     return record_make(fields, columns->n, env, mem, out, err);
 }
 

@@ -23,12 +23,18 @@ static enum status bits(FUNC_ARGS)
     return func_put_int(TYPE_INT4, (int64_t)args[0].s.len * 8, out);
 }
 
+static struct bytes in_case(const struct func_env *env, struct bytes text, enum text_case to,
+                            struct arena *mem)
+{
+    return utf8_in_case(text, to, env != NULL ? env->collation : 0, mem);
+}
+
 static enum status text_lower(FUNC_ARGS)
 {
     enum status st = limit_value(env, mem, args[0].s.len, err);
 
     FUNC_UNUSED;
-    return st == ST_OK ? func_put_text(utf8_lower(args[0].s, mem), out) : st;
+    return st == ST_OK ? func_put_text(in_case(env, args[0].s, TEXT_LOWER, mem), out) : st;
 }
 
 static enum status text_upper(FUNC_ARGS)
@@ -36,7 +42,7 @@ static enum status text_upper(FUNC_ARGS)
     enum status st = limit_value(env, mem, args[0].s.len, err);
 
     FUNC_UNUSED;
-    return st == ST_OK ? func_put_text(utf8_upper(args[0].s, mem), out) : st;
+    return st == ST_OK ? func_put_text(in_case(env, args[0].s, TEXT_UPPER, mem), out) : st;
 }
 
 /* Characters from..to of s, 1-based, both included; what lies outside is not there. */
@@ -379,7 +385,7 @@ static enum status initcap(FUNC_ARGS)
     enum status st = limit_value(env, mem, 2 * (uint64_t)args[0].s.len, err);
 
     FUNC_UNUSED;
-    return st == ST_OK ? func_put_text(utf8_initcap(args[0].s, mem), out) : st;
+    return st == ST_OK ? func_put_text(in_case(env, args[0].s, TEXT_INITCAP, mem), out) : st;
 }
 
 /* NULLs are left out; anything else is taken in its text form. */

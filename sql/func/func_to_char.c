@@ -265,6 +265,7 @@ static enum status put_all(const struct func_env *env, const struct shown *s, st
     enum status st = ST_OK;
 
     TRY(format_read(text, mem, &f, err));
+    TRY(format_check_language(&f, env, err));
     for (size_t i = 0; i < f.n; i++) {
         const struct format_item *item = &f.items[i];
 

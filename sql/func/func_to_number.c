@@ -106,8 +106,21 @@ static struct part word_at(struct bytes rest)
     return (struct part){TEXT, bytes_of(rest.ptr, utf8_offset(rest, 1))};
 }
 
-static enum status pattern_read(struct bytes s, struct arena *mem, struct pattern *p,
-                                struct err *err)
+/* Returns the setting whose locale would change this part, or NULL. */
+static const char *foreign_locale(const struct func_env *env, struct part part)
+{
+    const struct text_style *style = env != NULL ? env->style : NULL;
+
+    if (style != NULL && style->foreign_lc_monetary && part.word == MONEY)
+        return "lc_monetary";
+    if (style != NULL && style->foreign_lc_numeric && (part.word == POINT || part.word == COMMA) &&
+        part.text.ptr[0] != '.' && part.text.ptr[0] != ',')
+        return "lc_numeric";
+    return NULL;
+}
+
+static enum status pattern_read(const struct func_env *env, struct bytes s, struct arena *mem,
+                                struct pattern *p, struct err *err)
 {
     bool quoted = false;
 
@@ -129,6 +142,12 @@ static enum status pattern_read(struct bytes s, struct arena *mem, struct patter
         }
         if (part.word != TEXT && conflict(p, part.word) != NULL)
             return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "%s", conflict(p, part.word));
+        if (foreign_locale(env, part) != NULL) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                          "number formats in the locale of %s are not supported",
+                          foreign_locale(env, part));
+            return err_hint(err, "Write the character itself instead of \"%c\".", part.text.ptr[0]);
+        }
         count_word(p, part.word);
         p->parts[p->n++] = part;
     }
@@ -378,7 +397,7 @@ static enum status number_to_char(FUNC_ARGS)
     (void)n;
     if (d.type == TYPE_INT4 || d.type == TYPE_INT8)
         d = (struct datum){.type = TYPE_NUMERIC, .n = numeric_from_int(d.i, mem)};
-    TRY(pattern_read(args[1].s, mem, &p, err));
+    TRY(pattern_read(env, args[1].s, mem, &p, err));
     if (p.has[EEEE]) {
         TRY(write_exponent(&p, &d, mem, &text, err));
         return func_put_text(bytes_str(text), out);
@@ -480,7 +499,7 @@ static enum status to_number(FUNC_ARGS)
     (void)env;
     (void)n;
     *out = datum_null(TYPE_NUMERIC);
-    TRY(pattern_read(args[1].s, mem, &p, err));
+    TRY(pattern_read(env, args[1].s, mem, &p, err));
     if (p.has[EEEE] || p.has[RN])
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "\"%s\" not supported for input", p.has[RN] ? "RN" : "EEEE");

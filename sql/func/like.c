@@ -93,7 +93,10 @@ enum status like_match(const struct func_env *env, struct bytes text, struct byt
 enum status ilike_match(const struct func_env *env, struct bytes text, struct bytes pattern,
                         int escape, struct arena *mem, bool *out, struct err *err)
 {
-    return like_match(env, utf8_lower(text, mem), utf8_lower(pattern, mem), escape, out, err);
+    uint32_t collation = env != NULL ? env->collation : 0;
+
+    return like_match(env, utf8_in_case(text, TEXT_LOWER, collation, mem),
+                      utf8_in_case(pattern, TEXT_LOWER, collation, mem), escape, out, err);
 }
 
 enum status like_escape(struct bytes pattern, struct bytes escape, struct arena *mem,

@@ -17,8 +17,6 @@ enum {
 static const char bad_escape[] = "invalid escape \\ sequence";
 static const char bad_brackets[] = "brackets [] not balanced";
 static const char bad_range[] = "invalid character range";
-/* Members of a bracket expression. PCRE2's own class has the digits of all scripts. */
-static const char digits[] = "0-9", non_digits[] = "\\x{0}-\\x{2f}\\x{3a}-\\x{10ffff}";
 static const char no_character[] = "[^\\x{0}-\\x{10ffff}]";
 
 static void skip(struct regex_reader *r, size_t n)
@@ -65,6 +63,90 @@ void regex_emit_char(struct regex_reader *r, uint32_t c)
         regex_emit(r, no_character);
     else
         buf_printf(r->out, "\\x{%x}", c);
+}
+
+/* Whether the translation spells out the cases. In PostgreSQL a letter stands for its own lower and
+ * upper case, while PCRE2 also takes all letters that map to those, and ignores the collation. */
+static bool spells_cases(const struct regex_reader *r)
+{
+    return (r->traits.flags & REGEX_ANY_CASE) != 0 && text_rules_are_collated();
+}
+
+static uint32_t in_case(const struct regex_reader *r, uint32_t c, bool upper)
+{
+    if (c >= 0x80 && (r->traits.flags & REGEX_ASCII) != 0)
+        return c;
+    return utf8_char_in_case(c, upper);
+}
+
+void regex_emit_letter(struct regex_reader *r, uint32_t c)
+{
+    /* Of the letters of ASCII, only these have a third form. */
+    bool differs =
+        c < 0x80 ? (c | 0x20) == 'k' || (c | 0x20) == 's'
+                 : c == 0xdf || utf8_char_in_case(c, true) != c || utf8_char_in_case(c, false) != c;
+
+    if (!differs || !spells_cases(r)) {
+        regex_emit_char(r, c);
+        return;
+    }
+    regex_emit(r, "(?-i:");
+    regex_emit_char(r, in_case(r, c, false));
+    if (in_case(r, c, true) != in_case(r, c, false)) {
+        regex_emit(r, "|");
+        regex_emit_char(r, in_case(r, c, true));
+    }
+    regex_emit(r, ")");
+}
+
+/* The members of a bracket expression. */
+struct members {
+    struct buf plain;
+    struct buf others; /* "|atom" for each class that has exceptions */
+};
+
+static void add_class(struct members *m, struct regex_class class)
+{
+    if (class.except == NULL)
+        buf_printf(&m->plain, "%s", class.members);
+    else
+        buf_printf(&m->others, "|(?![%s])[%s]", class.except, class.members);
+}
+
+static void emit_members(struct regex_reader *r, const struct members *m, bool negated)
+{
+    bool grouped = spells_cases(r) || m->others.len > 0;
+
+    if (grouped)
+        regex_emit(r, spells_cases(r) ? "(?-i:" : "(?:");
+    if (negated && m->others.len > 0) {
+        regex_emit(r, "(?!");
+        buf_put(r->out, m->others.ptr + 1, m->others.len - 1);
+        regex_emit(r, ")");
+    }
+    if (m->plain.len == 0) {
+        regex_emit(r, negated ? "[\\x{0}-\\x{10ffff}]" : no_character);
+    } else {
+        regex_emit(r, negated ? "[^" : "[");
+        buf_put(r->out, m->plain.ptr, m->plain.len);
+        regex_emit(r, "]");
+    }
+    if (!negated && m->others.len > 0)
+        buf_put(r->out, m->others.ptr, m->others.len);
+    if (grouped)
+        regex_emit(r, ")");
+}
+
+void regex_emit_class(struct regex_reader *r, struct regex_class class)
+{
+    if (strlen(class.members) == 2) /* one of PCRE2's own escapes */
+        regex_emit(r, class.members);
+    else if (class.except != NULL) /* \W */
+        buf_printf(r->out, "[^%s]", class.except);
+    else
+        buf_printf(r->out,
+                   (r->traits.flags & REGEX_ASCII) != 0 && spells_cases(r) ? "(?-i:[%s])" : "[%s]",
+                   class.members);
 }
 
 enum status regex_invalid(struct regex_reader *r, const char *reason)
@@ -132,33 +214,19 @@ static bool find_letter_escape(uint32_t letter, struct regex_escape *out)
         uint8_t letter;
         struct regex_escape means;
     } escapes[] = {
-        {'a', {ESCAPE_CHARACTER, '\a', NULL}},
-        {'b', {ESCAPE_CHARACTER, '\b', NULL}},
-        {'B', {ESCAPE_CHARACTER, '\\', NULL}},
-        {'e', {ESCAPE_CHARACTER, 0x1b, NULL}},
-        {'f', {ESCAPE_CHARACTER, '\f', NULL}},
-        {'n', {ESCAPE_CHARACTER, '\n', NULL}},
-        {'r', {ESCAPE_CHARACTER, '\r', NULL}},
-        {'t', {ESCAPE_CHARACTER, '\t', NULL}},
-        {'v', {ESCAPE_CHARACTER, '\v', NULL}},
-        {'d', {ESCAPE_CLASS, 0, "\\d"}},
-        {'D', {ESCAPE_CLASS, 0, "\\D"}},
-        {'s', {ESCAPE_CLASS, 0, "\\s"}},
-        {'S', {ESCAPE_CLASS, 0, "\\S"}},
-        {'w', {ESCAPE_CLASS, 0, "\\w"}},
-        {'W', {ESCAPE_CLASS, 0, "\\W"}},
-        {'A', {ESCAPE_CONSTRAINT, 0, "\\A"}},
-        {'Z', {ESCAPE_CONSTRAINT, 0, "\\z"}},
-        {'m', {ESCAPE_CONSTRAINT, 0, REGEX_WORD_START}},
-        {'M', {ESCAPE_CONSTRAINT, 0, REGEX_WORD_END}},
-        {'y', {ESCAPE_CONSTRAINT, 0, "\\b"}},
-        {'Y', {ESCAPE_CONSTRAINT, 0, "\\B"}},
+        {'a', {ESCAPE_CHARACTER, '\a', .text = NULL}},
+        {'b', {ESCAPE_CHARACTER, '\b', .text = NULL}},
+        {'B', {ESCAPE_CHARACTER, '\\', .text = NULL}},
+        {'e', {ESCAPE_CHARACTER, 0x1b, .text = NULL}},
+        {'f', {ESCAPE_CHARACTER, '\f', .text = NULL}},
+        {'n', {ESCAPE_CHARACTER, '\n', .text = NULL}},
+        {'r', {ESCAPE_CHARACTER, '\r', .text = NULL}},
+        {'t', {ESCAPE_CHARACTER, '\t', .text = NULL}},
+        {'v', {ESCAPE_CHARACTER, '\v', .text = NULL}},
+        {'A', {ESCAPE_CONSTRAINT, 0, .text = "\\A"}},
+        {'Z', {ESCAPE_CONSTRAINT, 0, .text = "\\z"}},
     };
 
-    if ((letter == 'd' || letter == 'D') && text_rules_are_corrected()) {
-        *out = (struct regex_escape){ESCAPE_CLASS, 0, letter == 'd' ? digits : non_digits};
-        return true;
-    }
     for (size_t i = 0; i < sizeof escapes / sizeof escapes[0]; i++) {
         if (escapes[i].letter == letter) {
             *out = escapes[i].means;
@@ -178,7 +246,7 @@ enum status regex_read_escape(struct regex_reader *r, struct regex_escape *out)
     if (isdigit(regex_peek(r)))
         return read_numeric_escape(r, out);
     out->value = c = regex_next_char(r);
-    if (!is_ascii_alnum(c) || find_letter_escape(c, out))
+    if (!is_ascii_alnum(c) || find_letter_escape(c, out) || regex_class_escape(r, c, out))
         return ST_OK;
     if (c == 'u')
         return read_hex(r, 4, 4, &out->value);
@@ -196,7 +264,7 @@ enum status regex_read_escape(struct regex_reader *r, struct regex_escape *out)
 
 /* One element: a character, or a class. */
 struct element {
-    const char *class; /* PCRE2's spelling; NULL for a character */
+    struct regex_class class; /* without members for a character */
     uint32_t c;
     bool may_bound_range;
 };
@@ -296,31 +364,6 @@ static enum status find_character(struct regex_reader *r, struct bytes name, uin
     return regex_invalid(r, "invalid collating element");
 }
 
-static enum status find_class(struct regex_reader *r, struct bytes name, const char **out)
-{
-    static const char *const classes[][2] = {
-        {"alnum", "[:alnum:]"}, {"alpha", "[:alpha:]"}, {"ascii", "\\x{0}-\\x{7f}"},
-        {"blank", "[:blank:]"}, {"cntrl", "[:cntrl:]"}, {"digit", "[:digit:]"},
-        {"graph", "[:graph:]"}, {"lower", "[:lower:]"}, {"print", "[:print:]"},
-        {"punct", "[:punct:]"}, {"space", "[:space:]"}, {"upper", "[:upper:]"},
-        {"word", "[:word:]"},   {"xdigit", "0-9A-Fa-f"}};
-
-    if ((r->traits.flags & REGEX_ANY_CASE) != 0 &&
-        (bytes_eq(name, bytes_str("lower")) || bytes_eq(name, bytes_str("upper"))))
-        name = bytes_str("alpha");
-    if (bytes_eq(name, bytes_str("digit")) && text_rules_are_corrected()) {
-        *out = digits;
-        return ST_OK;
-    }
-    for (size_t i = 0; i < sizeof classes / sizeof classes[0]; i++) {
-        if (bytes_eq(name, bytes_str(classes[i][0]))) {
-            *out = classes[i][1];
-            return ST_OK;
-        }
-    }
-    return regex_invalid(r, "invalid character class");
-}
-
 /* Reads up to the end of [:name:], [.name.] or [=name=]. */
 static enum status read_name(struct regex_reader *r, const char *closing, struct bytes *out)
 {
@@ -344,7 +387,8 @@ static enum status read_element(struct regex_reader *r, struct element *out)
         return regex_invalid(r, bad_brackets);
     if (regex_accept(r, "[:")) {
         TRY(read_name(r, ":]", &name));
-        TRY(find_class(r, name, &out->class));
+        if (!regex_class_called(r, name, &out->class))
+            return regex_invalid(r, "invalid character class");
     } else if (regex_accept(r, "[.")) {
         TRY(read_name(r, ".]", &name));
         TRY(find_character(r, name, &out->c));
@@ -356,12 +400,12 @@ static enum status read_element(struct regex_reader *r, struct element *out)
         TRY(regex_read_escape(r, &escape));
         if (escape.kind != ESCAPE_CHARACTER && escape.kind != ESCAPE_CLASS)
             return regex_invalid(r, bad_escape);
-        out->class = escape.text;
+        out->class = escape.class;
         out->c = escape.value;
     } else {
         out->c = regex_next_char(r);
     }
-    out->may_bound_range &= out->class == NULL;
+    out->may_bound_range &= out->class.members == NULL;
 out:
     return st;
 }
@@ -386,7 +430,34 @@ static void emit_range(struct regex_reader *r, uint32_t first, uint32_t last)
     regex_emit_char(r, last);
 }
 
-static enum status read_member(struct regex_reader *r)
+/* Returns the first character from c on that may have another case. */
+static uint32_t next_cased(uint32_t c)
+{
+    static const uint32_t gaps[][2] = {{0x590, 0x10a0},      {0x1400, 0x1c80},   {0x2d30, 0xa640},
+                                       {0xabc0, 0xff21},     {0x11900, 0x16e40}, {0x16e80, 0x1e900},
+                                       {0x1e944, UINT32_MAX}};
+
+    for (size_t i = 0; i < sizeof gaps / sizeof gaps[0]; i++) {
+        if (c >= gaps[i][0] && c < gaps[i][1])
+            return gaps[i][1];
+    }
+    return c;
+}
+
+static void emit_other_cases(struct regex_reader *r, uint32_t first, uint32_t last)
+{
+    for (uint32_t c = next_cased(first); c <= last; c = next_cased(c + 1)) {
+        for (int upper = 0; upper < 2; upper++) {
+            uint32_t other = in_case(r, c, upper);
+
+            if (other < first || other > last)
+                regex_emit_char(r, other);
+        }
+    }
+}
+
+/* r->out is m->plain. */
+static enum status read_member(struct regex_reader *r, struct members *m)
 {
     struct element first, last;
     enum status st = ST_OK;
@@ -399,10 +470,14 @@ static enum status read_member(struct regex_reader *r)
         if (!last.may_bound_range || last.c < first.c)
             return regex_invalid(r, bad_range);
     }
-    if (first.class != NULL)
-        regex_emit(r, first.class);
-    else
+    if (first.class.members != NULL)
+        add_class(m, first.class);
+    else if (first.c != last.c || !spells_cases(r) || in_case(r, first.c, false) == first.c ||
+             in_case(r, first.c, true) ==
+                 first.c) /* a letter in title case does not match itself */
         emit_range(r, first.c, last.c);
+    if (first.class.members == NULL && spells_cases(r))
+        emit_other_cases(r, first.c, last.c);
     if (at_range(r))
         return regex_invalid(r, bad_range);
 out:
@@ -412,22 +487,20 @@ out:
 enum status regex_read_brackets(struct regex_reader *r)
 {
     bool negated = regex_accept(r, "^");
-    size_t start = r->out->len, members;
+    struct buf *out = r->out;
+    struct members m = {0};
     enum status st = ST_OK;
 
-    regex_emit(r, negated ? "[^" : "[");
-    members = r->out->len;
+    r->out = &m.plain;
     if (negated && (r->traits.flags & REGEX_STOP_AT_LINES) != 0)
         regex_emit_char(r, '\n');
     do { /* a closing bracket is a member if it comes first */
-        TRY(read_member(r));
-    } while (!regex_accept(r, "]"));
-    if (r->out->len > members) {
-        regex_emit(r, "]");
-    } else {
-        r->out->len = start;
-        regex_emit(r, negated ? "[\\x{0}-\\x{10ffff}]" : no_character);
-    }
-out:
+        st = read_member(r, &m);
+    } while (st == ST_OK && !regex_accept(r, "]"));
+    r->out = out;
+    if (st == ST_OK)
+        emit_members(r, &m, negated);
+    buf_fini(&m.plain);
+    buf_fini(&m.others);
     return st;
 }

@@ -8,6 +8,7 @@
 #include "base/memory_guard.h"
 #include "sql/limits.h"
 #include "sql/types/text_rules.h"
+#include "sql/types/type_decl.h"
 
 enum {
     /* Backtracking gives way to the DFA matcher after this much, where that can answer. */
@@ -249,6 +250,8 @@ enum status regex_open(struct regex *re, const struct func_env *env, struct byte
     }
     re->compiled = c;
     c->user = re;
+    if (collation_is_ascii(env->collation))
+        flags |= REGEX_ASCII;
     if (c->code[FORM_SEARCH] == NULL || c->flags != flags || c->rules != text_rules_now() ||
         !bytes_eq(c->pattern, pattern))
         st = remember(re, pattern, flags);

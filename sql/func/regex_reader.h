@@ -24,14 +24,18 @@ enum regex_escape_kind {
     ESCAPE_BACKREFERENCE
 };
 
+/* Each is what stands between the brackets of one of PCRE2's classes. */
+struct regex_class {
+    const char *members;
+    const char *except; /* or NULL */
+};
+
 struct regex_escape {
     enum regex_escape_kind kind;
     uint32_t value;   /* the character, or the number of the group */
-    const char *text; /* PCRE2's spelling of a class or constraint */
+    const char *text; /* PCRE2's spelling of a constraint */
+    struct regex_class class;
 };
-
-#define REGEX_WORD_START "\\b(?=\\w)"
-#define REGEX_WORD_END   "\\b(?<=\\w)"
 
 /* The next byte, or 0 at the end. */
 static inline uint8_t regex_peek(const struct regex_reader *r)
@@ -46,6 +50,10 @@ uint32_t regex_next_char(struct regex_reader *r);
 void regex_emit(struct regex_reader *r, const char *text);
 /* Writes an atom that matches exactly this character. */
 void regex_emit_char(struct regex_reader *r, uint32_t c);
+/* The same, but in any case if the flags say so. */
+void regex_emit_letter(struct regex_reader *r, uint32_t c);
+/* Writes an atom that matches a member of the class. */
+void regex_emit_class(struct regex_reader *r, struct regex_class class);
 /* Raises 2201B. */
 enum status regex_invalid(struct regex_reader *r, const char *reason);
 
@@ -53,5 +61,11 @@ enum status regex_invalid(struct regex_reader *r, const char *reason);
 enum status regex_read_escape(struct regex_reader *r, struct regex_escape *out) MRD_CHECKED;
 /* Parses and writes what follows the opening bracket of a bracket expression. */
 enum status regex_read_brackets(struct regex_reader *r) MRD_CHECKED;
+
+/* regex_classes.c */
+/* Finds [:name:]. Returns false if there is none. */
+bool regex_class_called(const struct regex_reader *r, struct bytes name, struct regex_class *out);
+/* Finds the class or the word constraint of an escape, such as \w or \y. */
+bool regex_class_escape(const struct regex_reader *r, uint32_t letter, struct regex_escape *out);
 
 #endif

@@ -33,7 +33,7 @@ static enum status read_pattern(struct regex_reader *r, struct buf *advanced)
     TRY(read_prefixes(r));
     if ((r->traits.flags & REGEX_LITERAL) != 0) {
         while (r->rest.len > 0)
-            regex_emit_char(r, regex_next_char(r));
+            regex_emit_letter(r, regex_next_char(r));
         return ST_OK;
     }
     if ((r->traits.flags & DIALECTS) != 0) {
@@ -278,10 +278,10 @@ static enum status read_escaped_atom(struct regex_reader *r, enum operand *out)
     TRY(regex_read_escape(r, &escape));
     switch (escape.kind) {
     case ESCAPE_CHARACTER:
-        regex_emit_char(r, escape.value);
+        regex_emit_letter(r, escape.value);
         break;
-    case ESCAPE_CLASS: /* all but PCRE2's own escapes, such as \w, need brackets */
-        buf_printf(r->out, strlen(escape.text) == 2 ? "%s" : "[%s]", escape.text);
+    case ESCAPE_CLASS:
+        regex_emit_class(r, escape.class);
         break;
     case ESCAPE_CONSTRAINT:
         regex_emit(r, escape.text);
@@ -298,15 +298,20 @@ out:
 
 static enum status read_atom(struct regex_reader *r, enum operand *out)
 {
-    static const char *const constraints[][2] = {
-        {"^", "^"}, {"$", "$"}, {"[[:<:]]", REGEX_WORD_START}, {"[[:>:]]", REGEX_WORD_END}};
+    struct regex_escape edge = {0};
 
-    for (size_t i = 0; i < sizeof constraints / sizeof constraints[0]; i++) {
-        if (regex_accept(r, constraints[i][0])) {
-            regex_emit(r, constraints[i][1]);
-            *out = OPERAND_NONE;
-            return ST_OK;
-        }
+    if (regex_accept(r, "^"))
+        edge.text = "^";
+    else if (regex_accept(r, "$"))
+        edge.text = "$";
+    else if (regex_accept(r, "[[:<:]]"))
+        (void)regex_class_escape(r, 'm', &edge); /* it exists */
+    else if (regex_accept(r, "[[:>:]]"))
+        (void)regex_class_escape(r, 'M', &edge); /* likewise */
+    if (edge.text != NULL) {
+        regex_emit(r, edge.text);
+        *out = OPERAND_NONE;
+        return ST_OK;
     }
     *out = OPERAND_CHARACTER;
     if (regex_accept(r, "*") || regex_accept(r, "+") || regex_accept(r, "?") || accept_bound(r))
@@ -320,7 +325,7 @@ static enum status read_atom(struct regex_reader *r, enum operand *out)
     if (regex_accept(r, "."))
         regex_emit(r, ".");
     else
-        regex_emit_char(r, regex_next_char(r));
+        regex_emit_letter(r, regex_next_char(r));
     return ST_OK;
 }
 

@@ -25,7 +25,8 @@ enum regex_flag {
     REGEX_ANCHOR_LINES = 8,  /* ^ and $ also match at each line */
     REGEX_LITERAL = 16,      /* every character stands for itself */
     REGEX_BASIC = 32,        /* POSIX's two dialects */
-    REGEX_EXTENDED = 64
+    REGEX_EXTENDED = 64,
+    REGEX_ASCII = 128 /* the collation knows no other letters, digits or spaces */
 };
 
 /* What the parser has found out about a pattern. */

@@ -1,5 +1,6 @@
 #include "sql/func/time_format.h"
 
+#include "sql/types/env.h"
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
@@ -138,8 +139,10 @@ static struct format read_items(struct bytes text, struct arena *mem)
         struct format_item item = {.kind = FORMAT_CHAR};
 
         if (!quoted) {
-            for (; has_prefix(text, "FM") || has_prefix(text, "TM"); text = skip(text, 2))
+            for (; has_prefix(text, "FM") || has_prefix(text, "TM"); text = skip(text, 2)) {
                 item.fill |= has_prefix(text, "FM") || is_padded_name(skip(text, 2));
+                item.translated |= has_prefix(text, "TM");
+            }
             if (read_code(text, &item)) {
                 text = skip(text, item.text.len);
                 item.ordinal = has_prefix(text, "TH");
@@ -165,6 +168,23 @@ static struct format read_items(struct bytes text, struct arena *mem)
         f.items[f.n++] = item;
     }
     return f;
+}
+
+enum status format_check_language(const struct format *f, const struct func_env *env,
+                                  struct err *err)
+{
+    if (env == NULL || env->style == NULL || !env->style->foreign_lc_time)
+        return ST_OK;
+    for (const struct format_item *x = f->items; x < f->items + f->n; x++) {
+        if (x->kind != FORMAT_CODE || !x->translated ||
+            (x->code != CODE_DAY && x->code != CODE_DY && x->code != CODE_MONTH &&
+             x->code != CODE_MON))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "names of days and months in the language of lc_time are not supported");
+        return err_hint(err, "Leave out TM to get the English names.");
+    }
+    return ST_OK;
 }
 
 enum status format_read(struct bytes text, struct arena *mem, struct format *out, struct err *err)

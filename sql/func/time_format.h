@@ -62,6 +62,7 @@ struct format_item {
     int digits;             /* YYY: 3; FF3: 3 */
     bool fill;              /* FM: no padding */
     bool ordinal;           /* TH */
+    bool translated;        /* TM */
 };
 
 struct format {
@@ -73,6 +74,10 @@ enum { FORMAT_BYTES_MAX = 64 * 1024 };
 /* 54000 if it is longer than that. */
 enum status format_read(struct bytes text, struct arena *mem, struct format *out,
                         struct err *err) MRD_CHECKED;
+/* 0A000 if it asks for names in the language of lc_time, and that is not English. */
+struct func_env;
+enum status format_check_language(const struct format *f, const struct func_env *env,
+                                  struct err *err) MRD_CHECKED;
 /* Is the code a number? */
 bool format_is_number(enum format_code code);
 

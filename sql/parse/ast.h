@@ -281,6 +281,7 @@ struct expr {
         struct {
             struct expr *arg;
             struct qual_name collation;
+            bool stored; /* read from a stored definition */
         } collate;
     };
 };
@@ -1087,6 +1088,7 @@ struct alter_action {
     struct column_def *column;          /* ADD COLUMN */
     struct table_constraint constraint; /* ADD CONSTRAINT */
     struct type_name *type;             /* TYPE */
+    const char *collation;              /* TYPE; or NULL */
     struct expr *expr;                  /* SET DEFAULT; TYPE ... USING, or NULL */
     struct sequence_options identity;   /* ADD GENERATED AS IDENTITY, SET ... */
     struct table_options options;       /* SET (...), RESET (...) */

@@ -24,7 +24,6 @@
 
 #define YYNOERRORRECOVERY 1
 
-/* A definition keeps no collation, so one that would change its meaning must be refused. */
 static const char *checked_collation(struct parser *p, struct ident_list dotted)
 {
     const struct ident *id = &dotted.items[dotted.n - 1];

@@ -299,8 +299,9 @@ index_key(A) ::= colid(N). { A = expr_column(p, one_ident(p, N)); }
 index_key(A) ::= call(A).
 index_key(A) ::= func_word(A).
 index_key(A) ::= LP expr(E) RP. { A = E; }
-opt_collate ::= .
-opt_collate ::= COLLATE dotted(N). { (void)checked_collation(p, N); }
+%type opt_collate {const char *}
+opt_collate(A) ::= . { A = NULL; }
+opt_collate(A) ::= COLLATE dotted(N). { A = checked_collation(p, N); }
 %type opt_opclass {const char *}
 opt_opclass(A) ::= . { A = NULL; }
 opt_opclass(A) ::= dotted(L). { A = L.items[L.n - 1].name; }
@@ -488,8 +489,9 @@ alter_action(A) ::= ALTER(T) opt_column colid(N) DROP IDENTITY opt_if_exists(E).
     A = action_new(p, ALTER_DROP_IDENTITY, N, T.pos);
     A->if_exists = E != 0;
 }
-alter_action(A) ::= ALTER(T) opt_column colid(N) opt_set_data TYPE typename(Y) opt_collate type_using(E). {
+alter_action(A) ::= ALTER(T) opt_column colid(N) opt_set_data TYPE typename(Y) opt_collate(C) type_using(E). {
     A = action_new(p, ALTER_TYPE, N, T.pos);
+    A->collation = C;
     A->type = Y;
     A->expr = E;
 }

@@ -464,6 +464,7 @@ struct expr *expr_collate(struct parser *p, struct expr *arg, struct qual_name c
 
     e->collate.arg = arg;
     e->collate.collation = collation;
+    e->collate.stored = p->kept;
     expr_grow(p, e, arg);
     return e;
 }

@@ -299,8 +299,9 @@ opt_attributes(A) ::= attributes(A).
 attributes(A) ::= attribute(X). { A = attribute_add(p, NULL, X); }
 attributes(A) ::= attributes(L) COMMA attribute(X). { A = attribute_add(p, L, X); }
 %type attribute {struct alter_action *}
-attribute(A) ::= colid(N) typename(T) opt_collate. {
+attribute(A) ::= colid(N) typename(T) opt_collate(C). {
     A = action_new(p, ALTER_ADD_COLUMN, N, N.pos);
+    A->collation = C;
     A->type = T;
 }
 %type attribute_actions {struct type_stmt *}
@@ -314,8 +315,9 @@ attribute_action(A) ::= DROP(T) attribute_word opt_if_exists(E) colid(N). {
     A = action_new(p, ALTER_DROP_COLUMN, N, T.pos);
     A->if_exists = E != 0;
 }
-attribute_action(A) ::= ALTER(T) attribute_word colid(N) opt_set_data TYPE typename(Y) opt_collate. {
+attribute_action(A) ::= ALTER(T) attribute_word colid(N) opt_set_data TYPE typename(Y) opt_collate(C). {
     A = action_new(p, ALTER_TYPE, N, T.pos);
+    A->collation = C;
     A->type = Y;
 }
 attribute_word ::= ID(W). { attribute_word(p, W); }

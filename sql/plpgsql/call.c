@@ -3,6 +3,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/oids.h"
 #include "sql/limits.h"
+#include "sql/parse/collation.h"
 #include "sql/plpgsql/interpreter.h"
 #include "sql/types/array.h"
 
@@ -11,7 +12,19 @@ static struct pl_type type_in_call(const struct function_type *t, enum sql_type 
 {
     enum sql_type type = function_type_is_polymorphic(t->type) ? actual : t->type;
 
-    return (struct pl_type){{type, -1, t->domain, t->domain_items}, t->rows_of};
+    return (struct pl_type){{type, -1, t->domain, .domain_items = t->domain_items}, t->rows_of};
+}
+
+/* Adds the domain for which the polymorphic type of parameter i, or of the result, stands. */
+static struct pl_type with_domain(const struct pl_frame *f, struct pl_type type, size_t i)
+{
+    const struct type_decl *decls = f->call->routine->decls;
+
+    if (decls != NULL) {
+        type.base.domain = decls[i].domain;
+        type.base.domain_items = decls[i].domain_items;
+    }
+    return type;
 }
 
 /* Returns the type of output number i. */
@@ -30,19 +43,25 @@ static enum status pass_arguments(struct pl_frame *f, struct err *err)
 {
     const struct function_def *def = f->object->function;
     const struct func *func = &f->call->routine->func;
+    uint32_t collation = f->call->routine->collation;
     size_t n_in = 0, n_out = 0;
     enum status st = ST_OK;
 
-    frame_set_type(f, f->program->result, type_in_call(&def->result, func->result));
+    frame_set_type(f, f->program->result,
+                   with_domain(f, type_in_call(&def->result, func->result), (size_t)func->n_args));
     for (unsigned i = 0; i < def->n_args; i++) {
         const struct function_arg *a = &def->args[i];
         size_t at = def->procedure ? i : n_in;
+        struct pl_type type;
 
         if (!function_arg_comes_in(a)) {
             frame_set_type(f, i, type_in_call(&a->type, output_type(f, n_out++)));
             continue;
         }
-        frame_set_type(f, i, type_in_call(&a->type, func->user_args[at]));
+        type = with_domain(f, type_in_call(&a->type, func->user_args[at]), at);
+        if (collation != COLLATION_NONE && type_is_collatable(type.base.type))
+            type.base.collation = collation;
+        frame_set_type(f, i, type);
         /* A row gets the field names of its declared type. */
         TRY(a->type.rows_of != 0
                 ? frame_assign(f, (struct pl_target){i, NULL}, f->call->args[at], err)
@@ -80,7 +99,7 @@ static enum status pass_trigger(struct pl_frame *f, const struct trigger_call *c
 {
     const struct trigger *t = call->trigger->trigger;
     const struct object *relation = call->relation;
-    const struct pl_type row = {{TYPE_RECORD, -1, 0, false}, relation->id};
+    const struct pl_type row = {{TYPE_RECORD, .typmod = -1}, relation->id};
     const struct datum values[] = {
         call->fresh,
         call->old,
@@ -143,7 +162,7 @@ static enum status run(struct pl_cache *cache, const struct object *o, const str
     f.values_mem = run_pool_take(pool);
     f.scratch = run_pool_take(pool);
     f.values = arena_alloc(f.mem, f.program->n_variables * sizeof *f.values);
-    f.slots = arena_alloc(f.mem, f.program->n_variables * sizeof *f.slots);
+    f.slots = arena_zalloc(f.mem, f.program->n_variables * sizeof *f.slots);
     cache->frame = &f;
     f.offsets.mem = f.values_mem;
     *f.host->env->offsets = &f.offsets;

@@ -33,7 +33,8 @@ static enum status type_of_column(const struct object *relation, const struct pl
 
     for (const struct column *c = columns; c < columns + n; c++) {
         if (!c->hidden && strcmp(c->name, v->column) == 0) {
-            out->base = (struct named_type){c->type, c->typmod, c->domain, c->domain_items};
+            out->base =
+                (struct named_type){c->type, c->typmod, c->domain, c->domain_items, c->collation};
             return ST_OK;
         }
     }

@@ -140,6 +140,8 @@ static enum status make_report(struct pl_frame *f, const struct pl_stmt *s, stru
         (void)err_detail(report, "%s", fields[ITEM_DETAIL]);
     if (fields[ITEM_HINT] != NULL)
         (void)err_hint(report, "%s", fields[ITEM_HINT]);
+    if (fields[ITEM_DATATYPE] != NULL)
+        err_put_text(report, ERR_DATATYPE, "%s", fields[ITEM_DATATYPE]);
     (void)err_table(report, fields[ITEM_SCHEMA], fields[ITEM_TABLE], fields[ITEM_COLUMN],
                     fields[ITEM_CONSTRAINT]);
 out:
@@ -212,7 +214,7 @@ static const char *error_field(const struct err *e, enum pl_item item)
                                   [ITEM_HINT] = err_text(e, ERR_HINT),
                                   [ITEM_COLUMN] = e->column,
                                   [ITEM_CONSTRAINT] = e->constraint,
-                                  [ITEM_DATATYPE] = "",
+                                  [ITEM_DATATYPE] = err_text(e, ERR_DATATYPE),
                                   [ITEM_TABLE] = e->table,
                                   [ITEM_SCHEMA] = e->schema,
                                   [ITEM_ERROR_CONTEXT] = err_text(e, ERR_CONTEXT)};

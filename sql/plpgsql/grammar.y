@@ -127,10 +127,11 @@ declarations ::= declarations DECLARE.
 declarations ::= declarations declaration.
 
 %type declaration {int}
-declaration ::= WORD(N) constant(K) text(T) collation not_null(U) initial(I) SEMI. {
+declaration ::= WORD(N) constant(K) text(T) collation(C) not_null(U) initial(I) SEMI. {
     struct pl_variable *v = declare_typed(c, N, T);
 
     v->constant = K;
+    v->collation = C;
     v->not_null = U;
     declare_initial(c, v, I);
 }
@@ -143,9 +144,9 @@ declaration ::= WORD(N) scroll(S) CURSOR cursor_params(P) FOR|IS text(Q) SEMI. {
 constant(A) ::= . { A = false; }
 constant(A) ::= CONSTANT. { A = true; }
 
-%type collation {int}
-collation ::= .
-collation ::= COLLATE text(T). { declare_collation(c, T); }
+%type collation {uint32_t}
+collation(A) ::= . { A = 0; }
+collation(A) ::= COLLATE text(T). { A = declare_collation(c, T); }
 
 %type not_null {bool}
 not_null(A) ::= . { A = false; }

@@ -20,6 +20,9 @@ struct pl_slot {
     /* Differs whenever plans that read the variable must differ: by its type, and for a record
      * without a row type by the fields of its value. */
     uint64_t signature;
+    /* Of such a record that holds a query's row, if a column has a domain or a collation. */
+    const struct type_decl *fields; /* in values_mem; or NULL */
+    size_t n_fields;
 };
 
 enum pl_flow { FLOW_NEXT, FLOW_EXIT, FLOW_CONTINUE, FLOW_RETURN };
@@ -73,6 +76,11 @@ void cache_release(struct pl_cache *cache, struct pl_cached *entry);
 /* values.c */
 /* Gives a variable its type, and the value NULL. */
 void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type);
+/* Stored rows may violate a domain that has a NOT VALID check, and must still be assignable. */
+bool domain_is_unvalidated(const struct catalog *c, uint32_t domain);
+/* Checks the value of a row's field against its domain. */
+enum status frame_check_field(struct pl_frame *f, struct type_decl decl, const struct datum *value,
+                              struct err *err) MRD_CHECKED;
 /* Resolves the declared type, and sets the variable to its initial value. */
 enum status frame_declare(struct pl_frame *f, unsigned slot, struct err *err) MRD_CHECKED;
 /* Converts as an assignment does: by an assignment cast, or else through text. */

@@ -84,6 +84,7 @@ struct pl_variable {
     struct pl_sql *query;
     size_t n_params;
     enum cursor_scroll scroll;
+    uint32_t collation; /* of its COLLATE; or 0 */
 };
 
 /* A variable, or a field of one, that receives a value. */

@@ -1,4 +1,5 @@
 /* Runs the SQL in a routine: resolves its variables, and keeps or replaces its cached plan. */
+#include "sql/bind/declared.h"
 #include "sql/limits.h"
 #include "sql/parse/parse.h"
 #include "sql/parse/stmt_kinds.h"
@@ -34,8 +35,8 @@ static int find_variable(void *arg, const char *const *names, int n, struct bind
                                   type->base.typmod,
                                   type->rows_of,
                                   &f->values[name->slot],
-                                  type->base.domain,
-                                  type->base.domain_items};
+                                  decl_of_type(&type->base),
+                                  f->slots[name->slot].fields};
     return labelled != NULL ? 2 : 1;
 }
 

@@ -1,6 +1,8 @@
 /* Executes RETURN, RETURN NEXT and RETURN QUERY: turns values into the rows of a call's result. */
+#include "sql/bind/declared.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
+#include "sql/catalog/row_type.h"
 #include "sql/exec/exec_buffer.h"
 #include "sql/plpgsql/interpreter.h"
 
@@ -35,6 +37,27 @@ static enum status wrong_type(const char *message, enum sql_type type, enum sql_
 }
 
 /* Values */
+
+/* Checks a result's fields against their domains. `from` are the columns of the query that it came
+ * from. Without them, a NULL or a value that is older than a check may have the domain already. */
+static enum status check_outputs(struct pl_frame *f, const struct record_field *from,
+                                 const struct datum *row, struct err *err)
+{
+    const struct catalog *c = f->host->catalog(f->host->arg);
+    size_t n;
+    const struct datum *values = frame_row_values(f, row, &n);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < n; i++) {
+        struct type_decl to = decl_of_output(c, f->object->function, i);
+
+        if (to.domain != 0 &&
+            (from != NULL ? from[i].decl.domain != to.domain
+                          : !values[i].null && !domain_is_unvalidated(c, to.domain)))
+            st = frame_check_field(f, to, &values[i], err);
+    }
+    return st;
+}
 
 /* A literal in ROW(...) is text by now, so text may become any type. */
 static enum status conform_record(struct pl_frame *f, const struct pl_stmt *s, struct datum *io,
@@ -102,8 +125,15 @@ enum status exec_return(struct pl_frame *f, const struct pl_stmt *s, struct err 
         if (value.null && s->kind == PL_RETURN_NEXT && type_is_row(result_type(f)->type) &&
             !f->call->routine->blank.null)
             value = f->call->routine->blank; /* a set has rows of NULLs instead */
-        if (type_is_row(result_type(f)->type) && !value.null)
+        if (type_is_row(result_type(f)->type) && !value.null) {
+            bool is_cast =
+                value.type != result_type(f)->type &&
+                row_type_has_domain(f->host->catalog(f->host->arg), result_type(f)->type);
+
             TRY(conform_record(f, s, &value, err));
+            if (is_cast)
+                TRY(check_outputs(f, NULL, &value, err));
+        }
         TRY(frame_convert(f, result_type(f), &value, err));
         TRY(buffer_add(f->call->results, &value, err));
     } else if (s->kind == PL_RETURN_NEXT) {
@@ -139,6 +169,7 @@ struct query_result {
     bool as_record; /* the columns are the fields of the result; else there is one */
     struct record_field *fields;
     size_t n;
+    const struct record_field *unchecked; /* its columns, if one lacks its field's domain */
 };
 
 /* PL/pgSQL requires the declared types. An SQL-language body may need assignment casts. */
@@ -167,9 +198,15 @@ static enum status check_columns(struct pl_sink *sink, struct record_field *colu
         return wrong_count(message, n, r->n, err);
     for (size_t i = 0; i < n; i++) {
         enum sql_type from = columns[i].value.type, to = expected[i].value.type;
+        uint32_t domain;
 
         if (from != to && (exact || cast_find(from, to, CAST_ASSIGNMENT) == NULL))
             return wrong_type(message, from, to, i, err);
+        domain = r->as_record
+                     ? decl_of_output(f->host->catalog(f->host->arg), f->object->function, i).domain
+                     : 0;
+        if (domain != 0 && domain != columns[i].decl.domain)
+            r->unchecked = columns;
     }
     return ST_OK;
 }
@@ -187,6 +224,8 @@ static enum status emit_row(struct pl_sink *sink, const struct datum *values, st
     if (r->as_record) {
         TRY(frame_make_row(f, r->fields, r->n, values, r->n, &value, err));
         value.type = result_type(f)->type;
+        if (r->unchecked != NULL)
+            TRY(check_outputs(f, r->unchecked, &value, err));
     } else {
         value = values[0];
     }

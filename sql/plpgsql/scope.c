@@ -182,15 +182,16 @@ void declare_initial(struct compiler *c, struct pl_variable *v, struct span valu
 }
 
 /* All text is compared by bytes, so only the collations that mean that are accepted. */
-void declare_collation(struct compiler *c, struct span name)
+uint32_t declare_collation(struct compiler *c, struct span name)
 {
     const char *collation = token_at(c, name.end - 1)->text;
 
     if (collation_exists(collation) || c->st != ST_OK)
-        return;
+        return collation_called(collation);
     pl_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "a variable cannot have collation \"%s\"",
             collation);
     (void)err_hint(c->err, "Leave out COLLATE. Text is compared by bytes.");
+    return COLLATION_NONE;
 }
 
 void declare_alias(struct compiler *c, int name, struct span of)

@@ -1,9 +1,13 @@
 /* The variables of a running call: their types, conversions and storage. */
 #include <xxhash.h>
 
+#include "base/arena_array.h"
 #include "base/memory_guard.h"
+#include "sql/bind/declared.h"
 #include "sql/catalog/row_type.h"
+#include "sql/expr/routine_call.h"
 #include "sql/limits.h"
+#include "sql/parse/collation.h"
 #include "sql/plpgsql/interpreter.h"
 
 enum { COMPACT_SLACK = 16 * 1024 };
@@ -48,7 +52,8 @@ void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type)
     if (type_is_composite(type.base.type))
         type.rows_of = type_user_id(type.base.type);
     detail = type.rows_of != 0 ? type.rows_of : (uint32_t)type.base.typmod;
-    f->slots[slot] = (struct pl_slot){type, (uint64_t)type.base.type << 32 | detail};
+    f->slots[slot] = (struct pl_slot){type, .signature = (uint64_t)type.base.type << 32 | detail};
+    f->slots[slot].signature ^= (uint64_t)type.base.collation << 48;
     if (has_loose_fields(&f->slots[slot]))
         f->slots[slot].signature = 0;
     datum_set_null(&f->values[slot], type.base.type);
@@ -82,6 +87,14 @@ enum status frame_declare(struct pl_frame *f, unsigned slot, struct err *err)
     enum status st = ST_OK;
 
     TRY(declared_type(f, v, &type, err));
+    /* As in PostgreSQL, a variable without a collation of its own takes that of the call. */
+    if (v->collation != COLLATION_NONE)
+        type.base.collation = v->collation;
+    else if (f->call != NULL && f->call->routine != NULL &&
+             f->call->routine->collation != COLLATION_NONE)
+        type.base.collation = f->call->routine->collation;
+    if (type.base.collation != COLLATION_NONE && !type_is_collatable(type.base.type))
+        type.base.collation = COLLATION_NONE;
     frame_set_type(f, slot, type);
     if (v->query != NULL)
         value = (struct datum){.type = TYPE_REFCURSOR, .s = bytes_str(v->name)};
@@ -213,8 +226,7 @@ static enum status make_typed_row(struct pl_frame *f, unsigned slot, const struc
     return st == ST_OK ? frame_make_row(f, fields, n_fields, values, n, out, err) : st;
 }
 
-/* Stored rows may violate such a domain, and their values must still be assignable. */
-static bool is_unvalidated(const struct catalog *c, uint32_t domain)
+bool domain_is_unvalidated(const struct catalog *c, uint32_t domain)
 {
     for (const struct domain *d = domain_of(c, domain); d != NULL; d = domain_of(c, d->over)) {
         for (size_t i = 0; i < d->n_checks; i++) {
@@ -225,22 +237,67 @@ static bool is_unvalidated(const struct catalog *c, uint32_t domain)
     return false;
 }
 
-static enum status check_field(struct pl_frame *f, const struct column *c,
-                               const struct datum *value, struct err *err)
+enum status frame_check_field(struct pl_frame *f, struct type_decl decl, const struct datum *value,
+                              struct err *err)
 {
-    const struct named_type type = {c->type, c->typmod, c->domain, c->domain_items};
+    const struct named_type type = {value->type, -1, decl.domain, decl.domain_items,
+                                    decl.collation};
     struct err why;
-    enum status st;
+    enum status st = check_domain(f, &type, value, &why);
 
-    if (c->type != value->type || is_unvalidated(f->host->catalog(f->host->arg), c->domain))
-        return ST_OK;
-    st = check_domain(f, &type, value, &why);
     /* A check that calls PL/pgSQL cannot run here. It does when the row is stored. */
     if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
         return ST_OK;
     if (err != NULL)
         *err = why;
     return st;
+}
+
+/* Checks the row of a query whose columns are `from`. A value that has its field's domain already
+ * is not checked, so it may be older than a NOT VALID check, or the NULL of an outer join. */
+static enum status check_query_row(struct pl_frame *f, unsigned slot,
+                                   const struct record_field *from, size_t n_from,
+                                   const struct datum *row, struct err *err)
+{
+    const struct object *o =
+        catalog_object_by_id(f->host->catalog(f->host->arg), f->slots[slot].type.rows_of);
+    size_t n = 0, i = 0;
+    const struct column *c = o != NULL ? object_columns(o, &n) : NULL;
+    enum status st = ST_OK;
+
+    for (; st == ST_OK && n > 0; n--, i += !c->hidden, c++) {
+        if (!c->hidden && c->domain != 0 &&
+            (from == NULL || i >= n_from || from[i].decl.domain != c->domain))
+            st = frame_check_field(f, decl_of_column(c),
+                                   &record_fields(row, f->scratch, &(size_t){0})[i].value, err);
+    }
+    return st;
+}
+
+/* Makes a variable of the type record keep the domains and collations of a query's columns. */
+static void declare_fields(struct pl_frame *f, struct pl_slot *slot,
+                           const struct record_field *from, size_t n)
+{
+    struct type_decl *decls = NULL;
+
+    for (size_t i = 0; i < n; i++) {
+        if (from[i].decl.domain == 0 && from[i].decl.collation == COLLATION_NONE)
+            continue;
+        if (decls == NULL)
+            decls = arena_zalloc(f->values_mem, n * sizeof *decls);
+        decls[i] = from[i].decl;
+    }
+    slot->fields = decls;
+    slot->n_fields = n;
+}
+
+static uint64_t hash_declarations(const struct pl_slot *slot)
+{
+    uint64_t hash = 0;
+
+    for (size_t i = 0; slot->fields != NULL && i < slot->n_fields; i++)
+        hash = (hash * 1000003 + slot->fields[i].domain) * 1000003 + slot->fields[i].collation;
+    return hash << 1;
 }
 
 /* Checks the target's field, or else all that are not NULL, against the domains of the row
@@ -262,8 +319,10 @@ static enum status check_fields(struct pl_frame *f, struct pl_target target,
             !record_find_field(row, bytes_str(c->name), &place))
             continue;
         place.field = record_fields(row, f->scratch, &(size_t){0})[place.number];
-        if (target.field != NULL || !place.field.value.null)
-            st = check_field(f, c, &place.field.value, err);
+        if ((target.field != NULL || !place.field.value.null) &&
+            c->type == place.field.value.type &&
+            !domain_is_unvalidated(f->host->catalog(f->host->arg), c->domain))
+            st = frame_check_field(f, decl_of_column(c), &place.field.value, err);
     }
     return st;
 }
@@ -273,6 +332,8 @@ static enum status assign_field(struct pl_frame *f, struct pl_target target, str
 {
     const char *name = f->program->variables[target.slot]->name;
     struct datum record = f->values[target.slot];
+    struct pl_slot *slot = &f->slots[target.slot];
+    const struct type_decl *fields;
     struct record_place place;
     enum status st = ST_OK;
 
@@ -288,9 +349,15 @@ static enum status assign_field(struct pl_frame *f, struct pl_target target, str
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                        "record \"%s\" has no field \"%s\"", name, target.field);
     TRY(set_field(f, &place.field, value, err));
+    if (slot->fields != NULL && slot->fields[place.number].domain != 0 &&
+        !domain_is_unvalidated(f->host->catalog(f->host->arg), slot->fields[place.number].domain))
+        TRY(frame_check_field(f, slot->fields[place.number], &place.field.value, err));
     TRY(record_replace_field(&record, &place, f->host->env, f->scratch, &record, err));
     TRY(check_fields(f, target, &record, err));
+    fields = slot->fields;
     TRY(frame_store(f, target.slot, &record, err));
+    slot->fields = fields;
+    slot->signature ^= hash_declarations(slot);
 out:
     return st;
 }
@@ -322,8 +389,10 @@ enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *v
 {
     enum status st = store_value(f, slot, value, err);
 
-    if (st == ST_OK && has_loose_fields(&f->slots[slot]))
+    if (st == ST_OK && has_loose_fields(&f->slots[slot])) {
         f->slots[slot].signature = hash_fields(&f->values[slot], f->scratch);
+        f->slots[slot].fields = NULL;
+    }
     return st;
 }
 
@@ -337,7 +406,7 @@ enum status frame_assign(struct pl_frame *f, struct pl_target target, struct dat
     if (target.field != NULL)
         return assign_field(f, target, value, err);
     if (v->source == TYPE_OF_VALUE)
-        frame_set_type(f, target.slot, (struct pl_type){.base = {value.type, -1}});
+        frame_set_type(f, target.slot, (struct pl_type){.base = {value.type, .typmod = -1}});
     if (value.null && v->not_null)
         return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
                        "null value cannot be assigned to variable \"%s\" declared NOT NULL",
@@ -373,7 +442,8 @@ static enum status assign_record(struct pl_frame *f, unsigned slot,
 
     if (!has_loose_fields(&f->slots[slot])) {
         TRY(make_typed_row(f, slot, values, values != NULL ? n : 0, &record, err));
-        TRY(check_fields(f, (struct pl_target){.slot = slot}, &record, err));
+        if (values != NULL)
+            TRY(check_query_row(f, slot, columns, n, &record, err));
         return frame_store(f, slot, &record, err);
     }
     fields = arena_alloc(f->scratch, (n + 1) * sizeof *fields);
@@ -385,7 +455,9 @@ static enum status assign_record(struct pl_frame *f, unsigned slot,
     }
     TRY(record_make(fields, n, f->host->env, f->scratch, &record, err));
     TRY(store_value(f, slot, &record, err));
-    f->slots[slot].signature = hash | 1; /* as hash_fields() has it, without decoding the record */
+    declare_fields(f, &f->slots[slot], columns, n);
+    /* As hash_fields() has it, without decoding the record. */
+    f->slots[slot].signature = (hash | 1) ^ hash_declarations(&f->slots[slot]);
 out:
     return st;
 }
@@ -415,8 +487,11 @@ void frame_compact(struct pl_frame *f)
         return;
     }
     fresh = run_pool_take(f->host->pool);
-    for (size_t i = 0; i < f->program->n_variables; i++)
+    for (size_t i = 0; i < f->program->n_variables; i++) {
         f->values[i] = datum_copy(&f->values[i], fresh);
+        if (f->slots[i].fields != NULL)
+            f->slots[i].fields = ARENA_COPY(fresh, f->slots[i].fields, f->slots[i].n_fields, 0);
+    }
     run_pool_give(f->host->pool, f->values_mem);
     f->values_mem = f->offsets.mem = fresh;
     f->offsets.n = 0;

@@ -262,7 +262,7 @@ struct record_field *routine_columns(const struct column_desc *cols, size_t n, s
 
     for (size_t i = 0; i < n; i++)
         fields[i] = (struct record_field){arena_copy(mem, bytes_str(cols[i].name)), cols[i].typmod,
-                                          datum_null(cols[i].type)};
+                                          datum_null(cols[i].type), cols[i].decl};
     return fields;
 }
 

@@ -8,7 +8,6 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "sql/bind/kept.h"
-#include "sql/bind/result_domain.h"
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
@@ -99,8 +98,8 @@ static enum status check_name(struct session *s, const struct create_as_stmt *t,
 }
 
 /* The query p has ended with st: takes its columns, or reports why its rows were not all taken. */
-static enum status end_gathering(const struct prepared *p, enum status st, struct gathered *g,
-                                 struct err *err)
+static enum status end_gathering(const struct prepared *p, bool is_past, enum status st,
+                                 struct gathered *g, struct err *err)
 {
     struct column_desc *columns;
 
@@ -113,6 +112,8 @@ static enum status end_gathering(const struct prepared *p, enum status st, struc
     for (size_t i = 0; i < p->n_cols; i++) {
         columns[i] = p->cols[i];
         columns[i].name = arena_strdup(&g->mem, p->cols[i].name);
+        if (is_past) /* the checks of a domain may have changed since */
+            columns[i].decl = (struct type_decl){.collation = columns[i].decl.collation};
     }
     g->rows.columns = columns;
     g->rows.n_columns = p->n_cols;
@@ -138,38 +139,10 @@ static enum status gather_from_past(struct session *s, const struct create_as_st
             st = past_query_next(q, &row, err);
         while (st == ST_OK && gather_row(g, row, plan->n_cols));
     }
-    st = end_gathering(plan, st == ST_NOTFOUND ? ST_OK : st, g, err);
+    st = end_gathering(plan, true, st == ST_NOTFOUND ? ST_OK : st, g, err);
 out:
     past_query_free(q);
     return session_check_timeout(s, st, err);
-}
-
-/* Gives the gathered columns their domains. The query is bound again for that, because planning
- * has merged its views into it and lost their casts. */
-static enum status declare_columns(struct session *s, const struct prepared *p, struct gathered *g,
-                                   struct err *err)
-{
-    struct column_desc *columns = (struct column_desc *)(uintptr_t)g->rows.columns; /* g's own */
-    struct bind_params params = {.types = p->types, .n = p->n_params, .variables = p->variables};
-    struct arena *mem = run_pool_take(&s->pool);
-    struct bind_options opts = {
-        .catalog = p->catalog, .env = &s->env, .mem = mem, .params = &params};
-    struct bound bound;
-    enum status st = bind_stmt(&opts, p->stmt, &bound, err);
-
-    for (size_t i = 0; st == ST_OK && i < g->rows.n_columns; i++)
-        columns[i].type = result_declared_type(bound.query, i);
-    run_pool_give(&s->pool, mem);
-    return st;
-}
-
-static bool has_domains(const struct catalog *c)
-{
-    for (size_t i = 0; i < c->n_objects; i++) {
-        if (c->objects[i].domain != NULL)
-            return true;
-    }
-    return false;
 }
 
 static enum status gather_from(struct session *s, const struct create_as_stmt *t,
@@ -190,9 +163,7 @@ static enum status gather_from(struct session *s, const struct create_as_stmt *t
         TRY(keep_writes(s, err));
     if (!t->no_data && !g->skip)
         st = session_run_planned(s, p, params, &out, NULL, &count, err);
-    TRY(end_gathering(p, st, g, err));
-    if (t->kind == CREATE_AS_TABLE && p->stmt->kind == STMT_SELECT && has_domains(p->catalog))
-        TRY(declare_columns(s, p, g, err));
+    TRY(end_gathering(p, false, st, g, err));
 out:
     return st;
 }

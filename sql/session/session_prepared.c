@@ -412,6 +412,7 @@ static enum status make_columns(struct prepared *p, struct err *err)
         p->cols[i].name = q->names[i];
         p->cols[i].type = q->out_vars[i]->type;
         p->cols[i].typmod = type_is_record(p->cols[i].type) ? -1 : q->out_vars[i]->typmod;
+        p->cols[i].decl = q->out_vars[i]->decl;
         describe_origin(q, q->targets[i], &p->cols[i]);
     }
     return ST_OK;

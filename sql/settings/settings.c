@@ -12,6 +12,7 @@
 #include "base/memory_pool.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
+#include "sql/settings/unheeded.h"
 #include "sql/types/charset.h"
 #include "sql/types/ts_config.h"
 #include "sql/types/utf8.h"
@@ -49,7 +50,7 @@ struct setting_def {
 
 static const struct setting_def defs[] = {
     {"application_name", "", SET_STRING, true, "Name of the client application."}, /* first */
-    {"array_nulls", "on", SET_BOOL, false, "For compatibility."},
+    {"array_nulls", "on", SET_BOOL, false, "An unquoted NULL in an array's text is a null value."},
     {"backslash_quote", "safe_encoding", SET_STRING, false, "For compatibility."},
     {"bytea_output", "hex", SET_BYTEA, false, "Output format of bytea: hex or escape."},
     {"check_function_bodies", "on", SET_BOOL, false, "For compatibility."},
@@ -429,7 +430,7 @@ static void update_plan_version(struct settings *s)
         if (affects_plans(&defs[i]))
             buf_put(&values, s->values[i].now, strlen(s->values[i].now) + 1);
     }
-    buf_put_u8(&values, (uint8_t)s->style.float_cut);
+    buf_put(&values, (uint8_t[]){(uint8_t)s->style.float_cut, s->style.no_array_nulls}, 2);
     if (s->acting_role != NULL)
         buf_put(&values, s->acting_role, strlen(s->acting_role));
     for (slot = s->plan_values; slot < s->plan_values + PLAN_VERSIONS_KEPT; slot++) {
@@ -845,7 +846,8 @@ static void refresh(struct settings *s, int i)
     }
     s->values[i].changed = defs[i].report;
     s->any_changed |= defs[i].report;
-    if (affects_plans(&defs[i]) || defs[i].kind == SET_FLOAT_DIGITS)
+    if (setting_note_in_style(defs[i].name, s->values[i].now, &s->style) ||
+        affects_plans(&defs[i]) || defs[i].kind == SET_FLOAT_DIGITS)
         update_plan_version(s);
 }
 

@@ -4,14 +4,18 @@
 #include <string.h>
 #include <strings.h>
 
+#include "sql/types/env.h"
+
 static const struct {
     const char *name, *instead;
-    const char *obeyed[7]; /* the beginnings of values, up to a NULL */
+    const char *obeyed[18]; /* the beginnings of values, up to a NULL */
 } settings[] = {
-    {"array_nulls", "NULL in an array literal is a null value", {"on", "t", "y", "1"}},
-    {"lc_monetary", "money is formatted as in the locale C", {"C.", "POSIX"}},
-    {"lc_numeric", "numbers are formatted as in the locale C", {"C.", "POSIX", "en_US"}},
-    {"lc_time", "days and months have English names", {"C.", "POSIX", "en_"}},
+    {"lc_monetary", "L in a number format fails", {"C.", "POSIX"}},
+    {"lc_numeric",
+     "D and G in a number format fail",
+     {"C.", "POSIX", "en_US", "en_GB", "en_AU", "en_CA", "en_IE", "en_IN", "en_NZ",
+      "English_United", "ja_", "ko_", "zh_", "th_", "he_", "es_MX"}},
+    {"lc_time", "TM in a date format fails", {"C.", "POSIX", "en_", "English_"}},
     {"plpgsql.extra_errors", "PL/pgSQL makes no extra checks", {"none"}},
     {"plpgsql.extra_warnings", "PL/pgSQL makes no extra checks", {"none"}},
     {"plpgsql.variable_conflict", "write #variable_conflict in the routine", {"error"}},
@@ -31,4 +35,17 @@ const char *setting_unheeded(const char *name, const char *value)
         return settings[i].instead;
     }
     return NULL;
+}
+
+bool setting_note_in_style(const char *name, const char *value, struct text_style *io)
+{
+    if (strcmp(name, "array_nulls") == 0)
+        io->no_array_nulls = strcmp(value, "off") == 0;
+    else if (strcmp(name, "lc_time") == 0)
+        io->foreign_lc_time = setting_unheeded(name, value) != NULL;
+    else if (strcmp(name, "lc_numeric") == 0)
+        io->foreign_lc_numeric = setting_unheeded(name, value) != NULL;
+    else if (strcmp(name, "lc_monetary") == 0)
+        io->foreign_lc_monetary = setting_unheeded(name, value) != NULL;
+    return strcmp(name, "array_nulls") == 0;
 }

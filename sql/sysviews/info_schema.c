@@ -1,10 +1,12 @@
 /* information_schema: what the standard has programs ask, as far as they do. */
+#include "sql/bind/declared.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/trigger.h"
+#include "sql/parse/collation.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/info_visible.h"
 #include "sql/sysviews/pg_int.h"
@@ -253,6 +255,9 @@ static void put_column_type(const struct sink *s, struct datum *row, const struc
     if (domain)
         put_object(s, &row[pg_info_columns_domain_catalog],
                    catalog_object_by_id(s->from->catalog, c->domain));
+    if (collation_is_ascii(c->collation))
+        put_names(s, &row[pg_info_columns_collation_catalog], "pg_catalog",
+                  collation_name(c->collation));
     put_length(&row[pg_info_columns_character_maximum_length], c->type, c->typmod);
     put_precision(&row[pg_info_columns_numeric_precision], c->type, c->typmod);
 }
@@ -279,10 +284,14 @@ static void columns(const struct sink *s, const struct object *o)
 {
     struct table room;
     const struct table *t = pg_as_table(o, &room);
+    struct bind_options opts = {
+        .catalog = s->from->catalog, .env = s->from->env, .mem = s->out->mem};
     struct pg_updatable updatable;
 
     if (t == NULL || object_is_matview(o))
         return;
+    if (o->view != NULL)
+        room.columns = view_declared_columns(&opts, o);
     updatable = pg_updatable(&s->text, o);
     for (uint16_t k = 0; k < t->n_columns; k++) {
         const struct column *c = &t->columns[k];

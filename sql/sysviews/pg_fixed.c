@@ -1,5 +1,6 @@
 /* pg_database, pg_am and their like: what is the same for everybody, or not there at all. */
 #include "sql/catalog/rights.h"
+#include "sql/parse/collation.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/cast.h"
 #include "sql/types/ts_config.h"
@@ -99,27 +100,21 @@ static enum status fill_am(const struct virtual_source *from, struct virtual_row
 static enum status fill_collation(const struct virtual_source *from, struct virtual_rows *out,
                                   struct err *err)
 {
-    static const struct {
-        int64_t oid;
-        const char *name, *provider, *locale;
-    } collations[] = {{PG_OID_COLLATION_DEFAULT, "default", "d", NULL},
-                      {PG_OID_COLLATION_C, "C", "c", "C"},
-                      {951, "POSIX", "c", "POSIX"}};
-
     (void)from;
     (void)err;
-    for (size_t i = 0; i < 3; i++) {
+    for (int i = 0; i < N_COLLATIONS; i++) {
+        const struct collation *c = collation_at(i);
         struct datum *row = PG_ROW(out, collation);
 
-        row[pg_collation_oid].i = collations[i].oid;
-        row[pg_collation_collname].s = bytes_str(collations[i].name);
+        row[pg_collation_oid].i = c->id;
+        row[pg_collation_collname].s = bytes_str(c->name);
         row[pg_collation_collnamespace].i = PG_OID_CATALOG;
         row[pg_collation_collowner].i = PG_OID_OWNER;
-        row[pg_collation_collprovider].s = bytes_str(collations[i].provider);
+        row[pg_collation_collprovider].s = bytes_str(c->locale != NULL ? "c" : "d");
         row[pg_collation_collisdeterministic].b = true;
         row[pg_collation_collencoding].i = -1;
-        pg_put_text(&row[pg_collation_collcollate], collations[i].locale);
-        pg_put_text(&row[pg_collation_collctype], collations[i].locale);
+        pg_put_text(&row[pg_collation_collcollate], c->locale);
+        pg_put_text(&row[pg_collation_collctype], c->locale);
     }
     return ST_OK;
 }

@@ -131,6 +131,11 @@ struct pg_layout {
 };
 struct pg_layout pg_layout(enum sql_type t);
 
+static inline uint32_t pg_column_collation(const struct column *c)
+{
+    return c->collation != 0 ? c->collation : pg_layout(c->type).collation;
+}
+
 /* pg_extension.c: the oid of the schema that an extension is installed in. */
 uint32_t pg_extension_schema(const struct object *installed);
 

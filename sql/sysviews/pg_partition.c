@@ -417,7 +417,7 @@ static void put_partitioned(const struct pg_text_source *from, struct virtual_ro
 
         columns[i] = c->computed_sql != NULL ? 0 : pg_position(t, at);
         classes[i] = pg_opclass_of(c->type);
-        collations[i] = pg_layout(c->type).collation;
+        collations[i] = pg_column_collation(c);
         if (c->computed_sql != NULL)
             buf_printf(&expressions, "%s%s", expressions.len > 0 ? ", " : "",
                        pg_expr_text(from, t, c->computed_sql));

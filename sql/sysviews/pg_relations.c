@@ -1,4 +1,5 @@
 /* pg_class, pg_attribute, pg_attrdef, pg_index, pg_sequence, pg_namespace: what users define. */
+#include "sql/bind/declared.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
@@ -291,7 +292,7 @@ static struct datum *put_attribute(struct virtual_rows *out, uint32_t relation,
                                                                                      : "");
     row[pg_attribute_attgenerated].s = bytes_str(c->generated_sql != NULL ? "s" : "");
     row[pg_attribute_attislocal].b = true;
-    row[pg_attribute_attcollation].i = layout.collation;
+    row[pg_attribute_attcollation].i = pg_column_collation(c);
     return row;
 }
 
@@ -321,9 +322,11 @@ static void put_index_attributes(const struct virtual_source *from, struct virtu
     for (size_t p = 0; p < ix->n_parts + ix->n_included; p++) {
         const struct column *c = &t->columns[index_column(ix, p)];
 
-        put_attribute(out, pg_part_oid(from->catalog, t, ix->id),
-                      &(struct column){.name = names[p], .type = c->type, .typmod = c->typmod},
-                      (int64_t)p + 1);
+        put_attribute(
+            out, pg_part_oid(from->catalog, t, ix->id),
+            &(struct column){
+                .name = names[p], .type = c->type, .typmod = c->typmod, .collation = c->collation},
+            (int64_t)p + 1);
     }
 }
 
@@ -340,7 +343,9 @@ static void put_column_rights(const struct virtual_source *from, struct virtual_
 static void put_object_attributes(const struct virtual_source *from, struct virtual_rows *out,
                                   const struct object *o)
 {
+    const struct bind_options opts = {.catalog = from->catalog, .env = from->env, .mem = out->mem};
     const struct table *t = o->table;
+    const struct column *shown;
     int64_t position = 0;
 
     for (size_t k = t == NULL ? 0 : pg_first_index(t); t != NULL && k < t->n_indexes; k++)
@@ -358,9 +363,10 @@ static void put_object_attributes(const struct virtual_source *from, struct virt
         row[pg_attribute_attinhcount].i = t->partition_of != 0;
         put_column_rights(from, out, o, t->columns[k].id, row);
     }
+    shown = o->view != NULL ? view_declared_columns(&opts, o) : NULL;
     for (size_t k = 0; o->view != NULL && k < o->view->n_columns; k++)
         put_column_rights(from, out, o, (uint32_t)k + 1,
-                          put_attribute(out, pg_oid(o->id), &o->view->columns[k], ++position));
+                          put_attribute(out, pg_oid(o->id), &shown[k], ++position));
     for (size_t k = 0; o->composite != NULL && k < o->composite->n_columns; k++)
         (void)put_attribute(out, pg_oid(o->id), &o->composite->columns[k], ++position);
     if (o->sequence != NULL)
@@ -450,7 +456,7 @@ static void put_index(const struct pg_text_source *from, struct virtual_rows *ou
     }
     for (size_t i = 0; i < ix->n_parts; i++) {
         options[i] = key_is_desc(ix->parts[i].dir) | key_has_nulls_first(ix->parts[i].dir) << 1;
-        collations[i] = pg_layout(t->columns[ix->parts[i].column].type).collation;
+        collations[i] = pg_column_collation(&t->columns[ix->parts[i].column]);
         classes[i] = pg_opclass_of_part(t, ix, i);
     }
     row[pg_index_indexrelid].i = pg_part_oid(from->catalog, t, ix->id);

@@ -171,6 +171,8 @@ static void put_domain(const struct virtual_source *from, struct virtual_rows *o
     row[pg_type_typbasetype].i =
         over == NULL ? type_oid(d->base) : type_oid(type_user(TYPE_ENUM, d->over));
     row[pg_type_typtypmod].i = over == NULL ? d->typmod : -1;
+    if (d->collation != 0)
+        row[pg_type_typcollation].i = d->collation;
     text = pg_domain_default_text(&source, d);
     pg_put_text(&row[pg_type_typdefault], text);
     pg_put_text(&row[pg_type_typdefaultbin], text);

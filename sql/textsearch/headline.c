@@ -3,6 +3,7 @@
 
 #include "base/arena_array.h"
 #include "sql/limits.h"
+#include "sql/types/text_rules.h"
 
 enum {
     COVER_TOKENS_MIN = 100,
@@ -65,8 +66,9 @@ static void count(const struct headline *h, int64_t i, int sign, struct excerpt 
 
 static void show(struct headline *h, struct excerpt e)
 {
+    /* A later fragment may extend over a repeat, though not under the earlier text rules. */
     for (int64_t i = e.first; i <= e.last; i++)
-        h->pieces[i].shown = true;
+        h->pieces[i].shown = !h->pieces[i].repeat || !text_rules_are_collated();
 }
 
 /* Pieces */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "sql/limits.h"
+#include "sql/textsearch/word_order.h"
 
 enum {
     BY_LOG_LENGTH = 1,
@@ -40,12 +41,6 @@ static double length_of(struct tsvector v)
 
 /* By frequency and proximity */
 
-static int by_word(const void *a, const void *b)
-{
-    return bytes_cmp((*(const struct tsquery *const *)a)->word,
-                     (*(const struct tsquery *const *)b)->word);
-}
-
 /* Returns the lexemes of each distinct word of the query. */
 static struct tsvector *find_words(const struct ts_ranking *r, struct arena *mem, size_t *out_n)
 {
@@ -53,9 +48,9 @@ static struct tsvector *find_words(const struct ts_ranking *r, struct arena *mem
     struct tsvector *found = arena_alloc(mem, r->query->n_words * sizeof *found);
 
     *out_n = 0;
-    qsort(words, r->query->n_words, sizeof(void *), by_word);
+    ts_sort_words(words, r->query->n_words);
     for (size_t i = 0; i < r->query->n_words; i++)
-        if (i == 0 || by_word(&words[i], &words[i - 1]) != 0)
+        if (i == 0 || !bytes_eq(words[i]->word, words[i - 1]->word))
             found[(*out_n)++] = tsvector_find(r->document, words[i]->word, words[i]->prefix);
     return found;
 }

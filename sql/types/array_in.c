@@ -93,6 +93,8 @@ static enum status read_item(struct reader *r)
         TRY(read_bare(r, &plain));
     if (!r->want_values)
         return ST_OK;
+    if (r->in->env != NULL && r->in->env->style != NULL && r->in->env->style->no_array_nulls)
+        plain = false;
     if (!plain || r->word.len != 4 || strncasecmp((const char *)r->word.ptr, "null", 4) != 0)
         TRY(datum_input_typmod(item.type, r->in->typmod,
                                arena_copy(r->in->mem, buf_bytes(&r->word)), r->in->env, r->in->mem,

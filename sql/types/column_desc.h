@@ -5,6 +5,7 @@
 #define MRD_SQL_TYPES_COLUMN_DESC_H
 
 #include "sql/types/datum.h"
+#include "sql/types/type_decl.h"
 
 struct column_desc {
     const char *name;
@@ -13,6 +14,7 @@ struct column_desc {
     uint32_t table_oid;    /* 0: not a plain column */
     int16_t column_number; /* 1-based, 0 likewise */
     bool binary; /* of a BINARY cursor: that is how its values leave, unless Bind says how */
+    struct type_decl decl;
 };
 
 #endif

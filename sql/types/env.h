@@ -45,6 +45,9 @@ struct text_style {
     /* 0: floats are exact; n: with n - 1 digits fewer than are sure (extra_float_digits) */
     int float_cut;
     const struct charset *charset; /* client_encoding (sql/types/charset.h); NULL: UTF-8 */
+    bool no_array_nulls;           /* array_nulls is off */
+    /* These settings name a locale whose formats Meridian does not have. */
+    bool foreign_lc_time, foreign_lc_numeric, foreign_lc_monetary;
 };
 
 /* The settings of searches in texts. */
@@ -346,6 +349,7 @@ struct func_env {
     size_t result_max; /* bytes that one text value may have; 0: LIMIT_VALUE_BYTES; more is 54000 */
     const bool *cancel;       /* the statement shall end; NULL: nobody asks */
     int64_t deadline_mono_ns; /* statement_timeout; 0 none */
+    uint32_t collation;       /* of the call in progress: see func.collation */
 };
 
 static inline struct item_offsets *func_item_offsets(const struct func_env *env)

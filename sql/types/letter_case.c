@@ -3,6 +3,7 @@
 #include <unictype.h>
 
 #include "sql/types/text_rules.h"
+#include "sql/types/type_decl.h"
 #include "sql/types/utf8.h"
 
 /* TEXT_RULES_ORIGINAL knows only these pairs. Stored keys depend on the list: never change it. */
@@ -44,7 +45,7 @@ static uint32_t original_case(uint32_t c, bool upper)
     return c;
 }
 
-static uint32_t with_case(uint32_t c, bool upper)
+uint32_t utf8_char_in_case(uint32_t c, bool upper)
 {
     if (c < 0x80 && upper)
         return c >= 'a' && c <= 'z' ? c - 32 : c;
@@ -61,7 +62,7 @@ static struct bytes convert(struct bytes text, bool upper, struct arena *mem)
     size_t n = 0;
 
     for (size_t at = 0; at < text.len; at += utf8_step(text, at))
-        n += utf8_put(with_case(utf8_get(text, at), upper), out + n);
+        n += utf8_put(utf8_char_in_case(utf8_get(text, at), upper), out + n);
     return bytes_of(out, n);
 }
 
@@ -93,9 +94,32 @@ struct bytes utf8_initcap(struct bytes text, struct arena *mem)
         uint32_t c = utf8_get(text, at);
 
         if (!text_rules_are_corrected())
-            c = with_case(c, false);
-        n += utf8_put(with_case(c, !in_word), out + n);
+            c = utf8_char_in_case(c, false);
+        n += utf8_put(utf8_char_in_case(c, !in_word), out + n);
         in_word = is_in_word(c);
     }
     return bytes_of(out, n);
+}
+
+static struct bytes ascii_in_case(struct bytes text, enum text_case to, struct arena *mem)
+{
+    uint8_t *out = arena_alloc(mem, text.len + 1);
+    bool in_word = false;
+
+    for (size_t i = 0; i < text.len; i++) {
+        uint8_t c = text.ptr[i];
+        bool upper = to == TEXT_UPPER || (to == TEXT_INITCAP && !in_word);
+
+        out[i] = c < 0x80 ? (uint8_t)utf8_char_in_case(c, upper) : c;
+        in_word = c < 0x80 && is_in_word(c);
+    }
+    return bytes_of(out, text.len);
+}
+
+struct bytes utf8_in_case(struct bytes text, enum text_case to, uint32_t collation,
+                          struct arena *mem)
+{
+    if (collation_is_ascii(collation))
+        return ascii_in_case(text, to, mem);
+    return to == TEXT_INITCAP ? utf8_initcap(text, mem) : convert(text, to == TEXT_UPPER, mem);
 }

@@ -8,6 +8,7 @@
 #define MRD_SQL_RECORD_H
 
 #include "sql/types/datum.h"
+#include "sql/types/type_decl.h"
 
 struct func_env;
 
@@ -16,7 +17,8 @@ enum { RECORD_FIELDS_MAX = 1664, RECORD_DEPTH_MAX = 16 };
 struct record_field {
     struct bytes name;
     int32_t typmod;
-    struct datum value; /* has its type even if it is NULL */
+    struct datum value;    /* has its type even if it is NULL */
+    struct type_decl decl; /* of a query's column; a record does not keep it */
 };
 
 struct record_iter {

@@ -15,8 +15,11 @@
 enum text_rules {
     TEXT_RULES_NONE = 0,     /* of a catalog that was never written */
     TEXT_RULES_ORIGINAL = 1, /* those of releases 0.1.0 and 0.2.0 */
-    TEXT_RULES_CORRECTED = 2 /* a thread begins with these */
+    TEXT_RULES_CORRECTED = 2,
+    /* Adds collations, the classes and cases of regular expressions, and overloads by domain. */
+    TEXT_RULES_COLLATED = 3
 };
+#define TEXT_RULES_LATEST TEXT_RULES_COLLATED /* a thread begins with these */
 
 extern _Thread_local enum text_rules thread_text_rules;
 
@@ -27,7 +30,12 @@ static inline enum text_rules text_rules_now(void)
 
 static inline bool text_rules_are_corrected(void)
 {
-    return thread_text_rules == TEXT_RULES_CORRECTED;
+    return thread_text_rules >= TEXT_RULES_CORRECTED;
+}
+
+static inline bool text_rules_are_collated(void)
+{
+    return thread_text_rules >= TEXT_RULES_COLLATED;
 }
 
 /* Sets this thread's rules, unless they are TEXT_RULES_NONE. Returns those that it had. */

@@ -41,5 +41,11 @@ uint32_t utf8_get(struct bytes text,
 struct bytes utf8_upper(struct bytes text, struct arena *mem);
 struct bytes utf8_lower(struct bytes text, struct arena *mem);
 struct bytes utf8_initcap(struct bytes text, struct arena *mem);
+/* The same under a collation (type_decl.h). */
+enum text_case { TEXT_LOWER, TEXT_UPPER, TEXT_INITCAP };
+struct bytes utf8_in_case(struct bytes text, enum text_case to, uint32_t collation,
+                          struct arena *mem);
+/* One character, under the default collation. */
+uint32_t utf8_char_in_case(uint32_t c, bool upper);
 
 #endif

@@ -346,12 +346,12 @@ static void fake_fill(struct fake_statement *st, const char *name, const char *t
         st->types[st->n_types++] = t == TYPE_UNKNOWN ? TYPE_INT8 : t;
     }
     if (strncmp(text, "rows ", 5) == 0 || strncmp(text, "later ", 6) == 0) {
-        st->cols[0] = (struct column_desc){"n", TYPE_INT8, -1, 16384, 1, false};
-        st->cols[1] = (struct column_desc){"t", TYPE_TEXT, -1, 16384, 2, false};
+        st->cols[0] = (struct column_desc){"n", TYPE_INT8, -1, 16384, 1, .binary = false};
+        st->cols[1] = (struct column_desc){"t", TYPE_TEXT, -1, 16384, 2, .binary = false};
         st->n_cols = 2;
     } else if (strncmp(text, "echo", 4) == 0) {
         for (size_t i = 0; i < st->n_types; i++)
-            st->cols[i] = (struct column_desc){"echo", st->types[i], -1, 0, 0, false};
+            st->cols[i] = (struct column_desc){"echo", st->types[i], .typmod = -1};
         st->n_cols = st->n_types;
     }
 }

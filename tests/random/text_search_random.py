@@ -5,7 +5,6 @@ Both servers get the same random texts and queries, as expressions and as search
 tables. PostgreSQL's database is created with the locale C.UTF-8. Exits with 1 on a difference.
 """
 import random
-import re
 import sys
 from typing import Any, Iterator
 
@@ -67,9 +66,7 @@ def expressions() -> Iterator[Statement]:
     pair = "FROM (SELECT %s::tsvector v, %s::tsquery q, %s n) t"
     values = (vector(), query(LEXEMES), random.choice([0, random.randrange(64)]))
     yield f"SELECT q, querytree(q), v @@ q, ts_rank_cd(v, q, n) {pair}", values
-    words = set(re.findall(r"([a-d]+)(:\*)?", values[1]))
-    if len(dict(words)) == len(words):  # of a and a:*, PostgreSQL ranks by an arbitrary one
-        yield f"SELECT ts_rank(v, q, n) {pair}", values
+    yield f"SELECT ts_rank(v, q, n) {pair}", values
     yield "SELECT ts_headline('english', %s, to_tsquery('english', %s), %s)", (
         prose(), query(WORDS[:10], 2), random.choice(OPTIONS))
 
@@ -81,8 +78,7 @@ def searches() -> Iterator[Statement]:
     pattern = "%".join(noise()[:4] for _ in range(2)) + "%"
     for condition, value in (("v @@ %s", query(LEXEMES)), ("s LIKE %s", "%" + pattern[-5:]),
                              ("s ILIKE %s", pattern), ("s %% %s", noise())):
-        if value.isascii():  # pg_trgm's letters outside ASCII differ
-            yield f"SELECT id FROM t WHERE {condition} AND s ~ '^[ -~]*$' ORDER BY id", (value,)
+        yield f"SELECT id FROM t WHERE {condition} ORDER BY id", (value,)
 
 
 def connect(port: str, options: str) -> Any:

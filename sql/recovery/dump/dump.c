@@ -1,5 +1,6 @@
 /* The order of a script: objects after what they need, then the parts that can form cycles. */
 #include "sql/recovery/dump/dump.h"
+#include "sql/parse/collation.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -83,7 +84,7 @@ const char *dump_keyword(const struct object *o)
                                                          : object_kinds[o->kind].keyword;
 }
 
-const char *dump_type(const struct dumper *d, const struct column *c)
+static const char *bare_type(const struct dumper *d, const struct column *c)
 {
     enum sql_type type = column_declared_type(c);
     enum sql_type item = type_is_array(type) ? type_item_of(type) : type;
@@ -95,6 +96,16 @@ const char *dump_type(const struct dumper *d, const struct column *c)
                             item == type ? "" : "[]");
     return names_show_types(d->catalog, d->o->env->path, type_name_format(type, typmod, d->mem),
                             d->mem);
+}
+
+const char *dump_type(const struct dumper *d, const struct column *c)
+{
+    const struct domain *domain = domain_of(d->catalog, c->domain);
+
+    if (c->collation == (domain != NULL ? domain->collation : COLLATION_NONE))
+        return bare_type(d, c);
+    return arena_printf(d->mem, "%s COLLATE %s", bare_type(d, c),
+                        dump_ident(collation_name(c->collation), d->mem));
 }
 
 const char *dump_comment(const struct dumper *d, uint32_t id, const char *key)

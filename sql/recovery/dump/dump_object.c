@@ -68,8 +68,10 @@ static const char *domain_check_text(const struct dumper *d, const struct domain
 static void put_domain(const struct dumper *d, struct buf *out, const struct object *o)
 {
     const struct domain *domain = o->domain;
-    const struct column base = {
-        .type = domain->base, .typmod = domain->typmod, .domain = domain->over};
+    const struct column base = {.type = domain->base,
+                                .typmod = domain->typmod,
+                                .domain = domain->over,
+                                .collation = domain->collation};
     bool *postponed = arena_zalloc(d->mem, (domain->n_checks + 1) * sizeof *postponed);
 
     d->postponed[dump_index_of(d, o)] = postponed;

@@ -12,3 +12,7 @@ SELECT CASE WHEN true THEN inet_client_addr() ELSE inet '::1' END;
 SELECT host(lower('127.0.0.1'));
 DROP FUNCTION shown;
 DROP TABLE audit;
+select inet_client_addr() in ('127.0.0.1/32', '::1/128'), inet_client_addr() not in ('10.0.0.1', '127.0.0.1/32', '::1/128'), inet_client_addr()::text like '%/%';
+create view address_text as select inet_client_addr()::text like '%/%' as has_mask;
+select * from address_text;
+drop view address_text;

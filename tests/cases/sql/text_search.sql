@@ -40,3 +40,5 @@ SELECT q, (SELECT sum(id) FROM pages WHERE v @@ q) FROM unnest('{cat,cats,word1:
 SELECT count(*) FROM pages WHERE to_tsvector('simple', body) @@ (repeat('x', 70) || '1')::tsquery AND w @@ 'cat';
 SELECT pg_get_indexdef('pages_w'::regclass);
 DROP TABLE pages;
+-- Of a word and its prefix, PostgreSQL's sort decides which one counts.
+SELECT ts_rank('abc:5B,5A b:8A d:7A ab:5A c:2B,6,5B'::tsvector, '((a | c) | c) <2> ((a <2> a:*D) <2> (abc <2> c))');

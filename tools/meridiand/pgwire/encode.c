@@ -164,6 +164,7 @@ static void put_report(struct wire *w, char type, const char *severity, const st
     put_field(w, 's', err->schema);
     put_field(w, 't', err->table);
     put_field(w, 'c', err->column);
+    put_field(w, 'd', err_text(err, ERR_DATATYPE));
     put_field(w, 'n', err->constraint);
     put_field(w, 'F', slash == NULL ? err->file : slash + 1);
     put_number_field(w, 'L', err->line);

@@ -1,0 +1,10 @@
+create table t (a text[] default '{NULL}');
+select ('{NULL}'::text[])[1] is null;
+set array_nulls = off;
+select ('{NULL}'::text[])[1] is null;
+alter table t add b text[] default '{NULL}';
+insert into t default values;
+reset array_nulls;
+insert into t default values;
+select a[1] is null, b[1] is null from t;
+drop table t;

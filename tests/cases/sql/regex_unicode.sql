@@ -1,0 +1,4 @@
+-- Classes and cases of regular expressions outside ASCII.
+select p, count(*), sum(c) from unnest(array['\s', '\S', '\w', '\W', '[^\W_]', '[\W\d]', '\m', '[[:alpha:]]', '[[:alnum:]]', '[[:upper:]]', '[[:lower:]]', '[[:punct:]]', '[^[:punct:]a]', '[[:graph:]]', '[[:print:]]', '[[:blank:]]', '[[:cntrl:]]']) with ordinality u(p, i), lateral (select c from generate_series(1, 12400) c where (c < 800 or c % 7 = 0 or c between 8192 and 8300) and chr(c) ~ p offset 0) s group by p, i order by i;
+select 'ſ' ~* 's', 'ς' ~* 'σ', 'σ' ~* 'ς', 'Σ' ~* 'ς', U&'\212A' ~* 'k', 'k' ~* U&'\212A', 'ſ' ~* '[a-z]', 'ſ' ~* '[^s]', 'S' ~* 'ſ', 'ẞ' ~* 'ß', 'İ' ~* 'i', 'I' ~* 'ı', 'É' ~* '[à-ÿ]', 'SSk' ~* '^s+K$';
+select regexp_replace('né²e x_1 ٣', '\y', '|', 'g'), regexp_replace('ab é', '\Y', '|', 'g'), regexp_replace('aé é', '\M', '|', 'g'), U&'a\00A0b' ~ '\s';
