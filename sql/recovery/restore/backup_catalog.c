@@ -90,7 +90,7 @@ enum status backup_catalog_decode(const char *property, struct catalog **out, st
         previous = id;
         *ARRAY_PUSH(&edits) = (struct catalog_edit){.id = (uint32_t)id, .row = rd_bytes(&in)};
     }
-    if (!sound || in.bad || format != DATABASE_CATALOG_FORMAT || rules > TEXT_RULES_CORRECTED)
+    if (!sound || in.bad || format != DATABASE_CATALOG_FORMAT || rules > TEXT_RULES_LATEST)
         TRY(err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                     "the catalog in the backup is damaged or has an unknown format"));
     empty = catalog_empty(&system_views, (enum text_rules)rules);
