@@ -96,6 +96,8 @@ struct rte {
     bool key_share;   /* FOR KEY SHARE of such a table, and nothing stronger */
     bool only_locked; /* by a locking clause: its rows are not written. Set by the planner */
     bool keeps_keys;  /* an UPDATE of no unique column, in a table with foreign keys. Likewise */
+    /* The UPDATE or MERGE that may change a key to which others refer; or NULL. Likewise */
+    const struct dml *key_update;
     /* What IN and EXISTS match the block's rows by, if this one is locked. Set by the planner. */
     struct bx **partner_keys;
     size_t n_partner_keys;
@@ -117,6 +119,16 @@ struct rte {
 static inline bool rte_may_be_referenced(const struct rte *r)
 {
     return r->table->n_references > 0 || r->table->partitioning != NULL;
+}
+
+/* Returns whether a foreign key could name the columns of the index, were it not deferrable. */
+static inline bool index_is_plain_key(const struct table *t, const struct index *ix)
+{
+    bool plain = (ix->unique || ix->deferrable) && !ix->partial && ix->state == INDEX_PUBLIC;
+
+    for (size_t i = 0; plain && i < ix->n_parts; i++)
+        plain = !t->columns[ix->parts[i].column].hidden;
+    return plain;
 }
 
 /* Returns whether the slot holds a column of the relation, or its row mark. */

@@ -346,7 +346,7 @@ static enum status lock_relations(struct query *q, rel_set which, const struct l
         if (r->kind != RTE_TABLE)
             continue;
         r->key_share = l->strength == LOCK_KEY_SHARE && r->table->n_references > 0 &&
-                       r->table->partitioning == NULL && (r->lock == TXN_LOCK_NONE || r->key_share);
+                       (r->lock == TXN_LOCK_NONE || r->key_share);
         r->lock = r->lock == TXN_LOCK_EXCLUSIVE ? r->lock : lock;
         r->wait = r->wait < wait ? wait : r->wait;
         r->lock_keys |= l->strength == LOCK_UPDATE && rte_may_be_referenced(r);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
+#include "txn/gateway/row_locks.h"
 
 void table_locks_add(struct table_lock_list *l, struct table_lock lock)
 {
@@ -39,8 +40,8 @@ static bool skip_range(void *arg, struct bytes key, struct buf *out_start, struc
 }
 
 /* The scan wants none of the keys. */
-enum status table_lock_prefix(struct txn *txn, struct bytes prefix, enum txn_lock lock,
-                              struct err *err)
+static enum status lock_range(struct txn *txn, struct bytes prefix, enum txn_lock lock,
+                              bool admits_lockers, struct err *err)
 {
     struct txn_scan_options range = {
         .start = prefix, .lock = lock, .filter = reject_row, .skip = skip_range};
@@ -54,11 +55,21 @@ enum status table_lock_prefix(struct txn *txn, struct bytes prefix, enum txn_loc
     range.end = buf_bytes(&end);
     range.filter_arg = &range;
     st = txn_scan_open(txn, &range, &scan, err);
+    if (st == ST_OK)
+        txn_scan_heed_savepoints(scan);
+    if (st == ST_OK && admits_lockers)
+        txn_scan_admit_lockers(scan);
     while (st == ST_OK)
         st = txn_scan_next(scan, &key, &value, err);
     txn_scan_close(scan);
     buf_fini(&end);
     return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+enum status table_lock_prefix(struct txn *txn, struct bytes prefix, enum txn_lock lock,
+                              struct err *err)
+{
+    return lock_range(txn, prefix, lock, false, err);
 }
 
 enum status table_lock_rows(struct txn *txn, const struct table *t, enum txn_lock lock,
@@ -68,7 +79,7 @@ enum status table_lock_rows(struct txn *txn, const struct table *t, enum txn_loc
     enum status st;
 
     row_put_start(&prefix, t, &t->indexes[0]);
-    st = table_lock_prefix(txn, buf_bytes(&prefix), lock, err);
+    st = lock_range(txn, buf_bytes(&prefix), lock, lock == TXN_LOCK_SHARED, err);
     buf_fini(&prefix);
     return st;
 }

@@ -27,7 +27,7 @@ void table_locks_add_tree(struct table_lock_list *l, const struct catalog *c,
 enum status table_lock_prefix(struct txn *txn, struct bytes prefix, enum txn_lock lock,
                               struct err *err) MRD_CHECKED;
 /* Locks all rows of a table. Unlike a table lock, this also stops jobs, nodes of an earlier
- * release, and gateways that were passed over. */
+ * release, and gateways that were passed over. A shared lock admits FOR UPDATE (T39). */
 enum status table_lock_rows(struct txn *txn, const struct table *t, enum txn_lock lock,
                             struct err *err) MRD_CHECKED;
 

@@ -54,11 +54,13 @@ static enum status choose(struct node *n, const struct dml *d, const struct merg
     return ST_OK;
 }
 
-enum status merge_foresee(struct node *n, const struct dml *d, enum merge_act *out, struct err *err)
+enum status merge_foresee(struct node *n, const struct dml *d, enum merge_act *out,
+                          struct bx *const **out_values, struct err *err)
 {
     const struct merge_action *a;
     enum status st;
 
+    *out_values = NULL;
     *out = is_matched(n, d) ? MERGE_UPDATE : MERGE_NOTHING;
     if (*out == MERGE_NOTHING)
         return ST_OK;
@@ -68,6 +70,8 @@ enum status merge_foresee(struct node *n, const struct dml *d, enum merge_act *o
             return ST_OK;
     st = choose(n, d, &a, err);
     *out = a != NULL ? a->act : MERGE_NOTHING;
+    if (*out == MERGE_UPDATE)
+        *out_values = a->values;
     return st;
 }
 

@@ -9,8 +9,9 @@
 #include "sql/exec/exec_int.h"
 
 /* Tells what the join's row in the frame of `n` is expected to do to its target: MERGE_NOTHING,
- * MERGE_DELETE, or MERGE_UPDATE, which also stands for an action that cannot be foreseen. */
+ * MERGE_DELETE, or MERGE_UPDATE, which also stands for an action that cannot be foreseen.
+ * *out_values are those of a foreseen update, or NULL. */
 enum status merge_foresee(struct node *n, const struct dml *d, enum merge_act *out,
-                          struct err *err) MRD_CHECKED;
+                          struct bx *const **out_values, struct err *err) MRD_CHECKED;
 
 #endif

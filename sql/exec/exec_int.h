@@ -32,6 +32,7 @@ struct lookups {
     struct arena *mem;       /* of what follows; reset with each batch. NULL until wanted */
     struct mvcc_item *items; /* as asked for, then by key */
     size_t *place;           /* of the i-th asked for; NULL: it stands there */
+    bool *with_key;          /* in the order of `items`: the row's key is locked too. May be NULL */
     size_t n, at;
     size_t batch; /* so many in the next one: it grows, for many are only asked for the first few */
 };
@@ -343,6 +344,8 @@ enum status lookups_read(struct node *n, struct lookups *l, enum txn_lock lock,
                          struct err *err) MRD_CHECKED;
 enum status lookups_lock(struct node *n, struct lookups *l, const struct txn_locking *how,
                          struct err *err) MRD_CHECKED;
+/* Puts the items in the order of their keys, as reading or locking them does. */
+void lookups_sort(struct lookups *l);
 /* The next one asked for; NULL: the batch is at its end. */
 const struct mvcc_item *lookups_next(struct lookups *l);
 

@@ -32,7 +32,8 @@ static bool any_has_effects(struct bx *const *items, size_t n)
 /* Returns whether the scan can be abandoned and repeated without any effect but its locks. */
 static bool is_repeatable(const struct plan *p)
 {
-    if (p->kind != PLAN_SCAN || p->scan.rte->wait != TXN_WAITS || p->scan.rte->key_share)
+    if (p->kind != PLAN_SCAN || p->scan.rte->wait != TXN_WAITS || p->scan.rte->key_share ||
+        (p->scan.rte->key_update != NULL && !p->scan.late))
         return false;
     return !any_has_effects(p->filter, p->n_filter) &&
            !any_has_effects(p->scan.conds, p->scan.n_conds) &&

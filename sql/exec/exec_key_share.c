@@ -13,16 +13,6 @@ struct kept_entry {
     struct mvcc_item *row;
 };
 
-/* One that a foreign key may name. */
-static bool is_plain_key(const struct table *t, const struct index *ix)
-{
-    bool plain = ix->unique && !ix->primary && !ix->partial && ix->state == INDEX_PUBLIC;
-
-    for (size_t i = 0; i < ix->n_parts; i++)
-        plain &= !t->columns[ix->parts[i].column].hidden;
-    return plain;
-}
-
 static int by_key(const void *a, const void *b)
 {
     return bytes_cmp(((const struct kept_entry *)a)->key, ((const struct kept_entry *)b)->key);
@@ -84,14 +74,43 @@ out:
     return st;
 }
 
+static enum status keep_all_entries(struct node *n, const struct rte *r, struct lookups *l,
+                                    struct err *err)
+{
+    const struct table *t = r->table;
+    enum status st = ST_OK;
+
+    for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes && l->n > 0; ix++)
+        if (ix->unique && !ix->primary && index_is_plain_key(t, ix))
+            TRY(keep_entries(n, r, ix, l, err));
+out:
+    return st;
+}
+
+static uint32_t table_of(const struct mvcc_item *row)
+{
+    struct rd key = rd_of(row->key);
+
+    (void)key_get_id(&key); /* the database's */
+    return (uint32_t)key_get_id(&key);
+}
+
 enum status lock_unique_keys(struct node *n, const struct rte *r, struct lookups *l,
                              struct err *err)
 {
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < r->table->n_indexes && l->n > 0; i++)
-        if (is_plain_key(r->table, &r->table->indexes[i]))
-            TRY(keep_entries(n, r, &r->table->indexes[i], l, err));
+    if (r->table->partitioning == NULL)
+        return keep_all_entries(n, r, l, err);
+    for (size_t at = 0, end = 0; at < l->n; at = end) { /* a partition's rows are adjacent */
+        const uint32_t id = table_of(&l->items[at]);
+        struct lookups part = {.mem = l->mem, .items = &l->items[at]};
+
+        while (end < l->n && table_of(&l->items[end]) == id)
+            end++;
+        part.n = end - at;
+        TRY(keep_all_entries(n, plan_partition_rte(r, id), &part, err));
+    }
 out:
     return st;
 }

@@ -8,6 +8,7 @@
 #include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_key_update.h"
 #include "sql/exec/exec_rules.h"
 #include "txn/core/conflict.h"
 
@@ -87,7 +88,8 @@ static enum status gather(struct node *n, struct err *err)
     }
     if (l->n == 0)
         return ST_NOTFOUND;
-    st = lock_keys(n, n->plan->scan.rte, l, err);
+    st = (n->plan->scan.rte->key_update != NULL ? key_update_lock_unseen
+                                                : lock_keys)(n, n->plan->scan.rte, l, err);
 out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
@@ -243,9 +245,11 @@ out:
     return st;
 }
 
-static enum status take(struct node *n, struct mvcc_item item, bool *out_pass, struct err *err)
+static enum status take(struct node *n, const struct mvcc_item *locked, bool *out_pass,
+                        struct err *err)
 {
     const struct rte *r = n->plan->scan.rte;
+    struct mvcc_item item = *locked;
     const struct bytes key = item.key;
     enum row_fate fate;
     bool visible = true;
@@ -258,7 +262,8 @@ static enum status take(struct node *n, struct mvcc_item item, bool *out_pass, s
         if (!visible)
             return ST_OK;
     }
-    TRY(lock_judge(n, r, n->scan.moment, &item, &fate, err));
+    TRY(lock_judge(n, key_update_rte(n, r, &n->scan.locked, locked), n->scan.moment, &item, &fate,
+                   err));
     n->scan.row_key = item.key;
     if (fate == ROW_SAME) {
         TRY(scan_show(n, &item, err));
@@ -284,7 +289,7 @@ enum status scan_next_locked(struct node *n, struct err *err)
         }
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));
-        TRY(take(n, *item, &pass, err));
+        TRY(take(n, item, &pass, err));
     }
     if (n->scan.wanted > 1)
         n->scan.wanted--;

@@ -9,6 +9,7 @@
 #include "sql/exec/exec_dml_merge.h"
 #include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_key_update.h"
 #include "sql/limits.h"
 
 struct locked_rel {
@@ -116,13 +117,15 @@ static const struct dml *merge_of(const struct node *n)
 static enum status add_row(struct node *n, bool *io_all_deleted, struct err *err)
 {
     const struct slot_set *slots = &n->plan->lock.slots;
+    struct locked_rel *target = &n->lock.rels[0];
+    struct bx *const *values = target->r->key_update != NULL ? target->r->key_update->values : NULL;
     enum merge_act act = MERGE_UPDATE;
     enum status st;
 
     TRY(limit_slots(n->frame->slots, slots->slots, slots->n, err));
     if (n->lock.spared != NULL) {
         arena_reset(n->row_mem);
-        TRY(merge_foresee(n, merge_of(n), &act, err));
+        TRY(merge_foresee(n, merge_of(n), &act, &values, err));
         n->lock.spared[n->lock.rows.n] = act == MERGE_NOTHING;
     }
     *io_all_deleted &= act != MERGE_UPDATE;
@@ -130,6 +133,8 @@ static enum status add_row(struct node *n, bool *io_all_deleted, struct err *err
               copy_slots(n->frame->slots, slots->slots, slots->n, n->keep_mem));
     if (act != MERGE_NOTHING)
         TRY(add_keys(n, err));
+    if (act != MERGE_NOTHING && target->r->key_update != NULL)
+        TRY(key_update_foresee(n, target->r, values, &target->keys, err));
     st = check_budget(n->keep_mem, err);
 out:
     return st;
@@ -172,7 +177,9 @@ static enum status gather(struct node *n, struct err *err)
     if (!n->lock.ended)
         remember_last(n);
     for (size_t i = 0; i < n->lock.n_rels; i++)
-        TRY((all_deleted ? lock_as_deleter : lock_keys)(n, rels[i].r, &rels[i].keys, err));
+        TRY((rels[i].r->key_update != NULL ? key_update_lock_foreseen
+             : all_deleted                 ? lock_as_deleter
+                                           : lock_keys)(n, rels[i].r, &rels[i].keys, err));
 out:
     return st;
 }
@@ -245,11 +252,13 @@ static enum status take(struct node *n, bool *out_pass, struct err *err)
         return ST_OK;
     for (size_t i = 0; i < n->lock.n_rels; i++) {
         const struct rte *r = n->lock.rels[i].r;
-        struct mvcc_item item = *lookups_next(&n->lock.rels[i].keys);
+        const struct mvcc_item *locked = lookups_next(&n->lock.rels[i].keys);
+        struct mvcc_item item = *locked;
         enum row_fate fate = ROW_GONE;
 
         if (!gone)
-            TRY(lock_judge(n, r, n->lock.moment, &item, &fate, err));
+            TRY(lock_judge(n, key_update_rte(n, r, &n->lock.rels[i].keys, locked), n->lock.moment,
+                           &item, &fate, err));
         gone |= fate == ROW_GONE;
         if (fate == ROW_CHANGED && !changed)
             TRY(lock_partner_keys(n, first, &keys, err));

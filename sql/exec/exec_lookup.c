@@ -13,6 +13,7 @@ void lookups_begin(struct run *r, struct lookups *l, size_t batch)
     l->batch = batch < TXN_GETS_MAX ? batch : TXN_GETS_MAX;
     l->items = arena_alloc(l->mem, l->batch * sizeof *l->items);
     l->place = NULL;
+    l->with_key = NULL;
     l->n = l->at = 0;
 }
 
@@ -35,7 +36,7 @@ void lookups_add(struct lookups *l, struct bytes key)
 }
 
 /* The key space wants them in order; nothing to do if they came so. */
-static void sort_items(struct lookups *l)
+void lookups_sort(struct lookups *l)
 {
     struct bytes keys[TXN_GETS_MAX];
     const size_t *order;
@@ -62,7 +63,7 @@ static enum status read_all(struct node *n, struct lookups *l, enum txn_lock loc
     struct txn *t = n->run->o.txn;
     enum status st = ST_OK;
 
-    sort_items(l);
+    lookups_sort(l);
     for (size_t done = 0, got; done < l->n; done += got) {
         struct mvcc_item *items = l->items + done;
         size_t left = l->n - done;

@@ -1,6 +1,7 @@
 #include "sql/exec/exec_partitions.h"
 
 #include "sql/plan/prune.h"
+#include "txn/gateway/row_locks.h"
 
 enum { MERGED_ROWS = 256 }; /* that a merged scan expects, so that it does not read ahead */
 
@@ -27,7 +28,10 @@ static enum status lock_member(struct node *n, size_t i, struct err *err)
 
     if (r->lock == TXN_LOCK_NONE || n->partitions.nodes[i] != NULL)
         return ST_OK;
-    return partitions_use(n->run, r->table->partitioning->items[i].table, r->lock, err);
+    /* T39: FOR UPDATE needs no stronger lock on the table than FOR SHARE. */
+    return partitions_use(
+        n->run, r->table->partitioning->items[i].table,
+        r->only_locked && txn_can_await(n->run->o.txn) ? TXN_LOCK_SHARED : r->lock, err);
 }
 
 static enum status choose(struct node *n, struct err *err)

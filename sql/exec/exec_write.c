@@ -133,6 +133,11 @@ static enum status look_up(struct write_env *w, const struct index *ix, const st
 
     if (!must_be_free(w, ix, row))
         return ST_OK;
+    if (lock && !ix->primary && awaits_row_of_key(w, ix)) {
+        st = await_row_of_key(w, ix, row, out, err);
+        if (st != ST_OK || out->index != NULL)
+            return st == ST_NOTFOUND ? ST_OK : st;
+    }
     TRY(entry_key(w, &w->pool->key, ix, row, err));
     st = newest(w, ix, &value, err);
     if (st == ST_NOTFOUND)

@@ -63,7 +63,8 @@ enum status write_lock_rows_first(struct write_env *w, struct datum *const *rows
     enum status st = ST_OK;
 
     for (size_t i = 1; i < w->table->n_indexes && st == ST_OK; i++)
-        if (w->table->indexes[i].unique && (arbiters == 0 || (arbiters >> i & 1) != 0))
+        if (w->table->indexes[i].unique && (arbiters == 0 || (arbiters >> i & 1) != 0) &&
+            !awaits_row_of_key(w, &w->table->indexes[i]))
             st = lock_rows_behind(w, &w->table->indexes[i], rows, n, mem, err);
     return st;
 }

@@ -2,6 +2,11 @@
 
 #include <stdlib.h>
 
+#include "sql/bind/bind.h"
+#include "sql/exec/exec_write_int.h"
+
+enum { KEY_LOOKS_MAX = 4 };
+
 /* An UPDATE locks an entry only if it changes its key, so the entry's row is waited for too. */
 enum status await_entry(struct write_env *w, const struct index *ix, struct bytes *out_value,
                         struct err *err)
@@ -26,6 +31,70 @@ enum status await_entry(struct write_env *w, const struct index *ix, struct byte
     }
 out:
     buf_assign(&w->pool->key, key);
+    return st;
+}
+
+bool awaits_row_of_key(const struct write_env *w, const struct index *ix)
+{
+    return w->known == NULL && index_is_plain_key(w->table, ix) && txn_can_await(w->txn);
+}
+
+static enum status has_key(struct write_env *w, const struct index *ix, const struct datum *row,
+                           const struct write_conflict *c, bool *out, struct err *err)
+{
+    const struct table *t = w->table;
+    struct datum *stored = arena_alloc(w->mem, t->n_columns * sizeof *stored);
+    bool *want = arena_zalloc(w->mem, t->n_columns + 1);
+    enum status st;
+
+    for (size_t i = 0; i < ix->n_parts; i++)
+        want[ix->parts[i].column] = true;
+    st = row_decode(t, &t->indexes[0], c->row_key, c->row_value, want, stored, w->mem, err);
+    *out = st == ST_OK && !parts_differ(ix, row, stored);
+    return st;
+}
+
+/* A row that has lost the key meanwhile does not stay locked (T37). */
+static enum status lock_if_has_key(struct write_env *w, const struct index *ix,
+                                   const struct datum *row, struct write_conflict *io,
+                                   struct err *err)
+{
+    size_t savepoint = txn_savepoint(w->txn);
+    bool has = false;
+    enum status st =
+        txn_get_newest(w->txn, io->row_key, TXN_LOCK_EXCLUSIVE, w->mem, &io->row_value, err);
+
+    TRY(st == ST_OK ? has_key(w, ix, row, io, &has, err) : st == ST_NOTFOUND ? ST_OK : st);
+    if (has)
+        io->index = ix;
+    else
+        (void)txn_unlock_since(w->txn, savepoint); /* a lock that stays does no harm */
+out:
+    txn_release(w->txn, savepoint);
+    return st;
+}
+
+enum status await_row_of_key(struct write_env *w, const struct index *ix, const struct datum *row,
+                             struct write_conflict *out, struct err *err)
+{
+    struct bytes key, value;
+    enum status st;
+
+    TRY(entry_key(w, &w->pool->key, ix, row, err));
+    key = arena_copy(w->mem, buf_bytes(&w->pool->key));
+    for (int look = 0; look < KEY_LOOKS_MAX && out->index == NULL; look++) {
+        enum txn_lock lock = look == 0   ? TXN_LOCK_LOOSE
+                             : look == 1 ? TXN_LOCK_NEW_KEY
+                                         : TXN_LOCK_IF_ABSENT;
+
+        st = txn_get_newest(w->txn, key, lock, w->mem, &value, err);
+        if (st == ST_NOTFOUND && lock == TXN_LOCK_LOOSE)
+            continue;
+        TRY(st);
+        TRY(write_row_key_of_entry(w, ix, key, value, &out->row_key, err));
+        TRY(lock_if_has_key(w, ix, row, out, err));
+    }
+out:
     return st;
 }
 

@@ -1,5 +1,5 @@
 /*
- * exec_write_await.h - how ON CONFLICT DO NOTHING looks for conflicts at the weak isolation levels.
+ * exec_write_await.h - how ON CONFLICT looks for conflicts at the weak isolation levels.
  *
  * It waits for a transaction that is writing the conflicting row, and then looks again. It locks
  * the keys that are free, and none that it skips (T36). The caller has checked txn_can_await().
@@ -14,6 +14,14 @@
 /* Reads the entry of a unique index whose key the pool holds. ST_NOTFOUND: the key is free. */
 enum status await_entry(struct write_env *w, const struct index *ix, struct bytes *out_value,
                         struct err *err) MRD_CHECKED;
+
+/* Returns whether DO UPDATE finds a single row's conflict in this index with await_row_of_key(). */
+bool awaits_row_of_key(const struct write_env *w, const struct index *ix);
+/* Locks the row that has the same key as `row` in a secondary index, but not its entry, for which
+ * the row's writers and FOR KEY SHARE would wait. ST_NOTFOUND: the key is free, and locked. ST_OK
+ * without out->index: the key keeps changing hands, and the caller must lock the entry. */
+enum status await_row_of_key(struct write_env *w, const struct index *ix, const struct datum *row,
+                             struct write_conflict *out, struct err *err) MRD_CHECKED;
 
 /* An entry of a secondary index that a batch has found, and the key of its row. */
 struct found_entry {

@@ -439,6 +439,25 @@ static bool keeps_keys_of_children(const struct dml *d)
     return refers;
 }
 
+static bool assigns_key(const struct table *t, struct bx *const *values)
+{
+    for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++)
+        for (size_t i = 0; i < ix->n_parts; i++)
+            if (values[ix->parts[i].column] != NULL && index_is_plain_key(t, ix))
+                return true;
+    return false;
+}
+
+static bool may_update_referenced_key(const struct dml *d)
+{
+    if (d->instead || d->table->n_references == 0)
+        return false;
+    for (size_t i = 0; d->kind == DML_MERGE && i < d->n_actions; i++)
+        if (d->actions[i].act == MERGE_UPDATE && assigns_key(d->table, d->actions[i].values))
+            return true;
+    return d->kind == DML_UPDATE && assigns_key(d->table, d->values);
+}
+
 static enum status plan_dml(struct planner *p, const struct dml *d, struct block_plan **out)
 {
     struct wanted_order none = {.n = 0};
@@ -454,6 +473,7 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
         n->dml.blind = blind_upsert(d);
     } else {
         d->query->rtes[0]->keeps_keys = keeps_keys_of_children(d);
+        d->query->rtes[0]->key_update = may_update_referenced_key(d) ? d : NULL;
         TRY(plan_from(p, d->query, &none, &n->child, &met));
         if (d->query->n_rtes > 1)
             n->child = plan_lock(p, d->query, n->child, false);

@@ -94,16 +94,14 @@ out:
 }
 
 /* Has the open transaction the lock as well? Then nobody else can, and it must not be waited for. A shared one becomes
- * exclusive where that is wanted. */
+ * exclusive where that is wanted. It is locked again, since ROLLBACK TO may have released it. */
 static enum status share_point(struct session *s, const struct func_lock *lock,
                                const struct advisory_wait *how, bool *out_has, bool *out_got,
                                struct err *err)
 {
     *out_got = true;
     *out_has = txn_has_point(s->locks, lock);
-    if (!*out_has || find(s->locks, lock, true) != NULL || lock->shared)
-        return ST_OK;
-    return take_for_txn(s, lock, how, out_got, err);
+    return *out_has ? take_for_txn(s, lock, how, out_got, err) : ST_OK;
 }
 
 static enum status take_for_session(struct session *s, const struct func_lock *lock,
@@ -114,6 +112,7 @@ static enum status take_for_session(struct session *s, const struct func_lock *l
     enum status st = ST_OK;
 
     *out_got = true;
+    l->me.session = (uint32_t)s->env.pid;
     if (find(l, lock, false) == NULL) {
         TRY(share_point(s, lock, how, &has_point, out_got, err));
         if (!*out_got)

@@ -18,6 +18,7 @@
 #include "sql/catalog/table_locking.h"
 #include "sql/session/session_mode.h"
 #include "txn/core/conflict.h"
+#include "txn/gateway/row_locks.h"
 
 enum marker {
     MARKER_NONE,
@@ -54,8 +55,8 @@ static enum status lock_marker(struct txn *txn, uint32_t table, enum marker mark
         buf_put_u64(&key, id.gateway);
         buf_put_u64(&key, id.counter);
     }
-    st = txn_lock_key(txn, buf_bytes(&key),
-                      marker == MARKER_READERS ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, err);
+    st = txn_lock_name(txn, buf_bytes(&key),
+                       marker == MARKER_READERS ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, err);
     buf_fini(&key);
     return st;
 }

@@ -122,6 +122,22 @@ static void add_linked(struct listing *l, struct row_changes c)
     }
 }
 
+static const struct table_lock *admitted_locks(const struct plan_tables *t, struct arena *mem)
+{
+    struct table_lock *locks = NULL;
+
+    for (size_t i = 0, at = 0; i < t->n_used; at += t->used[i++].how != USE_READ) {
+        if (t->used[i].how != USE_LOCK_EXCLUSIVELY)
+            continue;
+        if (locks == NULL) {
+            locks = arena_alloc(mem, t->n_locks * sizeof *locks);
+            memcpy(locks, t->locks, t->n_locks * sizeof *locks);
+        }
+        locks[at].mode = TABLE_ROW_SHARE;
+    }
+    return locks;
+}
+
 void prepared_list_tables(struct prepared *p)
 {
     struct listing l = {.catalog = p->catalog};
@@ -140,7 +156,8 @@ void prepared_list_tables(struct prepared *p)
             locks[n_locks++] = (struct table_lock){
                 used[i].id, used[i].how > USE_LOCK ? TABLE_ROW_EXCLUSIVE : TABLE_ROW_SHARE};
     }
-    p->tables = (struct plan_tables){used, l.used.n, locks, n_locks};
+    p->tables = (struct plan_tables){used, l.used.n, locks, NULL, n_locks};
+    p->tables.admitted = admitted_locks(&p->tables, &p->plan_mem);
     ARRAY_FINI(&l.used);
     ARRAY_FINI(&l.changes);
 }
@@ -192,13 +209,15 @@ static void note(struct session *s, struct used u)
 enum status session_use_tables(struct session *s, const struct prepared *p, bool *out_stale,
                                struct err *err)
 {
+    const struct table_lock *locks =
+        p->tables.admitted != NULL && txn_can_await(s->txn) ? p->tables.admitted : p->tables.locks;
     enum status st = ST_OK;
 
     *out_stale = false;
     if (s->gives_way)
         txn_give_way_at_tables(s->txn);
     if (p->tables.n_locks > 0)
-        TRY(txn_lock_tables(s->txn, p->tables.locks, p->tables.n_locks, out_stale, err));
+        TRY(txn_lock_tables(s->txn, locks, p->tables.n_locks, out_stale, err));
     if (s->shared_change && !*out_stale)
         TRY(session_lock_altered(s, p, out_stale, err));
     if (*out_stale)

@@ -20,8 +20,8 @@ struct session;
 enum use_level {
     USE_READ,
     USE_LOCK,
-    /* Strong table locks come with shared locks on all rows. So FOR UPDATE has to wait for them as
-     * a writer does, or SKIP LOCKED would silently find no row. */
+    /* Strong table locks come with shared locks on all rows. Where those do not admit FOR UPDATE
+     * (T39), it has to wait as a writer does, or SKIP LOCKED would silently find no row. */
     USE_LOCK_EXCLUSIVELY,
     USE_WRITE
 };
@@ -38,6 +38,7 @@ struct plan_tables {
     const struct used *used;
     size_t n_used;
     const struct table_lock *locks;
+    const struct table_lock *admitted; /* in their place under T39; NULL: the same */
     size_t n_locks;
 };
 

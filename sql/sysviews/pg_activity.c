@@ -1,4 +1,6 @@
 /* pg_stat_activity and pg_locks, on all nodes. A warning names a node that does not answer. */
+#include "base/clock.h"
+#include "sql/services/locks/advisory.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -121,6 +123,8 @@ static enum status fill_activity(const struct virtual_source *from, struct virtu
 
 PG_TABLE(locks, PG_LOCKS);
 
+enum { HOLDERS_TIMEOUT_S = 2 };
+
 /* Where a row lies, in PostgreSQL; here two numbers that are the same for the same key. Who joins this table with itself to see who is in whose
  * way goes by them. */
 static void put_place(struct datum *row, struct bytes key)
@@ -150,9 +154,74 @@ static const char *mode_name(const struct txn_shown_lock *l)
     return l->exclusive ? "ExclusiveLock" : "ShareLock";
 }
 
+static struct datum *add_lock(struct virtual_rows *out, const char *type, const char *mode)
+{
+    struct datum *row = PG_ROW(out, locks);
+
+    for (size_t c = 0; c < out->n_columns; c++)
+        row[c].null = true;
+    pg_put_text(&row[pg_locks_locktype], type);
+    pg_put_text(&row[pg_locks_mode], mode);
+    row[pg_locks_granted] = virtual_flag(true);
+    row[pg_locks_fastpath] = virtual_flag(false);
+    return row;
+}
+
+static struct datum *add_advisory(struct virtual_rows *out, const struct advisory_shown *a)
+{
+    struct datum *row = add_lock(out, "advisory", a->lock.shared ? "ShareLock" : "ExclusiveLock");
+
+    if (a->database != 0)
+        row[pg_locks_database] =
+            (struct datum){.type = TYPE_OID, .i = pg_database_oid_of(a->database)};
+    row[pg_locks_classid] =
+        (struct datum){.type = TYPE_OID, .i = (int64_t)((uint64_t)a->lock.key >> 32)};
+    row[pg_locks_objid] = (struct datum){.type = TYPE_OID, .i = (uint32_t)a->lock.key};
+    row[pg_locks_objsubid] = (struct datum){.type = TYPE_INT2, .i = a->lock.pair ? 2 : 1};
+    if (a->session != 0)
+        row[pg_locks_pid] = (struct datum){.type = TYPE_INT4, .i = a->session};
+    return row;
+}
+
+static void add_session_lock(void *out, const struct advisory_shown *held)
+{
+    (void)add_advisory(out, held); /* it belongs to no transaction */
+}
+
+/* Returns the row for a lock of a transaction, or NULL if it is on one of the server's own keys. */
+static struct datum *add_txn_lock(const struct virtual_source *from, const struct txn_shown_lock *l,
+                                  struct virtual_rows *out)
+{
+    struct virtual_key k = virtual_key_of(from->catalog, l->start);
+    struct advisory_shown advisory = {0};
+    struct datum *row;
+
+    if (k.table == NULL) {
+        if (!advisory_of_point(l->start, &advisory))
+            return NULL;
+        advisory.lock.shared = !l->exclusive;
+        return add_advisory(out, &advisory);
+    }
+    row = add_lock(out, virtual_is_point(l) ? "tuple" : "relation", mode_name(l));
+    if (virtual_is_point(l))
+        put_place(row, l->start);
+    row[pg_locks_database] =
+        (struct datum){.type = TYPE_OID, .i = pg_database_oid_of(own_database(from))};
+    row[pg_locks_relation] =
+        (struct datum){.type = TYPE_OID,
+                       .i = k.index == NULL || k.index->primary
+                                ? pg_oid(k.table->id)
+                                : pg_part_oid(from->catalog, k.table, k.index->id)};
+    return row;
+}
+
 static enum status fill_locks(const struct virtual_source *from, struct virtual_rows *out,
                               struct err *err)
 {
+    const struct txn_patience how = {.deadline_mono_ns =
+                                         mono_now() + HOLDERS_TIMEOUT_S * (int64_t)NS_PER_S,
+                                     .cancel = from->env->cancel};
+    const struct func_catalog *session = from->env->catalog;
     int64_t now_us = txn_now(from->space) / 1000;
     struct activity_view v = {0};
 
@@ -162,34 +231,24 @@ static enum status fill_locks(const struct virtual_source *from, struct virtual_
     for (size_t i = 0; i < v.n_locks; i++) {
         const struct txn_shown_lock *l = &v.locks[i];
         const struct activity_session *s = activity_of_txn(&v, l->by);
-        struct virtual_key k = virtual_key_of(from->catalog, l->start);
-        struct datum *row;
+        struct datum *row = add_txn_lock(from, l, out);
 
-        if (k.table == NULL) /* the server's own */
+        if (row == NULL)
             continue;
-        row = PG_ROW(out, locks);
-        for (size_t c = 0; c < out->n_columns; c++)
-            row[c].null = true;
-        pg_put_text(&row[pg_locks_locktype], virtual_is_point(l) ? "tuple" : "relation");
-        if (virtual_is_point(l))
-            put_place(row, l->start);
-        row[pg_locks_database] =
-            (struct datum){.type = TYPE_OID, .i = pg_database_oid_of(own_database(from))};
-        row[pg_locks_relation] =
-            (struct datum){.type = TYPE_OID,
-                           .i = k.index == NULL || k.index->primary
-                                    ? pg_oid(k.table->id)
-                                    : pg_part_oid(from->catalog, k.table, k.index->id)};
         pg_put_text(&row[pg_locks_virtualtransaction],
                     arena_printf(out->mem, "%u/%u", l->by.gateway, l->by.counter));
         if (s != NULL)
             row[pg_locks_pid] = (struct datum){.type = TYPE_INT4, .i = s->id};
-        pg_put_text(&row[pg_locks_mode], mode_name(l));
         row[pg_locks_granted] = virtual_flag(!l->waits);
-        row[pg_locks_fastpath] = virtual_flag(false);
         if (l->waits)
             put_time(&row[pg_locks_waitstart], now_us == 0 ? 0 : now_us - l->for_ns / 1000);
     }
+    /* The view is needed most when a part of the cluster does not answer. */
+    if (advisory_each_held(from->space, &how, add_session_lock, out, NULL) != ST_OK &&
+        session != NULL)
+        session->warn(
+            session->arg,
+            "could not read the advisory locks of sessions: they are missing from the result");
     return ST_OK;
 }
 

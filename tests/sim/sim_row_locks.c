@@ -15,6 +15,7 @@ enum status row_locks_take(struct session *s, struct txn *t, struct err *err)
     enum status st = ST_OK;
 
     how.wait = (enum txn_patience_for_locks)rng_below(r, 3);
+    how.only_locks = rng_chance(r, 0.5); /* a later step may write the rows all the same */
     if (txn_isolation_of(t) == TXN_SERIALIZABLE)
         TRY(txn_look(t, err));
     for (uint32_t i = (uint32_t)rng_below(r, KEYS); i < KEYS; i++) {
@@ -81,12 +82,32 @@ out:
     return st;
 }
 
+/* T39: nobody writes the rows, not even a transaction that had locked them before. */
+static enum status guard_rows(struct session *s, struct txn *t, struct err *err)
+{
+    const struct txn_scan_options all = {.start = bytes_str("a"), .lock = TXN_LOCK_SHARED};
+    struct txn_scan *scan = NULL;
+    struct mvcc_item row = {0};
+    enum status st;
+
+    s->sees_at = 0;
+    TRY(txn_scan_open(t, &all, &scan, err));
+    txn_scan_admit_lockers(scan);
+    while ((st = txn_scan_next(scan, &row.key, &row.value, err)) == ST_OK)
+        session_see_row(s, &row);
+out:
+    txn_scan_close(scan);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 enum status row_locks_step(struct session *s, struct txn *t, struct err *err)
 {
     struct rng *r = &s->world->rng;
     const enum txn_lock waits[] = {TXN_LOCK_AWAIT, TXN_LOCK_AWAIT_DELETER, TXN_LOCK_IF_ABSENT,
                                    TXN_LOCK_NEW_KEY};
 
+    if (rng_chance(r, 0.25))
+        return guard_rows(s, t, err);
     return rng_chance(r, 0.5) ? lock_and_undo(s, t, err)
                               : await_keys(s, t, waits[rng_below(r, 4)], err);
 }

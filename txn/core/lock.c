@@ -103,20 +103,6 @@ bool lock_is_older(const struct lock_owner *a, const struct lock_owner *b)
     return a->id.counter < b->id.counter;
 }
 
-static bool conflict(const struct lock *a, const struct lock *b)
-{
-    return a->owner != b->owner && (a->mode == LOCK_EXCLUSIVE || b->mode == LOCK_EXCLUSIVE);
-}
-
-static bool covers(const struct lock *l, const struct lock *want)
-{
-    if (l->owner != want->owner || l->mode < want->mode)
-        return false;
-    return l->set != NULL
-               ? want->point /* they meet */
-               : bytes_cmp(l->node.key, want->node.key) <= 0 && bytes_cmp(l->end, want->end) >= 0;
-}
-
 static void event(struct lock_owner **list, struct lock_owner *o)
 {
     o->next = *list;
@@ -261,15 +247,17 @@ static bool waits_for_owner(struct lock_table *t, const struct lock *w, const st
     t->own.n = 0;
     lock_overlapping(t->held.root, w->node.key, w->end, &t->own);
     for (size_t i = 0; i < t->own.n; i++)
-        if (t->own.at[i]->owner == want->owner && conflict(t->own.at[i], w))
+        if (t->own.at[i]->owner == want->owner && lock_conflicts(t->own.at[i], w))
             return true;
     return false;
 }
 
-/* Among waiters the oldest is served first. */
+/* Among waiters the oldest is served first. But at the weak levels nobody queues for a lock that is
+ * free behind a waiter for a row (T35). */
 static bool stands_behind(struct lock_table *t, const struct lock *want, const struct lock *w)
 {
-    return conflict(w, want) && lock_is_older(w->owner, want->owner) && !want->upgrade &&
+    return lock_conflicts(w, want) && lock_is_older(w->owner, want->owner) && !want->upgrade &&
+           !(want->owner->weak && w->terms.claim > 0 && !MUTATED(free_row_queued_for)) &&
            !waits_for_owner(t, w, want);
 }
 
@@ -283,13 +271,19 @@ struct holders {
 static struct holders holders_of(struct lock_table *t, const struct lock *want)
 {
     struct holders h = {0};
+    bool guarded = false;
 
     find(t, &t->held, want);
     for (size_t i = 0; i < t->found.n; i++) {
-        h.covers |= covers(t->found.at[i], want);
+        h.covers |= lock_covers(t->found.at[i], want);
         h.upgrades |= t->found.at[i]->owner == want->owner;
-        h.conflicts |= conflict(t->found.at[i], want);
+        if (lock_conflicts(t->found.at[i], want)) {
+            h.conflicts = true;
+            guarded |= lock_is_guard(t->found.at[i]);
+        }
     }
+    if (guarded && !MUTATED(locker_writes_past_guard)) /* T39: its lock was not one for writing */
+        h.covers = false;
     if (MUTATED(shared_beside_exclusive) && want->mode == LOCK_SHARED)
         h.conflicts = false;
     return h;
@@ -316,7 +310,7 @@ bool lock_has_older_waiter(struct lock_table *t, const struct lock_owner *o, str
         for (size_t i = 0; i < t->found.n; i++) {
             const struct lock *w = t->found.at[i];
 
-            if (!conflict(w, l) || !lock_is_older(w->owner, o))
+            if (!lock_conflicts(w, l) || !lock_is_older(w->owner, o))
                 continue;
             if (out != NULL)
                 conflict_set(out, w->owner->id, lock_common_key(t, w, l));
@@ -348,7 +342,7 @@ static bool meet_blockers(struct lock_table *t, size_t from, const struct lock_o
         return false;
     find(t, &t->held, want);
     for (size_t i = 0; i < t->found.n; i++) {
-        if (!conflict(t->found.at[i], want))
+        if (!lock_conflicts(t->found.at[i], want))
             continue;
         found |= t->found.at[i]->owner == whom;
         meet(t, t->found.at[i]->owner, from);
@@ -417,6 +411,36 @@ bool lock_is_stuck(struct lock_table *t, struct lock_owner *o)
     return o->elsewhere || victim_of(t, o, &doubt) != NULL || doubt;
 }
 
+static size_t counted_bytes(const struct lock *l)
+{
+    size_t len = l->node.key.len + (l->point ? 0 : l->end.len);
+
+    return len <= LOCK_FREE_BYTES || (l->point && l->mode == LOCK_EXCLUSIVE)
+               ? 0
+               : len - LOCK_FREE_BYTES;
+}
+
+/* The locks that cover a request must last as long as its own would have. */
+static void rely_on_found(struct lock_table *t, const struct lock *want)
+{
+    for (size_t i = 0; i < t->found.n; i++)
+        if (lock_covers(t->found.at[i], want))
+            lock_tighten(t->found.at[i], want);
+}
+
+/* A request that has waited only for a guard may find its owner's lock in place. */
+static void grant_waiting(struct lock_table *t, struct lock *w, struct holders h)
+{
+    if (!h.covers) {
+        hold(t, w);
+        return;
+    }
+    find(t, &t->held, w);
+    rely_on_found(t, w);
+    w->owner->key_bytes -= counted_bytes(w);
+    free(w);
+}
+
 static int by_age(const void *a, const void *b)
 {
     const struct lock *const *x = a;
@@ -435,13 +459,14 @@ void lock_serve(struct lock_table *t, struct lock_events *out)
     for (size_t i = 0; i < n; i++) {
         struct lock *w = t->candidates.at[i];
         struct lock_owner *o = w->owner;
+        struct holders holders = holders_of(t, w);
 
         w->candidate = false;
-        if (blocked(t, w, holders_of(t, w)))
+        if (blocked(t, w, holders))
             continue;
         keytree_remove(&t->waiting, &w->node);
         o->waiting = NULL;
-        hold(t, w);
+        grant_waiting(t, w, holders);
         event(&out->granted, o);
     }
     t->candidates.n = 0;
@@ -516,23 +541,6 @@ void lock_wound_range(struct lock_table *t, struct bytes start, struct bytes end
     find_active(t, &t->waiting, start, end); /* for those that are protected */
     wound_found(t, out);
     lock_serve(t, out); /* of them none is left there */
-}
-
-static size_t counted_bytes(const struct lock *l)
-{
-    size_t len = l->node.key.len + (l->point ? 0 : l->end.len);
-
-    return len <= LOCK_FREE_BYTES || (l->point && l->mode == LOCK_EXCLUSIVE)
-               ? 0
-               : len - LOCK_FREE_BYTES;
-}
-
-/* The locks that cover a request must last as long as its own would have. */
-static void rely_on_found(struct lock_table *t, const struct lock *want)
-{
-    for (size_t i = 0; i < t->found.n; i++)
-        if (covers(t->found.at[i], want))
-            lock_tighten(t->found.at[i], want);
 }
 
 void lock_drop(struct lock_table *t, struct lock *l)
@@ -686,7 +694,7 @@ static size_t in_the_way(struct lock_table *t, const struct lock *w, const struc
 
     find(t, &t->held, w);
     for (size_t i = 0; i < t->found.n && n < n_max; i++)
-        if (conflict(t->found.at[i], w))
+        if (lock_conflicts(t->found.at[i], w))
             out[n++] = t->found.at[i];
     if (n > 0) /* of a hot key many wait */
         return n;
@@ -721,12 +729,6 @@ static bool show_each(struct lock_table *t, struct keytree *in, bool waits,
             return false;
     }
     return true;
-}
-
-bool lock_view_is_point(const struct lock_view *v)
-{
-    return v->end.len == v->start.len + 1 && v->end.ptr[v->start.len] == 0 &&
-           memcmp(v->end.ptr, v->start.ptr, v->start.len) == 0;
 }
 
 void lock_each(struct lock_table *t, bool (*fn)(void *arg, const struct lock_view *v), void *arg)
@@ -766,7 +768,7 @@ static void check_waiter(struct lock_table *t, const struct lock *w)
     ASSERT(w->owner->state == LOCK_OWNER_ACTIVE && w->owner->waiting == w); /* T1 */
     find(t, &t->held, w);
     for (size_t i = 0; i < t->found.n; i++) {
-        if (conflict(t->found.at[i], w))
+        if (lock_conflicts(t->found.at[i], w))
             reason = true;
     }
     find(t, &t->waiting, w);
@@ -785,8 +787,9 @@ void lock_check(struct lock_table *t)
          n = keytree_after(&t->held, n->key, n->rank)) {
         find(t, &t->held, lock_of(n));
         for (size_t i = 0; i < t->found.n; i++)
-            ASSERT(!conflict(t->found.at[i], lock_of(n)) || t->found.at[i]->coarse ||
-                   lock_of(n)->coarse); /* T1 */
+            ASSERT(!lock_conflicts(t->found.at[i], lock_of(n)) || t->found.at[i]->coarse ||
+                   lock_of(n)->coarse || lock_has_lost_promise(t->found.at[i], lock_of(n)) ||
+                   lock_has_lost_promise(lock_of(n), t->found.at[i])); /* T1 */
         ASSERT(lock_of(n)->owner->state != LOCK_OWNER_WOUNDED);
     }
     for (n = keytree_at_least(&t->waiting, bytes_str("")); n != NULL;

@@ -39,7 +39,8 @@ enum lock_state {
 
 enum lock_promise {
     LOCK_WRITES_NOTHING = 1, /* the owner only locks the row */
-    LOCK_KEEPS_KEYS = 2      /* it neither deletes the row nor changes a unique key */
+    LOCK_KEEPS_KEYS = 2,     /* it neither deletes the row nor changes a unique key */
+    LOCK_ADMITS_LOCKERS = 4  /* a guard: a shared range lock that excludes only writers (T39) */
 };
 
 /* What a request says about the use of its lock. Zeroed: the lock lasts as long as its owner. A
@@ -59,6 +60,7 @@ struct lock_owner {
     struct lock_terms terms; /* the caller's, of the current request */
     /* the caller's: it gives up at once what it would have to wait for, and so hurts nobody whom it meets in a circle */
     bool brief;
+    bool weak;             /* the caller's: its isolation level is a weak one */
     bool elsewhere;        /* the caller's, too: it waits in another table, and has for long */
     enum lock_state state; /* the table's, as what follows */
     struct lock *held;     /* list */
@@ -124,6 +126,13 @@ void lock_drop_since(struct lock_table *t, struct lock_owner *o, uint32_t savepo
 bool lock_has_writer(struct lock_table *t, const struct lock_owner *o, struct bytes key,
                      enum lock_promise unless);
 
+/* Returns one of the owners that wait for a row under a positive claim (T35), and whose key
+ * `matches` accepts; or NULL. */
+struct lock_owner *lock_find_row_waiter(struct lock_table *t,
+                                        bool (*matches)(void *arg, struct bytes key), void *arg);
+/* Returns whether the owner waits for a guard, or to get one. */
+bool lock_wait_involves_guard(struct lock_table *t, const struct lock_owner *o);
+
 /* Somebody older waits for it, and it waits for itself; or perhaps, if somebody whom it waits for waits elsewhere. */
 bool lock_is_stuck(struct lock_table *t, struct lock_owner *o);
 void lock_wound(struct lock_table *t, struct lock_owner *o, struct lock_events *out); /* active */
@@ -146,6 +155,7 @@ struct lock_view {
     const struct lock_owner *owner;
     struct bytes start, end; /* a point k ends at k 0x00 */
     enum lock_mode mode;
+    uint8_t promises; /* of a held lock */
     bool waits;
     int64_t since_mono; /* it waits, or is held, since then */
     /* Some of those whom it waits for: who holds a lock comes before who only wants it. */

@@ -69,6 +69,39 @@ static inline struct lock *lock_of(struct keynode *n)
     return (struct lock *)n;
 }
 
+static inline bool lock_is_guard(const struct lock *l)
+{
+    return l->mode == LOCK_SHARED && (l->terms.promises & LOCK_ADMITS_LOCKERS) != 0;
+}
+
+static inline bool lock_admits(const struct lock *guard, const struct lock *other)
+{
+    return lock_is_guard(guard) && (other->terms.promises & LOCK_WRITES_NOTHING) != 0;
+}
+
+/* Like lock_covers(), this is only for locks that have a key in common. */
+static inline bool lock_conflicts(const struct lock *a, const struct lock *b)
+{
+    return a->owner != b->owner && (a->mode == LOCK_EXCLUSIVE || b->mode == LOCK_EXCLUSIVE) &&
+           !lock_admits(a, b) && !lock_admits(b, a);
+}
+
+/* A guard is enough for a scan, which only needs the rows to stay. It is no lock on a row. */
+static inline bool lock_covers(const struct lock *l, const struct lock *want)
+{
+    if (l->owner != want->owner || l->mode < want->mode || (lock_is_guard(l) && want->point))
+        return false;
+    return l->set != NULL
+               ? want->point /* they meet */
+               : bytes_cmp(l->node.key, want->node.key) <= 0 && bytes_cmp(l->end, want->end) >= 0;
+}
+
+/* A set has one promise for all its keys. A write outside a guard takes it from those inside. */
+static inline bool lock_has_lost_promise(const struct lock *guard, const struct lock *other)
+{
+    return lock_is_guard(guard) && other->set != NULL;
+}
+
 /* Accounts for a held lock whose memory has changed from `before` to `after` bytes. */
 static inline void lock_resized(struct lock_table *t, struct lock_owner *o, size_t before,
                                 size_t after)

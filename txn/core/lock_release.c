@@ -59,3 +59,29 @@ bool lock_has_writer(struct lock_table *t, const struct lock_owner *o, struct by
     }
     return false;
 }
+
+struct lock_owner *lock_find_row_waiter(struct lock_table *t,
+                                        bool (*matches)(void *arg, struct bytes key), void *arg)
+{
+    if (t->waiting.n == 0)
+        return NULL;
+    for (struct keynode *n = keytree_at_least(&t->waiting, bytes_str("")); n != NULL;
+         n = keytree_after(&t->waiting, n->key, n->rank))
+        if (lock_of(n)->terms.claim > 0 && matches(arg, n->key))
+            return lock_of(n)->owner;
+    return NULL;
+}
+
+bool lock_wait_involves_guard(struct lock_table *t, const struct lock_owner *o)
+{
+    const struct lock *w = o->waiting;
+
+    if (w == NULL)
+        return false;
+    t->found.n = 0;
+    lock_overlapping(t->held.root, w->node.key, w->end, &t->found);
+    for (size_t i = 0; i < t->found.n; i++)
+        if (lock_is_guard(t->found.at[i]))
+            return true;
+    return lock_is_guard(w);
+}

@@ -209,10 +209,19 @@ struct bytes lock_common_key(struct lock_table *t, const struct lock *a, const s
     return bytes_cmp(a->node.key, b->node.key) < 0 ? b->node.key : a->node.key;
 }
 
+bool lock_view_is_point(const struct lock_view *v)
+{
+    return v->end.len == v->start.len + 1 && v->end.ptr[v->start.len] == 0 &&
+           memcmp(v->end.ptr, v->start.ptr, v->start.len) == 0;
+}
+
 static void each_in_set(const struct lock *l, void (*fn)(void *arg, const struct lock_view *v),
                         void *arg)
 {
-    struct lock_view v = {.owner = l->owner, .mode = l->mode, .since_mono = l->since_mono};
+    struct lock_view v = {.owner = l->owner,
+                          .mode = l->mode,
+                          .promises = l->terms.promises,
+                          .since_mono = l->since_mono};
     struct buf key = {0};
 
     for (size_t i = 0; i < l->set->keys.n; i++) {
@@ -237,6 +246,7 @@ void lock_each_held(const struct lock_owner *o, void (*fn)(void *arg, const stru
                                         .start = l->node.key,
                                         .end = l->end,
                                         .mode = l->mode,
+                                        .promises = l->terms.promises,
                                         .since_mono = l->since_mono});
     }
 }

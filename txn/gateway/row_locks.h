@@ -8,9 +8,20 @@
 
 #include "txn/txn.h"
 
+/* Returns whether the cluster version lets locks have terms. */
+bool txn_has_lock_terms(const struct txn *t);
 /* Returns whether the isolation level and the cluster version allow TXN_LOCK_AWAIT and the three
  * that follow it. */
 bool txn_can_await(const struct txn *t);
+
+/* Before the first row of a locking scan: txn_unlock_since() may release its locks. */
+void txn_scan_heed_savepoints(struct txn_scan *sc);
+/* Like txn_lock_key(), for a key that is never written, and txn_unlock_since() may release it. */
+enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock,
+                          struct err *err) MRD_CHECKED;
+/* Before the first row of a scan with TXN_LOCK_SHARED: its locks will exclude writers, but not those
+ * who only lock rows at a weak level (T39). */
+void txn_scan_admit_lockers(struct txn_scan *sc);
 
 /* Must precede the write of a new row. If the transaction has deleted another row at that key,
  * those who wait for the old row will not take the new one for it. */
@@ -18,8 +29,8 @@ enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err) MRD_
 
 /* Releases the locks that reads by key have taken since the savepoint. The caller relies on none of
  * them any more, and goes back to this savepoint or an earlier one before it reads or commits.
- * Locks may stay, and do under SERIALIZABLE. */
-void txn_unlock_since(struct txn *t, size_t savepoint);
+ * Locks may stay, and do under SERIALIZABLE. Returns false if it knows that some do. */
+bool txn_unlock_since(struct txn *t, size_t savepoint);
 
 /* Returns whether the transaction may have written anything since it gave the mark. */
 uint64_t txn_write_mark(const struct txn *t);

@@ -12,6 +12,7 @@
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/probe.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/gateway/staging.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
@@ -698,7 +699,8 @@ static enum status check_writable(const struct txn *t, struct err *err)
     return st;
 }
 
-enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
+static enum status lock_key(struct txn *t, struct bytes key, enum txn_lock lock, uint32_t savepoint,
+                            struct err *err)
 {
     enum status st;
 
@@ -706,9 +708,19 @@ enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, st
         return txn_usable(t, err);
     TRY(check_writable(t, err));
     TRY(txn_check_key(key, err));
-    TRY(lock_any(t, key, txn_lock_mode(t, lock), 0, err));
+    TRY(lock_any(t, key, txn_lock_mode(t, lock), savepoint, err));
 out:
     return st;
+}
+
+enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
+{
+    return lock_key(t, key, lock, 0, err);
+}
+
+enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
+{
+    return lock_key(t, key, lock, t->n_savepoints != 0 ? txn_lock_savepoint(t) : 0, err);
 }
 
 enum status txn_schema_change(struct txn *t, const struct schema_scope *rows, struct err *err)

@@ -121,15 +121,44 @@ static enum status lock_own(struct txn *t, struct mvcc_item *own, size_t n, int 
     return st;
 }
 
-/* Items that are own writes are answered; the others go to `rest`, with their places. */
+/* Others may have KEY SHARE on a row that the transaction has updated. Rows that the snapshot does
+ * not show are left to the commit, since nobody else can see them. */
+static enum status lock_own_without_wait(struct txn *t, struct mvcc_item *own, struct way way,
+                                         struct arena *mem, struct err *err)
+{
+    const bool skips = way.wait == TXN_SKIPS;
+    struct mvcc_item item = {.key = own->key};
+    struct err why;
+    size_t got;
+    enum status st;
+
+    way.wait = TXN_FAILS;
+    st = gets_committed(t, &item, 1, way, mem, &got, &why);
+    if (st == ST_REJECT && skips && memcmp(why.sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE, 5) == 0) {
+        own->found = false;
+        return ST_OK;
+    }
+    if (st != ST_OK && err != NULL)
+        *err = why;
+    return st;
+}
+
+/* The items that are not own writes. */
+struct others {
+    struct way way;
+    struct mvcc_item *items;
+    size_t *places;
+    size_t n;
+};
+
+/* Items that are own writes are answered; the others go to `rest`. */
 static enum status take_own(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
-                            struct arena *mem, struct mvcc_item *rest, size_t *where,
-                            size_t *out_n_rest, struct err *err)
+                            struct arena *mem, struct others *rest, struct err *err)
 {
     struct mvcc_item *locked = lock == TXN_LOCK_EXCLUSIVE || lock >= TXN_LOCK_KEY_UPDATE
                                    ? arena_alloc(mem, n * sizeof *locked)
                                    : NULL;
-    size_t n_rest = 0, n_locked = 0;
+    size_t n_locked = 0;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < n; i++) {
@@ -141,21 +170,24 @@ static enum status take_own(struct txn *t, struct mvcc_item *items, size_t n, en
             continue;
         }
         if (own == NULL) {
-            where[n_rest] = i;
-            rest[n_rest++] = items[i];
+            rest->places[rest->n] = i;
+            rest->items[rest->n++] = items[i];
             continue;
         }
-        if (locked != NULL && !local_has(t->local, items[i].key))
-            locked[n_locked++] = (struct mvcc_item){.key = items[i].key};
         items[i].found = !own->tombstone;
         items[i].ts = 0;
         items[i].moved = bytes_of(NULL, 0);
         if (!own->tombstone)
             items[i].value = arena_copy(mem, own->value);
+        if (locked == NULL || local_has(t->local, items[i].key))
+            continue;
+        if (rest->way.wait != TXN_WAITS && lock == TXN_LOCK_ROW_AND_KEY)
+            TRY(lock_own_without_wait(t, &items[i], rest->way, mem, err));
+        else
+            locked[n_locked++] = (struct mvcc_item){.key = items[i].key};
     }
     if (n_locked > 0)
         TRY(lock_own(t, locked, n_locked, txn_lock_mode(t, lock), mem, err));
-    *out_n_rest = n_rest;
 out:
     return st;
 }
@@ -164,17 +196,18 @@ static enum status gets_over_own(struct txn *t, struct mvcc_item *items, size_t 
                                  enum txn_lock lock, struct way way, struct arena *mem,
                                  size_t *out_n, struct err *err)
 {
-    struct mvcc_item *rest = arena_alloc(mem, n * sizeof *rest);
-    size_t *where = arena_alloc(mem, n * sizeof *where);
-    size_t n_rest, n_got = 0;
+    struct others rest = {.way = way,
+                          .items = arena_alloc(mem, n * sizeof *rest.items),
+                          .places = arena_alloc(mem, n * sizeof *rest.places)};
+    size_t n_got = 0;
     enum status st = ST_OK;
 
-    TRY(take_own(t, items, n, lock, mem, rest, where, &n_rest, err));
-    if (n_rest > 0)
-        TRY(gets_committed(t, rest, n_rest, way, mem, &n_got, err));
+    TRY(take_own(t, items, n, lock, mem, &rest, err));
+    if (rest.n > 0)
+        TRY(gets_committed(t, rest.items, rest.n, way, mem, &n_got, err));
     for (size_t i = 0; i < n_got; i++)
-        items[where[i]] = rest[i];
-    *out_n = n_got < n_rest ? where[n_got] : n;
+        items[rest.places[i]] = rest.items[i];
+    *out_n = n_got < rest.n ? rest.places[n_got] : n;
 out:
     return st;
 }

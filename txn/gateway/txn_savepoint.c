@@ -99,19 +99,26 @@ static bool may_unlock(const struct txn *t)
            t->staging == NULL && t->privates == NULL && t->n_savepoints < UINT32_MAX - 1;
 }
 
-void txn_unlock_since(struct txn *t, size_t savepoint)
+bool txn_unlock_since(struct txn *t, size_t savepoint)
 {
     uint32_t since = t->writes.marks[savepoint - 1].locks;
     int64_t deadline = space_mono(t->s) + UNLOCK_TIMEOUT_S * (int64_t)NS_PER_S;
+    bool all = true;
 
     ASSERT(savepoint <= t->writes.n_marks);
     if (!may_unlock(t))
-        return;
+        return false;
     if (t->prefetch != NULL)
         prefetch_forget(t); /* T29 */
     t->n_savepoints++;
-    for (struct txn_part *p = &t->part; p != NULL; p = p->more)
-        if (p->savepoint >= since && p->at != 0 && p->term != 0 && unlock_part(p, since, deadline))
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
+        if (p->savepoint < since || p->at == 0 || p->term == 0)
+            continue;
+        if (unlock_part(p, since, deadline))
             p->savepoint = since - 1;
+        else
+            all = false;
+    }
     t->n_savepoints++; /* later requests tell a leader that copies of these are outdated */
+    return all;
 }

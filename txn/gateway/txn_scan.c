@@ -5,6 +5,7 @@
 #include "txn/gateway/collector.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/read_ahead.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/space_int.h"
 
 /* Above every key: a key begins with the code of an id, which is never all ones. */
@@ -16,6 +17,7 @@ struct txn_scan {
     struct txn *t;
     enum txn_lock lock;
     int mode; /* of the slice: whoever has begun without locks may have to take them */
+    struct lock_terms terms;
     bool reverse;
     bool (*filter)(void *arg, struct bytes key, struct bytes value);
     void *filter_arg;
@@ -246,6 +248,19 @@ static enum status read_replica(struct txn_scan *sc, struct group *g, struct err
     return st;
 }
 
+void txn_scan_heed_savepoints(struct txn_scan *sc)
+{
+    if (sc->t == sc->owner && sc->owner->n_savepoints != 0)
+        sc->terms.savepoint = txn_lock_savepoint(sc->owner);
+}
+
+void txn_scan_admit_lockers(struct txn_scan *sc)
+{
+    ASSERT(sc->lock == TXN_LOCK_SHARED);
+    if (sc->owner->mode == TXN_READ_WRITE && sc->t == sc->owner && txn_has_lock_terms(sc->owner))
+        sc->terms.promises = LOCK_ADMITS_LOCKERS;
+}
+
 /* The answer's rows keep their room from slice to slice. */
 static void begin_slice(struct txn_scan *sc)
 {
@@ -254,6 +269,7 @@ static void begin_slice(struct txn_scan *sc)
     arena_reset(&sc->mem);
     sc->mode = txn_lock_mode(sc->t, sc->lock);
     txn_op_init(sc->t, &sc->op, REQUEST_SCAN, sc->mode);
+    sc->op.rq.ref.terms = sc->terms;
     sc->op.a = (struct answer){.mem = &sc->mem, .rows = kept.rows, .cap_rows = kept.cap_rows};
     sc->next_row = 0;
 }

@@ -383,7 +383,7 @@ struct ltxn *leader_new_txn_locked(struct leader *l, const struct leader_ref *re
 
     x->owner.age = ref->age;
     x->owner.id = ref->id;
-    x->weak = ref->weak;
+    x->weak = x->owner.weak = ref->weak;
     x->node.id = ref->id;
     x->gateway = ref->gateway;
     x->process = ref->process;

@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
+#include "txn/range/leader_rows.h"
 
 enum { LOCKS_PER_SECTION = 256 }; /* acquired without letting go of the mutex */
 
@@ -63,6 +64,8 @@ void lcommit_end_locked(struct leader *l, struct lcommit *c)
         return;
     c->ended = true;
     readmark_write_end(l->marks, &c->mark);
+    if (c->state == LCOMMIT_CHOSEN && c->applied && c->mark.n > 0)
+        leader_wake_row_waiters_locked(l, c);
     tsalloc_settle(&l->ts, c->cmd.ts);
     if (c->has_id)
         idmap_remove(&l->flight, &c->node);

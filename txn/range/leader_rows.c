@@ -75,6 +75,40 @@ enum status leader_locked_row_survives(struct leader *l, struct mvcc_item *item,
     return search_applied(l, &s, item, err);
 }
 
+static bool ends_row(void *body, struct bytes key)
+{
+    struct record_write got;
+
+    return record_find(*(struct bytes *)body, key, &got) == ST_OK &&
+           (got.tombstone || got.moved.len > 0);
+}
+
+/* A waiter for KEY SHARE waits at the row's existence, which is its key and a zero byte. */
+static bool ends_awaited_row(void *body, struct bytes key)
+{
+    return ends_row(body, key) || (key.len > 1 && key.ptr[key.len - 1] == 0 &&
+                                   ends_row(body, bytes_of(key.ptr, key.len - 1)));
+}
+
+void leader_wake_row_waiters_locked(struct leader *l, const struct lcommit *c)
+{
+    struct bytes body = buf_bytes(&c->body);
+    struct lock_owner *o;
+
+    /* A participant may have been aborted. Its waiters then ask in vain, and keep their age. */
+    if (body.len == 0 || MUTATED(waiter_outlasts_its_row))
+        return;
+    while ((o = lock_find_row_waiter(l->locks, ends_awaited_row, &body)) != NULL) {
+        struct ltxn *x = KEYTREE_OWNER(o, struct ltxn, owner);
+        struct lock_events ev;
+
+        x->waited.left_mono = leader_mono(l);
+        lock_cancel(l->locks, o, &ev);
+        leader_publish_locked(l, &ev);
+        leader_wake_txn_locked(x);
+    }
+}
+
 static void drop_claim_locked(struct leader *l, struct ltxn *x, struct bytes key, int64_t claim)
 {
     struct lock_events ev;

@@ -20,6 +20,10 @@ enum status leader_row_survives(struct leader *l, struct mvcc_item *item, tstamp
 /* As that, for applied versions only, of a row whose lock another transaction holds. */
 enum status leader_locked_row_survives(struct leader *l, struct mvcc_item *item, tstamp after,
                                        struct arena *mem, struct err *err) MRD_CHECKED;
+/* The commit is applied. Those who wait for a row that it has deleted or moved ask again, since the
+ * lock may have gone to a transaction that puts another row there. */
+struct lcommit;
+void leader_wake_row_waiters_locked(struct leader *l, const struct lcommit *c);
 /* Releases the locks on the key that only requests with ref's claim have asked for. */
 enum status leader_drop_claim(struct leader *l, struct leader_ref *ref, struct bytes key,
                               struct err *err) MRD_CHECKED;

@@ -35,7 +35,9 @@ enum {
     GRANT_BYTES = 16,   /* and a schema lease */
     KIND_LOCK = 1,      /* always */
     KIND_EXCLUSIVE = 2,
-    KIND_POINT = 4
+    KIND_POINT = 4,
+    KIND_ONLY_LOCKS = 8, /* these two are the promises that T39 needs */
+    KIND_GUARD = 16
 };
 
 struct words {
@@ -65,7 +67,9 @@ static void put_lock(void *arg, const struct lock_view *v)
         return;
     w->n_locks++;
     buf_put_u8(w->b, (uint8_t)(KIND_LOCK | (v->mode == LOCK_EXCLUSIVE ? KIND_EXCLUSIVE : 0) |
-                               (point ? KIND_POINT : 0)));
+                               (point ? KIND_POINT : 0) |
+                               ((v->promises & LOCK_WRITES_NOTHING) != 0 ? KIND_ONLY_LOCKS : 0) |
+                               ((v->promises & LOCK_ADMITS_LOCKERS) != 0 ? KIND_GUARD : 0)));
     buf_put_bytes(w->b, start);
     if (!point)
         buf_put_bytes(w->b, end);
@@ -326,6 +330,7 @@ void leader_forget_handed_locked(struct leader *l)
 struct word {
     struct bytes start, end;
     enum lock_mode mode;
+    uint8_t promises;
     int64_t held_ns;
 };
 
@@ -337,6 +342,8 @@ static bool get_lock(struct rd *r, struct word *out)
 
     if (kind == 0 || r->bad)
         return false;
+    w.promises = (uint8_t)(((kind & KIND_ONLY_LOCKS) != 0 ? LOCK_WRITES_NOTHING : 0) |
+                           ((kind & KIND_GUARD) != 0 ? LOCK_ADMITS_LOCKERS : 0));
     w.start = rd_bytes(r);
     if ((kind & KIND_POINT) == 0)
         w.end = rd_bytes(r);
@@ -354,10 +361,13 @@ static bool take_lock(struct leader *l, struct ltxn *x, const struct word *w, in
     if (w->mode == LOCK_SHARED && MUTATED(shared_locks_not_handed_on))
         return true;
     x->owner.asked_mono = now - w->held_ns;
+    x->owner.terms.promises = w->promises;
     got = lock_acquire(l->locks, &x->owner, w->start, w->end, w->mode, &ev);
     leader_publish_locked(l, &ev);
-    /* T1: they were held together. But of a large transaction that is prepared only spans are known here, which cover keys that it never had. */
+    /* T1: they were held together. But of a large transaction that is prepared only spans are known here, which cover keys that it never had.
+     * And keys that were in a set may have lost the promise for which a guard admitted them. */
     DCHECK(got == LOCK_GRANTED || got == LOCK_NO_MEMORY ||
+           lock_wait_involves_guard(l->locks, &x->owner) ||
            tablet_has_intents(group_tablet(l->o.group)));
     return got == LOCK_GRANTED;
 }

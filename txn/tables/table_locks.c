@@ -189,6 +189,20 @@ static bool try_without_barriers(struct txn *t, const struct table_lock *locks, 
     return is_free;
 }
 
+/* Returns the barrier after which the transaction's requests stand in the queue. With a strong lock
+ * it goes ahead of those that still wait here, which may do so for a writer that waits for it. */
+static uint64_t place_locked(const struct txn *t)
+{
+    const struct gateway_tables *g = &t->s->tables;
+    const struct barrier *b = g->barriers;
+
+    if (!t->tables.has_barriers || MUTATED(table_holder_queues_last))
+        return g->serial;
+    while (b != NULL && !b->is_clear)
+        b = b->next;
+    return b != NULL ? b->serial : 0;
+}
+
 static void enqueue(struct txn *t, const struct table_lock *locks, size_t n)
 {
     struct gateway_tables *g = &t->s->tables;
@@ -196,7 +210,7 @@ static void enqueue(struct txn *t, const struct table_lock *locks, size_t n)
 
     pthread_mutex_lock(&g->mu);
     pthread_mutex_lock(&list->mu);
-    append_locked(t, list, locks, n, g->serial);
+    append_locked(t, list, locks, n, place_locked(t));
     pthread_mutex_unlock(&list->mu);
     pthread_mutex_unlock(&g->mu);
 }

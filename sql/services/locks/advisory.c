@@ -11,8 +11,10 @@
 #include "base/time_account.h"
 #include "sql/catalog/catalog.h"
 #include "sql/limits.h"
+#include "txn/admin/shown.h"
 #include "txn/admin/version.h"
 #include "txn/core/idmap.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/run.h"
 
 enum { POINTS = 1, HOLDERS, LEASES }; /* index ids of their table */
@@ -100,6 +102,7 @@ struct holder_row {
     int64_t number;
     bool shared;
     uint32_t database; /* at the end of the value, but not in the key; 0: it counts in all */
+    uint32_t session;  /* follows it; 0: not known */
 };
 
 static void put_holder(struct buf *b, const struct holder_row *h)
@@ -129,6 +132,7 @@ static enum status read_holder(struct bytes value, struct holder_row *out, struc
     out->number = (int64_t)rd_u64(&r);
     out->shared = rd_u8(&r) != 0;
     out->database = !r.bad && rd_left(&r) > 0 ? rd_u32(&r) : 0;
+    out->session = !r.bad && rd_left(&r) > 0 ? rd_u32(&r) : 0;
     return r.bad || format != ROW_FORMAT ? damaged(err) : ST_OK;
 }
 
@@ -136,7 +140,7 @@ static enum status read_holder(struct bytes value, struct holder_row *out, struc
 static void holder_row(const struct func_lock *lock, const struct advisory_holder *me,
                        struct buf *key, struct buf *value)
 {
-    put_holder(value, &(struct holder_row){me->lease, me->number, lock->shared, 0});
+    put_holder(value, &(struct holder_row){me->lease, me->number, lock->shared, 0, 0});
     put_lock(key, HOLDERS, lock);
     key_put_bytes(key, buf_bytes(value), KEY_ASC);
 }
@@ -448,8 +452,8 @@ static enum status lock_one(struct txn *t, const struct func_lock *lock, uint32_
     if (database != 0)
         key_put_int(&key, database, KEY_ASC);
     txn_set_lock_timeout(t, how->never ? TRY_NS : how->lock_timeout_ns);
-    st =
-        txn_lock_key(t, buf_bytes(&key), lock->shared ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, &why);
+    st = txn_lock_name(t, buf_bytes(&key), lock->shared ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE,
+                       &why);
     txn_set_lock_timeout(t, how->lock_timeout_ns);
     buf_fini(&key);
     *out_got = st == ST_OK;
@@ -508,8 +512,10 @@ static enum status look(struct advisory *a, const struct func_lock *lock,
             st = ST_NOTFOUND;
         TRY(st);
         holder_row(lock, me, &key, &value);
-        if (me->database != 0 && databases_are_apart(a))
+        if (me->database != 0 && databases_are_apart(a)) {
             buf_put_u32(&value, me->database);
+            buf_put_u32(&value, me->session);
+        }
         TRY(txn_put(t, buf_bytes(&key), buf_bytes(&value), err));
         TRY(txn_commit_wait(t, NULL, err));
     }
@@ -675,4 +681,72 @@ int64_t advisory_round(struct advisory *a)
     if (n > 0) /* whoever relies on it learns of a failure: advisory_lease() */
         (void)keep_lease(a, TSTAMP_MAX / 2, &how, &r, NULL);
     return a->lease_ns / 3;
+}
+
+/* Showing them */
+
+/* Reads what put_lock() has written. Returns false for any other key, and for a slot's lock. */
+static bool get_lock(struct rd *key, unsigned index, struct func_lock *out)
+{
+    if (key_get_id(key) != CATALOG_DATABASE || key_get_id(key) != CATALOG_TABLE_ADVISORY ||
+        key_get_id(key) != index || key_get_null(key, KEY_ASC))
+        return false;
+    *out = (struct func_lock){.pair = key_get_bool(key, KEY_ASC)};
+    out->key = key_get_int(key, KEY_ASC);
+    return !key->bad;
+}
+
+bool advisory_of_point(struct bytes key, struct advisory_shown *out)
+{
+    struct rd r = rd_of(key);
+
+    if (!get_lock(&r, POINTS, &out->lock))
+        return false;
+    out->database = rd_left(&r) > 0 ? (uint32_t)key_get_int(&r, KEY_ASC) : CATALOG_THE_DATABASE;
+    return !r.bad;
+}
+
+enum status advisory_each_held(struct txn_space *space, const struct txn_patience *how,
+                               void (*fn)(void *arg, const struct advisory_shown *held), void *arg,
+                               struct err *err)
+{
+    const struct txn_options now = {
+        .mode = TXN_READ_ONLY, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
+    struct buf start = {0}, end = {0};
+    struct txn_scan_options opts = {.lock = TXN_LOCK_NONE};
+    struct txn_scan *scan = NULL;
+    struct txn *t = NULL;
+    struct bytes k, v;
+    enum status st;
+
+    put_table(&start, HOLDERS);
+    put_table(&end, LEASES);
+    opts.start = buf_bytes(&start);
+    opts.end = buf_bytes(&end);
+    TRY(txn_begin(space, &now, &t, err));
+    TRY(txn_scan_open(t, &opts, &scan, err));
+    while ((st = txn_scan_next(scan, &k, &v, err)) == ST_OK) {
+        struct advisory_shown held;
+        struct rd key = rd_of(k);
+        struct lease_row lease;
+        struct holder_row h;
+
+        TRY(read_holder(v, &h, err));
+        st = lease_get(t, h.lease, TXN_LOCK_NONE, &lease, err);
+        if (st == ST_NOTFOUND)
+            continue;
+        TRY(st);
+        if (lease.closed || lease.until < txn_now(space) || !get_lock(&key, HOLDERS, &held.lock))
+            continue;
+        held.lock.shared = h.shared;
+        held.database = h.database;
+        held.session = h.session;
+        fn(arg, &held);
+    }
+out:
+    txn_scan_close(scan);
+    txn_free(t);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st == ST_NOTFOUND ? ST_OK : st;
 }

@@ -37,6 +37,7 @@ struct advisory_holder {
     struct txn_id lease; /* under which its rows stand; start 0: none does */
     int64_t number;      /* of the session, at this node */
     uint32_t database;   /* whose locks it takes; 0: those of the whole cluster */
+    uint32_t session;    /* its pid, for pg_locks; 0: none */
 };
 
 /* How long to wait for a lock. */
@@ -72,5 +73,18 @@ void advisory_leave(struct advisory *a, struct advisory_holder *me);
 enum status advisory_lease(struct advisory *a, const struct advisory_holder *me, tstamp now,
                            const struct txn_patience *how, tstamp *out_until,
                            struct err *err) MRD_CHECKED;
+
+/* For pg_locks. The locks of replication slots are left out. */
+struct advisory_shown {
+    struct func_lock lock;
+    uint32_t database; /* 0: not known */
+    uint32_t session;  /* likewise */
+};
+/* Returns whether the key is the point of a lock, and then fills in all but the mode and session. */
+bool advisory_of_point(struct bytes key, struct advisory_shown *out);
+/* Calls fn for each lock that a session holds now under a lease that has not lapsed. */
+enum status advisory_each_held(struct txn_space *space, const struct txn_patience *how,
+                               void (*fn)(void *arg, const struct advisory_shown *held), void *arg,
+                               struct err *err) MRD_CHECKED;
 
 #endif

@@ -64,7 +64,19 @@ enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err)
     return ST_OK;
 }
 
-void txn_unlock_since(struct txn *t, size_t savepoint) {}
+bool txn_unlock_since(struct txn *t, size_t savepoint)
+{
+    return false;
+}
+
+enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
+{
+    return txn_lock_key(t, key, lock, err);
+}
+
+void txn_scan_heed_savepoints(struct txn_scan *sc) {}
+
+void txn_scan_admit_lockers(struct txn_scan *sc) {}
 
 /* No statement is planned again here. */
 uint64_t txn_write_mark(const struct txn *t)

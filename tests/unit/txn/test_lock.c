@@ -715,6 +715,33 @@ static void thousands_of_points_are_held_exactly(void **state)
     lock_table_free(t);
 }
 
+/* T39 */
+static void guard_admits_lockers_until_they_write(void **state)
+{
+    enum { GUARD, EARLIER, LATER, WRITER };
+    struct fixture f;
+
+    (void)state;
+    begin(&f);
+    f.o[GUARD].terms.promises = LOCK_ADMITS_LOCKERS;
+    f.o[EARLIER].terms.promises = f.o[LATER].terms.promises = LOCK_WRITES_NOTHING;
+    assert_int_equal(point(&f, EARLIER, "b", LOCK_EXCLUSIVE), LOCK_GRANTED);
+    assert_int_equal(range(&f, GUARD, "a", "z", LOCK_SHARED), LOCK_GRANTED);
+    assert_int_equal(point(&f, LATER, "c", LOCK_EXCLUSIVE), LOCK_GRANTED);
+    assert_int_equal(point(&f, WRITER, "d", LOCK_EXCLUSIVE), LOCK_WAITS);
+    f.o[GUARD].terms.promises = f.o[EARLIER].terms.promises = 0;
+    assert_int_equal(range(&f, GUARD, "b", "e", LOCK_SHARED), LOCK_GRANTED);
+    assert_false(lock_holds(f.t, &f.o[GUARD], K("c"), POINT, LOCK_SHARED));
+    assert_false(lock_holds(f.t, &f.o[EARLIER], K("b"), POINT, LOCK_EXCLUSIVE));
+    assert_int_equal(point(&f, EARLIER, "b", LOCK_EXCLUSIVE), LOCK_WAITS);
+    lock_release(f.t, &f.o[GUARD], &f.ev);
+    assert_null(f.o[EARLIER].waiting);
+    assert_int_equal(f.o[EARLIER].n_held, 1);
+    f.o[GUARD].terms.promises = LOCK_ADMITS_LOCKERS;
+    assert_int_equal(range(&f, GUARD, "a", "c", LOCK_SHARED), LOCK_WAITS);
+    end(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -741,6 +768,7 @@ int main(void)
         cmocka_unit_test(locks_on_too_many_bytes_are_refused),
         cmocka_unit_test(random_steps_agree_with_a_model),
         cmocka_unit_test(thousands_of_points_are_held_exactly),
+        cmocka_unit_test(guard_admits_lockers_until_they_write),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
