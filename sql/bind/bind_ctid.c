@@ -1,4 +1,4 @@
-/* The system column ctid, which is computed from the primary key: see sql/func/func_ctid.h. */
+/* The system column ctid, which is computed from the row: see sql/func/func_ctid.h. */
 #include "sql/bind/bind_int.h"
 #include "sql/func/func_ctid.h"
 #include "sql/reject.h"
@@ -58,6 +58,25 @@ static bool is_stored(const struct binder *b, const struct block *k)
            k->clause == CLAUSE_INDEX_WHERE;
 }
 
+/* The columns are those of `SELECT *`. */
+static enum status bind_checksum(struct binder *b, struct block *k, struct block *home,
+                                 const struct rte *r, int pos, struct bx **out, struct err *err)
+{
+    struct bx **args = arena_alloc(b->mem, r->n_columns * sizeof *args);
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    for (uint16_t c = 0; c < r->table->n_columns; c++) {
+        size_t at = find_column(home, r, c);
+
+        if (at < home->scope.n && !r->table->columns[c].hidden)
+            TRY(scope_value(b, k, home, at, pos, &args[n++], err));
+    }
+    *out = call(b, &func_ctid_checksum, args, n, pos);
+out:
+    return st;
+}
+
 enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err)
 {
@@ -82,7 +101,7 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
         return err_hint(err, "Use the primary key, or name a partition.");
     }
     key = &r->table->indexes[0];
-    args = arena_alloc(b->mem, (key->n_parts + 1) * sizeof *args);
+    args = arena_alloc(b->mem, (key->n_parts + 2) * sizeof *args);
     args[0] = integer(b, r->table->id, e->pos);
     for (size_t i = 0; i < key->n_parts; i++) {
         size_t at = find_column(home, r, key->parts[i].column);
@@ -91,7 +110,8 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
             return ST_OK;
         TRY(scope_value(b, k, home, at, e->pos, &args[i + 1], err));
     }
-    *out = call(b, &func_ctid, args, key->n_parts + 1, e->pos);
+    TRY(bind_checksum(b, k, home, r, e->pos, &args[key->n_parts + 1], err));
+    *out = call(b, &func_ctid, args, key->n_parts + 2, e->pos);
 out:
     return st;
 }
@@ -184,12 +204,12 @@ enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err)
     value = equal->func.args[ctid == equal->func.args[0]];
     if (!is_ctid(ctid) || (value->kind != BX_VAR && !is_fixed(NULL, &value)))
         return ST_OK;
-    n_parts = ctid->func.n - 1;
+    n_parts = ctid->func.n - 2;
     conds = arena_alloc(b->mem, (n_parts + 1) * sizeof *conds);
     for (size_t i = 0; i < n_parts; i++)
         TRY(bind_operator(b, NULL, "=", copy_leaf(b, ctid->func.args[i + 1]),
                           key_part(b, ctid, value, i), equal->pos, &conds[i], err));
-    conds[n_parts] = equal; /* makes the result false where a part is NULL */
+    conds[n_parts] = equal; /* compares the checksum, and is false where a part is NULL */
     *io = bx_list(b, BX_AND, conds, n_parts + 1, equal->pos);
 out:
     return st;

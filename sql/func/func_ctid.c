@@ -4,13 +4,14 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/frame.h"
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
 
-/* Smaller ctids are keys. Larger ones are given out, from a start that the seed chooses. */
-#define FIRST_NUMBERED (INT64_C(1) << 46)
+/* Smaller ctids hold their keys. Larger ones are given out, from a start that the seed chooses. */
+#define FIRST_NUMBERED (INT64_C(1) << 47)
 
-enum { FIRST_SLOTS = 64 };
+enum { FIRST_SLOTS = 64, OFFSET_BITS = 16 };
 
 struct numbered_row {
     uint64_t hash;
@@ -32,7 +33,7 @@ struct row_numbers *row_numbers_new(uint64_t seed)
 {
     struct row_numbers *r = xcalloc(1, sizeof *r);
 
-    r->first = FIRST_NUMBERED + (int64_t)(seed % FIRST_NUMBERED);
+    r->first = FIRST_NUMBERED + (int64_t)(seed % (FIRST_NUMBERED / 2));
     return r;
 }
 
@@ -128,6 +129,35 @@ static bool is_integer(enum sql_type type)
     return type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
 }
 
+static enum status ctid_checksum(FUNC_ARGS)
+{
+    struct buf value = {0};
+    uint32_t sum = 0;
+
+    (void)env, (void)mem, (void)err;
+    for (size_t i = 0; i < n; i++) {
+        if (args[i].null) /* so that a new column without a default changes nothing */
+            continue;
+        buf_reset(&value);
+        datum_to_binary(&args[i], &value);
+        buf_put_u32(&value, (uint32_t)value.len);
+        buf_put_u32(&value, (uint32_t)i);
+        sum = crc32c(sum, value.ptr, value.len);
+    }
+    buf_fini(&value);
+    *out = (struct datum){.type = TYPE_INT8, .i = sum};
+    return ST_OK;
+}
+
+const struct func func_ctid_checksum = {.name = "ctid_checksum",
+                                        .n_args = 1,
+                                        .args = {FUNC_ANY},
+                                        .variadic = true,
+                                        .lax = true,
+                                        .result = TYPE_INT8,
+                                        .volatility = FUNC_STABLE,
+                                        .call = ctid_checksum};
+
 static enum status ctid(FUNC_ARGS)
 {
     int64_t number = args[1].i;
@@ -136,7 +166,10 @@ static enum status ctid(FUNC_ARGS)
     (void)mem;
     if (env->row_numbers == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "ctid cannot be used here");
-    if (n != 2 || !is_integer(args[1].type) || number < 0 || number >= FIRST_NUMBERED) {
+    if (n == 3 && is_integer(args[1].type) && number >= 0 &&
+        number < FIRST_NUMBERED >> OFFSET_BITS) {
+        number = number << OFFSET_BITS | (uint16_t)args[2].i;
+    } else {
         memory_guard_pause(); /* this memory outlives the statement */
         st = number_row(env->row_numbers, args, n, &number, err);
         memory_guard_resume();
@@ -197,16 +230,16 @@ static enum status ctid_part(FUNC_ARGS)
 
     (void)n;
     if (args[CTID].null || number < FIRST_NUMBERED) {
-        bool fits = is_integer(type) && number >> (8 * type_info(type)->wire_len - 1) == 0;
+        int64_t key = number >> OFFSET_BITS;
+        bool fits = is_integer(type) && key >> (8 * type_info(type)->wire_len - 1) == 0;
 
-        *out =
-            args[CTID].null || !fits ? datum_null(type) : (struct datum){.type = type, .i = number};
+        *out = args[CTID].null || !fits ? datum_null(type) : (struct datum){.type = type, .i = key};
         return ST_OK;
     }
     if (check_number(r, &args[CTID], err) != ST_OK)
         return ST_REJECT;
     row = r->rows.items[number - r->first];
-    if (row->args[0].i == args[TABLE].i && (size_t)args[PART].i + 1 < row->n &&
+    if (row->args[0].i == args[TABLE].i && (size_t)args[PART].i + 2 < row->n &&
         row->args[args[PART].i + 1].type == type)
         *out = datum_copy(&row->args[args[PART].i + 1], mem);
     else

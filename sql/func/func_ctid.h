@@ -1,8 +1,10 @@
 /*
- * func_ctid.h - ctid: a 48-bit name for a row's primary key.
+ * func_ctid.h - ctid: a 48-bit name for a row's primary key and its contents.
  *
- * Rows have no physical address. A key that is one small integer is its own ctid. Any other key is
- * given a number when a transaction first asks for it, and keeps it until the transaction ends.
+ * Rows have no physical address. But programs rely on a changed row having another ctid, so a
+ * checksum of the row is part of it. A key that is one small integer is the block, and 16 bits of
+ * the checksum are the offset. Any other key is given a number for each checksum when a transaction
+ * first asks for it, and keeps it until the transaction ends.
  *
  * Thread: the session's.
  */
@@ -21,7 +23,9 @@ void row_numbers_clear(struct row_numbers *r); /* NULL is fine */
  * clears them only if they take more than half of their memory limit. NULL is fine. */
 void row_numbers_trim(struct row_numbers *r);
 
-/* (table id, key parts ...) returns the row's ctid. */
+/* (columns ...) returns their checksum, which is the same on all nodes. */
+extern const struct func func_ctid_checksum;
+/* (table id, key parts ..., checksum) returns the row's ctid. */
 extern const struct func func_ctid;
 /* Returns the function (ctid, table id, i, NULL of `type`): part i of the key, or NULL if the table
  * has no such row. It raises 55000 for a number from another transaction. */

@@ -29,6 +29,17 @@ select ctid from ci_a, ci_b;
 select '(4294967295,65535)'::tid, '(1,2)'::tid < '(2,1)', pg_typeof(ctid) from ci_b;
 select '(1,65536)'::tid;
 select '(1,2'::tid;
+-- It is a row version: an update by an outdated one changes nothing.
+select ctid as old from ci_a where id = 1 \gset
+update ci_a set v = 5 where ctid = :'old' returning ctid as new \gset
+update ci_a set v = 6 where ctid = :'old' returning v;
+update ci_a set v = 6 where id = 1 and ctid in (:'old') returning v;
+update ci_a set v = 7 where ctid = :'new' returning v;
+begin;
+select ctid as old from ci_b \gset
+update ci_b set v = null;
+delete from ci_b where ctid = :'old' returning s;
+rollback;
 -- A procedure can use it after a COMMIT.
 insert into ci_b select 'c', i, 0 from generate_series(1, 4) i;
 do $$
