@@ -111,3 +111,22 @@ enum status row_locks_step(struct session *s, struct txn *t, struct err *err)
     return rng_chance(r, 0.5) ? lock_and_undo(s, t, err)
                               : await_keys(s, t, waits[rng_below(r, 4)], err);
 }
+
+enum status row_locks_refer(struct session *s, struct txn *t, uint32_t parent, struct err *err)
+{
+    uint8_t key = (uint8_t)('a' + parent);
+    struct mvcc_item item = {.key = bytes_of(&key, 1)};
+    size_t n;
+    enum status st = ST_OK;
+
+    /* A read of an own write takes no KEY SHARE lock, and a weak level may leave a missing key
+     * without one (T36). SQL writes no child then, but this session does. */
+    if (!s->own[parent].there) {
+        TRY(txn_get_many(t, &item, 1, TXN_LOCK_KEY_SHARE, &s->mem, &n, err));
+        if (item.found || txn_isolation_of(t) == TXN_SERIALIZABLE)
+            return ST_OK;
+    }
+    st = txn_get_many(t, &item, 1, TXN_LOCK_KEY_UPDATE, &s->mem, &n, err);
+out:
+    return st;
+}

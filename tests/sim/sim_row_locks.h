@@ -12,5 +12,8 @@ enum status row_locks_take(struct session *s, struct txn *t, struct err *err) MR
 /* Waits for some keys, guards them, or locks them under a savepoint and rolls back.
  * The transaction passes txn_can_await(). */
 enum status row_locks_step(struct session *s, struct txn *t, struct err *err) MRD_CHECKED;
+/* Takes the lock that the writer of a reference to this key needs (T30). */
+enum status row_locks_refer(struct session *s, struct txn *t, uint32_t parent,
+                            struct err *err) MRD_CHECKED;
 
 #endif

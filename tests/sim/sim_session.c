@@ -225,24 +225,13 @@ static enum status read_some(struct session *s, struct txn *t, struct err *err)
 
 /* -------- writes -------- */
 
-static enum status refer_to_parent(struct session *s, struct txn *t, struct err *err)
-{
-    uint8_t k = 'a' + PARENT;
-    struct mvcc_item item = {.key = key_bytes(&k)};
-    size_t n;
-
-    /* A read of an own write takes no KEY SHARE lock. */
-    return txn_get_many(t, &item, 1,
-                        s->own[PARENT].there ? TXN_LOCK_KEY_UPDATE : TXN_LOCK_KEY_SHARE, &s->mem,
-                        &n, err);
-}
-
 static enum status put(struct session *s, struct txn *t, uint32_t key, uint64_t value,
                        struct err *err)
 {
     uint8_t k = (uint8_t)('a' + key);
     struct buf b = {0};
-    enum status st = key == CHILD && s->world->prof.references ? refer_to_parent(s, t, err) : ST_OK;
+    enum status st =
+        key == CHILD && s->world->prof.references ? row_locks_refer(s, t, PARENT, err) : ST_OK;
 
     if (st != ST_OK)
         return st;

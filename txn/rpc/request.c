@@ -232,6 +232,36 @@ static enum status run_visible(struct leader *l, struct request *rq, struct answ
     return leader_stands(l, &rq->ref, err);
 }
 
+/* T36: at the weak levels a key that has no row is not waited for. Whoever has locked it has made
+ * a row that nobody else can see yet. */
+static enum status share_keys(struct leader *l, struct request *rq, struct answer *a,
+                              struct leader_wait *w, struct err *err)
+{
+    const struct leader_locking how = {.mode = LOCK_SHARED, .keys = true};
+    size_t i = 0, got;
+    enum status st;
+
+    w->brief = rq->ref.weak && !MUTATED(unseen_parent_awaited);
+    st = leader_locked_gets(l, &rq->ref, rq->items, rq->n_items, how, w, a->mem, &a->n_got,
+                            &a->seen, err);
+    if (!w->brief || !has_met_lock(l, w))
+        return st;
+    for (; i < rq->n_items && range_holds(leader_range(l), rq->items[i].key); i++) {
+        struct mvcc_item *item = &rq->items[i];
+
+        TRY(leader_newest_of(l, item, 1, w, a->mem, &got, &a->seen, err));
+        if (!w->parked && item->found)
+            TRY(leader_locked_gets(l, &rq->ref, item, 1, how, w, a->mem, &got, &a->seen, err));
+        if (w->parked)
+            goto out;
+        TRY(leader_check_range(l, item->key, bytes_of(NULL, 0), w, err));
+    }
+    a->n_got = i;
+    st = i == 0 ? leader_moved(l, w, err) : leader_stands(l, &rq->ref, err);
+out:
+    return st;
+}
+
 static enum status run_gets(struct leader *l, struct request *rq, struct answer *a,
                             struct leader_wait *w, struct err *err)
 {
@@ -242,13 +272,13 @@ static enum status run_gets(struct leader *l, struct request *rq, struct answer 
     if (rq->mode == 0)
         return leader_gets_at(l, rq->items, rq->n_items, rq->t, w, a->mem, &a->n_got, &a->seen,
                               err);
+    if (rq->mode == REQUEST_KEY_SHARED)
+        return share_keys(l, rq, a, w, err);
     return leader_locked_gets(
         l, &rq->ref, rq->items, rq->n_items,
-        (struct leader_locking){
-            .mode = rq->mode == LOCK_SHARED || rq->mode == REQUEST_KEY_SHARED ? LOCK_SHARED
-                                                                              : LOCK_EXCLUSIVE,
-            .keys = rq->mode == REQUEST_KEY_SHARED || rq->mode == REQUEST_KEY_EXCLUSIVE,
-            .rows = rq->mode == REQUEST_ROW_AND_KEY},
+        (struct leader_locking){.mode = rq->mode == LOCK_SHARED ? LOCK_SHARED : LOCK_EXCLUSIVE,
+                                .keys = rq->mode == REQUEST_KEY_EXCLUSIVE,
+                                .rows = rq->mode == REQUEST_ROW_AND_KEY},
         w, a->mem, &a->n_got, &a->seen, err);
 }
 
