@@ -232,11 +232,23 @@ out:
     return session_check_timeout(s, st, err);
 }
 
+/* The block may go on to write rows that others have locked, and those may write next. So it waits
+ * for them too, unless PostgreSQL would let them stay: beside a new index or foreign key. */
+static enum table_mode mode_for_altered(const struct session *s, const struct table *t)
+{
+    const struct table *was = s->committed != NULL ? catalog_table_by_id(s->committed, t->id) : t;
+
+    return was != NULL && was->n_references == t->n_references && was->n_indexes == t->n_indexes
+               ? TABLE_EXCLUSIVE
+               : TABLE_SHARE;
+}
+
 enum status session_exclude_writers(struct session *s, const struct table *t, struct err *err)
 {
     enum status st;
 
-    TRY(take_table_lock(s->txn, s->catalog, (struct table_lock){t->id, TABLE_SHARE}, err));
+    TRY(take_table_lock(s->txn, s->catalog, (struct table_lock){t->id, mode_for_altered(s, t)},
+                        err));
     TRY(table_lock_rows(s->txn, t, TXN_LOCK_SHARED, err));
 out:
     return st;
