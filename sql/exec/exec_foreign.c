@@ -392,6 +392,27 @@ static enum status check_parent_unseen(struct foreign *f, const struct event *e,
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
+/* KEY SHARE does not keep a key missing. A serializable transaction that can go on after the error
+ * has read that it is, so it needs a lock on the row. The parent may arrive during that wait. */
+static enum status keep_parent_missing(struct foreign *f, const struct event *e, bool *io_missing,
+                                       struct err *err)
+{
+    struct txn *t = f->e.txn;
+    struct bytes value;
+    size_t depth;
+    enum status st;
+
+    if (e->mixed || f->e.lock != TXN_LOCK_SHARED || txn_isolation_of(t) != TXN_SERIALIZABLE)
+        return ST_OK;
+    depth = txn_savepoint(t);
+    txn_release(t, depth);
+    if (depth == 1) /* it has none of its own, so the error ends it */
+        return ST_OK;
+    st = txn_get_newest(t, e->parent_key, TXN_LOCK_SHARED, f->e.row_mem, &value, err);
+    *io_missing = st != ST_OK;
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 static int by_parent(const void *a, const void *b)
 {
     return bytes_cmp((*(struct event *const *)a)->parent_key,
@@ -510,6 +531,8 @@ static enum status settle_children(struct foreign *f, struct event *const *event
             continue;
         if (!events[i]->mixed)
             TRY(still_refers(f, events[i], &refers, err));
+        if (refers)
+            TRY(keep_parent_missing(f, events[i], &refers, err));
         if (refers)
             TRY(check_parent_unseen(f, events[i], err));
         if (refers)

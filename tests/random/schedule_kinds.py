@@ -51,6 +51,7 @@ BEGIN
     INSERT INTO t (id, v, k) VALUES (key, n, 1);
     RETURN 'inserted';
 EXCEPTION WHEN unique_violation THEN
+    PERFORM pg_sleep(nullif(current_setting('schedules.pause', true), '')::float8);
     UPDATE t SET v = v + n WHERE id = key;
     RETURN FOUND;
 END $$;

@@ -11,6 +11,8 @@ from schedule_player import ABORTS, DEADLOCK, SKIPPED, History, Play, Server
 from schedule_steps import SERIALIZABLE, Schedule, Step, Transaction
 
 RUNS_MAX = 400  # on PostgreSQL, for one history
+PAUSE_S = 0.1
+RACES = 5
 
 Order = list[Step]
 
@@ -31,7 +33,7 @@ class Oracle:
             return self.serializable_objection()
         if any(s.role is Role.READ and o.has_waited for s, o in self.outcomes.items()):
             return "a snapshot read waited"
-        if self.is_explained():
+        if self.is_explained() or self.is_explained_by_race():
             return ""
         if any(outcome.result in ABORTS for outcome in self.outcomes.values()):
             return "a transaction was aborted, and no run on PostgreSQL has these results"
@@ -89,6 +91,18 @@ class Oracle:
         orders = (moved for order in self.arrivals() for moved in self.moves(order, movable))
         return any(self.is_explained_by(order, reads, choice)
                    for order in itertools.islice(orders, RUNS_MAX) for choice in choices)
+
+    def is_explained_by_race(self) -> bool:
+        """A routine that wakes together with another waiter may be overtaken between two of its
+        statements. That is rare on PostgreSQL, unless the routine pauses there."""
+        if not any(step.kind == "plpgsql_exception" and outcome.has_waited
+                   for step, outcome in self.outcomes.items()):
+            return False
+        self.postgres.pause_s = PAUSE_S
+        try:
+            return any(self.is_reproduced_by(list(self.outcomes)) for _ in range(RACES))
+        finally:
+            self.postgres.pause_s = 0
 
     def late_violations(self, change: Transaction) -> Iterator[Step]:
         """A constraint that is added online also holds for the rows of open transactions. So a

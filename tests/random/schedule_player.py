@@ -116,6 +116,7 @@ class Server:
         self.admin = Connection(port, DATABASE)
         self.sessions = [Session(port) for _ in range(N_SESSIONS)]
         self.undos: dict[str, set[str | None]] = {topic: {None} for topic in TOPICS}
+        self.pause_s = 0.0  # of pl_upsert(), between its two statements
         self.n_plays = dict.fromkeys(TOPICS, 0)
 
     def prepare(self, schedule: Schedule, has_victims: bool) -> None:
@@ -131,6 +132,8 @@ class Server:
         undos.clear()
         self.admin.run(topic.fill)
         settings += f"SET default_transaction_isolation = '{schedule.level}'; "
+        if self.pause_s:
+            settings += f"SET schedules.pause = {self.pause_s}; "
         if self.is_postgres:  # It must not pick its own victim before the chosen one is cancelled.
             settings += f"SET deadlock_timeout = {1000 if has_victims else 10}"
         for session in self.sessions:
