@@ -79,9 +79,11 @@ bool table_has_reference(const struct table *t, const struct reference *r)
 
 static bool stores_same_values(const struct column *was, const struct column *is)
 {
-    return is != NULL && was->type == is->type && was->typmod == is->typmod &&
-           was->domain == is->domain && was->domain_items == is->domain_items &&
-           was->since == is->since && (was->missing == NULL) == (is->missing == NULL) &&
+    if (is == NULL)
+        return was->computed_sql != NULL; /* only its index has held them */
+    return was->type == is->type && was->typmod == is->typmod && was->domain == is->domain &&
+           was->domain_items == is->domain_items && was->since == is->since &&
+           (was->missing == NULL) == (is->missing == NULL) &&
            same_text(was->generated_sql, is->generated_sql);
 }
 
@@ -118,11 +120,12 @@ static bool columns_are_compatible(const struct table *was, const struct table *
     return true;
 }
 
-/* Nothing may be written into the span of a dropped index. */
+/* An index that was never finished may go, as after a failed build. */
 static bool indexes_are_compatible(const struct table *was, const struct table *is)
 {
     for (size_t i = 0; i < was->n_indexes; i++)
-        if (table_index_by_id(is, was->indexes[i].id) == NULL)
+        if (table_index_by_id(is, was->indexes[i].id) == NULL &&
+            (was->indexes[i].state == INDEX_PUBLIC || was->rewrite.column != 0))
             return false;
     for (size_t i = 0; i < is->n_indexes; i++)
         if (is->indexes[i].deferrable && table_index_by_id(was, is->indexes[i].id) == NULL)
@@ -165,7 +168,7 @@ bool partition_has_left(const struct table *was, const struct table *is)
            (is == NULL || !table_is_compatible(was, is));
 }
 
-bool table_outdates_statements(const struct table *was, const struct table *is)
+bool table_has_other_defaults(const struct table *was, const struct table *is)
 {
     for (size_t i = 0; i < was->n_columns; i++) {
         const struct column *now = table_find_column(is, was->columns[i].id);
@@ -173,6 +176,11 @@ bool table_outdates_statements(const struct table *was, const struct table *is)
         if (now != NULL && !same_text(was->columns[i].default_sql, now->default_sql))
             return true;
     }
+    return false;
+}
+
+bool table_has_stricter_security(const struct table *was, const struct table *is)
+{
     return (is->row_security && !was->row_security) ||
            (is->force_row_security && !was->force_row_security);
 }
@@ -186,10 +194,15 @@ bool table_needs_catch_up(const struct table *was, const struct table *is)
 {
     if (is->n_columns != was->n_columns || is->n_indexes != was->n_indexes)
         return true;
-    for (size_t i = 0; i < was->n_columns; i++)
-        if (!rejects_null(&was->columns[i]) &&
-            rejects_null(table_find_column(is, was->columns[i].id)))
+    for (size_t i = 0; i < was->n_indexes; i++)
+        if (table_index_by_id(is, was->indexes[i].id) == NULL)
             return true;
+    for (size_t i = 0; i < was->n_columns; i++) {
+        const struct column *now = table_find_column(is, was->columns[i].id);
+
+        if (now == NULL || (!rejects_null(&was->columns[i]) && rejects_null(now)))
+            return true;
+    }
     for (size_t i = 0; i < is->n_constraints; i++)
         if (table_constraint_by_id(was, is->constraints[i].id) == NULL)
             return true;

@@ -17,7 +17,8 @@ bool policies_are_unchanged(const struct catalog *was, const struct catalog *is,
 /* Tells whether every value of `was` means the same in `is`: labels were only added. */
 bool enum_is_compatible(const struct enum_def *was, const struct enum_def *is);
 /* Tells whether rows written under `was` can be committed under `is`, given the work of
- * catch_up.h. Nothing was dropped or rewritten, and no new column needs a value of its own. */
+ * catch_up.h. Nothing was dropped or rewritten, except an unfinished index, and no new column
+ * needs a value of its own. */
 bool table_is_compatible(const struct table *was, const struct table *is);
 /* Tells whether values of this enum, domain or composite type may stand in the table's rows. */
 bool table_may_hold_type(const struct catalog *c, const struct table *t, uint32_t type);
@@ -29,8 +30,9 @@ bool table_needs_catch_up(const struct table *was, const struct table *is);
 /* Returns the column with that id, or NULL. */
 const struct column *table_find_column(const struct table *t, uint32_t id);
 bool table_has_reference(const struct table *t, const struct reference *r);
-/* Returns whether a default has changed or row-level security has become stricter. Rows that are
- * written stay valid then, but a running statement must not continue. */
-bool table_outdates_statements(const struct table *was, const struct table *is);
+bool table_has_other_defaults(const struct table *was, const struct table *is);
+/* Returns whether row-level security applies to more roles. Rows that are written stay valid then,
+ * but a running statement must not continue. */
+bool table_has_stricter_security(const struct table *was, const struct table *is);
 
 #endif

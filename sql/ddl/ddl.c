@@ -21,6 +21,7 @@
 #include "sql/reject.h"
 #include "txn/admin/version.h"
 #include "txn/run.h"
+#include "txn/tables/table_locks.h"
 
 enum { CHANGE_TRIES = 50 };
 
@@ -137,6 +138,7 @@ struct order {
     struct txn *txn;
     bool unchanged; /* as the last run has it */
     uint64_t job;
+    int n_attempts; /* of a change in a transaction of its own */
 };
 
 static enum status run_watched(struct change *c, const struct order *o, struct err *err)
@@ -238,6 +240,7 @@ static enum status change_alone(struct txn *t, void *arg, struct err *err)
     if (o->env->show_txn != NULL)
         o->env->show_txn(o->env->session, t);
     txn_set_lock_timeout(t, o->env->lock_timeout_ns);
+    txn_set_repeatable(t, o->n_attempts++ < TABLE_REPEATS_MAX);
     TRY(run_claimed(o, err));
     if (!o->unchanged)
         TRY(catalog_seal(o->env->cache, o->env->space, t, &how, err));

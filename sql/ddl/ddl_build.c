@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
@@ -23,10 +24,10 @@
 #include "sql/limits.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "txn/admin/distance.h"
+#include "txn/core/lock.h"
 #include "txn/gateway/bulk_reads.h"
 
 enum {
-    CHUNK_ROWS_MIN = 4,            /* a small chunk gets through between writers */
     CHUNK_WAIT_MS = 25,            /* for a lock: writers of all its rows wait behind it */
     CHUNK_BYTES = 2 * 1024 * 1024, /* of rows */
     CHUNK_TERMS = 4096,            /* of an inverted index */
@@ -401,22 +402,51 @@ enum status ddl_retry_if_interrupted(enum status st, struct err *err)
                    "an expression did not finish within the job's time slice");
 }
 
+/* Later rows are indexed by their writers. A job that went on to the end of the table would chase
+ * those who append rows, and find the last ones locked each time. */
+static enum status find_bound(struct chunk *k, struct bytes start, struct bytes end,
+                              struct buf *out, struct err *err)
+{
+    const struct txn_scan_options o = {
+        .start = start, .end = end, .reverse = true, .lock = TXN_LOCK_LOOSE, .limit = 1};
+    struct txn_scan *scan = NULL;
+    struct bytes last, value;
+    enum status st;
+
+    TRY(txn_look(k->txn, err));
+    TRY(txn_scan_open(k->txn, &o, &scan, err));
+    st = txn_scan_next(scan, &last, &value, err);
+    if (st == ST_NOTFOUND)
+        last = start;
+    TRY(st == ST_NOTFOUND ? ST_OK : st);
+    buf_assign(out, last);
+    buf_put_u8(out, 1); /* behind this key with all its versions, and before any other */
+out:
+    txn_scan_close(scan);
+    return st;
+}
+
 /* From where the job stands. */
 static enum status fill_from(struct chunk *k, struct job_slice *s, struct err *err)
 {
     struct buf start = {0}, end = {0};
-    enum status st;
+    enum status st = ST_OK;
 
     row_put_range(&start, &end, k->table, &k->table->indexes[0]);
-    if (s->job.at.len > 1) {
-        buf_reset(&start);
-        buf_put(&start, s->job.at.ptr + 1, s->job.at.len - 1);
-    }
-    st = fill_rows(k, buf_bytes(&start), buf_bytes(&end), s->pace, err);
+    if (s->bound.len == 0)
+        TRY(find_bound(k, buf_bytes(&start), buf_bytes(&end), &s->bound, err));
+    if (!MUTATED(backfill_chases_writers))
+        buf_assign(&end, buf_bytes(&s->bound));
+    if (s->job.at.len > 1)
+        buf_assign(&start, bytes_of(s->job.at.ptr + 1, s->job.at.len - 1));
+    k->done = bytes_cmp(buf_bytes(&start), buf_bytes(&end)) >= 0;
+    if (!k->done)
+        TRY(fill_rows(k, buf_bytes(&start), buf_bytes(&end), s->pace, err));
     if (k->done) {
         buf_reset(&k->next);
         buf_put_u8(&k->next, PHASE_PUBLISH);
     }
+out:
     buf_fini(&start);
     buf_fini(&end);
     return st;
@@ -565,6 +595,8 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
         st = index_gone(err);
         goto out;
     }
+    if (!MUTATED(job_wins_deadlock))
+        s->age = LOCK_AGE_OF_JOB;
     TRY(job_begin(s, &k.txn, err));
     TRY(chunk_init(&k, catalog, table, ix, s->mem, err));
     txn_set_schema(k.txn, &lease);
@@ -616,8 +648,8 @@ enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint3
     if (st == ST_OK)
         s->pace = pace_after_commit(s->pace, n_bytes, mono_now() - began,
                                     txn_farthest_rtt_ns(env->space));
-    else if (st == ST_ABORT && s->pace / 2 >= CHUNK_ROWS_MIN)
-        s->pace /= 2;
+    else if (st == ST_ABORT)
+        s->pace = (s->pace + 1) / 2; /* a small chunk gets through between writers */
     else if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0)
         s->pace = (s->pace + 3) / 4;
     else if (st == ST_RETRY && s->pace > PACE_ROWS_MAX)

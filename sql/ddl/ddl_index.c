@@ -19,6 +19,7 @@ enum { NOTICE_FIRST_S = 2, NOTICE_S = 5 }; /* how often a client hears of progre
 struct request {
     const struct create_index_stmt *s;
     enum index_role role;
+    uint32_t *out_table;
 };
 
 static const char *default_name(struct change *c, const struct request *q, const struct table *t,
@@ -180,6 +181,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
     enum status st = ST_OK;
 
     TRY(find_table(c, s, &t, err));
+    *q->out_table = t->id;
     TRY(ddl_check_unused(c, t, "CREATE INDEX", err));
     c->schema = t->schema;
     TRY(with_index(c, q, t, &copy, err));
@@ -251,6 +253,23 @@ enum status ddl_wait(const struct ddl_env *env, uint64_t job, struct err *err)
     return wait_for_job(env, job, (struct job_wait){0}, err);
 }
 
+bool ddl_has_lost_table(const struct ddl_env *env, uint32_t table, enum status st,
+                        const struct err *err)
+{
+    struct txn_patience how = ddl_patience(env);
+    struct txn_schema_lease lease;
+    struct catalog *now = NULL;
+    struct err why; /* the job's error is reported instead */
+    bool is_gone;
+
+    if (st != ST_REJECT || err == NULL || strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0 ||
+        catalog_cache_current(env->cache, &how, &lease, &now, &why) != ST_OK)
+        return false;
+    is_gone = catalog_table_by_id(now, table) == NULL;
+    catalog_unref(now);
+    return is_gone;
+}
+
 enum status ddl_watch(const struct ddl_env *env, uint64_t job, struct err *err)
 {
     return wait_for_job(env, job, (struct job_wait){.only_watches = true}, err);
@@ -259,15 +278,18 @@ enum status ddl_watch(const struct ddl_env *env, uint64_t job, struct err *err)
 enum status ddl_create_index(const struct ddl_env *env, const struct create_index_stmt *s,
                              enum index_role role, tstamp *out_ts, struct err *err)
 {
-    struct request q = {s, role};
+    uint32_t table = 0;
+    struct request q = {s, role, &table};
     uint64_t job;
     enum status st = ST_OK;
 
     if (env->jobs == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this server runs no jobs");
     TRY(ddl_check_index_method(s, err));
-    TRY(ddl_change(env, change_add, &q, &job, out_ts, err));
-    TRY(ddl_wait(env, job, err));
+    do {
+        TRY(ddl_change(env, change_add, &q, &job, out_ts, err));
+        st = ddl_wait(env, job, err);
+    } while (ddl_has_lost_table(env, table, st, err));
 out:
     return st;
 }

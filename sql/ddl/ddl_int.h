@@ -534,6 +534,10 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
 /* ddl_build.c: the job that fills an index and makes it public, or takes it out again. replaced_id: the index that goes then; 0: none. */
 enum status ddl_create_build(struct change *c, const struct table *t, const struct index *ix,
                              uint32_t replaced_id, struct err *err) MRD_CHECKED;
+/* Returns whether a build has failed because its table was dropped. The statement then starts
+ * again, as if it had waited for that: another table may have taken the name. */
+bool ddl_has_lost_table(const struct ddl_env *env, uint32_t table, enum status st,
+                        const struct err *err);
 /* Waits for a job like ddl_wait(), but a cancel or timeout leaves the job running. */
 enum status ddl_watch(const struct ddl_env *env, uint64_t job, struct err *err) MRD_CHECKED;
 /* ddl_pending.c: creates that job, or in a transaction block leaves it to COMMIT. */

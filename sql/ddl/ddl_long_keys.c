@@ -3,6 +3,7 @@
  * until COMMIT (ddl_pending.h) could no longer fail the transaction for them.
  */
 #include "sql/catalog/row.h"
+#include "sql/catalog/table_locking.h"
 #include "sql/ddl/ddl_int.h"
 
 enum {
@@ -95,12 +96,15 @@ out:
 enum status ddl_exclude_long_keys(struct change *c, const struct table *t, const struct index *ix,
                                   struct err *err)
 {
+    const struct table_lock lock = {t->id, TABLE_SHARE};
     bool found = false;
     enum status st;
 
     if (!may_have_long_keys(t, ix))
         return ST_OK;
     TRY(txn_await_gateways(c->txn, err));
+    TRY(txn_exclude_tables(c->txn, &lock, 1, TABLE_QUEUES, NULL, err));
+    TRY(table_lock_rows(c->txn, t, TXN_LOCK_SHARED, err));
     st = check_rows(c, c->txn, TXN_LOCK_SHARED, t, ix, &found, err);
 out:
     return st;

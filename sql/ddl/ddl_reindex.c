@@ -104,19 +104,32 @@ static enum status add_twins(struct change *c, const void *arg, struct err *err)
     return st;
 }
 
-static enum status reindex_relation(const struct ddl_env *env, const struct alter_table_stmt *s,
-                                    tstamp *out_ts, struct err *err)
+static enum status rebuild_listed(const struct ddl_env *env, struct reindex *r, tstamp *out_ts,
+                                  struct err *err)
 {
-    struct reindex r = {.s = s}, *io = &r;
     uint64_t job;
     enum status st = ST_OK;
 
-    TRY(ddl_change(env, list_indexes, &io, NULL, out_ts, err));
-    for (; r.first < r.n; r.first = r.end) {
-        r.end = env->txn != NULL ? r.n : r.first + 1; /* outside a block one job after the other */
-        TRY(ddl_change(env, add_twins, &r, &job, out_ts, err));
+    for (; r->first < r->n; r->first = r->end) {
+        r->end = env->txn != NULL ? r->n : r->first + 1; /* outside a block one job at a time */
+        TRY(ddl_change(env, add_twins, r, &job, out_ts, err));
         TRY(ddl_wait(env, job, err));
     }
+out:
+    return st;
+}
+
+static enum status reindex_relation(const struct ddl_env *env, const struct alter_table_stmt *s,
+                                    tstamp *out_ts, struct err *err)
+{
+    struct reindex r, *io = &r;
+    enum status st;
+
+    do {
+        r = (struct reindex){.s = s};
+        TRY(ddl_change(env, list_indexes, &io, NULL, out_ts, err));
+        st = rebuild_listed(env, &r, out_ts, err);
+    } while (ddl_has_lost_table(env, r.table_id, st, err));
 out:
     return st;
 }

@@ -276,6 +276,50 @@ out:
     return st;
 }
 
+static enum status has_committed_or_own_rows(struct change *c, const struct table *t, bool *out,
+                                             struct err *err)
+{
+    struct txn_scan *scan = NULL;
+    struct bytes key, value;
+    enum status st;
+
+    if (!ddl_rows_are_own(c, t))
+        return ddl_has_rows(c->env, t, 1, out, err);
+    TRY(scan_table(c->txn, t, TXN_LOCK_SHARED, 1, &scan, err));
+    st = txn_scan_next(scan, &key, &value, err);
+    *out = st == ST_OK;
+out:
+    txn_scan_close(scan);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+/* Others know nothing yet of a foreign key that is new, so its check locks whole rows of the parent.
+ * Without a table lock SKIP LOCKED would skip those, and a DELETE would wait only to fail. The
+ * parents of a table without rows need none. */
+static enum status open_checked_rows(struct change *c, const struct table *t,
+                                     const struct table *asked, enum table_mode mode,
+                                     struct txn_scan **out, struct err *err)
+{
+    const struct table *was = catalog_table_by_id(c->catalog, t->id);
+    uint32_t *parents = arena_alloc(c->mem, (asked->n_constraints + 1) * sizeof *parents);
+    bool has_rows = false;
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; was != NULL && i < asked->n_constraints; i++) {
+        const struct constraint *k = &asked->constraints[i];
+
+        if (k->foreign != NULL && !k->not_valid && table_constraint_by_id(was, k->id) == NULL)
+            parents[n++] = k->foreign->parent;
+    }
+    if (n > 0 && !catalog_is_temp(t->id))
+        TRY(has_committed_or_own_rows(c, t, &has_rows, err));
+    TRY(ddl_lock_with_parents(c, t, mode, parents, has_rows ? n : 0, err));
+    TRY(scan_table(c->txn, t, TXN_LOCK_SHARED, 0, out, err));
+out:
+    return st;
+}
+
 enum status ddl_ask_children(struct change *c, const struct table *child,
                              const struct constraint *k, struct ask_options how, struct err *err)
 {
@@ -298,7 +342,7 @@ enum status ddl_ask_children(struct change *c, const struct table *child,
     how.memory = c->env->memory;
     how.table = &asked;
     TRY(ask_init(&ask, &how, err));
-    TRY(ddl_open_rows(c, child, TABLE_SHARE_ROW_EXCLUSIVE, &scan, err));
+    TRY(open_checked_rows(c, child, &asked, TABLE_SHARE_ROW_EXCLUSIVE, &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(&row_mem);
         TRY(row_decode(child, &child->indexes[0], key, value, all, row, &row_mem, err));
@@ -367,7 +411,7 @@ static enum status walk_rows(struct alter *a, struct err *err)
 
     TRY(walk_init(&w, a, err));
     TRY(a->unlocked ? open_snapshot(a, &scan, err)
-        : all       ? ddl_open_rows(a->b.c, a->old, mode, &scan, err)
+        : all       ? open_checked_rows(a->b.c, a->old, &w.ask.table, mode, &scan, err)
                     : open_first_row(a, &scan, err));
     while ((all || w.n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         TRY(take_row(&w, key, value, err));

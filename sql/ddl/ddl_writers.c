@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
@@ -17,13 +16,10 @@
 #include "sql/catalog/table_locking.h"
 #include "sql/ddl/ddl_partition.h"
 
-enum { UNDO_WAIT_MS = 250 };
-
 struct affected {
     struct change *change;
     const struct catalog *committed; /* set if the transaction has changed the schema before */
     struct table_lock_list locks;
-    bool is_undo; /* a job removes an index that it has not finished */
     struct table_lock_list
         online; /* weak ones, for the tables that a block alters beside writers */
 };
@@ -68,15 +64,6 @@ static bool stops_parent(const struct change *c, const struct table *was, const 
     return leaves && (in_block(c) || was->n_references > 0) && has_writers(c, was->id);
 }
 
-static bool drops_unfinished_index(const struct table *was, const struct table *is)
-{
-    for (size_t i = 0; i < was->n_indexes; i++)
-        if (was->indexes[i].state != INDEX_PUBLIC &&
-            table_index_by_id(is, was->indexes[i].id) == NULL)
-            return true;
-    return false;
-}
-
 /* Two online changes may add up to one that is not, as when a column takes another's old name. */
 static bool is_online(const struct affected *a, const struct object *was, const struct object *is)
 {
@@ -91,11 +78,10 @@ static void add_table(struct affected *a, const struct object *was, const struct
 {
     const struct table *t = was->table;
 
-    a->is_undo |= a->change->env->stmt == NULL && !in_block(a->change) && is != NULL &&
-                  drops_unfinished_index(t, is->table);
     if (!is_online(a, was, is))
         add(a, was->id, TABLE_EXCLUSIVE);
-    else if (in_block(a->change) && has_writers(a->change, was->id))
+    else if (in_block(a->change) && has_writers(a->change, was->id) &&
+             !txn_has_table_lock(a->change->txn, (struct table_lock){was->id, TABLE_SHARE}))
         table_locks_add(&a->online, (struct table_lock){was->id, TABLE_ROW_EXCLUSIVE});
     if (!stops_parent(a->change, t, is))
         return;
@@ -203,24 +189,6 @@ out:
     return st;
 }
 
-/* A job is often undone because it has waited too long for a writer, and its client then wants to
- * try again. That writer survives unless it has used the index. */
-static enum status exclude_briefly(const struct affected *a, struct err *err)
-{
-    struct txn *txn = a->change->txn;
-    struct err why;
-    enum status st;
-
-    txn_set_lock_timeout(txn, UNDO_WAIT_MS * (int64_t)NS_PER_MS);
-    st = txn_exclude_tables(txn, a->locks.items, a->locks.n, TABLE_QUEUES, NULL, &why);
-    txn_set_lock_timeout(txn, a->change->env->lock_timeout_ns);
-    if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0)
-        return ST_OK;
-    if (err != NULL)
-        *err = why;
-    return st;
-}
-
 /* Returns whether statements that name the top of the table's tree do not wait for the locks. */
 static bool has_open_root(const struct affected *a, const struct table *t)
 {
@@ -297,7 +265,7 @@ enum status ddl_lock_changed(struct change *c, struct err *err)
     TRY(find_affected(&a, err));
     if (in_block(c) && has_new_lock(&a))
         TRY(txn_await_gateways(c->txn, err));
-    TRY(a.is_undo && a.locks.n > 0 ? exclude_briefly(&a, err) : exclude(&a, err));
+    TRY(exclude(&a, err));
     TRY(claim_definitions(&a, err));
     TRY(lock_rows(&a, err));
 out:
@@ -309,12 +277,20 @@ out:
 enum status ddl_lock_table(struct change *c, const struct table *t, enum table_mode mode,
                            struct err *err)
 {
+    return ddl_lock_with_parents(c, t, mode, NULL, 0, err);
+}
+
+enum status ddl_lock_with_parents(struct change *c, const struct table *t, enum table_mode mode,
+                                  const uint32_t *parents, size_t n, struct err *err)
+{
     struct affected a = {.change = c};
     enum status st = ST_OK;
 
     add(&a, t->id, mode);
     if (has_new_lock(&a) && ddl_is_in_tree(c, t))
         add(&a, c->tree, mode);
+    for (size_t i = 0; i < n; i++)
+        add(&a, parents[i], TABLE_SHARE_ROW_EXCLUSIVE);
     if (has_new_lock(&a))
         TRY(txn_await_gateways(c->txn, err));
     TRY(exclude(&a, err));

@@ -16,6 +16,10 @@ enum status ddl_lock_changed(struct change *c, struct err *err) MRD_CHECKED;
 /* Before a run reads a table's rows: takes this table lock, and that of ddl_claim_table(). */
 enum status ddl_lock_table(struct change *c, const struct table *t, enum table_mode mode,
                            struct err *err) MRD_CHECKED;
+/* The same for a run that checks new foreign keys. It locks the rows that they refer to, so the
+ * writers of these parent tables have to wait too. */
+enum status ddl_lock_with_parents(struct change *c, const struct table *t, enum table_mode mode,
+                                  const uint32_t *parents, size_t n, struct err *err) MRD_CHECKED;
 /* Takes only the table locks. */
 enum status ddl_await_writers(struct change *c, const struct table *const *tables, size_t n,
                               enum table_mode mode, struct err *err) MRD_CHECKED;

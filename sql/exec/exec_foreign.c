@@ -530,26 +530,35 @@ bool event_may_wait(const struct foreign *f, const struct event *e)
            (e->kind != EVENT_PARENT || event_action(e) == FK_NO_ACTION);
 }
 
+static struct foreign *new_deferred(struct foreign_env env)
+{
+    env.deferred = NULL;
+    env.run = NULL;
+    env.freed = NULL; /* the statement's, and the transaction ends then */
+    env.mem = run_pool_take(env.pool);
+    env.note_mem = run_pool_take(env.pool);
+    env.row_mem = run_pool_take(env.pool);
+    return foreign_new(&env);
+}
+
+static enum status copy_event(struct foreign *to, const struct event *e, struct err *err)
+{
+    const struct link *l = e->link;
+    struct event copy = *e;
+
+    copy.link = e->kind == EVENT_KEY ? link_of_key(to, l->child, l->key)
+                                     : link_of(to, l->child, l->constraint, l->parent);
+    return event_add(to, &copy, err);
+}
+
 /* Whatever comes of the row in the meantime: it is looked at again when its turn comes. */
 static enum status defer(struct foreign *f, const struct event *e, struct err *err)
 {
     struct deferred_checks *d = f->e.deferred;
-    struct foreign_env env = f->e;
-    const struct link *l = e->link;
-    struct event copy = *e;
 
-    if (d->foreign == NULL) {
-        env.deferred = NULL;
-        env.run = NULL;
-        env.freed = NULL; /* the statement's, and the transaction ends then */
-        env.mem = run_pool_take(env.pool);
-        env.note_mem = run_pool_take(env.pool);
-        env.row_mem = run_pool_take(env.pool);
-        d->foreign = foreign_new(&env);
-    }
-    copy.link = e->kind == EVENT_KEY ? link_of_key(d->foreign, l->child, l->key)
-                                     : link_of(d->foreign, l->child, l->constraint, l->parent);
-    return event_add(d->foreign, &copy, err);
+    if (d->foreign == NULL)
+        d->foreign = new_deferred(f->e);
+    return copy_event(d->foreign, e, err);
 }
 
 static void free_deferred(struct foreign *f)
@@ -605,6 +614,64 @@ enum status deferred_settle(struct deferred_checks *d, bool all, bool keep, stru
     st = foreign_settle(f, err);
     d->n_kept = 0;
     free_deferred(f);
+    return st;
+}
+
+/* Returns whether a check refers to a partitioned table. The result is false if ROLLBACK TO has
+ * taken away a table or key that one of them refers to. */
+static bool can_route(const struct foreign *f, const struct catalog *now)
+{
+    bool has_partitions = false;
+
+    for (const struct link *l = f->links; l != NULL; l = l->next) {
+        const struct foreign_key *k = l->foreign;
+        const struct table *parent = k != NULL ? catalog_table_by_id(now, k->parent) : NULL;
+
+        if (k != NULL && (parent == NULL || table_key_of(parent, k->parent_columns, k->n) == NULL))
+            return false;
+        has_partitions |= parent != NULL && parent->partitioning != NULL;
+    }
+    return has_partitions;
+}
+
+static enum status route_event(struct foreign *to, struct event *e, struct err *err)
+{
+    const struct link *l = e->link;
+    struct datum *child;
+    enum status st;
+
+    if (e->kind != EVENT_CHILD || e->mixed || l->named->parent->partitioning == NULL)
+        return copy_event(to, e, err);
+    arena_reset(to->e.row_mem);
+    child = arena_zalloc(to->e.row_mem, l->child->n_columns * sizeof *child);
+    for (size_t i = 0; i < l->n; i++)
+        child[l->columns[i]] = e->values[i];
+    e->link = link_of(to, l->child, l->constraint, NULL);
+    TRY(set_parent_key(to, child, e, err));
+    TRY(event_add(to, e, err));
+out:
+    return st;
+}
+
+enum status deferred_route(struct deferred_checks *d, const struct catalog *now, struct err *err)
+{
+    struct foreign *f = d->foreign, *routed;
+    struct foreign_env env = f->e;
+    struct event e;
+    enum status st = ST_OK;
+
+    if (env.catalog == now || !can_route(f, now))
+        return ST_OK;
+    env.catalog = now;
+    routed = new_deferred(env);
+    for (size_t at = 0; at < f->events.n;) {
+        arena_reset(&f->event_mem);
+        TRY(event_read(f, &at, &f->event_mem, &e, err));
+        TRY(route_event(routed, &e, err));
+    }
+    d->foreign = routed;
+out:
+    free_deferred(st == ST_OK ? f : routed);
     return st;
 }
 

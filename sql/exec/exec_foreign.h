@@ -32,6 +32,10 @@ void deferred_set(struct deferred_checks *d, const struct reference *one, bool w
  * satisfied them. 23503. */
 enum status deferred_settle(struct deferred_checks *d, bool all, bool keep,
                             struct err *err) MRD_CHECKED;
+/* Must precede that. The parent of a check may have arrived in a partition that did not exist when
+ * the child was written. The checks keep the catalog, as they do those of their statements. */
+enum status deferred_route(struct deferred_checks *d, const struct catalog *now,
+                           struct err *err) MRD_CHECKED;
 void deferred_forget(struct deferred_checks *d); /* the transaction is over */
 /* Does a check that waits look at the table? It knows it as it was when the row was written. */
 bool deferred_looks_at(const struct deferred_checks *d, uint32_t table);

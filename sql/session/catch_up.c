@@ -316,11 +316,54 @@ static enum status check_removals(struct table_work *j, struct err *err)
     return st;
 }
 
+/* Takes back the entries that were written for the indexes with ids in [first, end). */
+static enum status discard_entries(struct table_work *j, uint32_t first, uint32_t end,
+                                   struct err *err)
+{
+    struct buf from = {0}, to = {0};
+    struct txn_write *writes;
+    size_t n;
+    enum status st;
+
+    row_put_prefix(&from, j->is->id, first);
+    row_put_prefix(&to, j->is->id, end);
+    TRY(txn_written(j->w.txn, buf_bytes(&from), buf_bytes(&to), &j->row_mem, &writes, &n, err));
+    for (size_t i = 0; i < n; i++)
+        if (!writes[i].deletes)
+            TRY(txn_delete(j->w.txn, writes[i].key, err));
+out:
+    arena_reset(&j->row_mem);
+    buf_fini(&from);
+    buf_fini(&to);
+    return st;
+}
+
+/* The span of an abandoned index may have been erased by the time of the commit, so entries would
+ * stay there for good. Such an index may have come and gone since `was`. */
+static enum status leave_abandoned_indexes(struct table_work *j, struct err *err)
+{
+    const struct table *t = j->is;
+    enum status st = ST_OK;
+
+    for (uint32_t first = 1, end; t->rewrite.column == 0 && first < t->next_index_id;
+         first = end + 1) {
+        end = t->next_index_id;
+        for (size_t i = 0; i < t->n_indexes; i++)
+            if (t->indexes[i].id >= first && t->indexes[i].id < end)
+                end = t->indexes[i].id;
+        if (first < end)
+            TRY(discard_entries(j, first, end, err));
+    }
+out:
+    return st;
+}
+
 /* All old entries go before the first new one comes, because rows may have swapped unique keys. */
 static enum status update_rows(struct table_work *j, struct err *err)
 {
     enum status st;
 
+    TRY(leave_abandoned_indexes(j, err));
     TRY(find_writes(j, err));
     for (size_t at = 0; at < j->n_writes; arena_reset(&j->row_mem))
         TRY(retire_rows(j, &at, err));

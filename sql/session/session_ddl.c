@@ -20,6 +20,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_quota.h"
+#include "txn/tables/table_locks.h"
 
 /* The rows of CREATE TABLE AS, read before the schema changes. One part in so many of the statement's memory is for them, the rest go to a file. */
 enum { GATHERED_PART = 4 };
@@ -364,6 +365,7 @@ void session_forget_own_catalog(struct session *s)
         catalog_unref(s->catalog);
         session_use_catalog(s, s->committed);
         s->committed = NULL;
+        buf_fini(&s->redo_changes);
     }
     if (s->replaced != NULL)
         drop_replaced(s, true);
@@ -404,15 +406,26 @@ out:
     return st;
 }
 
+static enum status attempt_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
+                                    int attempt, struct err *err)
+{
+    enum status st;
+
+    txn_set_repeatable(s->txn, session_may_begin_again(s) && attempt < TABLE_REPEATS_MAX);
+    st = try_in_block(s, env, stmt, err);
+    txn_set_repeatable(s->txn, false);
+    return st;
+}
+
 static enum status change_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                                    struct err *err)
 {
-    enum status st = try_in_block(s, env, stmt, err);
+    enum status st = attempt_in_block(s, env, stmt, 0, err);
 
     for (int i = 1; st == ST_ABORT && session_may_begin_again(s) && i < AUTOCOMMIT_TRIES; i++) {
         TRY(session_begin_again(s, err));
         session_back_off(s, i);
-        st = try_in_block(s, env, stmt, err);
+        st = attempt_in_block(s, env, stmt, i, err);
     }
     s->touched = true;
 out:

@@ -11,6 +11,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "txn/admin/version.h"
 #include "txn/tables/table_locks.h"
 
 /* The catalog as others have it. */
@@ -302,6 +303,15 @@ static bool loses_rights(const struct session *s, const struct catalog *was,
     return false;
 }
 
+/* With table locks a running statement precedes the change, as in PostgreSQL. Without them it may
+ * have waited for the rows of a block that began with LOCK TABLE. */
+static bool needs_new_defaults(const struct session *s, const struct table *was,
+                               const struct table *is)
+{
+    return !version_allows(txn_cluster_version(s->db->opts.space), FEATURE_TABLE_LOCKS) &&
+           table_has_other_defaults(was, is);
+}
+
 /* A running statement locks and reads the newest rows, but was authorized and got its defaults
  * under `was`. Returns a table to which `is` gives it less access or other defaults, or NULL. */
 static const struct object *find_outdated_table(const struct session *s, const struct catalog *was,
@@ -313,7 +323,8 @@ static const struct object *find_outdated_table(const struct session *s, const s
 
         if (!is_named_and_locked(&s->used[i]) || a == NULL || b == NULL || a->table == NULL)
             continue;
-        if (table_outdates_statements(a->table, b->table) || loses_rights(s, was, is, a, b) ||
+        if (table_has_stricter_security(a->table, b->table) ||
+            needs_new_defaults(s, a->table, b->table) || loses_rights(s, was, is, a, b) ||
             (b->table->row_security && a->owner != b->owner))
             return a;
     }

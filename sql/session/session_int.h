@@ -265,8 +265,9 @@ struct session {
     struct txn_local *local;
     enum text_rules temp_rules; /* under which the rows in `local` are stored */
     uint32_t next_temp_id;
-    bool temp_changed;  /* since the catalog that holds outside transactions was made */
-    bool shared_change; /* the open transaction has changed the schema of the cluster */
+    bool temp_changed;       /* since the catalog that holds outside transactions was made */
+    bool shared_change;      /* the open transaction has changed the schema of the cluster */
+    struct buf redo_changes; /* its statements, while redo_changes.h can repeat them */
     struct on_commit_table {
         uint32_t id;
         bool drop; /* else its rows are deleted */

@@ -45,8 +45,11 @@ static enum status lock_marker(struct txn *txn, uint32_t table, enum marker mark
 {
     struct txn_id id = txn_id_of(txn);
     struct buf key = {0};
+    struct bytes value;
+    struct arena mem;
     enum status st;
 
+    arena_init(&mem, 0);
     row_put_prefix(&key, table, 0);
     buf_put_u8(&key, (uint8_t)marker);
     if (marker == MARKER_WRITER) {
@@ -54,10 +57,13 @@ static enum status lock_marker(struct txn *txn, uint32_t table, enum marker mark
         buf_put_u64(&key, id.gateway);
         buf_put_u64(&key, id.counter);
     }
-    st = txn_lock_key(txn, buf_bytes(&key),
-                      marker == MARKER_READERS ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, err);
+    /* ROLLBACK TO releases only the locks of reads (T37). */
+    st = txn_get(txn, buf_bytes(&key),
+                 marker == MARKER_READERS ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, &mem, &value,
+                 NULL, err);
+    arena_fini(&mem);
     buf_fini(&key);
-    return st;
+    return st == ST_NOTFOUND ? ST_OK : st;
 }
 
 static enum status lock_table(struct txn *txn, const struct table *t, const struct mode *mode,
@@ -252,11 +258,23 @@ static bool is_altered(const struct session *s, uint32_t id)
     return t != NULL;
 }
 
+/* The block may go on to write rows that others have locked, and those may write next. So it waits
+ * for them too, unless PostgreSQL would let them stay: beside a new index or foreign key. */
+static enum table_mode mode_for_altered(const struct session *s, const struct table *t)
+{
+    const struct table *was = s->committed != NULL ? catalog_table_by_id(s->committed, t->id) : t;
+
+    return was != NULL && was->n_references == t->n_references && was->n_indexes == t->n_indexes
+               ? TABLE_EXCLUSIVE
+               : TABLE_SHARE;
+}
+
 static enum status exclude_writers(struct session *s, const struct table *t, struct err *err)
 {
     enum status st;
 
-    TRY(take_table_lock(s->txn, s->catalog, (struct table_lock){t->id, TABLE_SHARE}, err));
+    TRY(take_table_lock(s->txn, s->catalog, (struct table_lock){t->id, mode_for_altered(s, t)},
+                        err));
     TRY(table_lock_rows(s->txn, t, TXN_LOCK_SHARED, err));
 out:
     return st;

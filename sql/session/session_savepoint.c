@@ -3,9 +3,11 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "txn/gateway/row_locks.h"
+#include "txn/tables/table_locks.h"
 
 enum { SAVEPOINTS_MAX = 100000 }; /* of one transaction; drivers set one before each statement */
 
@@ -37,11 +39,10 @@ static bool has_locking_cursor(const struct session *s, const struct savepoint *
 }
 
 /* The positions of the transaction's own sequences survive a rollback, and so must their locks. */
-static void unlock_rows_since(struct session *s, size_t n)
+static bool unlock_rows_since(struct session *s, size_t n)
 {
-    if (s->own_sequences.locked.len == 0 && s->own_sequences.n_states == 0 &&
-        !has_locking_cursor(s, &s->savepoints[n - 1]))
-        txn_unlock_since(s->txn, n);
+    return s->own_sequences.locked.len == 0 && s->own_sequences.n_states == 0 &&
+           !has_locking_cursor(s, &s->savepoints[n - 1]) && txn_unlock_since(s->txn, n);
 }
 
 bool session_keep_savepoints(struct session *s, enum status st)
@@ -52,7 +53,7 @@ bool session_keep_savepoints(struct session *s, enum status st)
     if (st != ST_REJECT && st != ST_RETRY)
         session_rollback_own(s);
     else if (s->txn != NULL)
-        unlock_rows_since(s, s->n_savepoints);
+        (void)unlock_rows_since(s, s->n_savepoints); /* ROLLBACK TO asks again */
     return true;
 }
 
@@ -121,7 +122,9 @@ static enum status restore(struct session *s, size_t n, bool schema_too, struct 
     const struct savepoint *p = &s->savepoints[n - 1];
     enum status st = ST_OK;
 
-    unlock_rows_since(s, n);
+    /* A strong table lock lasts as long as the lock on all rows that came with it. */
+    if (unlock_rows_since(s, n) && schema_too && !MUTATED(table_lock_outlasts_savepoint))
+        txn_unlock_tables(s->txn, p->used.table_locks);
     catch_up_again(&s->catch_up);
     session_unuse(s, p->used);
     if (schema_too)

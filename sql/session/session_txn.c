@@ -404,13 +404,16 @@ enum status session_settle(struct session *s, struct err *err)
 
 enum status session_settle_deferred(struct session *s, bool all, struct err *err)
 {
+    enum status st;
+
     if (s->deferred.foreign == NULL)
         return ST_OK;
     session_limit_waits(s);
-    return session_answer_error(
-        s,
-        session_check_timeout(s, deferred_settle(&s->deferred, all, s->n_savepoints > 0, err), err),
-        err);
+    s->run_from = s->catalog->from;
+    st = deferred_route(&s->deferred, s->catalog, err);
+    if (st == ST_OK)
+        st = deferred_settle(&s->deferred, all, s->n_savepoints > 0, err);
+    return session_answer_error(s, session_check_timeout(s, st, err), err);
 }
 
 /* Others may have changed the schema until this one had its turn. */

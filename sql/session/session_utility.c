@@ -13,6 +13,7 @@
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
+#include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_explain.h"
 #include "sql/session/session_hooks.h"
@@ -544,6 +545,7 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
                             const struct row_out *out, char *tag, size_t tag_size, struct err *err)
 {
     struct given_params outer = s->given;
+    struct redo_mark redo;
     enum status st = session_authorize(s, p->stmt, err);
 
     if (st == ST_OK)
@@ -555,7 +557,9 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     set_tag(tag, tag_size, stmt_tag(p->stmt));
     s->given = (struct given_params){p->types, p->declared, params,
                                      params == NULL ? 0 : p->n_params, p->variables};
+    redo = redo_begin_utility(s);
     st = dispatch(s, p, params, out, tag, tag_size, err);
+    redo_end_utility(s, redo, p->stmt, st);
     s->given = outer;
     return st;
 }

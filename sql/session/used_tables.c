@@ -7,8 +7,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
-#include "sql/session/session_int.h"
-#include "sql/session/session_lock_table.h"
+#include "sql/session/redo_changes.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/tables/table_locks.h"
 
@@ -200,7 +199,7 @@ enum status session_use_tables(struct session *s, const struct prepared *p, bool
     if (p->tables.n_locks > 0)
         TRY(txn_lock_tables(s->txn, p->tables.locks, p->tables.n_locks, out_stale, err));
     if (s->shared_change && !*out_stale)
-        TRY(session_lock_altered(s, p, out_stale, err));
+        TRY(redo_lock_altered(s, p, out_stale, err));
     if (*out_stale)
         return ST_OK;
     if (s->snapped != NULL)

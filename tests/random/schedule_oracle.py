@@ -74,6 +74,10 @@ class Oracle:
             return True
         changes = [steps for steps in self.transactions
                    if any(step.role is Role.ONLINE for step in steps)]
+        # Outside a block, DETACH is online for those who have used only the other partitions.
+        changes += [steps for steps in self.transactions
+                    if [step.kind for step in steps] == ["partition_detach"]
+                    and not self.outcomes[steps[0]].has_waited]
         movable = list(filter(self.has_committed, changes))
         # A change that did not commit has only read the tables, like a snapshot read. One that was
         # aborted must still find its deadlock on PostgreSQL.
@@ -83,6 +87,7 @@ class Oracle:
             self.outcomes[step].result in ABORTS or self.has_met_job(step) for step in steps)]
         failed = [step for change in movable for step in self.late_violations(change)]
         failed += filter(self.has_met_job, self.outcomes)
+        reads = [read for read in reads if len(read) > 1 or read[0] not in failed]
         # A step with a certain error may still be needed, as the other member of a deadlock.
         certain = list(filter(self.is_certain_error, self.outcomes))
         choices = [failed + certain, failed] if certain and self.victims else [failed + certain]

@@ -727,7 +727,7 @@ static enum status merge(struct session *s, struct err *err)
 static enum status run_job(struct session *s, struct err *err)
 {
     struct world *w = s->world;
-    tstamp age = 0;
+    tstamp age = w->prof.table_locks && rng_chance(&w->rng, 0.1) ? LOCK_AGE_OF_JOB : 0; /* T40 */
     enum status st = ST_OK;
 
     if (s->job.kind == JOB_ASK)

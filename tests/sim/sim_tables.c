@@ -46,9 +46,11 @@ static enum status lock_one(struct world *w, struct txn *t, struct err *err)
         (enum table_mode)(is_strong ? TABLE_SHARE + rng_below(&w->rng, TABLE_MODE_END - TABLE_SHARE)
                                     : rng_below(&w->rng, TABLE_SHARE))};
     enum table_queueing queueing = rng_chance(&w->rng, 0.3) ? TABLE_YIELDS : TABLE_QUEUES;
-    enum status st = is_strong ? txn_exclude_tables(t, &lock, 1, queueing, NULL, err)
-                               : txn_lock_tables(t, &lock, 1, &stale, err);
+    enum status st;
 
+    txn_set_repeatable(t, rng_chance(&w->rng, 0.2));
+    st = is_strong ? txn_exclude_tables(t, &lock, 1, queueing, NULL, err)
+                   : txn_lock_tables(t, &lock, 1, &stale, err);
     sim_trace(w, "%u.%u asks for mode %d on table %u: %s", t->ref.gateway, t->ref.id.counter,
               (int)lock.mode, lock.table, status_name(st));
     if (st == ST_OK && must_exclude(w, t))

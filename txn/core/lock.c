@@ -266,11 +266,11 @@ static bool waits_for_owner(struct lock_table *t, const struct lock *w, const st
     return false;
 }
 
-/* Among waiters the oldest is served first. */
-static bool stands_behind(struct lock_table *t, const struct lock *want, const struct lock *w)
+/* T40: a request that will not wait is not refused for a job that has yet to get its lock. */
+bool lock_stands_behind(struct lock_table *t, const struct lock *want, const struct lock *w)
 {
-    return conflict(w, want) && lock_is_older(w->owner, want->owner) && !want->upgrade &&
-           !waits_for_owner(t, w, want);
+    return conflict(w, want) && lock_goes_first(w->owner, want->owner) && !want->upgrade &&
+           !(want->owner->brief && lock_is_job(w->owner)) && !waits_for_owner(t, w, want);
 }
 
 /* What a request finds among the held locks. */
@@ -302,7 +302,7 @@ static bool blocked(struct lock_table *t, const struct lock *want, struct holder
         return true;
     find(t, &t->waiting, want);
     for (size_t i = 0; i < t->found.n; i++)
-        if (stands_behind(t, want, t->found.at[i]))
+        if (lock_stands_behind(t, want, t->found.at[i]))
             return true;
     return false;
 }
@@ -355,7 +355,7 @@ static bool meet_blockers(struct lock_table *t, size_t from, const struct lock_o
     }
     find(t, &t->waiting, want);
     for (size_t i = 0; i < t->found.n; i++) {
-        if (!stands_behind(t, want, t->found.at[i]))
+        if (!lock_stands_behind(t, want, t->found.at[i]))
             continue;
         found |= t->found.at[i]->owner == whom;
         meet(t, t->found.at[i]->owner, from);
@@ -422,7 +422,7 @@ static int by_age(const void *a, const void *b)
     const struct lock *const *x = a;
     const struct lock *const *y = b;
 
-    return lock_is_older((*x)->owner, (*y)->owner) ? -1 : 1;
+    return lock_goes_first((*x)->owner, (*y)->owner) ? -1 : 1;
 }
 
 /* Serves the candidates, the oldest first: one pass is enough, for a grant never frees anybody else. */
@@ -481,13 +481,14 @@ void lock_wound(struct lock_table *t, struct lock_owner *o, struct lock_events *
     lock_serve(t, out);
 }
 
-/* o has begun to wait. Who holds nothing is in nobody's way. */
+/* o has begun to wait. If it holds nothing, it is in others' way only as a job. */
 static void end_circles(struct lock_table *t, struct lock_owner *o, struct lock_events *out)
 {
     struct lock_owner *victim;
     bool doubt;
 
-    while (o->waiting != NULL && o->n_held > 0 && (victim = victim_of(t, o, &doubt)) != NULL) {
+    while (o->waiting != NULL && (o->n_held > 0 || lock_is_job(o)) &&
+           (victim = victim_of(t, o, &doubt)) != NULL) {
         t->found.n = 0;
         push(&t->found, victim->waiting);
         wound_found(t, out);
@@ -692,7 +693,7 @@ static size_t in_the_way(struct lock_table *t, const struct lock *w, const struc
         return n;
     find(t, &t->waiting, w);
     for (size_t i = 0; i < t->found.n && n < n_max; i++)
-        if (stands_behind(t, w, t->found.at[i]))
+        if (lock_stands_behind(t, w, t->found.at[i]))
             out[n++] = t->found.at[i];
     return n;
 }
@@ -771,7 +772,7 @@ static void check_waiter(struct lock_table *t, const struct lock *w)
     }
     find(t, &t->waiting, w);
     for (size_t i = 0; i < t->found.n; i++) {
-        if (stands_behind(t, w, t->found.at[i]))
+        if (lock_stands_behind(t, w, t->found.at[i]))
             reason = true;
     }
     ASSERT(reason); /* T3: nobody waits for nothing */

@@ -31,6 +31,10 @@ enum { LOCK_SINGLES = 1024 };
  * points do not count: they come with writes, which have limits of their own. */
 enum { LOCK_FREE_BYTES = 64, LOCK_KEY_BYTES_MAX = 64 * 1024 * 1024 };
 
+/* The age of a backfill's transaction (T40). It is the youngest in any deadlock, but the first in
+ * any queue. */
+#define LOCK_AGE_OF_JOB (TSTAMP_MAX / 2)
+
 enum lock_state {
     LOCK_OWNER_ACTIVE,
     LOCK_OWNER_PROTECTED, /* its commit is proposed, or may be: never wounded */
@@ -123,6 +127,9 @@ void lock_drop_since(struct lock_table *t, struct lock_owner *o, uint32_t savepo
 /* Returns whether another owner holds the key exclusively, without this promise. */
 bool lock_has_writer(struct lock_table *t, const struct lock_owner *o, struct bytes key,
                      enum lock_promise unless);
+
+/* Returns whether the owner waits, and for nobody but jobs. */
+bool lock_awaits_only_jobs(struct lock_table *t, const struct lock_owner *o);
 
 /* Somebody older waits for it, and it waits for itself; or perhaps, if somebody whom it waits for waits elsewhere. */
 bool lock_is_stuck(struct lock_table *t, struct lock_owner *o);

@@ -69,6 +69,17 @@ static inline struct lock *lock_of(struct keynode *n)
     return (struct lock *)n;
 }
 
+static inline bool lock_is_job(const struct lock_owner *o)
+{
+    return o->age == LOCK_AGE_OF_JOB;
+}
+
+/* The order of waiters. A job would starve at its place by age. */
+static inline bool lock_goes_first(const struct lock_owner *a, const struct lock_owner *b)
+{
+    return lock_is_job(a) != lock_is_job(b) ? lock_is_job(a) : lock_is_older(a, b);
+}
+
 /* Accounts for a held lock whose memory has changed from `before` to `after` bytes. */
 static inline void lock_resized(struct lock_table *t, struct lock_owner *o, size_t before,
                                 size_t after)
@@ -84,6 +95,8 @@ void lock_unlink(struct lock_table *t, struct lock *l);
 /* lock.c: appends the locks of a tree that are about a key in [start, end). */
 void lock_overlapping(struct keynode *n, struct bytes start, struct bytes end,
                       struct lock_list *out);
+/* lock.c: returns whether a request has to let an overlapping one that waits go first. */
+bool lock_stands_behind(struct lock_table *t, const struct lock *want, const struct lock *w);
 /* lock.c: releases and frees one held lock. lock_serve() must follow. */
 void lock_drop(struct lock_table *t, struct lock *l);
 void lock_serve(struct lock_table *t, struct lock_events *out);

@@ -1,4 +1,4 @@
-/* Locks that end before their owner does (T35 to T37). */
+/* Locks that end before their owner does, and holders that some requests pass (T35 to T40). */
 #include "base/check.h"
 #include "txn/core/lock_int.h"
 
@@ -58,4 +58,27 @@ bool lock_has_writer(struct lock_table *t, const struct lock_owner *o, struct by
             return true;
     }
     return false;
+}
+
+bool lock_awaits_only_jobs(struct lock_table *t, const struct lock_owner *o)
+{
+    const struct lock *want = o->waiting;
+    size_t n_held;
+
+    if (want == NULL)
+        return false;
+    t->found.n = 0;
+    lock_overlapping(t->held.root, want->node.key, want->end, &t->found);
+    n_held = t->found.n;
+    lock_overlapping(t->waiting.root, want->node.key, want->end, &t->found);
+    for (size_t i = 0; i < t->found.n; i++) {
+        const struct lock *l = t->found.at[i];
+
+        if (l->owner == o || lock_is_job(l->owner))
+            continue;
+        if (i < n_held ? l->mode == LOCK_EXCLUSIVE || want->mode == LOCK_EXCLUSIVE
+                       : lock_stands_behind(t, want, l))
+            return false;
+    }
+    return true;
 }

@@ -135,11 +135,13 @@ static bool end_wait(struct txn_space *s, const struct leader_probe *p)
     bool ends_cycle = true;
     struct txn *t;
 
-    table_wait_abort(s, p->victim);
+    table_wait_abort(s, p->victim, p->age);
+    if (p->age > LOCK_AGE_OF_JOB) /* it was chosen for that wait alone */
+        return true;
     pthread_mutex_lock(&list->mu);
     t = find_waiter_locked(list, p->victim);
     if (t != NULL)
-        ends_cycle = t->waits != &t->op && t->tables.n > 0;
+        ends_cycle = p->age == LOCK_AGE_OF_JOB || (t->waits != &t->op && t->tables.n > 0);
     if (t != NULL && t->wound == NULL && t->waits != &t->op) {
         t->wound = xmalloc(sizeof *t->wound);
         (void)leader_say_circle(p->weak, &p->lost, t->wound);
@@ -214,7 +216,7 @@ static void step(struct txn_space *s, struct probe p, struct probe *queue, size_
     } else if (p.to == PROBE_LEADER) {
         ask_leader(s, p, queue, io_n);
     } else if (p.to == PROBE_ORIGIN) {
-        table_wait_abort(s, p.of.origin);
+        table_wait_abort(s, p.of.origin, p.of.age);
     } else if (!end_wait(s, &p.of) && version_allows(txn_cluster_version(s), FEATURE_TABLE_LOCKS)) {
         p.to = PROBE_ORIGIN;
         queue[(*io_n)++] = p; /* in the place that it has just left */

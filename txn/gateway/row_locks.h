@@ -16,10 +16,10 @@ bool txn_can_await(const struct txn *t);
  * those who wait for the old row will not take the new one for it. */
 enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err) MRD_CHECKED;
 
-/* Releases the locks that reads by key have taken since the savepoint. The caller relies on none of
+/* Releases the locks that reads have taken since the savepoint. The caller relies on none of
  * them any more, and goes back to this savepoint or an earlier one before it reads or commits.
- * Locks may stay, and do under SERIALIZABLE. */
-void txn_unlock_since(struct txn *t, size_t savepoint);
+ * Locks may stay. Returns false if they are known to, as under SERIALIZABLE. */
+bool txn_unlock_since(struct txn *t, size_t savepoint);
 
 /* Returns whether the transaction may have written anything since it gave the mark. */
 uint64_t txn_write_mark(const struct txn *t);

@@ -238,8 +238,8 @@ void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_
     if (t->mode != TXN_READ_WRITE || is_lockless(op))
         return;
     op->rq.ref = t->ref;
-    if (t->n_savepoints != 0 &&
-        (kind == REQUEST_GET || kind == REQUEST_GETS || kind == REQUEST_LOCK_KEYS))
+    if (t->n_savepoints != 0 && (kind == REQUEST_GET || kind == REQUEST_GETS ||
+                                 kind == REQUEST_LOCK_KEYS || kind == REQUEST_SCAN))
         op->rq.ref.terms.savepoint = txn_lock_savepoint(t);
 }
 

@@ -92,26 +92,33 @@ static bool unlock_part(struct txn_part *p, uint32_t since, int64_t deadline_mon
     }
 }
 
-/* Staged writes, bulk-load spans and schema changes rely on their locks beyond a savepoint. */
+/* Staged writes and sealed schema changes rely on their locks beyond a savepoint. */
 static bool may_unlock(const struct txn *t)
 {
     return t->state == TXN_OPEN && t->over == NULL && txn_can_await(t) && !t->schema &&
-           t->staging == NULL && t->privates == NULL && t->n_savepoints < UINT32_MAX - 1;
+           t->staging == NULL && t->n_savepoints < UINT32_MAX - 1;
 }
 
-void txn_unlock_since(struct txn *t, size_t savepoint)
+bool txn_unlock_since(struct txn *t, size_t savepoint)
 {
     uint32_t since = t->writes.marks[savepoint - 1].locks;
     int64_t deadline = space_mono(t->s) + UNLOCK_TIMEOUT_S * (int64_t)NS_PER_S;
+    bool is_done = true;
 
     ASSERT(savepoint <= t->writes.n_marks);
     if (!may_unlock(t))
-        return;
+        return false;
     if (t->prefetch != NULL)
         prefetch_forget(t); /* T29 */
     t->n_savepoints++;
-    for (struct txn_part *p = &t->part; p != NULL; p = p->more)
-        if (p->savepoint >= since && p->at != 0 && p->term != 0 && unlock_part(p, since, deadline))
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
+        if (p->savepoint < since || p->at == 0 || p->term == 0)
+            continue;
+        if (unlock_part(p, since, deadline))
             p->savepoint = since - 1;
+        else
+            is_done = false;
+    }
     t->n_savepoints++; /* later requests tell a leader that copies of these are outdated */
+    return is_done;
 }

@@ -308,6 +308,7 @@ void job_task_free(struct job_task *task)
         pthread_join(task->thread, NULL);
     pthread_cond_destroy(&task->wake);
     pthread_mutex_destroy(&task->mu);
+    buf_fini(&task->s.bound);
     buf_fini(&task->row);
     buf_fini(&task->next_row);
     buf_fini(&task->result);

@@ -78,6 +78,7 @@ struct job_slice {
     struct arena *mem; /* lives as long as the slice */
     tstamp now;        /* when it began: at or above true time then */
     uint32_t pace;     /* the kind's, kept from slice to slice in memory: 0 at first */
+    struct buf bound;  /* likewise: a key, empty at first */
     tstamp age; /* of the first attempt at this slice: it grows older until it gets through */
     /* For txn_options.cancel: the job was paused, cancelled or taken over, or the node stops. */
     const bool *stop;

@@ -515,6 +515,7 @@ static enum status acquire_row_locked(struct leader *l, struct ltxn *x, struct b
 {
     enum status st;
 
+    x->owner.brief = w->brief;
     if (!lock_is_free(l->locks, &x->owner, row, end, LOCK_EXCLUSIVE))
         return leader_acquire_locked(l, x, row, end, LOCK_EXCLUSIVE, w, err);
     st = leader_acquire_locked(l, x, key, bytes_of(NULL, 0), LOCK_EXCLUSIVE, w, err);
@@ -590,7 +591,7 @@ void leader_drop_locked(struct leader *l, struct ltxn *x)
     if (!x->unlisted)
         idmap_remove(&l->txns, &x->node);
     leader_schema_dropped_locked(l, x->node.id);
-    if (leader_is_draining_locked(l))
+    if (leader_is_draining_locked(l) || x->owner.age == LOCK_AGE_OF_JOB)
         leader_wake_events_locked(l);
     ARRAY_FINI(&x->carried);
     free(x);
@@ -821,7 +822,8 @@ static void end_hindrance(void *arg, struct idnode *n)
     if (x->owner.state != LOCK_OWNER_ACTIVE || MUTATED(circles_not_looked_for))
         return;
     /* A distributed commit may wait in another tablet. Recovery ends that wait, and T32 retries. */
-    if (x->weak && (x->part.start == 0 || leader_retains_locks(s->l))) {
+    if ((x->weak || x->owner.age == LOCK_AGE_OF_JOB) &&
+        (x->part.start == 0 || leader_retains_locks(s->l))) {
         stuck = lock_is_stuck(s->l->locks, &x->owner);
     } else {
         bool hinders = lock_has_older_waiter(s->l->locks, &x->owner, NULL);

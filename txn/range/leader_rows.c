@@ -216,6 +216,30 @@ out:
     return st;
 }
 
+/* The locks of jobs: T40. */
+
+/* In the queue it could come to wait for a client that gets the lock first. */
+bool leader_awaits_job(struct leader *l, struct leader_wait *w)
+{
+    struct lock_events ev;
+    struct ltxn *x = NULL;
+    bool awaits;
+
+    leader_lock_mu(l);
+    if (w->kind == LEADER_WAIT_LOCK)
+        x = KEYTREE_OWNER(idmap_get(&l->txns, w->id), struct ltxn, node);
+    awaits = x != NULL && lock_awaits_only_jobs(l->locks, &x->owner) && !MUTATED(job_lock_skipped);
+    if (awaits) {
+        x->wait = NULL;
+        lock_cancel(l->locks, &x->owner, &ev);
+        leader_publish_locked(l, &ev);
+        w->kind = LEADER_WAIT_NONE;
+        leader_park_event_locked(l, w, leader_mono(l)); /* the next tick wakes it in any case */
+    }
+    leader_unlock_mu(l);
+    return awaits;
+}
+
 /* Savepoints: T37. */
 
 enum status leader_unlock_since(struct leader *l, struct leader_ref *ref, uint32_t since,

@@ -37,6 +37,10 @@ struct leader_awaiting {
 enum status leader_await_rows(struct leader *l, struct leader_ref *ref, struct leader_awaiting *io,
                               struct leader_wait *w, struct err *err) MRD_CHECKED;
 
+/* For a parked request that would give up its lock. If only jobs are in its way, it leaves the
+ * queue but stays parked until one of them ends, and the result is true (T40). */
+bool leader_awaits_job(struct leader *l, struct leader_wait *w);
+
 /* Releases the locks whose savepoint is at least `since`, unless a later request has arrived. */
 enum status leader_unlock_since(struct leader *l, struct leader_ref *ref, uint32_t since,
                                 struct err *err) MRD_CHECKED;

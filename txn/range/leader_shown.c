@@ -123,10 +123,11 @@ struct shown_holders {
 static bool show_holder(void *arg, const struct ltxn *x)
 {
     const struct shown_holders *to = arg;
+    tstamp age = x->owner.age == LOCK_AGE_OF_JOB ? x->owner.id.start : x->owner.age;
 
     return to->fn(to->arg,
                   &(struct leader_holder){.id = x->owner.id,
-                                          .age = x->owner.age,
+                                          .age = age,
                                           .n_locks = x->owner.n_held,
                                           .waits = x->owner.waiting != NULL || is_away(x, to->now),
                                           .ends = x->commit != NULL || x->unlisted});

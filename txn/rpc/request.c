@@ -210,6 +210,8 @@ static enum status run_visible(struct leader *l, struct request *rq, struct answ
         struct mvcc_item *item = &rq->items[i];
 
         st = lock_visible(l, rq, item, a, w, err);
+        if (w->parked && rq->wait != TXN_WAITS && leader_awaits_job(l, w))
+            return st;
         if (w->parked && rq->wait != TXN_WAITS)
             leader_cause(l, w, &a->cause);
         if (w->parked && rq->wait != TXN_WAITS && leader_gives_up_lock(l, w)) {

@@ -382,7 +382,7 @@ static uint8_t flags_of_kind(const struct request *rq)
 static bool may_have_terms(enum request_kind kind)
 {
     return kind == REQUEST_GET || kind == REQUEST_GETS || kind == REQUEST_LOCK ||
-           kind == REQUEST_LOCK_KEYS || kind == REQUEST_UNLOCK;
+           kind == REQUEST_LOCK_KEYS || kind == REQUEST_UNLOCK || kind == REQUEST_SCAN;
 }
 
 /* They end the request. A gateway sets none before FEATURE_ROW_LOCK_TERMS is in force. */

@@ -21,7 +21,7 @@ struct exclusion {
     struct polled_node nodes[STORE_NODES_MAX + 1];
 };
 
-enum outcome { WAITING, DRAINED, HELD_TOO_LONG };
+enum outcome { WAITING, DRAINED, YIELDED };
 
 static void raise_barrier(struct exclusion *x, bool is_passive)
 {
@@ -46,7 +46,9 @@ static void raise_barrier(struct exclusion *x, bool is_passive)
     x->wait.barrier = b.id;
     x->wait.nodes = x->nodes;
     x->wait.n_nodes = n;
-    x->wait.blockers.n = 0;
+    x->wait.blockers = (struct blockers){0};
+    x->wait.may_yield = x->wait.must_yield = false;
+    x->wait.probe_mono = 0; /* the cycle that it has yielded to may be a deadlock after all */
     pthread_mutex_unlock(&s->tables.mu);
 }
 
@@ -102,6 +104,9 @@ static enum outcome look(struct exclusion *x, bool is_passive, struct blockers *
         else
             outcome = WAITING;
     }
+    x->wait.may_yield = outcome == WAITING && !is_passive && !MUTATED(table_queue_deadlocks);
+    if (x->wait.may_yield && x->wait.must_yield)
+        outcome = YIELDED;
     if (outcome == DRAINED && !is_passive)
         outcome = try_grant_locked(x);
     *out = x->wait.blockers;
@@ -130,7 +135,7 @@ static enum status drain(struct exclusion *x, bool is_passive, enum outcome *out
         *out = look(x, is_passive, &blockers);
         if (*out == WAITING && x->hold_ns != 0 && !is_passive && blockers.n > 0 &&
             now >= yield_mono)
-            *out = HELD_TOO_LONG;
+            *out = YIELDED;
     } while (*out == WAITING && (st = table_wait_sleep(&x->wait, ask_mono, err)) == ST_OK);
     if (txn_table_mark(x->txn) == mark)
         barriers_lift(x->txn, mark);
@@ -147,7 +152,7 @@ static enum status acquire(struct exclusion *x, struct err *err)
         TRY(drain(x, is_passive, &outcome, err));
         if (outcome == DRAINED && !is_passive)
             return ST_OK;
-        is_passive = outcome == HELD_TOO_LONG;
+        is_passive = outcome == YIELDED;
         if (is_passive)
             x->hold_ns *= 2;
     }

@@ -13,7 +13,7 @@ void txn_tables_init(struct txn_tables *tables)
     tables->items = tables->room;
     tables->cap = TABLE_LOCKS_INLINE;
     tables->n = tables->n_granted = 0;
-    tables->is_awaited = tables->gives_way = tables->has_barriers = false;
+    tables->is_awaited = tables->gives_way = tables->can_repeat = tables->has_barriers = false;
 }
 
 bool txn_has_table_lock(const struct txn *t, struct table_lock lock)
@@ -26,6 +26,19 @@ bool txn_has_table_lock(const struct txn *t, struct table_lock lock)
             return true;
     }
     return false;
+}
+
+bool txn_has_strong_table_lock(const struct txn *t)
+{
+    for (size_t i = 0; i < t->tables.n; i++)
+        if (t->tables.items[i].lock.mode > TABLE_ROW_EXCLUSIVE)
+            return true;
+    return false;
+}
+
+void txn_set_repeatable(struct txn *t, bool can_repeat)
+{
+    t->tables.can_repeat = can_repeat;
 }
 
 void txn_give_way_at_tables(struct txn *t)
@@ -170,6 +183,7 @@ void tables_find_barriers(const struct txn *t, const struct table_lock *locks, s
         if (i < n && (!tables_block(t, b, NULL) || MUTATED(table_holder_waits_at_barrier)))
             blockers_add(io, b->owner, locks[i]);
     }
+    io->are_barriers = true;
 }
 
 /* A barrier is counted before it searches the lists. So either it finds these locks, or this

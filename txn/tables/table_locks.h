@@ -23,6 +23,12 @@ enum status txn_lock_tables(struct txn *t, const struct table_lock *locks, size_
 /* Before the first lock: nobody waits for the transaction's weak locks, so a change aborts it. */
 void txn_give_way_at_tables(struct txn *t);
 
+/* While this is set, an abort is repeated unseen by the client. So a transaction that waits for a
+ * table is the victim of any deadlock that it is part of. Lest it starve, only so many attempts
+ * should say so. */
+enum { TABLE_REPEATS_MAX = 10 };
+void txn_set_repeatable(struct txn *t, bool can_repeat);
+
 enum table_queueing {
     TABLE_QUEUES, /* later transactions wait behind the request, however long it waits */
     TABLE_YIELDS  /* it lets them pass while it waits for a long transaction */
@@ -36,6 +42,7 @@ enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, si
 void txn_record_table_lock(struct txn *t, struct table_lock lock);
 /* Returns whether the transaction has this lock, or a stronger one. */
 bool txn_has_table_lock(const struct txn *t, struct table_lock lock);
+bool txn_has_strong_table_lock(const struct txn *t);
 
 /* txn_unlock_tables() releases the locks that were taken after the mark; with 0, all of them. */
 size_t txn_table_mark(const struct txn *t);

@@ -27,7 +27,7 @@ void table_wait_begin(struct table_wait *w, struct txn *t)
 {
     struct gateway_tables *g = &t->s->tables;
 
-    *w = (struct table_wait){.txn = t};
+    *w = (struct table_wait){.txn = t, .can_repeat = t->tables.can_repeat};
     pthread_mutex_lock(&g->mu);
     w->next = g->waits;
     g->waits = w;
@@ -48,8 +48,11 @@ void table_wait_end(struct table_wait *w)
 
 void table_waits_wake_locked(struct gateway_tables *g)
 {
-    for (struct table_wait *w = g->waits; w != NULL; w = w->next)
+    for (struct table_wait *w = g->waits; w != NULL; w = w->next) {
+        if (w->blockers.are_barriers) /* no probe may follow one that is gone */
+            w->blockers.n = 0;
         waker_call(&w->waker);
+    }
 }
 
 static enum status check_wanted_locked(struct table_wait *w, int64_t now, struct err *err)
@@ -134,6 +137,14 @@ static struct table_wait *find_locked(const struct gateway_tables *g, struct txn
     return w;
 }
 
+static tstamp age_as_victim(const struct table_wait *w)
+{
+    if (w->may_yield)
+        return TABLE_AGE_YIELDS;
+    return w->can_repeat && !MUTATED(table_victim_by_age_alone) ? TABLE_AGE_REPEATS
+                                                                : w->txn->ref.age;
+}
+
 bool table_wait_find(struct txn_space *s, struct txn_id id, struct table_waiter *out)
 {
     const struct table_wait *w;
@@ -141,18 +152,21 @@ bool table_wait_find(struct txn_space *s, struct txn_id id, struct table_waiter 
     pthread_mutex_lock(&s->tables.mu);
     w = find_locked(&s->tables, id);
     if (w != NULL)
-        *out = (struct table_waiter){w->blockers, w->txn->ref.age};
+        *out = (struct table_waiter){w->blockers, age_as_victim(w)};
     pthread_mutex_unlock(&s->tables.mu);
     return w != NULL;
 }
 
-void table_wait_abort(struct txn_space *s, struct txn_id id)
+void table_wait_abort(struct txn_space *s, struct txn_id id, tstamp age)
 {
     struct table_wait *w;
 
     pthread_mutex_lock(&s->tables.mu);
     w = find_locked(&s->tables, id);
-    if (w != NULL) {
+    if (w != NULL && w->may_yield) {
+        w->must_yield = true;
+        waker_call(&w->waker);
+    } else if (w != NULL && age != TABLE_AGE_YIELDS) {
         w->is_victim = true;
         metric_add(s->m_circles, 1);
         waker_call(&w->waker);

@@ -32,6 +32,7 @@ struct txn_tables {
     size_t n_granted;        /* it waits for the others */
     bool is_awaited;         /* a barrier has counted it */
     bool gives_way;          /* barriers do not wait for it */
+    bool can_repeat;         /* only its own thread uses this */
     bool has_barriers;       /* only its own thread uses this */
     struct txn *next, *prev; /* in space_open.table_holders, while n > 0 */
     struct held_table room[TABLE_LOCKS_INLINE];
@@ -57,6 +58,7 @@ struct blockers {
     struct txn_id ids[TABLE_BLOCKERS_MAX];
     size_t n;
     struct table_lock wanted; /* one of the locks that they are in the way of */
+    bool are_barriers;        /* they own barriers that are posted here */
 };
 
 struct polled_node {
@@ -71,6 +73,9 @@ struct table_wait {
     struct waker waker;
     struct blockers blockers;
     bool is_victim;
+    bool can_repeat;      /* see txn_set_repeatable() */
+    bool may_yield;       /* its barrier holds others back, and is itself waiting for holders */
+    bool must_yield;      /* ... and it is part of a cycle */
     int64_t blocked_mono; /* when it first had a blocker; 0: not yet */
     int64_t probe_mono;   /* when its next probe is due */
     /* Of a wait for strong locks; otherwise zero. */
@@ -133,10 +138,14 @@ void table_waits_wake_locked(struct gateway_tables *g);
 /* For deadlock detection: who is in the way of a transaction that waits for a table. */
 struct table_waiter {
     struct blockers blockers;
-    tstamp age;
+    tstamp age; /* one of the two below if it is the cheapest victim */
 };
+#define TABLE_AGE_YIELDS  TSTAMP_MAX
+#define TABLE_AGE_REPEATS (TSTAMP_MAX - 1)
 bool table_wait_find(struct txn_space *s, struct txn_id id, struct table_waiter *out);
-void table_wait_abort(struct txn_space *s, struct txn_id id);
+/* Makes the victim of a cycle yield if it can. Otherwise it is aborted, unless it was chosen with
+ * TABLE_AGE_YIELDS. */
+void table_wait_abort(struct txn_space *s, struct txn_id id, tstamp age);
 /* Lists waits, strong locks, and the weak locks of transactions that a barrier has waited for. The
  * keys are valid during the call. */
 void tables_show(struct txn_space *s, void (*fn)(void *arg, const struct txn_shown_lock *l),

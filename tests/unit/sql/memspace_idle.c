@@ -64,7 +64,10 @@ enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err)
     return ST_OK;
 }
 
-void txn_unlock_since(struct txn *t, size_t savepoint) {}
+bool txn_unlock_since(struct txn *t, size_t savepoint)
+{
+    return false;
+}
 
 /* No statement is planned again here. */
 uint64_t txn_write_mark(const struct txn *t)

@@ -49,3 +49,14 @@ void txn_give_way_at_tables(struct txn *t)
 {
     (void)t;
 }
+
+bool txn_has_strong_table_lock(const struct txn *t)
+{
+    (void)t;
+    return false;
+}
+
+void txn_set_repeatable(struct txn *t, bool can_repeat)
+{
+    (void)t, (void)can_repeat;
+}

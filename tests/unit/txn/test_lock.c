@@ -204,6 +204,27 @@ static void who_does_not_wait_wounds_nobody(void **state)
     end(&f);
 }
 
+static void job_is_served_first_and_loses_every_deadlock(void **state)
+{
+    struct fixture f;
+
+    (void)state;
+    begin(&f);
+    f.o[0].age = LOCK_AGE_OF_JOB;
+    assert_int_equal(point(&f, 1, "b", LOCK_EXCLUSIVE), LOCK_GRANTED);
+    assert_int_equal(point(&f, 2, "b", LOCK_EXCLUSIVE), LOCK_WAITS);
+    assert_int_equal(range(&f, 0, "a", "c", LOCK_SHARED), LOCK_WAITS);
+    lock_release(f.t, &f.o[1], &f.ev);
+    assert_ptr_equal(f.ev.granted, &f.o[0]);
+    assert_true(lock_awaits_only_jobs(f.t, &f.o[2]));
+    assert_int_equal(point(&f, 3, "b", LOCK_EXCLUSIVE), LOCK_WAITS);
+    assert_false(lock_awaits_only_jobs(f.t, &f.o[3]));
+    assert_int_equal(point(&f, 4, "x", LOCK_EXCLUSIVE), LOCK_GRANTED);
+    assert_int_equal(point(&f, 4, "a", LOCK_EXCLUSIVE), LOCK_WAITS);
+    assert_int_equal(point(&f, 0, "x", LOCK_EXCLUSIVE), LOCK_WOUNDED);
+    end(&f);
+}
+
 static void who_closes_a_circle_may_be_its_victim(void **state)
 {
     struct fixture f;
@@ -726,6 +747,7 @@ int main(void)
         cmocka_unit_test(who_is_waited_for_overtakes),
         cmocka_unit_test(ways_lead_out_of_the_table),
         cmocka_unit_test(who_does_not_wait_wounds_nobody),
+        cmocka_unit_test(job_is_served_first_and_loses_every_deadlock),
         cmocka_unit_test(who_closes_a_circle_may_be_its_victim),
         cmocka_unit_test(holder_does_not_stand_behind_who_waits_for_it),
         cmocka_unit_test(protected_holder_is_waited_for_by_the_older),

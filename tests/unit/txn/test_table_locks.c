@@ -85,6 +85,11 @@ static bool has_barrier(void *space)
     return atomic_load(&((struct txn_space *)space)->tables.n_barriers) > 0;
 }
 
+static bool has_two_barriers(void *space)
+{
+    return atomic_load(&((struct txn_space *)space)->tables.n_barriers) > 1;
+}
+
 static bool has_no_barrier(void *space)
 {
     return !has_barrier(space);
@@ -169,6 +174,37 @@ static void yielding_request_lets_writers_pass(void **state)
     txn_free(change.txn);
 }
 
+static void cycle_through_a_queue_aborts_nobody(void **state)
+{
+    struct asker open = {.txn = holder_of(world_space(*state, 0), write_a), .lock = write_b};
+    struct asker change = {.txn = begin_rw(world_space(*state, 1)), .lock = change_a};
+    struct txn *queued = holder_of(world_space(*state, 2), change_b);
+
+    start_waiting(&change);
+    world_wait(has_two_barriers, queued->s, "the barrier is posted");
+    start_waiting(&open);
+    assert_int_equal(lock_now(queued, write_a), ST_OK);
+    txn_free(queued);
+    assert_int_equal(finish(&open), ST_OK);
+    txn_free(open.txn);
+    assert_int_equal(finish(&change), ST_OK);
+    txn_free(change.txn);
+}
+
+static void deadlock_aborts_who_can_repeat(void **state)
+{
+    struct txn *older = holder_of(world_space(*state, 0), write_a);
+    struct asker younger = {.txn = holder_of(world_space(*state, 1), write_b), .lock = change_a};
+
+    start_waiting(&younger);
+    txn_set_repeatable(older, true);
+    txn_set_lock_timeout(older, 10 * (int64_t)NS_PER_S); /* in case the other is aborted */
+    assert_int_equal(lock_now(older, change_b), ST_ABORT);
+    txn_free(older);
+    assert_int_equal(finish(&younger), ST_OK);
+    txn_free(younger.txn);
+}
+
 static void deadlock_aborts_the_younger(void **state)
 {
     struct asker older = {.txn = holder_of(world_space(*state, 0), write_a), .lock = change_b};
@@ -231,10 +267,16 @@ static void barrier_reaches_new_gateway(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(writer_waits_for_strong_lock),    CASE(awaited_holder_passes),
-        CASE(second_barrier_overtakes),        CASE(yielding_request_lets_writers_pass),
-        CASE(deadlock_aborts_the_younger),     CASE(late_post_is_lifted),
-        CASE(barrier_of_dead_gateway_expires), CASE(barrier_reaches_new_gateway),
+        CASE(writer_waits_for_strong_lock),
+        CASE(awaited_holder_passes),
+        CASE(second_barrier_overtakes),
+        CASE(yielding_request_lets_writers_pass),
+        CASE(cycle_through_a_queue_aborts_nobody),
+        CASE(deadlock_aborts_who_can_repeat),
+        CASE(deadlock_aborts_the_younger),
+        CASE(late_post_is_lifted),
+        CASE(barrier_of_dead_gateway_expires),
+        CASE(barrier_reaches_new_gateway),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
