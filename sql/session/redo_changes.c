@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "sql/parse/parse.h"
-#include "sql/session/session_lock_table.h"
+#include "sql/session/altered_tables.h"
 #include "txn/tables/table_locks.h"
 
 enum { REDO_BYTES_MAX = 64 * 1024 }; /* of the statements' texts */
@@ -75,7 +75,7 @@ enum status redo_lock_altered(struct session *s, const struct prepared *p, bool 
     enum status st;
 
     txn_set_repeatable(s->txn, can_repeat);
-    st = session_lock_altered(s, p, io_stale, err);
+    st = altered_lock_read(s, p, io_stale, err);
     txn_set_repeatable(s->txn, false);
     if (st == ST_ABORT && can_repeat &&
         redo(s, buf_bytes(&changes), (int)s->stats.retries, &why) == ST_OK) {
