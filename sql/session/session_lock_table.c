@@ -14,6 +14,7 @@
 #include "sql/catalog/table_locking.h"
 #include "sql/session/session_mode.h"
 #include "txn/core/conflict.h"
+#include "txn/gateway/row_locks.h"
 
 enum marker {
     MARKER_NONE,
@@ -41,11 +42,8 @@ static enum status lock_marker(struct txn *txn, uint32_t table, enum marker mark
 {
     struct txn_id id = txn_id_of(txn);
     struct buf key = {0};
-    struct bytes value;
-    struct arena mem;
     enum status st;
 
-    arena_init(&mem, 0);
     row_put_prefix(&key, table, 0);
     buf_put_u8(&key, (uint8_t)marker);
     if (marker == MARKER_WRITER) {
@@ -53,13 +51,10 @@ static enum status lock_marker(struct txn *txn, uint32_t table, enum marker mark
         buf_put_u64(&key, id.gateway);
         buf_put_u64(&key, id.counter);
     }
-    /* ROLLBACK TO releases only the locks of reads (T37). */
-    st = txn_get(txn, buf_bytes(&key),
-                 marker == MARKER_READERS ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, &mem, &value,
-                 NULL, err);
-    arena_fini(&mem);
+    st = txn_lock_name(txn, buf_bytes(&key),
+                       marker == MARKER_READERS ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, err);
     buf_fini(&key);
-    return st == ST_NOTFOUND ? ST_OK : st;
+    return st;
 }
 
 static enum status lock_table(struct txn *txn, const struct table *t, const struct mode *mode,

@@ -38,7 +38,8 @@ static bool has_locking_cursor(const struct session *s, const struct savepoint *
     return false;
 }
 
-/* The positions of the transaction's own sequences survive a rollback, and so must their locks. */
+/* The positions of the transaction's own sequences survive a rollback, and so must their locks.
+ * Returns false if locks stay. */
 static bool unlock_rows_since(struct session *s, size_t n)
 {
     return s->own_sequences.locked.len == 0 && s->own_sequences.n_states == 0 &&
@@ -123,7 +124,7 @@ static enum status restore(struct session *s, size_t n, bool schema_too, struct 
     enum status st = ST_OK;
 
     /* A strong table lock lasts as long as the lock on all rows that came with it. */
-    if (unlock_rows_since(s, n) && schema_too && !MUTATED(table_lock_outlasts_savepoint))
+    if (unlock_rows_since(s, n) && !MUTATED(table_lock_outlasts_savepoint))
         txn_unlock_tables(s->txn, p->used.table_locks);
     catch_up_again(&s->catch_up);
     session_unuse(s, p->used);

@@ -103,7 +103,7 @@ bool txn_unlock_since(struct txn *t, size_t savepoint)
 {
     uint32_t since = t->writes.marks[savepoint - 1].locks;
     int64_t deadline = space_mono(t->s) + UNLOCK_TIMEOUT_S * (int64_t)NS_PER_S;
-    bool is_done = true;
+    bool all = true;
 
     ASSERT(savepoint <= t->writes.n_marks);
     if (!may_unlock(t))
@@ -117,8 +117,8 @@ bool txn_unlock_since(struct txn *t, size_t savepoint)
         if (unlock_part(p, since, deadline))
             p->savepoint = since - 1;
         else
-            is_done = false;
+            all = false;
     }
     t->n_savepoints++; /* later requests tell a leader that copies of these are outdated */
-    return is_done;
+    return all;
 }

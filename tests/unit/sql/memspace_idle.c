@@ -69,6 +69,13 @@ bool txn_unlock_since(struct txn *t, size_t savepoint)
     return false;
 }
 
+enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
+{
+    return txn_lock_key(t, key, lock, err);
+}
+
+void txn_scan_admit_lockers(struct txn_scan *sc) {}
+
 /* No statement is planned again here. */
 uint64_t txn_write_mark(const struct txn *t)
 {
