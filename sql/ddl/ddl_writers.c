@@ -21,6 +21,7 @@ struct affected {
     struct change *change;
     const struct catalog *committed; /* set if the transaction has changed the schema before */
     struct table_lock_list locks;
+    bool reads_rows; /* the run is about to */
     struct table_lock_list
         online; /* weak ones, for the tables that a block alters beside writers */
 };
@@ -229,7 +230,7 @@ static const struct table *with_rows_to_lock(const struct affected *a, size_t i)
     /* A job only drops a staged table, whose rows may lie between those of a table in use. */
     if (c->env->sequences == NULL && is_staging_name(t->schema_name))
         return NULL;
-    return in_block(c) || (t->partition_of != 0 && has_open_root(a, t)) ? t : NULL;
+    return a->reads_rows || in_block(c) || (t->partition_of != 0 && has_open_root(a, t)) ? t : NULL;
 }
 
 static enum status lock_rows(const struct affected *a, struct err *err)
@@ -298,7 +299,7 @@ enum status ddl_lock_table(struct change *c, const struct table *t, enum table_m
 enum status ddl_lock_with_parents(struct change *c, const struct table *t, enum table_mode mode,
                                   const uint32_t *parents, size_t n, struct err *err)
 {
-    struct affected a = {.change = c};
+    struct affected a = {.change = c, .reads_rows = true};
     enum status st = ST_OK;
 
     add(&a, t->id, mode);
@@ -310,8 +311,7 @@ enum status ddl_lock_with_parents(struct change *c, const struct table *t, enum 
         TRY(txn_await_gateways(c->txn, err));
     TRY(exclude(&a, err));
     TRY(ddl_claim_table(c, t, err));
-    if (in_block(c))
-        TRY(lock_rows(&a, err));
+    TRY(lock_rows(&a, err));
 out:
     ARRAY_FINI(&a.locks);
     return st;

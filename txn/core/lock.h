@@ -44,7 +44,8 @@ enum lock_state {
 enum lock_promise {
     LOCK_WRITES_NOTHING = 1, /* the owner only locks the row */
     LOCK_KEEPS_KEYS = 2,     /* it neither deletes the row nor changes a unique key */
-    LOCK_ADMITS_LOCKERS = 4  /* a guard: a shared range lock that excludes only writers (T39) */
+    LOCK_ADMITS_LOCKERS = 4, /* a guard: a shared range lock that excludes only writers (T39) */
+    LOCK_GUARD_SUFFICES = 8  /* a shared point needs no lock under a guard of its owner */
 };
 
 /* What a request says about the use of its lock. Zeroed: the lock lasts as long as its owner. A

@@ -89,7 +89,8 @@ static inline bool lock_conflicts(const struct lock *a, const struct lock *b)
 /* A guard is enough for a scan, which only needs the rows to stay. It is no lock on a row. */
 static inline bool lock_covers(const struct lock *l, const struct lock *want)
 {
-    if (l->owner != want->owner || l->mode < want->mode || (lock_is_guard(l) && want->point))
+    if (l->owner != want->owner || l->mode < want->mode ||
+        (lock_is_guard(l) && want->point && (want->terms.promises & LOCK_GUARD_SUFFICES) == 0))
         return false;
     return l->set != NULL
                ? want->point /* they meet */

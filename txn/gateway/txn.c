@@ -240,8 +240,12 @@ void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_
         return;
     op->rq.ref = t->ref;
     if (t->n_savepoints != 0 && (kind == REQUEST_GET || kind == REQUEST_GETS ||
-                                 kind == REQUEST_LOCK_KEYS || kind == REQUEST_SCAN))
+                                 kind == REQUEST_LOCK_KEYS || kind == REQUEST_SCAN)) {
         op->rq.ref.terms.savepoint = txn_lock_savepoint(t);
+        /* A schema change, which runs under a savepoint, has guarded the parents that it checks. */
+        if (t->refers_early && txn_has_lock_terms(t))
+            op->rq.ref.terms.promises = LOCK_GUARD_SUFFICES;
+    }
 }
 
 /* Its leader must hear of it from now on; also this node's, which may hand over. */

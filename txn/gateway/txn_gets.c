@@ -86,7 +86,7 @@ static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n
     txn_op_init(t, &op, REQUEST_GETS, way.mode);
     op.rq.visible = way.visible;
     op.rq.wait = way.wait;
-    op.rq.ref.terms.promises = way.promises;
+    op.rq.ref.terms.promises |= way.promises;
     if (way.at != 0)
         op.rq.t = way.at;
     op.a.mem = mem;
