@@ -660,7 +660,8 @@ bool lock_holds(struct lock_table *t, const struct lock_owner *o, struct bytes s
     want = lock_new(t, NULL, start, end, mode);
     want->owner = o->held->owner;
     held = holders_of(t, want).covers;
-    rely_on_found(t, want);
+    if (held)
+        rely_on_found(t, want);
     free(want);
     return held;
 }
