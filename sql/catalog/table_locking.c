@@ -55,8 +55,6 @@ static enum status lock_range(struct txn *txn, struct bytes prefix, enum txn_loc
     range.end = buf_bytes(&end);
     range.filter_arg = &range;
     st = txn_scan_open(txn, &range, &scan, err);
-    if (st == ST_OK)
-        txn_scan_heed_savepoints(scan);
     if (st == ST_OK && admits_lockers)
         txn_scan_admit_lockers(scan);
     while (st == ST_OK)

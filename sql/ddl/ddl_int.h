@@ -534,6 +534,10 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
 /* ddl_build.c: the job that fills an index and makes it public, or takes it out again. replaced_id: the index that goes then; 0: none. */
 enum status ddl_create_build(struct change *c, const struct table *t, const struct index *ix,
                              uint32_t replaced_id, struct err *err) MRD_CHECKED;
+/* Returns whether a build has failed because its table was dropped. The statement then starts
+ * again, as if it had waited for that: another table may have taken the name. */
+bool ddl_has_lost_table(const struct ddl_env *env, uint32_t table, enum status st,
+                        const struct err *err);
 /* Waits for a job like ddl_wait(), but a cancel or timeout leaves the job running. */
 enum status ddl_watch(const struct ddl_env *env, uint64_t job, struct err *err) MRD_CHECKED;
 /* ddl_pending.c: creates that job, or in a transaction block leaves it to COMMIT. */
@@ -550,7 +554,7 @@ enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint3
 bool ddl_is_filled(const struct job_slice *s);
 /* Out of the list of a table_copy(). */
 void ddl_remove_index(struct table *copy, const struct index *ix);
-/* In a block: all entries at once. *out: false if there are too many rows for that, and a job may do it after COMMIT. */
+/* Makes all entries at once, in a block or if they depend on the session. *out: false if a job must. */
 enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix,
                          enum table_mode mode, bool *out, struct err *err) MRD_CHECKED;
 /* All entries at once, however many rows there are. */

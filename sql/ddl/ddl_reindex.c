@@ -83,8 +83,7 @@ static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_
     twin->replica_identity = false;
     twin->parent_link = 0;
     TRY(ddl_cut_new(c, t, copy, err));
-    if (c->env->txn != NULL)
-        TRY(ddl_fill_now(c, copy, twin, TABLE_EXCLUSIVE, &filled, err));
+    TRY(ddl_fill_now(c, copy, twin, TABLE_EXCLUSIVE, &filled, err));
     if (filled)
         TRY(ddl_replace_index(c, copy, old->id, twin->id, err));
     TRY(put_table(c, copy, err));
@@ -104,19 +103,32 @@ static enum status add_twins(struct change *c, const void *arg, struct err *err)
     return st;
 }
 
-static enum status reindex_relation(const struct ddl_env *env, const struct alter_table_stmt *s,
-                                    tstamp *out_ts, struct err *err)
+static enum status rebuild_listed(const struct ddl_env *env, struct reindex *r, tstamp *out_ts,
+                                  struct err *err)
 {
-    struct reindex r = {.s = s}, *io = &r;
     uint64_t job;
     enum status st = ST_OK;
 
-    TRY(ddl_change(env, list_indexes, &io, NULL, out_ts, err));
-    for (; r.first < r.n; r.first = r.end) {
-        r.end = env->txn != NULL ? r.n : r.first + 1; /* outside a block one job after the other */
-        TRY(ddl_change(env, add_twins, &r, &job, out_ts, err));
+    for (; r->first < r->n; r->first = r->end) {
+        r->end = env->txn != NULL ? r->n : r->first + 1; /* outside a block one job at a time */
+        TRY(ddl_change(env, add_twins, r, &job, out_ts, err));
         TRY(ddl_wait(env, job, err));
     }
+out:
+    return st;
+}
+
+static enum status reindex_relation(const struct ddl_env *env, const struct alter_table_stmt *s,
+                                    tstamp *out_ts, struct err *err)
+{
+    struct reindex r, *io = &r;
+    enum status st;
+
+    do {
+        r = (struct reindex){.s = s};
+        TRY(ddl_change(env, list_indexes, &io, NULL, out_ts, err));
+        st = rebuild_listed(env, &r, out_ts, err);
+    } while (ddl_has_lost_table(env, r.table_id, st, err));
 out:
     return st;
 }

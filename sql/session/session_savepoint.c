@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "txn/gateway/row_locks.h"
@@ -122,7 +123,8 @@ static enum status restore(struct session *s, size_t n, bool schema_too, struct 
     const struct savepoint *p = &s->savepoints[n - 1];
     enum status st = ST_OK;
 
-    if (unlock_rows_since(s, n)) /* then strong table locks have no locks on rows beside them */
+    /* A strong table lock lasts as long as the lock on all rows that came with it. */
+    if (unlock_rows_since(s, n) && !MUTATED(table_lock_outlasts_savepoint))
         txn_unlock_tables(s->txn, p->used.table_locks);
     catch_up_again(&s->catch_up);
     session_unuse(s, p->used);

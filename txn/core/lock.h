@@ -31,6 +31,10 @@ enum { LOCK_SINGLES = 1024 };
  * points do not count: they come with writes, which have limits of their own. */
 enum { LOCK_FREE_BYTES = 64, LOCK_KEY_BYTES_MAX = 64 * 1024 * 1024 };
 
+/* The age of a backfill's transaction (T40). It is the youngest in any deadlock, but the first in
+ * any queue. */
+#define LOCK_AGE_OF_JOB (TSTAMP_MAX / 2)
+
 enum lock_state {
     LOCK_OWNER_ACTIVE,
     LOCK_OWNER_PROTECTED, /* its commit is proposed, or may be: never wounded */
@@ -40,7 +44,8 @@ enum lock_state {
 enum lock_promise {
     LOCK_WRITES_NOTHING = 1, /* the owner only locks the row */
     LOCK_KEEPS_KEYS = 2,     /* it neither deletes the row nor changes a unique key */
-    LOCK_ADMITS_LOCKERS = 4  /* a guard: a shared range lock that excludes only writers (T39) */
+    LOCK_ADMITS_LOCKERS = 4, /* a guard: a shared range lock that excludes only writers (T39) */
+    LOCK_GUARD_SUFFICES = 8  /* a shared point needs no lock under a guard of its owner */
 };
 
 /* What a request says about the use of its lock. Zeroed: the lock lasts as long as its owner. A
@@ -132,6 +137,8 @@ struct lock_owner *lock_find_row_waiter(struct lock_table *t,
                                         bool (*matches)(void *arg, struct bytes key), void *arg);
 /* Returns whether the owner waits for a guard, or to get one. */
 bool lock_wait_involves_guard(struct lock_table *t, const struct lock_owner *o);
+/* Returns whether the owner waits, and for nobody but jobs. */
+bool lock_awaits_only_jobs(struct lock_table *t, const struct lock_owner *o);
 
 /* Somebody older waits for it, and it waits for itself; or perhaps, if somebody whom it waits for waits elsewhere. */
 bool lock_is_stuck(struct lock_table *t, struct lock_owner *o);

@@ -89,7 +89,8 @@ static inline bool lock_conflicts(const struct lock *a, const struct lock *b)
 /* A guard is enough for a scan, which only needs the rows to stay. It is no lock on a row. */
 static inline bool lock_covers(const struct lock *l, const struct lock *want)
 {
-    if (l->owner != want->owner || l->mode < want->mode || (lock_is_guard(l) && want->point))
+    if (l->owner != want->owner || l->mode < want->mode ||
+        (lock_is_guard(l) && want->point && (want->terms.promises & LOCK_GUARD_SUFFICES) == 0))
         return false;
     return l->set != NULL
                ? want->point /* they meet */
@@ -100,6 +101,17 @@ static inline bool lock_covers(const struct lock *l, const struct lock *want)
 static inline bool lock_has_lost_promise(const struct lock *guard, const struct lock *other)
 {
     return lock_is_guard(guard) && other->set != NULL;
+}
+
+static inline bool lock_is_job(const struct lock_owner *o)
+{
+    return o->age == LOCK_AGE_OF_JOB;
+}
+
+/* The order of waiters. A job would starve at its place by age. */
+static inline bool lock_goes_first(const struct lock_owner *a, const struct lock_owner *b)
+{
+    return lock_is_job(a) != lock_is_job(b) ? lock_is_job(a) : lock_is_older(a, b);
 }
 
 /* Accounts for a held lock whose memory has changed from `before` to `after` bytes. */
@@ -117,6 +129,8 @@ void lock_unlink(struct lock_table *t, struct lock *l);
 /* lock.c: appends the locks of a tree that are about a key in [start, end). */
 void lock_overlapping(struct keynode *n, struct bytes start, struct bytes end,
                       struct lock_list *out);
+/* lock.c: returns whether a request has to let an overlapping one that waits go first. */
+bool lock_stands_behind(struct lock_table *t, const struct lock *want, const struct lock *w);
 /* lock.c: releases and frees one held lock. lock_serve() must follow. */
 void lock_drop(struct lock_table *t, struct lock *l);
 void lock_serve(struct lock_table *t, struct lock_events *out);

@@ -14,8 +14,6 @@ bool txn_has_lock_terms(const struct txn *t);
  * that follow it. */
 bool txn_can_await(const struct txn *t);
 
-/* Before the first row of a locking scan: txn_unlock_since() may release its locks. */
-void txn_scan_heed_savepoints(struct txn_scan *sc);
 /* Like txn_lock_key(), for a key that is never written, and txn_unlock_since() may release it. */
 enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock,
                           struct err *err) MRD_CHECKED;
@@ -27,7 +25,7 @@ void txn_scan_admit_lockers(struct txn_scan *sc);
  * those who wait for the old row will not take the new one for it. */
 enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err) MRD_CHECKED;
 
-/* Releases the locks that reads by key have taken since the savepoint. The caller relies on none of
+/* Releases the locks that reads have taken since the savepoint. The caller relies on none of
  * them any more, and goes back to this savepoint or an earlier one before it reads or commits.
  * Locks may stay, and do under SERIALIZABLE. Returns false if it knows that some do. */
 bool txn_unlock_since(struct txn *t, size_t savepoint);

@@ -92,11 +92,11 @@ static bool unlock_part(struct txn_part *p, uint32_t since, int64_t deadline_mon
     }
 }
 
-/* Staged writes, bulk-load spans and schema changes rely on their locks beyond a savepoint. */
+/* Staged writes and sealed schema changes rely on their locks beyond a savepoint. */
 static bool may_unlock(const struct txn *t)
 {
     return t->state == TXN_OPEN && t->over == NULL && txn_can_await(t) && !t->schema &&
-           t->staging == NULL && t->privates == NULL && t->n_savepoints < UINT32_MAX - 1;
+           t->staging == NULL && t->n_savepoints < UINT32_MAX - 1;
 }
 
 bool txn_unlock_since(struct txn *t, size_t savepoint)

@@ -74,8 +74,6 @@ enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock, s
     return txn_lock_key(t, key, lock, err);
 }
 
-void txn_scan_heed_savepoints(struct txn_scan *sc) {}
-
 void txn_scan_admit_lockers(struct txn_scan *sc) {}
 
 /* No statement is planned again here. */
