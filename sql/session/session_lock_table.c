@@ -14,6 +14,7 @@
 #include "sql/catalog/table_locking.h"
 #include "sql/session/session_mode.h"
 #include "txn/core/conflict.h"
+#include "txn/gateway/row_locks.h"
 
 enum marker {
     MARKER_NONE,
@@ -50,8 +51,8 @@ static enum status lock_marker(struct txn *txn, uint32_t table, enum marker mark
         buf_put_u64(&key, id.gateway);
         buf_put_u64(&key, id.counter);
     }
-    st = txn_lock_key(txn, buf_bytes(&key),
-                      marker == MARKER_READERS ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, err);
+    st = txn_lock_name(txn, buf_bytes(&key),
+                       marker == MARKER_READERS ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, err);
     buf_fini(&key);
     return st;
 }
@@ -231,11 +232,23 @@ out:
     return session_check_timeout(s, st, err);
 }
 
+/* The block may go on to write rows that others have locked, and those may write next. So it waits
+ * for them too, unless PostgreSQL would let them stay: beside a new index or foreign key. */
+static enum table_mode mode_for_altered(const struct session *s, const struct table *t)
+{
+    const struct table *was = s->committed != NULL ? catalog_table_by_id(s->committed, t->id) : t;
+
+    return was != NULL && was->n_references == t->n_references && was->n_indexes == t->n_indexes
+               ? TABLE_EXCLUSIVE
+               : TABLE_SHARE;
+}
+
 enum status session_exclude_writers(struct session *s, const struct table *t, struct err *err)
 {
     enum status st;
 
-    TRY(take_table_lock(s->txn, s->catalog, (struct table_lock){t->id, TABLE_SHARE}, err));
+    TRY(take_table_lock(s->txn, s->catalog, (struct table_lock){t->id, mode_for_altered(s, t)},
+                        err));
     TRY(table_lock_rows(s->txn, t, TXN_LOCK_SHARED, err));
 out:
     return st;

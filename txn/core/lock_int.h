@@ -69,6 +69,51 @@ static inline struct lock *lock_of(struct keynode *n)
     return (struct lock *)n;
 }
 
+static inline bool lock_is_guard(const struct lock *l)
+{
+    return l->mode == LOCK_SHARED && (l->terms.promises & LOCK_ADMITS_LOCKERS) != 0;
+}
+
+static inline bool lock_admits(const struct lock *guard, const struct lock *other)
+{
+    return lock_is_guard(guard) && (other->terms.promises & LOCK_WRITES_NOTHING) != 0;
+}
+
+/* Like lock_covers(), this is only for locks that have a key in common. */
+static inline bool lock_conflicts(const struct lock *a, const struct lock *b)
+{
+    return a->owner != b->owner && (a->mode == LOCK_EXCLUSIVE || b->mode == LOCK_EXCLUSIVE) &&
+           !lock_admits(a, b) && !lock_admits(b, a);
+}
+
+/* A guard is enough for a scan, which only needs the rows to stay. It is no lock on a row. */
+static inline bool lock_covers(const struct lock *l, const struct lock *want)
+{
+    if (l->owner != want->owner || l->mode < want->mode ||
+        (lock_is_guard(l) && want->point && (want->terms.promises & LOCK_GUARD_SUFFICES) == 0))
+        return false;
+    return l->set != NULL
+               ? want->point /* they meet */
+               : bytes_cmp(l->node.key, want->node.key) <= 0 && bytes_cmp(l->end, want->end) >= 0;
+}
+
+/* A set has one promise for all its keys. A write outside a guard takes it from those inside. */
+static inline bool lock_has_lost_promise(const struct lock *guard, const struct lock *other)
+{
+    return lock_is_guard(guard) && other->set != NULL;
+}
+
+static inline bool lock_is_job(const struct lock_owner *o)
+{
+    return o->age == LOCK_AGE_OF_JOB;
+}
+
+/* The order of waiters. A job would starve at its place by age. */
+static inline bool lock_goes_first(const struct lock_owner *a, const struct lock_owner *b)
+{
+    return lock_is_job(a) != lock_is_job(b) ? lock_is_job(a) : lock_is_older(a, b);
+}
+
 /* Accounts for a held lock whose memory has changed from `before` to `after` bytes. */
 static inline void lock_resized(struct lock_table *t, struct lock_owner *o, size_t before,
                                 size_t after)
@@ -84,6 +129,8 @@ void lock_unlink(struct lock_table *t, struct lock *l);
 /* lock.c: appends the locks of a tree that are about a key in [start, end). */
 void lock_overlapping(struct keynode *n, struct bytes start, struct bytes end,
                       struct lock_list *out);
+/* lock.c: returns whether a request has to let an overlapping one that waits go first. */
+bool lock_stands_behind(struct lock_table *t, const struct lock *want, const struct lock *w);
 /* lock.c: releases and frees one held lock. lock_serve() must follow. */
 void lock_drop(struct lock_table *t, struct lock *l);
 void lock_serve(struct lock_table *t, struct lock_events *out);
