@@ -104,10 +104,15 @@ unsigned publications_actions(const struct catalog *c, const struct publication_
                               const struct table *t)
 {
     const struct object table = object_of_table(t);
+
+    return catalog_home(c, &table) == names->database ? publications_own_actions(c, names, t) : 0;
+}
+
+unsigned publications_own_actions(const struct catalog *c, const struct publication_names *names,
+                                  const struct table *t)
+{
     unsigned actions = 0;
 
-    if (catalog_home(c, &table) != names->database)
-        return 0;
     for (size_t i = 0; i < names->n; i++) {
         const struct object *o = catalog_publication(c, names->database, names->items[i]);
 

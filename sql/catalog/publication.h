@@ -67,6 +67,9 @@ bool table_is_published(const struct catalog *c, const struct table *t, uint32_t
 /* Returns the union of the actions that these publications publish of the table. */
 unsigned publications_actions(const struct catalog *c, const struct publication_names *names,
                               const struct table *t);
+/* The same for a table that is known to be in their database. The catalog need not have it. */
+unsigned publications_own_actions(const struct catalog *c, const struct publication_names *names,
+                                  const struct table *t);
 
 /* Returns the index whose columns identify an old row; NULL if the whole row has to. */
 const struct index *table_identity_index(const struct table *t);

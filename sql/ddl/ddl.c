@@ -334,6 +334,8 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
         st = ddl_require_types(c, o, err);
     if (st == ST_OK)
         st = ddl_check_row_types(c, o, err);
+    if (st == ST_OK && o->kind == OBJECT_SCHEMA)
+        st = ddl_record_schema_event(c, o, err);
     if (st != ST_OK)
         return st;
     own.after_builtin = comes_after_builtin(c, o);
@@ -451,6 +453,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     TRY(ddl_check_row_types(c, &(struct object){.id = t->id, .name = t->name, .table = t}, err));
     ddl_follow_publications(c, was, t);
     TRY(ddl_note_rewrite(c, was, t, err));
+    TRY(ddl_record_table_event(c, was, t, err));
     TRY(ddl_follow_changes(c, was, t, err));
     c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
@@ -475,6 +478,7 @@ enum status delete_table(struct change *c, const struct table *t, struct err *er
     TRY(check_scope(c, t->id, t->name, err));
     TRY(ddl_check_unused(c, t, "DROP TABLE", err));
     c->changed = true;
+    TRY(ddl_record_table_event(c, t, NULL, err));
     TRY(catalog_delete(c->txn, t->id, err));
     TRY(ddl_forget(c, t, 0, err));
     remember(c, t->id, NULL);
@@ -661,6 +665,7 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
             TRY(ddl_check_table(c, list[i], RIGHT_TRUNCATE, err));
     if (s->restart_identity) /* open writers may still need the sequences */
         TRY(ddl_await_writers(c, list, n, TABLE_EXCLUSIVE, err));
+    TRY(ddl_record_truncation(c, s, list, n, err));
     for (size_t i = 0; i < n; i++) {
         TRY(truncate(c, list[i], err));
         if (s->restart_identity)

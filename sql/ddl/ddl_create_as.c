@@ -92,8 +92,12 @@ enum status ddl_put_query_rows(struct change *c, const struct table *t, struct e
     struct table_rules rules = {0};
     struct run_pool pool; /* its buffers alone */
     struct arena row_mem;
-    struct write_env w = {
-        .txn = c->txn, .pool = &pool, .mem = &row_mem, .table = t, .env = c->env->env};
+    struct write_env w = {.txn = c->txn,
+                          .pool = &pool,
+                          .mem = &row_mem,
+                          .table = t,
+                          .env = c->env->env,
+                          .catalog = c->catalog};
     struct datum *row = arena_alloc(c->mem, t->n_columns * sizeof *row);
     enum status st;
 

@@ -5,8 +5,10 @@
 
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/table_history.h"
 #include "sql/ddl/ddl_partition.h"
 #include "txn/admin/version.h"
+#include "txn/gateway/row_locks.h"
 
 /* No publication has this name. Changes of publications lock it, and those of tables share it
  * (LR1). It is the lock of the first database, and before cluster version 3 also of all others. */
@@ -161,6 +163,77 @@ enum status ddl_note_rewrite(struct change *c, const struct table *was, const st
         return ST_OK;
     return ddl_put_text(c, OBJECT_COMMENT, t->id, LONE_REWRITE_OBJECT,
                         arena_printf(c->mem, "%u", t->indexes[0].id), err);
+}
+
+/* LR10: only a client's transaction block can mix a schema change with changes of rows. */
+static bool is_in_block(const struct change *c)
+{
+    return c->env->stmt != NULL && c->env->txn != NULL && c->env->deferred != NULL;
+}
+
+static bool is_tracked_for_publication(const struct change *c, const struct table *t)
+{
+    return t->changes && (t->changes_implied || is_published(c, t));
+}
+
+static enum status record_end(struct change *c, const struct table *was, struct table_event e,
+                              struct err *err)
+{
+    struct table named = *was;
+
+    e.table_id = was->id;
+    e.was = &named;
+    e.database = c->env->database;
+    /* A copy may bear the name of a schema that was renamed since, or that it has left. */
+    named.schema_name = catalog_schema_name(c->catalog, was->schema);
+    return table_event_record(c->txn, &e, err);
+}
+
+enum status ddl_record_table_event(struct change *c, const struct table *was, const struct table *t,
+                                   struct err *err)
+{
+    bool replaces = was != NULL && t != NULL && was->indexes[0].id != t->indexes[0].id;
+
+    if (!is_in_block(c) || c->env->stmt->kind == STMT_TRUNCATE ||
+        !is_tracked_for_publication(c, was != NULL ? was : t))
+        return ST_OK;
+    if (was == NULL)
+        return table_event_record(
+            c->txn, &(struct table_event){.kind = TABLE_CREATED, .table_id = t->id}, err);
+    if (!replaces && !txn_has_steps(c->txn))
+        return ST_OK;
+    return record_end(c, was, (struct table_event){.kind = TABLE_CHANGED}, err);
+}
+
+enum status ddl_record_truncation(struct change *c, const struct truncate_stmt *s,
+                                  const struct table *const *tables, size_t n, struct err *err)
+{
+    const struct table_event e = {.kind = TABLE_TRUNCATED,
+                                  .statement = txn_write_mark(c->txn),
+                                  .options = (s->cascade ? TRUNCATE_CASCADE : 0U) |
+                                             (s->restart_identity ? TRUNCATE_RESTART : 0U)};
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < n; i++)
+        if (is_tracked_for_publication(c, tables[i]))
+            st = record_end(c, tables[i], e, err);
+    return st;
+}
+
+enum status ddl_record_schema_event(struct change *c, const struct object *schema, struct err *err)
+{
+    const char *name = catalog_schema_name(c->catalog, schema->id);
+    enum status st = ST_OK;
+
+    if (!is_in_block(c) || !txn_has_steps(c->txn) || strcmp(name, schema->name) == 0)
+        return ST_OK;
+    for (size_t i = 0; st == ST_OK && i < c->catalog->n_tables; i++) {
+        const struct table *t = ddl_latest(c, c->catalog->tables[i]);
+
+        if (t != NULL && t->schema == schema->id)
+            st = ddl_record_table_event(c, t, t, err);
+    }
+    return st;
 }
 
 static enum status check_identity_index(const struct change *c, const struct table *t,

@@ -24,6 +24,16 @@ enum status ddl_follow_members(struct change *c, struct err *err) MRD_CHECKED;
 /* Records it if `t` replaces `was` by a rewrite outside a transaction block (LR5). */
 enum status ddl_note_rewrite(struct change *c, const struct table *was, const struct table *t,
                              struct err *err) MRD_CHECKED;
+/* Records for logical replication that `t` replaces `was`; either may be NULL (LR10). */
+enum status ddl_record_table_event(struct change *c, const struct table *was, const struct table *t,
+                                   struct err *err) MRD_CHECKED;
+/* The same for the tables of a TRUNCATE, before they get their new indexes. */
+enum status ddl_record_truncation(struct change *c, const struct truncate_stmt *s,
+                                  const struct table *const *tables, size_t n,
+                                  struct err *err) MRD_CHECKED;
+/* The same for the tables of a schema that is being stored, if that renames it. */
+enum status ddl_record_schema_event(struct change *c, const struct object *schema,
+                                    struct err *err) MRD_CHECKED;
 /* Applies UNLOGGED or LOGGED to a new table or a copy. */
 void ddl_set_unlogged(const struct change *c, struct table *t, bool unlogged);
 /* Applies REPLICA IDENTITY to the table's copy. */

@@ -1,6 +1,7 @@
 #include "sql/exec/exec_steps.h"
 
 #include "sql/catalog/publication.h"
+#include "sql/catalog/table_history.h"
 #include "sql/types/type_ops.h"
 #include "txn/changes/steps.h"
 
@@ -20,6 +21,29 @@ static bool may_change_unique_key(const struct table *t, const struct datum *old
     return false;
 }
 
+/* LR10: without room, the sender reads the table's new rows from the table instead. */
+static enum status record_images(struct write_env *w, const struct datum *old,
+                                 const struct datum *fresh, struct step_change c, struct err *err)
+{
+    const struct table *t = w->table;
+    struct buf old_value = {0}, new_value = {0};
+    enum status st;
+
+    if (!txn_has_room_for_images(w->txn, &c))
+        return table_event_record(
+            w->txn, &(struct table_event){.kind = TABLE_UNRECORDED, .table_id = t->id}, err);
+    if (old != NULL)
+        row_value(&old_value, t, &t->indexes[0], old);
+    if (fresh != NULL)
+        row_value(&new_value, t, &t->indexes[0], fresh);
+    c.old_value = buf_bytes(&old_value);
+    c.new_value = buf_bytes(&new_value);
+    st = txn_record_images(w->txn, &c, err);
+    buf_fini(&old_value);
+    buf_fini(&new_value);
+    return st;
+}
+
 enum status steps_record_published(struct write_env *w, const struct datum *old,
                                    const struct datum *fresh, struct err *err)
 {
@@ -36,8 +60,10 @@ enum status steps_record_published(struct write_env *w, const struct datum *old,
         TRY(row_key(old_key, t, &t->indexes[0], old, err));
     if (fresh != NULL)
         TRY(row_key(new_key, t, &t->indexes[0], fresh, err));
-    c = (struct step_change){buf_bytes(old_key), buf_bytes(new_key),
-                             old != NULL && fresh != NULL && may_change_unique_key(t, old, fresh)};
+    c = (struct step_change){.old_key = buf_bytes(old_key), .new_key = buf_bytes(new_key)};
+    if (txn_needs_images(w->txn, old != NULL ? c.old_key : c.new_key))
+        return record_images(w, old, fresh, c, err);
+    c.needs_step = old != NULL && fresh != NULL && may_change_unique_key(t, old, fresh);
     st = txn_record_step(w->txn, &c, err);
 out:
     return st;

@@ -132,7 +132,7 @@ def order():
              ["U t N(9,z,3)", "U t N(9,z,5)"]),
             ("UPDATE t SET name = 'y' WHERE k = 9; UPDATE t SET name = 'z' WHERE k = 1;"
              "UPDATE t SET name = 'x' WHERE k = 9; ALTER TABLE t DROP CONSTRAINT t_name_key,"
-             "DROP n, ADD m int DEFAULT 6", ["U t N(9,y,6)", "U t N(1,z,6)", "U t N(9,x,6)"])]:
+             "DROP n, ADD m int DEFAULT 6", ["U t N(9,y,5)", "U t N(1,z,1)", "U t N(9,x,5)"])]:
         expect(replicate(stream, statements), wanted)
     sql.run("ALTER PUBLICATION p SET (publish = 'insert')")
     token = sql.value("SELECT token FROM meridian.changes('{t}')")
@@ -246,7 +246,7 @@ def schema_changes():
         ("INSERT INTO t VALUES (1, '7')", ["I t N(1,7)"]),
         ("ALTER TABLE t ALTER v TYPE bigint USING v::int - 1", None),
         ("UPDATE t SET v = v + 1; ALTER TABLE t ALTER v TYPE int USING v + 1",
-         ["D t K(1,~)", "I t N(1,8)"]),
+         ["U t N(1,7)"]),
         ("ALTER TABLE t ADD n int DEFAULT 5; UPDATE t SET v = 9", ["U t N(1,9,5)"]),
         ("TRUNCATE t CASCADE; INSERT INTO t VALUES (2)", ["T t r", "I t N(2,~,5)"]),
         ("CREATE TABLE made AS SELECT 3 AS k", ["I made N(3)"]),
@@ -263,6 +263,49 @@ def schema_changes():
         if wanted:
             expect(stream.changes(), wanted)
     expect(sql.run("SELECT description FROM pg_description WHERE objoid = 'u'::regclass"), [])
+
+
+def changes_in_blocks():
+    """LR10"""
+    publish("CREATE TABLE t (k int PRIMARY KEY, v int, w int); CREATE TABLE u (k int PRIMARY KEY);"
+            "CREATE TYPE mood AS ENUM ('ok'); CREATE SCHEMA s; CREATE TABLE s.e (m mood);"
+            "CREATE TABLE n (k numeric PRIMARY KEY); INSERT INTO n VALUES (1.0)")
+    long_key = "z" * 8176
+    steps = [
+        ("INSERT INTO t VALUES (1, 1, 1); ALTER TABLE t RENAME TO o;"
+         "CREATE TABLE t (k int PRIMARY KEY); INSERT INTO t VALUES (1); DELETE FROM o",
+         ["I t N(1,1,1)", "I t N(1)", "D o K(1,~,~)"]),
+        ("INSERT INTO t VALUES (2); INSERT INTO u VALUES (1); DROP TABLE t",
+         ["I t N(2)", "I u N(1)"]),
+        ("INSERT INTO o VALUES (1, 1, 1); UPDATE o SET v = 2; ALTER TABLE o DROP v;"
+         "UPDATE o SET w = 3; ALTER TABLE o ADD x int DEFAULT 4; UPDATE o SET w = 5",
+         ["I o N(1,1,1)", "U o N(1,2,1)", "U o N(1,3)", "U o N(1,5,4)"]),
+        ("INSERT INTO u VALUES (2); TRUNCATE u, o; INSERT INTO u VALUES (4), (3);"
+         "UPDATE u SET k = 5 WHERE k = 4; DELETE FROM u WHERE k = 3; TRUNCATE u;"
+         "INSERT INTO u VALUES (6)",
+         ["I u N(2)", "T u o", "I u N(4)", "I u N(3)", "U u K(4) N(5)", "D u K(3)", "T u",
+          "I u N(6)"]),
+        ("INSERT INTO u VALUES (7); SAVEPOINT a; TRUNCATE u; INSERT INTO u VALUES (8);"
+         "ALTER TABLE u RENAME TO gone; ROLLBACK TO a; INSERT INTO u VALUES (9)",
+         ["I u N(7)", "I u N(9)"]),
+        ("DELETE FROM u WHERE k = 9; ALTER TABLE u ALTER k TYPE text USING k || 'x';"
+         "DELETE FROM u WHERE k = '7x'", ["D u K(9)", "D u K(7x)"]),
+        ("CREATE TABLE brief AS SELECT 1 AS k; INSERT INTO brief VALUES (2); DROP TABLE brief",
+         ["I brief N(1)", "I brief N(2)"]),
+        ("INSERT INTO s.e VALUES ('ok'); DROP SCHEMA s CASCADE; DROP TYPE mood", ["I e N(ok)"]),
+        ("CREATE TABLE c (k int, j int, PRIMARY KEY (k, j)) INTERLEAVE IN PARENT o;"
+         "INSERT INTO o VALUES (1); INSERT INTO c VALUES (1, 1)", ["I o N(1,~,4)", "I c N(1,1)"]),
+        ("INSERT INTO c VALUES (1, 2); TRUNCATE c; INSERT INTO c VALUES (1, 3); DROP TABLE c",
+         ["I c N(1,2)", "T c", "I c N(1,3)"]),
+        # A key that is too long for a step: the table is sent as the transaction leaves it (LR5).
+        (f"ALTER TABLE u ALTER k TYPE text USING k || 'y'; INSERT INTO u VALUES ('{long_key}')",
+         ["D u K(6x)", "I u N(6xy)", f"I u N({long_key})"]),
+        ("UPDATE n SET k = 1.00", ["U n K(1.0) N(1.00)"])]
+    for statements, _ in steps:
+        sql.run(f"BEGIN; {statements}; COMMIT")
+    stream = follow()
+    for _, wanted in steps:
+        expect(stream.changes(), wanted)
 
 
 def membership():

@@ -17,6 +17,7 @@ struct replay {
     struct image rows[KEYS + 1];
     bool written[KEYS + 1];
     bool has_schema_event;
+    struct shape described; /* by a slot, for its last row */
 };
 
 static void require(const struct replay *r, bool holds, const char *otherwise)
@@ -49,30 +50,36 @@ static bool same_values(const struct image *a, const struct image *b)
     return true;
 }
 
-/* Starts from the rows before the commit, with the columns after it. */
-static void load_rows(struct replay *r)
+/* Returns the row with the columns that the table has after the commit. */
+static struct image with_last_columns(const struct replay *r, struct image row)
 {
-    for (size_t id = 1; id <= KEYS; id++) {
-        struct image *row = &r->rows[id];
-
-        *row = r->before->rows[id];
-        for (enum column_number i = 0; i < COLUMNS; i++)
-            if ((row->columns & 1U << i) == 0)
-                row->values[i] = column_default(i);
-        row->columns = row->columns == 0 ? 0 : columns_of(&r->after->shape);
-    }
+    for (enum column_number i = 0; i < COLUMNS; i++)
+        if ((row.columns & 1U << i) == 0)
+            row.values[i] = column_default(i);
+    row.columns = row.columns == 0 ? 0 : columns_of(&r->after->shape);
+    return row;
 }
 
-/* A slot sends the old rows of a rewritten table with their old columns (LR5). */
-static void check_shape(const struct replay *r, const struct event *e)
+static void load_rows(struct replay *r)
+{
+    for (size_t id = 1; id <= KEYS; id++)
+        r->rows[id] = with_last_columns(r, r->before->rows[id]);
+    r->described = r->before->shape;
+}
+
+/* A slot sends a row with the columns that it was written with (LR10). A commit changes each column
+ * at most once. */
+static void check_shape(struct replay *r, const struct event *e)
 {
     unsigned columns = columns_of(&r->after->shape);
 
     if (r->batch->from_slot) {
-        require(r,
-                same_shape(&e->shape, &r->after->shape) ||
-                    (e->op == EVENT_DELETE && same_shape(&e->shape, &r->before->shape)),
-                "the table is described with the wrong columns");
+        for (size_t i = 0; i < COLUMNS; i++)
+            require(r,
+                    e->shape.types[i] == r->described.types[i] ||
+                        e->shape.types[i] == r->after->shape.types[i],
+                    "the table is described with the wrong columns");
+        r->described = e->shape;
         require(r, e->op == EVENT_INSERT || r->table == TABLE_STEADY || e->old.columns > 1,
                 "the replica identity is ignored");
         return;
@@ -101,7 +108,7 @@ static void apply_row(struct replay *r, const struct event *e)
     require(r, (r->rows[id].columns == 0) == (e->op == EVENT_INSERT),
             e->op == EVENT_INSERT ? "an inserted row exists" : "a changed row does not exist");
     require(r, same_values(&e->old, &r->rows[id]), "an old row is wrong");
-    r->rows[id] = e->new;
+    r->rows[id] = with_last_columns(r, e->new);
     r->written[id] = true;
     for (int other = 1; r->batch->from_slot && other <= KEYS; other++) /* LR4 */
         require(r,
@@ -135,11 +142,12 @@ static void check_table(struct replay *r, const struct event *events, size_t n_e
     for (size_t i = 0; i < n_events; i++) {
         if (events[i].table != r->table)
             continue;
-        require(r, is_sent, "a change is sent though the table is not published");
+        require(r, is_sent || r->before->published,
+                "a change is sent though the table is not published");
         apply(r, &events[i]);
     }
     if (!is_sent)
-        return;
+        return; /* a slot has sent only the writes that precede the ALTER PUBLICATION */
     require(r,
             r->batch->from_slot ||
                 r->has_schema_event != same_shape(&r->before->shape, &r->after->shape),

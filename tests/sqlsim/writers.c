@@ -115,21 +115,19 @@ static bool add_column(struct world *w, struct connection *c, const char *table,
 /* A transaction makes at most one change of each kind. */
 enum schema_change { CHANGE_COLUMNS, CHANGE_TRUNCATE, CHANGE_TYPE, CHANGE_TOGGLE, CHANGE_KINDS };
 
-/* A rewrite outside a block keeps the values, because slots do not send it. */
+/* A rewrite keeps the values, because slots do not send it. */
 static bool change_catalog(struct world *w, struct connection *c, const char *table,
                            enum schema_change kind)
 {
     enum column_number column = COLUMN_ADDED + world_pick(w, COLUMNS - COLUMN_ADDED);
-    bool is_in_block = session_state(c->session) == SESSION_IN_TXN;
 
     if (kind == CHANGE_TOGGLE)
         return toggle_changes(w, c);
     if (kind == CHANGE_TRUNCATE)
         return connection_run(c, "TRUNCATE %s", table);
     if (kind == CHANGE_TYPE)
-        return connection_run(c, "ALTER TABLE %s ALTER v TYPE %s%s", table,
-                              world_pick(w, 2) == 0 ? "int" : "bigint",
-                              is_in_block ? " USING v + 100000" : "");
+        return connection_run(c, "ALTER TABLE %s ALTER v TYPE %s", table,
+                              world_pick(w, 2) == 0 ? "int" : "bigint");
     if (world_pick(w, 5) < 3)
         return add_column(w, c, table, column);
     return connection_run(c, "ALTER TABLE %s DROP COLUMN IF EXISTS %s", table,

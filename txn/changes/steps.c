@@ -7,12 +7,13 @@
 #include "txn/space_int.h"
 
 enum { STEP_FORMAT = 1 };
-enum { REWRITES_BIT = 1, HAS_ROW_BIT = 2, CONTINUES_BIT = 4 };
+enum { REWRITES_BIT = 1, HAS_ROW_BIT = 2, CONTINUES_BIT = 4, IMAGE_SHIFT = 3 };
 enum {
     /* Stands where an interleaved row has its table's id, so a step precedes the row's children. */
     NO_TABLE = 0,
-    SUFFIX_MAX = 16,               /* of a step's key, behind that of its row */
-    PIECE_BYTES = TXN_KEY_MAX - 32 /* a note is no longer than a key */
+    SUFFIX_MAX = 16,                /* of a step's key, behind that of its row */
+    PIECE_BYTES = TXN_KEY_MAX - 32, /* a note is no longer than a key */
+    FIRST_NEW_PIECE = 1 << 16       /* the pieces of a new image follow those of the old one */
 };
 
 /* The order in which changes without steps are replayed. Those of one kind ascend by key. */
@@ -23,11 +24,20 @@ struct step_log {
     bool has_steps;      /* a change has needed one, so all later ones do */
     enum change_kind last_kind;
     struct buf last_key;
+    bool has_events;
+    struct buf last_event; /* empty if it may have been rolled back */
+    size_t image_bytes;
     struct buf key, note, value; /* scratch */
 };
 
+void step_log_go_back(struct step_log *log)
+{
+    buf_reset(&log->last_event);
+}
+
 void step_log_free(struct step_log *log)
 {
+    buf_fini(&log->last_event);
     buf_fini(&log->last_key);
     buf_fini(&log->key);
     buf_fini(&log->note);
@@ -51,17 +61,40 @@ static enum status write_piece(struct txn *t, const struct step_piece *p, size_t
     buf_assign(key, p->row_key);
     key_put_id(key, NO_TABLE);
     key_put_id(key, p->rewrites ? p->id.number : 0);
-    key_put_id(key, i);
+    key_put_id(key, p->image == IMAGE_NEW ? FIRST_NEW_PIECE + i : i);
     buf_reset(note);
     buf_put_u8(note, MVCC_STEP_MARK);
     buf_put_u8(note, STEP_FORMAT);
     buf_put_u8(note, (uint8_t)((p->rewrites ? REWRITES_BIT : 0) | (p->has_row ? HAS_ROW_BIT : 0) |
-                               (p->continues ? CONTINUES_BIT : 0)));
+                               (p->continues ? CONTINUES_BIT : 0) | p->image << IMAGE_SHIFT));
     buf_put_u8(note, (uint8_t)(key->len - p->row_key.len));
     buf_put_varint(note, p->id.writer);
     buf_put_varint(note, p->id.number);
     buf_put(note, p->value.ptr, p->value.len);
     return txn_move_tracked(t, buf_bytes(key), buf_bytes(note), err);
+}
+
+static enum status write_pieces(struct txn *t, struct step_piece p, struct bytes value,
+                                struct err *err)
+{
+    enum status st;
+    size_t i = 0;
+
+    do {
+        size_t at = i * PIECE_BYTES;
+
+        p.continues = value.len - at > PIECE_BYTES;
+        if (value.len > 0)
+            p.value = bytes_of(value.ptr + at, p.continues ? PIECE_BYTES : value.len - at);
+        TRY(write_piece(t, &p, i++, err));
+    } while (p.continues);
+out:
+    return st;
+}
+
+static bool is_too_long(struct bytes key)
+{
+    return key.len > TXN_KEY_MAX - SUFFIX_MAX;
 }
 
 static enum status write_step(struct txn *t, struct bytes key, struct err *err)
@@ -70,24 +103,36 @@ static enum status write_step(struct txn *t, struct bytes key, struct err *err)
     struct buf *value = &t->steps->value;
     const struct wbuf_value *own;
     enum status st;
-    size_t i = 0;
 
-    if (key.len > TXN_KEY_MAX - SUFFIX_MAX)
+    if (is_too_long(key))
         return ST_OK;
     TRY(find_own(t, key, &own, err));
     p.rewrites = own != NULL;
     p.has_row = own != NULL && !own->tombstone;
     buf_assign(value, p.has_row ? own->value : bytes_of(NULL, 0)); /* the next write may move it */
-    do {
-        size_t at = i * PIECE_BYTES;
-
-        p.continues = value->len - at > PIECE_BYTES;
-        if (value->len > 0)
-            p.value = bytes_of(value->ptr + at, p.continues ? PIECE_BYTES : value->len - at);
-        TRY(write_piece(t, &p, i++, err));
-    } while (p.continues);
+    st = write_pieces(t, p, buf_bytes(value), err);
 out:
     return st;
+}
+
+static enum status write_image(struct txn *t, enum step_image image, struct bytes key,
+                               struct bytes value, struct err *err)
+{
+    const struct step_piece p = {
+        .id = t->steps->last, .row_key = key, .rewrites = true, .has_row = true, .image = image};
+
+    return key.len == 0 ? ST_OK : write_pieces(t, p, value, err);
+}
+
+/* Gives the next number to a change or an event. */
+static struct step_log *take_number(struct txn *t)
+{
+    if (t->steps == NULL) {
+        t->steps = xcalloc(1, sizeof *t->steps);
+        t->steps->last.writer = (uint64_t)t->ref.id.gateway << 32 | t->ref.id.counter;
+    }
+    t->steps->last.number++;
+    return t->steps;
 }
 
 /* LR4: only the first change may be an update without a step, because a sender takes several for
@@ -115,12 +160,7 @@ enum status txn_record_step(struct txn *t, const struct step_change *c, struct e
 
     if (!version_allows(txn_cluster_version(t->s), FEATURE_STEPS) || txn_is_private(t, key))
         return ST_OK;
-    if (t->steps == NULL) {
-        t->steps = xcalloc(1, sizeof *t->steps);
-        t->steps->last.writer = (uint64_t)t->ref.id.gateway << 32 | t->ref.id.counter;
-    }
-    log = t->steps;
-    log->last.number++;
+    log = take_number(t);
     log->has_steps |= moves || c->needs_step;
     if (!log->has_steps)
         TRY(find_own(t, key, &own, err));
@@ -137,6 +177,53 @@ out:
     return st;
 }
 
+bool txn_has_steps(const struct txn *t)
+{
+    return t->steps != NULL;
+}
+
+enum status txn_record_event(struct txn *t, struct bytes prefix, struct bytes value,
+                             struct err *err)
+{
+    struct step_log *log;
+    enum status st;
+
+    if (!version_allows(txn_cluster_version(t->s), FEATURE_STEPS) ||
+        (t->steps != NULL && bytes_eq(value, buf_bytes(&t->steps->last_event))))
+        return ST_OK;
+    log = take_number(t);
+    log->has_steps = log->has_events = true;
+    buf_assign(&log->value, prefix);
+    key_put_id(&log->value, log->last.writer); /* so that writers never conflict */
+    TRY(write_image(t, IMAGE_OLD, buf_bytes(&log->value), value, err));
+    buf_assign(&log->last_event, value);
+out:
+    return st;
+}
+
+bool txn_needs_images(const struct txn *t, struct bytes key)
+{
+    return t->steps != NULL && t->steps->has_events && txn_is_private(t, key);
+}
+
+bool txn_has_room_for_images(const struct txn *t, const struct step_change *c)
+{
+    return t->steps->image_bytes < STEP_IMAGES_MAX && !is_too_long(c->old_key) &&
+           !is_too_long(c->new_key);
+}
+
+enum status txn_record_images(struct txn *t, const struct step_change *c, struct err *err)
+{
+    enum status st;
+
+    take_number(t)->image_bytes +=
+        2 * SUFFIX_MAX + c->old_key.len + c->old_value.len + c->new_key.len + c->new_value.len;
+    TRY(write_image(t, IMAGE_OLD, c->old_key, c->old_value, err));
+    TRY(write_image(t, IMAGE_NEW, c->new_key, c->new_value, err));
+out:
+    return st;
+}
+
 enum status step_decode(const struct row_change *c, struct step_piece *out, struct err *err)
 {
     struct rd r = rd_of(c->new_value);
@@ -144,7 +231,7 @@ enum status step_decode(const struct row_change *c, struct step_piece *out, stru
     uint64_t writer = rd_varint(&r), number = rd_varint(&r);
 
     if (r.bad || mark != MVCC_STEP_MARK || format != STEP_FORMAT || number == 0 ||
-        flags > (REWRITES_BIT | HAS_ROW_BIT | CONTINUES_BIT) || suffix_len >= c->at.key.len)
+        flags >> IMAGE_SHIFT > IMAGE_NEW || suffix_len >= c->at.key.len)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "a step of the transaction at %lld is damaged or has an unknown format",
                        (long long)c->at.ts);
@@ -153,6 +240,7 @@ enum status step_decode(const struct row_change *c, struct step_piece *out, stru
                                .rewrites = (flags & REWRITES_BIT) != 0,
                                .has_row = (flags & HAS_ROW_BIT) != 0,
                                .value = rd_raw(&r, rd_left(&r)),
-                               .continues = (flags & CONTINUES_BIT) != 0};
+                               .continues = (flags & CONTINUES_BIT) != 0,
+                               .image = (enum step_image)(flags >> IMAGE_SHIFT)};
     return ST_OK;
 }

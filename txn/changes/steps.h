@@ -13,7 +13,12 @@
 #include "storage/mvcc/mvcc_changes.h"
 #include "txn/txn.h"
 
+enum { STEP_IMAGES_MAX = 64 * 1024 * 1024 }; /* bytes of one transaction */
+
 struct step_log;
+
+/* With an image, a step's value is the row before or after the change. */
+enum step_image { IMAGE_NONE, IMAGE_OLD, IMAGE_NEW };
 
 /* Transactions that write different rows may commit with the same timestamp. */
 struct step_id {
@@ -24,12 +29,32 @@ struct step_id {
 struct step_change {
     struct bytes old_key, new_key; /* the first is empty for an insert, the second for a delete */
     bool needs_step;               /* even if its place in the order is known without one */
+    struct bytes old_value, new_value; /* only for txn_record_images() */
 };
 
 /* Call it right before the tracked writes of one row change. It does nothing until the cluster
  * version allows FEATURE_STEPS. */
 enum status txn_record_step(struct txn *t, const struct step_change *c,
                             struct err *err) MRD_CHECKED;
+/* Returns whether the transaction has recorded anything, or made a change that needs no step. */
+bool txn_has_steps(const struct txn *t);
+
+/* Records something other than a row change at this place in the order, as an image under a key
+ * that begins with `prefix`. All later changes get steps. It does nothing if the value equals that
+ * of the last event, or before the cluster version allows FEATURE_STEPS. */
+enum status txn_record_event(struct txn *t, struct bytes prefix, struct bytes value,
+                             struct err *err) MRD_CHECKED;
+
+/* Rows in a bulk-load span (T27) are not tracked, so their steps hold the whole rows, as *images*.
+ * Returns whether a change of this key needs those: only after an event. */
+bool txn_needs_images(const struct txn *t, struct bytes key);
+/* Returns false if the key is too long for a step, or the images have reached STEP_IMAGES_MAX. */
+bool txn_has_room_for_images(const struct txn *t, const struct step_change *c);
+enum status txn_record_images(struct txn *t, const struct step_change *c,
+                              struct err *err) MRD_CHECKED;
+
+/* Tells the log that the transaction has gone back to a savepoint. */
+void step_log_go_back(struct step_log *log);
 void step_log_free(struct step_log *log);
 
 /* One stored piece of a step. A change of a row's key has a step under each key. */
@@ -40,6 +65,7 @@ struct step_piece {
     bool has_row;       /* with `rewrites`: that write was no deletion */
     struct bytes value; /* with `has_row`: a part of what it wrote */
     bool continues;     /* the next piece has more of that */
+    enum step_image image;
 };
 
 static inline bool change_is_step(const struct row_change *c)

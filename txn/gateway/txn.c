@@ -759,7 +759,7 @@ enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *
     if (range == NULL)
         txn_want(t, key);
     TRY(txn_validate(t, err));
-    if (range != NULL) /* nobody waits there for a row that moves */
+    if (range != NULL && !mvcc_note_is_step(to)) /* nobody waits there for a row that moves */
         return private_write(
             t, range, &(struct record_write){.key = key, .value = value, .tombstone = tombstone},
             err);

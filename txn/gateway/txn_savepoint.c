@@ -1,6 +1,7 @@
 /* Savepoints: marks in the write buffer, and the row locks that were taken after them (T37). */
 #include "base/check.h"
 #include "base/reason.h"
+#include "txn/changes/steps.h"
 #include "txn/gateway/carried.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
@@ -46,6 +47,8 @@ enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
     if (t->moves != NULL)
         wbuf_go_back(t->moves, savepoint);
     private_rollback_to(t, savepoint);
+    if (t->steps != NULL)
+        step_log_go_back(t->steps);
     if (t->local != NULL)
         wbuf_go_back(&t->local->w, savepoint + 1);
     return ST_OK;

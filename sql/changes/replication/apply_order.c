@@ -1,11 +1,14 @@
 #include "sql/changes/replication/apply_order.h"
 
+#include <stdlib.h>
+
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
 #include "sql/catalog/row.h"
 #include "sql/changes/replication/commit_reader.h"
+#include "sql/changes/replication/commit_tables.h"
 #include "sql/changes/replication/row_keys.h"
 #include "txn/changes/step_sorter.h"
 
@@ -23,9 +26,10 @@ enum pass {
     PASS_DONE
 };
 
-/* What the commit does to one table. */
+/* What the commit does to one table, under one definition. */
 struct touched {
     const struct table *table;
+    const struct earlier_table *earlier; /* NULL: it is as the commit leaves it */
     unsigned actions;
     const bool *unique_columns;
     uint64_t n_key_updates;        /* without steps, that change a unique key */
@@ -40,6 +44,16 @@ struct row_event {
     struct bytes key, old_value, new_value;
 };
 
+/* The tables of one TRUNCATE statement that has steps. */
+struct truncation {
+    size_t first, n; /* in commit.truncated_by_steps */
+    struct step_id step;
+    unsigned options;
+};
+
+/* Marks the number of a truncation, where the sorter has that of a table. */
+#define TRUNCATION_BIT (UINT32_C(1) << 31)
+
 struct commit {
     tstamp ts;
     const struct catalog *catalog; /* borrowed from the stream */
@@ -49,7 +63,10 @@ struct commit {
     } tables;
     struct {
         ARRAY_OF(const struct table *)
-    } truncated;
+    } truncated, truncated_by_steps;
+    struct {
+        ARRAY_OF(struct truncation)
+    } truncations;
     struct {
         ARRAY_OF(struct row_event)
     } rows;                    /* without steps */
@@ -65,6 +82,7 @@ struct apply_order {
     struct stream *stream;
     struct commit_reader reader; /* of `again`, or else of `stream` */
     struct commit commit;
+    struct commit_tables history; /* of the last schema change that a stream has reached */
     struct arena commit_mem, row_mem;
     struct stream *again; /* reads the commit for the current pass, unless it is buffered */
     struct txn *scan_txn;
@@ -80,6 +98,18 @@ static bool is_published(void *arg, const struct catalog *c, const struct table 
     return publications_actions(c, &a->o.publications, t) != 0;
 }
 
+static enum status find_recorded(void *arg, const struct catalog *before,
+                                 const struct catalog *after, struct stream_recorded *out,
+                                 struct err *err)
+{
+    struct apply_order *a = arg;
+    const struct commit_source from = {a->o.space, &a->o.how, &a->o.publications, before, after};
+    enum status st = commit_tables_load(&a->history, &from, err);
+
+    *out = a->history.recorded;
+    return st;
+}
+
 static enum status open_stream(struct apply_order *a, tstamp after, struct stream **out,
                                struct err *err)
 {
@@ -91,6 +121,7 @@ static enum status open_stream(struct apply_order *a, tstamp after, struct strea
                                      .follows_arg = a,
                                      .compares_keys = true,
                                      .with_steps = true,
+                                     .find_recorded = find_recorded,
                                      .after = after,
                                      .wait_ahead_ns = NS_PER_S};
 
@@ -105,6 +136,7 @@ enum status apply_order_open(const struct apply_order_options *o, struct apply_o
 
     a->o = *o;
     a->commit.pass = PASS_DONE;
+    commit_tables_init(&a->history);
     arena_init(&a->commit_mem, 0);
     arena_init(&a->row_mem, 0);
     TRY(open_stream(a, o->after, &a->stream, err));
@@ -133,6 +165,9 @@ void apply_order_close(struct apply_order *a)
     catalog_unref(a->commit.before);
     ARRAY_FINI(&a->commit.tables);
     ARRAY_FINI(&a->commit.truncated);
+    ARRAY_FINI(&a->commit.truncated_by_steps);
+    ARRAY_FINI(&a->commit.truncations);
+    commit_tables_fini(&a->history);
     ARRAY_FINI(&a->commit.rows);
     step_sorter_free(a->commit.steps);
     commit_reader_fini(&a->reader);
@@ -143,20 +178,35 @@ void apply_order_close(struct apply_order *a)
 
 /* Events. */
 
-static enum status find_touched(struct apply_order *a, const struct table *t, size_t *out,
-                                struct err *err)
+static enum status find_touched(struct apply_order *a, const struct stream_event *e,
+                                struct step_id step, size_t *out, struct err *err)
 {
     struct commit *c = &a->commit;
+    const struct earlier_table *earlier =
+        a->history.ts == c->ts ? commit_tables_find(&a->history, e->table, step) : NULL;
+    const struct table *t = earlier != NULL ? earlier->event.was : e->table;
     struct touched *added;
 
     for (*out = c->tables.n; (*out)-- > 0;)
-        if (c->tables.items[*out].table->id == t->id)
+        if (c->tables.items[*out].table->id == t->id && c->tables.items[*out].earlier == earlier)
             return ST_OK;
     *out = c->tables.n;
     added = ARRAY_PUSH(&c->tables);
-    *added =
-        (struct touched){t, publications_actions(c->catalog, &a->o.publications, t), NULL, 0, NULL};
+    *added = (struct touched){
+        .table = t,
+        .earlier = earlier,
+        .actions = earlier != NULL ? earlier->actions
+                                   : publications_actions(c->catalog, &a->o.publications, t)};
     return row_keys_unique_columns(t, &a->commit_mem, &added->unique_columns, err);
+}
+
+static void name_table(const struct touched *t, struct applied_change *io)
+{
+    io->tables = &t->table;
+    if (t->earlier == NULL)
+        return;
+    io->catalog = t->earlier->catalog;
+    io->definition = t->earlier->event.step.number;
 }
 
 static enum status count_event(struct apply_order *a, struct err *err)
@@ -177,10 +227,10 @@ static enum status read_event(struct apply_order *a, struct row_event *out, stru
     enum status st;
 
     TRY(commit_reader_next(&a->reader, &e, &step, err));
-    t = e.table;
     *out = (struct row_event){e.op, 0, false, step, e.key, e.old_value, e.new_value};
     TRY(count_event(a, err));
-    TRY(find_touched(a, t, &out->table, err));
+    TRY(find_touched(a, &e, step, &out->table, err));
+    t = a->commit.tables.items[out->table].table;
     unique = a->commit.tables.items[out->table].unique_columns;
     if (e.op != STREAM_UPDATE || unique == NULL || step.number != 0)
         return ST_OK;
@@ -227,7 +277,8 @@ static unsigned passes_of(const struct commit *c, const struct row_event *e)
 
 /* The first reading of a commit. */
 
-/* LR5: the stream reports both TRUNCATE and a rewrite as a truncation, followed by all rows. */
+/* LR5: where the steps do not tell, the stream reports both TRUNCATE and a rewrite as a truncation,
+ * followed by all rows. */
 static enum status note_replaced(struct apply_order *a, struct touched *t, struct err *err)
 {
     struct commit *c = &a->commit;
@@ -242,7 +293,7 @@ static enum status note_replaced(struct apply_order *a, struct touched *t, struc
         if ((t->actions & PUBLISH_TRUNCATE) != 0)
             *ARRAY_PUSH(&c->truncated) = t->table;
     } else if (deletes_and_inserts(t) && !table_had_lone_rewrite(c->catalog, t->table)) {
-        t->rewritten = MUTATED(rewrite_keeps_old_rows) ? NULL : was;
+        t->rewritten = was;
         c->needed |= 1U << PASS_OLD_ROWS;
     } else {
         t->actions = 0; /* the subscriber keeps its rows, as with PostgreSQL */
@@ -265,6 +316,15 @@ static void buffer_row(struct apply_order *a, struct row_event e)
     *ARRAY_PUSH(&c->rows) = e;
 }
 
+static enum status add_to_sorter(struct apply_order *a, const struct numbered_change *change,
+                                 struct err *err)
+{
+    if (a->commit.steps == NULL)
+        a->commit.steps = step_sorter_new(a->o.space);
+    a->commit.needed |= 1U << PASS_STEPS;
+    return step_sorter_add(a->commit.steps, change, err);
+}
+
 static enum status sort_step(struct apply_order *a, const struct row_event *e, struct err *err)
 {
     const struct bytes none = {0};
@@ -277,9 +337,46 @@ static enum status sort_step(struct apply_order *a, const struct row_event *e, s
 
     if (MUTATED(steps_sent_by_key))
         change.id.number = a->n_events;
-    if (a->commit.steps == NULL)
-        a->commit.steps = step_sorter_new(a->o.space);
-    return step_sorter_add(a->commit.steps, &change, err);
+    return add_to_sorter(a, &change, err);
+}
+
+static int by_step(const void *a, const void *b)
+{
+    uint64_t x = (*(const struct table_event *const *)a)->step.number;
+    uint64_t y = (*(const struct table_event *const *)b)->step.number;
+
+    return (x > y) - (x < y);
+}
+
+/* LR10: a subscriber can truncate tables that refer to each other only in one message. */
+static enum status sort_truncations(struct apply_order *a, struct err *err)
+{
+    const struct commit_tables *h = &a->history;
+    const struct table_event **all = arena_alloc(&a->commit_mem, (h->n_earlier + 1) * sizeof *all);
+    struct commit *c = &a->commit;
+    enum status st = ST_OK;
+    size_t n = 0;
+
+    for (const struct earlier_table *t = h->earlier; t < h->earlier + h->n_earlier; t++)
+        if (t->event.kind == TABLE_TRUNCATED && (t->actions & PUBLISH_TRUNCATE) != 0)
+            all[n++] = &t->event;
+    qsort(all, n, sizeof *all, by_step);
+    for (size_t i = 0; i < n; i++) {
+        if (i == 0 || all[i]->statement != all[i - 1]->statement) {
+            struct numbered_change change = {.id = all[i]->step,
+                                             .table = TRUNCATION_BIT | (uint32_t)c->truncations.n,
+                                             .new_key = bytes_str("T")};
+
+            if (MUTATED(truncation_sent_first))
+                change.id = (struct step_id){0, i + 1};
+            *ARRAY_PUSH(&c->truncations) = (struct truncation){i, 0, all[i]->step, all[i]->options};
+            TRY(add_to_sorter(a, &change, err));
+        }
+        c->truncations.items[c->truncations.n - 1].n++;
+        *ARRAY_PUSH(&c->truncated_by_steps) = all[i]->was;
+    }
+out:
+    return st;
 }
 
 static enum status survey_event(struct apply_order *a, struct err *err)
@@ -313,13 +410,15 @@ static enum status survey(struct apply_order *a, tstamp through, struct err *err
     c->before = NULL;
     step_sorter_free(c->steps);
     c->steps = NULL;
-    c->tables.n = c->truncated.n = c->rows.n = 0;
+    c->tables.n = c->truncated.n = c->truncated_by_steps.n = c->truncations.n = c->rows.n = 0;
     arena_reset(&a->commit_mem);
     TRY(commit_reader_begin(&a->reader, a->stream, through, err));
     c->ts = a->reader.ts;
     c->catalog = a->reader.catalog;
     c->buffered = true;
     c->needed = 0;
+    if (a->history.ts == c->ts)
+        TRY(sort_truncations(a, err));
     do
         st = survey_event(a, err);
     while (st == ST_OK);
@@ -424,12 +523,22 @@ static enum status next_row(struct apply_order *a, struct applied_change *io, st
     io->action = c->pass == PASS_DELETE   ? PUBLISH_DELETE
                  : c->pass == PASS_UPDATE ? PUBLISH_UPDATE
                                           : PUBLISH_INSERT;
-    io->tables = &c->tables.items[e.table].table;
+    name_table(&c->tables.items[e.table], io);
     io->old_key = io->new_key = e.key;
     io->old_value = e.old_value;
     io->new_value = e.new_value;
 out:
     return st;
+}
+
+static void name_truncation(const struct apply_order *a, const struct truncation *t,
+                            struct applied_change *io)
+{
+    io->action = PUBLISH_TRUNCATE;
+    io->tables = &a->commit.truncated_by_steps.items[t->first];
+    io->n_tables = t->n;
+    io->definition = t->step.number;
+    io->truncate_options = t->options;
 }
 
 static enum status next_step(struct apply_order *a, struct applied_change *io, struct err *err)
@@ -441,11 +550,15 @@ static enum status next_step(struct apply_order *a, struct applied_change *io, s
     do {
         TRY(count_event(a, err));
         TRY(step_sorter_next(c->steps, &step, err));
+        if ((step.table & TRUNCATION_BIT) != 0) {
+            name_truncation(a, &c->truncations.items[step.table & ~TRUNCATION_BIT], io);
+            return ST_OK;
+        }
         io->action = step.old_key.len == 0   ? PUBLISH_INSERT
                      : step.new_key.len == 0 ? PUBLISH_DELETE
                                              : PUBLISH_UPDATE;
     } while ((c->tables.items[step.table].actions & io->action) == 0);
-    io->tables = &c->tables.items[step.table].table;
+    name_table(&c->tables.items[step.table], io);
     io->old_key = step.old_key;
     io->old_value = step.old_value;
     io->new_key = step.new_key;

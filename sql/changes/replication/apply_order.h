@@ -33,9 +33,12 @@ struct apply_order_options {
 struct applied_change {
     enum publish_action action;
     tstamp ts;
-    const struct catalog *catalog;
+    const struct catalog *catalog; /* it has the types of the tables, but perhaps not the tables */
     const struct table *const *tables; /* one, except in a truncation */
     size_t n_tables;
+    /* 0 if the tables are as the commit leaves them; else it tells their definitions apart. */
+    uint64_t definition;
+    unsigned truncate_options;       /* as pgoutput has them */
     struct bytes old_key, old_value; /* of an update or a delete */
     struct bytes new_key, new_value; /* of an insert or an update */
 };

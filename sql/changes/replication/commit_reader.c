@@ -88,6 +88,27 @@ out:
     return st;
 }
 
+/* An update has two images, which come as a delete and an insert with the same step. */
+static enum status next_image(struct commit_reader *r, struct stream_event *out,
+                              struct step_id *out_step, struct err *err)
+{
+    enum status st;
+
+    buf_assign(&r->key, r->ahead.key);
+    *out_step = r->step = r->ahead.step->id;
+    *out = (struct stream_event){.op = r->ahead.step->image == IMAGE_OLD ? STREAM_DELETE
+                                                                         : STREAM_INSERT,
+                                 .ts = r->ts,
+                                 .catalog = r->catalog,
+                                 .table = r->ahead.table,
+                                 .key = buf_bytes(&r->key)};
+    TRY(read_overwritten(r, err));
+    r->ahead_is = AHEAD_USED;
+    *(out->op == STREAM_DELETE ? &out->old_value : &out->new_value) = buf_bytes(&r->current.value);
+out:
+    return st;
+}
+
 /* Moves to the row's next state. ST_NOTFOUND: no change leads there. */
 static enum status next_link(struct commit_reader *r, struct stream_event *out, struct err *err)
 {
@@ -138,6 +159,8 @@ enum status commit_reader_next(struct commit_reader *r, struct stream_event *out
             *out = r->ahead;
             r->ahead_is = AHEAD_USED;
             return ST_OK;
+        } else if (r->ahead.step != NULL && r->ahead.step->image != IMAGE_NONE) {
+            return next_image(r, out, out_step, err);
         } else {
             begin_row(r);
         }

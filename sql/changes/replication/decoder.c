@@ -13,6 +13,11 @@ struct queued {
     size_t end; /* in decoder.bytes */
 };
 
+struct described {
+    uint32_t id;
+    uint64_t definition; /* as in applied_change */
+};
+
 struct decoder {
     struct decoder_options o;
     struct apply_order *changes;
@@ -27,10 +32,10 @@ struct decoder {
         ARRAY_OF(struct queued)
     } queue;
     size_t n_returned;
-    /* The ids of the tables that were described as this catalog version has them, ascending. */
+    /* The tables that were described under this catalog version, in order of id. */
     tstamp described_in;
     struct {
-        ARRAY_OF(uint32_t)
+        ARRAY_OF(struct described)
     } described;
 };
 
@@ -69,37 +74,48 @@ static void end_message(struct decoder *d, tstamp lsn)
 }
 
 /* Returns false if the table was described already. */
-static bool note_described(struct decoder *d, const struct catalog *c, uint32_t id)
+static bool note_described(struct decoder *d, const struct applied_change *change, uint32_t id)
 {
+    /* An earlier definition belongs to its commit, whichever catalog has its types. */
+    tstamp version = change->definition != 0 ? change->ts : change->catalog->from;
     size_t low = 0, high;
 
-    if (d->described_in != c->from && !MUTATED(relation_sent_once))
+    if (d->described_in != version && !MUTATED(relation_sent_once))
         d->described.n = 0;
-    d->described_in = c->from;
+    d->described_in = version;
     for (high = d->described.n; low < high;) {
         size_t middle = (low + high) / 2;
+        struct described *known = &d->described.items[middle];
 
-        if (d->described.items[middle] == id)
-            return false;
-        if (d->described.items[middle] < id)
+        if (known->id == id) {
+            bool differs = known->definition != change->definition;
+
+            known->definition = change->definition;
+            return differs;
+        }
+        if (known->id < id)
             low = middle + 1;
         else
             high = middle;
     }
     (void)ARRAY_PUSH(&d->described);
     memmove(&d->described.items[low + 1], &d->described.items[low],
-            (d->described.n - 1 - low) * sizeof id);
-    d->described.items[low] = id;
+            (d->described.n - 1 - low) * sizeof *d->described.items);
+    d->described.items[low] = (struct described){id, change->definition};
     return true;
 }
 
-static void describe(struct decoder *d, const struct catalog *c, const struct table *t)
+static void describe(struct decoder *d, const struct applied_change *change, const struct table *t)
 {
-    if (!note_described(d, c, t->id))
+    const struct catalog *c = change->catalog;
+
+    if (!note_described(d, change, t->id))
         return;
     d->o.on_table(d->o.on_table_arg, t->id);
     for (size_t i = 0; i < t->n_columns; i++) {
-        if (!pgoutput_needs_type(&t->columns[i]))
+        /* A truncation needs no type, and its catalog may lack one that the commit drops. */
+        if (!pgoutput_needs_type(&t->columns[i]) ||
+            catalog_object_by_id(c, type_user_id(t->columns[i].type)) == NULL)
             continue;
         pgoutput_type(&d->format, &d->bytes, c, &t->columns[i]);
         end_message(d, 0);
@@ -113,9 +129,15 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
     enum status st;
 
     ASSERT(c->ts > d->position);
-    for (size_t i = 0; i < c->n_tables; i++)
-        TRY(d->o.check_table(d->o.on_table_arg, catalog_object_by_id(c->catalog, c->tables[i]->id),
-                             err));
+    for (size_t i = 0; i < c->n_tables; i++) {
+        const struct object *stored = catalog_object_by_id(c->catalog, c->tables[i]->id);
+        const struct object earlier = object_of_table(c->tables[i]);
+
+        if (stored != NULL)
+            TRY(d->o.check_table(d->o.on_table_arg, stored, err));
+        if (c->definition != 0)
+            TRY(d->o.check_table(d->o.on_table_arg, &earlier, err));
+    }
     if (d->tick <= d->position) {
         d->tick = tick_end(c->ts);
         if (!MUTATED(lsn_differs_on_replay))
@@ -124,7 +146,7 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
         end_message(d, tick_begin_lsn(d->tick));
     }
     for (size_t i = 0; i < c->n_tables; i++)
-        describe(d, c->catalog, c->tables[i]);
+        describe(d, c, c->tables[i]);
     TRY(pgoutput_change(&d->format, &d->bytes, c, err));
     end_message(d, tick_change_lsn(d->tick, MUTATED(lsn_shared) ? 0 : d->n_changes++));
 out:

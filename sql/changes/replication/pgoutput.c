@@ -170,6 +170,21 @@ out:
     return st;
 }
 
+/* Keys that are equal, such as 1.0 and 1.00, differ here if they print differently. */
+static bool changes_key(const struct pgoutput *p, const struct tuple *old, const struct tuple *new)
+{
+    const struct table *t = old->table;
+
+    if (row_keys_differ(t, old->decoded, old->values, new->values))
+        return true;
+    for (size_t i = 0; i < t->n_columns; i++)
+        if (old->decoded[i] && !row_key_exact(t->columns[i].type) &&
+            !bytes_eq(datum_output(&old->values[i], p->env, p->mem),
+                      datum_output(&new->values[i], p->env, p->mem)))
+            return true;
+    return false;
+}
+
 /* An update carries the old key only if it changes it; without a key, always the whole old row. */
 static enum status put_row_change(const struct pgoutput *p, struct buf *out,
                                   const struct applied_change *c, struct err *err)
@@ -186,8 +201,7 @@ static enum status put_row_change(const struct pgoutput *p, struct buf *out,
         TRY(decode(p, c, c->new_key, c->new_value, NULL, &new, err));
     buf_put_u8(out, !has_old ? 'I' : has_new ? 'U' : 'D');
     put_be(out, pg_oid(t->id), 4);
-    if (has_old &&
-        (!has_new || identity == NULL || row_keys_differ(t, old.decoded, old.values, new.values)))
+    if (has_old && (!has_new || identity == NULL || changes_key(p, &old, &new)))
         TRY(put_tuple(p, out, identity != NULL ? 'K' : 'O', &old, err));
     if (has_new)
         TRY(put_tuple(p, out, 'N', &new, err));
@@ -205,7 +219,7 @@ enum status pgoutput_change(const struct pgoutput *p, struct buf *out,
         return put_row_change(&(struct pgoutput){&env, p->binary, p->mem}, out, c, err);
     buf_put_u8(out, 'T');
     put_be(out, c->n_tables, 4);
-    buf_put_u8(out, 0); /* neither CASCADE nor RESTART IDENTITY */
+    buf_put_u8(out, (uint8_t)c->truncate_options);
     for (size_t i = 0; i < c->n_tables; i++)
         put_be(out, pg_oid(c->tables[i]->id), 4);
     return ST_OK;

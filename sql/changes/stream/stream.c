@@ -25,6 +25,9 @@ struct followed {
 struct stream {
     struct stream_options o;
     struct followed *tables;
+    /* So many more of `tables` are read only at the timestamp of stream.catalog. */
+    size_t n_ended;
+    const struct table *recorded;     /* until the schema event of o.find_recorded is returned */
     struct catalog *catalog, *before; /* references */
     struct change_reader *reader;
     tstamp resolved;
@@ -164,7 +167,7 @@ static bool is_covered(const struct stream *s, size_t i)
 
     if (!row_is_mixed(t, &t->indexes[0]))
         return false;
-    for (size_t k = 0; k < s->o.n_tables; k++) {
+    for (size_t k = 0; k < s->o.n_tables + s->n_ended; k++) {
         struct bytes other = buf_bytes(&s->tables[k].prefix);
 
         if (bytes_starts(own, other) && (other.len < own.len || k < i))
@@ -178,14 +181,14 @@ static enum status open_reader(struct stream *s, struct err *err)
     struct buf end = {0};
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < s->o.n_tables; i++)
+    for (size_t i = 0; i < s->o.n_tables + s->n_ended; i++)
         TRY(encode_prefix(s, &s->tables[i], err));
     change_reader_close(s->reader);
     s->reader = change_reader_open(s->o.space, s->resolved);
     change_reader_wait_ahead(s->reader, s->o.wait_ahead_ns);
     if (s->o.add_spans != NULL)
         s->o.add_spans(s->o.spans_arg, s->catalog, s->reader);
-    for (size_t i = 0; i < s->o.n_tables && s->o.add_spans == NULL; i++)
+    for (size_t i = 0; i < s->o.n_tables + s->n_ended && s->o.add_spans == NULL; i++)
         if (!is_covered(s, i))
             change_reader_add(s->reader, buf_bytes(&s->tables[i].prefix),
                               end_of(&s->tables[i], &end));
@@ -268,7 +271,7 @@ void stream_close(struct stream *s)
         return;
     end_reload(s);
     change_reader_close(s->reader);
-    for (size_t i = 0; i < s->o.n_tables; i++)
+    for (size_t i = 0; i < s->o.n_tables + s->n_ended; i++)
         buf_fini(&s->tables[i].prefix);
     catalog_unref(s->catalog);
     catalog_unref(s->before);
@@ -377,6 +380,41 @@ static bool same_shape(const struct table *a, const struct table *b)
     }
 }
 
+/* LR10: follows the tables of o.find_recorded through the schema change. */
+static enum status follow_recorded(struct stream *s, struct err *err)
+{
+    struct stream_recorded r;
+    size_t at = 0, n = s->o.n_tables;
+    enum status st;
+
+    TRY(s->o.find_recorded(s->o.follows_arg, s->before, s->catalog, &r, err));
+    s->tables = xrealloc(s->tables, (n + r.n + 1) * sizeof *s->tables);
+    s->recorded = r.n > 0 ? r.tables[0] : NULL;
+    for (size_t i = 0; i < r.n; i++) {
+        const struct table *t = r.tables[i];
+
+        while (at < n && s->tables[at].table->id < t->id)
+            at++;
+        if (at < n && s->tables[at].table->id == t->id &&
+            s->tables[at].table->indexes[0].id == t->indexes[0].id) {
+            s->tables[at].replaced = false;
+            s->tables[at].reload = RELOAD_NONE;
+        } else {
+            s->tables[n + s->n_ended++] = (struct followed){.table = t};
+        }
+    }
+out:
+    return st;
+}
+
+/* Their spans are about to be erased. */
+static enum status forget_ended(struct stream *s, struct err *err)
+{
+    for (; s->n_ended > 0; s->n_ended--)
+        buf_fini(&s->tables[s->o.n_tables + s->n_ended - 1].prefix);
+    return open_reader(s, err);
+}
+
 /* Moves to the next catalog version, once all events before it were returned. */
 static enum status take_version(struct stream *s, struct err *err)
 {
@@ -407,7 +445,9 @@ static enum status take_version(struct stream *s, struct err *err)
         }
         new_spans |= f->replaced && !MUTATED(catalog_keeps_spans);
     }
-    if (new_spans)
+    if (s->o.find_recorded != NULL)
+        TRY(follow_recorded(s, err));
+    if (new_spans || s->n_ended > 0)
         st = open_reader(s, err);
 out:
     return st;
@@ -440,6 +480,14 @@ out:
 /* Returns the next event of the schema change itself; ST_NOTFOUND after the last. */
 static enum status announce(struct stream *s, struct stream_event *out, struct err *err)
 {
+    if (s->recorded != NULL) {
+        *out = (struct stream_event){.op = STREAM_SCHEMA,
+                                     .ts = s->catalog->from,
+                                     .catalog = s->catalog,
+                                     .table = s->recorded};
+        s->recorded = NULL;
+        return ST_OK;
+    }
     if (s->leaving.n > 0) {
         const struct table *t = s->leaving.items[--s->leaving.n];
 
@@ -483,7 +531,7 @@ static enum status announce(struct stream *s, struct stream_event *out, struct e
 /* Returns the followed table of a change, or NULL if the change is not to be delivered. */
 static const struct table *table_of(const struct stream *s, const struct row_change *c)
 {
-    for (size_t i = 0; i < s->o.n_tables; i++) {
+    for (size_t i = 0; i < s->o.n_tables + s->n_ended; i++) {
         const struct followed *f = &s->tables[i];
 
         if (bytes_starts(c->at.key, buf_bytes(&f->prefix)) &&
@@ -597,10 +645,16 @@ enum status stream_next(struct stream *s, tstamp through, struct stream_event *o
             TRY(find_versions(s, through, err));
         if (s->versions.n > 0 && s->versions.items[s->versions.n - 1] <= through)
             limit = s->versions.items[s->versions.n - 1] - 1;
+        if (s->n_ended > 0)
+            limit = s->catalog->from;
         st = next_row(s, limit, out, err);
         if (st != ST_NOTFOUND || change_reader_is_pending(s->reader))
             break;
         s->resolved = limit > s->resolved ? limit : s->resolved;
+        if (s->n_ended > 0) {
+            TRY(forget_ended(s, err));
+            continue;
+        }
         if (limit == through)
             break;
         TRY(take_version(s, err));

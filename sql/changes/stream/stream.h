@@ -17,6 +17,13 @@ struct change_reader;
 struct step_piece;
 struct stream;
 
+/* The tables whose changes in one schema change all have steps. A table is listed once for each
+ * primary index that it had then. In order of id. */
+struct stream_recorded {
+    const struct table **tables;
+    size_t n;
+};
+
 /* All pointers are borrowed until the stream is closed. */
 struct stream_options {
     struct txn_space *space;
@@ -35,7 +42,13 @@ struct stream_options {
     /* The consumer compares keys as their types do. For others, an update that changes only how
      * the primary key prints is a delete and an insert. */
     bool compares_keys;
-    bool with_steps;            /* each row's event is followed by the pieces of its steps */
+    bool with_steps; /* each row's event is followed by the pieces of its steps */
+    /* With `follows` and `with_steps`, if set: called at each schema change. The tables in *out,
+     * which is valid until the next call, are not reloaded. Instead the stream returns one schema
+     * event, and then the rows that the commit has written under any of their primary indexes. */
+    enum status (*find_recorded)(void *follows_arg, const struct catalog *before,
+                                 const struct catalog *after, struct stream_recorded *out,
+                                 struct err *err);
     const struct bytes *prefix; /* the leading primary key values, each as JSON */
     size_t n_prefix;
     tstamp after;
