@@ -1,6 +1,9 @@
 #include "sql/catalog/sequence.h"
 
+#include "sql/catalog/sequence_reserve.h"
+
 enum { STATE_FORMAT = 1 };
+enum { RESERVE_MARK_FORMAT = 1 }; /* a last byte of a row that may have a reserve */
 
 void sequence_key(struct buf *key, uint32_t id)
 {
@@ -40,14 +43,15 @@ enum status sequence_decode(struct bytes value, struct sequence_state *out, stru
     out->called = rd_u8(&r) != 0;
     out->generation = rd_varint(&r);
     out->leases = rd_left(&r) > 0 ? get_leases(&r) : (struct sequence_leases){0};
+    out->may_have_reserve = rd_left(&r) > 0 && rd_u8(&r) == RESERVE_MARK_FORMAT;
     if (r.bad || format != STATE_FORMAT)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "a sequence's state is damaged or has an unknown format");
     return ST_OK;
 }
 
-enum status sequence_get(struct txn *t, uint32_t id, enum txn_lock lock, struct sequence_state *out,
-                         struct err *err)
+enum status sequence_get_row(struct txn *t, uint32_t id, enum txn_lock lock,
+                             struct sequence_state *out, struct err *err)
 {
     struct buf key = {0};
     struct arena mem;
@@ -65,6 +69,20 @@ out:
     return st;
 }
 
+enum status sequence_get(struct txn *t, uint32_t id, enum txn_lock lock, struct sequence_state *out,
+                         struct err *err)
+{
+    struct sequence_reserve reserve;
+    enum status st = sequence_get_row(t, id, lock, out, err);
+
+    if (st != ST_OK || !out->may_have_reserve)
+        return st;
+    TRY(sequence_reserve_get(t, id, lock, &reserve, err));
+    sequence_reserve_apply(&reserve, out);
+out:
+    return st;
+}
+
 enum status sequence_put(struct txn *t, uint32_t id, const struct sequence_state *s,
                          struct err *err)
 {
@@ -77,6 +95,8 @@ enum status sequence_put(struct txn *t, uint32_t id, const struct sequence_state
     buf_put_u8(&value, s->called);
     buf_put_varint(&value, s->generation);
     put_leases(&value, &s->leases);
+    if (s->may_have_reserve)
+        buf_put_u8(&value, RESERVE_MARK_FORMAT);
     st = txn_put(t, buf_bytes(&key), buf_bytes(&value), err);
     buf_fini(&key);
     buf_fini(&value);
@@ -104,7 +124,7 @@ static enum status at_end(const struct object *seq, struct err *err)
                    up ? "maximum" : "minimum", seq->name, (long long)(up ? s->max : s->min));
 }
 
-static void clear_taker(struct sequence_leases *l)
+void sequence_clear_taker(struct sequence_leases *l)
 {
     *l = (struct sequence_leases){
         .others_until = l->taker_until > l->others_until ? l->taker_until : l->others_until};
@@ -129,7 +149,7 @@ enum status sequence_take(const struct object *seq, struct sequence_state *io, i
     out->n = room < (uint64_t)want ? (int64_t)room + 1 : want;
     io->last = (int64_t)((uint64_t)first + (uint64_t)(out->n - 1) * (uint64_t)s->increment);
     io->called = true;
-    clear_taker(&io->leases);
+    sequence_clear_taker(&io->leases);
     return ST_OK;
 }
 
@@ -171,6 +191,6 @@ enum status sequence_reset(const struct object *seq, struct sequence_state *io, 
     io->last = value;
     io->called = called;
     io->generation++;
-    clear_taker(&io->leases);
+    sequence_clear_taker(&io->leases);
     return ST_OK;
 }

@@ -26,12 +26,16 @@ struct sequence_state {
     uint64_t generation; /* grows when blocks that were taken before are void */
     /* Stored behind the other fields, where older servers ignore it. Zero if it is absent. */
     struct sequence_leases leases;
+    bool may_have_reserve; /* see sequence_reserve.h; it is never cleared */
 };
 /* The row's key and value, for readers that have no transaction. */
 void sequence_key(struct buf *key, uint32_t id);
 enum status sequence_decode(struct bytes value, struct sequence_state *out,
                             struct err *err) MRD_CHECKED;
-/* ST_NOTFOUND: dropped. */
+/* Reads the row as it is stored. ST_NOTFOUND: dropped. */
+enum status sequence_get_row(struct txn *t, uint32_t id, enum txn_lock lock,
+                             struct sequence_state *out, struct err *err) MRD_CHECKED;
+/* The same, advanced by its reserve. */
 enum status sequence_get(struct txn *t, uint32_t id, enum txn_lock lock, struct sequence_state *out,
                          struct err *err) MRD_CHECKED;
 enum status sequence_put(struct txn *t, uint32_t id, const struct sequence_state *s,
@@ -41,6 +45,7 @@ enum status sequence_delete(struct txn *t, uint32_t id, struct err *err) MRD_CHE
 /* The following calls change a state in memory only. Those that take or set a value clear
  * leases.taker, and count its block among the others. */
 
+void sequence_clear_taker(struct sequence_leases *l);
 /* Consecutive counter values. */
 struct sequence_range {
     int64_t first, n;

@@ -157,11 +157,13 @@ struct block *sequence_find_locked(const struct sequence_blocks *b, uint32_t id)
     return at < b->n && b->items[at]->id == id ? b->items[at] : NULL;
 }
 
-/* The order of bit-reversed values and of transaction numbers has no meaning. */
+/* The order of bit-reversed values has no meaning. */
 static bool is_ordered(const struct sequence_blocks *b, const struct object *seq)
 {
-    return seq->sequence->cache == 1 && !seq->sequence->reversed && seq != &sequence_of_txns &&
-           version_allows(txn_cluster_version(b->space), FEATURE_ORDERED_SEQUENCES);
+    return seq->sequence->cache == 1 && !seq->sequence->reversed &&
+           version_allows(txn_cluster_version(b->space), seq == &sequence_of_txns
+                                                             ? FEATURE_ORDERED_TXN_NUMBERS
+                                                             : FEATURE_ORDERED_SEQUENCES);
 }
 
 static void remove_oldest_locked(struct sequence_blocks *b)

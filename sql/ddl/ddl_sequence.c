@@ -372,14 +372,13 @@ static enum status lock_state(struct change *c, const struct object *o, struct s
                               struct err *err)
 {
     struct own_sequences *own = c->env->txn != NULL ? c->env->own_sequences : NULL;
-    enum status st = own != NULL ? own_sequences_get(own, c->txn, o->id, out, err)
+    const struct txn_patience how = ddl_patience(c->env);
+    enum status st = own != NULL ? own_sequences_lock(own, c->txn, o->id, &how, out, err)
                                  : sequence_get(c->txn, o->id, TXN_LOCK_EXCLUSIVE, out, err);
 
     if (st == ST_NOTFOUND)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "sequence \"%s\" has no state",
                        o->name);
-    if (st == ST_OK && own != NULL && !catalog_is_temp(o->id))
-        own_sequences_note_lock(own, o->id, out->generation);
     return st;
 }
 

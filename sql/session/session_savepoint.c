@@ -39,7 +39,7 @@ static bool has_locking_cursor(const struct session *s, const struct savepoint *
 /* The positions of the transaction's own sequences survive a rollback, and so must their locks. */
 static void unlock_rows_since(struct session *s, size_t n)
 {
-    if (s->own_sequences.locked.len == 0 && s->own_sequences.n_states == 0 &&
+    if (s->own_sequences.n_locks == 0 && s->own_sequences.n_states == 0 &&
         !has_locking_cursor(s, &s->savepoints[n - 1]))
         txn_unlock_since(s->txn, n);
 }
@@ -89,6 +89,7 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
                             .changed_schema = s->committed != NULL,
                             .catalog_from = s->catalog->from,
                             .first = !s->touched && s->mode == TXN_READ_WRITE};
+    s->own_sequences.has_savepoint = true;
     n = txn_savepoint(s->txn);
     ASSERT(n == s->n_savepoints);
     return ST_OK;
@@ -111,6 +112,7 @@ static enum status begin_again(struct session *s, size_t n, struct err *err)
 
         ASSERT(again == i);
     }
+    s->own_sequences.has_savepoint = true;
 out:
     return st;
 }

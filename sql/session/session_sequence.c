@@ -147,6 +147,14 @@ out:
     return st;
 }
 
+static enum status next_own(struct session *s, const struct object *seq, int64_t *out,
+                            struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+
+    return own_sequences_next(&s->own_sequences, s->txn, seq, &how, out, err);
+}
+
 static enum status take_value(struct session *s, int64_t oid, bool uncached, int64_t *out,
                               struct err *err)
 {
@@ -157,7 +165,7 @@ static enum status take_value(struct session *s, int64_t oid, bool uncached, int
     TRY(check_writable(s, o, "nextval", err));
     shared = shared_sequence(s, o);
     TRY(shared == NULL
-            ? own_sequences_next(&s->own_sequences, s->txn, o, out, err)
+            ? next_own(s, o, out, err)
             : change_shared(s, shared, (struct shared_call){.call.uncached = uncached}, out, err));
     see(s->sequences, o->id, *out);
     s->sequences->latest = o->id;
@@ -201,6 +209,7 @@ out:
 static enum status set(void *arg, int64_t oid, int64_t value, bool called, struct err *err)
 {
     struct session *s = arg;
+    const struct txn_patience how = session_patience(s);
     const struct shared_call call = {.value = value, .called = &called};
     const struct object *o, *shared;
     enum status st = ST_OK;
@@ -208,7 +217,7 @@ static enum status set(void *arg, int64_t oid, int64_t value, bool called, struc
     TRY(sequence_of(s, oid, RIGHT_UPDATE, &o, err));
     TRY(check_writable(s, o, "setval", err));
     shared = shared_sequence(s, o);
-    TRY(shared == NULL ? own_sequences_set(&s->own_sequences, s->txn, o, value, called, err)
+    TRY(shared == NULL ? own_sequences_set(&s->own_sequences, s->txn, o, value, called, &how, err)
                        : change_shared(s, shared, call, NULL, err));
     if (called)
         see(s->sequences, o->id, value);
@@ -310,6 +319,7 @@ void session_open_sequences(struct session *s)
                                                   .arg = s,
                                                   .next_arg = s};
     s->env.sequences = &s->sequences->calls;
+    s->own_sequences.space = s->db->opts.space;
 }
 
 void session_reset_sequence_demand(struct session *s)
