@@ -139,6 +139,22 @@ struct order {
     uint64_t job;
 };
 
+struct touched {
+    uint32_t id;
+    const struct table *now; /* NULL: dropped */
+    struct touched *next;
+};
+
+static enum status follow_logging(struct change *c, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (const struct touched *x = c->touched; st == ST_OK && x != NULL; x = x->next)
+        if (x->now != NULL && x->now == ddl_latest(c, x->now))
+            st = ddl_follow_logging(c, x->now, err);
+    return st;
+}
+
 static enum status run_watched(struct change *c, const struct order *o, struct err *err)
 {
     struct uses *watching = watch_into(c->watch, c->claims != NULL ? &c->claims->seen : NULL);
@@ -150,6 +166,9 @@ static enum status run_watched(struct change *c, const struct order *o, struct e
     TRY(o->fn(c, o->arg, err));
     if (checked)
         TRY(ddl_check_authorized(c, o->env->stmt, err));
+    if (o->env->stmt != NULL &&
+        (o->env->stmt->kind == STMT_CREATE_TABLE || o->env->stmt->kind == STMT_ALTER_TABLE))
+        TRY(follow_logging(c, err));
 out:
     watch_into(c->watch, watching);
     return st;
@@ -390,12 +409,6 @@ enum status ddl_take_id(struct change *c, uint32_t *out, struct err *err)
     return st;
 }
 
-struct touched {
-    uint32_t id;
-    const struct table *now; /* NULL: dropped */
-    struct touched *next;
-};
-
 static void remember(struct change *c, uint32_t id, const struct table *now)
 {
     struct touched *t = arena_alloc(c->mem, sizeof *t);
@@ -408,15 +421,27 @@ static void remember(struct change *c, uint32_t id, const struct table *now)
         uses_add(&c->touched_rows, row_of_name(now->schema, now->indexes[i].name));
 }
 
+static const struct touched *find_touched(const struct change *c, uint32_t id)
+{
+    const struct touched *x = uses_has(&c->touched_rows, id) ? c->touched : NULL;
+
+    while (x != NULL && x->id != id)
+        x = x->next;
+    return x;
+}
+
 const struct table *ddl_latest(const struct change *c, const struct table *t)
 {
-    if (t == NULL || !uses_has(&c->touched_rows, t->id))
-        return t;
-    for (const struct touched *x = c->touched; x != NULL; x = x->next) {
-        if (x->id == t->id)
-            return x->now;
-    }
-    return t;
+    const struct touched *x = t == NULL ? NULL : find_touched(c, t->id);
+
+    return x != NULL ? x->now : t;
+}
+
+const struct table *ddl_latest_by_id(const struct change *c, uint32_t id)
+{
+    const struct touched *x = find_touched(c, id);
+
+    return x != NULL ? x->now : catalog_table_by_id(c->catalog, id);
 }
 
 bool ddl_made_index(const struct change *c, const struct table *self, const char *name)

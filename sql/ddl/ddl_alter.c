@@ -294,6 +294,10 @@ static enum status set_options(struct alter *a, const struct alter_action *x, st
 
     if (st == ST_OK && x->sets_replica_identity)
         return ddl_set_replica_identity(a->b.c, a->b.t, x, err);
+    if (x->sets_logging && catalog_is_temp(a->b.t->id))
+        ddl_notice(a->b.c->env, SQLSTATE_WARNING, "WARNING",
+                   "cannot change logged status of table \"%s\" because it is temporary",
+                   a->b.t->name);
     if (x->sets_logging)
         ddl_set_unlogged(a->b.c, a->b.t, x->unlogged);
     if (only_sets_history(a, x))

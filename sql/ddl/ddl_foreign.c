@@ -189,6 +189,17 @@ out:
     return st;
 }
 
+/* In PostgreSQL, DISABLE TRIGGER ALL does not reach a key that is added afterwards. */
+static void warn_if_off(const struct making *m)
+{
+    const struct table *off = m->b->t->foreign_keys_off ? m->b->t : m->parent;
+
+    if (off->foreign_keys_off)
+        ddl_notice(m->b->c->env, SQLSTATE_WARNING, "WARNING",
+                   "foreign key \"%s\" is not enforced on \"%s\" until ENABLE TRIGGER ALL",
+                   m->c.name, off->name);
+}
+
 /* An action that would have to write a generated column. */
 static enum status check_actions(const struct making *m, struct err *err)
 {
@@ -257,6 +268,7 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
         m.c.name = free_constraint_name(b->c, b->t, joined_names(b->c->mem, &def->columns), "fkey");
     TRY(ddl_check_foreign_types(&m.c, b->t, m.parent, b->c->mem, err));
     TRY(ddl_append_constraint(b->t, &m.c, err));
+    warn_if_off(&m);
     if (!catalog_is_temp(m.parent->id)) /* its writers learn of the key only at the commit */
         txn_fence_refer_early(b->c->txn);
 out:

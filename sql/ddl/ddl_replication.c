@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/table_history.h"
 #include "sql/ddl/ddl_partition.h"
@@ -269,11 +270,57 @@ static enum status require_feature(const struct change *c, struct err *err)
     return cluster_require(c->env->space, FEATURE_LOGICAL_REPLICATION, &how, err);
 }
 
+/* A restore makes its copies unlogged one by one. */
+static bool is_staged(const struct change *c, const struct table *t)
+{
+    return is_staging_name(catalog_schema_name(c->catalog, t->schema));
+}
+
+/* Warns if the child keeps its parent from being unlogged. PostgreSQL refuses such statements, but
+ * release 0.2.0 accepts them, and treats all tables as logged. */
+static bool needs_logging(const struct change *c, const struct table *parent,
+                          const struct table *child)
+{
+    if (child == NULL || child->unlogged || child->id == parent->id || is_staged(c, parent) ||
+        is_staged(c, child))
+        return false;
+    ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+               "table \"%s\" is logged, because logged table \"%s\" references it", parent->name,
+               child->name);
+    return true;
+}
+
 /* Earlier cluster versions accept the word and ignore it, so that is no error. */
 void ddl_set_unlogged(const struct change *c, struct table *t, bool unlogged)
 {
     t->unlogged = unlogged && !catalog_is_temp(t->id) && t->query == NULL &&
                   version_allows(txn_cluster_version(c->env->space), FEATURE_UNLOGGED_TABLES);
+    for (size_t i = 0; t->unlogged && i < t->n_references; i++)
+        t->unlogged = t->references[i].inherited ||
+                      !needs_logging(c, t, ddl_latest_by_id(c, t->references[i].child));
+}
+
+enum status ddl_follow_logging(struct change *c, const struct table *t, struct err *err)
+{
+    const struct table *was = catalog_table_by_id(c->catalog, t->id);
+    enum status st = ST_OK;
+
+    if (was != NULL && was->unlogged == t->unlogged && was->next_index_id == t->next_index_id)
+        return ST_OK; /* it has no new constraint */
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const struct foreign_key *k = t->constraints[i].foreign;
+        const struct table *parent = k != NULL ? ddl_latest_by_id(c, k->parent) : NULL;
+        struct table *copy;
+
+        if (parent == NULL || !parent->unlogged || !needs_logging(c, parent, t))
+            continue;
+        copy = table_copy(c, parent, 0);
+        copy->unlogged = false;
+        TRY(put_table(c, copy, err));
+        TRY(ddl_follow_logging(c, copy, err));
+    }
+out:
+    return st;
 }
 
 /* Cluster version 1 accepts the clause and ignores it, so that is no error. */

@@ -36,6 +36,12 @@ enum status ddl_record_schema_event(struct change *c, const struct object *schem
                                     struct err *err) MRD_CHECKED;
 /* Applies UNLOGGED or LOGGED to a new table or a copy. */
 void ddl_set_unlogged(const struct change *c, struct table *t, bool unlogged);
+/* At the end of a statement that has stored `t`: a table that a logged one references is made
+ * logged too, with a warning, so that no publication sends children without their parents. */
+enum status ddl_follow_logging(struct change *c, const struct table *t,
+                               struct err *err) MRD_CHECKED;
+/* ddl.c: as ddl_latest(), also for a table that the change has created. */
+const struct table *ddl_latest_by_id(const struct change *c, uint32_t id);
 /* Applies REPLICA IDENTITY to the table's copy. */
 enum status ddl_set_replica_identity(struct change *c, struct table *t,
                                      const struct alter_action *x, struct err *err) MRD_CHECKED;

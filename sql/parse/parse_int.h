@@ -377,6 +377,12 @@ struct stmt *schema_new(struct parser *p, struct ident name, bool if_not_exists)
 struct stmt *create_as_new(struct parser *p, struct qual_name name, struct ident_list columns,
                            const struct stmt *query);
 /* SELECT ... INTO as a statement is CREATE TABLE AS. */
+/* select_stmt.into points to the name in one of these. */
+struct into_clause {
+    struct qual_name name;
+    bool unlogged;
+};
+struct qual_name *into_new(struct parser *p, struct qual_name name, enum persistence persistence);
 struct stmt *select_into(struct parser *p, struct stmt *s);
 struct stmt *comment_new(struct parser *p, struct token kind, struct ident_list name,
                          const char *text);

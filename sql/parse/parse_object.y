@@ -18,6 +18,18 @@ sequence(A) ::= ALTER SEQUENCE opt_if_exists(E) relation(R) sequence_options(L).
     *s = (struct sequence_stmt){.name = R, .if_exists = E != 0, .options = L};
     A = stmt_new(p, STMT_ALTER_SEQUENCE, s);
 }
+/* Every sequence is durable, and none is published, so this changes nothing. */
+sequence(A) ::= ALTER SEQUENCE opt_if_exists(E) relation(R) SET logging. {
+    struct sequence_stmt *s = arena_zalloc(p->mem, sizeof *s);
+
+    *s = (struct sequence_stmt){.name = R, .if_exists = E != 0};
+    A = stmt_new(p, STMT_ALTER_SEQUENCE, s);
+}
+logging ::= UNLOGGED.
+logging ::= ID(W). {
+    if (strcmp(W.str, "logged") != 0)
+        parser_syntax_error(p, &W);
+}
 sequence(A) ::= SECURITY ID(W) FOR ID(P) ON SEQUENCE relation(R) IS SCONST(L). {
     A = sequence_label_new(p, W, P, R, L);
 }

@@ -85,15 +85,16 @@ opt_all ::= ALL.
 
 %type opt_into {struct qual_name *}
 opt_into(A) ::= . { A = NULL; }
-opt_into(A) ::= INTO opt_table relation(R). {
-    A = arena_alloc(p->mem, sizeof *A);
-    *A = R;
+opt_into(A) ::= INTO opt_table relation(R). { A = into_new(p, R, PERSISTENCE_LOGGED); }
+opt_into(A) ::= INTO temp opt_table relation(R). { A = into_new(p, R, PERSISTENCE_TEMPORARY); }
+opt_into(A) ::= INTO UNLOGGED relation(R). { A = into_new(p, R, PERSISTENCE_UNLOGGED); }
+opt_into(A) ::= INTO UNLOGGED TABLE relation(R). { A = into_new(p, R, PERSISTENCE_UNLOGGED); }
+/* The word is not reserved. */
+opt_into(A) ::= INTO UNLOGGED(T). {
+    A = into_new(p, (struct qual_name){.name = "unlogged", .pos = T.pos}, PERSISTENCE_LOGGED);
 }
-opt_into(A) ::= INTO temp opt_table relation(R). {
-    A = arena_alloc(p->mem, sizeof *A);
-    *A = R;
-    if (A->schema == NULL)
-        A->schema = "pg_temp";
+opt_into(A) ::= INTO UNLOGGED(T) DOT colid(N). {
+    A = into_new(p, (struct qual_name){.schema = "unlogged", .name = N.name, .pos = T.pos}, PERSISTENCE_LOGGED);
 }
 temp ::= TEMP.
 temp ::= TEMPORARY.

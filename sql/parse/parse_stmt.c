@@ -761,17 +761,6 @@ struct stmt *create_as_new(struct parser *p, struct qual_name name, struct ident
     return stmt_new(p, STMT_CREATE_TABLE_AS, s);
 }
 
-struct stmt *select_into(struct parser *p, struct stmt *s)
-{
-    struct select_stmt *q = s->kind == STMT_SELECT ? s->select : NULL;
-    struct qual_name *into = q == NULL ? NULL : q->into;
-
-    if (into == NULL)
-        return s;
-    q->into = NULL;
-    return create_as_new(p, *into, (struct ident_list){NULL, 0}, s);
-}
-
 struct stmt *comment_new(struct parser *p, struct token kind, struct ident_list name,
                          const char *text)
 {

@@ -308,6 +308,23 @@ def changes_in_blocks():
         expect(stream.changes(), wanted)
 
 
+def unlogged():
+    publish("CREATE UNLOGGED TABLE root (k int PRIMARY KEY);"
+            "CREATE UNLOGGED TABLE parent (k int PRIMARY KEY REFERENCES root);"
+            "CREATE UNLOGGED TABLE child (k int REFERENCES parent)")
+    logged = "SELECT string_agg(tablename, ' ' ORDER BY tablename) FROM pg_publication_tables"
+    for statements, wanted in [
+            ("ALTER TABLE child SET LOGGED", "child parent root"),
+            ("ALTER TABLE parent SET UNLOGGED", "child parent root"),
+            ("ALTER TABLE child SET UNLOGGED; ALTER TABLE parent SET UNLOGGED", "root"),
+            ("CREATE TABLE made (k int REFERENCES parent)", "made parent root"),
+            ("DROP TABLE made; ALTER TABLE parent SET UNLOGGED; CREATE TABLE later (k int)",
+             "later root"),
+            ("ALTER TABLE later ADD FOREIGN KEY (k) REFERENCES parent", "later parent root")]:
+        sql.run(statements)
+        expect(sql.value(logged), wanted)
+
+
 def membership():
     publish("CREATE TABLE a (k int PRIMARY KEY); CREATE TABLE b (k int PRIMARY KEY);"
             "CREATE SCHEMA s", "FOR TABLE a WITH (publish = 'insert')")
