@@ -225,6 +225,7 @@ enum status session_set(struct session *s, const char *name, const char *value, 
         TRY(utf8_check(bytes_str(value), err));
     TRY(check_restricted(s, name, err));
     TRY(session_start_value(s, name, value, err));
+    session_forget_default(s, name);
 out:
     return st;
 }

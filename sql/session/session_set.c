@@ -240,8 +240,10 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct object *o = &c->objects[i];
 
-        if (o->kind == OBJECT_SETTING && o->schema == of && strncmp(o->name, prefix, n) == 0 &&
-            session_start_value(s, o->name + n, o->comment, NULL) != ST_OK)
+        if (o->kind != OBJECT_SETTING || o->schema != of || strncmp(o->name, prefix, n) != 0)
+            continue;
+        session_note_default(s, o->name + n);
+        if (session_start_value(s, o->name + n, o->comment, NULL) != ST_OK)
             continue; /* it does not fit any more: the default stays */
     }
 }
@@ -260,7 +262,9 @@ void session_begin_settings(struct session *s, const char *application_name)
         if (s->database == CATALOG_THE_DATABASE)
             begin_with(s, c, role->id, SETTING_HERE);
     }
-    if (application_name != NULL)
+    if (application_name != NULL) {
         settings_name_program(s->settings, application_name);
+        session_forget_default(s, "application_name");
+    }
     catalog_unref(c);
 }

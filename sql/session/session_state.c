@@ -1,6 +1,7 @@
 #include "sql/session/session_state.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "base/keycodec.h"
 #include "sql/changes/watch/subscriber.h"
@@ -125,12 +126,107 @@ static void send_settings(struct session_state_report *r, const struct sql_sink 
     r->settings_unsent = false;
 }
 
+/* Defaults. */
+
+static const char *after_string(const char *s)
+{
+    return s + strlen(s) + 1;
+}
+
+/* Returns the entry that follows `name` in the list, or the first for NULL; NULL at the end. */
+static const char *next_default(const struct buf *list, const char *name)
+{
+    const char *first = (const char *)list->ptr;
+
+    if (name == NULL)
+        return list->len > 0 ? first : NULL;
+    name = after_string(after_string(name));
+    return name < first + list->len ? name : NULL;
+}
+
+static const char *find_default(const struct buf *list, const char *name)
+{
+    const char *entry = next_default(list, NULL);
+
+    while (entry != NULL && strcasecmp(entry, name) != 0)
+        entry = next_default(list, entry);
+    return entry;
+}
+
+void session_note_default(struct session *s, const char *name)
+{
+    static const char of_one_transaction[] = "transaction_";
+    struct buf *list = &s->state_report.defaults;
+    const char *value = settings_get(s->settings, name, NULL);
+
+    if (find_default(list, name) != NULL ||
+        (strchr(name, '.') == NULL &&
+         (value == NULL ||
+          strncasecmp(name, of_one_transaction, sizeof of_one_transaction - 1) == 0)))
+        return;
+    value = value != NULL ? value : "";
+    buf_put(list, name, strlen(name) + 1);
+    buf_put(list, value, strlen(value) + 1);
+}
+
+void session_forget_default(struct session *s, const char *name)
+{
+    struct buf *list = &s->state_report.defaults;
+    const char *entry = find_default(list, name);
+    size_t start, end;
+
+    if (entry == NULL)
+        return;
+    start = (size_t)(entry - (const char *)list->ptr);
+    end = start + (size_t)(after_string(after_string(entry)) - entry);
+    memmove(list->ptr + start, list->ptr + end, list->len - end);
+    list->len -= end - start;
+}
+
+/* `roles` selects the settings that choose a role, or else the others. Those that the session could
+ * not set itself are the administrator's to change at any time. */
+static void put_defaults(struct session *s, bool roles, bool built_in, struct buf *out)
+{
+    const struct buf *list = &s->state_report.defaults;
+
+    for (const char *name = NULL; (name = next_default(list, name)) != NULL;) {
+        const char *value = settings_get(s->settings, name, NULL);
+
+        if (value != NULL && strcmp(value, after_string(name)) != 0 &&
+            settings_outlasts_reset(name) == roles &&
+            (s->env.user->superuser || !settings_is_restricted(name)))
+            put_setting(out, name, built_in ? after_string(name) : value);
+    }
+}
+
+static void send_defaults(struct session *s, const struct sql_sink *sink)
+{
+    struct buf with = {0}, without = {0};
+
+    put_defaults(s, false, false, &with);
+    put_defaults(s, true, false, &with);
+    put_defaults(s, true, true, &without);
+    put_defaults(s, false, true, &without);
+    if (with.len <= SESSION_RESTORE_SQL_MAX && without.len <= SESSION_RESTORE_SQL_MAX) {
+        buf_put_u8(&with, '\0');
+        buf_put_u8(&without, '\0');
+        sink->parameter(sink->arg, "meridian_session_defaults", (const char *)with.ptr);
+        sink->parameter(sink->arg, "meridian_session_no_defaults", (const char *)without.ptr);
+    }
+    buf_fini(&with);
+    buf_fini(&without);
+    buf_fini(&s->state_report.defaults);
+    s->state_report.sent_defaults = true;
+}
+
 void session_report_state(struct session *s, const struct sql_sink *sink)
 {
     struct session_state_report *r = &s->state_report;
     bool idle = s->state == SESSION_IDLE, pending;
     unsigned objects;
 
+    if (!r->sent_defaults)
+        send_defaults(s, sink);
     follow_settings(r, s->settings);
     objects = find_objects(s);
     pending = !idle && (r->settings_unsent || objects != r->sent_objects);
@@ -150,4 +246,5 @@ void session_state_report_fini(struct session_state_report *r)
 {
     buf_fini(&r->restore_sql);
     buf_fini(&r->sent_sql);
+    buf_fini(&r->defaults);
 }

@@ -11,6 +11,12 @@
  *   meridian_session_pending   "on" while an open transaction would change either one by
  *                              committing. The first two change only between transactions.
  *
+ * Two more are sent once, and cover the settings that ALTER ROLE or ALTER DATABASE gave the session.
+ * If the first differs on a new connection, the driver runs the new second and the old first one.
+ *
+ *   meridian_session_defaults     ASCII SQL that sets them to their values at the start.
+ *   meridian_session_no_defaults  The same for the values that they would have had otherwise.
+ *
  * Thread: the session's.
  */
 #ifndef MRD_SQL_SESSION_STATE_H
@@ -37,8 +43,14 @@ struct session_state_report {
     struct buf sent_sql;
     unsigned sent_objects; /* a bit for each kind */
     bool sent_pending;
-    bool resend; /* the last report may not have reached the client */
+    bool resend;         /* the last report may not have reached the client */
+    struct buf defaults; /* pairs of strings: a name and its built-in value; until they are sent */
+    bool sent_defaults;
 };
+
+/* Call the first before a stored default is applied, and the second if the client overrides it. */
+void session_note_default(struct session *s, const char *name);
+void session_forget_default(struct session *s, const char *name);
 
 void session_report_state(struct session *s, const struct sql_sink *sink);
 void session_state_report_fini(struct session_state_report *r);

@@ -72,8 +72,10 @@ static enum mrd_status open_conn(struct mrd_cache *cache, struct cache_conn **ou
     if (c == NULL)
         return error_misuse(err, "out of memory");
     st = cache_connect(cache, &c->conn, &c->n_moves, err);
-    if (st == MRD_OK)
+    if (st == MRD_OK) {
+        c->conn->session.is_shared = true;
         st = mrd_run(c->conn, "SET default_transaction_read_only = on", NULL);
+    }
     if (st == MRD_OK && (c->settings = strdup(reported(c, "meridian_session_settings"))) == NULL)
         st = conn_misuse(c->conn, "out of memory");
     if (st == MRD_OK) {

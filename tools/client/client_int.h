@@ -29,10 +29,12 @@ enum { REPLAYED_MAX = 64 };
 
 /* What the session has beyond the parameters of its connection. */
 struct session_state {
-    char *restore_sql; /* sets the settings of the previous connection; owned, NULL if none */
-    bool in_place;     /* the current connection has them */
-    bool reported;     /* its server reports the state */
-    bool suspected;    /* it does not, and a statement may have created some */
+    char *restore_sql;  /* sets the settings of the previous connection; owned, NULL if none */
+    char *defaults_sql; /* sets what that connection got from its role and database; likewise */
+    bool in_place;      /* the current connection has them */
+    bool is_shared; /* it is a pool's or a cache's, so it takes new defaults as its siblings do */
+    bool reported;  /* its server reports the state */
+    bool suspected; /* it does not, and a statement may have created some */
     /* For such a server: the SET and RESET statements that succeeded outside a transaction, in
      * order, and one that has not been answered yet. All are owned. */
     char *replayed[REPLAYED_MAX], *unanswered;

@@ -40,6 +40,7 @@ enum mrd_status pool_conn_new(struct mrd_pool *pool, struct pool_node *node, str
     uint32_t id;
     enum mrd_status st = ask_node_id(conn, &id);
 
+    conn->session.is_shared = true;
     if (st == MRD_OK && (pc = malloc(sizeof *pc)) == NULL)
         st = conn_misuse(conn, "out of memory");
     if (pc == NULL) {

@@ -14,6 +14,7 @@
 #include "client_int.h"
 
 static const char settings_parameter[] = "meridian_session_settings";
+static const char defaults_parameter[] = "meridian_session_defaults";
 
 static bool is_word_char(char c)
 {
@@ -233,6 +234,7 @@ void session_state_fini(struct mrd_conn *c)
 {
     (void)keep_replayed(&c->session); /* only to free them */
     free(c->session.restore_sql);
+    free(c->session.defaults_sql);
 }
 
 static void mark_lost(struct mrd_conn *c, const char *what)
@@ -243,6 +245,7 @@ static void mark_lost(struct mrd_conn *c, const char *what)
 void session_state_save(struct mrd_conn *c)
 {
     const char *settings = PQparameterStatus(c->pg, settings_parameter);
+    const char *defaults = PQparameterStatus(c->pg, defaults_parameter);
     const char *objects = PQparameterStatus(c->pg, "meridian_session_objects");
 
     if (!c->session.in_place)
@@ -252,6 +255,10 @@ void session_state_save(struct mrd_conn *c)
         mark_lost(c, "settings or other state that this server does not report");
     if (objects != NULL && *objects != '\0')
         mark_lost(c, objects);
+    free(c->session.defaults_sql);
+    c->session.defaults_sql = defaults != NULL ? strdup(defaults) : NULL;
+    if (defaults != NULL && c->session.defaults_sql == NULL)
+        mark_lost(c, "settings");
     if (settings == NULL)
         return;
     free(c->session.restore_sql);
@@ -260,13 +267,39 @@ void session_state_save(struct mrd_conn *c)
         mark_lost(c, "settings");
 }
 
+static enum mrd_status run_restoring(struct mrd_conn *c, const char *sql)
+{
+    if (sql == NULL || *sql == '\0')
+        return MRD_OK;
+    return PQsendQuery(c->pg, sql) == 1 ? rows_drain(c, NULL) : conn_failed(c, NULL);
+}
+
+/* Undoes an ALTER ROLE or ALTER DATABASE ... SET that has run since the last connection began. If
+ * the old defaults are refused, the caller hears of it once, and can go on with the new ones. */
+static enum mrd_status restore_defaults(struct mrd_conn *c)
+{
+    const char *now = PQparameterStatus(c->pg, defaults_parameter);
+    enum mrd_status st;
+
+    if (now == NULL || c->session.is_shared || c->session.defaults_sql == NULL ||
+        strcmp(now, c->session.defaults_sql) == 0)
+        return MRD_OK;
+    st = run_restoring(c, PQparameterStatus(c->pg, "meridian_session_no_defaults"));
+    if (st == MRD_OK)
+        st = run_restoring(c, c->session.defaults_sql);
+    if (st == MRD_ERROR) {
+        free(c->session.defaults_sql);
+        c->session.defaults_sql = NULL;
+    }
+    return st;
+}
+
 enum mrd_status session_state_restore(struct mrd_conn *c)
 {
-    enum mrd_status st = MRD_OK;
+    enum mrd_status st = restore_defaults(c);
 
-    if (c->session.restore_sql != NULL)
-        st = PQsendQuery(c->pg, c->session.restore_sql) == 1 ? rows_drain(c, NULL)
-                                                             : conn_failed(c, NULL);
+    if (st == MRD_OK)
+        st = run_restoring(c, c->session.restore_sql);
     c->session.in_place = st == MRD_OK;
     if (st == MRD_ERROR) { /* such as a role that was dropped; trying again will not help */
         char why[sizeof c->session.lost];

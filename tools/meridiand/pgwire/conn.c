@@ -714,11 +714,12 @@ static void negotiate(struct conn *c, const struct startup *su)
     wire_end(&c->w, m);
 }
 
-static void told_already(void *arg, const char *name, const char *value)
+/* The others have been sent, or are empty in a new session. */
+static void tell_defaults(void *wire, const char *name, const char *value)
 {
-    (void)arg;
-    (void)name;
-    (void)value;
+    if (strcmp(name, "meridian_session_defaults") == 0 ||
+        strcmp(name, "meridian_session_no_defaults") == 0)
+        encode_parameter_status(wire, name, value);
 }
 
 /* Clients decide by these how to talk to us: see docs of libpq, PQparameterStatus. */
@@ -746,7 +747,7 @@ static void send_parameters(struct conn *c)
 
         encode_parameter_status(&c->w, reported[i][0], now != NULL ? now : reported[i][1]);
     }
-    c->f->opts.backend->report(c->s, &(struct sql_sink){.parameter = told_already});
+    c->f->opts.backend->report(c->s, &(struct sql_sink){.parameter = tell_defaults, .arg = &c->w});
 }
 
 static void greet(struct conn *c)
