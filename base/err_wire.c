@@ -1,10 +1,28 @@
 #include "base/err_wire.h"
 
+#include "base/err_text.h"
+
+static const enum err_part sent_parts[] = {ERR_MESSAGE, ERR_DETAIL, ERR_HINT};
+
 void err_put_texts(struct buf *out, const struct err *err)
 {
     buf_put_bytes(out, bytes_str(err->msg));
     buf_put_bytes(out, bytes_str(err->detail));
     buf_put_bytes(out, bytes_str(err->hint));
+}
+
+void err_put_whole_texts(struct buf *out, const struct err *err)
+{
+    for (size_t i = 0; i < sizeof sent_parts / sizeof *sent_parts; i++) {
+        struct bytes text = bytes_str(err_text(err, sent_parts[i]));
+
+        if (text.len > ERR_SENT_TEXT_MAX) {
+            text.len = ERR_SENT_TEXT_MAX;
+            while (text.len > 0 && (text.ptr[text.len] & 0xc0) == 0x80) /* inside a character */
+                text.len--;
+        }
+        buf_put_bytes(out, text);
+    }
 }
 
 void err_read_text(struct rd *in, char *out, size_t size)
@@ -19,9 +37,12 @@ void err_read_text(struct rd *in, char *out, size_t size)
 
 void err_read_texts(struct rd *in, struct err *io)
 {
-    err_read_text(in, io->msg, sizeof io->msg);
-    err_read_text(in, io->detail, sizeof io->detail);
-    err_read_text(in, io->hint, sizeof io->hint);
+    for (size_t i = 0; i < sizeof sent_parts / sizeof *sent_parts; i++) {
+        struct bytes text = rd_bytes(in);
+        int len = text.len < ERR_SENT_TEXT_MAX ? (int)text.len : ERR_SENT_TEXT_MAX;
+
+        err_put_text(io, sent_parts[i], "%.*s", len, len > 0 ? (const char *)text.ptr : "");
+    }
 }
 
 void err_put_reason(struct buf *out, const struct err *err)

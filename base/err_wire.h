@@ -13,6 +13,11 @@
 
 /* The texts are the message, the detail and the hint. */
 void err_put_texts(struct buf *out, const struct err *err);
+/* The same with the whole texts (err_text.h), each cut to ERR_SENT_TEXT_MAX. Earlier releases may
+ * cut those inside a character, so it needs FEATURE_LONG_ERRORS. */
+enum { ERR_SENT_TEXT_MAX = 64 * 1024 };
+void err_put_whole_texts(struct buf *out, const struct err *err);
+/* Reads either form. */
 void err_read_texts(struct rd *in, struct err *io);
 /* Reads one text, and cuts it to the size. */
 void err_read_text(struct rd *in, char *out, size_t size);

@@ -322,7 +322,7 @@ static enum status fill_jobs(const struct virtual_source *from, struct virtual_r
         /* The message may quote a row; who has asked for the job is told it himself. */
         row[9] = virtual_text(j->error.msg[0] == 0 ? NULL
                               : virtual_shows_session(from, 0)
-                                  ? arena_strdup(out->mem, j->error.msg)
+                                  ? job_error_message(j, out->mem)
                                   : arena_printf(out->mem, "SQLSTATE %s", j->error.sqlstate));
         row[10] = row[11] = row[12] = datum_null(TYPE_INT8);
         if (!driver_progress(j, &p))

@@ -24,6 +24,13 @@ void job_key(struct buf *out, uint64_t id)
     key_put_int(out, (int64_t)id, KEY_ASC);
 }
 
+const char *job_error_message(const struct job *job, struct arena *mem)
+{
+    struct rd r = rd_of(job->whole_error);
+
+    return job->whole_error.len > 0 ? rd_text(&r, mem) : arena_strdup(mem, job->error.msg);
+}
+
 bool job_ended(const struct job *job)
 {
     return job->state >= JOB_DONE;
@@ -66,7 +73,10 @@ void job_encode(struct buf *out, const struct job *job)
     buf_put_u64(out, (uint64_t)job->created);
     buf_put_u64(out, (uint64_t)job->ended);
     buf_put_bytes(out, bytes_str(job->error.sqlstate));
-    err_put_texts(out, &job->error);
+    if (job->state == JOB_FAILED && job->whole_error.len > 0)
+        buf_put(out, job->whole_error.ptr, job->whole_error.len);
+    else
+        err_put_texts(out, &job->error);
     buf_put_bytes(out, bytes_str(job->error.schema));
     buf_put_bytes(out, bytes_str(job->error.table));
     buf_put_bytes(out, bytes_str(job->error.column));
@@ -76,7 +86,7 @@ void job_encode(struct buf *out, const struct job *job)
 
 enum status job_decode(struct bytes row, struct arena *mem, struct job *out, struct err *err)
 {
-    struct rd r = rd_of(row);
+    struct rd r = rd_of(row), texts;
     uint8_t format = rd_u8(&r);
     struct job job = {0};
 
@@ -99,7 +109,10 @@ enum status job_decode(struct bytes row, struct arena *mem, struct job *out, str
     job.ended = (tstamp)rd_u64(&r);
     err_clear(&job.error);
     err_read_text(&r, job.error.sqlstate, sizeof job.error.sqlstate);
+    texts = r;
     err_read_texts(&r, &job.error);
+    if (job.error.whole != 0 && !r.bad)
+        job.whole_error = arena_copy(mem, rd_raw(&texts, rd_left(&texts) - rd_left(&r)));
     if (format > 1) {
         err_read_text(&r, job.error.schema, sizeof job.error.schema);
         err_read_text(&r, job.error.table, sizeof job.error.table);

@@ -6,7 +6,9 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/cond.h"
+#include "base/err_wire.h"
 #include "base/memory_pool.h"
+#include "txn/admin/version.h"
 #include "txn/jobs/jobs_int.h"
 
 enum {
@@ -139,6 +141,20 @@ static bool waits_for_lock(struct job_task *task, enum status st, struct err *er
     return true;
 }
 
+/* Undoing the job may raise other errors, which would push the long texts out. */
+static void note_failure(struct job_slice *s, const struct err *failure)
+{
+    struct buf texts = {0};
+
+    s->job.error = *failure;
+    if (failure->whole == 0 ||
+        !version_allows(txn_cluster_version(s->task->jobs->o.space), FEATURE_LONG_ERRORS))
+        return;
+    err_put_whole_texts(&texts, failure);
+    s->job.whole_error = arena_copy(s->mem, buf_bytes(&texts));
+    buf_fini(&texts);
+}
+
 /* `failure` is NULL for a job that was cancelled. */
 static enum status undo(struct job_task *task, const struct err *failure, struct err *err)
 {
@@ -151,7 +167,7 @@ static enum status undo(struct job_task *task, const struct err *failure, struct
     s->job.state = failure != NULL ? JOB_FAILED : JOB_CANCELLED;
     s->job.waits_for = "";
     if (failure != NULL)
-        s->job.error = *failure;
+        note_failure(s, failure);
     if (kind->run != NULL)
         return job_attempts_end(task, err);
     return kind->undo != NULL ? kind->undo(kind->arg, s, err) : job_save_alone(s, err);

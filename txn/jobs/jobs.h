@@ -63,8 +63,13 @@ struct job {
     tstamp lease;         /* until then nobody else does */
     tstamp created, ended;
     struct err error; /* of a failed one */
+    /* Of a failed one, if that has only the beginning of its texts: them all, in the form of
+     * err_put_whole_texts(). Otherwise empty. */
+    struct bytes whole_error;
 };
 
+/* Returns the whole message of the job's error. */
+const char *job_error_message(const struct job *job, struct arena *mem);
 bool job_ended(const struct job *job);
 const char *job_state_name(enum job_state state); /* "running", "paused" ... */
 

@@ -8,10 +8,10 @@
 enum { ITEM_FOUND = 1, ITEM_MOVED = 2 };
 enum { SQLSTATE_LEN = 5 };
 
-static void put_error(struct buf *b, const struct err *err)
+static void put_error(struct buf *b, const struct err *err, bool whole)
 {
     buf_put(b, err->sqlstate, SQLSTATE_LEN);
-    err_put_texts(b, err);
+    (whole ? err_put_whole_texts : err_put_texts)(b, err);
 }
 
 static void get_error(struct rd *rd, enum status st, struct err *out)
@@ -29,7 +29,7 @@ void wire_put_wounded(struct buf *b, struct txn_id id, const struct err *why)
     buf_reset(b);
     buf_put_u8(b, WIRE_VERSION);
     wire_put_id(b, id);
-    put_error(b, why);
+    put_error(b, why, false);
     err_put_reason(b, why); /* earlier releases ignore it here */
 }
 
@@ -554,7 +554,7 @@ void wire_put_answer(struct buf *b, const struct request *rq, enum wire_what wha
         if (wire_wants_proof(rq))
             put_proof(b, rq->proof);
     } else if (what == WIRE_ENDED) {
-        put_error(b, err);
+        put_error(b, err, version_allows(version, FEATURE_LONG_ERRORS));
     } else if (what == WIRE_WAITS && rq->wants_cause) {
         put_cause(b, &a->cause);
     }
