@@ -506,15 +506,7 @@ static enum status finish(struct run *r, struct err *err)
         return ST_OK;
     if (r->view != 0)
         txn_view_use(r->o.txn, r->view_in_use = 0);
-    if (r->foreign != NULL)
-        st = foreign_settle(r->foreign, err);
-    if (st == ST_OK && r->freed != NULL)
-        st = freed_lock(r->freed, r->o.txn, err);
-    if (st == ST_OK && r->kept != NULL)
-        st = freed_lock(r->kept, r->o.txn, err);
-    r->settled = st == ST_OK;
-    if (st == ST_OK && r->triggers != NULL)
-        st = triggers_finish(r, err);
+    st = triggers_finish(r, err);
     if (r->view != 0)
         txn_view_use(r->o.txn, r->view_in_use = r->view);
 out:

@@ -35,6 +35,7 @@ struct foreign *foreign_new(const struct foreign_env *e)
     struct foreign *f = arena_zalloc(e->mem, sizeof *f);
 
     f->e = *e;
+    f->end = SIZE_MAX;
     buffer_init_apart(&f->events, e->spill_dir, e->note_mem, 1);
     arena_init_shared(&f->event_mem, e->note_mem->budget, e->note_mem->shared);
     arena_init_shared(&f->found_mem, e->note_mem->budget, e->note_mem->shared);
@@ -280,6 +281,8 @@ enum status foreign_note(struct foreign *f, const struct table *t, const struct 
             TRY(note_child(f, l, fresh, err));
     }
     TRY(note_keys(f, s, false, old, fresh, err));
+    if (f->e.run != NULL && f->e.run->triggers != NULL)
+        TRY(triggers_end_row(f->e.run, t->id, err));
     arena_reset(f->e.row_mem);
 out:
     return st;
@@ -650,7 +653,7 @@ static enum status settle_batch(struct foreign *f, struct event *first, size_t *
     enum status st = ST_OK;
 
     batch[0] = first;
-    for (size_t at = *io_at; at < f->events.n && n < n_max; *io_at = at) {
+    for (size_t at = *io_at; at < f->events.n && at < f->end && n < n_max; *io_at = at) {
         struct event *e = arena_alloc(&f->event_mem, sizeof *e);
 
         TRY(event_read(f, &at, &f->event_mem, e, err));
@@ -688,6 +691,30 @@ static enum status settle_next(struct foreign *f, struct err *err)
     }
     f->at = next;
 out:
+    return st;
+}
+
+size_t foreign_position(const struct foreign *f)
+{
+    return f->events.n;
+}
+
+enum status foreign_settle_before(struct foreign *f, size_t end, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (f->at >= f->events.n || f->at >= end)
+        return ST_OK;
+    f->end = end;
+    while (st == ST_OK && f->at < f->events.n && f->at < end &&
+           (end != SIZE_MAX || !triggers_are_queued(f->e.run))) {
+        st = settle_next(f, err);
+        if (st == ST_OK)
+            st = limit_time(f->e.env, err);
+    }
+    f->end = SIZE_MAX;
+    batch_end(f); /* a trigger may change the rows that it has read */
+    txn_prefetch_clear(f->e.txn);
     return st;
 }
 

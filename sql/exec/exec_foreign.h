@@ -76,6 +76,11 @@ enum status foreign_note_move(struct foreign *f, const struct table *from, const
                               struct err *err) MRD_CHECKED;
 /* 23503. The transaction's newest writes must be in sight: no view is in use. */
 enum status foreign_settle(struct foreign *f, struct err *err) MRD_CHECKED;
+/* For a run with AFTER triggers, which fire between the events. Returns the position after the last
+ * event that was noted. */
+size_t foreign_position(const struct foreign *f);
+/* Settles the events before a position. SIZE_MAX: all, but it stops once a trigger is queued. */
+enum status foreign_settle_before(struct foreign *f, size_t end, struct err *err) MRD_CHECKED;
 void foreign_free(struct foreign *f); /* NULL is fine */
 
 /* Can a column of type `child` refer to one of type `parent`? */

@@ -75,13 +75,15 @@ static struct batch_event *find_parent(const struct event_batch *b, const struct
 
 static enum status read_events(struct foreign *f, struct event_batch *b, struct err *err)
 {
-    size_t left = f->events.n - f->at, most = left < BATCH_EVENTS_MAX ? left : BATCH_EVENTS_MAX;
+    size_t left = (f->end < f->events.n ? f->end : f->events.n) - f->at,
+           most = left < BATCH_EVENTS_MAX ? left : BATCH_EVENTS_MAX;
     enum status st = ST_OK;
 
     b->events = arena_alloc(&f->batch_mem, most * sizeof *b->events);
     b->parents = arena_alloc(&f->batch_mem, most * sizeof *b->parents);
     b->end = f->at;
-    while (b->end < f->events.n && b->n < most && f->batch_mem.used < BATCH_EVENT_BYTES) {
+    while (b->end < f->events.n && b->end < f->end && b->n < most &&
+           f->batch_mem.used < BATCH_EVENT_BYTES) {
         struct batch_event *next = arena_zalloc(&f->batch_mem, sizeof *next);
 
         next->at = b->end;

@@ -65,6 +65,7 @@ struct foreign {
     struct child_rules *rules;
     struct row_buffer events;  /* in the order in which they are settled; in note_mem */
     size_t at;                 /* where the next one begins */
+    size_t end;                /* those from here on wait for a trigger; or SIZE_MAX */
     struct event_batch *batch; /* exec_foreign_batch.h; NULL: none has started */
     struct arena batch_mem;
     bool fired;             /* triggers may have changed the children that a batch has listed */

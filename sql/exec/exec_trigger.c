@@ -1,5 +1,7 @@
 #include "sql/exec/exec_trigger.h"
 
+#include "sql/exec/exec_foreign.h"
+#include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
@@ -14,6 +16,7 @@ static const enum trigger_event row_events[ROW_EVENTS] = {TRIGGER_INSERT, TRIGGE
 /* The state of one event on one relation. */
 struct event_state {
     bool begun;
+    bool closed;     /* a trigger has seen its transition tables, so later rows go to new ones */
     uint64_t n_ends; /* only the AFTER STATEMENT triggers of the last end fire */
     struct row_buffer old_rows, new_rows;
 };
@@ -28,10 +31,16 @@ struct run_triggers {
     struct relation_state *relations;
     struct row_buffer queue;
     size_t n_taken;
+    uint32_t open_table; /* of the row whose events end the queue, until its end is marked; or 0 */
+    size_t open_row;     /* where they begin */
+    bool is_firing;      /* one of the queue */
 };
 
 struct event_head {
-    const struct object *trigger, *relation;
+    const struct object *trigger; /* NULL: it marks the end of a row's foreign key events */
+    const struct object *relation;
+    size_t row;     /* where the events of its row or statement begin in the queue */
+    size_t foreign; /* the foreign_position() when it was queued */
     struct event_state *state;
     enum trigger_event event;
     uint64_t n_ends;
@@ -87,6 +96,7 @@ out:
 static enum status fire(struct run *r, struct trigger_call *call, struct arena *mem,
                         struct datum *out, struct err *err)
 {
+    bool *was_firing = r->firing;
     struct row_buffer result;
     enum status st;
 
@@ -96,7 +106,7 @@ static enum status fire(struct run *r, struct trigger_call *call, struct arena *
     call->result = &result;
     r->firing = &r->trigger_changed_target;
     st = trigger_invoke(r->o.pool, call, err);
-    r->firing = NULL;
+    r->firing = was_firing;
     call->result = NULL;
     *out = st == ST_OK ? *result.first.rows[0] : datum_null(TYPE_RECORD);
     return st;
@@ -272,24 +282,25 @@ out:
 static struct event_state *state_of(const struct trigger_target *t, enum trigger_event event)
 {
     struct run *r = t->run;
-    struct relation_state *s;
+    struct relation_state *found = NULL;
     size_t i = 0;
 
     if (r->triggers == NULL) {
         r->triggers = arena_zalloc(r->mem, sizeof *r->triggers);
         buffer_init(&r->triggers->queue, r, run_take(r), EVENT_WIDTH);
     }
-    for (s = r->triggers->relations; s != NULL && s->relation->id != t->triggers->relation->id;)
-        s = s->next;
-    if (s == NULL) {
-        s = arena_zalloc(r->mem, sizeof *s);
-        s->relation = t->triggers->relation;
-        s->next = r->triggers->relations;
-        r->triggers->relations = s;
-    }
     while (row_events[i] != event)
         i++;
-    return &s->events[i];
+    for (struct relation_state *s = r->triggers->relations; s != NULL; s = s->next)
+        if (s->relation->id == t->triggers->relation->id && !s->events[i].closed)
+            found = s; /* the oldest */
+    if (found == NULL) {
+        found = arena_zalloc(r->mem, sizeof *found);
+        found->relation = t->triggers->relation;
+        found->next = r->triggers->relations;
+        r->triggers->relations = found;
+    }
+    return &found->events[i];
 }
 
 enum status triggers_begin_statement(const struct trigger_target *t, unsigned events,
@@ -327,6 +338,8 @@ static enum status enqueue(const struct trigger_target *t, const struct occasion
 
     head.state = state_of(t, o->event);
     head.n_ends = head.state->n_ends;
+    head.row = t->run->triggers->queue.n;
+    head.foreign = t->run->foreign != NULL ? foreign_position(t->run->foreign) : 0;
     for (size_t i = 0; i < t->triggers->n; i++) {
         bool fires;
 
@@ -339,9 +352,29 @@ static enum status enqueue(const struct trigger_target *t, const struct occasion
         }
         head.trigger = t->triggers->items[i].object;
         TRY(buffer_add(&t->run->triggers->queue, event, err));
+        t->run->triggers->open_table = o->for_each_row ? head.relation->id : 0;
+        t->run->triggers->open_row = head.row;
     }
 out:
     return st;
+}
+
+enum status triggers_end_row(struct run *r, uint32_t table, struct err *err)
+{
+    struct run_triggers *all = r->triggers;
+    const struct event_head head = {.row = all->open_row, .foreign = foreign_position(r->foreign)};
+    const struct datum mark[EVENT_WIDTH] = {{.type = TYPE_BYTEA, .s = bytes_of(&head, sizeof head)},
+                                            datum_null(TYPE_RECORD),
+                                            datum_null(TYPE_RECORD)};
+    bool is_open = all->open_table == table;
+
+    all->open_table = 0;
+    return is_open ? buffer_add(&all->queue, mark, err) : ST_OK;
+}
+
+bool triggers_are_queued(const struct run *r)
+{
+    return r->triggers != NULL && r->triggers->n_taken < r->triggers->queue.n;
 }
 
 static enum status collect(const struct trigger_target *t, const struct datum *row,
@@ -383,15 +416,74 @@ enum status triggers_end_statement(const struct trigger_target *t, unsigned even
     return st;
 }
 
+static enum status lock_freed_keys(struct run *r, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (r->freed != NULL && r->freed->n > 0)
+        TRY(freed_lock(r->freed, r->o.txn, err));
+    if (r->kept != NULL && r->kept->n > 0)
+        TRY(freed_lock(r->kept, r->o.txn, err));
+out:
+    return st;
+}
+
+static enum status settle_all(struct run *r, struct err *err)
+{
+    enum status st = r->foreign != NULL ? foreign_settle(r->foreign, err) : ST_OK;
+
+    if (st == ST_OK)
+        st = lock_freed_keys(r, err);
+    r->settled = st == ST_OK;
+    return st;
+}
+
+/* PostgreSQL fires a row's triggers in the order of their names, and these are those of its foreign
+ * keys. Their numbers vary, so a name that begins like them counts as a later one. */
+static bool follows_foreign_keys(const struct object *trigger)
+{
+    return strcmp(trigger_name(trigger), "RI_ConstraintTrigger") > 0;
+}
+
+/* Settles the foreign key events that precede the trigger event which was taken last. */
+static enum status settle_before(struct run *r, const struct event_head *of, struct arena *mem,
+                                 struct err *err)
+{
+    struct run_triggers *all = r->triggers;
+    size_t end = of->foreign;
+    enum status st = ST_OK;
+
+    for (size_t i = all->n_taken; i < all->queue.n && follows_foreign_keys(of->trigger); i++) {
+        const struct datum *event;
+        struct event_head next;
+
+        TRY(buffer_read(&all->queue, i, mem, &event, err));
+        memcpy(&next, event[0].s.ptr, sizeof next);
+        if (next.row != of->row)
+            break;
+        end = next.foreign;
+    }
+    st = foreign_settle_before(r->foreign, end, err);
+out:
+    return st;
+}
+
+static bool is_due(const struct event_head *head)
+{
+    return head->trigger != NULL &&
+           (head->trigger->trigger->for_each_row || head->n_ends == head->state->n_ends);
+}
+
 static enum status fire_queued(struct run *r, const struct datum *event, struct arena *mem,
                                struct err *err)
 {
     struct event_head head;
     struct trigger_call call;
     struct datum ignored;
+    enum status st = ST_OK;
 
     memcpy(&head, event[0].s.ptr, sizeof head);
-    if (!head.trigger->trigger->for_each_row && head.n_ends != head.state->n_ends)
+    if (!is_due(&head))
         return ST_OK;
     call = (struct trigger_call){.trigger = head.trigger,
                                  .relation = head.relation,
@@ -402,23 +494,56 @@ static enum status fire_queued(struct run *r, const struct datum *event, struct 
                                  .new_rows = &head.state->new_rows};
     if (r->o.deferred != NULL && deferred_trigger_waits(r->o.deferred, head.trigger))
         return deferred_trigger_add(r, &call, err);
-    return fire(r, &call, mem, &ignored, err);
+    if (r->foreign != NULL)
+        TRY(settle_before(r, &head, mem, err));
+    if (!is_due(&head)) /* an action has queued the statement's triggers again */
+        return ST_OK;
+    TRY(lock_freed_keys(r, err));
+    head.state->closed |=
+        head.trigger->trigger->old_table != NULL || head.trigger->trigger->new_table != NULL;
+    r->triggers->is_firing = true;
+    st = fire(r, &call, mem, &ignored, err);
+    r->triggers->is_firing = false;
+out:
+    return st;
 }
 
 enum status triggers_finish(struct run *r, struct err *err)
 {
-    struct run_triggers *all = r->triggers;
-    struct arena *mem = run_take(r);
+    struct arena *mem = NULL;
     const struct datum *event;
     enum status st = ST_OK;
 
-    while (all->n_taken < all->queue.n) {
+    for (;;) {
+        if (r->foreign != NULL && !triggers_are_queued(r))
+            TRY(foreign_settle_before(r->foreign, SIZE_MAX, err));
+        if (!triggers_are_queued(r))
+            break;
+        mem = mem != NULL ? mem : run_take(r);
         arena_reset(mem);
         TRY(run_check(r, err));
-        TRY(buffer_read(&all->queue, all->n_taken++, mem, &event, err));
+        TRY(buffer_read(&r->triggers->queue, r->triggers->n_taken++, mem, &event, err));
         TRY(fire_queued(r, event, mem, err));
     }
+    st = settle_all(r, err);
 out:
+    return st;
+}
+
+enum status triggers_settle_callers(const struct run *caller, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (; st == ST_OK && caller != NULL; caller = caller->caller) {
+        struct run *r = (struct run *)(uintptr_t)caller; /* it is suspended in fire_queued() */
+
+        if (r->triggers == NULL || !r->triggers->is_firing || r->settled)
+            continue;
+        r->triggers->is_firing =
+            false; /* the BEFORE triggers of its actions must not return here */
+        st = settle_all(r, err);
+        r->triggers->is_firing = true;
+    }
     return st;
 }
 

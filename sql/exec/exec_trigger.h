@@ -55,8 +55,14 @@ enum status triggers_after_row(const struct trigger_target *t, const struct datu
 /* Queues the AFTER STATEMENT triggers, in place of those that the run has queued before. */
 enum status triggers_end_statement(const struct trigger_target *t, unsigned events,
                                    struct err *err) MRD_CHECKED;
-/* Fires or defers what the run has queued. */
+/* Call it once the foreign key events of a row of this table are noted, if r->triggers is set. */
+enum status triggers_end_row(struct run *r, uint32_t table, struct err *err) MRD_CHECKED;
+bool triggers_are_queued(const struct run *r);
+/* Fires or defers what the run has queued, and settles its foreign keys in between (G3). */
 enum status triggers_finish(struct run *r, struct err *err) MRD_CHECKED;
+/* Before a schema change: settles all foreign keys of the runs that wait for an AFTER trigger,
+ * because their events rely on the old definitions. `caller` is the innermost run, or NULL. */
+enum status triggers_settle_callers(const struct run *caller, struct err *err) MRD_CHECKED;
 void triggers_close(struct run *r);
 
 /* exec_trigger_tsvector.c: runs a built-in trigger function on the new row. */

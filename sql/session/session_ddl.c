@@ -11,6 +11,7 @@
 #include "sql/bind/result_domain.h"
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/session/restriction.h"
@@ -527,6 +528,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
 
     arena_init(&rows.mem, s->pool.budget);
     session_thin_catalogs(s);
+    TRY(triggers_settle_callers(session_routine_caller(s), err));
     TRY(session_catalog(s, err)); /* says who runs it */
     TRY(check_writable(s, stmt, err));
     TRY(session_check_building(s, stmt, err));

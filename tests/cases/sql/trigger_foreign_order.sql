@@ -1,0 +1,88 @@
+-- AFTER triggers and foreign keys take turns, row by row and in the order of their names.
+create table log (n serial, what text);
+create table p (id int primary key);
+create table c (id int primary key, p int references p on delete cascade on update cascade);
+create table g (id int primary key, c int references c on delete cascade);
+create function note() returns trigger language plpgsql as $$
+begin
+    insert into log (what) select format('%s %s c=%s g=%s', tg_name,
+        case when tg_level = 'ROW' then old::text end,
+        (select array_agg(c.p order by id) from c), (select array_agg(id order by id) from g));
+    return null;
+end $$;
+create function fill() returns void language sql as $$
+    insert into p values (1), (2); insert into c values (1, 1), (2, 2);
+    insert into g values (1, 1), (2, 2) $$;
+create view logged as select what from log order by n;
+create trigger "A_early" after delete or update on p for each row execute function note();
+create trigger late after delete or update on p for each row execute function note();
+create trigger whole after delete on p execute function note();
+select fill();
+update p set id = id + 10;
+delete from p;
+select * from logged;
+delete from log;
+-- The events of an action come after all that were queued before.
+create trigger "B_child" after delete on c for each row execute function note();
+create trigger child after delete on c for each row execute function note();
+create trigger grandchild after delete on g for each row execute function note();
+drop trigger "A_early" on p;
+select fill();
+delete from p;
+select * from logged;
+delete from log;
+-- So they do if only the children have triggers.
+drop trigger late on p;
+drop trigger whole on p;
+select fill();
+delete from p;
+select * from logged;
+delete from log;
+-- An early trigger can make the parent; a late one cannot, except for the next row.
+create function make_parent() returns trigger language plpgsql as $$
+begin
+    insert into p values (new.p + tg_argv[0]::int) on conflict do nothing;
+    return null;
+end $$;
+create trigger "A_make" after insert on c for each row execute function make_parent(0);
+insert into c values (1, 1), (2, 2);
+drop trigger "A_make" on c;
+create trigger make after insert on c for each row execute function make_parent(1);
+insert into c values (5, 5);
+insert into c values (3, 2), (4, 3), (5, 4);
+select * from p order by id;
+drop table g, c, p;
+-- An early trigger can move the children away before a key is checked.
+create table p (id int primary key);
+create table c (id int primary key, p int references p);
+insert into p values (0), (1), (2);
+insert into c values (1, 1), (2, 2);
+create function adopt() returns trigger language plpgsql as $$
+begin
+    update c set p = 0 where p = old.id;
+    return null;
+end $$;
+create trigger "Adopt" after delete on p for each row execute function adopt();
+delete from p where id > 0;
+select * from c order by id;
+drop table c, p;
+-- Rows that an action changes after a trigger has seen a transition table go to a new one.
+create table a (id int primary key);
+create table m (id int primary key, a int references a on delete cascade);
+create table m2 (id int primary key, m int references m on delete cascade);
+create table z (id int primary key, a int references a on delete cascade,
+    m2 int references m2 on delete cascade);
+create function gone() returns trigger language plpgsql as $$
+begin
+    insert into log (what) select array_agg(id order by id)::text from removed;
+    return null;
+end $$;
+create trigger gone after delete on z referencing old table as removed execute function gone();
+insert into a values (1);
+insert into m values (1, 1);
+insert into m2 values (1, 1);
+insert into z values (1, 1, null), (2, null, 1);
+delete from a;
+select * from logged;
+drop table z, m2, m, a, log cascade;
+drop function note, fill, make_parent, adopt, gone;
