@@ -1,5 +1,7 @@
-/* The system column ctid, which is computed from the primary key: see sql/func/func_ctid.h. */
+/* The system columns that are computed from the primary key: ctid (sql/func/func_ctid.h), and the
+ * key of a row's changes. */
 #include "sql/bind/bind_int.h"
+#include "sql/func/change_json.h"
 #include "sql/func/func_ctid.h"
 #include "sql/reject.h"
 
@@ -18,6 +20,11 @@ static struct bx *call(struct binder *b, const struct func *f, struct bx **args,
     return e;
 }
 
+static const char *name_of(const struct expr *e)
+{
+    return e->column.names[e->column.n_names - 1];
+}
+
 /* *out is the table of the block that e refers to, or NULL. */
 static enum status find_table(const struct block *k, const struct expr *e, const struct rte **out,
                               struct err *err)
@@ -33,7 +40,7 @@ static enum status find_table(const struct block *k, const struct expr *e, const
             continue;
         if (*out != NULL && *out != c->rte)
             return reject_at(err, e->pos, SQLSTATE_AMBIGUOUS_COLUMN,
-                             "column reference \"ctid\" is ambiguous");
+                             "column reference \"%s\" is ambiguous", name_of(e));
         *out = c->rte;
     }
     return ST_OK;
@@ -76,9 +83,12 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
     if (r == NULL)
         return ST_OK;
     if (is_stored(b, k))
-        return bind_unsupported(err, e->pos, "ctid in a view or another stored expression");
+        return bind_unsupported(
+            err, e->pos,
+            arena_printf(b->mem, "%s in a view or another stored expression", name_of(e)));
     if (r->table->partitioning != NULL) {
-        (void)bind_unsupported(err, e->pos, "ctid of a partitioned table");
+        (void)bind_unsupported(err, e->pos,
+                               arena_printf(b->mem, "%s of a partitioned table", name_of(e)));
         return err_hint(err, "Use the primary key, or name a partition.");
     }
     key = &r->table->indexes[0];
@@ -91,7 +101,8 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
             return ST_OK;
         TRY(scope_value(b, k, home, at, e->pos, &args[i + 1], err));
     }
-    *out = call(b, &func_ctid, args, key->n_parts + 1, e->pos);
+    *out = call(b, strcmp(name_of(e), "ctid") == 0 ? &func_ctid : &func_change_key, args,
+                key->n_parts + 1, e->pos);
 out:
     return st;
 }

@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/partition_image.h"
+#include "sql/func/change_json.h"
 #include "sql/reject.h"
 
 struct bx *bx_var(struct binder *b, unsigned level, unsigned slot, enum sql_type type,
@@ -375,7 +376,7 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
         found = bind_tableoid(b, k, schema, table, e->pos);
     if (strcmp(name, "xmax") == 0)
         found = bind_xmax(b, k, schema, table);
-    if (strcmp(name, "ctid") == 0)
+    if (strcmp(name, "ctid") == 0 || strcmp(name, CHANGE_KEY_COLUMN) == 0)
         TRY(bind_ctid(b, k, e, &found, err));
     if (found == NULL && table == NULL)
         TRY(bind_whole_row(b, k, e, &found, err));

@@ -118,6 +118,33 @@ static enum status to_watch_json(FUNC_ARGS)
     return st;
 }
 
+static enum status change_key(FUNC_ARGS)
+{
+    struct datum *parts = arena_alloc(mem, n * sizeof *parts);
+    struct buf text = {0};
+    enum status st = ST_OK;
+
+    for (size_t i = 1; i < n; i++)
+        TRY(to_watch_json(env, &args[i], 1, mem, &parts[i], err));
+    buf_put_u8(&text, '[');
+    for (size_t i = 1; i < n; i++) {
+        buf_put(&text, ",", i > 1);
+        change_json_put(&(struct change_json){.env = env, .mem = mem}, &parts[i], 1, &text);
+    }
+    buf_put_u8(&text, ']');
+    st = json_put_made(TYPE_JSONB, env, &text, mem, out, err);
+out:
+    return st;
+}
+
+const struct func func_change_key = {.name = CHANGE_KEY_COLUMN,
+                                     .n_args = 1,
+                                     .args = {FUNC_ANY},
+                                     .variadic = true,
+                                     .result = TYPE_JSONB,
+                                     .volatility = FUNC_STABLE,
+                                     .call = change_key};
+
 static const struct func table[] = {{.name = "to_watch_json",
                                      .n_args = 1,
                                      .args = {FUNC_ELEMENT},

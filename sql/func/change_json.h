@@ -21,4 +21,8 @@ void change_json_put(const struct change_json *x, const struct datum *v, size_t 
 /* Takes the result of converting the document to jsonb. True: write the document again. */
 bool change_json_retries(struct change_json *x, enum status st, const struct err *err);
 
+/* The system column that holds a row's `key`, also where that is a hidden row id. */
+#define CHANGE_KEY_COLUMN "meridian.key"
+extern const struct func func_change_key; /* (table id, key parts ...) */
+
 #endif

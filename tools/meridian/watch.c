@@ -160,6 +160,25 @@ static enum mrd_status read_table(struct mrd_conn *c, const char *name, struct w
     return st;
 }
 
+/* A server of release 0.2.0 has no column for a row's key, and cannot show a hidden row id. */
+static void put_key(FILE *out, struct mrd_conn *c, const struct watch_table *t)
+{
+    static const char column[] = "watched.\"meridian.key\"";
+    struct mrd_rows *rows = NULL;
+    bool has_column;
+    char *probe;
+
+    ASSERT(asprintf(&probe, "SELECT %s FROM %s watched LIMIT 0", column, t->name) >= 0);
+    has_column = mrd_query_values(c, probe, NULL, 0, &rows) != MRD_ERROR ||
+                 strcmp(mrd_error(c)->sqlstate, "42703") != 0;
+    mrd_rows_close(rows);
+    free(probe);
+    (void)fputs(has_column ? column : "jsonb_build_array(", out);
+    for (size_t i = 0; !has_column && i < t->n_key; i++)
+        (void)fprintf(out, "%smeridian.to_watch_json(%s)", i > 0 ? ", " : "", t->key[i]);
+    (void)fputs(has_column ? "" : ")", out);
+}
+
 /* Returns the query, for free(). Its columns are those of a change. */
 static char *snapshot_query(struct mrd_conn *c, const struct flags *f, const struct watch_table *t,
                             int64_t at_ns)
@@ -169,14 +188,11 @@ static char *snapshot_query(struct mrd_conn *c, const struct flags *f, const str
     FILE *out = open_memstream(&sql, &size);
 
     ASSERT(out != NULL && literals != NULL && name != NULL); /* memory is not short */
+    (void)fprintf(
+        out, "SELECT (pg_identify_object('pg_class'::regclass, %s::regclass, 0)).identity, ", name);
+    put_key(out, c, t);
     (void)fprintf(out,
-                  "SELECT (pg_identify_object('pg_class'::regclass, %s::regclass, 0)).identity,"
-                  " jsonb_build_array(",
-                  name);
-    for (size_t i = 0; i < t->n_key; i++)
-        (void)fprintf(out, "%smeridian.to_watch_json(%s)", i > 0 ? ", " : "", t->key[i]);
-    (void)fprintf(out,
-                  "), meridian.to_watch_json(watched.*) FROM %s watched AS OF SYSTEM TIME %" PRId64,
+                  ", meridian.to_watch_json(watched.*) FROM %s watched AS OF SYSTEM TIME %" PRId64,
                   t->name, at_ns);
     watch_put_condition(out, t, literals, f->n_prefix);
     (void)fclose(out);

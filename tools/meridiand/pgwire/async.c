@@ -35,11 +35,30 @@ static void put_ascii_json(struct wire *w, struct bytes json)
     wire_put_u8(w, 0);
 }
 
-static void put_notification(void *conn, const struct notification *n)
-{
-    struct wire *w = &((struct conn *)conn)->w;
-    size_t m = wire_begin(w, 'A');
+struct delivery {
+    struct wire *w;
+    struct err failure; /* nothing is sent after it */
+};
 
+/* As in PostgreSQL, a notification that the client's encoding cannot hold ends the session. */
+static bool is_deliverable(struct delivery *d, const struct notification *n)
+{
+    const struct charset *charset = d->w->charset;
+
+    return d->failure.st == ST_OK &&
+           (n->pid == 0 || !charset_converts(charset) ||
+            (charset_check(charset, bytes_str(n->channel), &d->failure) == ST_OK &&
+             charset_check(charset, n->payload, &d->failure) == ST_OK));
+}
+
+static void put_notification(void *delivery, const struct notification *n)
+{
+    struct wire *w = ((struct delivery *)delivery)->w;
+    size_t m;
+
+    if (!is_deliverable(delivery, n))
+        return;
+    m = wire_begin(w, 'A');
     wire_put_u32(w, n->pid);
     wire_put_str(w, n->channel);
     if (n->pid == 0 && charset_converts(w->charset))
@@ -51,13 +70,22 @@ static void put_notification(void *conn, const struct notification *n)
 
 bool async_put_queued(struct conn *c)
 {
+    struct delivery d;
     struct err err;
+    enum status st;
 
+    d.w = &c->w;
+    d.failure.st = ST_OK;
     /* A client that reads nothing is idle too. Its next message lifts this limit. */
     if (c->idle_limit_ms != 0 && c->w.send_until_mono_ns == 0)
         c->w.send_until_mono_ns = mono_now() + c->idle_limit_ms * NS_PER_MS;
-    if (outbox_drain(c->outbox, put_notification, c, &err) == ST_OK)
+    st = outbox_drain(c->outbox, put_notification, &d, &err);
+    if (d.failure.st != ST_OK) {
+        err = d.failure;
+        (void)err_hint(&err, "Listen with client_encoding set to UTF8.");
+    } else if (st == ST_OK) {
         return true;
+    }
     metric_add(c->f->m_errors, 1);
     encode_error(&c->w, "FATAL", &err);
     log_event(c->f->opts.log, LOG_INFO, "pg.fatal", "client=%s sqlstate=%s error=\"%s\"", c->peer,
