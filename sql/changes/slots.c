@@ -121,6 +121,11 @@ static enum status try_lock(struct session *s, const char *name, bool wait, stru
     *out = st == ST_OK && (got || MUTATED(slot_shared)) ? h : NULL;
     if (*out == NULL)
         unlock(s, h);
+    /* The node's lease has lapsed meanwhile. The holder was new, so the session has lost nothing. */
+    if (st == ST_REJECT && err != NULL &&
+        strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0)
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                       "this node was unreachable while it locked replication slot \"%s\"", name);
     return st;
 }
 
