@@ -102,6 +102,16 @@ static enum status refuse_in_use(const char *name, uint32_t pid, struct err *err
                     ADVISORY_LEASE_S);
 }
 
+/* The node's lease may lapse while a slot is taken. Its holder is new, so nothing else is lost. */
+static enum status explain_lapse(const char *name, enum status st, struct err *err)
+{
+    if (st != ST_REJECT || err == NULL ||
+        strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) != 0)
+        return st;
+    return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                   "this node was unreachable while it locked replication slot \"%s\"", name);
+}
+
 /* *out is NULL if another session has the lock. */
 static enum status try_lock(struct session *s, const char *name, bool wait, struct held_slot **out,
                             struct err *err)
@@ -121,12 +131,7 @@ static enum status try_lock(struct session *s, const char *name, bool wait, stru
     *out = st == ST_OK && (got || MUTATED(slot_shared)) ? h : NULL;
     if (*out == NULL)
         unlock(s, h);
-    /* The node's lease has lapsed meanwhile. The holder was new, so the session has lost nothing. */
-    if (st == ST_REJECT && err != NULL &&
-        strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0)
-        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                       "this node was unreachable while it locked replication slot \"%s\"", name);
-    return st;
+    return explain_lapse(name, st, err);
 }
 
 /* Locks the name, whether or not such a slot exists. It briefly waits for a session that is between
@@ -147,6 +152,22 @@ static enum status lock_name(struct session *s, const char *name, bool wait, str
     return st;
 }
 
+struct taking {
+    struct session *s;
+    const struct held_slot *slot;
+};
+
+/* LR6: a session that stood still after it got the lock must not displace its successor. */
+static enum status check_lock(void *arg, struct err *err)
+{
+    const struct taking *t = arg;
+    const struct txn_patience how = session_patience(t->s);
+    tstamp until;
+
+    return advisory_lease(t->s->db->advisory, &t->slot->holder, txn_now(t->s->db->opts.space), &how,
+                          &until, err);
+}
+
 /* Claims the row of a name that was just locked. ST_NOTFOUND if there is none, or if it was
  * abandoned: a temporary slot whose lock was free has lost its session. */
 static enum status claim(struct session *s, struct held_slot *h, struct err *err)
@@ -156,7 +177,11 @@ static enum status claim(struct session *s, struct held_slot *h, struct err *err
     struct catalog *all = NULL;
     enum status st;
 
-    TRY(slot_row_claim(table, h->row.name, (uint32_t)s->env.pid, &h->mem, &h->row, err));
+    st = slot_row_claim(
+        table, h->row.name,
+        (struct slot_claimant){(uint32_t)s->env.pid, check_lock, &(struct taking){s, h}}, &h->mem,
+        &h->row, err);
+    TRY(explain_lapse(h->row.name, st, err));
     TRY(catalog_cache_current(s->db->cache, &table.how, &lease, &all, err));
     if (h->row.temporary || !slot_has_database(all, &h->row)) {
         TRY(slot_row_delete(table, &h->row, err));

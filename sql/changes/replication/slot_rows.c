@@ -13,6 +13,7 @@ enum { TEMPORARY_BIT = 1, STREAMING_BIT = 2 };
 
 /* The argument of a transaction. */
 struct work {
+    struct slot_claimant claimant;
     struct slot_row row;
     struct arena *mem;
     struct {
@@ -160,11 +161,11 @@ enum status slot_rows_list(struct slot_table t, struct arena *mem, struct slot_r
 static enum status claim_row(struct txn *t, void *arg, struct err *err)
 {
     struct work *w = arg;
-    uint32_t pid = w->row.pid;
     enum status st;
 
     TRY(lock_row(t, w->row.name, w->mem, &w->row, err));
-    w->row.pid = pid;
+    TRY(w->claimant.check(w->claimant.arg, err));
+    w->row.pid = w->claimant.pid;
     w->row.streaming = false;
     w->row.claim++;
     st = write_row(t, w, err);
@@ -172,10 +173,10 @@ out:
     return st;
 }
 
-enum status slot_row_claim(struct slot_table t, const char *name, uint32_t pid, struct arena *mem,
-                           struct slot_row *out, struct err *err)
+enum status slot_row_claim(struct slot_table t, const char *name, struct slot_claimant by,
+                           struct arena *mem, struct slot_row *out, struct err *err)
 {
-    struct work w = {.row = {.name = name, .pid = pid}, .mem = mem};
+    struct work w = {.claimant = by, .row.name = name, .mem = mem};
     enum status st =
         txn_run(t.space, (struct txn_work){claim_row, &w, .idempotent = true}, &t.how, err);
 

@@ -42,9 +42,15 @@ enum status slot_rows_list(struct slot_table t, struct arena *mem, struct slot_r
 /* The same in the caller's read-only transaction. */
 enum status slot_rows_read(struct txn *t, struct arena *mem, struct slot_row **out, size_t *out_n,
                            struct err *err) MRD_CHECKED;
-/* Claims a slot for the session `pid`, and returns its row in mem. ST_NOTFOUND: there is none. */
-enum status slot_row_claim(struct slot_table t, const char *name, uint32_t pid, struct arena *mem,
-                           struct slot_row *out, struct err *err) MRD_CHECKED;
+struct slot_claimant {
+    uint32_t pid;
+    /* Called with the row locked. An error leaves the claim to its present holder. */
+    enum status (*check)(void *arg, struct err *err);
+    void *arg;
+};
+/* Claims a slot for a session, and returns its row in mem. ST_NOTFOUND: there is none. */
+enum status slot_row_claim(struct slot_table t, const char *name, struct slot_claimant by,
+                           struct arena *mem, struct slot_row *out, struct err *err) MRD_CHECKED;
 /* Writes a new row. 42710 if another session has created one of that name. */
 enum status slot_row_create(struct slot_table t, const struct slot_row *row,
                             struct err *err) MRD_CHECKED;
