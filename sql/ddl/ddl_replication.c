@@ -201,6 +201,10 @@ enum status ddl_record_table_event(struct change *c, const struct table *was, co
     if (was == NULL)
         return table_event_record(
             c->txn, &(struct table_event){.kind = TABLE_CREATED, .table_id = t->id}, err);
+    /* Its later writes would have no steps, and would hide the earlier ones of the same rows. */
+    if (t != NULL && !is_tracked_for_publication(c, t))
+        return table_event_record(
+            c->txn, &(struct table_event){.kind = TABLE_UNRECORDED, .table_id = t->id}, err);
     if (!replaces && !txn_has_steps(c->txn))
         return ST_OK;
     return record_end(c, was, (struct table_event){.kind = TABLE_CHANGED}, err);

@@ -142,12 +142,11 @@ static void check_table(struct replay *r, const struct event *events, size_t n_e
     for (size_t i = 0; i < n_events; i++) {
         if (events[i].table != r->table)
             continue;
-        require(r, is_sent || r->before->published,
-                "a change is sent though the table is not published");
+        require(r, is_sent, "a change is sent though the table is not published");
         apply(r, &events[i]);
     }
     if (!is_sent)
-        return; /* a slot has sent only the writes that precede the ALTER PUBLICATION */
+        return;
     require(r,
             r->batch->from_slot ||
                 r->has_schema_event != same_shape(&r->before->shape, &r->after->shape),

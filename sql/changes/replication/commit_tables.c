@@ -35,16 +35,13 @@ static bool has_types(const struct catalog *c, const struct table *t)
     return true;
 }
 
+/* Publications keep the ids of dropped tables and schemas. */
 static struct earlier_table describe(const struct commit_source *from, const struct table_event *e)
 {
-    const struct table *last = catalog_table_by_id(from->after, e->table_id);
     struct earlier_table t = {*e, has_types(from->after, e->was) ? from->after : from->before, 0};
 
-    if (e->database != from->publications->database || !has_types(t.catalog, e->was))
-        return t;
-    t.actions = publications_own_actions(from->after, from->publications, e->was);
-    if (t.actions == 0 && (last == NULL || !last->changes)) /* it was published until then */
-        t.actions = publications_own_actions(from->before, from->publications, e->was);
+    if (e->database == from->publications->database && has_types(t.catalog, e->was))
+        t.actions = publications_own_actions(from->after, from->publications, e->was);
     return t;
 }
 
