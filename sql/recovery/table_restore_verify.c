@@ -2,8 +2,11 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/compare.h"
+#include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/digest.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
@@ -28,7 +31,8 @@ static void add_statement(void *arg, const struct dump_statement *statement)
 }
 
 /* Placement is left out, because a policy of the cluster may rightly become the table's own. */
-static void print_side(struct side *side, struct catalog *c, const struct object *const *tables)
+static void print_side(struct side *side, struct catalog *c, const struct object *const *objects,
+                       size_t n)
 {
     struct restore_run *run = side->run;
     struct dump_options o = restore_dump_options(run);
@@ -45,7 +49,7 @@ static void print_side(struct side *side, struct catalog *c, const struct object
     if (run->request.kind == RESTORE_DATABASE)
         dump_database_contents(&o);
     else
-        dump_objects(&o, tables, run->request.n_tables);
+        dump_objects(&o, objects, n);
     session_leave_catalog(run->session, &saved);
 }
 
@@ -73,19 +77,23 @@ static void warn_of_difference(void *arg, const char *text, bool is_restored)
 enum status restore_verify_definitions(struct restore_run *run, restore_omitted_fn is_omitted,
                                        const void *arg, struct err *err)
 {
-    const struct restore_spec *r = &run->request;
-    const struct object **tables = arena_alloc(&run->mem, (r->n_tables + 1) * sizeof *tables);
+    size_t n, n_staged = 0;
+    const struct object **objects = restore_named_objects(run, &n);
     struct side source = {.run = run, .is_omitted = is_omitted, .arg = arg};
     struct side restored = {.run = run};
     enum status st;
 
-    for (size_t i = 0; i < r->n_tables; i++)
-        tables[i] = catalog_object_by_id(run->named, r->tables[i].source);
-    print_side(&source, run->named, tables);
+    print_side(&source, run->named, objects, n);
     TRY(session_catalog(run->session, err));
-    for (size_t i = 0; i < r->n_tables; i++)
-        TRY(restore_find_in_catalog(run, r->tables[i].source, &tables[i], err));
-    print_side(&restored, run->session->catalog, tables);
+    for (size_t i = 0; i < n; i++) {
+        const struct catalog *now = run->session->catalog;
+        const struct object *o = objects[i];
+
+        objects[n_staged] = o->extension != NULL ? extension_installed(now, o->extension->of)
+                                                 : restore_namesake(run->named, o, now, &run->mem);
+        n_staged += objects[n_staged] != NULL;
+    }
+    print_side(&restored, run->session->catalog, objects, n_staged);
     definitions_compare(&source.texts, &restored.texts, warn_of_difference, run);
 out:
     ARRAY_FINI(&source.texts);
@@ -94,13 +102,6 @@ out:
 }
 
 /* Rows */
-
-static bool add_count(void *arg, const struct datum *values, size_t n)
-{
-    (void)n;
-    *(uint64_t *)arg += (uint64_t)values[0].i;
-    return true;
-}
 
 static bool count_row(void *arg, const struct datum *values, size_t n)
 {
@@ -129,47 +130,61 @@ static enum status check_table(struct restore_run *run, const char *staged, cons
     return job_task_check(run->task, err);
 }
 
-/* Deletes in a table in use cascade to the staged tables that are interleaved in it. */
-static bool may_lose_rows(const struct restore_spec *r, const struct table *t)
+static bool has_rows(const struct restore_run *run, const struct object *o)
 {
-    return r->kind == RESTORE_TABLES && !r->drop_foreign_keys && t->n_levels > 0 &&
-           !restore_spec_has(r, t->levels[0].table);
+    return o->table != NULL && o->table->partitioning == NULL && !o->table->unpopulated &&
+           restore_includes(&run->request, run->then, o);
 }
 
-enum status restore_verify_rows(struct restore_run *run, struct err *err)
+static enum status begin_check(struct restore_run *run, const struct object *o, struct err *err)
+{
+    job_task_progress(
+        run->task, run->n_rows,
+        arena_printf(&run->mem, "the check of %s", names_show_full(run->then, o, &run->mem)));
+    return job_task_check(run->task, err);
+}
+
+enum status restore_verify_digests(struct restore_run *run, struct err *err)
 {
     const struct catalog *then = run->then;
-    uint64_t n_rows = 0;
-    const struct sql_sink sink = {.arg = &n_rows, .row = add_count};
-    bool exact = true;
+    struct restore_comparison c = {
+        .space = run->db->opts.space, .stop = job_task_stop_flag(run->task), .source = run->source};
     enum status st = ST_OK;
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        const uint64_t n_before = n_rows;
-        const char *staged, *shown;
+        const struct object *staged;
 
-        if (o->table == NULL || o->table->partitioning != NULL || o->table->unpopulated ||
-            !restore_includes(&run->request, then, o))
+        if (!has_rows(run, o))
+            continue;
+        TRY(begin_check(run, o, err));
+        TRY(restore_find_staged(run, o->id, &staged, err));
+        c.tables = (struct mapping_options){run->source->all, run->session->catalog, o->table,
+                                            staged->table, &run->request};
+        TRY(restore_compare_digests(&c, err));
+    }
+out:
+    return st;
+}
+
+enum status restore_verify_constraints(struct restore_run *run, struct err *err)
+{
+    const struct catalog *then = run->then;
+    enum status st = ST_OK;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        uint64_t n_rows = 0;
+        const struct sql_sink sink = {.arg = &n_rows, .row = count_row};
+        const char *staged;
+
+        if (!has_rows(run, o))
             continue;
         staged = names_show_full(run->named, catalog_object_by_id(run->named, o->id), &run->mem);
-        shown = names_show_full(then, o, &run->mem);
-        exact &= !may_lose_rows(&run->request, o->table);
-        job_task_progress(run->task, run->n_rows,
-                          arena_printf(&run->mem, "the check of %s", shown));
-        TRY(job_task_check(run->task, err));
-        TRY(session_run(run->session,
-                        arena_printf(&run->mem, "SELECT pg_catalog.count(*) FROM %s", staged),
+        TRY(begin_check(run, o, err));
+        TRY(session_run(run->session, arena_printf(&run->mem, "SELECT 1 FROM %s LIMIT 1", staged),
                         &sink, err));
-        if (n_rows > n_before)
-            TRY(check_table(run, staged, shown, err));
+        if (n_rows > 0)
+            TRY(check_table(run, staged, names_show_full(then, o, &run->mem), err));
     }
-    if (n_rows == run->n_rows || (n_rows < run->n_rows && !exact))
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                  "the restored tables have %" PRIu64 " rows, but the source has %" PRIu64, n_rows,
-                  run->n_rows);
-    st = err_hint(err, "Nothing was published. Run the restore again, and report it if it fails "
-                       "again.");
 out:
     return st;
 }
