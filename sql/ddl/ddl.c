@@ -141,6 +141,22 @@ struct order {
     int n_attempts; /* of a change in a transaction of its own */
 };
 
+struct touched {
+    uint32_t id;
+    const struct table *now; /* NULL: dropped */
+    struct touched *next;
+};
+
+static enum status follow_logging(struct change *c, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (const struct touched *x = c->touched; st == ST_OK && x != NULL; x = x->next)
+        if (x->now != NULL && x->now == ddl_latest(c, x->now))
+            st = ddl_follow_logging(c, x->now, err);
+    return st;
+}
+
 static enum status run_watched(struct change *c, const struct order *o, struct err *err)
 {
     struct uses *watching = watch_into(c->watch, c->claims != NULL ? &c->claims->seen : NULL);
@@ -152,6 +168,9 @@ static enum status run_watched(struct change *c, const struct order *o, struct e
     TRY(o->fn(c, o->arg, err));
     if (checked)
         TRY(ddl_check_authorized(c, o->env->stmt, err));
+    if (o->env->stmt != NULL &&
+        (o->env->stmt->kind == STMT_CREATE_TABLE || o->env->stmt->kind == STMT_ALTER_TABLE))
+        TRY(follow_logging(c, err));
 out:
     watch_into(c->watch, watching);
     return st;
@@ -337,6 +356,8 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
         st = ddl_require_types(c, o, err);
     if (st == ST_OK)
         st = ddl_check_row_types(c, o, err);
+    if (st == ST_OK && o->kind == OBJECT_SCHEMA)
+        st = ddl_record_schema_event(c, o, err);
     if (st != ST_OK)
         return st;
     own.after_builtin = comes_after_builtin(c, o);
@@ -391,12 +412,6 @@ enum status ddl_take_id(struct change *c, uint32_t *out, struct err *err)
     return st;
 }
 
-struct touched {
-    uint32_t id;
-    const struct table *now; /* NULL: dropped */
-    struct touched *next;
-};
-
 static void remember(struct change *c, uint32_t id, const struct table *now)
 {
     struct touched *t = arena_alloc(c->mem, sizeof *t);
@@ -409,15 +424,27 @@ static void remember(struct change *c, uint32_t id, const struct table *now)
         uses_add(&c->touched_rows, row_of_name(now->schema, now->indexes[i].name));
 }
 
+static const struct touched *find_touched(const struct change *c, uint32_t id)
+{
+    const struct touched *x = uses_has(&c->touched_rows, id) ? c->touched : NULL;
+
+    while (x != NULL && x->id != id)
+        x = x->next;
+    return x;
+}
+
 const struct table *ddl_latest(const struct change *c, const struct table *t)
 {
-    if (t == NULL || !uses_has(&c->touched_rows, t->id))
-        return t;
-    for (const struct touched *x = c->touched; x != NULL; x = x->next) {
-        if (x->id == t->id)
-            return x->now;
-    }
-    return t;
+    const struct touched *x = t == NULL ? NULL : find_touched(c, t->id);
+
+    return x != NULL ? x->now : t;
+}
+
+const struct table *ddl_latest_by_id(const struct change *c, uint32_t id)
+{
+    const struct touched *x = find_touched(c, id);
+
+    return x != NULL ? x->now : catalog_table_by_id(c->catalog, id);
 }
 
 bool ddl_made_index(const struct change *c, const struct table *self, const char *name)
@@ -454,6 +481,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     TRY(ddl_check_row_types(c, &(struct object){.id = t->id, .name = t->name, .table = t}, err));
     ddl_follow_publications(c, was, t);
     TRY(ddl_note_rewrite(c, was, t, err));
+    TRY(ddl_record_table_event(c, was, t, err));
     TRY(ddl_follow_changes(c, was, t, err));
     c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
@@ -478,6 +506,7 @@ enum status delete_table(struct change *c, const struct table *t, struct err *er
     TRY(check_scope(c, t->id, t->name, err));
     TRY(ddl_check_unused(c, t, "DROP TABLE", err));
     c->changed = true;
+    TRY(ddl_record_table_event(c, t, NULL, err));
     TRY(catalog_delete(c->txn, t->id, err));
     TRY(ddl_forget(c, t, 0, err));
     remember(c, t->id, NULL);
@@ -664,6 +693,7 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
             TRY(ddl_check_table(c, list[i], RIGHT_TRUNCATE, err));
     if (s->restart_identity) /* open writers may still need the sequences */
         TRY(ddl_await_writers(c, list, n, TABLE_EXCLUSIVE, err));
+    TRY(ddl_record_truncation(c, s, list, n, err));
     for (size_t i = 0; i < n; i++) {
         TRY(truncate(c, list[i], err));
         if (s->restart_identity)
