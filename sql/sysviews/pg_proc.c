@@ -4,11 +4,8 @@
 #include "sql/func/func_poly.h"
 #include "sql/func/func_send.h"
 #include "sql/parse/deparse.h"
+#include "sql/sysviews/builtin_oids.h"
 #include "sql/sysviews/pg_int.h"
-
-/* Each range ends where the next begins; information_schema lies between the last two. */
-enum { FIRST_IO = 7000, FIRST_FUNC = 8000, FIRST_OPER = 14000 };
-_Static_assert(FIRST_IO + 4 * TYPE_ARRAYS <= FIRST_FUNC, "each type has four I/O functions");
 
 static const char *const io_words[] = {
     [PG_INPUT] = "in", [PG_OUTPUT] = "out", [PG_RECEIVE] = "recv", [PG_SEND] = "send"};
@@ -17,15 +14,15 @@ uint32_t pg_io_oid(enum sql_type t, enum pg_io io)
 {
     static const uint32_t of_arrays[] = {750, 751, 2400, 2401};
 
-    return type_is_array(t) ? of_arrays[io] : FIRST_IO + 4 * type_kind(t) + io;
+    return type_is_array(t) ? of_arrays[io] : BUILTIN_FIRST_IO + 4 * type_kind(t) + io;
 }
 
-/* Returns the OID of func_at(i). A send function has the one that pg_type refers to. */
-static uint32_t oid_of(const struct func *f, size_t i)
+/* A send function has the OID that pg_type refers to. */
+static uint32_t oid_of(const struct func *f)
 {
     if (f->result == TYPE_BYTEA && func_send_of(f->args[0]) == f)
         return pg_io_oid(f->args[0], PG_SEND);
-    return FIRST_FUNC + (uint32_t)i;
+    return builtin_oid(f, false);
 }
 
 /* int4in, date_in */
@@ -79,26 +76,25 @@ uint32_t pg_proc_named(struct bytes name)
 
     for (size_t i = 0; (f = func_at(i)) != NULL; i++)
         if (bytes_eq(bytes_str(f->name), name))
-            return oid_of(f, i);
+            return oid_of(f);
     arena_init(&mem, 0);
     (void)each_io(is_sought, &s);
     arena_fini(&mem);
     return s.found_oid;
 }
 
-static const struct func *func_of(int64_t oid)
+static const struct func *func_of(int64_t stored)
 {
-    const struct func *f;
+    int64_t oid = builtin_current_oid(stored, false), io = oid - BUILTIN_FIRST_IO;
 
-    if (oid >= FIRST_IO && oid < FIRST_FUNC && (oid - FIRST_IO) % 4 == PG_SEND)
-        return func_send_of((enum sql_type)((oid - FIRST_IO) / 4));
-    f = oid < FIRST_FUNC || oid > INT32_MAX ? NULL : func_at((size_t)(oid - FIRST_FUNC));
-    return f != NULL && oid_of(f, (size_t)(oid - FIRST_FUNC)) == oid ? f : NULL;
+    if (oid >= BUILTIN_FIRST_FUNC)
+        return builtin_of_oid(oid, false);
+    return io >= 0 && io % 4 == PG_SEND ? func_send_of((enum sql_type)(io / 4)) : NULL;
 }
 
 const char *pg_proc_name(int64_t oid, struct arena *mem)
 {
-    struct search s = {.oid = oid, .mem = mem};
+    struct search s = {.oid = builtin_current_oid(oid, false), .mem = mem};
     const struct func *f = func_of(oid);
 
     if (f != NULL)
@@ -130,19 +126,14 @@ const char *pg_proc_result(int64_t oid)
 
 /* Operators */
 
-static const struct func *oper_of(int64_t oid)
-{
-    return oid < FIRST_OPER || oid > INT32_MAX ? NULL : oper_at((size_t)(oid - FIRST_OPER));
-}
-
 const struct func *pg_builtin(int64_t oid, bool oper)
 {
-    return oper ? oper_of(oid) : func_of(oid);
+    return oper ? builtin_of_oid(oid, true) : func_of(oid);
 }
 
 const char *pg_oper_name(int64_t oid)
 {
-    const struct func *f = oper_of(oid);
+    const struct func *f = builtin_of_oid(oid, true);
 
     return f == NULL ? NULL : f->name;
 }
@@ -156,7 +147,7 @@ uint32_t pg_oper_named(struct bytes name, size_t *out_n)
     for (size_t i = 0; (f = oper_at(i)) != NULL; i++) {
         if (!bytes_eq(bytes_str(f->name), name))
             continue;
-        found = FIRST_OPER + (uint32_t)i;
+        found = builtin_oid(f, true);
         ++*out_n;
     }
     return found;
@@ -197,7 +188,7 @@ uint32_t pg_signature_oid(const struct pg_signature *s)
         return pg_io_oid(TYPE_ARRAYS, PG_INPUT);
     for (size_t i = 0; (f = s->oper ? oper_at(i) : func_at(i)) != NULL; i++)
         if (takes(f, s))
-            return s->oper ? FIRST_OPER + (uint32_t)i : oid_of(f, i);
+            return s->oper ? builtin_oid(f, true) : oid_of(f);
     return 0;
 }
 
@@ -245,11 +236,11 @@ static struct datum *put_proc(struct virtual_rows *out, int64_t oid, const char 
     return row;
 }
 
-static void put_func(struct virtual_rows *out, const struct func *f, size_t i)
+static void put_func(struct virtual_rows *out, const struct func *f)
 {
     static const char *const volatility[] = {
         [FUNC_IMMUTABLE] = "i", [FUNC_STABLE] = "s", [FUNC_VOLATILE] = "v"};
-    struct datum *row = put_proc(out, oid_of(f, i), f->name);
+    struct datum *row = put_proc(out, oid_of(f), f->name);
     int64_t args[FUNC_ARGS_MAX];
 
     for (int k = 0; k < f->n_args; k++)
@@ -283,7 +274,7 @@ static enum status fill_proc(const struct virtual_source *from, struct virtual_r
             pg_put_function(from, out, &from->catalog->objects[i]);
     }
     for (size_t i = 0; (f = func_at(i)) != NULL; i++)
-        put_func(out, f, i);
+        put_func(out, f);
     (void)each_io(put_io, out);
     for (enum trigger_builtin b = TRIGGER_TSVECTOR; b <= TRIGGER_TSVECTOR_COLUMN; b++) {
         struct datum *row = put_proc(out, PG_OID_BUILTIN_TRIGGERS + b, trigger_builtin_name(b));
@@ -304,7 +295,7 @@ static enum status fill_operator(const struct virtual_source *from, struct virtu
     for (size_t i = 0; (f = oper_at(i)) != NULL; i++) {
         struct datum *row = PG_ROW(out, operator);
 
-        row[pg_operator_oid].i = FIRST_OPER + (int64_t)i;
+        row[pg_operator_oid].i = builtin_oid(f, true);
         row[pg_operator_oprname].s = bytes_str(f->name);
         row[pg_operator_oprnamespace].i = PG_OID_CATALOG;
         row[pg_operator_oprowner].i = PG_OID_OWNER;

@@ -122,6 +122,9 @@ def sql_names(node, recorded):
             yield f"metric | {row[0]}" if kind == "metric" else f"row | {query} | {row[0]}"
     for row in (node.query("SELECT name FROM pg_settings ORDER BY name") or [])[1:]:
         yield f"setting | {row[0]}"
+    for catalog, reg in [("pg_proc", "regprocedure"), ("pg_operator", "regoperator")]:
+        query = f"SELECT oid, oid::{reg} FROM {catalog} WHERE oid BETWEEN 8000 AND 16383 ORDER BY 1"
+        yield from (f"oid | {row[0]} | {row[1]}" for row in (node.query(query) or [])[1:])
     shell_help = run(node.client, "sql", "-c", "\\?", node.url, env={"HOME": str(node.root)}).stdout
     yield from (f"shell | {name}" for name in re.findall(r"^ +(\\\S+)", shell_help, re.M))
 

@@ -47,6 +47,30 @@ static void built_in_oids_are_below_those_of_users(void **state)
     expect_rows(t, "SELECT typinput::text FROM pg_type WHERE typname = 'numeric'", "numeric_in");
 }
 
+/* The sums are the answers of release 0.2.0. */
+static void built_in_oids_are_fixed(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect_rows(t,
+                "SELECT md5(string_agg(oid || ' ' || CASE WHEN oid < 8000 THEN proname::text "
+                "ELSE oid::regprocedure::text END, ',' ORDER BY oid)) FROM pg_proc "
+                "WHERE oid <= 7227 OR oid BETWEEN 8000 AND 8867",
+                "d125696ed831b009459b58ab4bc86c6f");
+    expect_rows(t,
+                "SELECT md5(string_agg(oid || ' ' || oid::regoperator::text, ',' ORDER BY oid)) "
+                "FROM pg_operator WHERE oid <= 14590",
+                "287a342e4105f6607a4990d6054585e7");
+    expect_rows(t, "SELECT oid FROM pg_proc WHERE oid::regproc::text ~ '^[0-9]'", "");
+    expect_rows(t, "SELECT oid FROM pg_operator WHERE oid::regoperator::text::regoperator <> oid",
+                "");
+    /* An operator that is not listed, and values that release 0.1.0 has stored. */
+    expect_rows(t, "SELECT '~(character,text)'::regoperator::oid", "15276");
+    expect_rows(
+        t, "SELECT 100001::regprocedure::text, 200194::regoperator::text, 10092::regproc::text",
+        "abs(integer)|+(integer,integer)|int4in");
+}
+
 static void wide_tables_and_long_enums(void **state)
 {
     struct sqltest *t = *state;
@@ -128,7 +152,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(built_in_oids_are_below_those_of_users), CASE(wide_tables_and_long_enums),
         CASE(table_that_is_truncated_often),          CASE(temporary_and_ordinary_tables),
-        cmocka_unit_test(objects_with_large_ids),
+        cmocka_unit_test(objects_with_large_ids),     CASE(built_in_oids_are_fixed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
