@@ -426,7 +426,7 @@ struct bind_type_use {
     struct bind_type_use *next;
     const struct expr_func *call; /* instead of `at` */
 };
-/* A field of a relation's row type that a query knows by its name, as in (f()).a or FROM f(). */
+/* A field of a row type that a query knows by its name, as in (f()).a or FROM f(). */
 struct bind_field_use {
     const struct object *relation;
     size_t field;
@@ -456,8 +456,7 @@ struct bind_uses {
     struct bind_field_use *fields;
     struct bind_calls_use *calls;
     struct bind_column_use *columns;
-    const struct expr **citext; /* comparisons by its operators */
-    size_t n_citext;
+    struct citext_notes *citext; /* see citext_operators.h; NULL: none are wanted */
 };
 
 /* Who must have rights on what is named. */

@@ -746,8 +746,8 @@ enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, s
     TRY(compares_rows(e) ? bind_row(b, k, e, out, err) : bind_node(b, k, e, out, err));
     if ((*out)->kind == BX_SUBQUERY)
         (*out)->subquery->n_nodes = b->n_nodes;
-    if (b->opts->uses != NULL)
-        citext_note(b->opts->uses, e, *out, b->mem);
+    if (b->opts->uses != NULL && b->opts->uses->citext != NULL)
+        citext_note(b->opts->uses->citext, e, *out);
     b->n_nodes = beside > b->n_nodes ? beside : b->n_nodes;
     TRY(limit_nodes(b, e, *out, err));
 out:

@@ -1,6 +1,7 @@
 /* Joins in FROM: ON, USING and NATURAL, and the names that a join gives its columns. */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/citext_operators.h"
 #include "sql/reject.h"
 
 /* Finds `name` among scope columns [lo, hi) that bare names can see. */
@@ -111,8 +112,12 @@ static enum status bind_using(struct binder *b, struct block *k, const struct fr
 
     if (item->join.natural)
         natural_names(b, k, lo, mid, &names, item->pos);
-    for (size_t i = lo; item->join.natural && i < n; i++)
-        note_shadowing(b, k, i < mid ? mid : lo, i < mid ? n : mid, k->scope.cols[i].name);
+    /* Of two hidden columns only the left one gets another name, so that a printed query is printed
+     * the same again. */
+    for (size_t i = lo; item->join.natural && i < n; i++) {
+        if (i >= mid || !k->scope.cols[i].hidden)
+            note_shadowing(b, k, i < mid ? mid : lo, i < mid ? n : mid, k->scope.cols[i].name);
+    }
     for (size_t i = 0; i < names.n; i++)
         note_shadowing(b, k, lo, n, names.items[i].name);
     if (names.n == 0)
@@ -189,6 +194,8 @@ static enum status join_sides(struct binder *b, struct block *k, const struct fr
         add_conjuncts(b, on, &j->conds, &j->n_conds);
     }
     TRY(bind_using(b, k, item, lo, mid, j, err));
+    if (b->opts->uses != NULL && b->opts->uses->citext != NULL)
+        citext_note_join(b->opts->uses->citext, item, j);
     switch (join) {
     case JOIN_INNER:
     case JOIN_CROSS:

@@ -580,7 +580,7 @@ void bind_note_field(struct binder *b, enum sql_type row, size_t field, const bo
                                  : NULL;
     struct bind_field_use *use;
 
-    if (o == NULL || o->composite != NULL)
+    if (o == NULL)
         return;
     use = arena_alloc(b->mem, sizeof *use);
     *use = (struct bind_field_use){o, field, wanted, uses->fields};

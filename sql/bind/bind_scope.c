@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/partition_image.h"
@@ -565,10 +566,8 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
     if (o == NULL && names_find_composite(b->opts->catalog, b->opts->env->path, name) != NULL)
         return reject_at(err, name->pos, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is a composite type",
                          name->name);
-    if (o == NULL)
-        return names_missing(name, err);
-    if (o->kind == OBJECT_SCHEMA)
-        return names_missing(name, err);
+    if (o == NULL || o->kind == OBJECT_SCHEMA)
+        return lost_temp_explain(b->opts->catalog, name->name, names_missing(name, err), err);
     if (o->view != NULL)
         TRY(bind_view(b, k, o, &r, err));
     else if (o->table != NULL)

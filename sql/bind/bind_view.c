@@ -1,8 +1,10 @@
 /* Views in FROM, and what whoever keeps a query must know of it: see kept.h. */
 #include "sql/bind/bind_int.h"
+#include "sql/bind/citext_operators.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/temp_pins.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -17,6 +19,7 @@ enum status bind_view(struct binder *b, struct block *k, const struct object *vi
     const struct select_stmt *s;
     enum status st = ST_OK;
 
+    TRY(field_pins_check(b->opts->catalog, view, err));
     TRY(kept_query_parse(view->view, b->mem, &s, err));
     /* What the view needs is noted with the view. */
     kept.uses = NULL;
@@ -94,6 +97,8 @@ void bind_note_stars(struct binder *b, const struct query *q, const struct targe
     struct target_list *all;
     size_t at = 0, n_stars = 0;
 
+    if (b->opts->uses->citext != NULL)
+        citext_note_targets(b->opts->uses->citext, targets);
     for (size_t i = 0; i < targets->n; i++)
         n_stars += targets->items[i].expr->kind == EXPR_STAR;
     if (n_stars == 0)
@@ -495,6 +500,7 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
     *out_simple = false;
     TRY(limit_stack(err));
     TRY(limit_time(b->opts->env, err));
+    TRY(field_pins_check(b->opts->catalog, view, err));
     TRY(kept_query_parse(view->view, b->mem, &s, err));
     TRY(find_why_read_only(b->opts, s, &why, err));
     if (why != NULL)

@@ -1,11 +1,207 @@
 #include "sql/bind/citext_operators.h"
 
 #include "base/arena_array.h"
+#include "base/check.h"
 #include "base/text.h"
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/names.h"
 #include "sql/parse/deparse.h"
+#include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
+
+/* The tree that is bound with these notes is our own, so they point into it without const. */
+struct citext_notes {
+    const char *schema;
+    struct arena *mem;
+    bool for_dump, changed;
+    struct note {
+        struct expr *e;
+        const struct bx *bound;
+        enum sql_type type; /* before it is coerced */
+    } * items;              /* an expression comes after its operands */
+    size_t n;
+    struct join_note {
+        struct from_item *item;
+        struct bx **conds;
+        size_t n_conds;
+    } * joins;
+    size_t n_joins;
+    bool has_join_alias;
+    struct target_note {
+        struct target *target;
+        const char *name;
+    } * targets;
+    size_t n_targets;
+};
+
+static struct citext_notes *notes_new(const struct catalog *c, const struct search_path *path,
+                                      bool for_dump, struct arena *mem)
+{
+    const struct extension *citext = extension_by_id(CITEXT_MARK_ID);
+    const struct object *installed = extension_installed(c, citext);
+    struct citext_notes q = {.mem = mem, .for_dump = for_dump};
+
+    if (installed == NULL || extension_is_visible(c, path, citext, NULL))
+        return NULL;
+    q.schema = extension_schema_name(c, installed);
+    return ARENA_COPY(mem, &q, 1, 0);
+}
+
+struct citext_notes *citext_notes_for_dump(const struct bind_options *opts,
+                                           const struct search_path *path)
+{
+    return dump_is_reading(opts->env) ? notes_new(opts->catalog, path, true, opts->mem) : NULL;
+}
+
+static const struct note *note_of(const struct citext_notes *q, const struct expr *e)
+{
+    for (size_t i = q->n; i-- > 0;) {
+        if (q->items[i].e == e)
+            return &q->items[i];
+    }
+    return NULL;
+}
+
+void citext_note(struct citext_notes *q, const struct expr *e, const struct bx *bound)
+{
+    /* The binder makes operators of its own on the stack for the BETWEEN of rows. */
+    if (e->depth == 0 && e->kind == EXPR_OP)
+        return;
+    if (note_of(q, e) != NULL) /* it is bound twice */
+        return;
+    ARENA_EXTEND(q->mem, q->items, q->n);
+    q->items[q->n++] = (struct note){(struct expr *)(uintptr_t)e, bound, bound->type};
+}
+
+void citext_note_join(struct citext_notes *q, const struct from_item *item, const struct jtree *j)
+{
+    q->has_join_alias |= item->alias.name != NULL || item->join.using_alias != NULL;
+    if (item->join.on != NULL || j->n_conds == 0)
+        return;
+    ARENA_EXTEND(q->mem, q->joins, q->n_joins);
+    q->joins[q->n_joins++] =
+        (struct join_note){(struct from_item *)(uintptr_t)item,
+                           ARENA_COPY(q->mem, j->conds, j->n_conds, 0), j->n_conds};
+}
+
+void citext_note_targets(struct citext_notes *q, const struct target_list *targets)
+{
+    for (struct target *t = targets->items; t < targets->items + targets->n; t++) {
+        if (t->alias != NULL || t->expr->kind == EXPR_STAR)
+            continue;
+        ARENA_EXTEND(q->mem, q->targets, q->n_targets);
+        q->targets[q->n_targets++] = (struct target_note){t, target_name(t)};
+    }
+}
+
+/* Building blocks */
+
+static struct expr *node(struct citext_notes *q, struct expr e)
+{
+    q->changed = true;
+    return ARENA_COPY(q->mem, &e, 1, 0);
+}
+
+static struct expr *operation(struct citext_notes *q, struct expr *left, const char *sign,
+                              struct expr *right)
+{
+    return node(q, (struct expr){.kind = EXPR_OP, .op = {q->schema, sign, left, right}});
+}
+
+static struct expr *pair(struct citext_notes *q, enum expr_kind kind, struct expr *a,
+                         struct expr *b)
+{
+    struct expr *both[] = {a, b};
+
+    return node(q, (struct expr){.kind = kind, .list = {ARENA_COPY(q->mem, both, 2, 0), 2}});
+}
+
+/* `sql` is a constant of this file, or has only a type's name filled in. */
+static struct expr *parsed(struct citext_notes *q, const char *sql)
+{
+    struct expr *e = NULL;
+    enum status st = sql_parse_kept_expr(sql, q->mem, &e, NULL);
+
+    ASSERT(st == ST_OK);
+    q->changed = true;
+    return e;
+}
+
+static struct expr *cast(struct citext_notes *q, struct expr *arg, enum sql_type type)
+{
+    struct expr *e =
+        parsed(q, arena_printf(q->mem, "NULL::%s", type_name_format(type, -1, q->mem)));
+
+    e->cast.arg = arg;
+    return e;
+}
+
+static enum sql_type type_of(const struct citext_notes *q, const struct expr *e)
+{
+    const struct note *n = note_of(q, e);
+
+    return n != NULL ? n->type : TYPE_UNKNOWN;
+}
+
+static bool ignores_case(enum sql_type left, enum sql_type right)
+{
+    const struct func *eq;
+
+    return (left == TYPE_CITEXT || right == TYPE_CITEXT) &&
+           oper_resolve(NULL, "=", left, right, 0, &eq, NULL) == ST_OK &&
+           eq->args[0] == TYPE_CITEXT;
+}
+
+static bool compares_citext(const struct citext_notes *q, const struct expr *left,
+                            const struct expr *right)
+{
+    return ignores_case(type_of(q, left), type_of(q, right));
+}
+
+/* Values of citext compare as these texts do. */
+static struct expr *folded(struct citext_notes *q, struct expr *e)
+{
+    struct expr *call = parsed(q, "pg_catalog.lower(NULL)");
+
+    call->func.args.items[0] = cast(q, e, TYPE_TEXT);
+    return call;
+}
+
+static void fold_both(struct citext_notes *q, struct expr **left, struct expr **right)
+{
+    if (!compares_citext(q, *left, *right))
+        return;
+    *left = folded(q, *left);
+    *right = folded(q, *right);
+}
+
+static struct expr *copy_row(struct citext_notes *q, const struct expr *row)
+{
+    struct expr *copy = ARENA_COPY(q->mem, row, 1, 0);
+
+    copy->list.items = ARENA_COPY(q->mem, row->list.items, row->list.n, 0);
+    return copy;
+}
+
+/* Returns false if nothing changes. The rows are copied, since one may be compared twice. */
+static bool fold_rows(struct citext_notes *q, struct expr **left, struct expr **right)
+{
+    bool found = false;
+
+    if ((*right)->kind != EXPR_ROW || (*left)->list.n != (*right)->list.n)
+        return false;
+    *left = copy_row(q, *left);
+    *right = copy_row(q, *right);
+    for (size_t i = 0; i < (*left)->list.n; i++) {
+        found |= compares_citext(q, (*left)->list.items[i], (*right)->list.items[i]);
+        fold_both(q, &(*left)->list.items[i], &(*right)->list.items[i]);
+    }
+    return found;
+}
+
+/* Operators */
 
 /* Returns the first operator that a comparison has become, or NULL. */
 static const struct func *operator_of(const struct bx *e)
@@ -22,85 +218,104 @@ static const struct func *operator_of(const struct bx *e)
                                : NULL;
 }
 
-static bool is_comparison(const struct expr *e)
+static bool has_citext_operator(const struct note *n)
 {
-    return e->kind == EXPR_OP || e->kind == EXPR_IN || e->kind == EXPR_ANY_ARRAY ||
-           (e->kind == EXPR_BETWEEN && !e->between.symmetric) ||
-           (e->kind == EXPR_LIKE && e->like.like != LIKE_SIMILAR && e->like.escape == NULL) ||
-           (e->kind == EXPR_SUBQUERY && e->subquery.left != NULL);
+    const struct expr *e = n->e;
+    bool compares =
+        e->kind == EXPR_OP || e->kind == EXPR_IN || e->kind == EXPR_ANY_ARRAY ||
+        e->kind == EXPR_BETWEEN || (e->kind == EXPR_SUBQUERY && e->subquery.left != NULL) ||
+        (e->kind == EXPR_LIKE && e->like.like != LIKE_SIMILAR && e->like.escape == NULL);
+    const struct func *op = compares ? operator_of(n->bound) : NULL;
+
+    return op != NULL && op->args[0] == TYPE_CITEXT && n->type == TYPE_BOOL;
 }
 
-void citext_note(struct bind_uses *uses, const struct expr *e, const struct bx *bound,
-                 struct arena *mem)
-{
-    const struct func *op = is_comparison(e) && !compares_rows(e) ? operator_of(bound) : NULL;
-
-    if (op == NULL || op->args[0] != TYPE_CITEXT || bound->type != TYPE_BOOL)
-        return;
-    for (size_t i = 0; i < uses->n_citext; i++) {
-        if (uses->citext[i] == e) /* it is bound twice */
-            return;
-    }
-    ARENA_EXTEND(mem, uses->citext, uses->n_citext);
-    uses->citext[uses->n_citext++] = e;
-}
-
-struct qualifier {
-    const char *schema;
-    struct arena *mem;
-};
-
-static struct expr *node(struct qualifier q, struct expr e)
-{
-    return ARENA_COPY(q.mem, &e, 1, 0);
-}
-
-static struct expr *operation(struct qualifier q, struct expr *left, const char *sign,
-                              struct expr *right)
-{
-    return node(q, (struct expr){.kind = EXPR_OP, .op = {q.schema, sign, left, right}});
-}
-
-static const char *spelled(struct qualifier q, const char *sign)
+static const char *spelled(struct citext_notes *q, const char *sign)
 {
     struct buf out = {0};
 
     buf_printf(&out, "OPERATOR(");
-    deparse_ident(&out, q.schema);
+    deparse_ident(&out, q->schema);
     buf_printf(&out, ".%s)", sign);
-    return buf_finish(&out, q.mem);
+    return buf_finish(&out, q->mem);
 }
 
-static struct expr in_as_list(struct qualifier q, const struct expr *e)
+/* One of the comparisons that IN or BETWEEN stands for. Sets *io_found if it is one of citext. */
+static struct expr *comparison(struct citext_notes *q, struct expr *left, const char *sign,
+                               struct expr *right, bool *io_found)
 {
-    struct expr_list all = {ARENA_COPY(q.mem, e->in.list.items, e->in.list.n, 0), e->in.list.n};
+    struct expr e = {.kind = EXPR_OP, .op = {NULL, sign, left, right}};
+
+    if (left->kind == EXPR_ROW) {
+        *io_found |= fold_rows(q, &e.op.left, &e.op.right);
+    } else if (compares_citext(q, left, right)) {
+        e.op.schema = q->schema;
+        *io_found = true;
+    }
+    return ARENA_COPY(q->mem, &e, 1, 0);
+}
+
+static void qualify_in(struct citext_notes *q, struct expr *e)
+{
+    struct expr_list all = {ARENA_COPY(q->mem, e->in.list.items, e->in.list.n, 0), e->in.list.n};
+    const char *sign = e->in.negated ? "<>" : "=";
+    bool found = e->in.arg->kind != EXPR_ROW; /* values are cast to one type */
 
     for (size_t i = 0; i < all.n; i++)
-        all.items[i] = operation(q, e->in.arg, e->in.negated ? "<>" : "=", all.items[i]);
-    return (struct expr){.kind = e->in.negated ? EXPR_AND : EXPR_OR, .list = all};
+        all.items[i] = e->in.arg->kind == EXPR_ROW
+                           ? comparison(q, e->in.arg, sign, all.items[i], &found)
+                           : operation(q, e->in.arg, sign, all.items[i]);
+    if (found)
+        *e = (struct expr){.kind = e->in.negated ? EXPR_AND : EXPR_OR, .list = all};
 }
 
-static struct expr between_as_list(struct qualifier q, const struct expr *e)
+static struct expr *within(struct citext_notes *q, const struct expr *e, struct expr *low,
+                           struct expr *high, bool *io_found)
 {
     bool negated = e->between.negated;
-    struct expr *both[] = {operation(q, e->between.arg, negated ? "<" : ">=", e->between.low),
-                           operation(q, e->between.arg, negated ? ">" : "<=", e->between.high)};
 
-    return (struct expr){.kind = negated ? EXPR_OR : EXPR_AND,
-                         .list = {ARENA_COPY(q.mem, both, 2, 0), 2}};
+    return pair(q, negated ? EXPR_OR : EXPR_AND,
+                comparison(q, e->between.arg, negated ? "<" : ">=", low, io_found),
+                comparison(q, e->between.arg, negated ? ">" : "<=", high, io_found));
+}
+
+static void qualify_between(struct citext_notes *q, struct expr *e)
+{
+    bool found = false, changed = q->changed;
+    struct expr *all = within(q, e, e->between.low, e->between.high, &found);
+
+    if (e->between.symmetric)
+        all = pair(q, e->between.negated ? EXPR_AND : EXPR_OR, all,
+                   within(q, e, e->between.high, e->between.low, &found));
+    if (found)
+        *e = *all;
+    q->changed = changed || found;
+}
+
+static void qualify_rows(struct citext_notes *q, struct expr *e)
+{
+    if (e->kind == EXPR_OP)
+        (void)fold_rows(q, &e->op.left, &e->op.right); /* it is printed either way */
+    else if (e->kind == EXPR_DISTINCT)
+        (void)fold_rows(q, &e->binary.left, &e->binary.right); /* likewise */
+    else if (e->kind == EXPR_IN)
+        qualify_in(q, e);
+    else if (e->kind == EXPR_BETWEEN)
+        qualify_between(q, e);
 }
 
 /* Only an operator can have a schema, so the words of the grammar become operators. */
-static void qualify(struct qualifier q, struct expr *e)
+static void qualify_operator(struct citext_notes *q, struct expr *e)
 {
     static const char *const likes[2][2] = {{"~~", "!~~"}, {"~~*", "!~~*"}};
 
+    q->changed = true;
     if (e->kind == EXPR_SUBQUERY && e->subquery.sub == SUBQUERY_IN) {
         e->subquery.sub = e->subquery.negated ? SUBQUERY_ALL : SUBQUERY_ANY;
         e->subquery.op = e->subquery.negated ? "<>" : "=";
     }
     if (e->kind == EXPR_OP)
-        e->op.schema = q.schema;
+        e->op.schema = q->schema;
     else if (e->kind == EXPR_ANY_ARRAY)
         e->any_array.op = spelled(q, e->any_array.op);
     else if (e->kind == EXPR_SUBQUERY)
@@ -109,24 +324,220 @@ static void qualify(struct qualifier q, struct expr *e)
         *e = *operation(q, e->like.arg, likes[e->like.like == LIKE_ILIKE][e->like.negated],
                         e->like.pattern);
     else
-        *e = e->kind == EXPR_IN ? in_as_list(q, e) : between_as_list(q, e);
+        qualify_in(q, e);
+}
+
+static void qualify(struct citext_notes *q, const struct note *n)
+{
+    struct expr *e = n->e;
+
+    if (compares_rows(e)) {
+        if (q->for_dump)
+            qualify_rows(q, e);
+    } else if (e->kind == EXPR_BETWEEN) {
+        qualify_between(q, e);
+    } else if (has_citext_operator(n)) {
+        qualify_operator(q, e);
+    } else if (q->for_dump && e->kind == EXPR_LIKE && e->like.like == LIKE_LIKE &&
+               e->like.escape != NULL && type_of(q, e->like.arg) == TYPE_CITEXT) {
+        e->like.like = LIKE_ILIKE;
+        q->changed = true;
+    }
 }
 
 bool citext_qualify(const struct catalog *c, const struct func_env *env, struct stmt *query,
                     struct arena *mem)
 {
-    const struct extension *citext = extension_by_id(CITEXT_MARK_ID);
-    const struct object *installed = extension_installed(c, citext);
-    struct bind_uses uses = {.of_query = true};
+    struct citext_notes *q = notes_new(c, env->path, dump_is_reading(env), mem);
+    struct bind_uses uses = {.of_query = true, .citext = q};
     const struct bind_options opts = {
         .catalog = c, .env = env, .mem = mem, .uses = &uses, .as_written = true};
     struct bound bound;
 
-    if (installed == NULL || extension_is_visible(c, env->path, citext, NULL) ||
-        bind_stmt(&opts, query, &bound, NULL) != ST_OK)
+    if (q == NULL || bind_stmt(&opts, query, &bound, NULL) != ST_OK)
         return false;
-    for (size_t i = 0; i < uses.n_citext; i++) /* the tree is our own */
-        qualify((struct qualifier){extension_schema_name(c, installed), mem},
-                (struct expr *)(uintptr_t)uses.citext[i]);
-    return uses.n_citext > 0;
+    for (size_t i = 0; i < q->n; i++)
+        qualify(q, &q->items[i]);
+    return q->changed;
+}
+
+/* Forms without an operator */
+
+static void respell_case(struct citext_notes *q, struct expr *e)
+{
+    struct case_when *whens = e->kase.whens;
+    size_t n_citext = 0;
+    bool found = false;
+
+    for (size_t i = 0; i < e->kase.n_whens; i++)
+        n_citext += compares_citext(q, e->kase.arg, whens[i].when);
+    if (n_citext == 0 || type_of(q, e->kase.arg) != TYPE_CITEXT)
+        return;
+    for (size_t i = 0; i < e->kase.n_whens; i++)
+        whens[i].when = n_citext == e->kase.n_whens
+                            ? folded(q, whens[i].when)
+                            : comparison(q, e->kase.arg, "=", whens[i].when, &found);
+    e->kase.arg = found ? NULL : folded(q, e->kase.arg);
+    q->changed = true;
+}
+
+/* array_remove() compares by the type's own equality, whatever the path. */
+static void respell_nullif(struct citext_notes *q, struct expr *e)
+{
+    struct expr *item = parsed(q, "(pg_catalog.array_remove(ARRAY[NULL], NULL))[1]");
+    struct expr **args = item->subscript.arg->func.args.items;
+
+    args[0]->list.items[0] = cast(q, e->list.items[0], TYPE_CITEXT);
+    args[1] = cast(q, e->list.items[1], TYPE_CITEXT);
+    *e = *item;
+}
+
+struct subquery_search {
+    const struct expr *ast;
+    const struct query *found;
+};
+
+static void find_subquery(void *arg, const struct bx *e, unsigned level)
+{
+    struct subquery_search *s = arg;
+
+    (void)level;
+    if (e->kind == BX_SUBQUERY && e->subquery->ast == s->ast)
+        s->found = e->subquery->query;
+}
+
+/* Folds the items of a row, and the columns of the subquery that it is compared with. */
+static void respell_row_query(struct citext_notes *q, const struct note *n, struct expr *row,
+                              struct expr *subquery)
+{
+    struct subquery_search s = {.ast = subquery};
+    const char *targets = "", *names = "";
+    struct select_stmt *around;
+    bool found = false;
+
+    bx_walk(n->bound, find_subquery, &s);
+    if (s.found == NULL || s.found->n_visible != row->list.n)
+        return;
+    for (size_t i = 0; i < row->list.n; i++) {
+        bool folds = ignores_case(type_of(q, row->list.items[i]), s.found->out_vars[i]->type);
+        const char *name = arena_printf(q->mem, "c%zu", i + 1), *comma = i > 0 ? ", " : "";
+
+        names = arena_printf(q->mem, "%s%s%s", names, comma, name);
+        targets = arena_printf(q->mem, folds ? "%s%spg_catalog.lower(%s::text)" : "%s%s%s", targets,
+                               comma, name);
+        if (folds)
+            row->list.items[i] = folded(q, row->list.items[i]);
+        found |= folds;
+    }
+    if (!found)
+        return;
+    around = parsed(q, arena_printf(q->mem, "(SELECT %s FROM (SELECT) AS q(%s))", targets, names))
+                 ->subquery.select;
+    around->from.items[0]->subquery.select = subquery->subquery.select;
+    subquery->subquery.select = around;
+}
+
+static void respell(struct citext_notes *q, const struct note *n)
+{
+    struct expr *e = n->e;
+
+    if (e->kind == EXPR_DISTINCT && !compares_rows(e))
+        fold_both(q, &e->binary.left, &e->binary.right);
+    else if (e->kind == EXPR_DISTINCT)
+        qualify_rows(q, e);
+    else if (e->kind == EXPR_CASE && e->kase.arg != NULL)
+        respell_case(q, e);
+    else if (e->kind == EXPR_NULLIF && compares_citext(q, e->list.items[0], e->list.items[1]))
+        respell_nullif(q, e);
+    else if (e->kind == EXPR_OP && compares_rows(e) && e->op.right->kind == EXPR_SUBQUERY)
+        respell_row_query(q, n, e->op.left, e->op.right);
+    else if (e->kind == EXPR_SUBQUERY && e->subquery.left != NULL &&
+             e->subquery.left->kind == EXPR_ROW && e->subquery.left->list.n > 1)
+        respell_row_query(q, n, e->subquery.left, e);
+}
+
+/* Spells out a column that a join compares or has merged. Returns NULL for anything else. */
+static struct expr *join_column(struct citext_notes *q, const struct bx *v)
+{
+    struct expr *a, *b;
+
+    if (v->kind == BX_VAR && v->var.table != NULL && v->var.name != NULL)
+        return node(q, (struct expr){.kind = EXPR_COLUMN,
+                                     .column = {2, {v->var.table, v->var.name}, .stored = true}});
+    if (v->kind == BX_CAST)
+        return (a = join_column(q, v->cast.arg)) != NULL ? cast(q, a, v->type) : NULL;
+    if (v->kind != BX_COALESCE || (a = join_column(q, v->list.items[0])) == NULL ||
+        (b = join_column(q, v->list.items[1])) == NULL)
+        return NULL;
+    return pair(q, EXPR_COALESCE, a, b);
+}
+
+static struct expr *join_condition(struct citext_notes *q, const struct join_note *j,
+                                   bool *io_found)
+{
+    struct expr *all = NULL;
+
+    for (size_t i = 0; i < j->n_conds; i++) {
+        const struct bx *eq = j->conds[i];
+        struct expr *left = eq->kind == BX_FUNC ? join_column(q, eq->func.args[0]) : NULL;
+        struct expr *right = left != NULL ? join_column(q, eq->func.args[1]) : NULL, *one;
+
+        if (right == NULL)
+            return NULL;
+        one = operation(q, left, "=", right);
+        if (eq->func.func->args[0] == TYPE_CITEXT)
+            *io_found = true;
+        else
+            one->op.schema = NULL;
+        all = all != NULL ? pair(q, EXPR_AND, all, one) : one;
+    }
+    return all;
+}
+
+/* USING becomes ON in all joins, and the bare names that it has merged get their tables. Under the
+ * alias of a join those have no names. */
+static void respell_joins(struct citext_notes *q)
+{
+    struct expr **on = arena_alloc(q->mem, (q->n_joins + 1) * sizeof *on);
+    bool found = false;
+
+    for (size_t i = 0; i < q->n_joins; i++) {
+        on[i] = join_condition(q, &q->joins[i], &found);
+        if (on[i] == NULL || q->has_join_alias)
+            return;
+    }
+    for (size_t i = 0; found && i < q->n_joins; i++) {
+        q->joins[i].item->join.on = on[i];
+        q->joins[i].item->join.natural = false;
+        q->joins[i].item->join.using.n = 0;
+    }
+    for (const struct note *n = q->items; found && n < q->items + q->n; n++) {
+        bool is_bare = n->e->kind == EXPR_COLUMN && n->e->column.n_names == 1;
+        struct expr *column = is_bare ? join_column(q, n->bound) : NULL;
+
+        if (column != NULL)
+            *n->e = *column;
+    }
+}
+
+void citext_respell(struct citext_notes *q, bool operators)
+{
+    if (q == NULL)
+        return;
+    respell_joins(q);
+    for (size_t i = 0; i < q->n; i++) {
+        respell(q, &q->items[i]);
+        if (operators)
+            qualify(q, &q->items[i]);
+    }
+    for (size_t i = 0; i < q->n_targets; i++) {
+        if (strcmp(target_name(q->targets[i].target), q->targets[i].name) != 0)
+            q->targets[i].target->alias = q->targets[i].name;
+    }
+}
+
+const char *citext_respell_expr(struct citext_notes *q)
+{
+    citext_respell(q, false);
+    return q != NULL && q->changed ? deparse_expr(q->items[q->n - 1].e, q->mem) : NULL;
 }

@@ -1,6 +1,8 @@
 #include "sql/bind/kept.h"
 
+#include "base/text.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/citext_operators.h"
 #include "sql/bind/index_names.h"
 #include "sql/bind/kept_edit.h"
 #include "sql/catalog/function.h"
@@ -287,7 +289,7 @@ static enum status keep_uses(const struct bind_uses *uses, struct arena *mem, st
         out->n_needs++;
     }
     for (const struct bind_field_use *u = uses->fields; u != NULL; u = u->next) {
-        if (u->wanted == NULL || *u->wanted)
+        if (u->relation->composite == NULL && (u->wanted == NULL || *u->wanted))
             keep_field(u, mem, needs + out->n_needs, &n_of_fields);
     }
     out->n_needs += n_of_fields;
@@ -487,6 +489,19 @@ static bool is_overloaded(const struct catalog *c, const struct object *f)
     return n > 1;
 }
 
+/* A printed query may be stored and printed again, which must not add a second cast. */
+static bool is_cast_as(const struct catalog *c, const struct search_path *path,
+                       const struct expr *e, const struct expr *null_cast, struct arena *mem)
+{
+    struct expr own = *null_cast;
+
+    if (e->kind != EXPR_CAST)
+        return false;
+    own.cast.type = e->cast.type;
+    return strcmp(names_show_types(c, path, deparse_expr(&own, mem), mem),
+                  deparse_expr(null_cast, mem)) == 0;
+}
+
 /* Another function of the name may fit the arguments better by now: casts say which one the call means. */
 static void show_call(const struct catalog *c, const struct search_path *path,
                       const struct bind_type_use *u, struct arena *mem)
@@ -506,7 +521,8 @@ static void show_call(const struct catalog *c, const struct search_path *path,
             function_type_is_polymorphic(a->type.type) || a->type.type == TYPE_BPCHAR ||
             a->type.type == TYPE_BIT /* whose bare names mean a length of 1 */ ||
             sql_parse_expr(bytes_str(arena_printf(mem, "NULL::%s", type)), mem, &cast, NULL) !=
-                ST_OK)
+                ST_OK ||
+            is_cast_as(c, path, u->call->args.items[i], cast, mem))
             continue;
         cast->cast.arg = u->call->args.items[i];
         u->call->args.items[i] = cast;
@@ -563,20 +579,22 @@ static const char *with_names(const struct query *q, const struct view_def *v, c
 {
     struct buf out = {0};
     bool same = true;
-    const char *copy;
 
     for (size_t i = 0; i < v->n_columns; i++)
         same &= strcmp(q->names[i], v->columns[i].name) == 0;
     if (same)
         return sql;
     for (size_t i = 0; i < v->n_columns; i++) {
-        buf_put(&out, ", ", i > 0 ? 2 : 0);
+        buf_put_str(&out, i > 0 ? ", query." : "SELECT query.");
         deparse_ident(&out, v->columns[i].name);
     }
-    copy = arena_printf(mem, "SELECT * FROM (%s) AS query(%.*s)", sql, (int)out.len,
-                        (const char *)out.ptr);
-    buf_fini(&out);
-    return copy;
+    buf_printf(&out, " FROM (%s) AS query", sql);
+    for (size_t i = 0; i < v->n_columns; i++) {
+        buf_put_str(&out, i > 0 ? ", " : "(");
+        deparse_ident(&out, v->columns[i].name);
+    }
+    buf_put_str(&out, ")");
+    return buf_finish(&out, mem);
 }
 
 const char *kept_query_show(const struct catalog *c, const struct func_env *session,
@@ -598,7 +616,7 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
 {
     const struct catalog *c = with->catalog;
     struct arena *mem = with->mem;
-    struct bind_uses uses = {.of_query = true};
+    struct bind_uses uses = {.of_query = true, .citext = citext_notes_for_dump(with, path)};
     struct spare_names spare = {v->sql, 0};
     struct bind_options opts = *with;
     struct stmt stmt = {.kind = STMT_SELECT};
@@ -634,6 +652,8 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
         else
             show_name(c, path, &uses.items[i], mem);
     }
+    /* The operators of views and policies get their schemas when pg_query.c prints this text. */
+    citext_respell(uses.citext, with->params != NULL);
     return stmt.select;
 }
 

@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/lost_temp.h"
 #include "sql/catalog/memo.h"
 #include "sql/catalog/name_index.h"
 #include "sql/catalog/object_kinds.h"
@@ -41,6 +42,7 @@ struct snapshot {
     struct catalog *
         base; /* whose memory it shares otherwise: a transaction's own, a watched one; a reference */
     struct catalog *under; /* of a part: the one of all databases; a reference, or NULL */
+    const struct lost_temp *lost;
     struct name_index names;
     struct memo memo;
     struct memo_pool memos; /* for `memo`, and for the objects that are in `mem` */
@@ -120,6 +122,11 @@ static struct snapshot *indexed(const struct catalog *c)
 struct name_index *catalog_name_index(const struct catalog *c)
 {
     return &indexed(c)->names;
+}
+
+const struct lost_temp *catalog_lost_temp(const struct catalog *c)
+{
+    return indexed(c)->lost;
 }
 
 struct memo *catalog_memo(const struct catalog *c)
@@ -682,104 +689,6 @@ static void gather_local(void *arg, struct bytes value)
         g->st = decode_into(g->s, value, room_for_one(g), g->err);
 }
 
-static const struct object *gathered(const struct gathering *g, uint32_t id)
-{
-    for (size_t i = 0; i < g->n; i++)
-        if (g->objects[i].id == id)
-            return &g->objects[i];
-    return NULL;
-}
-
-static bool has_column(const struct object *o, uint32_t column)
-{
-    if (column == VIEW_NEEDS_NAMES)
-        return true;
-    if (column == VIEW_NEEDS_KEY)
-        return o->table != NULL && table_primary_key(o->table) != NULL;
-    if (o->table == NULL)
-        return o->view == NULL || column <= o->view->n_columns;
-    for (size_t i = 0; i < o->table->n_columns; i++)
-        if (o->table->columns[i].id == column)
-            return true;
-    return false;
-}
-
-static bool has_type(const struct gathering *g, const struct function_type *t)
-{
-    uint32_t id = t->rows_of != 0 ? t->rows_of : t->domain != 0 ? t->domain : type_user_id(t->type);
-
-    return id == 0 || gathered(g, id) != NULL;
-}
-
-/* Is all there still that a temporary object needs? Those who drop it know nothing of this session. */
-static bool is_founded(const struct gathering *g, const struct object *o)
-{
-    for (size_t i = 0; o->view != NULL && i < o->view->n_needs; i++) {
-        const struct view_need *need = &o->view->needs[i];
-        const struct object *on = gathered(g, need->object);
-
-        for (size_t k = 0; on != NULL && k < need->n_columns; k++)
-            if (!has_column(on, need->columns[k]))
-                on = NULL;
-        if (on == NULL)
-            return false;
-    }
-    for (size_t i = 0; o->table != NULL && i < o->table->n_columns; i++) {
-        const struct column *c = &o->table->columns[i];
-        uint32_t type = type_user_id(c->type);
-
-        if ((type != 0 && gathered(g, type) == NULL) ||
-            (c->domain != 0 && gathered(g, c->domain) == NULL))
-            return false;
-    }
-    for (size_t i = 0; o->function != NULL && i < o->function->n_args; i++) {
-        if (!has_type(g, &o->function->args[i].type))
-            return false;
-    }
-    return o->function == NULL || has_type(g, &o->function->result);
-}
-
-/* What is left out may have been needed by others. */
-static void leave_out_unfounded(struct gathering *g, size_t first)
-{
-    bool again = true;
-
-    while (again) {
-        size_t n = first;
-
-        for (size_t i = first; i < g->n; i++)
-            if (is_founded(g, &g->objects[i]))
-                g->objects[n++] = g->objects[i];
-        again = n < g->n;
-        g->n = n;
-    }
-}
-
-/* Foreign keys between temporary tables of which one has been left out go with it. */
-static void cut_foreign_keys(struct gathering *g, struct object *o)
-{
-    struct table *t = arena_alloc(&g->s->mem, sizeof *t);
-    struct reference *references;
-    struct constraint *constraints;
-    size_t n_references = 0, n_constraints = 0;
-
-    *t = *o->table;
-    references = arena_alloc(&g->s->mem, t->n_references * sizeof *references);
-    constraints = arena_alloc(&g->s->mem, t->n_constraints * sizeof *constraints);
-    for (size_t i = 0; i < t->n_references; i++)
-        if (gathered(g, t->references[i].child) != NULL)
-            references[n_references++] = t->references[i];
-    for (size_t i = 0; i < t->n_constraints; i++)
-        if (t->constraints[i].kind != CONSTRAINT_FOREIGN_KEY ||
-            gathered(g, t->constraints[i].foreign->parent) != NULL)
-            constraints[n_constraints++] = t->constraints[i];
-    t->references = references;
-    t->n_references = n_references;
-    t->constraints = constraints;
-    t->n_constraints = n_constraints;
-    o->table = t;
-}
-
 enum status catalog_with_temp(struct catalog *base, const struct txn_local *local, tstamp from,
                               struct catalog **out, struct err *err)
 {
@@ -801,13 +710,10 @@ enum status catalog_with_temp(struct catalog *base, const struct txn_local *loca
     ASSERT(key_prefix_end(&end));
     txn_local_each(local, buf_bytes(&start), buf_bytes(&end), gather_local, &g);
     if (g.st == ST_OK) {
-        size_t all = g.n;
+        struct temp_overlay all = {g.objects, first, g.n, &s->mem};
 
-        leave_out_unfounded(&g, first);
-        for (size_t i = first; g.n < all && i < g.n; i++)
-            if (g.objects[i].table != NULL)
-                cut_foreign_keys(&g, &g.objects[i]);
-        arrange(s, base, g.objects, g.n);
+        s->lost = lost_temp_remove(&all);
+        arrange(s, base, all.objects, all.n);
         s->pub.watch = base->watch;
     }
     buf_fini(&start);

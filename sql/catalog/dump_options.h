@@ -28,6 +28,19 @@ struct func_env;
  * columns need not have the parent's names: either side may have been renamed or widened. */
 #define OPTION_INTERLEAVE_CONSTRAINT "interleave_constraint"
 
+/* The parent of an interleaved table, as after INTERLEAVE IN PARENT. Both primary keys come from
+ * placement_setup. pg_dump may load a child's rows before its parent's, so the foreign key is
+ * created NOT VALID, and the restore does not check it until its ADD CONSTRAINT validates it. */
+#define OPTION_INTERLEAVE_IN_PARENT "interleave_in_parent"
+static inline bool is_awaited_interleaving(const struct constraint *k)
+{
+    return k->not_valid && k->foreign != NULL && k->foreign->interleaved;
+}
+/* Returns the foreign key that interleaves the table, or NULL. */
+const struct constraint *table_interleaving(const struct table *t);
+/* Returns how many of the foreign keys that refer to the table are such awaited ones. */
+size_t table_awaited_children(const struct catalog *c, const struct table *t);
+
 /* The number of awaited foreign keys is stored as the comment of constraint 0, which no table has.
  * Every release can read such an object, none shows it, and it is dropped with the table. */
 #define AWAITED_REFERENCES_OBJECT "k0"
@@ -42,6 +55,8 @@ static inline bool is_staging_name(const char *name)
     return strncmp(name, RESTORE_STAGING_PREFIX, strlen(RESTORE_STAGING_PREFIX)) == 0;
 }
 
+/* Is the session making a dump? pg_dump empties search_path, as hardly another client does. */
+bool dump_is_reading(const struct func_env *env);
 /* Returns the session's setting include_placement. */
 bool dump_includes_placement(const struct func_env *env);
 

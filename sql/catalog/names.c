@@ -6,6 +6,8 @@
 
 #include "base/text.h"
 #include "sql/catalog/function.h"
+#include "sql/catalog/lost_temp.h"
+#include "sql/catalog/temp_pins.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
 #include "sql/types/utf8.h"
@@ -123,8 +125,11 @@ static const struct object *find(const struct catalog *c, const struct search_pa
 
     if (path == NULL)
         path = &default_path;
-    if (!type && temp_comes_first(c, path, name))
+    if (!type && temp_comes_first(c, path, name)) {
         o = catalog_object(c, CATALOG_TEMP, name->name);
+        if (o == NULL && lost_temp_named(c, name->name) != NULL)
+            return NULL;
+    }
     for (size_t i = 0; o == NULL && i < (name->schema != NULL ? 1 : path->n); i++) {
         uint32_t schema =
             name->schema != NULL ? names_schema(c, path, name->schema) : path_entry(c, path, i);
@@ -132,6 +137,8 @@ static const struct object *find(const struct catalog *c, const struct search_pa
         o = schema == 0 ? NULL : catalog_object(c, schema, name->name);
         if (o != NULL && object_is_type(o) != type)
             o = NULL;
+        if (o == NULL && schema == CATALOG_TEMP && !type && lost_temp_named(c, name->name) != NULL)
+            return NULL;
     }
     return o;
 }
@@ -177,6 +184,8 @@ const struct table *names_find_index(const struct catalog *c, const struct searc
 {
     const struct table *t = NULL;
 
+    if (index_pin_is_name(name))
+        return index_pin_find(c, name, out);
     if (path == NULL)
         path = &default_path;
     if (temp_comes_first(c, path, name))

@@ -12,10 +12,12 @@
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_interleave.h"
 #include "sql/ddl/ddl_matview.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/ddl/ddl_writers.h"
 #include "sql/reject.h"
@@ -337,6 +339,8 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
     if (st != ST_OK)
         return st;
     own.after_builtin = comes_after_builtin(c, o);
+    if (catalog_is_temp(o->id))
+        ddl_pin_temp_object(c, &own);
     if (database == 0 || database == CATALOG_THE_DATABASE)
         return catalog_put_object(c->txn, &own, err);
     if (o->kind == OBJECT_SCHEMA)
@@ -460,7 +464,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
         TRY(ddl_follow_indexes(c, was, t, err));
     TRY(ddl_cut_new(c, was, t, err));
     t->version++;
-    TRY(catalog_put_table(c->txn, t, err));
+    TRY(catalog_put_table(c->txn, catalog_is_temp(t->id) ? ddl_pin_temp_table(c, t) : t, err));
     remember(c, t->id, t);
     if (t->partitioning != NULL && (t->n_references > 0 || (was != NULL && was->n_references > 0)))
         TRY(ddl_pass_references_down(c, t, err));
@@ -635,6 +639,7 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
         arena_alloc(c->mem, (s->tables.n + c->catalog->n_tables) * sizeof *list);
     size_t n = 0;
     struct truncated all = {list, &n};
+    bool skips = false;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < s->tables.n; i++) {
@@ -654,6 +659,10 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
         add_truncated(&all, o);
         partition_each(c->catalog, t, add_truncated, &all);
     }
+    if (n == 1)
+        TRY(ddl_skips_truncate(c, list[0], &skips, err));
+    if (skips)
+        return ST_OK;
     for (size_t i = 0; i < n; i++)
         TRY(ddl_truncated_too(c, list[i], list, &n, s->cascade, err));
     for (size_t i = 0; i < n; i++)

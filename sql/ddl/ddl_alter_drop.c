@@ -117,12 +117,13 @@ enum status alter_no_constraint(const struct alter *a, const char *name, struct 
                    "constraint \"%s\" of relation \"%s\" does not exist", name, a->b.t->name);
 }
 
-/* "pg_dump --clean" drops a table's constraints and then the table. Placement by row needs the
- * primary key until then. Dumps turn check_function_bodies off. */
+/* "pg_dump --clean" drops a table's constraints and then the table. Placement by row and
+ * interleaving need the primary key until then. Dumps turn check_function_bodies off. */
 static bool keeps_key_for_restore(const struct alter *a, const struct index *ix)
 {
     return ix != NULL && ix->primary && a->b.has_pk && !ddl_checks_bodies(a->b.c) &&
-           place_rows(a->b.c->catalog, a->old) != NULL;
+           (place_rows(a->b.c->catalog, a->old) != NULL || a->old->n_levels > 0 ||
+            a->old->has_inner);
 }
 
 enum status alter_drop_constraint(struct alter *a, const struct alter_action *x, struct err *err)
@@ -130,20 +131,21 @@ enum status alter_drop_constraint(struct alter *a, const struct alter_action *x,
     struct table *t = a->b.t;
     const struct constraint *k = table_constraint(t, x->name.name);
     const struct index *ix = table_index(t, x->name.name);
+    bool interleaves = k != NULL && k->foreign != NULL && k->foreign->interleaved;
     struct dropping d = {.cascade = x->cascade};
     enum status st = ST_OK;
 
-    if (k != NULL && k->foreign != NULL && k->foreign->interleaved)
+    if (interleaves && ddl_checks_bodies(a->b.c))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "table \"%s\" is interleaved and cannot be detached from its parent",
                        t->name);
-    if (k != NULL) {
+    if (k != NULL && !interleaves) {
         drop_constraint_at(a, (size_t)(k - t->constraints));
-    } else if (keeps_key_for_restore(a, ix)) {
+    } else if (interleaves || keeps_key_for_restore(a, ix)) {
         ddl_notice(a->b.c->env, SQLSTATE_OK, "NOTICE",
                    "constraint \"%s\" stays until table \"%s\" is dropped, because its rows are "
                    "placed by it",
-                   ix->name, t->name);
+                   x->name.name, t->name);
     } else if (ix != NULL && ix->constraint && (!ix->primary || a->b.has_pk)) {
         d.what = arena_printf(a->b.c->mem, "constraint %s on table %s", ix->name, t->name);
         d.needs = arena_printf(a->b.c->mem, "index %s", ix->name);

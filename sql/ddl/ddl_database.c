@@ -60,6 +60,12 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
     enum status st = ST_OK;
 
     TRY(check_creator(c, err));
+    /* pg_dumpall creates every database but "postgres", and then alters it. */
+    if (catalog_database(c->catalog, o.name) == CATALOG_THE_DATABASE && !ddl_checks_bodies(c)) {
+        ddl_notice(c->env, SQLSTATE_DUPLICATE_DATABASE, "NOTICE",
+                   "database \"%s\" already exists, skipping", o.name);
+        return ST_OK;
+    }
     TRY(check_new(c, s->name.name, err));
     if (s->owner != NULL) {
         TRY(ddl_find_role(c, s->owner, &owner, err));

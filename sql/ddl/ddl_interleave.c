@@ -2,6 +2,8 @@
  * INTERLEAVE IN PARENT: a foreign key to the parent's primary key, and rows that lie behind the parent's own (`table.levels`). What a dropped or
  * emptied table leaves there cannot go as a range, for other rows lie between: a job deletes it.
  */
+#include "sql/ddl/ddl_interleave.h"
+
 #include "base/arena_array.h"
 #include "base/clock.h"
 #include "sql/catalog/dump_options.h"
@@ -79,6 +81,11 @@ static enum status constraint_name(const struct table_options *options, const ch
 
         if (strcmp(o->name.name, OPTION_INTERLEAVE_CONSTRAINT) != 0)
             continue;
+        /* pg_dump writes a plain word without quotes. */
+        if (o->value != NULL && o->value->kind == EXPR_COLUMN && o->value->column.n_names == 1) {
+            *out = o->value->column.names[0];
+            continue;
+        }
         if (v == NULL || v->null || v->type != TYPE_UNKNOWN || v->s.len == 0 ||
             v->s.len > CATALOG_NAME_MAX)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -89,6 +96,15 @@ static enum status constraint_name(const struct table_options *options, const ch
     return ST_OK;
 }
 
+static bool is_from_dump(const struct table_options *options)
+{
+    for (size_t i = 0; i < options->n; i++) {
+        if (strcmp(options->items[i].name.name, OPTION_INTERLEAVE_IN_PARENT) == 0)
+            return true;
+    }
+    return false;
+}
+
 enum status ddl_interleave(struct building *b, const struct create_table_stmt *s, struct err *err)
 {
     static const struct constraint_options plain;
@@ -97,6 +113,7 @@ enum status ddl_interleave(struct building *b, const struct create_table_stmt *s
     const struct table *parent = o == NULL ? NULL : ddl_latest(b->c, o->table);
     struct foreign_def def = {.references = r, .options = &plain, .pos = r->table.pos};
     struct ident names[CATALOG_KEY_PARTS_MAX];
+    struct constraint *k;
     const char *why;
     enum status st = ST_OK;
 
@@ -114,10 +131,39 @@ enum status ddl_interleave(struct building *b, const struct create_table_stmt *s
         names[i] = (struct ident){b->columns[b->indexes[0].parts[i].column].name, r->table.pos};
     TRY(ddl_add_foreign_key(b, &def, err));
     /* Made just now, and nobody else's yet. */
-    ((struct foreign_key *)(uintptr_t)b->t->constraints[b->t->n_constraints - 1].foreign)
-        ->interleaved = true;
+    k = (struct constraint *)(uintptr_t)&b->t->constraints[b->t->n_constraints - 1];
+    ((struct foreign_key *)(uintptr_t)k->foreign)->interleaved = true;
+    k->not_valid = is_from_dump(&s->options);
     set_levels(b, parent);
 out:
+    return st;
+}
+
+enum status ddl_skips_truncate(struct change *c, const struct table *t, bool *out, struct err *err)
+{
+    const struct constraint *k = table_interleaving(t);
+    struct txn_scan_options o = {.lock = TXN_LOCK_LOOSE, .limit = 1};
+    struct buf start = {0}, end = {0};
+    struct txn_scan *scan = NULL;
+    struct bytes key, value;
+    enum status st = ST_OK;
+
+    *out = false;
+    if (!(k != NULL ? is_awaited_interleaving(k) : table_awaited_children(c->catalog, t) > 0) ||
+        ddl_checks_bodies(c))
+        return ST_OK;
+    row_put_range(&start, &end, t, &t->indexes[0]);
+    o.start = buf_bytes(&start);
+    o.end = buf_bytes(&end);
+    row_leave_out_others(&o, t, &t->indexes[0]);
+    TRY(txn_scan_open(c->txn, &o, &scan, err));
+    st = txn_scan_next(scan, &key, &value, err);
+    *out = st == ST_NOTFOUND;
+    st = *out ? ST_OK : st;
+out:
+    txn_scan_close(scan);
+    buf_fini(&start);
+    buf_fini(&end);
     return st;
 }
 

@@ -322,7 +322,8 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
         if (is_ttl(o) ||
             (t->query != NULL && t->version == 0 &&
              strcmp(o->name.name, OPTION_ROWS_FOLLOW) == 0) ||
-            (t->version == 0 && strcmp(o->name.name, OPTION_INTERLEAVE_CONSTRAINT) == 0))
+            (t->version == 0 && strcmp(o->name.name, OPTION_INTERLEAVE_CONSTRAINT) == 0) ||
+            (t->version == 0 && strcmp(o->name.name, OPTION_INTERLEAVE_IN_PARENT) == 0))
             continue;
         if (strcmp(o->name.name, OPTION_TTL_AWAITS_REFERENCES) == 0) {
             TRY(set_awaited(c, t, o, resets, err));

@@ -7,6 +7,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
+#include "sql/catalog/temp_pins.h"
 #include "sql/catalog/trigger.h"
 
 /* The texts of one object that change. They are known by their addresses. */
@@ -105,12 +106,11 @@ static const struct function_def *restate_function(const struct restatement *r,
     return f;
 }
 
-static enum status put_restated(const struct restatement *r, struct err *err)
+/* The object is not a table. */
+static struct object restate_object(const struct restatement *r)
 {
     struct object o = *r->object;
 
-    if (o.table != NULL)
-        return put_table(r->c, restate_table(r, ddl_latest(r->c, o.table)), err);
     o.view = restate_query(r, o.view);
     if (o.domain != NULL)
         o.domain = restate_domain(r, o.domain);
@@ -129,6 +129,16 @@ static enum status put_restated(const struct restatement *r, struct err *err)
         p->check = restate_query(r, p->check);
         o.policy = p;
     }
+    return o;
+}
+
+static enum status put_restated(const struct restatement *r, struct err *err)
+{
+    struct object o;
+
+    if (r->object->table != NULL)
+        return put_table(r->c, restate_table(r, ddl_latest(r->c, r->object->table)), err);
+    o = restate_object(r);
     o.version++;
     return ddl_put_object(r->c, &o, err);
 }
@@ -248,4 +258,49 @@ enum status ddl_follow_index_names(struct change *c, struct index_move move, str
             st = restate(r, move.table != 0 ? move.table : move.schema, rename_literals, err);
     }
     return st;
+}
+
+/* Pins of temporary objects */
+
+static const char *pin_literal(void *arg, struct bytes text)
+{
+    const struct restatement *r = arg;
+    const struct ref literal = {.form = REF_INDEX_NAME,
+                                .name = arena_strndup(r->c->mem, (const char *)text.ptr, text.len)};
+    const struct index *ix = ref_index(r->c->catalog, r->object, &literal);
+    const struct object *o = ix != NULL ? ref_target(r->c->catalog, r->object, &literal) : NULL;
+
+    return o != NULL && !catalog_is_temp(o->id) ? index_pin(o->table, ix, r->c->mem) : NULL;
+}
+
+static void pin_names(void *arg, const char *sql, const struct bind_uses *uses)
+{
+    struct restatement *r = arg;
+    const char *text = kept_rename_literals(sql, uses, pin_literal, r, r->c->mem);
+    bool needs_fields = r->object->view != NULL && !field_pins_exist(sql);
+
+    for (const struct bind_field_use *u = uses->fields; needs_fields && u != NULL; u = u->next) {
+        if (u->wanted == NULL || *u->wanted)
+            text = field_pin_add(text, u->relation, u->field, r->c->mem);
+    }
+    note_text(r, sql, text);
+}
+
+void ddl_pin_temp_object(struct change *c, struct object *io)
+{
+    struct restatement r = {c, .object = io};
+
+    refs_each_text(c->catalog, io, pin_names, &r);
+    if (r.n > 0)
+        *io = restate_object(&r);
+}
+
+const struct table *ddl_pin_temp_table(struct change *c, const struct table *t)
+{
+    const struct object o = {
+        .kind = OBJECT_TABLE, .id = t->id, .schema = t->schema, .name = t->name, .table = t};
+    struct restatement r = {c, .object = &o};
+
+    refs_each_text(c->catalog, &o, pin_names, &r);
+    return r.n > 0 ? restate_table(&r, t) : t;
 }

@@ -25,4 +25,8 @@ struct index_move {
 enum status ddl_follow_index_names(struct change *c, struct index_move move,
                                    struct err *err) MRD_CHECKED;
 
+/* Add the pins of sql/catalog/temp_pins.h to a temporary object that is about to be written. */
+void ddl_pin_temp_object(struct change *c, struct object *io);
+const struct table *ddl_pin_temp_table(struct change *c, const struct table *t);
+
 #endif

@@ -2,6 +2,7 @@
 #include "base/arena_array.h"
 #include "base/scram.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
@@ -270,6 +271,17 @@ static enum status check_new_name(const struct change *c, const char *name, stru
     return ST_OK;
 }
 
+/* pg_dumpall also creates the role that every cluster starts with, and then alters it. */
+static bool is_first_role_again(const struct change *c, const struct role_stmt *s)
+{
+    const struct object *o = roles_find(c->catalog, NULL, s->roles.items[0].name);
+
+    return o != NULL && pg_role_oid(o->id) == PG_OID_OWNER && is_super(c) &&
+           s->set == ROLE_INHERIT && s->on == ROLE_INHERIT && !s->has_password &&
+           !s->has_connections && s->valid_until == NULL &&
+           s->in.n + s->members.n + s->admins.n == 0;
+}
+
 static enum status create(struct change *c, const struct role_stmt *s, struct err *err)
 {
     struct role r = {.connections = -1};
@@ -293,6 +305,11 @@ static enum status create(struct change *c, const struct role_stmt *s, struct er
         return err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
                        "%s cannot be used as a role name here",
                        s->roles.items[0].word == ROLE_CURRENT ? "CURRENT_USER" : "SESSION_USER");
+    if (is_first_role_again(c, s)) {
+        ddl_notice(c->env, SQLSTATE_DUPLICATE_OBJECT, "NOTICE",
+                   "role \"%s\" already exists, skipping", o.name);
+        return ST_OK;
+    }
     TRY(check_new_name(c, o.name, err));
     TRY(set_options(c, s, &r, err));
     TRY(ddl_take_id(c, &o.id, err));

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/bind/routine.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
 #include "sql/exec/exec_foreign_batch.h"
 #include "sql/exec/exec_foreign_find.h"
@@ -178,6 +180,12 @@ static bool is_enforced(const struct foreign *f, const struct table *t, const st
     return !off || k->foreign->interleaved;
 }
 
+/* A dump may have the rows of an interleaved table before those of its parent. */
+static bool is_checked_later(const struct foreign *f, const struct constraint *k)
+{
+    return is_awaited_interleaving(k) && !routine_bodies_are_checked(f->e.env);
+}
+
 /* The constraints on both sides of a table, looked up once. */
 static const struct sides *sides_of(struct foreign *f, const struct table *t)
 {
@@ -200,7 +208,7 @@ static const struct sides *sides_of(struct foreign *f, const struct table *t)
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
         if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY &&
-            is_enforced(f, t, &t->constraints[i]))
+            is_enforced(f, t, &t->constraints[i]) && !is_checked_later(f, &t->constraints[i]))
             s->parents[s->n_parents++] = link_of(f, t, &t->constraints[i], NULL);
     }
     s->keys = arena_alloc(f->e.mem, (t->n_indexes + 1) * sizeof *s->keys);

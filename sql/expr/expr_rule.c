@@ -225,6 +225,16 @@ static void print_cast(struct printer *p, const struct bx *e, bool implicit)
         print_inside(p, e->cast.arg, e, false);
 }
 
+/* A cast to a domain applies the modifier of its base type, which its printed text has already. */
+static bool repeats_cast(const struct bx *e)
+{
+    const struct bx *arg = e->typmodded.arg;
+
+    return arg->kind == BX_TYPMOD && arg->typmodded.domain == NULL &&
+           arg->typmodded.context == CAST_EXPLICIT && arg->type == e->type &&
+           arg->typmod == e->typmod;
+}
+
 /* With a cast just below it is one cast to a type with a modifier. */
 static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
 {
@@ -240,6 +250,8 @@ static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
         put_type(p, domain->of_items ? type_array_of(type) : type, -1);
     } else if (e->typmodded.context != CAST_EXPLICIT && !implicit)
         print_inside(p, arg, e, false);
+    else if (repeats_cast(e))
+        print(p, arg, false);
     else
         print_cast_to(p, e, arg->kind == BX_CAST ? arg->cast.arg : arg, e->type, e->typmod);
 }

@@ -13,11 +13,14 @@ enum status routine_check_call(const struct routine *r, const struct func_env *e
         *err = *r->failure;
     if (r->failure != NULL)
         return ST_REJECT;
-    if (!r->ready || !able)
-        return err_set(
-            err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-            "function %s cannot be called here because its body is not a single expression",
-            r->func.name);
+    if (r->ready && able)
+        return ST_OK;
+    st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                 "function %s cannot be called here because its body is not a single expression",
+                 r->func.name);
+    if (err != NULL)
+        (void)err_hint(err, "Write it in SQL, as one expression. Otherwise create an index while "
+                            "the table is empty, and add a check NOT VALID.");
 out:
     return st;
 }

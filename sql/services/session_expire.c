@@ -342,13 +342,14 @@ static void take_turn(const struct expiry *x, struct progress *p)
 static const char *obstacle(const struct expiry *x, const struct table *t)
 {
     size_t awaited = table_awaited_references(x->catalog, t);
+    size_t present = awaited > 0 ? t->n_references - table_awaited_children(x->catalog, t) : 0;
 
     if (expiry_key(t) == NULL)
         return "has no primary key";
-    if (awaited <= t->n_references)
+    if (awaited <= present)
         return NULL;
-    return arena_printf(x->slice->mem, "has %zu of the %zu foreign keys of %s", t->n_references,
-                        awaited, OPTION_TTL_AWAITS_REFERENCES);
+    return arena_printf(x->slice->mem, "has %zu of the %zu foreign keys of %s", present, awaited,
+                        OPTION_TTL_AWAITS_REFERENCES);
 }
 
 /* A ttl of 0 says nothing about how soon rows should go, so the cost of a scan decides. */

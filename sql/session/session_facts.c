@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/temp_pins.h"
 #include "sql/catalog/trigger.h"
 #include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
@@ -330,6 +331,8 @@ static enum status class_oid(const struct session *s, const struct qual_name *na
     if (o == NULL)
         o = names_find_composite(s->catalog, s->env.path, name);
     t = o != NULL ? NULL : names_find_index(s->catalog, s->env.path, name, &ix);
+    if (t == NULL && index_pin_is_name(name))
+        return names_missing(&(struct qual_name){.name = name->name}, err);
     if (o == NULL && t == NULL)
         return name->schema != NULL && catalog_schema(s->catalog, name->schema) == 0
                    ? no_such(SQLSTATE_INVALID_SCHEMA_NAME, "schema", name->schema, err)

@@ -4,7 +4,11 @@
  * a restored table never exists without its residency, and an empty table accepts no row before
  * its residency is in force.
  */
+#include "sql/session/session_restore.h"
+
+#include "base/arena_array.h"
 #include "placement/core/policy.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
 #include "sql/parse/parse.h"
@@ -15,7 +19,7 @@ enum { TAG_MAX = 64 };
 struct placed_table {
     struct stmt stmt; /* the CREATE TABLE without the options below */
     struct create_table_stmt create;
-    const struct table_option *own, *inherited, *setup;
+    const struct table_option *own, *inherited, *setup, *parent;
     struct qual_name name; /* with its schema */
     struct arena *mem;
 };
@@ -152,13 +156,72 @@ static enum status check_placed_index(const struct session *s, const struct plac
                    "index \"%s\" for table \"%s\" does not exist", of->name.name, t->name.name);
 }
 
+static void warn_not_interleaved(struct session *s, const struct placed_table *t, const char *why)
+{
+    session_notice(s, SQLSTATE_WARNING, "WARNING",
+                   "table \"%s\" is restored without its interleaving, because %s",
+                   t->create.table.name, why);
+}
+
+/* Sets *out to NULL, with a warning, if the parent has not been restored with its key. */
+static enum status find_parent(struct session *s, const struct placed_table *t,
+                               struct references **out, struct err *err)
+{
+    struct bytes text = {0};
+    struct stmt_list list;
+    const struct object *o;
+    enum status st = ST_OK;
+
+    TRY(text_of(OPTION_INTERLEAVE_IN_PARENT, t->parent->value, &text, err));
+    text = bytes_str(arena_printf(t->mem, "CREATE TABLE t () INTERLEAVE IN PARENT %.*s",
+                                  (int)text.len, (const char *)text.ptr));
+    TRY(sql_parse(text, t->mem, &list, err));
+    *out = list.items[0]->create_table->interleave;
+    o = names_find(s->catalog, s->env.path, &(*out)->table);
+    if (o == NULL || o->table == NULL || table_primary_key(o->table) == NULL) {
+        warn_not_interleaved(s, t, "its parent or the parent's primary key is missing");
+        *out = NULL;
+    }
+out:
+    return blame_option(st, OPTION_INTERLEAVE_IN_PARENT, err);
+}
+
+/* Moves the primary key from the setup into CREATE TABLE, and leaves out the policies that the
+ * table gets from its parent. */
+static void interleave(struct placed_table *t, struct references *parent, struct stmt_list *setup)
+{
+    struct create_table_stmt *create = &t->create;
+    size_t n = 0;
+
+    create->interleave = parent;
+    create->options.items[create->options.n++] = *t->parent;
+    t->own = t->inherited = NULL;
+    for (size_t i = 0; i < setup->n; i++) {
+        struct stmt *stmt = setup->items[i];
+
+        if (stmt->kind == STMT_ALTER_TABLE && added_key(stmt)->kind == TABLE_PRIMARY_KEY) {
+            create->constraints = ARENA_COPY(t->mem, create->constraints, create->n_constraints, 1);
+            create->constraints[create->n_constraints++] = *added_key(stmt);
+        } else if (stmt->kind != STMT_PLACEMENT || stmt->placement->of.kind != PLACED_TABLE) {
+            setup->items[n++] = stmt;
+        }
+    }
+    setup->n = n;
+}
+
 static enum status create_placed(struct session *s, const void *arg, struct err *err)
 {
-    const struct placed_table *t = arg;
+    struct placed_table copy = *(const struct placed_table *)arg, *t = &copy;
     struct stmt_list setup = {NULL, 0};
+    struct references *parent = NULL;
     enum status st;
 
+    t->stmt.create_table = &t->create;
     TRY(parse_setup(t, &setup, err));
+    if (t->parent != NULL)
+        TRY(find_parent(s, t, &parent, err));
+    if (parent != NULL)
+        interleave(t, parent, &setup);
     TRY(run_inside(s, &t->stmt, t->stmt, err));
     for (size_t i = 0; i < setup.n; i++) {
         if (setup.items[i]->kind != STMT_PLACEMENT)
@@ -189,6 +252,8 @@ static void take_options(struct placed_table *t, const struct table_options *all
             t->inherited = o;
         else if (strcmp(o->name.name, OPTION_PLACEMENT_SETUP) == 0)
             t->setup = o;
+        else if (strcmp(o->name.name, OPTION_INTERLEAVE_IN_PARENT) == 0)
+            t->parent = o;
         else
             rest->items[rest->n++] = *o;
     }
@@ -233,6 +298,8 @@ static enum status create_table(struct session *s, const struct stmt *stmt, stru
     placed = t.create.options.n < options->n;
     if (placed && !dump_includes_placement(&s->env)) {
         report_ignored(s, "table", t.create.table.name);
+        if (t.parent != NULL)
+            warn_not_interleaved(s, &t, "include_placement is off");
         placed = false;
     }
     if (placed)
@@ -313,6 +380,42 @@ static enum status add_index(struct session *s, const struct stmt *stmt, struct 
     session_notice(s, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
                    "relation \"%s\" already exists, skipping", name);
     return check_key_now(s, o->table, ix, err);
+}
+
+enum status session_restore_interleaving(struct session *s, const struct stmt *stmt, bool *out_done,
+                                         struct err *err)
+{
+    const struct alter_action *x =
+        stmt->kind == STMT_ALTER_TABLE && stmt->alter_table->n_actions == 1
+            ? stmt->alter_table->actions
+            : NULL;
+    struct alter_action actions[2];
+    struct alter_table_stmt validate;
+    const struct constraint *k;
+    const struct object *o;
+    enum status st = ST_OK;
+
+    *out_done = false;
+    if (x == NULL || x->kind != ALTER_ADD_CONSTRAINT || x->constraint.kind != TABLE_FOREIGN_KEY ||
+        x->constraint.name == NULL || routine_bodies_are_checked(&s->env))
+        return ST_OK;
+    TRY(session_catalog(s, err));
+    o = names_find(s->catalog, s->env.path, &stmt->alter_table->table);
+    k = o != NULL && o->table != NULL ? table_constraint(o->table, x->constraint.name) : NULL;
+    *out_done = k != NULL && is_awaited_interleaving(k);
+    if (!*out_done || x->constraint.options.not_valid)
+        return ST_OK;
+    actions[0] = actions[1] = *x;
+    actions[0].name.name = actions[1].name.name = x->constraint.name;
+    actions[0].kind = ALTER_VALIDATE_CONSTRAINT;
+    actions[1].kind = ALTER_CONSTRAINT;
+    validate = *stmt->alter_table;
+    validate.actions = actions;
+    validate.n_actions = x->constraint.options.deferrable ? 2 : 1;
+    st =
+        run_inside(s, stmt, (struct stmt){.kind = STMT_ALTER_TABLE, .alter_table = &validate}, err);
+out:
+    return st;
 }
 
 static enum status place_database(struct session *s, const struct stmt *stmt, struct err *err)

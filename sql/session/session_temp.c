@@ -4,7 +4,9 @@
  */
 #include <stdlib.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
+#include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
 #include "sql/session/session_int.h"
 
@@ -86,13 +88,34 @@ static enum status looks_at_temp(struct session *s, const struct view_stmt *v, b
     return st;
 }
 
+/* Returns the lost relation that DROP means by the name, or NULL. */
+static const struct lost_temp *lost_by_name(const struct session *s, const struct qual_name *name)
+{
+    if ((name->schema != NULL && strcmp(name->schema, CATALOG_TEMP_SCHEMA) != 0) ||
+        names_find(s->catalog, s->env.path, name) != NULL)
+        return NULL;
+    return lost_temp_named(s->catalog, name->name);
+}
+
+static size_t count_lost(const struct session *s, const struct stmt *stmt)
+{
+    size_t n = 0;
+
+    if (stmt->kind != STMT_DROP ||
+        (stmt->drop->drop != DROP_TABLE && stmt->drop->drop != DROP_VIEW))
+        return 0;
+    for (size_t i = 0; i < stmt->drop->names.n; i++)
+        n += lost_by_name(s, &stmt->drop->names.items[i]) != NULL;
+    return n;
+}
+
 /* How many of its subjects are temporary, by the catalog at hand; of those that are there. */
 static size_t count_temp(const struct session *s, const struct stmt *stmt, size_t *out_all)
 {
     struct stmt_subjects subjects = stmt_subjects(stmt);
-    size_t n = 0;
+    size_t n = count_lost(s, stmt);
 
-    *out_all = 0;
+    *out_all = n;
     for (size_t i = 0; subjects.are_relations && i < subjects.n; i++) {
         bool is_index;
         const struct object *o =
@@ -181,6 +204,7 @@ enum status session_drops_nothing(struct session *s, const struct stmt *stmt, bo
     if (!*out)
         return ST_OK;
     TRY(session_catalog(s, err));
+    *out = count_lost(s, stmt) == 0;
     for (size_t i = 0; i < d->names.n; i++) {
         TRY(names_check_usage(s->catalog, s->env.path, d->names.items[i].schema, err));
         *out &= names_find(s->catalog, s->env.path, &d->names.items[i]) == NULL &&
@@ -237,10 +261,53 @@ static void note_on_commit(struct session *s, const struct stmt *stmt)
     s->on_commit[s->n_on_commit++] = (struct on_commit_table){o->id, how == ON_COMMIT_DROP};
 }
 
+static enum status forget(struct session *s, const struct lost_temp *lost, struct err *err)
+{
+    enum status st = catalog_delete(s->txn, lost->id, err);
+
+    return st == ST_OK ? catalog_forget(s->txn, lost->id, 0, err) : st;
+}
+
+/* Runs the statement. A lost relation goes when it is dropped, or when another takes its name. */
+static enum status run_change(struct session *s, struct ddl_env *env, const struct stmt *stmt,
+                              struct err *err)
+{
+    enum on_commit on_commit;
+    bool temporary;
+    const struct qual_name *made = made_name(stmt, &temporary, &on_commit);
+    const struct lost_temp *lost = made != NULL ? lost_temp_named(s->catalog, made->name) : NULL;
+    struct drop_stmt drop;
+    struct stmt rest = *stmt;
+    struct arena mem;
+    tstamp ts;
+    enum status st = ST_OK;
+
+    if (count_lost(s, stmt) == 0) {
+        st = ddl_run(env, stmt, &ts, err);
+        return st == ST_OK && lost != NULL && *env->changed ? forget(s, lost, err) : st;
+    }
+    arena_init(&mem, 0);
+    drop = *stmt->drop;
+    drop.names = (struct qual_name_list){ARENA_COPY(&mem, drop.names.items, drop.names.n, 0), 0};
+    rest.drop = &drop;
+    for (size_t i = 0; i < stmt->drop->names.n; i++) {
+        lost = lost_by_name(s, &stmt->drop->names.items[i]);
+        if (lost != NULL)
+            TRY(forget(s, lost, err));
+        else
+            drop.names.items[drop.names.n++] = stmt->drop->names.items[i];
+    }
+    if (drop.names.n > 0)
+        TRY(ddl_run(env, &rest, &ts, err));
+    *env->changed = true;
+out:
+    arena_fini(&mem);
+    return st;
+}
+
 static enum status change(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                           struct err *err)
 {
-    tstamp ts;
     size_t n;
     enum status st = ST_OK;
 
@@ -255,7 +322,7 @@ static enum status change(struct session *s, struct ddl_env *env, const struct s
     env->temp_id = &s->next_temp_id;
     env->temp_catalog = s->catalog;
     *env->changed = false;
-    TRY(ddl_run(env, stmt, &ts, err));
+    TRY(run_change(s, env, stmt, err));
     s->touched = true;
     if (!*env->changed)
         return ST_OK;

@@ -19,6 +19,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_lock_table.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_restore.h"
 #include "sql/session/session_text_rules.h"
 #include "sql/session/session_trigger.h"
 #include "sql/sysviews/status_tables.h"
@@ -512,14 +513,17 @@ static enum status do_txn(struct session *s, const struct txn_stmt *t, char *tag
 static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                           struct err *err)
 {
+    bool done;
+    enum status st = session_restore_interleaving(s, stmt, &done, err);
+
+    if (st != ST_OK || done)
+        return st;
     if (session_is_restore_ddl(stmt))
         return session_restore_ddl(s, stmt, err);
-    if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL) {
-        enum status st = session_check_setting(s, stmt->role->setting, err);
-
-        if (st != ST_OK)
-            return st;
-    }
+    if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL)
+        st = session_check_setting(s, stmt->role->setting, err);
+    if (st != ST_OK)
+        return st;
     if (stmt->kind == STMT_TRUNCATE)
         return session_truncate(s, stmt, tag, size, err);
     return stmt->kind == STMT_CREATE_SCHEMA ? session_create_schema(s, stmt, tag, size, err)

@@ -3,6 +3,7 @@
  * for one object. pg_dump orders its output by them, and pg_restore -j its parallel steps.
  */
 #include "sql/bind/refs.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/trigger.h"
@@ -170,6 +171,9 @@ static void put_references(const struct virtual_source *from, struct virtual_row
 
         if (part.class == 0 || on.class == 0)
             continue;
+        /* By way of the row type, a default that names its own table's index is set afterwards. */
+        if (pg_needs_index_early(c, from->env, o, r))
+            on = type_address(object_type(ref_target(c, o, r)));
         if (r->strength == REF_OWNER) {
             put_owner(out, o, r, part, on);
         } else if (on.position != 0 || !is_redundant(c, o, all, r, on)) {
@@ -271,6 +275,10 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
             put_types(out, o);
         if (o->table != NULL)
             put_keys(out, c, o->table);
+        if (o->table != NULL && pg_creates_key(from->env, o->table) &&
+            table_interleaving(o->table) != NULL)
+            put(out, relation(o->id), relation(table_interleaving(o->table)->foreign->parent),
+                NORMAL);
         if (object_query(o) != NULL)
             put_rule(out, o);
         if (o->trigger != NULL)

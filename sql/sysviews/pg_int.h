@@ -99,6 +99,13 @@ void pg_put_created_with_table(struct datum *cell, const struct virtual_source *
                                struct arena *mem);
 /* Returns whether a dump creates the table's indexes with the table. */
 bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t);
+/* Returns whether a dump needs the index that `r` names before it loads rows. pg_dump cannot put a
+ * default after an index, so the index is then created with its table. */
+struct ref;
+bool pg_needs_index_early(const struct catalog *c, const struct func_env *env,
+                          const struct object *from, const struct ref *r);
+/* Returns whether a dump creates the table's primary key with the table, for an interleaving. */
+bool pg_creates_key(const struct func_env *env, const struct table *t);
 /* Returns "placement=..." for the database's policy, or NULL. */
 const char *pg_placement_setting(const struct virtual_source *from, struct arena *mem);
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "placement/core/policy.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
@@ -21,6 +22,36 @@ size_t table_awaited_references(const struct catalog *c, const struct table *t)
     const struct object *o = catalog_object(c, t->id, AWAITED_REFERENCES_OBJECT);
 
     return o == NULL ? 0 : strtoul(o->comment, NULL, 10);
+}
+
+const struct constraint *table_interleaving(const struct table *t)
+{
+    for (size_t i = 0; t->n_levels > 0 && i < t->n_constraints; i++) {
+        if (t->constraints[i].foreign != NULL && t->constraints[i].foreign->interleaved)
+            return &t->constraints[i];
+    }
+    return NULL;
+}
+
+size_t table_awaited_children(const struct catalog *c, const struct table *t)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; t->has_inner && i < t->n_references; i++) {
+        const struct table *child = catalog_table_by_id(c, t->references[i].child);
+
+        n += is_awaited_interleaving(table_constraint_by_id(child, t->references[i].constraint));
+    }
+    return n;
+}
+
+bool dump_is_reading(const struct func_env *env)
+{
+    const char *path = env->catalog == NULL || env->catalog->setting == NULL
+                           ? NULL
+                           : env->catalog->setting(env->catalog->arg, "search_path");
+
+    return path != NULL && (path[0] == '\0' || strcmp(path, "\"\"") == 0);
 }
 
 bool dump_includes_placement(const struct func_env *env)
@@ -68,13 +99,38 @@ static const char *index_policy(const struct catalog *c, const struct table *t,
     return place_drops_residency(c, &p, policy) ? NULL : policy;
 }
 
+bool pg_needs_index_early(const struct catalog *c, const struct func_env *env,
+                          const struct object *from, const struct ref *r)
+{
+    return (r->part == PART_DEFAULT || r->part == PART_GENERATED) && dump_is_reading(env) &&
+           dump_includes_placement(env) && ref_index(c, from, r) != NULL &&
+           ref_target(c, from, r)->table->partitioning == NULL;
+}
+
+static bool has_early_index(const struct catalog *c, const struct func_env *env,
+                            const struct table *t)
+{
+    for (const struct ref_link *l = dump_is_reading(env) ? refs_to(c, t->id) : NULL; l != NULL;
+         l = l->next) {
+        if (pg_needs_index_early(c, env, l->from, l->ref))
+            return true;
+    }
+    return false;
+}
+
 bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t)
 {
     bool needed = place_rows(c, t) != NULL;
 
     for (size_t i = 0; !needed && i < t->n_indexes; i++)
         needed = index_policy(c, t, &t->indexes[i]) != NULL;
-    return needed && dump_includes_placement(env);
+    return needed ? dump_includes_placement(env) : has_early_index(c, env, t);
+}
+
+bool pg_creates_key(const struct func_env *env, const struct table *t)
+{
+    return (t->n_levels > 0 || t->has_inner) && dump_is_reading(env) &&
+           dump_includes_placement(env);
 }
 
 static void put_index_setup(const struct pg_text_source *from, struct buf *out,
@@ -102,9 +158,10 @@ static void add_setup(struct options *o, const struct object *table)
     const struct table *t = table->table;
     const struct placed_rows *rows = place_rows(from->catalog, t);
     const char *name = names_show_full(from->catalog, table, from->mem);
+    size_t n_indexes = pg_creates_indexes(from->catalog, from->env, t) ? t->n_indexes : 1;
     struct buf sql = {0};
 
-    for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
+    for (size_t i = pg_first_index(t); i < n_indexes; i++) {
         if (t->indexes[i].state == INDEX_PUBLIC)
             put_index_setup(from, &sql, t, &t->indexes[i], name);
     }
@@ -125,7 +182,18 @@ static bool has_residency(const char *text)
     return policy_parse(bytes_str(text), &policy, NULL) == ST_OK && policy.residency.n > 0;
 }
 
-/* An interleaved table is restored as an ordinary one, so it carries its root's policies. */
+static void add_interleaving(struct options *o, const struct constraint *k)
+{
+    const struct catalog *c = o->from.catalog;
+
+    add(o, OPTION_INTERLEAVE_IN_PARENT,
+        arena_printf(o->from.mem, "%s%s",
+                     names_show_full(c, catalog_object_by_id(c, k->foreign->parent), o->from.mem),
+                     k->foreign->on_delete == FK_CASCADE ? " ON DELETE CASCADE" : ""));
+    add(o, OPTION_INTERLEAVE_CONSTRAINT, k->name);
+}
+
+/* An interleaved table carries its root's policies, in case it is restored without its parent. */
 static void add_placement(struct options *o, const struct object *table)
 {
     const struct catalog *c = o->from.catalog;
@@ -136,8 +204,11 @@ static void add_placement(struct options *o, const struct object *table)
         dump_includes_placement(o->from.env))
         add(o, whose.table != NULL ? OPTION_PLACEMENT : OPTION_INHERITED_PLACEMENT,
             placement_on_one_line(policy, o->from.mem));
-    if (pg_creates_indexes(c, o->from.env, table->table))
+    if (pg_creates_indexes(c, o->from.env, table->table) ||
+        pg_creates_key(o->from.env, table->table))
         add_setup(o, table);
+    if (pg_creates_key(o->from.env, table->table) && table_interleaving(table->table) != NULL)
+        add_interleaving(o, table_interleaving(table->table));
 }
 
 static void add_table(struct options *o, const struct object *table)

@@ -129,7 +129,51 @@ static void print_subquery(void *arg, const struct bx *e)
 struct walk {
     const struct query *q;
     size_t next; /* relations stand in the order in which they are written */
+    const struct select_stmt *s;
 };
+
+static bool is_in_using(const struct from_item *item, const char *name)
+{
+    if (item->kind != FROM_JOIN)
+        return false;
+    for (size_t i = 0; i < item->join.using.n; i++) {
+        if (strcmp(item->join.using.items[i].name, name) == 0)
+            return true;
+    }
+    return is_in_using(item->join.left, name) || is_in_using(item->join.right, name);
+}
+
+/* Would a column of this name get in the way, although all names are printed with their tables? */
+static bool is_name_taken(const struct walk *w, const struct ident_list *aliases, const char *name)
+{
+    bool taken = false;
+
+    for (size_t i = 0; i < aliases->n; i++)
+        taken |= strcmp(aliases->items[i].name, name) == 0;
+    for (size_t i = 0; i < w->s->from.n; i++)
+        taken |= is_in_using(w->s->from.items[i], name);
+    return taken;
+}
+
+/* Returns the aliases of a relation's columns, without those that only kept an unused column away
+ * from a bare name. A query that is created from the printed text would not have them. */
+static struct ident_list needed_aliases(const struct printer *p, const struct walk *w,
+                                        const struct ident_list *all, const struct rte *r)
+{
+    struct ident_list own = {ARENA_COPY(p->from->mem, all->items, all->n, 0), all->n};
+    size_t n = 0, at = 0;
+    const struct column *columns = r->object != NULL ? object_columns(r->object, &n) : NULL;
+    bool needed = n == 0;
+
+    for (size_t i = 0; i < n && at < own.n; i++) {
+        if (columns[i].hidden)
+            continue;
+        if (!r->want[i] && !is_name_taken(w, all, columns[i].name))
+            own.items[at].name = columns[i].name;
+        needed |= strcmp(own.items[at++].name, columns[i].name) != 0;
+    }
+    return needed ? own : (struct ident_list){0};
+}
 
 static void put_names(struct printer *p, const struct rte *r)
 {
@@ -153,9 +197,10 @@ static void print_call(struct printer *p, const struct from_item *item, const st
     put_names(p, r);
 }
 
-static void print_leaf(struct printer *p, const struct from_item *item, const struct rte *r,
-                       const char *alias)
+static void print_leaf(struct printer *p, const struct walk *w, const struct from_item *item,
+                       const struct rte *r, const char *alias)
 {
+    const struct ident_list columns = needed_aliases(p, w, &item->alias.columns, r);
     const char *name = r->object != NULL ? r->object->name
                        : r->with != NULL ? r->with->name
                        : r->virt != NULL ? r->virt->name
@@ -177,15 +222,15 @@ static void print_leaf(struct printer *p, const struct from_item *item, const st
             put(p, arena_printf(p->from->mem, "%s.", r->virt->schema));
         deparse_ident(p->text.buf, name);
     }
-    if (name != NULL && strcmp(name, alias) == 0 && item->alias.columns.n == 0)
+    if (name != NULL && strcmp(name, alias) == 0 && columns.n == 0)
         return;
     put(p, name != NULL ? " " : "");
     deparse_ident(p->text.buf, alias);
-    for (size_t i = 0; i < item->alias.columns.n; i++) {
+    for (size_t i = 0; i < columns.n; i++) {
         put(p, i == 0 ? "(" : ", ");
-        deparse_ident(p->text.buf, item->alias.columns.items[i].name);
+        deparse_ident(p->text.buf, columns.items[i].name);
     }
-    put(p, item->alias.columns.n > 0 ? ")" : "");
+    put(p, columns.n > 0 ? ")" : "");
 }
 
 static void print_from(struct printer *p, const struct from_item *item, const struct jtree *j,
@@ -241,7 +286,7 @@ static void print_from(struct printer *p, const struct from_item *item, const st
         return;
     }
     w->next++;
-    print_leaf(p, item, w->q->rtes[i], p->scope->names[i]);
+    print_leaf(p, w, item, w->q->rtes[i], p->scope->names[i]);
 }
 
 /* SELECT */
@@ -342,7 +387,7 @@ static void put_sets(struct printer *p, const struct query *q)
 static void print_select(struct printer *p, const struct select_stmt *s, const struct query *q,
                          const struct column *names, bool named)
 {
-    struct walk w = {q, 0};
+    struct walk w = {q, 0, s};
 
     put(p, q->distinct ? " SELECT DISTINCT" : " SELECT");
     print_targets(p, q, names, named);

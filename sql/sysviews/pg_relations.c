@@ -176,7 +176,7 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
             row[pg_class_relam].i = index_is_hash(ix) ? PG_OID_HASH : PG_OID_GIN;
         row[pg_class_relhassubclass].b = pg_index_has_partitions(from->catalog, t, ix);
         row[pg_class_relispartition].b = ix->parent_link != 0;
-        if (creates_indexes)
+        if (creates_indexes || (ix->primary && pg_creates_key(from->env, t)))
             pg_put_created_with_table(&row[pg_class_reloptions], from, out->mem);
     }
 }

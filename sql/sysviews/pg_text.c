@@ -1,5 +1,6 @@
 /* Expressions and definitions as pg_get_expr(), pg_get_constraintdef() and pg_get_indexdef() write them. */
 #include "base/text.h"
+#include "sql/bind/citext_operators.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/term_class.h"
@@ -33,6 +34,23 @@ static const char *print_tree(const struct pg_text_source *from, const struct ta
     return names_show_types(from->catalog, from->env->path, buf_finish(&out, from->mem), from->mem);
 }
 
+/* Changes the forms in which a dump could not name the operators of citext. */
+static void respell_for_dump(const struct pg_text_source *from, const struct table *t,
+                             struct expr *e, enum sql_type want)
+{
+    struct bind_uses uses = {0};
+    const struct bind_options opts = {.catalog = from->catalog,
+                                      .env = from->env,
+                                      .mem = from->mem,
+                                      .uses = &uses,
+                                      .as_written = true};
+    struct bx *bound;
+
+    uses.citext = citext_notes_for_dump(&opts, from->env->path);
+    if (uses.citext != NULL && bind_over_row(&opts, t, e, want, -1, &bound, NULL) == ST_OK)
+        citext_respell(uses.citext, false);
+}
+
 /* A kept text that cannot be read is shown as it is kept. */
 static const char *print_noting(const struct pg_text_source *from, const struct table *t,
                                 const char *sql, enum sql_type want, int32_t typmod, bool *out_call)
@@ -40,8 +58,10 @@ static const char *print_noting(const struct pg_text_source *from, const struct 
     const char *text = NULL;
     struct expr *e;
 
-    if (sql_parse_kept_expr(sql, from->mem, &e, NULL) == ST_OK)
+    if (sql_parse_kept_expr(sql, from->mem, &e, NULL) == ST_OK) {
+        respell_for_dump(from, t, e, want);
         text = print_tree(from, t, e, want, typmod, out_call);
+    }
     return text != NULL ? text : names_show_types(from->catalog, from->env->path, sql, from->mem);
 }
 

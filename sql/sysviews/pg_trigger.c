@@ -1,5 +1,6 @@
 /* pg_trigger, information_schema.triggers and pg_get_triggerdef(). */
 #include "base/text.h"
+#include "sql/bind/citext_operators.h"
 #include "sql/bind/triggers.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
@@ -18,6 +19,20 @@ static const char *row_name(void *arg, const struct bx *var)
     return var->var.table;
 }
 
+/* Changes the forms in which a dump could not name the operators of citext. */
+static void respell_for_dump(struct bind_options opts, const struct object *on, struct trigger *io)
+{
+    struct bind_uses uses = {.citext = citext_notes_for_dump(&opts, opts.env->path)};
+    const char *sql = NULL;
+    struct bx *bound;
+
+    opts.uses = &uses;
+    if (uses.citext != NULL && bind_trigger_when(&opts, on, io, &bound, NULL) == ST_OK)
+        sql = citext_respell_expr(uses.citext);
+    if (sql != NULL)
+        io->when_sql = sql;
+}
+
 /* Returns NULL for a trigger without a condition. */
 static const char *condition_text(const struct pg_text_source *from, const struct object *o)
 {
@@ -26,10 +41,14 @@ static const char *condition_text(const struct pg_text_source *from, const struc
         .catalog = c, .env = from->env, .mem = from->mem, .as_written = true};
     struct func_env env = *from->env;
     struct buf out = {0};
+    const struct object *on = catalog_object_by_id(c, o->schema);
+    struct trigger t = *o->trigger;
     struct bx *bound;
 
-    if (o->trigger->when_sql == NULL || bind_trigger_when(&opts, catalog_object_by_id(c, o->schema),
-                                                          o->trigger, &bound, NULL) != ST_OK)
+    if (t.when_sql == NULL)
+        return NULL;
+    respell_for_dump(opts, on, &t);
+    if (bind_trigger_when(&opts, on, &t, &bound, NULL) != ST_OK)
         return o->trigger->when_sql;
     env.enums = NULL; /* labels get their names together with the types */
     rule_print(bound, &(struct rule_text){

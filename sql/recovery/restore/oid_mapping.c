@@ -200,7 +200,8 @@ static bool survives_translation(struct linked_column column, struct refs of_par
 
         if (other != type_of(column) && other != TYPE_BOOL) /* a flag holds no number */
             return false;
-        compares |= other == type_of(column) || r->form == REF_OID || r->form == REF_TYPE_OID;
+        compares |= other == type_of(column) || r->form == REF_OID || r->form == REF_TYPE_OID ||
+                    r->form == REF_INDEX_NAME;
     }
     return compares;
 }

@@ -49,7 +49,50 @@ static void view_goes_with_its_table(void **state)
     session_close(other);
 }
 
-/* The session itself does. */
+static void lost_name_does_not_mean_a_permanent_table(void **state)
+{
+    struct sqltest *t = *state;
+    struct session *other = sqltest_session(t);
+
+    expect(t,
+           "CREATE TYPE mood AS ENUM ('fine'); CREATE TABLE a (k int); CREATE TABLE b (k int); "
+           "CREATE TEMP TABLE a (m mood); CREATE TEMP TABLE b (m mood)",
+           "CREATE TYPE\nCREATE TABLE\nCREATE TABLE\nCREATE TABLE\nCREATE TABLE");
+    expect_in(t, other, "DROP TYPE mood", "DROP TYPE");
+    expect(t, "DELETE FROM a", "ERROR 42P01 relation \"a\" does not exist [13]");
+    expect(t, "SELECT * FROM public.a", "SELECT 0");
+    expect(t, "DROP TABLE IF EXISTS a; SELECT k FROM a", "DROP TABLE\nSELECT 0");
+    expect(t, "CREATE TEMP TABLE b (x int); DROP TABLE b; SELECT k FROM b",
+           "CREATE TABLE\nDROP TABLE\nSELECT 0");
+    session_close(other);
+}
+
+static void renames_do_not_change_a_meaning(void **state)
+{
+    struct sqltest *t = *state;
+    struct session *other = sqltest_session(t);
+
+    expect(t,
+           "CREATE TABLE kv (k int PRIMARY KEY, v int UNIQUE, w int); "
+           "CREATE FUNCTION f() RETURNS kv LANGUAGE sql AS 'SELECT 1, 2, 3'; "
+           "CREATE TEMP VIEW field AS SELECT (f()).v; "
+           "CREATE TEMP VIEW literal AS SELECT 'kv_pkey'::regclass; "
+           "CREATE TEMP TABLE d (r regclass DEFAULT 'kv_pkey')",
+           "CREATE TABLE\nCREATE FUNCTION\nCREATE VIEW\nCREATE VIEW\nCREATE TABLE");
+    expect_in(t, other, "ALTER TABLE kv RENAME w TO x", "ALTER TABLE");
+    expect_rows(t, "TABLE field", "2");
+    expect_in(t, other, "ALTER TABLE kv RENAME v TO w; ALTER TABLE kv RENAME k TO v",
+              "ALTER TABLE\nALTER TABLE");
+    expect(t, "TABLE field",
+           "ERROR 42703 a field that temporary view \"field\" selects has been renamed or dropped");
+    expect_in(t, other, "ALTER INDEX kv_pkey RENAME TO old; ALTER INDEX kv_v_key RENAME TO kv_pkey",
+              "ALTER INDEX\nALTER INDEX");
+    expect_rows(t, "SELECT regclass::text FROM literal", "old");
+    expect(t, "INSERT INTO d DEFAULT VALUES RETURNING r::text", "old\nINSERT 0 1");
+    session_close(other);
+}
+
+/* The session itself knows its views. */
 static void own_drop_is_told_of_the_view(void **state)
 {
     struct sqltest *t = *state;
@@ -130,6 +173,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(others_notice_nothing),
         CASE(view_goes_with_its_table),
+        CASE(lost_name_does_not_mean_a_permanent_table),
+        CASE(renames_do_not_change_a_meaning),
         CASE(own_drop_is_told_of_the_view),
         CASE(rows_have_a_budget),
         CASE(what_referred_to_a_lost_table_goes_on),

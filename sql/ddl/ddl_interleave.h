@@ -1,0 +1,16 @@
+/*
+ * ddl_interleave.h - interleaved tables in a restore of a dump (sql/catalog/dump_options.h).
+ *
+ * Thread: the statement's.
+ */
+#ifndef MRD_SQL_DDL_INTERLEAVE_H
+#define MRD_SQL_DDL_INTERLEAVE_H
+
+#include "sql/ddl/ddl_int.h"
+
+/* pg_restore -j truncates each new table before it loads it, when the table's children may have
+ * their rows already. Sets *out for an empty table of a family that is being restored. */
+enum status ddl_skips_truncate(struct change *c, const struct table *t, bool *out,
+                               struct err *err) MRD_CHECKED;
+
+#endif
