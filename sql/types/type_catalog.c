@@ -68,9 +68,13 @@ static enum status reg_in(const struct type_input *in, struct datum *out, struct
         out->i = 0;
         return ST_OK;
     }
-    if (in->env == NULL || in->env->catalog == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "names cannot be looked up here as %s", type_info(out->type)->name);
+    if (in->env == NULL || in->env->catalog == NULL) {
+        st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                     "names cannot be looked up here as %s", type_info(out->type)->name);
+        return err == NULL ? st
+                           : err_hint(err, "An index expression can name only tables and other "
+                                           "objects of users, but no index. Store names as text.");
+    }
     memory_guard_pause();
     if (out->type == TYPE_REGCLASS && in->env->new_table != NULL &&
         in->env->new_table->is_named(in->env->new_table->arg, t))
