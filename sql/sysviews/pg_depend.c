@@ -206,6 +206,56 @@ static void put_keys(struct virtual_rows *out, const struct catalog *c, const st
     }
 }
 
+static void put_descendants(struct virtual_rows *out, const struct catalog *c, struct pg_place part,
+                            const struct table *t)
+{
+    put(out, part, relation(t->id), NORMAL);
+    for (size_t i = 0; t->has_inner && i < t->n_references; i++) {
+        const struct table *child = catalog_table_by_id(c, t->references[i].child);
+        const struct constraint *k = table_interleaving(child);
+
+        if (k != NULL && k->id == t->references[i].constraint && k->foreign->parent == t->id)
+            put_descendants(out, c, part, child);
+    }
+}
+
+/* A change of one table fails the open COPY of its interleaved parent or child. So pg_restore -j
+ * must add `part` to `t` only after the rows of the whole family. */
+static void put_family(const struct virtual_source *from, struct virtual_rows *out,
+                       struct pg_place part, const struct table *t)
+{
+    const struct catalog *c = from->catalog;
+
+    if (t != NULL && pg_creates_key(from->env, t))
+        put_descendants(out, c, part,
+                        t->n_levels > 0 ? catalog_table_by_id(c, t->levels[0].table) : t);
+}
+
+/* What a dump needs to restore interleaved tables. */
+static void put_interleaving(const struct virtual_source *from, struct virtual_rows *out,
+                             const struct object *o)
+{
+    const struct catalog *c = from->catalog;
+    const struct table *t = o->table;
+
+    if (o->trigger != NULL || o->policy != NULL)
+        put_family(from, out, object_address(o), catalog_table_by_id(c, o->schema));
+    if (t == NULL)
+        return;
+    if (pg_creates_key(from->env, t) && table_interleaving(t) != NULL)
+        put(out, relation(o->id), relation(table_interleaving(t)->foreign->parent), NORMAL);
+    for (size_t i = pg_first_index(t); i < t->n_indexes; i++)
+        put_family(from, out, index_owner(c, t, &t->indexes[i]), t);
+    for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
+        struct pg_place part = address(PG_OID_CONSTRAINT, pg_part_oid(c, t, k->id));
+
+        if (k->foreign != NULL || k->not_valid)
+            put_family(from, out, part, t);
+        if (k->foreign != NULL && !k->foreign->interleaved)
+            put_family(from, out, part, catalog_table_by_id(c, k->foreign->parent));
+    }
+}
+
 /* A view's rule is a part of it. In PostgreSQL 15 it also names the view, as OLD and NEW. */
 static void put_rule(struct virtual_rows *out, const struct object *o)
 {
@@ -275,10 +325,7 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
             put_types(out, o);
         if (o->table != NULL)
             put_keys(out, c, o->table);
-        if (o->table != NULL && pg_creates_key(from->env, o->table) &&
-            table_interleaving(o->table) != NULL)
-            put(out, relation(o->id), relation(table_interleaving(o->table)->foreign->parent),
-                NORMAL);
+        put_interleaving(from, out, o);
         if (object_query(o) != NULL)
             put_rule(out, o);
         if (o->trigger != NULL)
