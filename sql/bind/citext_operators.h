@@ -24,14 +24,13 @@ struct citext_notes *citext_notes_for_dump(const struct bind_options *opts,
                                            const struct search_path *path);
 /* Changes those forms in the tree that has been bound with the notes, which may be NULL. With
  * `operators`, it also does the work of citext_qualify(). */
-void citext_respell(struct citext_notes *notes, bool operators);
+void citext_respell(struct citext_notes *q, bool operators);
 /* The same for a tree that is one expression. Returns its new text, or NULL if it stays. */
-const char *citext_respell_expr(struct citext_notes *notes);
+const char *citext_respell_expr(struct citext_notes *q);
 
 /* For the binder. `bound` is what `e` has just become, and `j` what the join has. */
-void citext_note(struct citext_notes *notes, const struct expr *e, const struct bx *bound);
-void citext_note_join(struct citext_notes *notes, const struct from_item *item,
-                      const struct jtree *j);
-void citext_note_targets(struct citext_notes *notes, const struct target_list *targets);
+void citext_note(struct citext_notes *q, const struct expr *e, const struct bx *bound);
+void citext_note_join(struct citext_notes *q, const struct from_item *item, const struct jtree *j);
+void citext_note_targets(struct citext_notes *q, const struct target_list *targets);
 
 #endif
