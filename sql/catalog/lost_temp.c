@@ -32,7 +32,7 @@ static bool has_type(const struct temp_overlay *g, const struct function_type *t
     return id == 0 || gathered(g, id) != NULL;
 }
 
-/* Is all there still that a temporary object needs? Those who drop it know nothing of this session. */
+/* Does everything still exist that the temporary object needs? */
 static bool is_founded(const struct temp_overlay *g, const struct object *o)
 {
     for (size_t i = 0; o->view != NULL && i < o->view->n_needs; i++) {

@@ -1,4 +1,4 @@
--- Definitions that are printed otherwise than they were written. Printing must not change them again.
+-- Definitions that are printed otherwise than they were written. They must not change again.
 CREATE TABLE t (a int PRIMARY KEY, b text);
 CREATE TYPE mood AS ENUM ('ok');
 CREATE FUNCTION f(int) RETURNS int RETURN 1;

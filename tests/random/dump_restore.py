@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that whatever can be created can be dumped and restored.
 
-Each schema is built in a database of its own. Its pg_dump must load without errors and give the same
+Each schema is built in a new database. Its pg_dump must load without errors and give the same
 dump again. RESTORE DATABASE must then bring it back without finding a difference. The schemas are
 those of the given files, without their DROP statements, and two random ones for each seed.
 """
@@ -54,7 +54,7 @@ def definitions(dump):
     out. Objects that depend on each other can be dumped in several orders."""
     dump = re.sub(r"^COPY .*?^\\\.$", "", dump, flags=re.M | re.S)
     return sorted(line for line in dump.splitlines()
-                  if line and not re.match(r"\\(un)?restrict|--|REFRESH|SELECT pg_catalog.setval", line)
+                  if line and not re.match(r"\\(un)?restrict|--|REFRESH|SELECT .*setval", line)
                   and not re.search(r"\(ARRAY\[", line))
 
 
