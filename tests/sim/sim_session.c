@@ -492,6 +492,8 @@ static enum status begin(struct session *s, struct txn_options *o, struct txn **
         txn_set_schema(*out, &lease);
         s->x.schema = lease.from;
     }
+    if (o->age == LOCK_AGE_OF_JOB) /* T40 relies on that */
+        txn_set_lock_timeout(*out, 3 * (int64_t)NS_PER_S);
     if (rng_chance(&w->rng, 0.1))
         txn_set_lock_timeout(*out, rng_between(&w->rng, NS_PER_MS, 500 * NS_PER_MS));
 out:
