@@ -49,19 +49,25 @@ static bool parse_entry(struct bytes row, struct bytes floor_key, tstamp *out_ts
 
 /* Writing. */
 
-static enum status put_entry(struct engine_txn *x, struct bytes key, tstamp ts, struct err *err)
+/* Fills HEAD_LEN + key.len + TS_LEN bytes. */
+static inline void encode_entry(uint8_t *k, struct bytes key, tstamp ts)
 {
     size_t n = table_prefix(key).len;
-    uint8_t *k, *v;
-    enum status st;
 
-    TRY(engine_put_room(x, ENGINE_DATA, HEAD_LEN + key.len + TS_LEN, 0, &k, &v, err));
     memcpy(k, index_start, sizeof index_start);
     k[HEAD_LEN - 1] = (uint8_t)n;
     memcpy(k + HEAD_LEN, key.ptr, n);
     be64_put(k + HEAD_LEN + n, (uint64_t)ts);
     memcpy(k + HEAD_LEN + n + TS_LEN, key.ptr + n, key.len - n);
-out:
+}
+
+static enum status put_entry(struct engine_txn *x, struct bytes key, tstamp ts, struct err *err)
+{
+    uint8_t *k, *v;
+    enum status st = engine_put_room(x, ENGINE_DATA, HEAD_LEN + key.len + TS_LEN, 0, &k, &v, err);
+
+    if (st == ST_OK)
+        encode_entry(k, key, ts);
     return st;
 }
 
@@ -84,6 +90,88 @@ enum status mvcc_index_copied(struct engine_txn *x, struct bytes engine_key,
         !mvcc_decode(engine_key, &key, &ts))
         return ST_OK;
     return put_entry(x, key, ts, err);
+}
+
+/* Erasing. */
+
+enum status mvcc_unindex(struct engine_txn *x, struct bytes engine_key, struct bytes engine_value,
+                         struct err *err)
+{
+    struct buf entry = {0};
+    struct bytes key;
+    enum status st;
+    tstamp ts;
+
+    if (engine_value.len == 0 || (engine_value.ptr[0] & MVCC_TRACKED) == 0 ||
+        !mvcc_decode(engine_key, &key, &ts))
+        return ST_OK;
+    encode_entry(buf_extend(&entry, HEAD_LEN + key.len + TS_LEN), key, ts);
+    st = engine_delete(x, ENGINE_DATA, buf_bytes(&entry), err);
+    buf_fini(&entry);
+    return st;
+}
+
+/* ST_NOTFOUND if the store has never had a tracked write. */
+static enum status find_index(struct engine *e, struct err *err)
+{
+    const struct bytes first = bytes_of(index_start, sizeof index_start);
+    struct engine_cursor *c = NULL;
+    enum status st;
+
+    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
+    TRY(engine_seek(c, first, err));
+    st = bytes_starts(engine_key(c), first) ? ST_OK : ST_NOTFOUND;
+out:
+    engine_cursor_close(c);
+    return st;
+}
+
+/* ST_OK or ST_RETRY: the next slice begins at io_from. ST_NOTFOUND: this was the last. */
+static enum status unindex_slice(struct engine *e, struct buf *io_from, struct bytes end,
+                                 struct err *err)
+{
+    struct engine_cursor *c = NULL;
+    struct engine_txn *x = NULL;
+    struct buf next = {0};
+    enum status st, walked;
+
+    buf_assign(&next, buf_bytes(io_from));
+    TRY(engine_begin(e, &x, err));
+    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
+    walked = engine_seek(c, buf_bytes(io_from), err);
+    for (size_t n = 0; walked == ST_OK; n++, walked = engine_next(c, err)) {
+        buf_assign(&next, engine_key(c));
+        if (!key_before_end(engine_key(c), end))
+            walked = ST_NOTFOUND;
+        if (walked != ST_OK || n == TRIM_STEPS_MAX)
+            break;
+        TRY(mvcc_unindex(x, engine_key(c), engine_value(c), err));
+    }
+    engine_cursor_close(c);
+    c = NULL;
+    st = engine_commit(x, ENGINE_NOSYNC, err);
+    x = NULL;
+    TRY(st);
+    buf_assign(io_from, buf_bytes(&next));
+    st = walked;
+out:
+    buf_fini(&next);
+    engine_cursor_close(c);
+    engine_abort(x);
+    return st;
+}
+
+enum status mvcc_unindex_range(struct engine *e, struct bytes start, struct bytes end,
+                               struct err *err)
+{
+    struct buf from = {0};
+    enum status st = find_index(e, err);
+
+    buf_assign(&from, mvcc_range_start(start));
+    while (st == ST_OK || st == ST_RETRY)
+        st = unindex_slice(e, &from, end, err);
+    buf_fini(&from);
+    return st == ST_NOTFOUND ? ST_OK : st;
 }
 
 /* Reading. */

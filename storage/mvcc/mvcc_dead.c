@@ -4,6 +4,7 @@
 
 #include "base/keycodec.h"
 #include "base/system_tables.h"
+#include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_int.h"
 
 enum {
@@ -148,6 +149,7 @@ static enum status sweep(struct engine_cursor *c, struct engine_txn *x, struct b
         buf_assign(resume, engine_key(c));
         if (*io_removed >= max_versions)
             break;
+        TRY(mvcc_unindex(x, engine_key(c), engine_value(c), err)); /* CS13 */
         TRY(engine_delete(x, ENGINE_DATA, engine_key(c), err));
         ++*io_removed;
         st = engine_next(c, err);

@@ -76,8 +76,10 @@ static enum status drop_old(struct tablet *t, const struct tablet_range *next, s
     enum status st;
 
     TRY(engine_truncate(t->engine, ENGINE_DATA, state_key_bytes(&from), state_key_bytes(&to), err));
-    if (!held->none)
+    if (!held->none) {
+        TRY(mvcc_unindex_range(t->engine, held->start, held->end, err)); /* CS13 */
         TRY(engine_truncate(t->engine, ENGINE_DATA, mvcc_range_start(held->start), held->end, err));
+    }
     if (!next->none && next != held)
         st = engine_truncate(t->engine, ENGINE_DATA, mvcc_range_start(next->start), next->end, err);
 out:

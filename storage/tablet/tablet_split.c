@@ -6,6 +6,7 @@
  * snapshot of it. It has all outcomes, as a commit that is sent again may belong to either part. No row of a user moves.
  */
 #include "base/check.h"
+#include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/tablet/tablet_int.h"
 
@@ -185,7 +186,10 @@ out:
 enum status tablet_drop_right(struct tablet *t, const struct apply *a, struct err *err)
 {
     const struct tablet_range *before = &atomic_load(&t->range)->before->range;
+    enum status st = mvcc_unindex_range(t->engine, buf_bytes(&a->at), before->end, err); /* CS13 */
 
+    if (st != ST_OK)
+        return st;
     return engine_truncate(t->engine, ENGINE_DATA, buf_bytes(&a->at), before->end, err);
 }
 

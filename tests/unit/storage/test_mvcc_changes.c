@@ -10,6 +10,7 @@
 #include "base/keycodec.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/mvcc/mvcc_changes.h"
+#include "storage/mvcc/mvcc_dead.h"
 
 /* The write at timestamp t goes to row t % ROWS, and has t as its value. */
 enum { ROWS = 50, TIMES = 1000, EXAMINED_MAX = 64 };
@@ -217,6 +218,49 @@ static void trimmed_entries_fail_the_read(void **state)
     close_store(s);
 }
 
+static int count_entries(struct store s)
+{
+    const struct bytes index = bytes_of("\x00\xfd", 2);
+    struct engine_cursor *c;
+    int n = 0;
+
+    assert_int_equal(engine_cursor_open(s.engine, ENGINE_DATA, &c, NULL), ST_OK);
+    for (enum status st = engine_seek(c, index, NULL);
+         st == ST_OK && bytes_starts(engine_key(c), index); st = engine_next(c, NULL))
+        n++;
+    engine_cursor_close(c);
+    return n;
+}
+
+/* CS13 */
+static void erased_rows_leave_no_keys_in_the_index(void **state)
+{
+    enum { VERSIONS = 300 }; /* of each row, so that ten rows take several slices */
+    struct store s = store_of(ROWS, (tstamp)ROWS * VERSIONS);
+    struct buf start = {0}, end = {0};
+    struct bytes resume;
+    struct arena mem;
+    uint64_t n_removed;
+    bool done;
+
+    (void)state;
+    arena_init(&mem, 0);
+    put_key(&start, 10);
+    put_key(&end, 20);
+    assert_int_equal(mvcc_unindex_range(s.engine, buf_bytes(&start), buf_bytes(&end), NULL), ST_OK);
+    assert_int_equal(count_entries(s), (ROWS - 10) * VERSIONS);
+    put_key(&start, 30);
+    put_key(&end, 35);
+    assert_int_equal(mvcc_sweep(s.engine, buf_bytes(&start), buf_bytes(&end), SIZE_MAX, &mem, &done,
+                                &resume, &n_removed, NULL),
+                     ST_OK);
+    assert_int_equal(count_entries(s), (ROWS - 15) * VERSIONS);
+    arena_fini(&mem);
+    buf_fini(&start);
+    buf_fini(&end);
+    close_store(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +269,7 @@ int main(void)
         cmocka_unit_test(long_slices_return_every_change),
         cmocka_unit_test(copied_rows_are_indexed),
         cmocka_unit_test(trimmed_entries_fail_the_read),
+        cmocka_unit_test(erased_rows_leave_no_keys_in_the_index),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
