@@ -47,7 +47,7 @@ void cache_send(struct txn_space *s, const struct cache_id *cache, node_id to,
 /* For the transaction space. */
 struct cache_relay *cache_relay_new(struct metrics *m);
 void cache_relay_free(struct cache_relay *r);
-const struct lease_metrics *cache_relay_metrics(const struct cache_relay *r);
+struct lease_metrics *cache_relay_metrics(struct cache_relay *r);
 /* Implements leader_options.notify_cache. */
 void cache_notify(void *space, node_id gateway, const struct cache_id *cache, struct bytes message);
 /* Handles WIRE_CACHE_TO_LEADER and WIRE_CACHE_TO_CLIENT. */

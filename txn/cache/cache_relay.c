@@ -35,7 +35,7 @@ void cache_relay_free(struct cache_relay *r)
     free(r);
 }
 
-const struct lease_metrics *cache_relay_metrics(const struct cache_relay *r)
+struct lease_metrics *cache_relay_metrics(struct cache_relay *r)
 {
     return &r->metrics;
 }

@@ -71,7 +71,7 @@ static bool has_pending_write(struct leader *l, const struct key_span *s)
 static bool may_grant_locked(struct leader *l, const struct grant *g)
 {
     if (leader_mono(l) < l->no_grants_mono ||
-        metric_get(l->o.lease_metrics->bytes) >= LEASE_MEMORY_MAX)
+        !leases_have_room(l->o.lease_metrics, &g->rq->lease.cache))
         return false;
     if (is_catalog(g) && (l->schema.change != CHANGE_NONE || l->schema.from != g->rq->t) &&
         !MUTATED(cache_grant_ignores_catalog))

@@ -24,6 +24,7 @@ struct lease {
 
 void lease_metrics_init(struct lease_metrics *out, struct metrics *m)
 {
+    *out = (struct lease_metrics){0};
     out->leases = metrics_gauge(m, "meridian_cache_leases",
                                 "Read leases that client caches hold at leaders on this node.");
     out->holders = metrics_gauge(m, "meridian_cache_lease_holders",
@@ -48,6 +49,23 @@ void lease_metrics_init(struct lease_metrics *out, struct metrics *m)
                                 "Time that a commit waited for read leases, if it had to.");
 }
 
+static size_t account_of(const struct cache_id *cache)
+{
+    return be64_get(cache->bytes) % LEASE_ACCOUNTS;
+}
+
+static void charge(struct lease_table *t, const struct lease_holder *h, int64_t bytes)
+{
+    metric_add(t->metrics->bytes, bytes);
+    __atomic_fetch_add(&t->metrics->cache_bytes[account_of(&h->cache)], bytes, __ATOMIC_RELAXED);
+}
+
+bool leases_have_room(const struct lease_metrics *m, const struct cache_id *cache)
+{
+    return __atomic_load_n(&m->cache_bytes[account_of(cache)], __ATOMIC_RELAXED) <
+           LEASE_MEMORY_MAX - metric_get(m->bytes);
+}
+
 static struct lease_span *span_of(struct keynode *n)
 {
     return (struct lease_span *)n;
@@ -64,7 +82,7 @@ static void update_max_end(struct keynode *n)
         s->max_end = span_of(n->right)->max_end;
 }
 
-struct lease_table *lease_table_new(const struct lease_metrics *metrics)
+struct lease_table *lease_table_new(struct lease_metrics *metrics)
 {
     struct lease_table *t = xcalloc(1, sizeof *t);
 
@@ -135,7 +153,7 @@ struct lease_holder *leases_add_holder(struct lease_table *t, const struct cache
     keytree_init(&h->leases, NULL);
     keytree_insert(&t->holders, &h->node);
     metric_add(t->metrics->holders, 1);
-    metric_add(t->metrics->bytes, (int64_t)sizeof *h);
+    charge(t, h, (int64_t)sizeof *h);
     return h;
 }
 
@@ -153,7 +171,7 @@ static void free_lease(struct lease_table *t, struct lease *lease)
         keytree_remove(&t->spans, &lease->spans[i].node);
     keytree_remove(&h->leases, &lease->node);
     metric_add(t->metrics->leases, -1);
-    metric_add(t->metrics->bytes, -(int64_t)lease->size);
+    charge(t, h, -(int64_t)lease->size);
     free(lease);
 }
 
@@ -166,7 +184,7 @@ void leases_drop_holder(struct lease_table *t, struct lease_holder *h)
     ARRAY_FINI(&h->unacknowledged);
     keytree_remove(&t->holders, &h->node);
     metric_add(t->metrics->holders, -1);
-    metric_add(t->metrics->bytes, -(int64_t)sizeof *h);
+    charge(t, h, -(int64_t)sizeof *h);
     free(h);
 }
 
@@ -230,7 +248,7 @@ uint64_t leases_add(struct lease_table *t, struct lease_holder *h, uint64_t id,
         keytree_insert(&t->spans, &s->node);
     }
     metric_add(t->metrics->leases, 1);
-    metric_add(t->metrics->bytes, (int64_t)size);
+    charge(t, h, (int64_t)size);
     return lease->node.rank;
 }
 

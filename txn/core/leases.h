@@ -19,6 +19,7 @@
 
 enum {
     LEASE_MEMORY_MAX = 64 * 1024 * 1024, /* of all tables of a node */
+    LEASE_ACCOUNTS = 1024,  /* caches whose ids collide share their part of that memory */
     LEASE_REVOKED_MAX = 256 /* unacknowledged revocations; one more revokes the whole holder */
 };
 
@@ -32,8 +33,12 @@ struct lease_metrics {
     struct metric *leases, *holders, *bytes;
     struct metric *grants, *refusals, *revocations, *timeouts, *hits, *misses;
     struct hist *wait_ns;
+    int64_t cache_bytes[LEASE_ACCOUNTS]; /* `bytes` by cache; atomic */
 };
 void lease_metrics_init(struct lease_metrics *out, struct metrics *m);
+
+/* RL10: a cache gets leases only while it holds less memory on the node than is still free. */
+bool leases_have_room(const struct lease_metrics *m, const struct cache_id *cache);
 
 /* One instant by both clocks. It has passed only when both say so. */
 struct lease_time {
@@ -65,14 +70,14 @@ struct lease_holder {
 };
 
 struct lease_table {
-    const struct lease_metrics *metrics;
+    struct lease_metrics *metrics;
     struct keytree holders;
     struct keytree spans; /* an interval tree */
     struct lease_holder *news;
     uint64_t last_rank;
 };
 
-struct lease_table *lease_table_new(const struct lease_metrics *metrics);
+struct lease_table *lease_table_new(struct lease_metrics *metrics);
 void lease_table_free(struct lease_table *t); /* NULL is fine */
 
 /* Returns the holder that takes the cache's new leases of that duration, or NULL. */

@@ -68,7 +68,7 @@ struct leader_options {
     void (*notify_cache)(void *arg, node_id gateway, const struct cache_id *cache,
                          struct bytes message);
     void *recall_arg;
-    const struct lease_metrics *lease_metrics; /* shared by all leaders of the node */
+    struct lease_metrics *lease_metrics; /* shared by all leaders of the node */
     const struct cluster_version *version;
     int64_t schema_lease_ns;                /* how far ahead a cap for schema leases is logged */
     struct leader_pause *pause;             /* of all leaders of the node */

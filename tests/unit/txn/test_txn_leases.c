@@ -322,6 +322,35 @@ static void transfer_waits_for_the_leases(void **state)
     assert_in_range(mono_now() - began, MS(LEASE_MS), MS(LEASE_MS) + MS(1000));
 }
 
+/* RL10. The cache takes its leases in as many tablets as it can. */
+static void one_cache_leaves_room_for_others(void **state)
+{
+    enum { TABLES_MAX = 2000, KEY_BYTES = 32768 };
+    static const uint8_t key[KEY_BYTES + 1];
+    const struct key_span span = {bytes_of(key, KEY_BYTES), bytes_of(key, KEY_BYTES + 1)};
+    const struct cache_id greedy = {{[7] = 1}}, other = {{[7] = 2}};
+    struct lease_metrics *m = cache_relay_metrics(world_space(&w, 0)->caches);
+    struct lease_table *tables[TABLES_MAX];
+    size_t n = 0;
+
+    (void)state;
+    for (; n < TABLES_MAX && leases_have_room(m, &greedy); n++) {
+        tables[n] = lease_table_new(m);
+        (void)leases_add(tables[n], leases_add_holder(tables[n], &greedy, 1, MS(LEASE_MS)), 1,
+                         &span, 1);
+    }
+    assert_in_range(metric_get(m->bytes), LEASE_MEMORY_MAX / 2,
+                    LEASE_MEMORY_MAX / 2 + 2 * KEY_BYTES);
+    assert_true(leases_have_room(m, &other));
+    cache.listener.cache.bytes[7] = 1;
+    assert_int_equal(lease("k"), 0);
+    cache.listener.cache.bytes[7] = 0;
+    assert_int_not_equal(lease("k"), 0);
+    while (n > 0)
+        lease_table_free(tables[--n]);
+    assert_true(leases_have_room(m, &greedy));
+}
+
 int main(void)
 {
 #define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -335,6 +364,7 @@ int main(void)
         WORLD_TEST(merge_names_the_leases_and_succeeds_when_retried),
         WORLD_TEST(stopping_leader_holds_back_its_successor),
         WORLD_TEST(transfer_waits_for_the_leases),
+        WORLD_TEST(one_cache_leaves_room_for_others),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
