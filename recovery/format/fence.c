@@ -87,6 +87,14 @@ static enum status check_signatures(const struct stored_file *f, const json_t *d
     return ST_OK;
 }
 
+/* A promotion that was cancelled after it had written its fence may be repeated to another time. */
+static bool is_replaced_by(const struct backup_fence *existing, const struct backup_fence *fence)
+{
+    return existing->lacks_signature || (fence->successor != NULL && fence->successor[0] != '\0' &&
+                                         strcmp(existing->successor, fence->successor) == 0 &&
+                                         existing->restored_to != fence->restored_to);
+}
+
 enum status backup_fence_write(const struct backup_folder *folder, const struct backup_fence *fence,
                                struct err *err)
 {
@@ -99,7 +107,7 @@ enum status backup_fence_write(const struct backup_folder *folder, const struct 
 
     arena_init(&mem, 0);
     st = backup_fence_read(folder, &mem, &existing, err);
-    if (st == ST_OK ? !existing.lacks_signature : st != ST_NOTFOUND)
+    if (st == ST_OK ? !is_replaced_by(&existing, fence) : st != ST_NOTFOUND)
         goto out;
     /* json_string() returns NULL for NULL and for invalid UTF-8, and "o*" then omits the field. */
     document = json_pack("{sI sI so* so*}", "at", (json_int_t)fence->at, "restored_to",
@@ -114,6 +122,13 @@ out:
     json_decref(document);
     arena_fini(&mem);
     return st;
+}
+
+enum status backup_fence_remove(const struct backup_folder *folder, struct err *err)
+{
+    struct stored_file f = fence_of(folder);
+
+    return destination_delete(f.at, f.path, err);
 }
 
 enum status backup_fence_read(const struct backup_folder *folder, struct arena *mem,

@@ -18,9 +18,12 @@ struct backup_fence {
     bool lacks_signature;  /* set by reading: the destination demands one, and none is valid */
 };
 
-/* Fences the folder's cluster. An existing fence is kept, unless it lacks a signature. */
+/* Fences the folder's cluster. An existing fence is kept, unless it lacks a signature, or names the
+ * same successor with another timestamp. */
 enum status backup_fence_write(const struct backup_folder *folder, const struct backup_fence *fence,
                                struct err *err) MRD_CHECKED;
+/* Lifts the fence. It is no error if there is none. */
+enum status backup_fence_remove(const struct backup_folder *folder, struct err *err) MRD_CHECKED;
 /* Reads the fence into mem. ST_NOTFOUND if there is none. A file that cannot be parsed is a fence
  * too, with zero times and empty strings. */
 enum status backup_fence_read(const struct backup_folder *folder, struct arena *mem,

@@ -204,8 +204,10 @@ static void take_clauses(struct words *w, struct backup_stmt *s)
     case BACKUP_STMT_READ_WRITE:
         words_expect(w, "write");
         break;
-    case BACKUP_STMT_SHOW_SCHEDULES:
     case BACKUP_STMT_PROMOTE:
+        take_as_of(w, s);
+        break;
+    case BACKUP_STMT_SHOW_SCHEDULES:
     case BACKUP_STMT_READ_ONLY:
     case BACKUP_STMT_SCRUB:
     case BACKUP_STMT_REINDEX:

@@ -7,6 +7,8 @@
 #include "sql/reject.h"
 #include "sql/session/session_mode.h"
 
+enum { KEEP_DROPPED_S = 3600 }; /* the default of the option */
+
 const struct backup_column session_restored_columns[] = {{"source_cluster", TYPE_TEXT},
                                                          {"restored_to", TYPE_TIMESTAMPTZ},
                                                          {"restored_to_ns", TYPE_INT8},
@@ -20,25 +22,54 @@ static enum status check_supported(const struct session *s, struct err *err)
                    "this server does not support this statement");
 }
 
-static enum status read_options(const struct backup_stmt *t, struct restore_request *io,
-                                struct err *err)
+static enum status read_skip_sequences(const struct backup_stmt *t, uint64_t *out, struct err *err)
 {
-    const char *placement = "keep", *skip = "0";
+    const char *skip = "0";
     int64_t n;
     enum status st;
 
+    TRY(backup_stmt_text(t, "skip_sequences", &skip, err));
+    if (units_number("skip_sequences", skip, 0, INT64_MAX, &n, err) != ST_OK)
+        return err_position(err, backup_stmt_option(t, "skip_sequences")->pos);
+    *out = (uint64_t)n;
+out:
+    return st;
+}
+
+static enum status read_standby_options(const struct backup_stmt *t, struct restore_request *io,
+                                        struct err *err)
+{
+    const struct backup_option *keep = backup_stmt_option(t, "keep_dropped");
+    enum status st;
+
+    TRY(backup_stmt_boolean(t, "rejoin", &io->rejoin, err));
+    io->standby = io->rejoin;
     TRY(backup_stmt_boolean(t, "standby", &io->standby, err));
+    io->keep_dropped_ns = KEEP_DROPPED_S * (int64_t)NS_PER_S;
+    TRY(backup_stmt_duration(t, "keep_dropped", &io->keep_dropped_ns, err));
+    if (!io->standby && (io->rejoin || keep != NULL))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "option \"%s\" is only for a standby",
+                       io->rejoin ? "rejoin" : "keep_dropped");
+out:
+    return st;
+}
+
+static enum status read_options(const struct backup_stmt *t, struct restore_request *io,
+                                struct err *err)
+{
+    const char *placement = "keep";
+    enum status st;
+
+    TRY(read_standby_options(t, io, err));
     TRY(backup_stmt_text(t, "cluster", &io->cluster, err));
     TRY(backup_stmt_text(t, "placement", &placement, err));
-    TRY(backup_stmt_text(t, "skip_sequences", &skip, err));
+    TRY(read_skip_sequences(t, &io->skip_sequences, err));
     io->drop_placement = strcmp(placement, "drop") == 0;
     if (!io->drop_placement && strcmp(placement, "keep") != 0)
         return reject_at(err, backup_stmt_option(t, "placement")->pos,
                          SQLSTATE_INVALID_PARAMETER_VALUE,
                          "option \"placement\" must be 'keep' or 'drop', not \"%.63s\"", placement);
-    if (units_number("skip_sequences", skip, 0, INT64_MAX, &n, err) != ST_OK)
-        return err_position(err, backup_stmt_option(t, "skip_sequences")->pos);
-    io->skip_sequences = (uint64_t)n;
 out:
     return st;
 }
@@ -126,12 +157,15 @@ enum status session_promote(struct session *s, const struct backup_stmt *t,
                                   .leave = &s->left,
                                   .deadline_mono_ns = how.deadline_mono_ns,
                                   .only_watches = true};
+    struct promote_request request = {.has_skip_sequences =
+                                          backup_stmt_option(t, "skip_sequences") != NULL};
     uint64_t job = 0;
     enum status st;
 
-    (void)t;
     TRY(check_supported(s, err));
-    TRY(cluster_promote(s->db->restore, &how, &job, err));
+    TRY(read_skip_sequences(t, &request.skip_sequences, err));
+    TRY(backup_stmt_as_of(s, t, &request.as_of, err));
+    TRY(cluster_promote(s->db->restore, &request, &how, &job, err));
     TRY(job_wait(s->db->opts.jobs, job, &wait, err));
     TRY(report_result(s, out, err));
 out:

@@ -16,7 +16,9 @@ static bool is_job_key(struct bytes key)
     return is;
 }
 
-bool job_is_importable(const struct jobs *j, struct bytes key, struct bytes row)
+/* NULL unless the row is a job that has not ended. */
+static const struct job_kind *unfinished_kind(const struct jobs *j, struct bytes key,
+                                              struct bytes row)
 {
     const struct job_kind *kind = NULL;
     struct arena mem;
@@ -26,7 +28,21 @@ bool job_is_importable(const struct jobs *j, struct bytes key, struct bytes row)
     if (is_job_key(key) && job_decode(row, &mem, &job, NULL) == ST_OK && !job_ended(&job))
         kind = jobs_kind(j, job.kind);
     arena_fini(&mem);
+    return kind;
+}
+
+bool job_is_importable(const struct jobs *j, struct bytes key, struct bytes row)
+{
+    const struct job_kind *kind = unfinished_kind(j, key, row);
+
     return kind != NULL && kind->restored;
+}
+
+bool job_is_unfinished_change(const struct jobs *j, struct bytes key, struct bytes row)
+{
+    const struct job_kind *kind = unfinished_kind(j, key, row);
+
+    return kind != NULL && (kind->restored || (kind->changes_data && kind->wanted == NULL));
 }
 
 enum status job_import(struct jobs *j, struct txn *t, struct bytes row, struct err *err)

@@ -10,7 +10,9 @@
 
 /* True if the row of the jobs table is a job that has not ended, of a kind that is `restored`. */
 bool job_is_importable(const struct jobs *j, struct bytes key, struct bytes row);
-/* Writes that job under a new id, with its state and progress, for any node to take. */
+/* True if the row is a job that a statement started to change data, and that has not ended. */
+bool job_is_unfinished_change(const struct jobs *j, struct bytes key, struct bytes row);
+/* Writes an importable job under a new id, with its state and progress, for any node to take. */
 enum status job_import(struct jobs *j, struct txn *t, struct bytes row,
                        struct err *err) MRD_CHECKED;
 

@@ -3,7 +3,7 @@
  *
  * One job coordinates a restore, and a loader on every node does the work. Everything that they
  * share is in system rows, so any of them may crash or stall at any moment.
- * docs/internals/recovery.md has the design and the invariants R1 to R9.
+ * docs/internals/recovery.md has the design and the invariants R1 to R11.
  *
  * Threads: one thread of the server calls cluster_restore_round(). The other calls are for any
  * thread, and block on the cluster and on the destination.
@@ -49,6 +49,14 @@ struct restore_request {
     const char *cluster; /* the source's id or a prefix of it; NULL: the only one there */
     tstamp as_of;        /* 0: the newest restorable timestamp */
     bool standby, drop_placement;
+    bool rejoin; /* this cluster is fenced, and becomes a standby of its successor */
+    uint64_t skip_sequences;
+    int64_t keep_dropped_ns; /* how long a standby keeps what its source has dropped */
+};
+
+struct promote_request {
+    tstamp as_of;            /* the source's timestamp; 0: the newest */
+    bool has_skip_sequences; /* otherwise that of the restore applies */
     uint64_t skip_sequences;
 };
 
@@ -58,8 +66,9 @@ enum status cluster_restore_start(struct cluster_restore *r, const struct restor
                                   const struct txn_patience *how, uint64_t *out_job,
                                   struct err *err) MRD_CHECKED;
 /* Requests the promotion of a standby. *out_job ends when the cluster accepts writes. */
-enum status cluster_promote(struct cluster_restore *r, const struct txn_patience *how,
-                            uint64_t *out_job, struct err *err) MRD_CHECKED;
+enum status cluster_promote(struct cluster_restore *r, const struct promote_request *request,
+                            const struct txn_patience *how, uint64_t *out_job,
+                            struct err *err) MRD_CHECKED;
 
 /* No transaction that writes user data commits after this has returned. */
 enum status cluster_set_read_only(struct cluster_restore *r, const struct txn_patience *how,

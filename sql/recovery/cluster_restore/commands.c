@@ -11,20 +11,24 @@ struct command {
     struct arena mem;
     struct restore_state wanted; /* of RESTORE CLUSTER */
     uint64_t job;                /* that the last try has created or found */
-    const char *outage;          /* of PROMOTE: why the destination is given up; or "" */
-    bool resumed;                /* the cluster was a standby already */
+    struct promote_request promotion;
+    const char *outage; /* of PROMOTE: why the destination is given up; or "" */
+    bool resumed;       /* the cluster was a standby already */
 };
 
 static enum status refuse_mode(enum cluster_mode_kind kind, struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "cannot restore into a cluster whose mode is %s", cluster_mode_name(kind));
+    if (kind == CLUSTER_MODE_FENCED)
+        return err_hint(err, "To follow the cluster that has taken over, use WITH (rejoin).");
     return err_hint(err, "Start a new cluster on empty stores, and restore into that.");
 }
 
 /* R1. Dropped objects count: replicas may still sweep the keys under their ids. */
-enum status restore_check_empty(struct cluster_restore *r, struct txn *t,
-                                const struct txn_patience *how, struct err *err)
+enum status restore_check_target(struct cluster_restore *r, struct txn *t,
+                                 const struct restore_state *state, const struct txn_patience *how,
+                                 struct err *err)
 {
     struct txn_schema_lease lease;
     struct catalog *c = NULL;
@@ -35,7 +39,9 @@ enum status restore_check_empty(struct cluster_restore *r, struct txn *t,
     TRY(cluster_mode_latest(r->o.cache, r->o.space, how, &mode, err));
     if (mode.kind == CLUSTER_MODE_RESTORING) /* it holds only what a restore has written */
         return ST_OK;
-    if (mode.kind != CLUSTER_MODE_READ_WRITE)
+    if (mode.kind == CLUSTER_MODE_FENCED && state->own_fence[0] != '\0')
+        return rejoin_check(r, t, state, how, err);
+    if (mode.kind != CLUSTER_MODE_READ_WRITE || state->own_fence[0] != '\0')
         return refuse_mode(mode.kind, err);
     TRY(catalog_cache_current(r->o.cache, how, &lease, &c, err));
     TRY(catalog_is_unused(t, c, &unused, err));
@@ -133,6 +139,8 @@ static enum status choose_backup(struct command *cmd, const struct restore_reque
     TRY(backup_reader_open(&folder, request->as_of, &reader, err));
     TRY(check_name(r, reader, err));
     TRY(restore_check_version(r, reader, cmd->how, err));
+    if (request->rejoin)
+        TRY(rejoin_find_fence(r, reader, cmd->how, &cmd->wanted.own_fence, err));
     cmd->wanted.source = folder.cluster_id;
     cmd->wanted.requested = backup_reader_time(reader);
 out:
@@ -185,6 +193,23 @@ static enum status refuse_active(uint64_t job, struct err *err)
     return err_hint(err, "See SHOW JOBS, and use CANCEL JOB to stop it.");
 }
 
+/* R11: the dropped spans of a cluster that has begun to rejoin fit no other source. */
+static enum status check_same_rejoin(const struct command *cmd, const struct restore_state *earlier,
+                                     struct err *err)
+{
+    struct cluster_mode mode;
+    enum status st;
+
+    if (earlier->job == 0 || (earlier->own_fence[0] != '\0') == (cmd->wanted.own_fence[0] != '\0'))
+        return ST_OK;
+    st = cluster_mode_latest(cmd->r->o.cache, cmd->r->o.space, cmd->how, &mode, err);
+    if (st != ST_OK || mode.kind != CLUSTER_MODE_RESTORING)
+        return st;
+    (void)refuse_mode(mode.kind, err);
+    return err_hint(err, "Repeat the earlier statement, %s the option rejoin.",
+                    earlier->own_fence[0] != '\0' ? "with" : "without");
+}
+
 static enum status start_restore(struct txn *t, void *arg, struct err *err)
 {
     struct command *cmd = arg;
@@ -204,11 +229,14 @@ static enum status start_restore(struct txn *t, void *arg, struct err *err)
     if (cmd->resumed) {
         state.destination = cmd->wanted.destination;
         state.skip_sequences = cmd->wanted.skip_sequences;
+        state.keep_dropped_ns = cmd->wanted.keep_dropped_ns;
         state.promotion = PROMOTION_NONE;
+        state.promote_to = 0;
         state.warning = "";
         TRY(standby_create_job(cmd->r, t, &state, err));
     } else {
-        TRY(restore_check_empty(cmd->r, t, cmd->how, err));
+        TRY(check_same_rejoin(cmd, &state, err));
+        TRY(restore_check_target(cmd->r, t, &cmd->wanted, cmd->how, err));
         state = cmd->wanted;
         order.what = arena_printf(&cmd->mem, "cluster %s from %s as of %s", state.source,
                                   state.destination, backup_time_text(state.requested, time));
@@ -230,12 +258,16 @@ enum status cluster_restore_start(struct cluster_restore *r, const struct restor
                                      .standby = request->standby,
                                      .drop_placement = request->drop_placement,
                                      .skip_sequences = request->skip_sequences,
+                                     .keep_dropped_ns = request->keep_dropped_ns,
+                                     .own_fence = "",
                                      .warning = ""}};
     enum status st = ST_OK;
 
     arena_init(&cmd.mem, 0);
     if (request->standby)
         TRY(cluster_require(r->o.space, FEATURE_CLUSTER_MODES, how, err));
+    if (request->rejoin)
+        TRY(cluster_require(r->o.space, FEATURE_STANDBY_REWIND, how, err));
     TRY(check_releases(&cmd, err));
     TRY(choose_backup(&cmd, request, err));
     TRY(restore_transact(r, TXN_READ_WRITE, start_restore, &cmd, how, err));
@@ -244,6 +276,27 @@ enum status cluster_restore_start(struct cluster_restore *r, const struct restor
 out:
     arena_fini(&cmd.mem);
     return st;
+}
+
+/* R10 */
+static enum status check_promotion_time(const struct restore_state *state, bool active, tstamp to,
+                                        struct err *err)
+{
+    char time[BACKUP_TIME_TEXT];
+
+    if (active && state->promotion == PROMOTION_REQUESTED && state->promote_to != to) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                      "job %llu is already promoting this cluster to another time",
+                      (unsigned long long)state->job);
+        return err_hint(err, "See SHOW JOBS, and use CANCEL JOB to stop it.");
+    }
+    if (to == 0 || to >= state->dropped_to)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "this standby cannot go back before %s",
+                  backup_time_text(state->dropped_to, time));
+    (void)err_detail(err, "It has discarded a table or an index that was dropped then.");
+    return err_hint(err, "Use RESTORE CLUSTER with AS OF SYSTEM TIME in a new cluster.");
 }
 
 static enum status request_promotion(struct txn *t, void *arg, struct err *err)
@@ -262,10 +315,14 @@ static enum status request_promotion(struct txn *t, void *arg, struct err *err)
         return active && state.standby ? err_hint(err, "Wait until its first restore has finished.")
                                        : ST_REJECT;
     }
+    TRY(check_promotion_time(&state, active, cmd->promotion.as_of, err));
     if (!active)
         TRY(standby_create_job(cmd->r, t, &state, err));
     ASSERT(state.job != 0); /* R8: a job carries the request out */
     state.promotion = PROMOTION_REQUESTED;
+    state.promote_to = cmd->promotion.as_of;
+    if (cmd->promotion.has_skip_sequences)
+        state.skip_sequences = cmd->promotion.skip_sequences;
     state.warning = cmd->outage;
     cmd->job = state.job;
     txn_frees_room(t);
@@ -299,6 +356,27 @@ static enum status look_for_outage(struct command *cmd, struct err *err)
     return st;
 }
 
+/* Refuses a time that no backup covers before the standby stops following. */
+static enum status check_covered(struct command *cmd, struct err *err)
+{
+    struct restore_view view = {.mem = &cmd->mem};
+    struct round_reader backups = {0};
+    enum status st;
+
+    TRY(cluster_require(cmd->r->o.space, FEATURE_STANDBY_REWIND, cmd->how, err));
+    if (cmd->outage[0] != '\0')
+        return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR, "%s", cmd->outage);
+    st = restore_view_read(cmd->r, cmd->how, &view, err);
+    if (st != ST_OK || !is_standby(&view.state))
+        return st == ST_NOTFOUND ? ST_OK : st;
+    view.state.round = (struct restore_round){.method = ROUND_COMPARE, .to = cmd->promotion.as_of};
+    TRY(round_reader_open(&backups, cmd->r, &view.state, cmd->how->cancel, err));
+    TRY(restore_check_version(cmd->r, backups.reader, cmd->how, err));
+out:
+    round_reader_close(&backups);
+    return st;
+}
+
 /* It is no error if the job is not in the state for that. */
 static enum status ask_job(const struct command *cmd, enum job_wish wish, struct err *err)
 {
@@ -311,14 +389,16 @@ static enum status ask_job(const struct command *cmd, enum job_wish wish, struct
     return st;
 }
 
-enum status cluster_promote(struct cluster_restore *r, const struct txn_patience *how,
-                            uint64_t *out_job, struct err *err)
+enum status cluster_promote(struct cluster_restore *r, const struct promote_request *request,
+                            const struct txn_patience *how, uint64_t *out_job, struct err *err)
 {
-    struct command cmd = {.r = r, .how = how, .outage = ""};
+    struct command cmd = {.r = r, .how = how, .promotion = *request, .outage = ""};
     enum status st;
 
     arena_init(&cmd.mem, 0);
     TRY(look_for_outage(&cmd, err));
+    if (request->as_of != 0)
+        TRY(check_covered(&cmd, err));
     TRY(restore_transact(r, TXN_READ_WRITE, request_promotion, &cmd, how, err));
     jobs_kick(r->o.jobs);
     if (cmd.outage[0] != '\0') /* ends the attempt that waits for the destination */

@@ -361,10 +361,11 @@ out:
 
 /* A part */
 
-/* The spans that this cluster has dropped, and those that the round is going to drop. */
+/* The spans that this cluster has dropped, and those that it is going to drop. */
 static enum status read_dead_spans(struct txn *t, void *arg, struct err *err)
 {
     struct loader *l = arg;
+    struct pending_drops pending = {0};
     struct dropped_spans dropped;
     enum status st;
 
@@ -372,8 +373,11 @@ static enum status read_dead_spans(struct txn *t, void *arg, struct err *err)
     TRY(dropped_spans_read(t, &l->mem, &dropped, err));
     for (size_t i = 0; i < dropped.n; i++)
         *ARRAY_PUSH(&l->target.dead) = key_span_copy(&l->mem, KEY_SPAN_OF(&dropped.items[i]));
-    TRY(restore_dead_list(t, TXN_LOCK_NONE, &l->mem, &l->target.dead, err));
+    TRY(restore_dead_list(t, TXN_LOCK_NONE, &l->mem, &pending, err));
+    for (size_t i = 0; i < pending.n; i++)
+        *ARRAY_PUSH(&l->target.dead) = pending.items[i].span;
 out:
+    ARRAY_FINI(&pending);
     return st;
 }
 

@@ -4,6 +4,7 @@
 #include "sql/catalog/sequence.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "txn/admin/protection.h"
+#include "txn/admin/version.h"
 #include "txn/jobs/job_import.h"
 
 enum { RENEW_S = 60 };
@@ -84,10 +85,47 @@ static enum status import_job(void *arg, struct bytes key, struct bytes value, s
     return st == ST_OK ? txn_delete(p->txn, key, err) : st;
 }
 
+/* R6. Drops the spans that died up to the source timestamp `until`. */
+static enum status drop_dead_spans(struct publishing *p, tstamp until, struct err *err)
+{
+    struct restore_state *state = &p->state;
+    struct pending_drops drops = {0};
+    enum status st;
+
+    TRY(restore_dead_list(p->txn, TXN_LOCK_EXCLUSIVE, &p->mem, &drops, err));
+    for (size_t i = 0; i < drops.n; i++) {
+        struct key_span span = drops.items[i].span;
+        tstamp died = drops.items[i].died < state->applied ? drops.items[i].died : state->applied;
+
+        if (died > until)
+            continue;
+        TRY(txn_forget_range(p->txn, span.start, span.end, err));
+        TRY(restore_dead_delete(p->txn, span, err));
+        state->dropped_to = died > state->dropped_to ? died : state->dropped_to;
+    }
+out:
+    ARRAY_FINI(&drops);
+    return st;
+}
+
+/* R10. Release 0.2.0 expects no pending drop between two rounds. */
+static tstamp standby_drops_until(const struct publishing *p)
+{
+    const struct restore_state *state = &p->state;
+    tstamp until = state->applied - state->keep_dropped_ns;
+
+    if (state->promote_to != 0)
+        return until < state->promote_to ? until : state->promote_to;
+    return version_allows(txn_cluster_version(p->c->r->o.space), FEATURE_STANDBY_REWIND)
+               ? until
+               : TSTAMP_MAX;
+}
+
 static enum status open_for_writes(struct publishing *p, struct err *err)
 {
     enum status st;
 
+    TRY(drop_dead_spans(p, TSTAMP_MAX, err));
     TRY(restore_rows_each(p->txn, RESTORE_ROW_SOURCE_JOB, TXN_LOCK_EXCLUSIVE,
                           (struct row_visitor){import_job, p}, err));
     if (p->state.skip_sequences > 0)
@@ -95,21 +133,6 @@ static enum status open_for_writes(struct publishing *p, struct err *err)
     TRY(protection_release(p->txn, protection_owner, err));
     TRY(seal(p, CLUSTER_MODE_READ_WRITE, err));
 out:
-    return st;
-}
-
-/* R6 */
-static enum status drop_dead_spans(struct publishing *p, struct err *err)
-{
-    struct key_spans spans = {0};
-    enum status st;
-
-    TRY(restore_dead_list(p->txn, TXN_LOCK_EXCLUSIVE, &p->mem, &spans, err));
-    for (size_t i = 0; i < spans.n; i++)
-        TRY(txn_forget_range(p->txn, spans.items[i].start, spans.items[i].end, err));
-    TRY(restore_rows_delete(p->txn, RESTORE_ROW_DEAD, err));
-out:
-    ARRAY_FINI(&spans);
     return st;
 }
 
@@ -136,9 +159,9 @@ static enum status complete_round(void *arg, struct txn *t, struct err *err)
     state->round.phase = ROUND_NONE;
     state->dirty = false;
     TRY(restore_rows_delete(t, RESTORE_ROW_PART, err));
-    TRY(drop_dead_spans(p, err));
     if (!state->standby)
         return open_for_writes(p, err);
+    TRY(drop_dead_spans(p, standby_drops_until(p), err));
     TRY(protect_reads(p, err));
     TRY(seal(p, CLUSTER_MODE_STANDBY, err));
 out:
@@ -166,6 +189,9 @@ static enum status promote(void *arg, struct txn *t, struct err *err)
     TRY(lock_state(p, t, err));
     if (p->state.promotion == PROMOTION_DONE) /* an earlier try has committed */
         return ST_OK;
+    if (p->state.promote_to != 0 && p->state.promote_to != p->state.applied)
+        return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                       "another promotion was requested for a different time");
     p->state.promotion = PROMOTION_DONE;
     p->state.warning = p->warning;
     TRY(open_for_writes(p, err));

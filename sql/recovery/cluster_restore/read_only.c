@@ -88,6 +88,38 @@ out:
     return st;
 }
 
+/* A cluster that follows its successor keeps its fence until it is promoted. */
+static enum status become_fenced(struct cluster_restore *r, const struct txn_patience *how,
+                                 struct err *err)
+{
+    struct cluster_mode mode;
+    enum status st = cluster_mode_latest(r->o.cache, r->o.space, how, &mode, err);
+
+    if (st != ST_OK || cluster_mode_is_loading(mode.kind))
+        return st;
+    return switch_mode(r, CLUSTER_MODE_FENCED, how, err);
+}
+
+enum status fence_obey(struct cluster_restore *r, const struct txn_patience *how,
+                       const struct destination **out, struct err *err)
+{
+    struct fence_search search;
+    enum status st;
+
+    TRY(search_fence(r, how, &search, err));
+    if (search.found == NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "no cluster has taken over from this one");
+        return err_detail(err, "%s",
+                          search.unread.st != ST_OK ? search.unread.msg
+                                                    : "No destination holds a fence for it.");
+    }
+    TRY(become_fenced(r, how, err));
+    *out = search.found;
+out:
+    return st;
+}
+
 void fence_check_after_start(struct cluster_restore *r)
 {
     const struct txn_patience how = {.cancel = &r->stop};
@@ -97,7 +129,7 @@ void fence_check_after_start(struct cluster_restore *r)
     if (mono_now() < r->fence_due_mono || search_fence(r, &how, &search, &err) != ST_OK)
         return;
     __atomic_store_n(r->o.fence_pending, search.found != NULL, __ATOMIC_RELAXED);
-    if (search.found != NULL && switch_mode(r, CLUSTER_MODE_FENCED, &how, &err) != ST_OK)
+    if (search.found != NULL && become_fenced(r, &how, &err) != ST_OK)
         return; /* there is no quorum yet: the next round tries again */
     __atomic_store_n(r->o.fence_pending, false, __ATOMIC_RELAXED);
     r->fence_due_mono = search.found == NULL && search.unread.st != ST_OK

@@ -79,8 +79,9 @@ enum status loader_work(struct cluster_restore *r, const struct restore_view *vi
 /* commands.c */
 
 /* Fails unless a restore may replace this cluster's contents, and keeps it so until `t` ends. */
-enum status restore_check_empty(struct cluster_restore *r, struct txn *t,
-                                const struct txn_patience *how, struct err *err) MRD_CHECKED;
+enum status restore_check_target(struct cluster_restore *r, struct txn *t,
+                                 const struct restore_state *state, const struct txn_patience *how,
+                                 struct err *err) MRD_CHECKED;
 /* Fails if a backup was written at a later cluster version than the one in force here. */
 enum status restore_check_version(struct cluster_restore *r, const struct backup_reader *reader,
                                   const struct txn_patience *how, struct err *err) MRD_CHECKED;
@@ -108,6 +109,25 @@ enum status fence_probe(const struct cluster_restore *r, struct backup_folder fo
 
 /* Looks for a fence in every destination until that has succeeded once. Loader's thread. */
 void fence_check_after_start(struct cluster_restore *r);
+/* Finds the destination that holds this cluster's fence, and makes the cluster obey it unless it is
+ * being restored. 55000: there is none. */
+enum status fence_obey(struct cluster_restore *r, const struct txn_patience *how,
+                       const struct destination **out, struct err *err) MRD_CHECKED;
+
+/* rejoin.c */
+
+/* Fails unless this cluster's fence names the cluster that wrote the backups. *out_destination is
+ * the name of the fence's destination. */
+enum status rejoin_find_fence(struct cluster_restore *r, const struct backup_reader *backups,
+                              const struct txn_patience *how, const char **out_destination,
+                              struct err *err) MRD_CHECKED;
+/* R11: fails unless the successor's state can replace that of this fenced cluster. */
+enum status rejoin_check(struct cluster_restore *r, struct txn *t,
+                         const struct restore_state *state, const struct txn_patience *how,
+                         struct err *err) MRD_CHECKED;
+/* Removes the fence of a cluster that has rejoined, so that it can accept writes again. */
+enum status rejoin_lift_fence(struct cluster_restore *r, const struct restore_state *state,
+                              const struct txn_patience *how, struct err *err) MRD_CHECKED;
 
 /* The job's side: one attempt of either kind of job. */
 

@@ -213,6 +213,11 @@ static enum status promote(struct coordinator *c, const struct err *missed, stru
                                               : "the source cluster was not fenced, and newer "
                                                 "backups may exist",
                        missed->st != ST_OK ? missed->msg : unfenced.msg);
+    if (c->view.state.own_fence[0] != '\0' &&
+        (missed->st == ST_RETRY ||
+         rejoin_lift_fence(c->r, &c->view.state, &c->how, &unfenced) != ST_OK))
+        (void)snprintf(warning + strlen(warning), sizeof warning - strlen(warning), "%s%s",
+                       warning[0] != '\0' ? "; " : "", "this cluster's old fence was not deleted");
     TRY(job_task_check(c->task, err));
     TRY(publish_promotion(c, warning, err));
     log_event(c->r->o.log, warning[0] != '\0' ? LOG_WARN : LOG_INFO, "standby.promoted",
@@ -220,6 +225,53 @@ static enum status promote(struct coordinator *c, const struct err *missed, stru
               backup_time_text(c->view.state.applied, time), warning);
 out:
     return st;
+}
+
+static enum status choose_method(struct coordinator *c, tstamp to, enum round_method *out,
+                                 struct err *err)
+{
+    tstamp applied = c->view.state.applied;
+    struct backup_folder folder;
+    struct backup_listing listing;
+    struct backup_chain changes;
+    struct err gap;
+    enum status st;
+
+    TRY(source_folder(c, &folder, err));
+    TRY(backup_list(&folder, &c->mem, &listing, err));
+    *out = to > applied &&
+                   backup_chain_between(&listing, applied, to, &c->mem, &changes, &gap) == ST_OK
+               ? ROUND_CHANGES
+               : ROUND_COMPARE;
+out:
+    return st;
+}
+
+/* R10. No other state will do, so an error of the destination or of a backup ends the job. */
+static enum status promote_as_of(struct coordinator *c, struct err *err)
+{
+    const struct restore_state *state = &c->view.state;
+    const tstamp to = state->promote_to;
+    enum round_method method = ROUND_COMPARE;
+    enum status st = ST_OK;
+
+    if (state->round.phase != ROUND_NONE &&
+        (state->round.method == ROUND_REVERT || state->round.to != to)) {
+        TRY(job_task_transact(c->task, abandon, c, err));
+        TRY(coordinator_refresh(c, err));
+    }
+    if (state->round.phase == ROUND_NONE && state->applied != to) {
+        TRY(choose_method(c, to, &method, err));
+        TRY(round_begin(c, method, to, err));
+        TRY(coordinator_refresh(c, err));
+    }
+    if (state->round.phase != ROUND_NONE) {
+        TRY(round_finish(c, err));
+        TRY(coordinator_refresh(c, err));
+    }
+    TRY(promote(c, &(struct err){0}, err));
+out:
+    return st == ST_RETRY && !restore_error_is_local(err) ? (err->st = ST_REJECT) : st;
 }
 
 /* Waits that long, or until a promotion is requested. */
@@ -269,6 +321,8 @@ static enum status follow(struct coordinator *c, struct err *err)
     while (c->view.state.promotion != PROMOTION_DONE) {
         bool last = c->view.state.promotion == PROMOTION_REQUESTED; /* R8 */
 
+        if (last && c->view.state.promote_to != 0)
+            return promote_as_of(c, err);
         if (last && MUTATED(promotion_skips_last_backup))
             return promote(c, &(struct err){0}, err);
         TRY(try_catch_up(c, &missed, err));

@@ -27,46 +27,76 @@ struct beginning {
     struct arena mem;
     struct restore_state state;
     struct catalog *before; /* a reference */
-    bool goes_back;         /* to a timestamp before that of an abandoned round */
+    bool goes_back;         /* to a timestamp before that of an earlier round */
     bool unreachable;       /* the destination has not answered */
 };
 
-/* A round to an earlier timestamp than the abandoned one may need spans that that one dropped. */
-static enum status forget_pending_drops(struct txn *t, struct arena *mem, struct err *err)
+/* A round that goes back needs the spans that died after its timestamp. */
+static enum status forget_pending_drops(struct beginning *b, struct txn *t, struct err *err)
 {
-    struct key_spans spans = {0};
+    tstamp to = b->round.method == ROUND_REVERT ? b->state.applied : b->round.to;
+    struct pending_drops drops = {0};
     enum status st;
 
-    TRY(restore_dead_list(t, TXN_LOCK_EXCLUSIVE, mem, &spans, err));
-    for (size_t i = 0; i < spans.n; i++)
-        TRY(left_delete(t, spans.items[i].start, err));
-    TRY(restore_rows_delete(t, RESTORE_ROW_DEAD, err));
+    TRY(restore_dead_list(t, TXN_LOCK_EXCLUSIVE, &b->mem, &drops, err));
+    for (size_t i = 0; i < drops.n; i++) {
+        if (b->state.applied != 0 && drops.items[i].died <= to)
+            continue;
+        TRY(left_delete(t, drops.items[i].span.start, err));
+        TRY(restore_dead_delete(t, drops.items[i].span, err));
+    }
 out:
-    ARRAY_FINI(&spans);
+    ARRAY_FINI(&drops);
     return st;
 }
 
-/* The spans are dropped when the round completes (R6). Their policies leave the catalog now, so
- * their residency is noted now. */
-static enum status note_pending_drops(struct beginning *b, struct txn *t, struct err *err)
+/* The span is dropped later (R6). Its policy leaves the catalog now, so its residency is noted
+ * now. */
+static enum status note_pending_drop(struct beginning *b, struct txn *t, struct pending_drop drop,
+                                     struct err *err)
+{
+    struct rd key = rd_of(drop.span.start);
+    uint64_t database = key_get_id(&key), table = key_get_id(&key);
+    uint64_t index = rd_left(&key) > 0 ? key_get_id(&key) : 0;
+    enum status st;
+
+    if (key.bad || database != CATALOG_USER_DATABASE ||
+        bytes_cmp(drop.span.start, drop.span.end) >= 0)
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                       "the backup lists a dropped span that belongs to no table");
+    TRY(restore_dead_put(t, drop, err));
+    TRY(catalog_keep_residency(t, b->before, (uint32_t)table, (uint32_t)index, &b->mem, err));
+out:
+    return st;
+}
+
+static enum status note_drops_of_backup(struct beginning *b, struct txn *t, struct err *err)
 {
     size_t n;
     const struct backup_dead_span *dead = backup_reader_dead(b->c->reader.reader, &n);
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < n; i++) {
-        struct rd key = rd_of(dead[i].span.start);
-        uint64_t database = key_get_id(&key), table = key_get_id(&key);
-        uint64_t index = rd_left(&key) > 0 ? key_get_id(&key) : 0;
+    for (size_t i = 0; st == ST_OK && i < n; i++)
+        st = note_pending_drop(b, t, (struct pending_drop){dead[i].span, dead[i].ts}, err);
+    return st;
+}
 
-        if (key.bad || database != CATALOG_USER_DATABASE ||
-            bytes_cmp(dead[i].span.start, dead[i].span.end) >= 0)
-            return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                           "the backup lists a dropped span that belongs to no table");
-        TRY(restore_dead_put(t, dead[i].span, err));
-        TRY(catalog_keep_residency(t, b->before, (uint32_t)table, (uint32_t)index, &b->mem, err));
-    }
+/* A revert brings back the pending drops that an abandoned round has forgotten. */
+static enum status note_earlier_drops(struct beginning *b, struct txn *t, struct err *err)
+{
+    const struct txn_options opts = {
+        .mode = TXN_READ_ONLY, .read_ts = b->round.to, .cancel = b->c->how.cancel};
+    struct pending_drops drops = {0};
+    struct txn *then = NULL;
+    enum status st;
+
+    TRY(txn_begin(b->c->r->o.space, &opts, &then, err));
+    TRY(restore_dead_list(then, TXN_LOCK_NONE, &b->mem, &drops, err));
+    for (size_t i = 0; i < drops.n; i++)
+        TRY(note_pending_drop(b, t, drops.items[i], err));
 out:
+    ARRAY_FINI(&drops);
+    txn_free(then);
     return st;
 }
 
@@ -108,15 +138,15 @@ static enum status begin_in(void *arg, struct txn *t, struct err *err)
         return ST_OK;
     b->state.round = b->round;
     if (b->state.applied == 0)
-        TRY(restore_check_empty(b->c->r, t, &b->c->how, err));
+        TRY(restore_check_target(b->c->r, t, &b->state, &b->c->how, err));
     else
         TRY(cluster_mode_latest(o->cache, o->space, &b->c->how, &change.mode, err));
     if (b->before == NULL)
         TRY(catalog_cache_current(o->cache, &b->c->how, &lease, &b->before, err));
     if (b->goes_back)
-        TRY(forget_pending_drops(t, &b->mem, err));
-    if (b->round.method != ROUND_REVERT)
-        TRY(note_pending_drops(b, t, err));
+        TRY(forget_pending_drops(b, t, err));
+    TRY(b->round.method == ROUND_REVERT ? note_earlier_drops(b, t, err)
+                                        : note_drops_of_backup(b, t, err));
     TRY(copy_system_tables(b, &copy, err));
     b->state.dirty = true;
     b->state.round.changed_objects = copy.changed_objects;
@@ -154,10 +184,13 @@ enum status round_begin(struct coordinator *c, enum round_method method, tstamp 
 
     arena_init(&b.mem, 0);
     b.state = c->view.state;
-    b.goes_back =
-        b.state.applied == 0 || method == ROUND_REVERT || (b.state.dirty && to < b.state.round.to);
-    if (b.goes_back && method == ROUND_CHANGES) /* they would not undo that round's later keys */
+    b.goes_back = b.state.applied == 0 || method == ROUND_REVERT || to < b.state.applied ||
+                  (b.state.dirty && to < b.state.round.to);
+    /* The changes would not undo what an abandoned round has written outside their interval. */
+    if (method == ROUND_CHANGES &&
+        (b.goes_back || (b.state.dirty && b.state.round.method != ROUND_CHANGES)))
         b.round.method = ROUND_COMPARE;
+    ASSERT(method == ROUND_REVERT || to >= b.state.dropped_to); /* R10 */
     if (method != ROUND_REVERT) {
         b.state.round = b.round;
         TRY(round_reader_open(&c->reader, c->r, &b.state, c->how.cancel, err));

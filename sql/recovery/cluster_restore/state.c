@@ -127,6 +127,10 @@ enum status restore_state_put(struct txn *t, const struct restore_state *state, 
     put_digest(&value, &state->round.catalog_digest);
     buf_put_u8(&value, (uint8_t)state->promotion);
     buf_put_bytes(&value, bytes_str(state->warning));
+    buf_put_u64(&value, (uint64_t)state->keep_dropped_ns);
+    buf_put_u64(&value, (uint64_t)state->dropped_to);
+    buf_put_u64(&value, (uint64_t)state->promote_to);
+    buf_put_bytes(&value, bytes_str(state->own_fence));
     return put_row(t, &key, &value, err);
 }
 
@@ -135,6 +139,7 @@ static enum status decode_state(struct bytes value, struct arena *mem, struct re
 {
     struct rd r = rd_of(value);
     uint8_t format = rd_u8(&r);
+    bool is_short;
 
     out->job = rd_varint(&r);
     out->destination = rd_text(&r, mem);
@@ -152,6 +157,11 @@ static enum status decode_state(struct bytes value, struct arena *mem, struct re
     get_digest(&r, &out->round.catalog_digest);
     out->promotion = get_enum(&r, PROMOTION_DONE);
     out->warning = rd_text(&r, mem);
+    is_short = rd_left(&r) == 0; /* release 0.2.0 wrote it, and dropped every span at once */
+    out->keep_dropped_ns = is_short ? 0 : (int64_t)rd_u64(&r);
+    out->dropped_to = is_short ? out->applied : (tstamp)rd_u64(&r);
+    out->promote_to = is_short ? 0 : (tstamp)rd_u64(&r);
+    out->own_fence = is_short ? "" : rd_text(&r, mem);
     return check_decoded(&r, format, err);
 }
 
@@ -288,21 +298,38 @@ out:
 
 /* Dead spans */
 
-enum status restore_dead_put(struct txn *t, struct key_span span, struct err *err)
+static void dead_key(struct buf *key, struct key_span span)
+{
+    restore_row_prefix(key, RESTORE_ROW_DEAD);
+    key_put_bytes(key, span.start, KEY_ASC);
+    key_put_bytes(key, span.end, KEY_ASC);
+}
+
+enum status restore_dead_put(struct txn *t, struct pending_drop drop, struct err *err)
 {
     struct buf key = {0}, value = {0};
 
-    restore_row_prefix(&key, RESTORE_ROW_DEAD);
-    key_put_bytes(&key, span.start, KEY_ASC);
-    key_put_bytes(&key, span.end, KEY_ASC);
+    dead_key(&key, drop.span);
     buf_put_u8(&value, RESTORE_ROW_FORMAT);
-    key_span_put(&value, span);
+    key_span_put(&value, drop.span);
+    buf_put_u64(&value, (uint64_t)drop.died);
     return put_row(t, &key, &value, err);
+}
+
+enum status restore_dead_delete(struct txn *t, struct key_span span, struct err *err)
+{
+    struct buf key = {0};
+    enum status st;
+
+    dead_key(&key, span);
+    st = txn_delete(t, buf_bytes(&key), err);
+    buf_fini(&key);
+    return st;
 }
 
 struct dead_reader {
     struct arena *mem;
-    struct key_spans *list;
+    struct pending_drops *list;
 };
 
 static enum status add_dead(void *arg, struct bytes key, struct bytes value, struct err *err)
@@ -310,16 +337,17 @@ static enum status add_dead(void *arg, struct bytes key, struct bytes value, str
     const struct dead_reader *reader = arg;
     struct rd r = rd_of(value);
     uint8_t format = rd_u8(&r);
-    struct key_span span;
+    struct pending_drop drop;
 
     (void)key;
-    span = key_span_read(&r);
-    *ARRAY_PUSH(reader->list) = key_span_copy(reader->mem, span);
+    drop.span = key_span_copy(reader->mem, key_span_read(&r));
+    drop.died = rd_left(&r) > 0 ? (tstamp)rd_u64(&r) : TSTAMP_MAX;
+    *ARRAY_PUSH(reader->list) = drop;
     return check_decoded(&r, format, err);
 }
 
 enum status restore_dead_list(struct txn *t, enum txn_lock lock, struct arena *mem,
-                              struct key_spans *io, struct err *err)
+                              struct pending_drops *io, struct err *err)
 {
     struct dead_reader reader = {mem, io};
 

@@ -16,7 +16,7 @@
 enum restore_row_kind {
     RESTORE_ROW_STATE = 1,
     RESTORE_ROW_PART = 2,      /* by number */
-    RESTORE_ROW_DEAD = 3,      /* by first key: a span that the round drops when it completes */
+    RESTORE_ROW_DEAD = 3,      /* by first key: a span that the source has dropped, but not we */
     RESTORE_ROW_SOURCE_JOB = 4 /* by the source's key: a schema change to continue after the end */
 };
 
@@ -50,11 +50,16 @@ struct restore_state {
     tstamp requested;   /* the source timestamp of the first round */
     bool standby, drop_placement;
     uint64_t skip_sequences;
+    int64_t keep_dropped_ns; /* how long after the source a standby drops a span */
+    /* Of a fenced cluster that follows its successor: the destination of its fence. Otherwise "". */
+    const char *own_fence;
 
     tstamp applied; /* the source timestamp of the last complete round; 0: there is none */
     bool dirty;     /* a round has begun since then */
     struct restore_round round;
+    tstamp dropped_to; /* no span that died later at the source has been dropped here */
     enum promotion promotion;
+    tstamp promote_to; /* the source timestamp of a requested promotion; 0: the newest */
     /* Of a requested promotion: why it must do without the destination. Of one that is done: why it
      * may have lost data or left no fence. Otherwise "". */
     const char *warning;
@@ -95,10 +100,20 @@ enum status restore_part_fence(struct txn *t, const struct restore_part *part, e
 enum status restore_parts_list(struct txn *t, struct arena *mem, struct restore_part **out,
                                size_t *out_n, struct err *err) MRD_CHECKED;
 
-enum status restore_dead_put(struct txn *t, struct key_span span, struct err *err) MRD_CHECKED;
-/* Appends the spans of all RESTORE_ROW_DEAD rows to *io, in mem. */
+struct pending_drop {
+    struct key_span span;
+    tstamp died; /* the source's timestamp; TSTAMP_MAX if release 0.2.0 wrote the row */
+};
+
+struct pending_drops {
+    ARRAY_OF(struct pending_drop)
+};
+
+enum status restore_dead_put(struct txn *t, struct pending_drop drop, struct err *err) MRD_CHECKED;
+enum status restore_dead_delete(struct txn *t, struct key_span span, struct err *err) MRD_CHECKED;
+/* Appends all RESTORE_ROW_DEAD rows to *io, with their spans in mem. */
 enum status restore_dead_list(struct txn *t, enum txn_lock lock, struct arena *mem,
-                              struct key_spans *io, struct err *err) MRD_CHECKED;
+                              struct pending_drops *io, struct err *err) MRD_CHECKED;
 
 /* Replaces `key` by what all keys of that kind begin with. */
 void restore_row_prefix(struct buf *key, enum restore_row_kind kind);

@@ -36,12 +36,22 @@ static enum status clear_row(void *t, struct bytes key, struct bytes value, stru
     return catalog_is_version_key(key) ? ST_OK : txn_delete(t, key, err);
 }
 
-static enum status clear_copied_tables(struct txn *t, struct err *err)
+/* R10: a standby that goes back keeps its counter of object ids, because sessions may be logged in
+ * under the later ones. */
+static bool stays(const struct restore_state *state, uint64_t table)
 {
+    return table == CATALOG_TABLE_META && state->round.method == ROUND_COMPARE &&
+           state->round.to < state->applied;
+}
+
+static enum status clear_copied_tables(const struct system_copy *copy, struct err *err)
+{
+    struct txn *t = copy->txn;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < sizeof system_tables / sizeof system_tables[0]; i++) {
-        if (system_table_backup(system_tables[i]) == SYSTEM_TABLE_COPIED)
+        if (system_table_backup(system_tables[i]) == SYSTEM_TABLE_COPIED &&
+            !stays(copy->state, system_tables[i]))
             TRY(table_each(t, system_tables[i], TXN_LOCK_EXCLUSIVE,
                            (struct row_visitor){clear_row, t}, err));
     }
@@ -80,6 +90,8 @@ static enum status copy_row(struct system_copy *copy, uint64_t table, struct bac
         copy->version_row = arena_copy(copy->mem, row.value);
         return ST_OK;
     }
+    if (stays(copy->state, table))
+        return ST_OK;
     if (table == CATALOG_TABLE_OBJECTS)
         TRY(filter_object(copy, &row, err));
     if (row.tombstone)
@@ -146,7 +158,7 @@ enum status system_rows_copy(struct system_copy *copy, struct row_source *source
     enum status st = ST_OK;
 
     if (copy->state->round.method != ROUND_CHANGES) {
-        TRY(clear_copied_tables(copy->txn, err));
+        TRY(clear_copied_tables(copy, err));
         copy->changed_objects = true;
     }
     while ((st = row_source_next(source, &row, err)) == ST_OK && row.key.len > 0)
