@@ -10,15 +10,36 @@
 #include "sql/parse/deparse.h"
 #include "sql/types/cast.h"
 
-/* Policies are for the key space, of which other databases are parts. */
-static enum status check_database(const struct catalog *c, const char *name, struct err *err)
+struct place place_of_database(uint32_t id)
 {
-    uint32_t id = catalog_database(c, name);
+    return (struct place){.database = id == CATALOG_THE_DATABASE ? 0 : id};
+}
 
-    if (id != 0 && id != CATALOG_THE_DATABASE)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "only database \"%s\" has a placement policy", CATALOG_DATABASE_NAME);
-    return names_check_database(name, err);
+/* The catalog of another database has its object twice: under its own id, and under meridian's. */
+struct place place_of_catalog(const struct catalog *c)
+{
+    const struct object *here = catalog_object_by_id(c, CATALOG_THE_DATABASE);
+    size_t n = 0;
+    const struct object *const *named =
+        here == NULL ? NULL : catalog_children(c, CATALOG_THE_DATABASE, here->name, &n);
+
+    for (size_t i = 0; i < n && strcmp(named[i]->name, here->name) == 0; i++) {
+        if (named[i]->kind == OBJECT_DATABASE && named[i]->id != CATALOG_THE_DATABASE)
+            return place_of_database(named[i]->id);
+    }
+    return place_of_database(0);
+}
+
+bool place_is_top(const struct place *p)
+{
+    return p->table == NULL && p->database == 0;
+}
+
+const char *place_database_name(const struct catalog *c, const struct place *p)
+{
+    const struct object *o = p->database == 0 ? NULL : catalog_object_by_id(c, p->database);
+
+    return o != NULL ? o->name : CATALOG_DATABASE_NAME;
 }
 
 enum status place_find(const struct catalog *c, const struct search_path *path,
@@ -29,8 +50,10 @@ enum status place_find(const struct catalog *c, const struct search_path *path,
     const struct table *t;
 
     *out = (struct place){.table = NULL};
-    if (name->kind == PLACED_DATABASE)
-        return check_database(c, name->name.name, err);
+    if (name->kind == PLACED_DATABASE) {
+        *out = place_of_database(catalog_database(c, name->name.name));
+        return out->database != 0 ? ST_OK : names_check_database(name->name.name, err);
+    }
     o = names_find(c, path, &name->name);
     t = o != NULL ? o->table : names_find_index(c, path, &name->name, &ix);
     if (o == NULL && t == NULL)
@@ -44,7 +67,7 @@ enum status place_find(const struct catalog *c, const struct search_path *path,
 
 uint32_t place_stands_in(const struct place *p)
 {
-    return p->table != NULL ? p->table->id : CATALOG_THE_DATABASE;
+    return p->table != NULL ? p->table->id : p->database != 0 ? p->database : CATALOG_THE_DATABASE;
 }
 
 void place_key(const struct place *p, char out[static PLACE_KEY_MAX])
@@ -109,9 +132,16 @@ const struct table *place_root(const struct catalog *c, const struct table *t)
 
 struct place place_above(const struct catalog *c, const struct place *p)
 {
+    const struct object *schema;
+
+    if (p->table == NULL)
+        return place_of_database(0);
     if (p->index != NULL || p->value != NULL || p->table->n_levels > 0)
         return (struct place){.table = place_root(c, p->table)};
-    return (struct place){.table = NULL};
+    /* A schema names its database only in the catalog of all databases. */
+    schema = catalog_object_by_id(c, p->table->schema);
+    return schema != NULL && schema->schema != 0 ? place_of_database(schema->schema)
+                                                 : place_of_catalog(c);
 }
 
 static const char *nearest_policy(const struct catalog *c, const struct place *p,
@@ -120,7 +150,7 @@ static const char *nearest_policy(const struct catalog *c, const struct place *p
     const char *own;
 
     *out_whose = *p;
-    while ((own = place_own(c, out_whose)) == NULL && out_whose->table != NULL)
+    while ((own = place_own(c, out_whose)) == NULL && !place_is_top(out_whose))
         *out_whose = place_above(c, out_whose);
     return own;
 }
@@ -146,7 +176,8 @@ const char *place_policy(const struct catalog *c, const struct place *p, struct 
 
 bool place_same(const struct place *a, const struct place *b)
 {
-    return a->table == b->table && a->index == b->index && a->value == b->value;
+    return a->table == b->table && a->index == b->index && a->value == b->value &&
+           a->database == b->database;
 }
 
 const struct placed_rows *place_rows(const struct catalog *c, const struct table *t)

@@ -1,8 +1,8 @@
 /*
  * placement.h - whose placement policy is in force for what.
  *
- * The database, a table and an index may each have a policy (placement/core/policy.h) of its own: an object that stands in the database or in the table. An index
- * without one goes with its table, an interleaved table with the outermost one, a table with the database, and so does all that is no table's: the catalog, sequences, statistics. Rows with certain values
+ * A database, a table and an index may each have a policy (placement/core/policy.h) of its own: an object that stands in the database or in the table. An index
+ * without one goes with its table, an interleaved table with the outermost one, a table with its database, and that with the database meridian, as does all that is no table's: the catalog, sequences, statistics. Rows with certain values
  * in a column that begins all indexes can have one, too, with their entries in all of them, and with what is interleaved in them. Temporary tables have none. Pure functions over a snapshot; no threads.
  */
 #ifndef MRD_SQL_PLACEMENT_H
@@ -12,11 +12,20 @@
 #include "txn/txn.h"
 
 struct place {
-    const struct table *table; /* NULL: the database */
+    const struct table *table; /* NULL: a database */
     const struct index *index; /* NULL: the table */
     const struct placed_value
-        *value; /* NULL: all rows that have no policy by their region column */
+        *value;        /* NULL: all rows that have no policy by their region column */
+    uint32_t database; /* its id among all databases; 0 for meridian, and with a table */
 };
+
+/* The place of the database with this id among all databases. */
+struct place place_of_database(uint32_t id);
+/* The place of the database that `c` shows. */
+struct place place_of_catalog(const struct catalog *c);
+/* Is it the database meridian, which inherits from nothing? */
+bool place_is_top(const struct place *p);
+const char *place_database_name(const struct catalog *c, const struct place *p);
 
 /* 3D000, 42P01, 42809 */
 enum status place_find(const struct catalog *c, const struct search_path *path,
@@ -28,11 +37,11 @@ uint32_t place_stands_in(const struct place *p);
 void place_key(const struct place *p, char out[static PLACE_KEY_MAX]);
 /* The policy of its own, as text; NULL: it has none. */
 const char *place_own(const struct catalog *c, const struct place *p);
-/* The policy in force, and whose it is; NULL: there is none, and *out_whose is the database. */
+/* The policy in force, and whose it is; NULL: there is none, and *out_whose is the top. */
 const char *place_policy(const struct catalog *c, const struct place *p, struct place *out_whose);
 /* The place is an index of a table with a residency, and that policy has none, or one that allows other regions. It does not count then: the entries go with the table. */
 bool place_drops_residency(const struct catalog *c, const struct place *p, const char *policy);
-/* Whose policy it has if it has none of its own. Not for the database. */
+/* Whose policy it has if it has none of its own. Not for the top. */
 struct place place_above(const struct catalog *c, const struct place *p);
 /* The outermost table that it is interleaved in; or itself. */
 const struct table *place_root(const struct catalog *c, const struct table *t);

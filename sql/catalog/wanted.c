@@ -30,7 +30,7 @@ static const char *full_name(const struct ranges *r, const struct place *p)
     const char *name;
 
     if (p->table == NULL)
-        return "database " CATALOG_DATABASE_NAME;
+        return arena_printf(r->mem, "database %s", place_database_name(r->c, p));
     o = object_of_table(p->table);
     if (p->index != NULL)
         o.name = p->index->name;
@@ -61,7 +61,7 @@ static struct bytes first_key(const struct ranges *r, uint32_t table_id, uint32_
 /* It inherits from r->only, whether that has a policy or not. */
 static bool goes_with_only(const struct ranges *r, struct place p)
 {
-    while (!place_same(&p, r->only) && p.table != NULL && place_own(r->c, &p) == NULL)
+    while (!place_same(&p, r->only) && !place_is_top(&p) && place_own(r->c, &p) == NULL)
         p = place_above(r->c, &p);
     return place_same(&p, r->only);
 }
@@ -256,7 +256,8 @@ out:
     return st;
 }
 
-/* The tables that have policies, for themselves, their indexes or their rows. */
+/* The databases that have policies, and the tables that have for themselves, their indexes or their
+ * rows. */
 struct placed_tables {
     uint32_t *ids; /* rising */
     size_t n;
@@ -290,22 +291,33 @@ static bool is_placed(const struct placed_tables *p, uint32_t id)
 
 static enum status add_all(struct ranges *r, struct err *err)
 {
-    const struct place database = {.table = NULL};
+    const struct place top = place_of_database(0);
     const struct placed_tables placed = find_placed(r);
+    const uint32_t asked = r->only != NULL ? r->only->database : 0;
+    struct place previous = top; /* the database of the table before, if that has a policy */
     struct bytes at = {NULL, 0};
     enum status st = ST_OK;
 
-    for (size_t i = 0; placed.n > 0 && i < r->c->n_objects; i++) {
+    for (size_t i = 0; (placed.n > 0 || asked != 0) && i < r->c->n_objects; i++) {
         const struct table *t = r->c->objects[i].table;
+        struct place home, between;
 
-        if (t == NULL || !(is_placed(&placed, t->id) ||
-                           (t->n_levels > 0 && is_placed(&placed, t->levels[0].table))))
+        if (t == NULL || catalog_is_temp(t->id))
             continue;
-        TRY(add(r, database, at, first_key(r, t->id, 0), err));
+        home = place_above(r->c, &(struct place){.table = place_root(r->c, t)});
+        if (home.database != asked && !is_placed(&placed, home.database))
+            home = top;
+        /* The unused ids between two tables of a database go with it, so that they share tablets. */
+        between = place_same(&home, &previous) ? home : top;
+        previous = home;
+        if (place_is_top(&home) && !is_placed(&placed, t->id) &&
+            !(t->n_levels > 0 && is_placed(&placed, t->levels[0].table)))
+            continue;
+        TRY(add(r, between, at, first_key(r, t->id, 0), err));
         TRY(add_table(r, t, err));
         at = first_key(r, t->id + 1, 0);
     }
-    TRY(add(r, database, at, (struct bytes){NULL, 0}, err));
+    TRY(add(r, top, at, (struct bytes){NULL, 0}, err));
 out:
     return st;
 }

@@ -6,12 +6,17 @@
  * still the same then. Otherwise it runs again, with the locks that it has; as a rule it needs no others, and then it counts whatever has changed elsewhere.
  *
  * Changes in other databases do not make it run again, unless it writes outside its own database.
+ *
+ * A change of privileges or of a role's attributes breaks nothing that depends on the object. So it only shares the rows that it writes, and is kept apart
+ * from others of its kind by a twin of each row. A role can thus not hold it off by an open transaction that has merely used the object.
  */
 #include "base/check.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
+#include "sql/ddl/ddl_replication.h"
+#include "txn/admin/version.h"
 
 void claims_init(struct claims *k)
 {
@@ -31,6 +36,40 @@ void claims_restart(struct claims *k)
 {
     uses_clear(&k->seen);
     k->n_seen_locked = 0;
+}
+
+/* The catalog of a database shows that database under the id of the first one, and its schemas,
+ * extensions and publications in namespaces that all databases have. Returns a row of its own. */
+static catalog_row own_row(const struct change *c, catalog_row row)
+{
+    uint32_t database = c->env->database, in = row_is_name(row) ? row_schema(row) : UINT32_MAX;
+
+    if (database == 0 || database == CATALOG_THE_DATABASE)
+        return row;
+    if (row == CATALOG_THE_DATABASE)
+        return database;
+    if (in == 0 || in == CATALOG_EXTENSIONS ||
+        (in == CATALOG_PUBLICATIONS && !ddl_is_membership_lock(c, row)))
+        return row ^ (uint32_t)(database * UINT32_C(0x9e3779b1));
+    return row;
+}
+
+/* Release 0.2.0 knows only the common rows, so they are locked too before cluster version 3. */
+static enum status lock_rows(struct change *c, const catalog_row *rows, size_t n,
+                             enum txn_lock lock, struct err *err)
+{
+    bool common = !version_allows(txn_cluster_version(c->env->space), FEATURE_DATABASE_LOCKS);
+    struct uses all = {.lists = true};
+    enum status st;
+
+    for (size_t i = 0; i < n; i++) {
+        uses_add(&all, own_row(c, rows[i]));
+        if (common)
+            uses_add(&all, rows[i]);
+    }
+    st = catalog_lock(c->txn, all.rows, all.n, lock, err);
+    uses_fini(&all);
+    return st;
 }
 
 /* Locks the rows of `wanted` from index `from` on. Sets *io_fresh if one of them was not locked
@@ -54,8 +93,7 @@ static enum status lock_more(struct change *c, const struct uses *wanted, size_t
             *io_fresh |= !row_is_name(row) || !uses_has(&k->shared, row);
         uses_add(held, row);
     }
-    return held->n == first ? ST_OK
-                            : catalog_lock(c->txn, held->rows + first, held->n - first, lock, err);
+    return held->n == first ? ST_OK : lock_rows(c, held->rows + first, held->n - first, lock, err);
 }
 
 /* Finds whether the run's catalog has changed in this database, or in any if that is 0. */
@@ -172,6 +210,45 @@ out:
     return st;
 }
 
+static bool changes_only_rights(const struct stmt *s)
+{
+    if (s != NULL && s->kind == STMT_FUNCTION)
+        return s->function->act == FUNCTION_GRANT;
+    if (s != NULL && s->kind == STMT_GRANT)
+        return !s->grant->defaults && (s->grant->act == GRANT_GIVE || s->grant->act == GRANT_TAKE);
+    return s != NULL && s->kind == STMT_ROLE && s->role->act != ROLE_CREATE &&
+           s->role->act != ROLE_RENAME && s->role->act != ROLE_DROP;
+}
+
+/* A twin that collides with a name only causes a needless wait. */
+static catalog_row twin_of(const struct change *c, catalog_row row)
+{
+    return row_is_name(row) ? row ^ UINT32_MAX : row_of_name((uint32_t)own_row(c, row), "\1rights");
+}
+
+/* Turns the rows that a change of rights writes into their twins, and shares the rows instead. It
+ * also shares the twins of what it has read, so that two grants cannot close a cycle of roles. */
+static void take_twins(struct change *c, const struct catalog *all, struct uses *io_writes)
+{
+    struct uses *seen = &c->claims->seen;
+    struct uses twins = {.lists = true};
+    size_t n_seen = seen->n;
+
+    for (size_t i = 0; i < n_seen; i++) {
+        catalog_row row = seen->rows[i];
+        const struct object *o = row_is_name(row) ? NULL : catalog_object_by_id(all, (uint32_t)row);
+
+        if (o == NULL || o->kind != OBJECT_ROLE || c->env->stmt->kind == STMT_ROLE)
+            uses_add(seen, twin_of(c, row));
+    }
+    for (size_t i = 0; i < io_writes->n; i++) {
+        uses_add(seen, io_writes->rows[i]);
+        uses_add(&twins, twin_of(c, io_writes->rows[i]));
+    }
+    uses_fini(io_writes);
+    *io_writes = twins;
+}
+
 enum status ddl_claim_all(struct change *c, struct err *err)
 {
     struct catalog *all = catalog_of_database(c->catalog, 0);
@@ -184,6 +261,8 @@ enum status ddl_claim_all(struct change *c, struct err *err)
     catalog_writes_since(&w, &c->earlier);
     TRY(catalog_writes_mean(all, &w, &changed, &c->claims->seen, err));
     TRY(find_database(c, all, &w, &database, err));
+    if (changes_only_rights(c->env->stmt))
+        take_twins(c, all, &changed);
     TRY(claim(c, &changed, database, err));
 out:
     uses_fini(&changed);

@@ -154,6 +154,7 @@ static enum status drop_it(struct change *c, const struct database_stmt *s, stru
     c->changed = true;
     TRY(empty(c, id, err));
     TRY(ddl_forget_settings(c, o, err));
+    TRY(ddl_put_text(c, OBJECT_PLACEMENT, id, PLACEMENT_OF_WHOLE, NULL, err));
     TRY(forget_defaults(c, id, err));
     TRY(ddl_drop_publications(c, id, err));
     TRY(catalog_delete(c->txn, id, err));

@@ -398,11 +398,8 @@ static enum status find_object(struct change *c, const struct grant_stmt *s,
     }
     if (s->on == GRANT_ON_DATABASE) {
         *out = rights_database(c->catalog);
-        if (strcmp(name->name, out->name) == 0)
-            return ST_OK;
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
-                      "database \"%s\" does not exist, or is not the current one", name->name);
-        return err_hint(err, "Connect to a database to change its privileges.");
+        return strcmp(name->name, out->name) == 0 ? ST_OK
+                                                  : ddl_find_database(c, name->name, out, err);
     }
     TRY(ddl_check_schema(c->catalog, name, err));
     o = ddl_find(c, name);

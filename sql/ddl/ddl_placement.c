@@ -1,5 +1,6 @@
 /* SET PLACEMENT, RESET PLACEMENT: a policy is proven against the nodes that there are before anything changes. */
 #include "placement/core/survive.h"
+#include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
@@ -16,6 +17,12 @@ static enum status check_place(const struct placement_stmt *s, const struct plac
     if (s->policy != NULL && s->policy->history_s != 0 && (p->index != NULL || s->value != NULL))
         return reject_at(err, s->policy->history_position, SQLSTATE_INVALID_PARAMETER_VALUE,
                          "history can be set only for a whole table, not for an index or for rows");
+    if (s->policy != NULL && s->policy->history_s != 0 && p->database != 0) {
+        (void)reject_at(err, s->policy->history_position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                        "history cannot be set for this database");
+        return err_hint(err, "Set it for its tables, or for database " CATALOG_DATABASE_NAME
+                             ", from which all databases inherit it.");
+    }
     if (p->index == NULL || !p->index->primary)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
@@ -70,6 +77,7 @@ enum status ddl_keep_history(struct change *c, const struct table *t, const char
 static enum status change(struct change *c, const void *stmt, struct err *err)
 {
     const struct placement_stmt *s = stmt;
+    const struct txn_patience how = ddl_patience(c->env);
     struct buf text = {0};
     char key[PLACE_KEY_MAX];
     struct place p;
@@ -82,6 +90,8 @@ static enum status change(struct change *c, const void *stmt, struct err *err)
     if (s->of.kind == PLACED_DATABASE)
         TRY(ddl_find_database(c, s->of.name.name, &(struct object){0}, err));
     TRY(check_place(s, &p, err));
+    if (p.database != 0 && s->policy != NULL)
+        TRY(cluster_require(c->env->space, FEATURE_DATABASE_OPTIONS, &how, err));
     if (c->env->txn == NULL) /* a policy may shorten a history, or move replicas off full disks */
         txn_frees_room(c->txn);
     if (s->policy != NULL) {

@@ -19,6 +19,12 @@ static const char *membership_lock(const struct change *c, uint32_t database)
                                             : arena_printf(c->mem, "\377%u", database);
 }
 
+bool ddl_is_membership_lock(const struct change *c, catalog_row row)
+{
+    return row == row_of_name(CATALOG_PUBLICATIONS, MEMBERSHIP_LOCK) ||
+           row == row_of_name(CATALOG_PUBLICATIONS, membership_lock(c, c->env->database));
+}
+
 /* The database's own lock is taken in any case, to meet nodes that know of version 3 already. */
 static bool needs_common_lock(const struct change *c)
 {

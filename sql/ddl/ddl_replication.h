@@ -34,4 +34,7 @@ enum status ddl_set_replica_identity(struct change *c, struct table *t,
 enum status ddl_check_published_tree(const struct change *c, const struct table *t,
                                      struct err *err) MRD_CHECKED;
 
+/* Is the row the lock that orders changes of tables with those of the database's publications? */
+bool ddl_is_membership_lock(const struct change *c, catalog_row row);
+
 #endif

@@ -358,10 +358,13 @@ static enum status authorize_placement(struct change *c, const struct placement_
                                        struct err *err)
 {
     const struct placed_name *of = &s->of;
-    struct object database = rights_database(c->catalog);
+    struct object database;
+    enum status st;
 
-    return of->kind == PLACED_DATABASE ? authorize_if(c, ddl_check_owner(c, &database, err))
-                                       : authorize_owner(c, DROP_TABLE, &of->name, err);
+    if (of->kind != PLACED_DATABASE)
+        return authorize_owner(c, DROP_TABLE, &of->name, err);
+    st = ddl_find_database(c, of->name.name, &database, err);
+    return st == ST_OK ? authorize_if(c, ddl_check_owner(c, &database, err)) : st;
 }
 
 /* ddl_change_rights() lets a role grant and revoke only what it has the grant option for. */

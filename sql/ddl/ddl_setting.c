@@ -1,7 +1,9 @@
 /* ALTER ROLE ... SET, ALTER DATABASE ... SET: what sessions begin with. An object for each, which stands in its role or in the
  * database. */
 #include "base/check.h"
+#include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/deparse.h"
 #include "sql/services/quota/quota_setting.h"
@@ -30,9 +32,18 @@ static enum status remove_all(struct change *c, uint32_t of, const char *prefix,
     return ST_OK;
 }
 
+/* Of a role or a database. What roles have in a database stands in the roles. */
 enum status ddl_forget_settings(struct change *c, const struct object *role, struct err *err)
 {
-    return remove_all(c, role->id, NULL, err);
+    enum status st = remove_all(c, role->id, NULL, err);
+
+    for (size_t i = 0; st == ST_OK && i < c->catalog->n_objects; i++) {
+        const struct object *o = &c->catalog->objects[i];
+
+        if (o->kind == OBJECT_SETTING && role_setting_database(o->name) == role->id)
+            st = catalog_delete(c->txn, o->id, err);
+    }
+    return st;
 }
 
 /* value is NULL for RESET, which is always possible. */
@@ -52,9 +63,10 @@ static enum status check_quota(const char *prefix, const char *name, const char 
 enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err)
 {
     const struct set_stmt *set = s->setting;
-    const char *prefix = s->of == SETTING_OF_ALL && s->database == NULL    ? SETTING_FOR_ALL
-                         : s->of == SETTING_OF_ROLE && s->database != NULL ? SETTING_HERE
-                                                                           : SETTING_PLAIN;
+    const struct txn_patience how = ddl_patience(c->env);
+    const char *prefix =
+        s->of == SETTING_OF_ALL && s->database == NULL ? SETTING_FOR_ALL : SETTING_PLAIN;
+    char here[ROLE_SETTING_PREFIX_MAX];
     const struct object *role;
     uint32_t of = CATALOG_THE_DATABASE;
     const char *value = NULL;
@@ -69,8 +81,9 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
     if (s->of == SETTING_OF_ROLE) {
         TRY(ddl_find_role(c, &s->roles.items[0], &role, err));
         if (of != CATALOG_THE_DATABASE)
-            return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                           "settings of a role in database \"%s\" are not supported", s->database);
+            TRY(cluster_require(c->env->space, FEATURE_DATABASE_OPTIONS, &how, err));
+        if (s->database != NULL)
+            prefix = role_setting_prefix(of, here);
         of = role->id;
     }
     if (set->set == SET_RESET_ALL)

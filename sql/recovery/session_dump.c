@@ -34,13 +34,8 @@ static void append_statement(void *arg, const struct dump_statement *statement)
 
 static void dump_database(const struct dump_options *o, uint32_t id, const char *name)
 {
-    const char *policy = place_own(o->catalog, &(struct place){.table = NULL});
-
     dump_database_properties(o, id, name);
-    if (id == CATALOG_THE_DATABASE && policy != NULL)
-        o->emit(o->arg, &(struct dump_statement){
-                            .sql = arena_printf(o->mem, "ALTER DATABASE %s SET PLACEMENT (%s)",
-                                                name, policy)});
+    dump_database_placement(o, id, name);
     dump_database_contents(o);
 }
 

@@ -383,6 +383,28 @@ out:
     return final(st, err);
 }
 
+enum status session_check_backed_up(struct session *s, const struct policy *policy, struct err *err)
+{
+    const struct backups *b = s->db->opts.backups;
+
+    if (b == NULL || policy == NULL || policy->residency.n == 0 || s->env.user->superuser)
+        return ST_OK;
+    for (size_t i = 0; i < destinations_count(backups_destinations(b)); i++) {
+        const struct destination *d = destinations_at(backups_destinations(b), i);
+
+        if (backup_entry_inside(d, policy) != NULL)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                      "permission denied to set a residency that cannot be backed up");
+        (void)err_detail(err, "Backup destination \"%s\" has no entry inside it.",
+                         destination_name(d));
+        return err_hint(err,
+                        "Ask an operator to add an entry with region=%s, or to set the policy.",
+                        policy->residency.at[0].name);
+    }
+    return ST_OK;
+}
+
 void session_warn_of_schedules(struct session *s, const struct policy *policy)
 {
     const struct txn_patience how = session_patience(s);

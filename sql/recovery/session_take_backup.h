@@ -23,6 +23,9 @@ enum status session_drop_schedule(struct session *s, const struct backup_stmt *t
 enum status session_show_schedules(struct session *s, const struct backup_stmt *t,
                                    const struct row_out *out, struct err *err) MRD_CHECKED;
 
+/* Before SET PLACEMENT: only a superuser may set a residency that would make backups fail. */
+enum status session_check_backed_up(struct session *s, const struct policy *policy,
+                                    struct err *err) MRD_CHECKED;
 /* After SET PLACEMENT: warns of each schedule that cannot store rows with this policy. */
 void session_warn_of_schedules(struct session *s, const struct policy *policy);
 

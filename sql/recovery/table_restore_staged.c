@@ -77,6 +77,8 @@ static void print_database(struct staged *g, const struct dump_options *o)
     of_database.omit_privileges = run->request.inert;
     for (size_t i = 0; i < (run->request.inert ? 1 : sizeof access / sizeof access[0]); i++)
         add_statement(g, &access[i]);
+    if (run->request.source_database != CATALOG_THE_DATABASE) /* its policy is the cluster's */
+        dump_database_placement(o, run->request.source_database, name);
     dump_database_contents(o);
     dump_database_properties(&of_database, run->request.source_database, name);
 }

@@ -538,6 +538,8 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     if (in_block && stmt->kind == STMT_DATABASE && stmt->database->act <= DATABASE_DROP)
         return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                        "%s cannot run inside a transaction block", stmt_tag(stmt));
+    if (stmt->kind == STMT_PLACEMENT)
+        TRY(s->db->hooks->check_placement(s, stmt->placement->policy, err));
     TRY(session_is_temp(s, stmt, &temp, err));
     TRY(temp ? restriction_check_temp(s, err) : ST_OK);
     s->last = false;

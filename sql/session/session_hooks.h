@@ -20,6 +20,7 @@ struct session_hooks {
                     size_t *out_n);
     /* Runs a command of the replication protocol, and completes it in the session's sink. */
     enum status (*run_replication)(struct session *s, const char *text, struct err *err);
+    enum status (*check_placement)(struct session *s, const struct policy *policy, struct err *err);
     void (*placement_set)(struct session *s, const struct policy *policy);
     enum status (*before_purge)(struct session *s, struct err *err); /* PURGE DROPPED */
 

@@ -74,7 +74,8 @@ static enum status set_policy(struct session *s, const struct stmt *outer, struc
 
 static bool database_has(const struct catalog *c, const struct policy *policy)
 {
-    const char *text = place_own(c, &(struct place){.table = NULL});
+    struct place database = place_of_catalog(c), whose;
+    const char *text = place_policy(c, &database, &whose);
     struct policy own;
 
     return text != NULL && policy_parse(bytes_str(text), &own, NULL) == ST_OK &&

@@ -4,6 +4,7 @@
 
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
 #include "sql/session/session_int.h"
@@ -250,6 +251,7 @@ void session_begin_settings(struct session *s, const char *application_name)
 {
     struct catalog *c = catalog_cache_last(s->db->cache); /* who asked for the login has read it */
     const struct object *role = c == NULL ? NULL : roles_find(c, NULL, s->user);
+    char here[ROLE_SETTING_PREFIX_MAX];
 
     if (c != NULL) {
         begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL);
@@ -257,8 +259,7 @@ void session_begin_settings(struct session *s, const char *application_name)
     }
     if (role != NULL) {
         begin_with(s, c, role->id, SETTING_PLAIN);
-        if (s->database == CATALOG_THE_DATABASE)
-            begin_with(s, c, role->id, SETTING_HERE);
+        begin_with(s, c, role->id, role_setting_prefix(s->database, here));
     }
     if (application_name != NULL)
         settings_name_program(s->settings, application_name);

@@ -100,7 +100,8 @@ void pg_put_created_with_table(struct datum *cell, const struct virtual_source *
 /* Returns whether a dump creates the table's indexes with the table. */
 bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t);
 /* Returns "placement=..." for the database's policy, or NULL. */
-const char *pg_placement_setting(const struct virtual_source *from, struct arena *mem);
+const char *pg_placement_setting(const struct virtual_source *from, uint32_t database,
+                                 struct arena *mem);
 
 /* pg_opclass.c: the operator class that orders index keys of this type; 0 if there is none. */
 uint32_t pg_opclass_of(enum sql_type type);

@@ -191,9 +191,11 @@ void pg_put_created_with_table(struct datum *cell, const struct virtual_source *
     finish(&options, cell);
 }
 
-const char *pg_placement_setting(const struct virtual_source *from, struct arena *mem)
+const char *pg_placement_setting(const struct virtual_source *from, uint32_t database,
+                                 struct arena *mem)
 {
-    const char *policy = place_own(from->catalog, &(struct place){.table = NULL});
+    const struct place place = place_of_database(database);
+    const char *policy = place_own(from->catalog, &place);
 
     if (policy == NULL || !dump_includes_placement(from->env))
         return NULL;

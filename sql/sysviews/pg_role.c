@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "sql/catalog/rights.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
 
@@ -80,7 +81,7 @@ PG_TABLE(db_role_setting, PG_DB_ROLE_SETTING);
 static bool is_like(const struct object *a, const struct object *b)
 {
     return a->kind == OBJECT_SETTING && b->kind == OBJECT_SETTING && a->schema == b->schema &&
-           strncmp(a->name, b->name, (size_t)(strchr(b->name, ':') - b->name)) == 0;
+           strncmp(a->name, b->name, (size_t)(strchr(b->name, ':') + 1 - b->name)) == 0;
 }
 
 static size_t prefix_length(const struct object *setting)
@@ -88,9 +89,18 @@ static size_t prefix_length(const struct object *setting)
     return (size_t)(strchr(setting->name, ':') + 1 - setting->name);
 }
 
-/* Stands for the settings of ALTER DATABASE ... SET, among which its placement policy is shown. */
-static const struct object database_settings = {
-    .kind = OBJECT_SETTING, .schema = CATALOG_THE_DATABASE, .name = SETTING_PLAIN};
+/* Stands for what ALTER ROLE or ALTER DATABASE ... SET has stored for that role or database. */
+static struct object plain_settings(uint32_t of)
+{
+    return (struct object){.kind = OBJECT_SETTING, .schema = of, .name = SETTING_PLAIN};
+}
+
+static bool is_database(const struct catalog *c, uint32_t id)
+{
+    const struct object *o = catalog_object_by_id(c, id);
+
+    return id == CATALOG_THE_DATABASE || (o != NULL && o->kind == OBJECT_DATABASE);
+}
 
 /* All that a role, or the database, says in the same way as `like`: {name=value,...}; NULL if that is nothing. */
 static void put_config(struct datum *cell, const struct virtual_source *from,
@@ -98,8 +108,11 @@ static void put_config(struct datum *cell, const struct virtual_source *from,
 {
     const struct catalog *c = from->catalog;
     struct buf items = {0};
-    const char *placement =
-        is_like(like, &database_settings) ? pg_placement_setting(from, mem) : NULL;
+    const struct object plain = plain_settings(like->schema);
+    /* A database's placement policy is shown among its settings. */
+    const char *placement = is_like(like, &plain) && is_database(c, like->schema)
+                                ? pg_placement_setting(from, like->schema, mem)
+                                : NULL;
     struct array_shape shape;
     size_t n = placement != NULL;
 
@@ -124,32 +137,45 @@ static void put_config(struct datum *cell, const struct virtual_source *from,
 static void put_role_config(struct datum *cell, const struct virtual_source *from,
                             const struct object *role, struct arena *mem)
 {
-    put_config(cell, from,
-               &(struct object){.kind = OBJECT_SETTING, .schema = role->id, .name = SETTING_PLAIN},
-               mem);
+    const struct object plain = plain_settings(role->id);
+
+    put_config(cell, from, &plain, mem);
 }
 
 /* One row for each such list. */
 static void put_settings(const struct virtual_source *from, struct virtual_rows *out,
                          const struct object *first)
 {
-    const struct object *in = catalog_object_by_id(from->catalog, first->schema);
-    bool all = first->schema == CATALOG_THE_DATABASE || (in != NULL && in->kind == OBJECT_DATABASE);
+    bool all = is_database(from->catalog, first->schema);
+    uint32_t database = all && strncmp(first->name, SETTING_PLAIN, prefix_length(first)) == 0
+                            ? first->schema
+                            : role_setting_database(first->name);
     struct datum *row = PG_ROW(out, db_role_setting);
 
-    if (strncmp(first->name, all ? SETTING_PLAIN : SETTING_HERE, prefix_length(first)) == 0)
+    if (database != 0)
         row[pg_db_role_setting_setdatabase].i =
-            all && first->schema != CATALOG_THE_DATABASE ? pg_oid(first->schema) : PG_DATABASE;
+            database != CATALOG_THE_DATABASE ? pg_oid(database) : PG_DATABASE;
     if (!all)
         row[pg_db_role_setting_setrole].i = pg_role_oid(first->schema);
     put_config(&row[pg_db_role_setting_setconfig], from, first, out->mem);
+}
+
+/* A database needs a row for its policy, even if it has no settings. */
+static void put_placement_alone(const struct virtual_source *from, struct virtual_rows *out,
+                                uint32_t database)
+{
+    const struct object plain = plain_settings(database);
+    size_t n;
+
+    (void)catalog_children(from->catalog, database, SETTING_PLAIN, &n);
+    if (n == 0 && pg_placement_setting(from, database, out->mem) != NULL)
+        put_settings(from, out, &plain);
 }
 
 static enum status fill_db_role_setting(const struct virtual_source *from, struct virtual_rows *out,
                                         struct err *err)
 {
     const struct object *objects = from->catalog->objects;
-    bool has_database_row = false;
 
     (void)err;
     for (size_t i = 0; i < from->catalog->n_objects; i++) {
@@ -159,10 +185,9 @@ static enum status fill_db_role_setting(const struct virtual_source *from, struc
             k++;
         if (k == i)
             put_settings(from, out, &objects[i]);
-        has_database_row |= is_like(&objects[i], &database_settings);
+        if (objects[i].kind == OBJECT_PLACEMENT && is_database(from->catalog, objects[i].schema))
+            put_placement_alone(from, out, objects[i].schema);
     }
-    if (!has_database_row && pg_placement_setting(from, out->mem) != NULL)
-        put_settings(from, out, &database_settings);
     return ST_OK;
 }
 

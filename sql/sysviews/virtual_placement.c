@@ -18,7 +18,7 @@ static const char *source_text(const struct virtual_source *from, const struct p
     if (place_same(p, whose))
         return "own";
     if (whose->table == NULL)
-        return "inherited from database " CATALOG_DATABASE_NAME;
+        return arena_printf(mem, "inherited from database %s", place_database_name(c, whose));
     return arena_printf(
         mem, "inherited from table %s",
         names_show(c, from->env->path, catalog_object_by_id(c, whose->table->id), mem));
@@ -38,7 +38,7 @@ static void put_place(const struct virtual_source *from, const struct place *p,
     *row++ = virtual_text(p->table != NULL ? p->table->schema_name : NULL);
     *row++ = virtual_text(p->index != NULL   ? p->index->name
                           : p->table != NULL ? p->table->name
-                                             : CATALOG_DATABASE_NAME);
+                                             : place_database_name(from->catalog, p));
     *row++ = virtual_text(rows_where);
     *row++ = virtual_text(policy);
     *row = virtual_text(policy == NULL ? "none" : source_text(from, p, &whose, out->mem));
@@ -60,9 +60,12 @@ enum status virtual_fill_placement(const struct virtual_source *from, struct vir
                                    struct err *err)
 {
     const struct catalog *c = from->catalog;
+    const struct place here = place_of_catalog(c);
 
     (void)err;
     virtual_put_place(from, &(struct place){.table = NULL}, out);
+    if (!place_is_top(&here))
+        virtual_put_place(from, &here, out);
     for (size_t i = 0; i < c->n_tables; i++) {
         const struct table *t = c->tables[i];
 

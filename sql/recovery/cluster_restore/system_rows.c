@@ -4,6 +4,7 @@
 #include "placement/core/survive.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/object_kinds.h"
+#include "sql/catalog/placement.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "txn/jobs/job_import.h"
@@ -173,6 +174,7 @@ static enum status prove_policy(const struct catalog *c, const struct object *o,
                                 const struct topology *nodes, struct err *err)
 {
     const struct table *table = catalog_table_by_id(c, o->schema);
+    const struct place database = place_of_database(o->schema);
     struct policy policy;
     struct err why;
 
@@ -182,7 +184,7 @@ static enum status prove_policy(const struct catalog *c, const struct object *o,
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "this cluster cannot keep the placement policy of %s \"%s\"",
                   table != NULL ? "table" : "database",
-                  table != NULL ? table->name : CATALOG_DATABASE_NAME);
+                  table != NULL ? table->name : place_database_name(c, &database));
     (void)err_detail(err, "The policy is refused: %.220s.", why.msg);
     return err_hint(err, "Add nodes that can keep it, or restore WITH (placement = 'drop').");
 }

@@ -11,6 +11,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
@@ -444,6 +445,17 @@ void dump_database_properties(const struct dump_options *o, uint32_t id, const c
             strncmp(setting->name, SETTING_PLAIN, strlen(SETTING_PLAIN)) == 0)
             put_setting(&d, database, setting);
     }
+}
+
+void dump_database_placement(const struct dump_options *o, uint32_t id, const char *name)
+{
+    const struct place place = place_of_database(id);
+    const char *policy = place_own(o->catalog, &place);
+
+    if (policy != NULL && !o->omit_placement)
+        o->emit(o->arg, &(struct dump_statement){
+                            .sql = arena_printf(o->mem, "ALTER DATABASE %s SET PLACEMENT (%s)",
+                                                dump_ident(name, o->mem), policy)});
 }
 
 bool dump_is_content(const struct catalog *c, const struct object *o)

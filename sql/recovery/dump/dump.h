@@ -59,6 +59,8 @@ void dump_objects(const struct dump_options *o, const struct object *const *obje
 void dump_create_database(const struct dump_options *o, const char *name);
 /* Prints the privileges and settings of that database. `id` is its id among all databases. */
 void dump_database_properties(const struct dump_options *o, uint32_t id, const char *name);
+/* Prints its own placement policy, if it has one. */
+void dump_database_placement(const struct dump_options *o, uint32_t id, const char *name);
 /* Prints everything in the database, to be run in a new one. */
 void dump_database_contents(const struct dump_options *o);
 /* Does that print the object? It leaves out what is temporary, or staged by a restore. */

@@ -285,7 +285,7 @@ static enum status check_residency(const struct restore_check *c, const struct t
     if (now != NULL)
         (void)place_policy(all, &(struct place){.table = now}, &whose);
     if (now != NULL && !c->request->drop_placement && place_has_residency(all, now) &&
-        (whose.table != NULL || place_rows(all, now) != NULL) &&
+        (!place_is_top(&whose) || place_rows(all, now) != NULL) &&
         !same_policies(all, now, c->then->catalog, then)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "table \"%s\" has a residency, and had another placement at the source",

@@ -1,0 +1,22 @@
+#include "sql/catalog/role_setting.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "sql/catalog/catalog.h"
+
+const char *role_setting_prefix(uint32_t database, char room[static ROLE_SETTING_PREFIX_MAX])
+{
+    if (database == CATALOG_THE_DATABASE)
+        return SETTING_HERE;
+    (void)snprintf(room, ROLE_SETTING_PREFIX_MAX, "db%u:", database);
+    return room;
+}
+
+uint32_t role_setting_database(const char *name)
+{
+    if (strncmp(name, "db", 2) != 0)
+        return 0;
+    return name[2] == ':' ? CATALOG_THE_DATABASE : (uint32_t)strtoul(name + 2, NULL, 10);
+}

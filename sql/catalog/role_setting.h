@@ -1,0 +1,19 @@
+/*
+ * role_setting.h - the names of the settings of ALTER ROLE ... IN DATABASE.
+ *
+ * They stand in the role. Their prefix is SETTING_HERE for the database meridian, and "db105:" for
+ * the database with id 105. Pure functions.
+ */
+#ifndef MRD_SQL_CATALOG_ROLE_SETTING_H
+#define MRD_SQL_CATALOG_ROLE_SETTING_H
+
+#include <stdint.h>
+
+enum { ROLE_SETTING_PREFIX_MAX = 16 };
+
+/* `database` is an id among all databases. The result may be `room`. */
+const char *role_setting_prefix(uint32_t database, char room[static ROLE_SETTING_PREFIX_MAX]);
+/* The database that a setting of this name is confined to; 0 for the other kinds of settings. */
+uint32_t role_setting_database(const char *name);
+
+#endif
