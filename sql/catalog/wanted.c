@@ -307,7 +307,7 @@ static enum status add_all(struct ranges *r, struct err *err)
         home = place_above(r->c, &(struct place){.table = place_root(r->c, t)});
         if (home.database != asked && !is_placed(&placed, home.database))
             home = top;
-        /* The unused ids between two tables of a database go with it, so that they share tablets. */
+        /* The ids between two tables of a database go with it, so that they share tablets. */
         between = place_same(&home, &previous) ? home : top;
         previous = home;
         if (place_is_top(&home) && !is_placed(&placed, t->id) &&

@@ -7,8 +7,9 @@
  *
  * Changes in other databases do not make it run again, unless it writes outside its own database.
  *
- * A change of privileges or of a role's attributes breaks nothing that depends on the object. So it only shares the rows that it writes, and is kept apart
- * from others of its kind by a twin of each row. A role can thus not hold it off by an open transaction that has merely used the object.
+ * A change of privileges or of a role's attributes breaks nothing that depends on the object. So
+ * it only shares the rows that it writes, and is kept apart from others of its kind by a twin of
+ * each row. A role can thus not hold it off by an open transaction that has merely used the object.
  */
 #include "base/check.h"
 #include "sql/catalog/partition.h"

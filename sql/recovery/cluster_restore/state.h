@@ -51,7 +51,7 @@ struct restore_state {
     bool standby, drop_placement;
     uint64_t skip_sequences;
     int64_t keep_dropped_ns; /* how long after the source a standby drops a span */
-    /* Of a fenced cluster that follows its successor: the destination of its fence. Otherwise "". */
+    /* The destination of its fence, if this cluster follows its successor. Otherwise "". */
     const char *own_fence;
 
     tstamp applied; /* the source timestamp of the last complete round; 0: there is none */
