@@ -107,7 +107,8 @@ bool pg_needs_index_early(const struct catalog *c, const struct func_env *env,
 /* Returns whether a dump creates the table's primary key with the table, for an interleaving. */
 bool pg_creates_key(const struct func_env *env, const struct table *t);
 /* Returns "placement=..." for the database's policy, or NULL. */
-const char *pg_placement_setting(const struct virtual_source *from, struct arena *mem);
+const char *pg_placement_setting(const struct virtual_source *from, uint32_t database,
+                                 struct arena *mem);
 
 /* pg_opclass.c: the operator class that orders index keys of this type; 0 if there is none. */
 uint32_t pg_opclass_of(enum sql_type type);

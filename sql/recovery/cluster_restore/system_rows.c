@@ -4,6 +4,7 @@
 #include "placement/core/survive.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/object_kinds.h"
+#include "sql/catalog/placement.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "txn/jobs/job_import.h"
@@ -36,12 +37,22 @@ static enum status clear_row(void *t, struct bytes key, struct bytes value, stru
     return catalog_is_version_key(key) ? ST_OK : txn_delete(t, key, err);
 }
 
-static enum status clear_copied_tables(struct txn *t, struct err *err)
+/* R10: a standby that goes back keeps its counter of object ids, because sessions may be logged in
+ * under the later ones. */
+static bool stays(const struct restore_state *state, uint64_t table)
 {
+    return table == CATALOG_TABLE_META && state->round.method == ROUND_COMPARE &&
+           state->round.to < state->applied;
+}
+
+static enum status clear_copied_tables(const struct system_copy *copy, struct err *err)
+{
+    struct txn *t = copy->txn;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < sizeof system_tables / sizeof system_tables[0]; i++) {
-        if (system_table_backup(system_tables[i]) == SYSTEM_TABLE_COPIED)
+        if (system_table_backup(system_tables[i]) == SYSTEM_TABLE_COPIED &&
+            !stays(copy->state, system_tables[i]))
             TRY(table_each(t, system_tables[i], TXN_LOCK_EXCLUSIVE,
                            (struct row_visitor){clear_row, t}, err));
     }
@@ -80,6 +91,8 @@ static enum status copy_row(struct system_copy *copy, uint64_t table, struct bac
         copy->version_row = arena_copy(copy->mem, row.value);
         return ST_OK;
     }
+    if (stays(copy->state, table))
+        return ST_OK;
     if (table == CATALOG_TABLE_OBJECTS)
         TRY(filter_object(copy, &row, err));
     if (row.tombstone)
@@ -146,7 +159,7 @@ enum status system_rows_copy(struct system_copy *copy, struct row_source *source
     enum status st = ST_OK;
 
     if (copy->state->round.method != ROUND_CHANGES) {
-        TRY(clear_copied_tables(copy->txn, err));
+        TRY(clear_copied_tables(copy, err));
         copy->changed_objects = true;
     }
     while ((st = row_source_next(source, &row, err)) == ST_OK && row.key.len > 0)
@@ -161,6 +174,7 @@ static enum status prove_policy(const struct catalog *c, const struct object *o,
                                 const struct topology *nodes, struct err *err)
 {
     const struct table *table = catalog_table_by_id(c, o->schema);
+    const struct place database = place_of_database(o->schema);
     struct policy policy;
     struct err why;
 
@@ -170,7 +184,7 @@ static enum status prove_policy(const struct catalog *c, const struct object *o,
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "this cluster cannot keep the placement policy of %s \"%s\"",
                   table != NULL ? "table" : "database",
-                  table != NULL ? table->name : CATALOG_DATABASE_NAME);
+                  table != NULL ? table->name : place_database_name(c, &database));
     (void)err_detail(err, "The policy is refused: %.220s.", why.msg);
     return err_hint(err, "Add nodes that can keep it, or restore WITH (placement = 'drop').");
 }
