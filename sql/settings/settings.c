@@ -1,7 +1,6 @@
 #include "sql/settings/settings.h"
 
 #include <ctype.h>
-#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include "base/memory_pool.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
+#include "sql/settings/setting_text.h"
 #include "sql/settings/unheeded.h"
 #include "sql/types/charset.h"
 #include "sql/types/ts_config.h"
@@ -392,26 +392,6 @@ void settings_name_program(struct settings *s, const char *name)
     put(&s->values[APPLICATION_NAME].at_start, s->values[APPLICATION_NAME].now);
 }
 
-/* "250", "250ms", "1.5s", "1min", "2h", rounded to milliseconds; -1 if it is none of these. */
-static int64_t parse_ms(const char *v)
-{
-    static const struct {
-        const char *name;
-        double ms;
-    } units[] = {{"", 1},        {"us", 0.001},  {"ms", 1},      {"s", 1000},
-                 {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
-    char *end;
-    double n = strtod(v, &end);
-
-    if (end == v || !(n >= 0 && n <= (double)(INT64_C(1) << 40)))
-        return -1;
-    end += strspn(end, " ");
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
-        if (strcmp(end, units[i].name) == 0 && n * units[i].ms < (double)INT64_MAX)
-            return llrint(n * units[i].ms);
-    return -1;
-}
-
 static bool affects_plans(const struct setting_def *d)
 {
     return d->kind == SET_ZONE || d->kind == SET_BYTEA || d->kind == SET_DATES ||
@@ -461,7 +441,8 @@ struct settings *settings_new(const char *user, const char *application_name)
     s->search = func_search_settings(NULL);
     s->isolation = ISOLATION_SERIALIZABLE;
     s->log.min_duration_ns = -1;
-    s->idle_in_txn_ms = parse_ms(s->values[find("idle_in_transaction_session_timeout")].now);
+    s->idle_in_txn_ms =
+        setting_parse_ms(s->values[find("idle_in_transaction_session_timeout")].now);
     return s;
 }
 
@@ -559,36 +540,6 @@ static enum status invalid(const char *name, const char *value, struct err *err)
                    "invalid value for parameter \"%s\": \"%s\"", name, value);
 }
 
-static const char *parse_bool(const char *v)
-{
-    static const char *const yes[] = {"on", "true", "yes", "1", "t", "y"};
-    static const char *const no[] = {"off", "false", "no", "0", "f", "n"};
-
-    for (size_t i = 0; i < sizeof yes / sizeof yes[0]; i++) {
-        if (strcasecmp(v, yes[i]) == 0)
-            return "on";
-        if (strcasecmp(v, no[i]) == 0)
-            return "off";
-    }
-    return NULL;
-}
-
-/* In the largest unit that holds it whole. `room` as normalise(). */
-static const char *put_ms(int64_t ms, char *room)
-{
-    static const struct {
-        int64_t ms;
-        const char *name;
-    } units[] = {{86400000, "d"}, {3600000, "h"}, {60000, "min"}, {1000, "s"}, {1, "ms"}};
-    size_t i = 0;
-
-    while (ms % units[i].ms != 0)
-        i++;
-    (void)snprintf(room, ZONE_NAME_MAX, "%lld%s", (long long)(ms / units[i].ms),
-                   ms == 0 ? "" : units[i].name);
-    return room;
-}
-
 static bool in_range(const char *v, long least, long most)
 {
     char *end;
@@ -597,69 +548,9 @@ static bool in_range(const char *v, long least, long most)
     return end != v && *end == '\0' && n >= least && n <= most;
 }
 
-/* The next name of a list, without its quotes; false at the end. */
-static bool next_name(const char **at, char *out, size_t size)
-{
-    const char *p = *at + strspn(*at, " ,");
-    const char *stop = *p == '"' ? "\"" : " ,";
-    size_t n;
-
-    p += *p == '"';
-    n = strcspn(p, stop);
-    *at = p + n + (p[n] == '"');
-    (void)snprintf(out, size, "%.*s", (int)n, p);
-    return n > 0;
-}
-
 struct search_path *settings_path(struct settings *s)
 {
     return &s->path;
-}
-
-static const char *const date_forms[] = {"ISO", "SQL", "Postgres", "German"};
-static const char *const date_orders[] = {"MDY", "DMY", "YMD"};
-
-/* Its place among these; -1: it has none. */
-static int word_among(const char *word, const char *const *words, int n)
-{
-    while (n-- > 0 && strcasecmp(word, words[n]) != 0)
-        ;
-    return n;
-}
-
-/* Changes the half that v names, or both. False: a word is unknown, or two contradict each other. */
-static bool read_date_style(const char *v, struct text_style *io)
-{
-    int form = -1, order = -1;
-    char word[16];
-
-    while (next_name(&v, word, sizeof word)) {
-        int f = word_among(word, date_forms, 4), o = word_among(word, date_orders, 3);
-
-        if (strncasecmp(word, "euro", 4) == 0)
-            o = DATE_ORDER_DMY;
-        if (strcasecmp(word, "us") == 0 || strncasecmp(word, "noneuro", 7) == 0)
-            o = DATE_ORDER_MDY;
-        if ((f < 0 && o < 0) || (f >= 0 && form >= 0 && f != form) ||
-            (o >= 0 && order >= 0 && o != order))
-            return false;
-        form = f >= 0 ? f : form;
-        order = o >= 0 ? o : order;
-    }
-    if (form >= 0)
-        io->date_form = (enum date_form)form;
-    if (order >= 0 || form == DATE_FORM_GERMAN)
-        io->date_order = order >= 0 ? (enum date_order)order : DATE_ORDER_DMY;
-    return true;
-}
-
-static const char *put_date_style(const char *v, struct text_style style, char *room)
-{
-    if (!read_date_style(v, &style))
-        return NULL;
-    (void)snprintf(room, ZONE_NAME_MAX, "%s, %s", date_forms[style.date_form],
-                   date_orders[style.date_order]);
-    return room;
 }
 
 /* PostgreSQL's levels of messages, the lowest first. */
@@ -695,7 +586,7 @@ static const char *const log_classes[] = {"none", "ddl", "mod", "all"};
 /* Returns -1 for an unknown name. */
 static int log_class_of(const char *name)
 {
-    return word_among(name, log_classes, LOG_STATEMENTS_ALL + 1);
+    return setting_word_among(name, log_classes, LOG_STATEMENTS_ALL + 1);
 }
 
 const struct log_settings *settings_log(const struct settings *s)
@@ -730,14 +621,16 @@ static const char *normalise(const struct setting_def *d, const char *v,
 
     switch (d->kind) {
     case SET_BOOL:
-        return parse_bool(v);
+        return setting_parse_bool(v);
     case SET_INT:
         (void)strtoll(v, &end, 10);
         return end != v && *end == 0 ? v : NULL;
     case SET_FLOAT_DIGITS:
         return in_range(v, -15, 3) ? v : NULL;
     case SET_TIME:
-        return parse_ms(v) >= 0 ? put_ms(parse_ms(v), room) : strcmp(v, "-1") == 0 ? v : NULL;
+        return setting_parse_ms(v) >= 0 ? setting_put_ms(setting_parse_ms(v), room)
+               : strcmp(v, "-1") == 0   ? v
+                                        : NULL;
     case SET_ZONE:
         if (!zone_load(v, &zone))
             return NULL;
@@ -749,7 +642,7 @@ static const char *normalise(const struct setting_def *d, const char *v,
     case SET_BYTEA:
         return strcasecmp(v, "hex") == 0 ? "hex" : strcasecmp(v, "escape") == 0 ? "escape" : NULL;
     case SET_DATES:
-        return put_date_style(v, *style, room);
+        return setting_put_date_style(v, *style, room);
     case SET_INTERVALS:
         return interval_style_of(v) >= 0 ? interval_styles[interval_style_of(v)] : NULL;
     case SET_ISOLATION:
@@ -807,7 +700,7 @@ static void refresh(struct settings *s, int i)
     } else if (defs[i].kind == SET_BYTEA) {
         s->style.bytea_escape = strcmp(s->values[i].now, "escape") == 0;
     } else if (defs[i].kind == SET_DATES) {
-        (void)read_date_style(s->values[i].now, &s->style); /* it has been checked */
+        (void)setting_read_date_style(s->values[i].now, &s->style); /* it has been checked */
     } else if (defs[i].kind == SET_INTERVALS) {
         s->style.interval = (enum interval_style)interval_style_of(s->values[i].now);
     } else if (defs[i].kind == SET_FLOAT_DIGITS) {
@@ -828,21 +721,21 @@ static void refresh(struct settings *s, int i)
     } else if (strcmp(defs[i].name, "default_transaction_isolation") == 0) {
         s->isolation = isolation_of_name(s->values[i].now);
     } else if (strcmp(defs[i].name, "statement_timeout") == 0) {
-        s->timeout_ns = parse_ms(s->values[i].now) * 1000000;
+        s->timeout_ns = setting_parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "session_replication_role") == 0) {
         s->replica = strcasecmp(s->values[i].now, "replica") == 0;
     } else if (defs[i].kind == SET_LOG_STATEMENT) {
         s->log.statements = (enum log_statements)log_class_of(s->values[i].now);
     } else if (strcmp(defs[i].name, "log_min_duration_statement") == 0) {
-        s->log.min_duration_ns = parse_ms(s->values[i].now) * 1000000;
+        s->log.min_duration_ns = setting_parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "lock_timeout") == 0) {
-        s->lock_timeout_ns = parse_ms(s->values[i].now) * 1000000;
+        s->lock_timeout_ns = setting_parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "transaction_age") == 0) {
         s->transaction_age = strtoll(s->values[i].now, NULL, 10);
     } else if (strcmp(defs[i].name, "idle_session_timeout") == 0) {
-        s->idle_ms = parse_ms(s->values[i].now);
+        s->idle_ms = setting_parse_ms(s->values[i].now);
     } else if (strcmp(defs[i].name, "idle_in_transaction_session_timeout") == 0) {
-        s->idle_in_txn_ms = parse_ms(s->values[i].now);
+        s->idle_in_txn_ms = setting_parse_ms(s->values[i].now);
     }
     s->values[i].changed = defs[i].report;
     s->any_changed |= defs[i].report;
@@ -1194,7 +1087,7 @@ int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn)
 
 int64_t settings_sender_timeout_ms(const struct settings *s)
 {
-    return parse_ms(s->values[find("wal_sender_timeout")].now);
+    return setting_parse_ms(s->values[find("wal_sender_timeout")].now);
 }
 
 const struct text_style *settings_text_style(const struct settings *s)

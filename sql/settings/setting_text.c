@@ -1,0 +1,114 @@
+#include "sql/settings/setting_text.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+int64_t setting_parse_ms(const char *v)
+{
+    static const struct {
+        const char *name;
+        double ms;
+    } units[] = {{"", 1},        {"us", 0.001},  {"ms", 1},      {"s", 1000},
+                 {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
+    char *end;
+    double n = strtod(v, &end);
+
+    if (end == v || !(n >= 0 && n <= (double)(INT64_C(1) << 40)))
+        return -1;
+    end += strspn(end, " ");
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
+        if (strcmp(end, units[i].name) == 0 && n * units[i].ms < (double)INT64_MAX)
+            return llrint(n * units[i].ms);
+    return -1;
+}
+
+const char *setting_parse_bool(const char *v)
+{
+    static const char *const yes[] = {"on", "true", "yes", "1", "t", "y"};
+    static const char *const no[] = {"off", "false", "no", "0", "f", "n"};
+
+    for (size_t i = 0; i < sizeof yes / sizeof yes[0]; i++) {
+        if (strcasecmp(v, yes[i]) == 0)
+            return "on";
+        if (strcasecmp(v, no[i]) == 0)
+            return "off";
+    }
+    return NULL;
+}
+
+const char *setting_put_ms(int64_t ms, char *room)
+{
+    static const struct {
+        int64_t ms;
+        const char *name;
+    } units[] = {{86400000, "d"}, {3600000, "h"}, {60000, "min"}, {1000, "s"}, {1, "ms"}};
+    size_t i = 0;
+
+    while (ms % units[i].ms != 0)
+        i++;
+    (void)snprintf(room, ZONE_NAME_MAX, "%lld%s", (long long)(ms / units[i].ms),
+                   ms == 0 ? "" : units[i].name);
+    return room;
+}
+
+/* The next name of a list, without its quotes; false at the end. */
+static bool next_name(const char **at, char *out, size_t size)
+{
+    const char *p = *at + strspn(*at, " ,");
+    const char *stop = *p == '"' ? "\"" : " ,";
+    size_t n;
+
+    p += *p == '"';
+    n = strcspn(p, stop);
+    *at = p + n + (p[n] == '"');
+    (void)snprintf(out, size, "%.*s", (int)n, p);
+    return n > 0;
+}
+
+static const char *const date_forms[] = {"ISO", "SQL", "Postgres", "German"};
+static const char *const date_orders[] = {"MDY", "DMY", "YMD"};
+
+int setting_word_among(const char *word, const char *const *words, int n)
+{
+    while (n-- > 0 && strcasecmp(word, words[n]) != 0)
+        ;
+    return n;
+}
+
+bool setting_read_date_style(const char *v, struct text_style *io)
+{
+    int form = -1, order = -1;
+    char word[16];
+
+    while (next_name(&v, word, sizeof word)) {
+        int f = setting_word_among(word, date_forms, 4),
+            o = setting_word_among(word, date_orders, 3);
+
+        if (strncasecmp(word, "euro", 4) == 0)
+            o = DATE_ORDER_DMY;
+        if (strcasecmp(word, "us") == 0 || strncasecmp(word, "noneuro", 7) == 0)
+            o = DATE_ORDER_MDY;
+        if ((f < 0 && o < 0) || (f >= 0 && form >= 0 && f != form) ||
+            (o >= 0 && order >= 0 && o != order))
+            return false;
+        form = f >= 0 ? f : form;
+        order = o >= 0 ? o : order;
+    }
+    if (form >= 0)
+        io->date_form = (enum date_form)form;
+    if (order >= 0 || form == DATE_FORM_GERMAN)
+        io->date_order = order >= 0 ? (enum date_order)order : DATE_ORDER_DMY;
+    return true;
+}
+
+const char *setting_put_date_style(const char *v, struct text_style style, char *room)
+{
+    if (!setting_read_date_style(v, &style))
+        return NULL;
+    (void)snprintf(room, ZONE_NAME_MAX, "%s, %s", date_forms[style.date_form],
+                   date_orders[style.date_order]);
+    return room;
+}

@@ -1,0 +1,29 @@
+/*
+ * setting_text.h - reads and prints the values of settings.
+ *
+ * Each `room` has ZONE_NAME_MAX bytes. Pure functions.
+ */
+#ifndef MRD_SQL_SETTINGS_SETTING_TEXT_H
+#define MRD_SQL_SETTINGS_SETTING_TEXT_H
+
+#include "sql/types/env.h"
+#include "sql/types/zone.h"
+
+/* Rounds "250", "250ms", "1.5s", "1min" or "2h" to milliseconds. Returns -1 for other text. */
+int64_t setting_parse_ms(const char *v);
+/* Prints a duration in the largest unit that holds it whole. */
+const char *setting_put_ms(int64_t ms, char *room);
+
+/* Returns "on", "off" or NULL. */
+const char *setting_parse_bool(const char *v);
+
+/* Returns the position of the word among the `n` words, or -1. Case does not matter. */
+int setting_word_among(const char *word, const char *const *words, int n);
+
+/* Changes the form, the order or both. Returns false if a word is unknown, or if two contradict
+ * each other. */
+bool setting_read_date_style(const char *v, struct text_style *io);
+/* Prints `style` as `v` changes it. Returns NULL if `v` is not valid. */
+const char *setting_put_date_style(const char *v, struct text_style style, char *room);
+
+#endif
