@@ -8,29 +8,33 @@
 #include "sql/types/lookup3.h"
 
 /* Functions and operators are in different catalogs, so their hashes may coincide. */
-enum {
-    FIRST_HASHED_FUNC = 9000,
-    FIRST_OPER = 14000,
-    FIRST_HASHED_OPER = 14700,
-    SIGNATURE_MAX = 320
-};
+enum { FIRST_HASHED_FUNC = 9000, FIRST_HASHED_OPER = 14700, SIGNATURE_MAX = 320 };
 _Static_assert(BUILTIN_FIRST_IO + 4 * TYPE_ARRAYS <= BUILTIN_FIRST_FUNC,
                "each type has four I/O functions");
 
 static const struct listed {
     uint32_t oid, first_oid;
     const char *signature;
-} listed[] = {
-#define BUILTIN(oid, first_oid, signature) {oid, first_oid, signature},
-#include "sql/sysviews/builtin_oids.def"
-#undef BUILTIN
+} functions[] = {
+#define OID(oid, first_oid, signature) {oid, first_oid, signature},
+#include "sql/sysviews/builtin_functions.def"
 };
-enum { N_LISTED = sizeof listed / sizeof listed[0] };
+static const struct listed operators[] = {
+#include "sql/sysviews/builtin_operators.def"
+#undef OID
+};
+
+static size_t count_listed(bool oper)
+{
+    return oper ? sizeof operators / sizeof *operators : sizeof functions / sizeof *functions;
+}
 
 static const struct listed *find_listed(int64_t oid, bool oper)
 {
-    for (const struct listed *l = listed; oid > 0 && l < listed + N_LISTED; l++) {
-        if ((l->oid == oid || l->first_oid == oid) && (l->oid >= FIRST_OPER) == oper)
+    const struct listed *all = oper ? operators : functions;
+
+    for (const struct listed *l = all; oid > 0 && l < all + count_listed(oper); l++) {
+        if (l->oid == oid || l->first_oid == oid)
             return l;
     }
     return NULL;
@@ -76,7 +80,8 @@ uint32_t builtin_oid(const struct func *f, bool oper)
     const struct listed *l;
 
     write_signature(f, signature);
-    l = bsearch(signature, listed, N_LISTED, sizeof *listed, by_signature);
+    l = bsearch(signature, oper ? operators : functions, count_listed(oper), sizeof *l,
+                by_signature);
     return l != NULL ? l->oid : hashed_oid(signature, oper);
 }
 

@@ -1,9 +1,9 @@
 /*
  * builtin_oids.h - the fixed OIDs of built-in functions and operators.
  *
- * Those of release 0.2.0 are listed in builtin_oids.def. Any other gets a hash of its signature,
+ * Those of release 0.2.0 are listed in builtin_*.def. Any other gets a hash of its signature,
  * which does not depend on what else a build has. If two hashes collide, which unit.sql.oids
- * detects, the newer built-in needs a line in the list, with the next number after those of its
+ * detects, the newer built-in needs an entry in the list, with the next number after those of its
  * kind. Pure functions.
  */
 #ifndef MRD_SQL_SYSVIEWS_BUILTIN_OIDS_H
