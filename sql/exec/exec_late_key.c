@@ -55,11 +55,34 @@ static struct datum *row_of(struct foreign *f, const struct event *e)
     return row;
 }
 
-void key_prefetch(struct foreign *f, const struct event *e)
+/* Returns whether the transaction has taken the key from its rows again. It then adds no duplicate,
+ * and must not wait for others who pass through the same value. In doubt the key is checked. */
+static bool is_given_up(struct foreign *f, const struct event *e)
 {
     struct buf start = {0}, end = {0};
     struct txn_scan_options o = key_scan(e->link->child, e->link->key, row_of(f, e), &start, &end);
+    struct txn_write *own = NULL;
+    size_t n = 0;
+    struct err ignored;
+    bool given_up =
+        !txn_is_private(f->e.txn, o.start) &&
+        txn_written(f->e.txn, o.start, o.end, f->e.row_mem, &own, &n, &ignored) == ST_OK;
 
+    for (size_t i = 0; given_up && i < n; i++)
+        given_up = own[i].deletes;
+    buf_fini(&start);
+    buf_fini(&end);
+    return given_up && n > 0;
+}
+
+void key_prefetch(struct foreign *f, const struct event *e)
+{
+    struct buf start = {0}, end = {0};
+    struct txn_scan_options o;
+
+    if (is_given_up(f, e))
+        return;
+    o = key_scan(e->link->child, e->link->key, row_of(f, e), &start, &end);
     txn_prefetch_key(f->e.txn, o.start, TXN_LOCK_EXCLUSIVE); /* keys are fetched before spans */
     txn_prefetch_scan(f->e.txn, &o);
     buf_fini(&start);
@@ -102,6 +125,8 @@ enum status settle_key(struct foreign *f, const struct event *e, struct err *err
     bool shared;
     enum status st = ST_OK;
 
+    if (is_given_up(f, e))
+        return ST_OK;
     TRY(key_is_shared(&w, l->key, row, &shared, err));
     if (shared)
         st = write_duplicate(&w, l->key, row, err);
