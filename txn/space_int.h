@@ -141,20 +141,21 @@ struct txn {
     enum txn_mode mode;
     enum txn_state state;
     enum txn_isolation isolation;
-    tstamp read_ts;        /* READ_ONLY, and READ_WRITE while it is lockless */
-    bool lockless;         /* plain reads are at read_ts */
-    bool records_reads;    /* txn_record_reads: `reads` has everything that it has read */
-    bool repeats;          /* txn_preclaim was called */
-    struct wants *wants;   /* the caller's, or NULL */
-    struct readset reads;  /* SERIALIZABLE and lockless: what it has read so */
-    struct txn_id id;      /* of its outcome */
-    bool own_id;           /* the caller's: never replaced */
-    bool named;            /* somebody was told the id: it stays */
-    bool name_guarded;     /* ... however old it gets (T34) */
-    struct leader_ref ref; /* READ_WRITE; but for what each part has of its own */
-    struct txn_part part;  /* the first group; group 0: none yet */
-    bool lost_locks;       /* a leader took it for a new one, where it had some */
-    bool past;             /* it reads what was before, as STALE_NS has it */
+    tstamp read_ts;          /* READ_ONLY, and READ_WRITE while it is lockless */
+    bool lockless;           /* plain reads are at read_ts */
+    bool records_reads;      /* txn_record_reads: `reads` has everything that it has read */
+    bool repeats;            /* txn_preclaim was called */
+    struct wants *wants;     /* the caller's, or NULL */
+    struct readset reads;    /* SERIALIZABLE and lockless: what it has read so */
+    struct late_reads *late; /* owned, or NULL */
+    struct txn_id id;        /* of its outcome */
+    bool own_id;             /* the caller's: never replaced */
+    bool named;              /* somebody was told the id: it stays */
+    bool name_guarded;       /* ... however old it gets (T34) */
+    struct leader_ref ref;   /* READ_WRITE; but for what each part has of its own */
+    struct txn_part part;    /* the first group; group 0: none yet */
+    bool lost_locks;         /* a leader took it for a new one, where it had some */
+    bool past;               /* it reads what was before, as STALE_NS has it */
     struct txn_meter meter;
     unsigned n_retries_left;   /* of its commit (T32); 0 unless its owner waits for that */
     uint64_t n_calls;          /* requests of its reads and locks to other nodes */
@@ -280,8 +281,12 @@ void txn_want(struct txn *t, struct bytes key); /* it is written, or locked for 
 enum status txn_take_wanted(struct txn *t, struct bytes key, enum txn_lock lock,
                             struct err *err) MRD_CHECKED;
 /* These record that a key, or a span that has an end, was read at read_ts. */
-enum status txn_note_key(struct txn *t, struct bytes key, struct err *err) MRD_CHECKED;
-enum status txn_note_read(struct txn *t, struct key_span span, struct err *err) MRD_CHECKED;
+enum status txn_note_key(struct txn *t, struct bytes key, enum txn_lock lock,
+                         struct err *err) MRD_CHECKED;
+enum status txn_note_read(struct txn *t, struct key_span span, enum txn_lock lock,
+                          struct err *err) MRD_CHECKED;
+/* Locks the spans, and frees the set. ST_ABORT: one has been written after read_ts. */
+enum status txn_lock_reads(struct txn *t, struct readset *r, struct err *err) MRD_CHECKED;
 /* For a lane (read_ahead.h), in place of txn_scan_next: the next slice, good until the next call. None comes after one that is done. */
 enum status txn_scan_slice(struct txn_scan *sc, const struct answer **out,
                            struct err *err) MRD_CHECKED;

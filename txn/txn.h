@@ -114,6 +114,7 @@ enum txn_mode { TXN_READ_WRITE, TXN_READ_ONLY };
 enum txn_lock {
     TXN_LOCK_NONE,  /* read-only transactions */
     TXN_LOCK_LOOSE, /* read-write: as txn_snapshot_ts() has it, whatever comes of it; only to find rows that are locked afterwards */
+    TXN_LOCK_LATE,  /* SERIALIZABLE: likewise, but the commit locks and checks it (late_reads.h) */
     TXN_LOCK_PLAIN, /* as the isolation level has it: see txn_snapshot */
     TXN_LOCK_SHARED,    /* must stay as it is until the transaction ends */
     TXN_LOCK_EXCLUSIVE, /* SELECT FOR UPDATE, reads before writes */

@@ -398,6 +398,8 @@ enum status scan_show(struct node *n, const struct mvcc_item *row, struct err *e
 /* exec_lock.c */
 /* Are the relation's rows locked one by one, and not all that is read of it? */
 bool locks_one_by_one(const struct run *run, const struct rte *r);
+/* How such rows are read before they are locked. */
+enum txn_lock lock_for_search(const struct run *run, const struct rte *r);
 enum status scan_next_locked(struct node *n, struct err *err) MRD_CHECKED;
 /* Locks rows of the relation, and reads them as they are now. */
 enum status lock_keys(struct node *n, const struct rte *r, struct lookups *l,

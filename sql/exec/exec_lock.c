@@ -21,6 +21,13 @@ bool locks_one_by_one(const struct run *run, const struct rte *r)
            (r->wait != TXN_WAITS || txn_isolation_of(run->o.txn) != TXN_SERIALIZABLE);
 }
 
+enum txn_lock lock_for_search(const struct run *run, const struct rte *r)
+{
+    return r->wait == TXN_FAILS && txn_isolation_of(run->o.txn) == TXN_SERIALIZABLE
+               ? TXN_LOCK_LATE
+               : TXN_LOCK_LOOSE;
+}
+
 /* Whole primary keys, and nothing else is asked of the rows: one question brings them. */
 static bool is_direct(const struct node *n)
 {
@@ -214,7 +221,8 @@ enum status lock_note(struct node *n, struct bytes key, struct err *err)
 static enum status is_visible(struct node *n, struct bytes key, bool *out, struct err *err)
 {
     struct bytes value;
-    enum status st = txn_get(n->run->o.txn, key, TXN_LOCK_LOOSE, n->row_mem, &value, NULL, err);
+    enum txn_lock lock = lock_for_search(n->run, n->plan->scan.rte);
+    enum status st = txn_get(n->run->o.txn, key, lock, n->row_mem, &value, NULL, err);
 
     *out = st == ST_OK;
     return st == ST_NOTFOUND ? ST_OK : st;

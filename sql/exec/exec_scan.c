@@ -328,7 +328,7 @@ static enum txn_lock lock_of(const struct node *n)
     if (n->run->o.mode == TXN_READ_ONLY)
         return TXN_LOCK_NONE;
     if (locks_one_by_one(n->run, n->plan->scan.rte))
-        return TXN_LOCK_LOOSE;
+        return lock_for_search(n->run, n->plan->scan.rte);
     return n->plan->scan.lock != TXN_LOCK_NONE ? n->plan->scan.lock : TXN_LOCK_PLAIN;
 }
 

@@ -10,6 +10,7 @@
 #include "txn/commit/commit_many.h"
 #include "txn/commit/commit_retry.h"
 #include "txn/commit/txn_name.h"
+#include "txn/gateway/late_reads.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/probe.h"
@@ -239,6 +240,8 @@ static inline enum status complete_writes(struct txn *t, struct err *err)
 {
     enum status st = t->moves != NULL ? row_moves_settle(t, err) : ST_OK;
 
+    if (st == ST_OK && t->late != NULL)
+        st = late_settle(t, err);
     return st == ST_OK ? private_flush(t, err) : st;
 }
 
@@ -283,8 +286,8 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
     t->n_retries_left = COMMIT_RETRIES_MAX; /* txn_commit_wait follows */
     /* What was only read must have passed before anybody hears of it: that takes a thread. And the writes stay in memory until
      * txn_commit_wait, which may be long. */
-    if (t->local != NULL || t->privates != NULL || t->moves != NULL || writes_nothing(t) ||
-        t->writes.bytes > LEAVE_BYTES || txn_is_large(t) ||
+    if (t->local != NULL || t->privates != NULL || t->moves != NULL || t->late != NULL ||
+        writes_nothing(t) || t->writes.bytes > LEAVE_BYTES || txn_is_large(t) ||
         (rests_on_reads(t) && !tt_after(t->s->o.tt, t->seen.newest)) ||
         prepare(t, &several, NULL) != ST_OK || several)
         return false;
@@ -576,6 +579,8 @@ void txn_free(struct txn *t)
         free(p);
     }
     readset_fini(&t->reads);
+    if (t->late != NULL)
+        late_free(t);
     txn_prefetch_clear(t);
     if (t->over != NULL || t->wound != NULL) { /* free(NULL) takes the allocator's slow path */
         free(t->over);

@@ -54,6 +54,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     if (t->wants != NULL)
         wants_begin(t->wants);
     t->reads = (struct readset){0};
+    t->late = NULL;
     t->state = TXN_OPEN;
     t->read_ts = opts->read_ts != 0 ? opts->read_ts : now;
     t->own_id = opts->id.start != 0;
@@ -174,7 +175,7 @@ void txn_saw(struct txn *t, const struct mvcc_read *seen)
 
 int txn_lock_mode(const struct txn *t, enum txn_lock lock)
 {
-    if (t->mode == TXN_READ_ONLY || lock == TXN_LOCK_LOOSE ||
+    if (t->mode == TXN_READ_ONLY || lock == TXN_LOCK_LOOSE || lock == TXN_LOCK_LATE ||
         (lock == TXN_LOCK_PLAIN && t->lockless))
         return 0;
     if (lock >= TXN_LOCK_AWAIT && lock <= TXN_LOCK_NEW_KEY)
@@ -683,9 +684,9 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
     st = get_committed(t, key, mode, mem, out_value, &ts, err);
     if (st == ST_OK && out_ts != NULL)
         *out_ts = ts;
-    if (mode == 0 && (lock == TXN_LOCK_PLAIN || t->records_reads) &&
+    if (mode == 0 && (lock > TXN_LOCK_LOOSE || t->records_reads) &&
         (st == ST_OK || st == ST_NOTFOUND)) {
-        enum status noted = txn_note_key(t, key, err);
+        enum status noted = txn_note_key(t, key, lock, err);
 
         st = noted != ST_OK ? noted : st;
     }
@@ -836,11 +837,11 @@ enum status txn_written(struct txn *t, struct bytes start, struct bytes end, str
     bool more = t->has_writes;
 
     buf_assign(&from, start);
-    while (more) {
+    for (size_t want = 2; more; want = SLICE) { /* many spans hold one write */
         struct record_write *rows;
         size_t n, i;
 
-        TRY(wbuf_slice(&t->writes, buf_bytes(&from), 64 * 1024, SLICE, mem, &rows, &n, err));
+        TRY(wbuf_slice(&t->writes, buf_bytes(&from), 64 * 1024, want, mem, &rows, &n, err));
         for (i = 0; i < n && bytes_cmp(rows[i].key, end) < 0; i++)
             if (!mvcc_note_is_step(rows[i].moved))
                 buf_put(&all, &(struct txn_write){rows[i].key, rows[i].value, rows[i].tombstone},

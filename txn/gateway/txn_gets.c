@@ -1,5 +1,6 @@
 /* Many reads with one question. */
 #include "base/check.h"
+#include "txn/gateway/late_reads.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/space_int.h"
@@ -59,8 +60,8 @@ out:
 /* How many keys are read. */
 struct way {
     int mode;
-    bool loose;   /* TXN_LOCK_LOOSE */
-    bool visible; /* request.visible, and request.wait */
+    enum txn_lock asked; /* of txn_get_many */
+    bool visible;        /* request.visible, and request.wait */
     enum txn_patience_for_locks wait;
     tstamp at;        /* txn_locking.at */
     uint8_t promises; /* enum lock_promise */
@@ -103,10 +104,10 @@ static enum status gets_committed(struct txn *t, struct mvcc_item *items, size_t
                                   struct arena *mem, size_t *out_n, struct err *err)
 {
     enum status st = ask_for_many(t, items, n, way, mem, out_n, err);
-    bool notes = way.mode == 0 && (!way.loose || t->records_reads);
+    bool notes = way.mode == 0 && (way.asked != TXN_LOCK_LOOSE || t->records_reads);
 
     for (size_t i = 0; notes && st == ST_OK && i < *out_n; i++)
-        st = txn_note_key(t, items[i].key, err);
+        st = txn_note_key(t, items[i].key, way.asked, err);
     return st;
 }
 
@@ -257,8 +258,7 @@ out:
 enum status txn_get_many(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
                          struct arena *mem, size_t *out_n, struct err *err)
 {
-    return get_many(t, items, n, lock, (struct way){.loose = lock == TXN_LOCK_LOOSE}, mem, out_n,
-                    err);
+    return get_many(t, items, n, lock, (struct way){.asked = lock}, mem, out_n, err);
 }
 
 static uint8_t promises_of(const struct txn *t, const struct txn_locking *how)
@@ -277,6 +277,8 @@ enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,
         .visible = true, .wait = how->wait, .at = how->at, .promises = promises_of(t, how)};
     enum status st = get_many(t, items, n, how->lock, way, mem, out_n, err);
 
+    if (st == ST_REJECT && how->wait == TXN_FAILS && t->late != NULL)
+        late_forget_statement(t);
     /* A row that has changed since the snapshot ends such a transaction, also one that only wanted to share it. */
     for (size_t i = 0; st == ST_OK && t->isolation == TXN_REPEATABLE_READ && i < *out_n; i++)
         if (how->wait == TXN_WAITS && items[i].found && items[i].ts > t->read_ts)

@@ -281,7 +281,7 @@ static enum status note_slice(struct txn_scan *sc, struct err *err)
     return sc->mode != 0 || (sc->lock == TXN_LOCK_LOOSE && !sc->t->records_reads) ||
                    bytes_eq(start, end)
                ? ST_OK
-               : txn_note_read(sc->t, (struct key_span){start, end}, err);
+               : txn_note_read(sc->t, (struct key_span){start, end}, sc->lock, err);
 }
 
 /* Rows of a slice that was read without locks. */

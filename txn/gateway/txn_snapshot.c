@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/mutant.h"
 #include "txn/gateway/isolation.h"
+#include "txn/gateway/late_reads.h"
 #include "txn/gateway/unchanged.h"
 #include "txn/space_int.h"
 
@@ -39,6 +40,10 @@ enum status txn_snapshot(struct txn *t, struct err *err)
     enum status st;
 
     TRY(txn_usable(t, err));
+    if (t->late != NULL) { /* it locks what it reads from now on */
+        late_begin_statement(t);
+        return ST_OK;
+    }
     if (t->mode == TXN_READ_ONLY || !anew ||
         (t->isolation == TXN_SERIALIZABLE && (t->has_writes || txn_has_locks(t))))
         return ST_OK;
@@ -161,8 +166,7 @@ static enum status validate_some(struct txn *t, struct readset *r, struct arena 
     return st;
 }
 
-/* Locks and empties the read set. */
-static enum status validate_reads(struct txn *t, struct readset *r, struct err *err)
+enum status txn_lock_reads(struct txn *t, struct readset *r, struct err *err)
 {
     struct arena mem;
     enum status st = ST_OK;
@@ -193,7 +197,7 @@ enum status txn_validate(struct txn *t, struct err *err)
     t->lockless = false;
     if (MUTATED(written_before_validated))
         t->reads.n = 0;
-    return t->reads.n == 0 ? ST_OK : validate_reads(t, &t->reads, err);
+    return t->reads.n == 0 ? ST_OK : txn_lock_reads(t, &t->reads, err);
 }
 
 enum status txn_lock_unchanged(struct txn *t, struct bytes start, struct bytes end, struct err *err)
@@ -203,7 +207,7 @@ enum status txn_lock_unchanged(struct txn *t, struct bytes start, struct bytes e
     ASSERT(t->read_ts != 0);
     readset_init(&span);
     readset_add(&span, (struct key_span){start, end});
-    return validate_reads(t, &span, err);
+    return txn_lock_reads(t, &span, err);
 }
 
 static bool notes_reads(struct txn *t)
@@ -223,16 +227,20 @@ static enum status limit_reads(struct txn *t, struct err *err)
     return txn_validate(t, err);
 }
 
-enum status txn_note_key(struct txn *t, struct bytes key, struct err *err)
+enum status txn_note_key(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
 {
+    if (lock == TXN_LOCK_LATE)
+        return late_note_key(t, key, err);
     if (!notes_reads(t))
         return ST_OK;
     readset_add_key(&t->reads, key);
     return limit_reads(t, err);
 }
 
-enum status txn_note_read(struct txn *t, struct key_span span, struct err *err)
+enum status txn_note_read(struct txn *t, struct key_span span, enum txn_lock lock, struct err *err)
 {
+    if (lock == TXN_LOCK_LATE)
+        return late_note(t, span, err);
     if (!notes_reads(t))
         return ST_OK;
     readset_add(&t->reads, span);
