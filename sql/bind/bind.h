@@ -48,7 +48,9 @@ struct row_value {
      * evaluated only for rows that one of them takes. 0: it is evaluated for every row. */
     uint64_t guards;
     const struct func_user *owner; /* of the table: the value is computed with its privileges */
-    bool has_other_style; /* the same expression in a query of this session may differ from it */
+    bool differs_in_query;         /* under this session's time zone or styles */
+    const uint16_t *inputs;        /* the columns that a generated one reads */
+    size_t n_inputs;
 };
 
 /* One relation of a FROM clause. */

@@ -609,8 +609,7 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     x->typmod = r->shape;
     r->named |= !is_by_id(&e->func);
     b->impure |= r->func.volatility == FUNC_VOLATILE;
-    if (r->func.volatility > binder_shared(b)->calls)
-        binder_shared(b)->calls = r->func.volatility;
+    routine_note_call(r, binder_shared(b));
     if (b->opts->as_written)
         as_written(&c, chosen, x);
     *out = x;

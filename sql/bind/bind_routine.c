@@ -411,6 +411,16 @@ out:
     return st;
 }
 
+void routine_note_call(const struct routine *r, struct bind_shared *shared)
+{
+    if (r->func.volatility > shared->calls)
+        shared->calls = r->func.volatility;
+    /* A volatile function sees the statement's rows also when a stable one calls it. */
+    for (size_t i = 0; i < r->n_steps; i++)
+        if (r->steps[i].bound.calls == FUNC_VOLATILE)
+            shared->calls = FUNC_VOLATILE;
+}
+
 /* Inlining */
 
 /* A function in the body of an inlined one may be inlined, too. This ends a recursion. */

@@ -13,6 +13,7 @@
 #include "sql/func/func_record.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
+#include "sql/types/zone_image.h"
 
 /* A binder whose only relation is one row of the table, in slots from 0. */
 struct row_binder {
@@ -217,6 +218,7 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     struct bind_options own = {.catalog = opts->catalog, .env = &env, .mem = opts->mem};
     struct row_value *values = arena_alloc(opts->mem, (t->n_columns + 1) * sizeof *values);
     const struct func_user *owner = enter_owner(opts, t, &env);
+    const struct zone *zone;
     struct row_binder r;
     struct expr *e;
     size_t n = 0;
@@ -227,6 +229,11 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     for (uint16_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].computed_sql == NULL)
             continue;
+        zone = t->columns[i].zone != NULL ? t->columns[i].zone : opts->env->zone;
+        if (!zone_same(zone, env.zone)) { /* a binder keeps the bodies that it has read */
+            env.zone = zone;
+            row_binder_at(&r, &own, t, slot, CLAUSE_INDEX);
+        }
         TRY(sql_parse_kept_expr(t->columns[i].computed_sql, own.mem, &e, err));
         TRY(bind_expr(&r.b, &r.k, e, &values[n].value, err));
         if (t->columns[i].id == t->rewrite.converted)
@@ -234,7 +241,8 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
                               CAST_ASSIGNMENT, &values[n].value, err));
         TRY(settle_unknown(&r.b, values[n].value, &values[n].value, err));
         values[n].guards = guards_of(t, i);
-        values[n].has_other_style = stored_differs_in_style(values[n].value, opts->env->style);
+        values[n].differs_in_query =
+            stored_differs_in_query(&t->columns[i], values[n].value, opts->env);
         values[n].owner = owner;
         values[n++].column = i;
     }
@@ -463,6 +471,7 @@ static enum status bind_generated_value(const struct bind_options *opts, const s
                                         uint16_t column, struct row_value *out, struct err *err)
 {
     const struct column *c = &t->columns[column];
+    uint16_t *inputs = arena_alloc(opts->mem, t->n_columns * sizeof *inputs);
     struct func_env env = *opts->env;
     struct bind_options own = *opts;
     struct row_binder r;
@@ -480,6 +489,10 @@ static enum status bind_generated_value(const struct bind_options *opts, const s
     row_binder_init(&r, &own, t, CLAUSE_GENERATED);
     TRY(bind_expr(&r.b, &r.k, e, &out->value, err));
     TRY(coerce_column(&r.b, out->value, c, &out->value, err));
+    out->inputs = inputs;
+    for (uint16_t i = 0; i < t->n_columns; i++)
+        if (r.row->want[i])
+            inputs[out->n_inputs++] = i;
 out:
     leave_owner(&env, out->owner);
     return st;

@@ -22,6 +22,9 @@ struct routine_step {
 bool bind_index_runs_statements(const struct bind_options *opts, const struct table *t,
                                 const struct index *ix);
 
+/* Raises shared->calls to the routine's volatility, or to that of what its body calls. */
+void routine_note_call(const struct routine *r, struct bind_shared *shared);
+
 /* For CREATE FUNCTION; o need not be in the catalog yet. */
 /* Is the body sound? That of a polymorphic function is only parsed. */
 enum status routine_check(const struct bind_options *opts, const struct object *o,

@@ -1,13 +1,15 @@
 #include "sql/bind/stored_settings.h"
 
 #include "sql/bind/routine.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/row.h"
-#include "sql/types/zone.h"
+#include "sql/types/zone_image.h"
 
 struct search {
     const struct text_style *style; /* NULL: it looks for the zone */
     const struct routine *seen[ROUTINES_MAX];
     size_t n_seen;
+    bool in_text; /* of a body, whose literals each session reads anew */
 };
 
 static bool is_read_by_setting(const struct search *s, enum sql_type type, bool is_mutable)
@@ -38,6 +40,29 @@ static bool is_new_routine(struct search *s, const struct routine *r)
     return true;
 }
 
+static enum walk_step stop_at_setting(void *arg, const struct bx *e, unsigned level);
+
+static bool body_reads_setting(struct search *s, const struct routine *r)
+{
+    bool in_text = s->in_text, found;
+
+    s->in_text = r->object->function->form == BODY_STRING;
+    found = r->value != NULL && is_new_routine(s, r) && bx_visit(r->value, stop_at_setting, s);
+    s->in_text = in_text;
+    return found;
+}
+
+/* It is only stable because other fields depend on the zone. */
+static bool is_epoch(const struct bx *e)
+{
+    const char *name = e->func.func->name;
+    const struct bx *field = e->func.args[0];
+
+    return (strcmp(name, "extract") == 0 || strcmp(name, "date_part") == 0) &&
+           field->kind == BX_CONST && !field->konst.null &&
+           bytes_eq(field->konst.s, bytes_str("epoch"));
+}
+
 static enum walk_step stop_at_setting(void *arg, const struct bx *e, unsigned level)
 {
     struct search *s = arg;
@@ -45,13 +70,14 @@ static enum walk_step stop_at_setting(void *arg, const struct bx *e, unsigned le
     bool is_mutable = bx_has(e, BX_MUTABLE), found;
 
     (void)level;
+    if (e->kind == BX_CONST && s->in_text && s->style == NULL && !e->konst.null)
+        return is_read_by_setting(s, e->type, true) ? WALK_STOP : WALK_ON;
     if (e->kind != BX_FUNC && e->kind != BX_CAST)
         return WALK_ON;
     if (r != NULL)
-        return r->value != NULL && is_new_routine(s, r) && bx_visit(r->value, stop_at_setting, s)
-                   ? WALK_STOP
-                   : WALK_ON;
-    if (e->kind == BX_FUNC && e->func.n == 0) /* now() is the same in all sessions */
+        return body_reads_setting(s, r) ? WALK_STOP : WALK_ON;
+    /* now() is the same in all sessions. */
+    if (e->kind == BX_FUNC && (e->func.n == 0 || is_epoch(e)))
         return WALK_ON;
     found = is_read_by_setting(s, e->type, is_mutable);
     if (e->kind == BX_CAST)
@@ -61,16 +87,38 @@ static enum walk_step stop_at_setting(void *arg, const struct bx *e, unsigned le
     return found ? WALK_STOP : WALK_ON;
 }
 
-bool stored_differs_in_style(const struct bx *e, const struct text_style *style)
+static bool differs_in_style(const struct bx *e, const struct text_style *style)
 {
     return style != NULL && bx_visit(e, stop_at_setting, &(struct search){.style = style});
+}
+
+static bool reads_zone(const struct bx *e)
+{
+    return bx_visit(e, stop_at_setting, &(struct search){0});
+}
+
+bool stored_differs_in_query(const struct column *c, const struct bx *e, const struct func_env *env)
+{
+    return differs_in_style(e, env->style) ||
+           (c->zone != NULL && !zone_same(c->zone, env->zone) && reads_zone(e));
+}
+
+static enum walk_step stop_at_routine(void *arg, const struct bx *e, unsigned level)
+{
+    (void)arg, (void)level;
+    return e->kind == BX_FUNC && e->func.func->routine != NULL ? WALK_STOP : WALK_ON;
+}
+
+bool stored_needs_zone(const struct bx *e)
+{
+    return !bind_is_immutable(e) || bx_visit(e, stop_at_routine, NULL);
 }
 
 bool stored_reads_time_settings(const struct bx *e)
 {
     static const struct text_style other = {.date_form = DATE_FORM_SQL, .interval = INTERVAL_ISO};
 
-    return stored_differs_in_style(e, &other) || bx_visit(e, stop_at_setting, &(struct search){0});
+    return differs_in_style(e, &other) || reads_zone(e);
 }
 
 static bool is_utc(const struct zone *z)
@@ -82,7 +130,6 @@ bool stored_differs_in_zone(const struct bind_options *opts, const struct table 
                             const struct index *ix)
 {
     struct row_value *values;
-    struct search s = {0};
     size_t n;
 
     if (opts->env == NULL || is_utc(opts->env->zone) || !table_has_computed(t) ||
@@ -92,7 +139,7 @@ bool stored_differs_in_zone(const struct bind_options *opts, const struct table 
         uint16_t column = values[i].column;
 
         if (((ix->partial && ix->where == column) || index_has_part(ix, column)) &&
-            bx_visit(values[i].value, stop_at_setting, &s))
+            t->columns[column].zone == NULL && reads_zone(values[i].value))
             return true;
     }
     return false;

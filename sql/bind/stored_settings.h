@@ -1,8 +1,9 @@
 /*
  * stored_settings.h - index expressions whose value depends on the session's settings.
  *
- * A function that is declared immutable may read the time zone or a style all the same. Keys are
- * computed in the writer's time zone, as in PostgreSQL, but always in the default styles.
+ * A function that is declared immutable may read the time zone or a style all the same. Every
+ * writer must find the same entries, so keys are computed in the default styles and in the zone that
+ * their column has recorded. A column from before FEATURE_INDEX_ZONES uses each writer's zone.
  * Pure functions.
  */
 #ifndef MRD_SQL_BIND_STORED_SETTINGS_H
@@ -10,12 +11,16 @@
 
 #include "sql/bind/bind.h"
 
-/* Returns whether a query in this style may get another value than an index holds. */
-bool stored_differs_in_style(const struct bx *e, const struct text_style *style);
+/* Returns whether a new computed column records the zone. That holds for every call of a user's
+ * function, so that the entries match the rows whatever its body does. */
+bool stored_needs_zone(const struct bx *e);
+/* Returns whether a query may get another value for `e` than the computed column has. */
+bool stored_differs_in_query(const struct column *c, const struct bx *e,
+                             const struct func_env *env);
 /* Returns whether the value may depend on TimeZone, DateStyle or IntervalStyle. */
 bool stored_reads_time_settings(const struct bx *e);
 /* Returns whether the keys or the condition of the index may differ between the zone of opts->env
- * and UTC, in which jobs compute them. */
+ * and UTC, in which jobs compute the columns that have no zone. */
 bool stored_differs_in_zone(const struct bind_options *opts, const struct table *t,
                             const struct index *ix);
 

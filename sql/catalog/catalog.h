@@ -82,6 +82,7 @@ struct column {
     /* What an index is over that is no column: an expression over the row's others, with their bare names, or the condition of a
      * partial index. The column is hidden, stands in no row, and its name is what errors call it. NULL: it is one like others. */
     const char *computed_sql;
+    const struct zone *zone; /* in which computed_sql is evaluated; NULL: each writer's own */
     /* Of a column that was added later: what rows show that versions of the table before `since` have written. NULL: NULL. */
     const struct datum *missing;
     uint32_t since;

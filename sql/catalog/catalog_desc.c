@@ -5,6 +5,7 @@
 #include "sql/catalog/catalog_int.h"
 #include "sql/catalog/roles.h"
 #include "sql/types/type_ops.h"
+#include "sql/types/zone_image.h"
 
 /* FORMAT_TABLE: earlier versions knew tables only, and wrote neither kind nor schema. FORMAT_OWNED: with owner and rights, where they are
  * not the default. */
@@ -191,34 +192,6 @@ int table_row_id(const struct table *t)
                : -1;
 }
 
-const char *index_order_text(enum key_dir dir)
-{
-    static const char *const texts[] = {[KEY_ASC] = "",
-                                        [KEY_DESC] = " DESC",
-                                        [KEY_ASC_NULLS_FIRST] = " NULLS FIRST",
-                                        [KEY_DESC_NULLS_LAST] = " DESC NULLS LAST"};
-
-    return texts[dir];
-}
-
-bool index_has_part(const struct index *ix, uint16_t column)
-{
-    for (size_t i = 0; i < ix->n_parts; i++) {
-        if (ix->parts[i].column == column)
-            return true;
-    }
-    return false;
-}
-
-bool index_includes(const struct index *ix, uint16_t column)
-{
-    for (size_t i = 0; i < ix->n_included; i++) {
-        if (ix->included[i] == column)
-            return true;
-    }
-    return false;
-}
-
 bool table_has_computed(const struct table *t)
 {
     for (size_t i = 0; i < t->n_columns; i++) {
@@ -322,6 +295,8 @@ static void encode_index_sections(struct buf *out, const struct table *t)
             continue;
         buf_put_varint(&content, t->columns[i].id);
         put_string(&content, t->columns[i].computed_sql);
+        if (t->columns[i].zone != NULL)
+            zone_encode(&content, t->columns[i].zone);
         put_section(out, SECTION_COMPUTED, &content);
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
@@ -741,6 +716,7 @@ static void decode_computed(struct rd *r, struct arena *mem, const struct table 
     if (c == NULL)
         return;
     c->computed_sql = rd_text(r, mem);
+    c->zone = rd_left(r) > 0 ? zone_decode(r, mem) : NULL;
     r->bad |= !c->hidden;
 }
 

@@ -1,5 +1,8 @@
 /* ALTER TABLE ... ALTER COLUMN ... TYPE. */
+#include "base/arena_array.h"
 #include "base/check.h"
+#include "sql/bind/kept.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
@@ -8,6 +11,7 @@
 #include "sql/ddl/ddl_cascade.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/parse/parse.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 #include "txn/admin/version.h"
@@ -166,11 +170,51 @@ static enum status check_indexes(const struct table *t, const struct column *c, 
     return ST_OK;
 }
 
+static bool binds(const struct alter *a, const struct expr *e, bool of_index,
+                  struct bind_uses *uses, struct bx **out)
+{
+    const struct change *c = a->b.c;
+    struct bind_options opts = {
+        .catalog = c->catalog, .env = c->env->env, .mem = c->mem, .uses = uses};
+
+    return (of_index ? bind_index_expr(&opts, a->b.t, e, false, out, NULL)
+                     : bind_check(&opts, a->b.t, e, NULL, out, NULL)) == ST_OK;
+}
+
+/*
+ * Returns the text of a check or an index expression for the new types. As in PostgreSQL, it keeps
+ * the casts and the types of literals that the old types implied. If it is invalid with those, the
+ * old text is read anew, which release 0.2.0 did always.
+ */
+static const char *keep_meaning(const struct alter *a, const char *sql, bool of_index)
+{
+    const struct change *c = a->b.c;
+    struct func_env env = *c->env->env;
+    const struct pg_text_source source = {c->catalog, &env, c->mem, false};
+    struct bind_uses uses = {0};
+    struct expr *plain, *typed;
+    struct bx *anew, *kept;
+
+    env.style = NULL;
+    if (sql_parse_expr(bytes_str(pg_expr_text(&source, a->old, sql)), c->mem, &typed, NULL) !=
+            ST_OK ||
+        !binds(a, typed, of_index, NULL, &kept))
+        return sql;
+    if (sql_parse_kept_expr(sql, c->mem, &plain, NULL) == ST_OK &&
+        binds(a, plain, of_index, NULL, &anew) && bx_equal(anew, kept))
+        return sql;
+    if (!binds(a, typed, of_index, &uses, &kept))
+        return sql;
+    kept_settle(&uses, c->mem);
+    return ddl_bare_sql(typed, c->mem);
+}
+
 /* Indexes are over what their expressions give for the new type; with other values they are made anew. */
 static enum status retype_computed(struct alter *a, const struct column *c, bool same,
                                    struct err *err)
 {
     struct table *t = a->b.t;
+    const struct column *old, *was = table_find_column(a->old, c->id);
     bool mentions;
     enum status st = ST_OK;
 
@@ -180,6 +224,11 @@ static enum status retype_computed(struct alter *a, const struct column *c, bool
         TRY(alter_mentions(a, t->columns[i].computed_sql, c->name, &mentions, err));
         if (!mentions)
             continue;
+        old = table_find_column(a->old, t->columns[i].id);
+        if (old != NULL && was != NULL && c->type != was->type) {
+            a->b.columns[i].computed_sql = keep_meaning(a, old->computed_sql, true);
+            ddl_name_computed(a->b.c, t);
+        }
         TRY(ddl_retype_computed(a->b.c, t, i, err));
         a->rewrite |= !same;
     }
@@ -234,15 +283,44 @@ out:
     return st;
 }
 
+static bool is_retyped(const struct alter *a, const struct column *c)
+{
+    return c->computed_sql == NULL && c->id < a->old->next_column_id &&
+           c->type != a->old->columns[table_column_of_id(a->old, c->id)].type;
+}
+
+static enum status keep_checks(struct alter *a, const struct column *c, struct err *err)
+{
+    struct table *t = a->b.t;
+    struct constraint *own = ARENA_COPY(a->b.c->mem, t->constraints, t->n_constraints, 1);
+    bool mentions;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const struct constraint *old = table_constraint_by_id(a->old, own[i].id);
+
+        if (old == NULL || old->kind != CONSTRAINT_CHECK)
+            continue;
+        TRY(alter_mentions(a, old->check_sql, c->name, &mentions, err));
+        if (mentions)
+            own[i].check_sql = keep_meaning(a, old->check_sql, false);
+    }
+    t->constraints = own;
+out:
+    return st;
+}
+
 enum status alter_types_end(struct alter *a, struct err *err)
 {
     const struct table *t = a->b.t;
     bool retyped = false;
     enum status st = ST_OK;
 
+    for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++)
+        if (is_retyped(a, c))
+            TRY(keep_checks(a, c, err));
     for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
-        if (c->computed_sql != NULL || c->id >= a->old->next_column_id ||
-            c->type == a->old->columns[table_column_of_id(a->old, c->id)].type)
+        if (!is_retyped(a, c))
             continue;
         TRY(retype_checks(a, c, err));
         retyped = true;

@@ -3,12 +3,15 @@
  * and indexes with the same expression share one. So an index knows nothing but columns.
  */
 #include "sql/bind/kept.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "sql/types/zone_image.h"
+#include "txn/admin/version.h"
 
 void ddl_own_columns(struct change *c, struct table *t, size_t more)
 {
@@ -66,6 +69,9 @@ enum status ddl_add_computed(struct change *c, struct table *t, const struct exp
         return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
                        "tables can have at most %d columns, including index expressions",
                        CATALOG_COLUMNS_MAX);
+    if (stored_needs_zone(bound) &&
+        version_allows(txn_cluster_version(c->env->space), FEATURE_INDEX_ZONES))
+        new.zone = zone_copy(c->env->env->zone, c->mem);
     new.id = t->next_column_id++;
     new.name = "";
     *out = (uint16_t)t->n_columns;

@@ -251,6 +251,15 @@ out:
     return st;
 }
 
+/* PostgreSQL refuses this. Release 0.2.0 accepted it, so this only warns. */
+static void warn_of_no_inherit(const struct building *b, const struct constraint_options *o)
+{
+    if (o->no_inherit && (b->gets_partition_key || b->t->partitioning != NULL))
+        ddl_notice(b->c->env, SQLSTATE_WARNING, "WARNING",
+                   "NO INHERIT is ignored: the check applies to all partitions of \"%s\"",
+                   b->t->name);
+}
+
 enum status ddl_add_constraint(struct building *b, const struct table_constraint *k,
                                struct err *err)
 {
@@ -265,6 +274,7 @@ enum status ddl_add_constraint(struct building *b, const struct table_constraint
                            err);
     case TABLE_CHECK:
         TRY(ddl_check_options("CHECK", &k->options, err));
+        warn_of_no_inherit(b, &k->options);
         return ddl_add_check(b->c, b->t, k->name, k->expr,
                              k->options.not_valid && b->t->version > 0, err);
     case TABLE_FOREIGN_KEY:
@@ -279,10 +289,12 @@ enum status ddl_add_column_checks(struct building *b, const struct column_def *d
 {
     for (size_t k = 0; k < def->n_constraints; k++) {
         const struct column_constraint *con = &def->constraints[k];
-        enum status st = ST_OK;
+        enum status st;
 
-        if (con->kind == COLUMN_CHECK)
-            st = ddl_add_check(b->c, b->t, con->name, con->expr, false, err);
+        if (con->kind != COLUMN_CHECK)
+            continue;
+        warn_of_no_inherit(b, &con->options);
+        st = ddl_add_check(b->c, b->t, con->name, con->expr, false, err);
         if (st != ST_OK)
             return st;
     }
@@ -384,6 +396,7 @@ static enum status build(struct building *b, const struct create_table_stmt *s,
 {
     enum status st = ST_OK;
 
+    b->gets_partition_key = s->partition_by != NULL;
     if (parent != NULL)
         TRY(ddl_inherit_columns(b, parent, s, err));
     for (size_t i = 0, k = 0; parent == NULL && i <= s->n_columns; i++) {

@@ -417,6 +417,7 @@ struct building {
     struct column *columns; /* t's */
     struct index *indexes;  /* t's; room for CATALOG_INDEXES_MAX + 1 */
     bool has_pk;
+    bool gets_partition_key; /* which t does not have yet */
 };
 
 /* ddl_computed.c: they change a table of one's own, whose indexes are its own as well. */

@@ -52,6 +52,14 @@ static bool keeps_domain(const struct alter *a, const struct column *c)
     return keeps && !any_converted(a, &c->id, 1);
 }
 
+/* A generated value stays as its writer has computed it, under that writer's settings. */
+static bool keeps_generated(const struct alter *a, const struct column *c)
+{
+    const struct column *was = table_find_column(a->old, c->id);
+
+    return was != NULL && was->type == c->type && !any_converted(a, &c->id, 1);
+}
+
 /* A new type alone can change the result of an expression, although the values stay. */
 static bool converts_a_column(const struct alter *a)
 {
@@ -88,6 +96,8 @@ static struct table asked_table(const struct alter *a)
     for (size_t i = 0; i < t.n_columns; i++) {
         if (keeps_domain(a, &columns[i]))
             columns[i].domain = 0;
+        if (keeps_generated(a, &columns[i]))
+            columns[i].generated_sql = NULL;
     }
     t.columns = columns;
     t.n_constraints = 0;

@@ -238,12 +238,10 @@ static enum status check_row(struct node *n, const struct datum *row, struct err
 static enum status check_updated_row(struct node *n, const struct datum *row, struct err *err)
 {
     struct rules_env e = rules_of(n);
+    const struct dml *update = has_before_row(n, TRIGGER_UPDATE) ? NULL : dml_of(n);
     enum status st = policies_check(n, CHECK_UPDATED, row, err);
 
-    if (st != ST_OK)
-        return st;
-    return has_before_row(n, TRIGGER_UPDATE) ? rules_check(&e, row, err)
-                                             : rules_check_update(&e, dml_of(n), row, err);
+    return st == ST_OK ? rules_check_update(&e, update, row, err) : st;
 }
 
 /* WITH CHECK OPTION comes after all that the table itself asks. The row is left in the target's slots. */
@@ -501,10 +499,9 @@ enum status dml_updated_row(struct node *n, struct bx *const *values, struct dat
     const struct table *t = dml_of(n)->table;
     struct eval ev = node_eval(n);
     struct rules_env rules = rules_of(n);
+    enum status st = ST_OK;
 
     for (size_t c = 0; c < t->n_columns; c++) {
-        enum status st = ST_OK;
-
         if (values[c] == NULL)
             out[c] = dml_target_row(n)[c];
         else
@@ -512,9 +509,10 @@ enum status dml_updated_row(struct node *n, struct bx *const *values, struct dat
         if (st != ST_OK)
             return st;
     }
-    if (limit_row(out, t->n_columns, err) != ST_OK)
-        return ST_REJECT;
-    return has_before_row(n, TRIGGER_UPDATE) ? ST_OK : rules_complete(&rules, out, err);
+    st = limit_row(out, t->n_columns, err);
+    if (st != ST_OK || has_before_row(n, TRIGGER_UPDATE))
+        return st;
+    return rules_complete_update(&rules, rules_is_set, values, out, err);
 }
 
 /* Fires the BEFORE triggers of an update, whose row *io_fresh they replace, or of a delete. */
@@ -1165,7 +1163,7 @@ static enum status move_in(struct node *n, struct datum *row, bool *out_done, st
         return ST_OK;
     TRY(rules_complete(&rules, row, err));
     TRY(policies_check(n, CHECK_UPDATED, row, err));
-    TRY(rules_check(&rules, row, err));
+    TRY((has_before_row(n, TRIGGER_INSERT) ? rules_check : rules_check_table)(&rules, row, err));
     if (has_before_row(n, TRIGGER_INSERT))
         TRY(check_routed(n, row, err));
     TRY(write_find_conflict(&w, row, 0, false, &conflict, err));
@@ -1186,8 +1184,10 @@ static enum status move_row(struct node *n, const struct dml *to, const struct d
     struct write_env w = env_of(n);
     const struct dml *from = dml_of(n);
     const struct datum *none = NULL, *own_old = own_row(n, old);
+    struct rules_env rules = rules_of(n);
     enum status st = ST_OK;
 
+    TRY(rules_check_assigned(&rules, has_before_row(n, TRIGGER_UPDATE) ? NULL : from, row, err));
     if (dml_of(n)->triggers != NULL)
         TRY(before_change(n, old, &none, out_done, err));
     if (!*out_done)

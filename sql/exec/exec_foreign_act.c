@@ -463,6 +463,16 @@ out:
     return st;
 }
 
+static bool action_assigns(const void *event, uint16_t column)
+{
+    const struct event *e = event;
+
+    for (size_t i = 0; i < e->link->foreign->n; i++)
+        if (e->link->columns[i] == column && is_set(e->link->foreign, e->fresh == NULL, i))
+            return true;
+    return false;
+}
+
 static enum status change_child(struct foreign *f, const struct event *e, struct action_triggers *a,
                                 struct datum *old, struct err *err)
 {
@@ -498,7 +508,10 @@ static enum status change_child(struct foreign *f, const struct event *e, struct
         return after_child(f, a, t, old, NULL, err);
     }
     TRY(rules_of(f, t, &rules.rules, err));
-    TRY(rules_complete(&rules, fresh, err));
+    if (a->target.triggers != NULL && (a->target.triggers->before_row & TRIGGER_UPDATE) != 0)
+        TRY(rules_complete(&rules, fresh, err));
+    else
+        TRY(rules_complete_update(&rules, action_assigns, e, fresh, err));
     if (e->link->constraint->parent_id != 0 && f->e.run != NULL)
         TRY(rules_fit_partition(&rules, fresh, &stays, err));
     if (!stays)

@@ -107,6 +107,7 @@ static enum status eval_as_owner(const struct row_value *v, struct eval *ev, str
 enum status rules_value(const struct table *t, const struct row_value *v, const struct eval *ev,
                         struct datum *row, struct err *err)
 {
+    const struct column *c = &t->columns[v->column];
     struct func_env env = *ev->env;
     struct eval plain = *ev;
 
@@ -114,7 +115,10 @@ enum status rules_value(const struct table *t, const struct row_value *v, const 
         row[v->column] = datum_null(v->value->type);
         return ST_OK;
     }
-    env.style = NULL;
+    if (c->generated_sql == NULL)
+        env.style = NULL;
+    if (c->zone != NULL)
+        env.zone = c->zone;
     plain.env = &env;
     if (env.user != NULL && env.user->role != v->owner->role)
         return eval_as_owner(v, &plain, &env, &row[v->column], err);
@@ -161,6 +165,29 @@ enum status rules_complete(const struct rules_env *e, struct datum *row, struct 
 {
     enum status st = fill_in(e, e->rules->generated, e->rules->n_generated, row, err);
 
+    return st == ST_OK && e->rules->n_computed > 0 ? compute_new(e, row, err) : st;
+}
+
+bool rules_is_set(const void *values, uint16_t column)
+{
+    return ((struct bx *const *)values)[column] != NULL;
+}
+
+enum status rules_complete_update(const struct rules_env *e,
+                                  bool (*is_assigned)(const void *arg, uint16_t column),
+                                  const void *arg, struct datum *row, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < e->rules->n_generated; i++) {
+        const struct row_value *v = &e->rules->generated[i];
+        size_t k = 0;
+
+        while (k < v->n_inputs && !is_assigned(arg, v->inputs[k]))
+            k++;
+        if (k < v->n_inputs || is_assigned(arg, v->column))
+            st = fill_in(e, v, 1, row, err);
+    }
     return st == ST_OK && e->rules->n_computed > 0 ? compute_new(e, row, err) : st;
 }
 
@@ -237,7 +264,7 @@ static bool may_assign(const struct dml *update, size_t column)
     return false;
 }
 
-static enum status check_domains(const struct rules_env *e, const struct dml *update,
+enum status rules_check_assigned(const struct rules_env *e, const struct dml *update,
                                  const struct datum *row, struct err *err)
 {
     for (size_t i = 0; i < e->rules->n_domains; i++) {
@@ -255,7 +282,7 @@ static enum status check_domains(const struct rules_env *e, const struct dml *up
 
 enum status rules_check_domains(const struct rules_env *e, const struct datum *row, struct err *err)
 {
-    return check_domains(e, NULL, row, err);
+    return rules_check_assigned(e, NULL, row, err);
 }
 
 enum status rules_route(const struct rules_env *e, const struct partition_key *key,
@@ -320,11 +347,17 @@ enum status rules_check(const struct rules_env *e, const struct datum *row, stru
 enum status rules_check_update(const struct rules_env *e, const struct dml *update,
                                const struct datum *row, struct err *err)
 {
+    enum status st = e->rules->n_domains > 0 ? rules_check_assigned(e, update, row, err) : ST_OK;
+
+    return st == ST_OK ? rules_check_table(e, row, err) : st;
+}
+
+enum status rules_check_table(const struct rules_env *e, const struct datum *row, struct err *err)
+{
     const struct table *t = e->table;
     bool holds;
     enum status st = ST_OK;
 
-    TRY(check_domains(e, update, row, err));
     TRY(check_not_null(e, row, err));
     for (size_t i = 0; i < e->rules->n_checks; i++) {
         const struct row_check *c = &e->rules->checks[i];

@@ -28,8 +28,8 @@ struct rules_source {
 enum status rule_holds(const struct rules_env *e, const struct bx *cond, const struct datum *row,
                        bool *out, struct err *err) MRD_CHECKED;
 /* Stores the value of a computed or generated column in `row`, which `ev` reads; NULL if no partial
- * index that guards it takes the row. Floats and bytea become text in the default style, whatever
- * the session has set: all writers must find the same entries of an index. */
+ * index that guards it takes the row. A computed column uses the default styles and its own
+ * time zone: all writers must find the same entries of an index. */
 enum status rules_value(const struct table *t, const struct row_value *v, const struct eval *ev,
                         struct datum *row, struct err *err) MRD_CHECKED;
 /* What indexes are over that is no column. */
@@ -38,6 +38,13 @@ enum status rules_compute(const struct rules_env *e, struct datum *row,
 /* Fills in what is generated from the other columns, and what indexes want. */
 enum status rules_complete(const struct rules_env *e, struct datum *row,
                            struct err *err) MRD_CHECKED;
+/* rules_complete() for an updated row. As in PostgreSQL, a generated column keeps its value
+ * unless it or one of its inputs is assigned. */
+enum status rules_complete_update(const struct rules_env *e,
+                                  bool (*is_assigned)(const void *arg, uint16_t column),
+                                  const void *arg, struct datum *row, struct err *err) MRD_CHECKED;
+/* An is_assigned whose argument is the values of a SET list, by column. */
+bool rules_is_set(const void *values, uint16_t column);
 /* rules_complete() for a stored row whose text rules have changed. It must fit its partition still. */
 enum status rules_redo(const struct rules_env *e, struct datum *row, struct err *err) MRD_CHECKED;
 /* Calls one of these three outside any statement. SQL functions with statements of their own then run
@@ -54,6 +61,11 @@ enum status rules_complete_proposed(const struct rules_env *e, uint64_t arbiters
 /* As rules_check, but of the domains only those of the columns that the statement assigns. */
 enum status rules_check_update(const struct rules_env *e, const struct dml *update,
                                const struct datum *row, struct err *err) MRD_CHECKED;
+/* The two halves of rules_check_update(): the domains, and all else. */
+enum status rules_check_assigned(const struct rules_env *e, const struct dml *update,
+                                 const struct datum *row, struct err *err) MRD_CHECKED;
+enum status rules_check_table(const struct rules_env *e, const struct datum *row,
+                              struct err *err) MRD_CHECKED;
 /* Columns of domains alone. */
 enum status rules_check_domains(const struct rules_env *e, const struct datum *row,
                                 struct err *err) MRD_CHECKED;

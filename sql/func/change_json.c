@@ -2,6 +2,8 @@
 
 #include "sql/func/func_int.h"
 #include "sql/func/func_json.h"
+#include "sql/types/array.h"
+#include "sql/types/cast.h"
 #include "sql/types/json.h"
 #include "sql/types/record.h"
 
@@ -63,6 +65,27 @@ void change_json_put(const struct change_json *x, const struct datum *v, size_t 
     json_put_string(text, json);
 }
 
+static bool has_own_bounds(const struct datum *v)
+{
+    struct array_iter it;
+
+    if (v->null || !type_is_array(v->type))
+        return false;
+    array_open(v, &it);
+    for (int i = 0; i < it.shape.n_dims; i++)
+        if (it.shape.lower[i] != 1)
+            return true;
+    return false;
+}
+
+void change_json_put_key(const struct change_json *x, const struct datum *v, struct buf *text)
+{
+    if (has_own_bounds(v))
+        json_put_string(text, datum_output(v, x->env, x->mem));
+    else
+        change_json_put(x, v, 1, text);
+}
+
 bool change_json_retries(struct change_json *x, enum status st, const struct err *err)
 {
     x->checks_values = st != ST_OK && is_refusal_of_value(err);
@@ -95,7 +118,7 @@ static enum status convert(const struct change_json *x, const struct datum *v, s
     if (type_is_row(v->type))
         put_row(x, v, &text);
     else
-        change_json_put(x, v, 1, &text);
+        change_json_put_key(x, v, &text);
     return json_put_made(TYPE_JSONB, x->env, &text, x->mem, out, err);
 }
 

@@ -18,6 +18,9 @@ struct change_json {
  * as the json "\u0000", becomes a string of its JSON text; but only in the second attempt. */
 void change_json_put(const struct change_json *x, const struct datum *v, size_t depth,
                      struct buf *text);
+/* The same for a part of a key. Arrays that differ only in their bounds are different keys, so one
+ * that does not start at 1 becomes a string of its text. */
+void change_json_put_key(const struct change_json *x, const struct datum *v, struct buf *text);
 /* Takes the result of converting the document to jsonb. True: write the document again. */
 bool change_json_retries(struct change_json *x, enum status st, const struct err *err);
 

@@ -611,7 +611,7 @@ struct constraint_options {
     bool deferrable;
     bool fixed;    /* NOT DEFERRABLE */
     bool deferred; /* INITIALLY DEFERRED */
-    bool not_valid;
+    bool not_valid, no_inherit;
     bool nulls_same;         /* UNIQUE NULLS NOT DISTINCT */
     bool created_with_table; /* see sql/catalog/dump_options.h */
     int pos;                 /* of the first of them; 0: none */
@@ -924,7 +924,8 @@ struct grant_stmt {
     struct qual_name_list objects;
     struct role_names roles;
     struct role_name heir;
-    bool option; /* WITH GRANT OPTION, GRANT OPTION FOR */
+    const struct role_name *grantor; /* GRANTED BY, or NULL */
+    bool option;                     /* WITH GRANT OPTION, GRANT OPTION FOR */
     bool cascade;
 };
 

@@ -126,10 +126,12 @@ column_constraint(A) ::= UNIQUE(T) nulls_distinct(N) opt_definition. {
 column_constraint(A) ::= PRIMARY(T) KEY opt_definition. {
     A = constraint_new(p, COLUMN_PRIMARY_KEY, T.pos);
 }
-opt_no_inherit ::= .
-opt_no_inherit ::= NO INHERIT.
-column_constraint(A) ::= CHECK(T) LP expr(E) RP opt_no_inherit. {
+%type opt_no_inherit {int}
+opt_no_inherit(A) ::= . { A = 0; }
+opt_no_inherit(A) ::= NO INHERIT. { A = 1; }
+column_constraint(A) ::= CHECK(T) LP expr(E) RP opt_no_inherit(N). {
     A = constraint_new(p, COLUMN_CHECK, T.pos);
+    A->options.no_inherit = N != 0;
     A->expr = E;
 }
 column_constraint(A) ::= DEFAULT(T) bexpr(E). {

@@ -161,8 +161,11 @@ static struct stmt *take_whom(struct words *w, struct grant_stmt *s, bool revoke
         s->option = true;
     }
     if (words_accept(w, "granted")) {
+        struct role_name *grantor = arena_alloc(w->p->mem, sizeof *grantor);
+
         words_expect(w, "by");
-        (void)words_role(w, false); /* PostgreSQL wants it to be the one who runs the statement */
+        *grantor = words_role(w, false);
+        s->grantor = grantor;
     }
     if (revoke)
         s->cascade = words_cascade(w);

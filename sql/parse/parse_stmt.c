@@ -603,8 +603,8 @@ struct column_def *column_add(struct parser *p, struct column_def *d,
 
 static void add_attribute(struct parser *p, struct constraint_options *o, const struct token *attr)
 {
-    if (o->pos == 0)
-        o->pos = attr->pos;
+    o->pos = o->pos != 0 ? o->pos : attr->pos;
+    o->no_inherit |= attr->kind == ATTR_NO_INHERIT;
     o->deferrable |= attr->kind == ATTR_DEFERRABLE || attr->kind == ATTR_DEFERRED;
     o->fixed |= attr->kind == ATTR_NOT_DEFERRABLE;
     o->deferred |= attr->kind == ATTR_DEFERRED;

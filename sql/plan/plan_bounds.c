@@ -26,7 +26,7 @@ int access_column_at(const struct rte *r, const struct bx *e)
         e->var.slot < r->slot + r->n_columns)
         return (int)(e->var.slot - r->slot);
     for (size_t i = 0; i < r->n_computed; i++) {
-        if (!r->computed[i].has_other_style && bx_equal(e, r->computed[i].value))
+        if (!r->computed[i].differs_in_query && bx_equal(e, r->computed[i].value))
             return r->computed[i].column;
     }
     return -1;

@@ -14,7 +14,7 @@ bool partial_has_all(struct planner *p, const struct rte *r, const struct index 
     if (!ix->partial)
         return true;
     for (size_t i = 0; i < r->n_computed; i++)
-        if (r->computed[i].column == ix->where && r->computed[i].has_other_style)
+        if (r->computed[i].column == ix->where && r->computed[i].differs_in_query)
             return false;
     conds = arena_alloc(p->mem, (pool->n + 1) * sizeof *conds);
     for (size_t i = 0; i < pool->n; i++) {

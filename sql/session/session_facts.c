@@ -1,6 +1,7 @@
 /* What functions and types of pg_catalog ask for: definitions as PostgreSQL writes them, names and oids, comments, settings. */
 #include "base/err_text.h"
 #include "base/text.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
@@ -338,6 +339,23 @@ static enum status class_oid(const struct session *s, const struct qual_name *na
     return ST_OK;
 }
 
+static enum status proc_oid(const struct session *s, const struct qual_name *name, int64_t *out,
+                            struct err *err)
+{
+    *out = pg_proc_named(bytes_str(name->name));
+    if (*out != 0)
+        return ST_OK;
+    /* A dump has the name alone, and must be restorable. */
+    if (pg_function_is_overloaded(s->catalog, s->env.path, name) &&
+        routine_bodies_are_checked(&s->env)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_FUNCTION,
+                      "more than one function named \"%s\"", name->name);
+        return err_hint(err, "Add the types of its arguments, and cast to regprocedure.");
+    }
+    *out = pg_function_named(s->catalog, s->env.path, name, NULL);
+    return *out != 0 ? ST_OK : no_such(SQLSTATE_UNDEFINED_FUNCTION, "function", name->name, err);
+}
+
 static int64_t namespace_oid(const struct session *s, const char *name)
 {
     return strcmp(name, "pg_catalog") == 0           ? PG_OID_CATALOG
@@ -372,11 +390,7 @@ static enum status oid_of(void *arg, enum sql_type reg, struct bytes text, int64
         if (reg == TYPE_REGCLASS) {
             TRY(class_oid(s, &name, &oid, err));
         } else if (reg == TYPE_REGPROC) {
-            oid = pg_proc_named(bytes_str(name.name));
-            if (oid == 0)
-                oid = pg_function_named(s->catalog, s->env.path, &name, NULL);
-            if (oid == 0)
-                st = no_such(SQLSTATE_UNDEFINED_FUNCTION, "function", name.name, err);
+            TRY(proc_oid(s, &name, &oid, err));
         } else if (reg == TYPE_REGNAMESPACE) {
             oid = namespace_oid(s, name.name);
             if (oid == 0)

@@ -266,6 +266,26 @@ uint32_t pg_function_named(const struct catalog *c, const struct search_path *pa
     return 0;
 }
 
+bool pg_function_is_overloaded(const struct catalog *c, const struct search_path *path,
+                               const struct qual_name *name)
+{
+    const struct function_def *first = NULL;
+    uint32_t schema;
+
+    for (size_t i = 0; (schema = function_schema_at(c, path, name->schema, i)) != 0; i++) {
+        size_t n;
+        const struct object *const *all = catalog_functions(c, schema, name->name, &n);
+
+        for (size_t k = 0; k < n; k++) {
+            if (first == NULL)
+                first = all[k]->function;
+            else if (!function_same_inputs(first, all[k]->function))
+                return true;
+        }
+    }
+    return false;
+}
+
 /* pg_proc */
 
 PG_TABLE(proc, PG_PROC);

@@ -142,6 +142,9 @@ const char *pg_function_text(const struct pg_text_source *from, enum func_fact f
 /* 0: there is none. sig NULL: the first of this name. */
 uint32_t pg_function_named(const struct catalog *c, const struct search_path *path,
                            const struct qual_name *name, const struct pg_signature *sig);
+/* Returns whether the name alone stands for several of the users' functions. */
+bool pg_function_is_overloaded(const struct catalog *c, const struct search_path *path,
+                               const struct qual_name *name);
 
 void pg_put_included(struct buf *out, const struct table *t, const struct index *ix);
 

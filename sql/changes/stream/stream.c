@@ -359,6 +359,29 @@ static enum status check_prefix(const struct stream *s, const struct table *was,
     return err_hint(err, "Start from a new snapshot, with a prefix of the new key.");
 }
 
+/* The next call reads the prefix anew, so its labels must not pass to other values of an enum. */
+static enum status check_labels(const struct stream *s, const struct followed *f, struct err *err)
+{
+    const struct index *pk = &f->table->indexes[0];
+    struct followed anew = {.table = f->table};
+    bool has_enum = false, moved;
+    struct err gone;
+
+    for (size_t i = 0; i < s->o.n_prefix; i++)
+        has_enum |=
+            enum_find(&s->catalog->enums, f->table->columns[pk->parts[i].column].type) != NULL;
+    if (!has_enum || catalog_text_rules(s->before) != catalog_text_rules(s->catalog))
+        return ST_OK;
+    moved = encode_prefix(s, &anew, &gone) == ST_OK &&
+            !bytes_eq(buf_bytes(&anew.prefix), buf_bytes(&f->prefix));
+    buf_fini(&anew.prefix);
+    if (!moved)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "an enum label in the prefix now names another value");
+    return err_hint(err, "Start from a new snapshot.");
+}
+
 /* Compares what a consumer sees of two descriptors. */
 static bool same_shape(const struct table *a, const struct table *b)
 {
@@ -398,6 +421,7 @@ static enum status take_version(struct stream *s, struct err *err)
         struct followed *f = &s->tables[i];
         const struct table *was = f->table;
 
+        TRY(check_labels(s, f, err));
         TRY(find_table(next, was, version, &f->table, err));
         TRY(check_prefix(s, was, f->table, err));
         f->was = same_shape(was, f->table) ? NULL : was;

@@ -48,7 +48,7 @@ static enum status encode_key(const struct encoder *x, const struct datum *row, 
     buf_put_u8(&text, '[');
     for (size_t i = 0; i < pk->n_parts; i++) {
         separate(&text);
-        change_json_put(&x->values, &row[pk->parts[i].column], 1, &text);
+        change_json_put_key(&x->values, &row[pk->parts[i].column], &text);
     }
     buf_put_u8(&text, ']');
     return json_put_made(TYPE_JSONB, &x->env, &text, x->mem, out, err);

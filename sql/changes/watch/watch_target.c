@@ -69,6 +69,28 @@ enum status watch_target_prefix(const struct watch_target *target, const struct 
     return ST_REJECT;
 }
 
+enum status watch_check_label(const struct datum *v, const struct catalog *now,
+                              const struct catalog *then, struct err *err)
+{
+    const struct enum_def *is = enum_find(&now->enums, v->type);
+    const struct enum_def *was = enum_find(&then->enums, v->type);
+
+    for (size_t i = 0; is != NULL && was != NULL && i < is->n_labels; i++) {
+        const struct enum_label *label = &is->labels[i], *old;
+
+        if (type_is_array(v->type) || label->code != v->i)
+            continue;
+        old = enum_label(was, bytes_str(label->name));
+        if (old == NULL || old->code == label->code)
+            break;
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "enum label \"%s\" named another value at the start of the watch",
+                      label->name);
+        return err_hint(err, "Start from a new snapshot.");
+    }
+    return ST_OK;
+}
+
 bool watch_target_has(const struct watch_target *target, const struct table *t)
 {
     for (size_t i = 0; i < t->n_levels; i++)

@@ -15,6 +15,9 @@ struct watch_target {
 /* Appends the value of part i of the table's primary key. */
 void watch_target_put_value(struct buf *values, const struct table *t, size_t i,
                             const struct datum *v);
+/* 55000 if the key value is of an enum, and its label belonged to another value in `then`. */
+enum status watch_check_label(const struct datum *v, const struct catalog *now,
+                              const struct catalog *then, struct err *err) MRD_CHECKED;
 /* Makes the prefix of the target's keys under catalog `c`. 55000 if the table is missing there, has
  * changes off, or has other key columns. */
 enum status watch_target_prefix(const struct watch_target *target, const struct catalog *c,
