@@ -502,16 +502,16 @@ enum status dml_updated_row(struct node *n, struct bx *const *values, struct dat
     enum status st = ST_OK;
 
     for (size_t c = 0; c < t->n_columns; c++) {
-        if (values[c] == NULL)
+        if (values[c] == NULL || t->columns[c].generated_sql != NULL)
             out[c] = dml_target_row(n)[c];
-        else
-            st = bx_eval(values[c], &ev, &out[c], err);
-        if (st != ST_OK)
+        else if ((st = bx_eval(values[c], &ev, &out[c], err)) != ST_OK)
             return st;
     }
     st = limit_row(out, t->n_columns, err);
     if (st != ST_OK || has_before_row(n, TRIGGER_UPDATE))
         return st;
+    if (dml_of(n)->kind != DML_UPDATE) /* as in PostgreSQL 15 */
+        return rules_complete(&rules, out, err);
     return rules_complete_update(&rules, rules_is_set, values, out, err);
 }
 

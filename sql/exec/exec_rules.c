@@ -185,7 +185,7 @@ enum status rules_complete_update(const struct rules_env *e,
 
         while (k < v->n_inputs && !is_assigned(arg, v->inputs[k]))
             k++;
-        if (k < v->n_inputs || is_assigned(arg, v->column))
+        if (k < v->n_inputs)
             st = fill_in(e, v, 1, row, err);
     }
     return st == ST_OK && e->rules->n_computed > 0 ? compute_new(e, row, err) : st;

@@ -39,7 +39,7 @@ enum status rules_compute(const struct rules_env *e, struct datum *row,
 enum status rules_complete(const struct rules_env *e, struct datum *row,
                            struct err *err) MRD_CHECKED;
 /* rules_complete() for an updated row. As in PostgreSQL, a generated column keeps its value
- * unless it or one of its inputs is assigned. */
+ * unless one of its inputs is assigned. */
 enum status rules_complete_update(const struct rules_env *e,
                                   bool (*is_assigned)(const void *arg, uint16_t column),
                                   const void *arg, struct datum *row, struct err *err) MRD_CHECKED;
