@@ -2,8 +2,8 @@
  * stored_settings.h - index expressions whose value depends on the session's settings.
  *
  * A function that is declared immutable may read the time zone or a style all the same. Every
- * writer must find the same entries, so keys are computed in the default styles and in the zone that
- * their column has recorded. A column from before FEATURE_INDEX_ZONES uses each writer's zone.
+ * writer must find the same entries, so keys are computed in the default styles and in the zone
+ * that their column has recorded. A column from before FEATURE_INDEX_ZONES uses each writer's zone.
  * Pure functions.
  */
 #ifndef MRD_SQL_BIND_STORED_SETTINGS_H
