@@ -69,8 +69,9 @@ struct rte {
     const char **names;
     enum sql_type *types;
     int32_t *typmods;
-    bool *want;   /* columns that anybody looks at */
-    bool *hidden; /* columns that no name means */
+    struct type_decl *decls; /* for the binder alone */
+    bool *want;              /* columns that anybody looks at */
+    bool *hidden;            /* columns that no name means */
     /* NULL, or for each hidden column: it has a name that was looked for here. Noted for bind_options.uses. */
     bool *shadowing;
     bool asked;                       /* an expression looks at one of them */
@@ -99,6 +100,8 @@ struct rte {
     bool key_share;   /* FOR KEY SHARE of such a table, and nothing stronger */
     bool only_locked; /* by a locking clause: its rows are not written. Set by the planner */
     bool keeps_keys;  /* an UPDATE of no unique column, in a table with foreign keys. Likewise */
+    /* The UPDATE or MERGE that may change a key to which others refer; or NULL. Likewise */
+    const struct dml *key_update;
     /* What IN and EXISTS match the block's rows by, if this one is locked. Set by the planner. */
     struct bx **partner_keys;
     size_t n_partner_keys;
@@ -120,6 +123,16 @@ struct rte {
 static inline bool rte_may_be_referenced(const struct rte *r)
 {
     return r->table->n_references > 0 || r->table->partitioning != NULL;
+}
+
+/* Returns whether a foreign key could name the columns of the index, were it not deferrable. */
+static inline bool index_is_plain_key(const struct table *t, const struct index *ix)
+{
+    bool plain = (ix->unique || ix->deferrable) && !ix->partial && ix->state == INDEX_PUBLIC;
+
+    for (size_t i = 0; plain && i < ix->n_parts; i++)
+        plain = !t->columns[ix->parts[i].column].hidden;
+    return plain;
 }
 
 /* Returns whether the slot holds a column of the relation, or its row mark. */
@@ -396,6 +409,7 @@ struct bind_params {
     const int32_t *typmods;
     const struct bind_variables *variables; /* of a PL/pgSQL function (variables.h); or NULL */
     const enum sql_type *declared; /* may name domains, whose base types are in `types`; or NULL */
+    const struct type_decl *decls; /* of a function's parameters; or NULL */
 };
 
 /* An object of the catalog, and where it was mentioned; or what a star stands for. */
@@ -429,7 +443,7 @@ struct bind_type_use {
     struct bind_type_use *next;
     const struct expr_func *call; /* instead of `at` */
 };
-/* A field of a relation's row type that a query knows by its name, as in (f()).a or FROM f(). */
+/* A field of a row type that a query knows by its name, as in (f()).a or FROM f(). */
 struct bind_field_use {
     const struct object *relation;
     size_t field;
@@ -459,8 +473,7 @@ struct bind_uses {
     struct bind_field_use *fields;
     struct bind_calls_use *calls;
     struct bind_column_use *columns;
-    const struct expr **citext; /* comparisons by its operators */
-    size_t n_citext;
+    struct citext_notes *citext; /* see citext_operators.h; NULL: none are wanted */
 };
 
 /* Who must have rights on what is named. */

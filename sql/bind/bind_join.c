@@ -1,6 +1,8 @@
 /* Joins in FROM: ON, USING and NATURAL, and the names that a join gives its columns. */
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/citext_operators.h"
 #include "sql/reject.h"
 
 /* Finds `name` among scope columns [lo, hi) that bare names can see. */
@@ -65,8 +67,9 @@ static enum status merge_column(struct binder *b, struct block *k, const struct 
         bool right = item->join.join == JOIN_RIGHT ||
                      (item->join.join != JOIN_LEFT && pair[0] != l->value && pair[1] == r->value);
 
-        out->value = right ? pair[1] : pair[0];
+        out->value = ARENA_COPY(b->mem, right ? pair[1] : pair[0], 1, 0);
     }
+    out->value->decl = decl_common(pair, 2);
 out:
     return st;
 }
@@ -95,8 +98,11 @@ static void give_name(struct binder *b, struct scope_column *c, const struct fro
     c->join = join;
     c->table = table;
     c->name = name;
-    if (c->value->kind == BX_VAR) /* a star is written out by these */
-        c->value = bx_var(b, 0, c->value->var.slot, c->value->type, c->value->typmod, table, name);
+    if (c->value->kind != BX_VAR)
+        return;
+    c->value = ARENA_COPY(b->mem, c->value, 1, 0);
+    c->value->var.table = table; /* a star is written out by these */
+    c->value->var.name = name;
 }
 
 /* USING and NATURAL: merged columns come first in the scope of the join. */
@@ -111,8 +117,12 @@ static enum status bind_using(struct binder *b, struct block *k, const struct fr
 
     if (item->join.natural)
         natural_names(b, k, lo, mid, &names, item->pos);
-    for (size_t i = lo; item->join.natural && i < n; i++)
-        note_shadowing(b, k, i < mid ? mid : lo, i < mid ? n : mid, k->scope.cols[i].name);
+    /* Of two hidden columns only the left one gets another name, so that a printed query is printed
+     * the same again. */
+    for (size_t i = lo; item->join.natural && i < n; i++) {
+        if (i >= mid || !k->scope.cols[i].hidden)
+            note_shadowing(b, k, i < mid ? mid : lo, i < mid ? n : mid, k->scope.cols[i].name);
+    }
     for (size_t i = 0; i < names.n; i++)
         note_shadowing(b, k, lo, n, names.items[i].name);
     if (names.n == 0)
@@ -189,6 +199,8 @@ static enum status join_sides(struct binder *b, struct block *k, const struct fr
         add_conjuncts(b, on, &j->conds, &j->n_conds);
     }
     TRY(bind_using(b, k, item, lo, mid, j, err));
+    if (b->opts->uses != NULL && b->opts->uses->citext != NULL)
+        citext_note_join(b->opts->uses->citext, item, j);
     switch (join) {
     case JOIN_INNER:
     case JOIN_CROSS:

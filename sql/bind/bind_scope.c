@@ -5,9 +5,11 @@
 #include "base/check.h"
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/partition_image.h"
+#include "sql/func/change_json.h"
 #include "sql/reject.h"
 
 struct bx *bx_var(struct binder *b, unsigned level, unsigned slot, enum sql_type type,
@@ -40,6 +42,7 @@ static void scope_add_column(struct binder *b, struct block *k, struct rte *r, u
     c->column = i;
     c->hidden = r->hidden[i];
     c->value = bx_var(b, 0, r->slot + i, r->types[i], r->typmods[i], r->alias, r->names[i]);
+    c->value->decl = r->decls[i];
 }
 
 void scope_add_rte(struct binder *b, struct block *k, struct rte *r)
@@ -67,6 +70,8 @@ void scope_add_shown(struct binder *b, struct block *k, struct rte *r, const str
             .value = c->expr != NULL ? NULL
                                      : bx_var(b, 0, r->slot + c->column, r->types[c->column],
                                               r->typmods[c->column], r->alias, c->name)};
+        if (c->expr == NULL)
+            k->scope.cols[k->scope.n - 1].value->decl = r->decls[c->column];
     }
 }
 
@@ -375,7 +380,7 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
         found = bind_tableoid(b, k, schema, table, e->pos);
     if (strcmp(name, "xmax") == 0)
         found = bind_xmax(b, k, schema, table);
-    if (strcmp(name, "ctid") == 0)
+    if (strcmp(name, "ctid") == 0 || strcmp(name, CHANGE_KEY_COLUMN) == 0)
         TRY(bind_ctid(b, k, e, &found, err));
     if (found == NULL && table == NULL)
         TRY(bind_whole_row(b, k, e, &found, err));
@@ -459,6 +464,7 @@ struct rte *rte_new(struct binder *b, struct block *k, enum rte_kind kind, size_
     r->names = arena_zalloc(b->mem, n * sizeof *r->names);
     r->types = arena_zalloc(b->mem, n * sizeof *r->types);
     r->typmods = arena_zalloc(b->mem, n * sizeof *r->typmods);
+    r->decls = arena_zalloc(b->mem, n * sizeof *r->decls);
     r->want = arena_zalloc(b->mem, n * sizeof *r->want);
     r->uses = arena_zalloc(b->mem, n * sizeof *r->uses);
     r->hidden = arena_zalloc(b->mem, n * sizeof *r->hidden);
@@ -530,6 +536,7 @@ struct rte *rte_of_table(struct binder *b, struct block *k, const struct table *
         r->names[i] = t->columns[i].name;
         r->types[i] = t->columns[i].type;
         r->typmods[i] = t->columns[i].typmod;
+        r->decls[i] = decl_of_column(&t->columns[i]);
         r->hidden[i] = t->columns[i].hidden;
     }
     return r;
@@ -565,10 +572,8 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
     if (o == NULL && names_find_composite(b->opts->catalog, b->opts->env->path, name) != NULL)
         return reject_at(err, name->pos, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is a composite type",
                          name->name);
-    if (o == NULL)
-        return names_missing(name, err);
-    if (o->kind == OBJECT_SCHEMA)
-        return names_missing(name, err);
+    if (o == NULL || o->kind == OBJECT_SCHEMA)
+        return lost_temp_explain(b->opts->catalog, name->name, names_missing(name, err), err);
     if (o->view != NULL)
         TRY(bind_view(b, k, o, &r, err));
     else if (o->table != NULL)
@@ -673,6 +678,7 @@ struct rte *rte_of_query(struct binder *b, struct block *k, struct query *q)
         r->names[i] = q->names[i];
         r->types[i] = q->out_vars[i]->type;
         r->typmods[i] = q->out_vars[i]->typmod;
+        r->decls[i] = q->out_vars[i]->decl;
     }
     return r;
 }

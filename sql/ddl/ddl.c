@@ -12,15 +12,18 @@
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_interleave.h"
 #include "sql/ddl/ddl_matview.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/ddl/ddl_writers.h"
 #include "sql/reject.h"
 #include "txn/admin/version.h"
 #include "txn/run.h"
+#include "txn/tables/table_locks.h"
 
 enum { CHANGE_TRIES = 50 };
 
@@ -137,7 +140,24 @@ struct order {
     struct txn *txn;
     bool unchanged; /* as the last run has it */
     uint64_t job;
+    int n_attempts; /* of a change in a transaction of its own */
 };
+
+struct touched {
+    uint32_t id;
+    const struct table *now; /* NULL: dropped */
+    struct touched *next;
+};
+
+static enum status follow_logging(struct change *c, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (const struct touched *x = c->touched; st == ST_OK && x != NULL; x = x->next)
+        if (x->now != NULL && x->now == ddl_latest(c, x->now))
+            st = ddl_follow_logging(c, x->now, err);
+    return st;
+}
 
 static enum status run_watched(struct change *c, const struct order *o, struct err *err)
 {
@@ -150,6 +170,9 @@ static enum status run_watched(struct change *c, const struct order *o, struct e
     TRY(o->fn(c, o->arg, err));
     if (checked)
         TRY(ddl_check_authorized(c, o->env->stmt, err));
+    if (o->env->stmt != NULL &&
+        (o->env->stmt->kind == STMT_CREATE_TABLE || o->env->stmt->kind == STMT_ALTER_TABLE))
+        TRY(follow_logging(c, err));
 out:
     watch_into(c->watch, watching);
     return st;
@@ -238,6 +261,7 @@ static enum status change_alone(struct txn *t, void *arg, struct err *err)
     if (o->env->show_txn != NULL)
         o->env->show_txn(o->env->session, t);
     txn_set_lock_timeout(t, o->env->lock_timeout_ns);
+    txn_set_repeatable(t, o->n_attempts++ < TABLE_REPEATS_MAX);
     TRY(run_claimed(o, err));
     if (!o->unchanged)
         TRY(catalog_seal(o->env->cache, o->env->space, t, &how, err));
@@ -334,9 +358,13 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
         st = ddl_require_types(c, o, err);
     if (st == ST_OK)
         st = ddl_check_row_types(c, o, err);
+    if (st == ST_OK && o->kind == OBJECT_SCHEMA)
+        st = ddl_record_schema_event(c, o, err);
     if (st != ST_OK)
         return st;
     own.after_builtin = comes_after_builtin(c, o);
+    if (catalog_is_temp(o->id))
+        ddl_pin_temp_object(c, &own);
     if (database == 0 || database == CATALOG_THE_DATABASE)
         return catalog_put_object(c->txn, &own, err);
     if (o->kind == OBJECT_SCHEMA)
@@ -388,12 +416,6 @@ enum status ddl_take_id(struct change *c, uint32_t *out, struct err *err)
     return st;
 }
 
-struct touched {
-    uint32_t id;
-    const struct table *now; /* NULL: dropped */
-    struct touched *next;
-};
-
 static void remember(struct change *c, uint32_t id, const struct table *now)
 {
     struct touched *t = arena_alloc(c->mem, sizeof *t);
@@ -406,15 +428,27 @@ static void remember(struct change *c, uint32_t id, const struct table *now)
         uses_add(&c->touched_rows, row_of_name(now->schema, now->indexes[i].name));
 }
 
+static const struct touched *find_touched(const struct change *c, uint32_t id)
+{
+    const struct touched *x = uses_has(&c->touched_rows, id) ? c->touched : NULL;
+
+    while (x != NULL && x->id != id)
+        x = x->next;
+    return x;
+}
+
 const struct table *ddl_latest(const struct change *c, const struct table *t)
 {
-    if (t == NULL || !uses_has(&c->touched_rows, t->id))
-        return t;
-    for (const struct touched *x = c->touched; x != NULL; x = x->next) {
-        if (x->id == t->id)
-            return x->now;
-    }
-    return t;
+    const struct touched *x = t == NULL ? NULL : find_touched(c, t->id);
+
+    return x != NULL ? x->now : t;
+}
+
+const struct table *ddl_latest_by_id(const struct change *c, uint32_t id)
+{
+    const struct touched *x = find_touched(c, id);
+
+    return x != NULL ? x->now : catalog_table_by_id(c->catalog, id);
 }
 
 bool ddl_made_index(const struct change *c, const struct table *self, const char *name)
@@ -451,6 +485,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     TRY(ddl_check_row_types(c, &(struct object){.id = t->id, .name = t->name, .table = t}, err));
     ddl_follow_publications(c, was, t);
     TRY(ddl_note_rewrite(c, was, t, err));
+    TRY(ddl_record_table_event(c, was, t, err));
     TRY(ddl_follow_changes(c, was, t, err));
     c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
@@ -460,7 +495,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
         TRY(ddl_follow_indexes(c, was, t, err));
     TRY(ddl_cut_new(c, was, t, err));
     t->version++;
-    TRY(catalog_put_table(c->txn, t, err));
+    TRY(catalog_put_table(c->txn, catalog_is_temp(t->id) ? ddl_pin_temp_table(c, t) : t, err));
     remember(c, t->id, t);
     if (t->partitioning != NULL && (t->n_references > 0 || (was != NULL && was->n_references > 0)))
         TRY(ddl_pass_references_down(c, t, err));
@@ -475,6 +510,7 @@ enum status delete_table(struct change *c, const struct table *t, struct err *er
     TRY(check_scope(c, t->id, t->name, err));
     TRY(ddl_check_unused(c, t, "DROP TABLE", err));
     c->changed = true;
+    TRY(ddl_record_table_event(c, t, NULL, err));
     TRY(catalog_delete(c->txn, t->id, err));
     TRY(ddl_forget(c, t, 0, err));
     remember(c, t->id, NULL);
@@ -635,6 +671,7 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
         arena_alloc(c->mem, (s->tables.n + c->catalog->n_tables) * sizeof *list);
     size_t n = 0;
     struct truncated all = {list, &n};
+    bool skips = false;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < s->tables.n; i++) {
@@ -654,6 +691,10 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
         add_truncated(&all, o);
         partition_each(c->catalog, t, add_truncated, &all);
     }
+    if (n == 1)
+        TRY(ddl_skips_truncate(c, list[0], &skips, err));
+    if (skips)
+        return ST_OK;
     for (size_t i = 0; i < n; i++)
         TRY(ddl_truncated_too(c, list[i], list, &n, s->cascade, err));
     for (size_t i = 0; i < n; i++)
@@ -661,6 +702,7 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
             TRY(ddl_check_table(c, list[i], RIGHT_TRUNCATE, err));
     if (s->restart_identity) /* open writers may still need the sequences */
         TRY(ddl_await_writers(c, list, n, TABLE_EXCLUSIVE, err));
+    TRY(ddl_record_truncation(c, s, list, n, err));
     for (size_t i = 0; i < n; i++) {
         TRY(truncate(c, list[i], err));
         if (s->restart_identity)

@@ -60,6 +60,12 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
     enum status st = ST_OK;
 
     TRY(check_creator(c, err));
+    /* pg_dumpall creates every database but "postgres", and then alters it. */
+    if (catalog_database(c->catalog, o.name) == CATALOG_THE_DATABASE && !ddl_checks_bodies(c)) {
+        ddl_notice(c->env, SQLSTATE_DUPLICATE_DATABASE, "NOTICE",
+                   "database \"%s\" already exists, skipping", o.name);
+        return ST_OK;
+    }
     TRY(check_new(c, s->name.name, err));
     if (s->owner != NULL) {
         TRY(ddl_find_role(c, s->owner, &owner, err));
@@ -154,6 +160,7 @@ static enum status drop_it(struct change *c, const struct database_stmt *s, stru
     c->changed = true;
     TRY(empty(c, id, err));
     TRY(ddl_forget_settings(c, o, err));
+    TRY(ddl_put_text(c, OBJECT_PLACEMENT, id, PLACEMENT_OF_WHOLE, NULL, err));
     TRY(forget_defaults(c, id, err));
     TRY(ddl_drop_publications(c, id, err));
     TRY(catalog_delete(c->txn, id, err));

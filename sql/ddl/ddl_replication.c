@@ -4,9 +4,12 @@
 #include <string.h>
 
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/table_history.h"
 #include "sql/ddl/ddl_partition.h"
 #include "txn/admin/version.h"
+#include "txn/gateway/row_locks.h"
 
 /* No publication has this name. Changes of publications lock it, and those of tables share it
  * (LR1). It is the lock of the first database, and before cluster version 3 also of all others. */
@@ -17,6 +20,12 @@ static const char *membership_lock(const struct change *c, uint32_t database)
 {
     return database == CATALOG_THE_DATABASE ? MEMBERSHIP_LOCK
                                             : arena_printf(c->mem, "\377%u", database);
+}
+
+bool ddl_is_membership_lock(const struct change *c, catalog_row row)
+{
+    return row == row_of_name(CATALOG_PUBLICATIONS, MEMBERSHIP_LOCK) ||
+           row == row_of_name(CATALOG_PUBLICATIONS, membership_lock(c, c->env->database));
 }
 
 /* The database's own lock is taken in any case, to meet nodes that know of version 3 already. */
@@ -163,6 +172,81 @@ enum status ddl_note_rewrite(struct change *c, const struct table *was, const st
                         arena_printf(c->mem, "%u", t->indexes[0].id), err);
 }
 
+/* LR10: only a client's transaction block can mix a schema change with changes of rows. */
+static bool is_in_block(const struct change *c)
+{
+    return c->env->stmt != NULL && c->env->txn != NULL && c->env->deferred != NULL;
+}
+
+static bool is_tracked_for_publication(const struct change *c, const struct table *t)
+{
+    return t->changes && (t->changes_implied || is_published(c, t));
+}
+
+static enum status record_end(struct change *c, const struct table *was, struct table_event e,
+                              struct err *err)
+{
+    struct table named = *was;
+
+    e.table_id = was->id;
+    e.was = &named;
+    e.database = c->env->database;
+    /* A copy may bear the name of a schema that was renamed since, or that it has left. */
+    named.schema_name = catalog_schema_name(c->catalog, was->schema);
+    return table_event_record(c->txn, &e, err);
+}
+
+enum status ddl_record_table_event(struct change *c, const struct table *was, const struct table *t,
+                                   struct err *err)
+{
+    bool replaces = was != NULL && t != NULL && was->indexes[0].id != t->indexes[0].id;
+
+    if (!is_in_block(c) || c->env->stmt->kind == STMT_TRUNCATE ||
+        !is_tracked_for_publication(c, was != NULL ? was : t))
+        return ST_OK;
+    if (was == NULL)
+        return table_event_record(
+            c->txn, &(struct table_event){.kind = TABLE_CREATED, .table_id = t->id}, err);
+    /* Its later writes would have no steps, and would hide the earlier ones of the same rows. */
+    if (t != NULL && !is_tracked_for_publication(c, t))
+        return table_event_record(
+            c->txn, &(struct table_event){.kind = TABLE_UNRECORDED, .table_id = t->id}, err);
+    if (!replaces && !txn_has_steps(c->txn))
+        return ST_OK;
+    return record_end(c, was, (struct table_event){.kind = TABLE_CHANGED}, err);
+}
+
+enum status ddl_record_truncation(struct change *c, const struct truncate_stmt *s,
+                                  const struct table *const *tables, size_t n, struct err *err)
+{
+    const struct table_event e = {.kind = TABLE_TRUNCATED,
+                                  .statement = txn_write_mark(c->txn),
+                                  .options = (s->cascade ? TRUNCATE_CASCADE : 0U) |
+                                             (s->restart_identity ? TRUNCATE_RESTART : 0U)};
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < n; i++)
+        if (is_tracked_for_publication(c, tables[i]))
+            st = record_end(c, tables[i], e, err);
+    return st;
+}
+
+enum status ddl_record_schema_event(struct change *c, const struct object *schema, struct err *err)
+{
+    const char *name = catalog_schema_name(c->catalog, schema->id);
+    enum status st = ST_OK;
+
+    if (!is_in_block(c) || !txn_has_steps(c->txn) || strcmp(name, schema->name) == 0)
+        return ST_OK;
+    for (size_t i = 0; st == ST_OK && i < c->catalog->n_tables; i++) {
+        const struct table *t = ddl_latest(c, c->catalog->tables[i]);
+
+        if (t != NULL && t->schema == schema->id)
+            st = ddl_record_table_event(c, t, t, err);
+    }
+    return st;
+}
+
 static enum status check_identity_index(const struct change *c, const struct table *t,
                                         const struct index *ix, struct err *err)
 {
@@ -196,11 +280,57 @@ static enum status require_feature(const struct change *c, struct err *err)
     return cluster_require(c->env->space, FEATURE_LOGICAL_REPLICATION, &how, err);
 }
 
+/* A restore makes its copies unlogged one by one. */
+static bool is_staged(const struct change *c, const struct table *t)
+{
+    return is_staging_name(catalog_schema_name(c->catalog, t->schema));
+}
+
+/* Warns if the child keeps its parent from being unlogged. PostgreSQL refuses such statements, but
+ * release 0.2.0 accepts them, and treats all tables as logged. */
+static bool needs_logging(const struct change *c, const struct table *parent,
+                          const struct table *child)
+{
+    if (child == NULL || child->unlogged || child->id == parent->id || is_staged(c, parent) ||
+        is_staged(c, child))
+        return false;
+    ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+               "table \"%s\" is logged, because logged table \"%s\" references it", parent->name,
+               child->name);
+    return true;
+}
+
 /* Earlier cluster versions accept the word and ignore it, so that is no error. */
 void ddl_set_unlogged(const struct change *c, struct table *t, bool unlogged)
 {
     t->unlogged = unlogged && !catalog_is_temp(t->id) && t->query == NULL &&
                   version_allows(txn_cluster_version(c->env->space), FEATURE_UNLOGGED_TABLES);
+    for (size_t i = 0; t->unlogged && i < t->n_references; i++)
+        t->unlogged = t->references[i].inherited ||
+                      !needs_logging(c, t, ddl_latest_by_id(c, t->references[i].child));
+}
+
+enum status ddl_follow_logging(struct change *c, const struct table *t, struct err *err)
+{
+    const struct table *was = catalog_table_by_id(c->catalog, t->id);
+    enum status st = ST_OK;
+
+    if (was != NULL && was->unlogged == t->unlogged && was->next_index_id == t->next_index_id)
+        return ST_OK; /* it has no new constraint */
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const struct foreign_key *k = t->constraints[i].foreign;
+        const struct table *parent = k != NULL ? ddl_latest_by_id(c, k->parent) : NULL;
+        struct table *copy;
+
+        if (parent == NULL || !parent->unlogged || !needs_logging(c, parent, t))
+            continue;
+        copy = table_copy(c, parent, 0);
+        copy->unlogged = false;
+        TRY(put_table(c, copy, err));
+        TRY(ddl_follow_logging(c, copy, err));
+    }
+out:
+    return st;
 }
 
 /* Cluster version 1 accepts the clause and ignores it, so that is no error. */

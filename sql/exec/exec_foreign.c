@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/bind/routine.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
 #include "sql/exec/exec_foreign_batch.h"
 #include "sql/exec/exec_foreign_find.h"
@@ -35,6 +37,7 @@ struct foreign *foreign_new(const struct foreign_env *e)
     struct foreign *f = arena_zalloc(e->mem, sizeof *f);
 
     f->e = *e;
+    f->end = SIZE_MAX;
     buffer_init_apart(&f->events, e->spill_dir, e->note_mem, 1);
     arena_init_shared(&f->event_mem, e->note_mem->budget, e->note_mem->shared);
     arena_init_shared(&f->found_mem, e->note_mem->budget, e->note_mem->shared);
@@ -178,6 +181,12 @@ static bool is_enforced(const struct foreign *f, const struct table *t, const st
     return !off || k->foreign->interleaved;
 }
 
+/* A dump may have the rows of an interleaved table before those of its parent. */
+static bool is_checked_later(const struct foreign *f, const struct constraint *k)
+{
+    return is_awaited_interleaving(k) && !routine_bodies_are_checked(f->e.env);
+}
+
 /* The constraints on both sides of a table, looked up once. */
 static const struct sides *sides_of(struct foreign *f, const struct table *t)
 {
@@ -200,7 +209,7 @@ static const struct sides *sides_of(struct foreign *f, const struct table *t)
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
         if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY &&
-            is_enforced(f, t, &t->constraints[i]))
+            is_enforced(f, t, &t->constraints[i]) && !is_checked_later(f, &t->constraints[i]))
             s->parents[s->n_parents++] = link_of(f, t, &t->constraints[i], NULL);
     }
     s->keys = arena_alloc(f->e.mem, (t->n_indexes + 1) * sizeof *s->keys);
@@ -280,6 +289,8 @@ enum status foreign_note(struct foreign *f, const struct table *t, const struct 
             TRY(note_child(f, l, fresh, err));
     }
     TRY(note_keys(f, s, false, old, fresh, err));
+    if (f->e.run != NULL && f->e.run->triggers != NULL)
+        TRY(triggers_end_row(f->e.run, t->id, err));
     arena_reset(f->e.row_mem);
 out:
     return st;
@@ -389,6 +400,27 @@ static enum status check_parent_unseen(struct foreign *f, const struct event *e,
     if (st == ST_OK)
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                        "could not serialize access due to concurrent delete");
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+/* KEY SHARE does not keep a key missing. A serializable transaction that can go on after the error
+ * has read that it is, so it needs a lock on the row. The parent may arrive during that wait. */
+static enum status keep_parent_missing(struct foreign *f, const struct event *e, bool *io_missing,
+                                       struct err *err)
+{
+    struct txn *t = f->e.txn;
+    struct bytes value;
+    size_t depth;
+    enum status st;
+
+    if (e->mixed || f->e.lock != TXN_LOCK_SHARED || txn_isolation_of(t) != TXN_SERIALIZABLE)
+        return ST_OK;
+    depth = txn_savepoint(t);
+    txn_release(t, depth);
+    if (depth == 1) /* it has none of its own, so the error ends it */
+        return ST_OK;
+    st = txn_get_newest(t, e->parent_key, TXN_LOCK_SHARED, f->e.row_mem, &value, err);
+    *io_missing = st != ST_OK;
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
@@ -511,6 +543,8 @@ static enum status settle_children(struct foreign *f, struct event *const *event
         if (!events[i]->mixed)
             TRY(still_refers(f, events[i], &refers, err));
         if (refers)
+            TRY(keep_parent_missing(f, events[i], &refers, err));
+        if (refers)
             TRY(check_parent_unseen(f, events[i], err));
         if (refers)
             TRY(f->e.orphan != NULL
@@ -530,26 +564,35 @@ bool event_may_wait(const struct foreign *f, const struct event *e)
            (e->kind != EVENT_PARENT || event_action(e) == FK_NO_ACTION);
 }
 
+static struct foreign *new_deferred(struct foreign_env env)
+{
+    env.deferred = NULL;
+    env.run = NULL;
+    env.freed = NULL; /* the statement's, and the transaction ends then */
+    env.mem = run_pool_take(env.pool);
+    env.note_mem = run_pool_take(env.pool);
+    env.row_mem = run_pool_take(env.pool);
+    return foreign_new(&env);
+}
+
+static enum status copy_event(struct foreign *to, const struct event *e, struct err *err)
+{
+    const struct link *l = e->link;
+    struct event copy = *e;
+
+    copy.link = e->kind == EVENT_KEY ? link_of_key(to, l->child, l->key)
+                                     : link_of(to, l->child, l->constraint, l->parent);
+    return event_add(to, &copy, err);
+}
+
 /* Whatever comes of the row in the meantime: it is looked at again when its turn comes. */
 static enum status defer(struct foreign *f, const struct event *e, struct err *err)
 {
     struct deferred_checks *d = f->e.deferred;
-    struct foreign_env env = f->e;
-    const struct link *l = e->link;
-    struct event copy = *e;
 
-    if (d->foreign == NULL) {
-        env.deferred = NULL;
-        env.run = NULL;
-        env.freed = NULL; /* the statement's, and the transaction ends then */
-        env.mem = run_pool_take(env.pool);
-        env.note_mem = run_pool_take(env.pool);
-        env.row_mem = run_pool_take(env.pool);
-        d->foreign = foreign_new(&env);
-    }
-    copy.link = e->kind == EVENT_KEY ? link_of_key(d->foreign, l->child, l->key)
-                                     : link_of(d->foreign, l->child, l->constraint, l->parent);
-    return event_add(d->foreign, &copy, err);
+    if (d->foreign == NULL)
+        d->foreign = new_deferred(f->e);
+    return copy_event(d->foreign, e, err);
 }
 
 static void free_deferred(struct foreign *f)
@@ -608,6 +651,64 @@ enum status deferred_settle(struct deferred_checks *d, bool all, bool keep, stru
     return st;
 }
 
+/* Returns whether a check refers to a partitioned table. The result is false if ROLLBACK TO has
+ * taken away a table or key that one of them refers to. */
+static bool can_route(const struct foreign *f, const struct catalog *now)
+{
+    bool has_partitions = false;
+
+    for (const struct link *l = f->links; l != NULL; l = l->next) {
+        const struct foreign_key *k = l->foreign;
+        const struct table *parent = k != NULL ? catalog_table_by_id(now, k->parent) : NULL;
+
+        if (k != NULL && (parent == NULL || table_key_of(parent, k->parent_columns, k->n) == NULL))
+            return false;
+        has_partitions |= parent != NULL && parent->partitioning != NULL;
+    }
+    return has_partitions;
+}
+
+static enum status route_event(struct foreign *to, struct event *e, struct err *err)
+{
+    const struct link *l = e->link;
+    struct datum *child;
+    enum status st;
+
+    if (e->kind != EVENT_CHILD || e->mixed || l->named->parent->partitioning == NULL)
+        return copy_event(to, e, err);
+    arena_reset(to->e.row_mem);
+    child = arena_zalloc(to->e.row_mem, l->child->n_columns * sizeof *child);
+    for (size_t i = 0; i < l->n; i++)
+        child[l->columns[i]] = e->values[i];
+    e->link = link_of(to, l->child, l->constraint, NULL);
+    TRY(set_parent_key(to, child, e, err));
+    TRY(event_add(to, e, err));
+out:
+    return st;
+}
+
+enum status deferred_route(struct deferred_checks *d, const struct catalog *now, struct err *err)
+{
+    struct foreign *f = d->foreign, *routed;
+    struct foreign_env env = f->e;
+    struct event e;
+    enum status st = ST_OK;
+
+    if (env.catalog == now || !can_route(f, now))
+        return ST_OK;
+    env.catalog = now;
+    routed = new_deferred(env);
+    for (size_t at = 0; at < f->events.n;) {
+        arena_reset(&f->event_mem);
+        TRY(event_read(f, &at, &f->event_mem, &e, err));
+        TRY(route_event(routed, &e, err));
+    }
+    d->foreign = routed;
+out:
+    free_deferred(st == ST_OK ? f : routed);
+    return st;
+}
+
 bool deferred_looks_at(const struct deferred_checks *d, uint32_t table)
 {
     /* The list of deferred checks has links for these alone. */
@@ -650,7 +751,7 @@ static enum status settle_batch(struct foreign *f, struct event *first, size_t *
     enum status st = ST_OK;
 
     batch[0] = first;
-    for (size_t at = *io_at; at < f->events.n && n < n_max; *io_at = at) {
+    for (size_t at = *io_at; at < f->events.n && at < f->end && n < n_max; *io_at = at) {
         struct event *e = arena_alloc(&f->event_mem, sizeof *e);
 
         TRY(event_read(f, &at, &f->event_mem, e, err));
@@ -688,6 +789,30 @@ static enum status settle_next(struct foreign *f, struct err *err)
     }
     f->at = next;
 out:
+    return st;
+}
+
+size_t foreign_position(const struct foreign *f)
+{
+    return f->events.n;
+}
+
+enum status foreign_settle_before(struct foreign *f, size_t end, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (f->at >= f->events.n || f->at >= end)
+        return ST_OK;
+    f->end = end;
+    while (st == ST_OK && f->at < f->events.n && f->at < end &&
+           (end != SIZE_MAX || !triggers_are_queued(f->e.run))) {
+        st = settle_next(f, err);
+        if (st == ST_OK)
+            st = limit_time(f->e.env, err);
+    }
+    f->end = SIZE_MAX;
+    batch_end(f); /* a trigger may change the rows that it has read */
+    txn_prefetch_clear(f->e.txn);
     return st;
 }
 

@@ -32,6 +32,10 @@ void deferred_set(struct deferred_checks *d, const struct reference *one, bool w
  * satisfied them. 23503. */
 enum status deferred_settle(struct deferred_checks *d, bool all, bool keep,
                             struct err *err) MRD_CHECKED;
+/* Must precede that. The parent of a check may have arrived in a partition that did not exist when
+ * the child was written. The checks keep the catalog, as they do those of their statements. */
+enum status deferred_route(struct deferred_checks *d, const struct catalog *now,
+                           struct err *err) MRD_CHECKED;
 void deferred_forget(struct deferred_checks *d); /* the transaction is over */
 /* Does a check that waits look at the table? It knows it as it was when the row was written. */
 bool deferred_looks_at(const struct deferred_checks *d, uint32_t table);
@@ -76,6 +80,11 @@ enum status foreign_note_move(struct foreign *f, const struct table *from, const
                               struct err *err) MRD_CHECKED;
 /* 23503. The transaction's newest writes must be in sight: no view is in use. */
 enum status foreign_settle(struct foreign *f, struct err *err) MRD_CHECKED;
+/* For a run with AFTER triggers, which fire between the events. Returns the position after the last
+ * event that was noted. */
+size_t foreign_position(const struct foreign *f);
+/* Settles the events before a position. SIZE_MAX: all, but it stops once a trigger is queued. */
+enum status foreign_settle_before(struct foreign *f, size_t end, struct err *err) MRD_CHECKED;
 void foreign_free(struct foreign *f); /* NULL is fine */
 
 /* Can a column of type `child` refer to one of type `parent`? */

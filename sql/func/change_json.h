@@ -24,4 +24,8 @@ void change_json_put_key(const struct change_json *x, const struct datum *v, str
 /* Takes the result of converting the document to jsonb. True: write the document again. */
 bool change_json_retries(struct change_json *x, enum status st, const struct err *err);
 
+/* The system column that holds a row's `key`, also where that is a hidden row id. */
+#define CHANGE_KEY_COLUMN "meridian.key"
+extern const struct func func_change_key; /* (table id, key parts ...) */
+
 #endif

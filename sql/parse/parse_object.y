@@ -18,6 +18,18 @@ sequence(A) ::= ALTER SEQUENCE opt_if_exists(E) relation(R) sequence_options(L).
     *s = (struct sequence_stmt){.name = R, .if_exists = E != 0, .options = L};
     A = stmt_new(p, STMT_ALTER_SEQUENCE, s);
 }
+/* Every sequence is durable, and none is published, so this changes nothing. */
+sequence(A) ::= ALTER SEQUENCE opt_if_exists(E) relation(R) SET logging. {
+    struct sequence_stmt *s = arena_zalloc(p->mem, sizeof *s);
+
+    *s = (struct sequence_stmt){.name = R, .if_exists = E != 0};
+    A = stmt_new(p, STMT_ALTER_SEQUENCE, s);
+}
+logging ::= UNLOGGED.
+logging ::= ID(W). {
+    if (strcmp(W.str, "logged") != 0)
+        parser_syntax_error(p, &W);
+}
 sequence(A) ::= SECURITY ID(W) FOR ID(P) ON SEQUENCE relation(R) IS SCONST(L). {
     A = sequence_label_new(p, W, P, R, L);
 }
@@ -299,8 +311,9 @@ opt_attributes(A) ::= attributes(A).
 attributes(A) ::= attribute(X). { A = attribute_add(p, NULL, X); }
 attributes(A) ::= attributes(L) COMMA attribute(X). { A = attribute_add(p, L, X); }
 %type attribute {struct alter_action *}
-attribute(A) ::= colid(N) typename(T) opt_collate. {
+attribute(A) ::= colid(N) typename(T) opt_collate(C). {
     A = action_new(p, ALTER_ADD_COLUMN, N, N.pos);
+    A->collation = C;
     A->type = T;
 }
 %type attribute_actions {struct type_stmt *}
@@ -314,8 +327,9 @@ attribute_action(A) ::= DROP(T) attribute_word opt_if_exists(E) colid(N). {
     A = action_new(p, ALTER_DROP_COLUMN, N, T.pos);
     A->if_exists = E != 0;
 }
-attribute_action(A) ::= ALTER(T) attribute_word colid(N) opt_set_data TYPE typename(Y) opt_collate. {
+attribute_action(A) ::= ALTER(T) attribute_word colid(N) opt_set_data TYPE typename(Y) opt_collate(C). {
     A = action_new(p, ALTER_TYPE, N, T.pos);
+    A->collation = C;
     A->type = Y;
 }
 attribute_word ::= ID(W). { attribute_word(p, W); }

@@ -8,9 +8,9 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "sql/bind/kept.h"
-#include "sql/bind/result_domain.h"
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
@@ -21,6 +21,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_quota.h"
+#include "txn/tables/table_locks.h"
 
 /* The rows of CREATE TABLE AS, read before the schema changes. One part in so many of the statement's memory is for them, the rest go to a file. */
 enum { GATHERED_PART = 4 };
@@ -99,8 +100,8 @@ static enum status check_name(struct session *s, const struct create_as_stmt *t,
 }
 
 /* The query p has ended with st: takes its columns, or reports why its rows were not all taken. */
-static enum status end_gathering(const struct prepared *p, enum status st, struct gathered *g,
-                                 struct err *err)
+static enum status end_gathering(const struct prepared *p, bool is_past, enum status st,
+                                 struct gathered *g, struct err *err)
 {
     struct column_desc *columns;
 
@@ -113,6 +114,8 @@ static enum status end_gathering(const struct prepared *p, enum status st, struc
     for (size_t i = 0; i < p->n_cols; i++) {
         columns[i] = p->cols[i];
         columns[i].name = arena_strdup(&g->mem, p->cols[i].name);
+        if (is_past) /* the checks of a domain may have changed since */
+            columns[i].decl = (struct type_decl){.collation = columns[i].decl.collation};
     }
     g->rows.columns = columns;
     g->rows.n_columns = p->n_cols;
@@ -138,38 +141,10 @@ static enum status gather_from_past(struct session *s, const struct create_as_st
             st = past_query_next(q, &row, err);
         while (st == ST_OK && gather_row(g, row, plan->n_cols));
     }
-    st = end_gathering(plan, st == ST_NOTFOUND ? ST_OK : st, g, err);
+    st = end_gathering(plan, true, st == ST_NOTFOUND ? ST_OK : st, g, err);
 out:
     past_query_free(q);
     return session_check_timeout(s, st, err);
-}
-
-/* Gives the gathered columns their domains. The query is bound again for that, because planning
- * has merged its views into it and lost their casts. */
-static enum status declare_columns(struct session *s, const struct prepared *p, struct gathered *g,
-                                   struct err *err)
-{
-    struct column_desc *columns = (struct column_desc *)(uintptr_t)g->rows.columns; /* g's own */
-    struct bind_params params = {.types = p->types, .n = p->n_params, .variables = p->variables};
-    struct arena *mem = run_pool_take(&s->pool);
-    struct bind_options opts = {
-        .catalog = p->catalog, .env = &s->env, .mem = mem, .params = &params};
-    struct bound bound;
-    enum status st = bind_stmt(&opts, p->stmt, &bound, err);
-
-    for (size_t i = 0; st == ST_OK && i < g->rows.n_columns; i++)
-        columns[i].type = result_declared_type(bound.query, i);
-    run_pool_give(&s->pool, mem);
-    return st;
-}
-
-static bool has_domains(const struct catalog *c)
-{
-    for (size_t i = 0; i < c->n_objects; i++) {
-        if (c->objects[i].domain != NULL)
-            return true;
-    }
-    return false;
 }
 
 static enum status gather_from(struct session *s, const struct create_as_stmt *t,
@@ -190,9 +165,7 @@ static enum status gather_from(struct session *s, const struct create_as_stmt *t
         TRY(keep_writes(s, err));
     if (!t->no_data && !g->skip)
         st = session_run_planned(s, p, params, &out, NULL, &count, err);
-    TRY(end_gathering(p, st, g, err));
-    if (t->kind == CREATE_AS_TABLE && p->stmt->kind == STMT_SELECT && has_domains(p->catalog))
-        TRY(declare_columns(s, p, g, err));
+    TRY(end_gathering(p, false, st, g, err));
 out:
     return st;
 }
@@ -365,6 +338,7 @@ void session_forget_own_catalog(struct session *s)
         catalog_unref(s->catalog);
         session_use_catalog(s, s->committed);
         s->committed = NULL;
+        buf_fini(&s->redo_changes);
     }
     if (s->replaced != NULL)
         drop_replaced(s, true);
@@ -406,15 +380,26 @@ out:
     return st;
 }
 
+static enum status attempt_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
+                                    int attempt, struct err *err)
+{
+    enum status st;
+
+    txn_set_repeatable(s->txn, session_may_begin_again(s) && attempt < TABLE_REPEATS_MAX);
+    st = try_in_block(s, env, stmt, err);
+    txn_set_repeatable(s->txn, false);
+    return st;
+}
+
 static enum status change_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                                    struct err *err)
 {
-    enum status st = try_in_block(s, env, stmt, err);
+    enum status st = attempt_in_block(s, env, stmt, 0, err);
 
     for (int i = 1; st == ST_ABORT && session_may_begin_again(s) && i < AUTOCOMMIT_TRIES; i++) {
         TRY(session_begin_again(s, err));
         session_back_off(s, i);
-        st = try_in_block(s, env, stmt, err);
+        st = attempt_in_block(s, env, stmt, i, err);
     }
     s->touched = true;
 out:
@@ -529,6 +514,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
 
     arena_init(&rows.mem, s->pool.budget);
     session_thin_catalogs(s);
+    TRY(triggers_settle_callers(session_routine_caller(s), err));
     TRY(session_catalog(s, err)); /* says who runs it */
     TRY(check_writable(s, stmt, err));
     TRY(session_check_building(s, stmt, err));
@@ -540,6 +526,8 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     if (in_block && stmt->kind == STMT_DATABASE && stmt->database->act <= DATABASE_DROP)
         return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                        "%s cannot run inside a transaction block", stmt_tag(stmt));
+    if (stmt->kind == STMT_PLACEMENT)
+        TRY(s->db->hooks->check_placement(s, stmt->placement->policy, err));
     TRY(session_is_temp(s, stmt, &temp, err));
     TRY(temp ? restriction_check_temp(s, err) : ST_OK);
     s->last = false;

@@ -4,6 +4,7 @@
 
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
 #include "sql/session/session_int.h"
@@ -240,8 +241,10 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct object *o = &c->objects[i];
 
-        if (o->kind == OBJECT_SETTING && o->schema == of && strncmp(o->name, prefix, n) == 0 &&
-            session_start_value(s, o->name + n, o->comment, NULL) != ST_OK)
+        if (o->kind != OBJECT_SETTING || o->schema != of || strncmp(o->name, prefix, n) != 0)
+            continue;
+        session_note_default(s, o->name + n);
+        if (session_start_value(s, o->name + n, o->comment, NULL) != ST_OK)
             continue; /* it does not fit any more: the default stays */
     }
 }
@@ -250,6 +253,7 @@ void session_begin_settings(struct session *s, const char *application_name)
 {
     struct catalog *c = catalog_cache_last(s->db->cache); /* who asked for the login has read it */
     const struct object *role = c == NULL ? NULL : roles_find(c, NULL, s->user);
+    char here[ROLE_SETTING_PREFIX_MAX];
 
     if (c != NULL) {
         begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL);
@@ -257,10 +261,11 @@ void session_begin_settings(struct session *s, const char *application_name)
     }
     if (role != NULL) {
         begin_with(s, c, role->id, SETTING_PLAIN);
-        if (s->database == CATALOG_THE_DATABASE)
-            begin_with(s, c, role->id, SETTING_HERE);
+        begin_with(s, c, role->id, role_setting_prefix(s->database, here));
     }
-    if (application_name != NULL)
+    if (application_name != NULL) {
         settings_name_program(s->settings, application_name);
+        session_forget_default(s, "application_name");
+    }
     catalog_unref(c);
 }

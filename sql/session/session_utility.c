@@ -13,12 +13,14 @@
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
+#include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_explain.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_lock_table.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_restore.h"
 #include "sql/session/session_text_rules.h"
 #include "sql/session/session_trigger.h"
 #include "sql/sysviews/status_tables.h"
@@ -512,14 +514,17 @@ static enum status do_txn(struct session *s, const struct txn_stmt *t, char *tag
 static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                           struct err *err)
 {
+    bool done;
+    enum status st = session_restore_interleaving(s, stmt, &done, err);
+
+    if (st != ST_OK || done)
+        return st;
     if (session_is_restore_ddl(stmt))
         return session_restore_ddl(s, stmt, err);
-    if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL) {
-        enum status st = session_check_setting(s, stmt->role->setting, err);
-
-        if (st != ST_OK)
-            return st;
-    }
+    if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL)
+        st = session_check_setting(s, stmt->role->setting, err);
+    if (st != ST_OK)
+        return st;
     if (stmt->kind == STMT_TRUNCATE)
         return session_truncate(s, stmt, tag, size, err);
     return stmt->kind == STMT_CREATE_SCHEMA ? session_create_schema(s, stmt, tag, size, err)
@@ -544,6 +549,7 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
                             const struct row_out *out, char *tag, size_t tag_size, struct err *err)
 {
     struct given_params outer = s->given;
+    struct redo_mark redo;
     enum status st = session_authorize(s, p->stmt, err);
 
     if (st == ST_OK)
@@ -555,7 +561,9 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     set_tag(tag, tag_size, stmt_tag(p->stmt));
     s->given = (struct given_params){p->types, p->declared, params,
                                      params == NULL ? 0 : p->n_params, p->variables};
+    redo = redo_begin_utility(s);
     st = dispatch(s, p, params, out, tag, tag_size, err);
+    redo_end_utility(s, redo, p->stmt, st);
     s->given = outer;
     return st;
 }

@@ -99,8 +99,16 @@ void pg_put_created_with_table(struct datum *cell, const struct virtual_source *
                                struct arena *mem);
 /* Returns whether a dump creates the table's indexes with the table. */
 bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t);
+/* Returns whether a dump needs the index that `r` names before it loads rows. pg_dump cannot put a
+ * default after an index, so the index is then created with its table. */
+struct ref;
+bool pg_needs_index_early(const struct catalog *c, const struct func_env *env,
+                          const struct object *from, const struct ref *r);
+/* Returns whether a dump creates the table's primary key with the table, for an interleaving. */
+bool pg_creates_key(const struct func_env *env, const struct table *t);
 /* Returns "placement=..." for the database's policy, or NULL. */
-const char *pg_placement_setting(const struct virtual_source *from, struct arena *mem);
+const char *pg_placement_setting(const struct virtual_source *from, uint32_t database,
+                                 struct arena *mem);
 
 /* pg_opclass.c: the operator class that orders index keys of this type; 0 if there is none. */
 uint32_t pg_opclass_of(enum sql_type type);
@@ -130,6 +138,11 @@ struct pg_layout {
     uint32_t collation;
 };
 struct pg_layout pg_layout(enum sql_type t);
+
+static inline uint32_t pg_column_collation(const struct column *c)
+{
+    return c->collation != 0 ? c->collation : pg_layout(c->type).collation;
+}
 
 /* pg_extension.c: the oid of the schema that an extension is installed in. */
 uint32_t pg_extension_schema(const struct object *installed);

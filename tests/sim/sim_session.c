@@ -225,24 +225,13 @@ static enum status read_some(struct session *s, struct txn *t, struct err *err)
 
 /* -------- writes -------- */
 
-static enum status refer_to_parent(struct session *s, struct txn *t, struct err *err)
-{
-    uint8_t k = 'a' + PARENT;
-    struct mvcc_item item = {.key = key_bytes(&k)};
-    size_t n;
-
-    /* A read of an own write takes no KEY SHARE lock. */
-    return txn_get_many(t, &item, 1,
-                        s->own[PARENT].there ? TXN_LOCK_KEY_UPDATE : TXN_LOCK_KEY_SHARE, &s->mem,
-                        &n, err);
-}
-
 static enum status put(struct session *s, struct txn *t, uint32_t key, uint64_t value,
                        struct err *err)
 {
     uint8_t k = (uint8_t)('a' + key);
     struct buf b = {0};
-    enum status st = key == CHILD && s->world->prof.references ? refer_to_parent(s, t, err) : ST_OK;
+    enum status st =
+        key == CHILD && s->world->prof.references ? row_locks_refer(s, t, PARENT, err) : ST_OK;
 
     if (st != ST_OK)
         return st;
@@ -503,6 +492,8 @@ static enum status begin(struct session *s, struct txn_options *o, struct txn **
         txn_set_schema(*out, &lease);
         s->x.schema = lease.from;
     }
+    if (o->age == LOCK_AGE_OF_JOB) /* T40 relies on that */
+        txn_set_lock_timeout(*out, 3 * (int64_t)NS_PER_S);
     if (rng_chance(&w->rng, 0.1))
         txn_set_lock_timeout(*out, rng_between(&w->rng, NS_PER_MS, 500 * NS_PER_MS));
 out:
@@ -727,7 +718,7 @@ static enum status merge(struct session *s, struct err *err)
 static enum status run_job(struct session *s, struct err *err)
 {
     struct world *w = s->world;
-    tstamp age = 0;
+    tstamp age = w->prof.table_locks && rng_chance(&w->rng, 0.1) ? LOCK_AGE_OF_JOB : 0; /* T40 */
     enum status st = ST_OK;
 
     if (s->job.kind == JOB_ASK)

@@ -12,6 +12,7 @@
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/probe.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/gateway/staging.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
@@ -238,9 +239,13 @@ void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_
     if (t->mode != TXN_READ_WRITE || is_lockless(op))
         return;
     op->rq.ref = t->ref;
-    if (t->n_savepoints != 0 &&
-        (kind == REQUEST_GET || kind == REQUEST_GETS || kind == REQUEST_LOCK_KEYS))
+    if (t->n_savepoints != 0 && (kind == REQUEST_GET || kind == REQUEST_GETS ||
+                                 kind == REQUEST_LOCK_KEYS || kind == REQUEST_SCAN)) {
         op->rq.ref.terms.savepoint = txn_lock_savepoint(t);
+        /* A schema change, which runs under a savepoint, has guarded the parents that it checks. */
+        if (t->refers_early && txn_has_lock_terms(t))
+            op->rq.ref.terms.promises = LOCK_GUARD_SUFFICES;
+    }
 }
 
 /* Its leader must hear of it from now on; also this node's, which may hand over. */
@@ -698,7 +703,8 @@ static enum status check_writable(const struct txn *t, struct err *err)
     return st;
 }
 
-enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
+static enum status lock_key(struct txn *t, struct bytes key, enum txn_lock lock, uint32_t savepoint,
+                            struct err *err)
 {
     enum status st;
 
@@ -706,9 +712,19 @@ enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, st
         return txn_usable(t, err);
     TRY(check_writable(t, err));
     TRY(txn_check_key(key, err));
-    TRY(lock_any(t, key, txn_lock_mode(t, lock), 0, err));
+    TRY(lock_any(t, key, txn_lock_mode(t, lock), savepoint, err));
 out:
     return st;
+}
+
+enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
+{
+    return lock_key(t, key, lock, 0, err);
+}
+
+enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
+{
+    return lock_key(t, key, lock, t->n_savepoints != 0 ? txn_lock_savepoint(t) : 0, err);
 }
 
 enum status txn_schema_change(struct txn *t, const struct schema_scope *rows, struct err *err)
@@ -759,7 +775,7 @@ enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *
     if (range == NULL)
         txn_want(t, key);
     TRY(txn_validate(t, err));
-    if (range != NULL) /* nobody waits there for a row that moves */
+    if (range != NULL && !mvcc_note_is_step(to)) /* nobody waits there for a row that moves */
         return private_write(
             t, range, &(struct record_write){.key = key, .value = value, .tombstone = tombstone},
             err);

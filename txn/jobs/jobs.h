@@ -63,8 +63,13 @@ struct job {
     tstamp lease;         /* until then nobody else does */
     tstamp created, ended;
     struct err error; /* of a failed one */
+    /* Of a failed one, if that has only the beginning of its texts: them all, in the form of
+     * err_put_whole_texts(). Otherwise empty. */
+    struct bytes whole_error;
 };
 
+/* Returns the whole message of the job's error. */
+const char *job_error_message(const struct job *job, struct arena *mem);
 bool job_ended(const struct job *job);
 const char *job_state_name(enum job_state state); /* "running", "paused" ... */
 
@@ -78,6 +83,7 @@ struct job_slice {
     struct arena *mem; /* lives as long as the slice */
     tstamp now;        /* when it began: at or above true time then */
     uint32_t pace;     /* the kind's, kept from slice to slice in memory: 0 at first */
+    struct buf bound;  /* likewise: a key, empty at first */
     tstamp age; /* of the first attempt at this slice: it grows older until it gets through */
     /* For txn_options.cancel: the job was paused, cancelled or taken over, or the node stops. */
     const bool *stop;

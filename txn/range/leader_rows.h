@@ -20,6 +20,10 @@ enum status leader_row_survives(struct leader *l, struct mvcc_item *item, tstamp
 /* As that, for applied versions only, of a row whose lock another transaction holds. */
 enum status leader_locked_row_survives(struct leader *l, struct mvcc_item *item, tstamp after,
                                        struct arena *mem, struct err *err) MRD_CHECKED;
+/* The commit is applied. Those who wait for a row that it has deleted or moved ask again, since the
+ * lock may have gone to a transaction that puts another row there. */
+struct lcommit;
+void leader_wake_row_waiters_locked(struct leader *l, const struct lcommit *c);
 /* Releases the locks on the key that only requests with ref's claim have asked for. */
 enum status leader_drop_claim(struct leader *l, struct leader_ref *ref, struct bytes key,
                               struct err *err) MRD_CHECKED;
@@ -36,6 +40,10 @@ struct leader_awaiting {
  * are not locked afterwards. */
 enum status leader_await_rows(struct leader *l, struct leader_ref *ref, struct leader_awaiting *io,
                               struct leader_wait *w, struct err *err) MRD_CHECKED;
+
+/* For a parked request that would give up its lock. If only jobs are in its way, it leaves the
+ * queue but stays parked until one of them ends, and the result is true (T40). */
+bool leader_awaits_job(struct leader *l, struct leader_wait *w);
 
 /* Releases the locks whose savepoint is at least `since`, unless a later request has arrived. */
 enum status leader_unlock_since(struct leader *l, struct leader_ref *ref, uint32_t since,

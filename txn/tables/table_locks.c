@@ -13,7 +13,7 @@ void txn_tables_init(struct txn_tables *tables)
     tables->items = tables->room;
     tables->cap = TABLE_LOCKS_INLINE;
     tables->n = tables->n_granted = 0;
-    tables->is_awaited = tables->gives_way = tables->has_barriers = false;
+    tables->is_awaited = tables->gives_way = tables->can_repeat = tables->has_barriers = false;
 }
 
 bool txn_has_table_lock(const struct txn *t, struct table_lock lock)
@@ -26,6 +26,19 @@ bool txn_has_table_lock(const struct txn *t, struct table_lock lock)
             return true;
     }
     return false;
+}
+
+bool txn_has_strong_table_lock(const struct txn *t)
+{
+    for (size_t i = 0; i < t->tables.n; i++)
+        if (t->tables.items[i].lock.mode > TABLE_ROW_EXCLUSIVE)
+            return true;
+    return false;
+}
+
+void txn_set_repeatable(struct txn *t, bool can_repeat)
+{
+    t->tables.can_repeat = can_repeat;
 }
 
 void txn_give_way_at_tables(struct txn *t)
@@ -170,6 +183,7 @@ void tables_find_barriers(const struct txn *t, const struct table_lock *locks, s
         if (i < n && (!tables_block(t, b, NULL) || MUTATED(table_holder_waits_at_barrier)))
             blockers_add(io, b->owner, locks[i]);
     }
+    io->are_barriers = true;
 }
 
 /* A barrier is counted before it searches the lists. So either it finds these locks, or this
@@ -189,6 +203,20 @@ static bool try_without_barriers(struct txn *t, const struct table_lock *locks, 
     return is_free;
 }
 
+/* Returns the barrier after which the transaction's requests stand in the queue. With a strong lock
+ * it goes ahead of those that still wait here, which may do so for a writer that waits for it. */
+static uint64_t place_locked(const struct txn *t)
+{
+    const struct gateway_tables *g = &t->s->tables;
+    const struct barrier *b = g->barriers;
+
+    if (!t->tables.has_barriers || MUTATED(table_holder_queues_last))
+        return g->serial;
+    while (b != NULL && !b->is_clear)
+        b = b->next;
+    return b != NULL ? b->serial : 0;
+}
+
 static void enqueue(struct txn *t, const struct table_lock *locks, size_t n)
 {
     struct gateway_tables *g = &t->s->tables;
@@ -196,7 +224,7 @@ static void enqueue(struct txn *t, const struct table_lock *locks, size_t n)
 
     pthread_mutex_lock(&g->mu);
     pthread_mutex_lock(&list->mu);
-    append_locked(t, list, locks, n, g->serial);
+    append_locked(t, list, locks, n, place_locked(t));
     pthread_mutex_unlock(&list->mu);
     pthread_mutex_unlock(&g->mu);
 }
