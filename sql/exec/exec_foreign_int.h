@@ -93,6 +93,11 @@ enum status keep_parents(struct foreign *f, struct event *const *events, size_t 
                          struct err *err) MRD_CHECKED;
 /* Returns whether the event is deferred to the end of the transaction. */
 bool event_may_wait(const struct foreign *f, const struct event *e);
+enum status set_parent_key(struct foreign *f, const struct datum *child, struct event *io,
+                           struct err *err) MRD_CHECKED;
+
+/* exec_foreign_deferred.c */
+enum status defer_event(struct foreign *f, const struct event *e, struct err *err) MRD_CHECKED;
 
 /* exec_foreign_link.c */
 /* Returns the link of the constraint to `parent`, which is the table that it names or a partition

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "sql/catalog/names.h"
+#include "sql/expr/expr_shape.h"
 #include "sql/func/agg_within.h"
 #include "sql/func/func_array.h"
 #include "sql/func/func_extension.h"
@@ -12,16 +13,6 @@
 #include "sql/parse/collation.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
-
-/* What an expression looks like to the one around it. */
-enum shape {
-    SHAPE_CLOSED, /* a name, a constant, a call: nothing can be misread */
-    SHAPE_CAST,
-    SHAPE_OPERATOR,
-    SHAPE_TEST,  /* IS NULL and its like, subqueries */
-    SHAPE_ARRAY, /* = ANY (...) */
-    SHAPE_LOGIC
-};
 
 /* A print under way. */
 struct printer {
@@ -37,91 +28,10 @@ static void put(struct printer *p, const char *s)
     buf_put(p->text.buf, s, strlen(s));
 }
 
-static bool is_sign(const char *name)
-{
-    return strchr("+-*/%<=>!~|&#^@?", name[0]) != NULL;
-}
-
-static bool is_subscript(const struct bx *e)
-{
-    return e->func.func == &func_array_item || e->func.func == &func_array_slice;
-}
-
-static enum shape shape_of(const struct bx *e)
-{
-    switch (e->kind) {
-    case BX_AND:
-    case BX_OR:
-    case BX_NOT:
-        return SHAPE_LOGIC;
-    case BX_TEST:
-    case BX_DISTINCT:
-    case BX_SUBQUERY:
-        return SHAPE_TEST;
-    case BX_IN:
-        return e->in.n == 1 ? SHAPE_OPERATOR : SHAPE_ARRAY;
-    case BX_ANY:
-        return SHAPE_ARRAY;
-    case BX_CAST:
-    case BX_TYPMOD:
-        return SHAPE_CAST;
-    case BX_FUNC:
-        return is_sign(e->func.func->name) && e->func.func != &func_array_of && !is_subscript(e)
-                   ? SHAPE_OPERATOR
-                   : SHAPE_CLOSED;
-    case BX_CONST:
-    case BX_PARAM:
-    case BX_VAR:
-    case BX_CASE:
-    case BX_COALESCE:
-    case BX_NULLIF:
-    case BX_MINMAX:
-    case BX_TESTED:
-    case BX_AGG:
-        break;
-    }
-    return SHAPE_CLOSED;
-}
-
-/* 2: * / %, 1: + -, 0: another one. */
-static int rank(const struct bx *e)
-{
-    const char *name = e->kind == BX_FUNC && e->func.n == 2 ? e->func.func->name : "";
-
-    if (strlen(name) != 1)
-        return 0;
-    return strchr("*/%", name[0]) != NULL ? 2 : strchr("+-", name[0]) != NULL ? 1 : 0;
-}
-
-/* Can e stand inside `around` without parentheses? */
-static bool stands_alone(const struct bx *e, const struct bx *around)
-{
-    enum shape outer = shape_of(around);
-
-    switch (shape_of(e)) {
-    case SHAPE_CLOSED:
-        return true;
-    case SHAPE_CAST:
-        return stands_alone(e->kind == BX_CAST ? e->cast.arg : e->typmodded.arg, e);
-    case SHAPE_OPERATOR:
-        if (outer == SHAPE_OPERATOR && rank(e) > 0 && rank(around) > 0)
-            return rank(e) > rank(around) || (rank(e) == rank(around) && e == around->func.args[0]);
-        return outer == SHAPE_LOGIC || outer == SHAPE_CLOSED;
-    case SHAPE_TEST:
-        return outer == SHAPE_LOGIC || outer == SHAPE_CLOSED;
-    case SHAPE_ARRAY:
-        return false;
-    case SHAPE_LOGIC:
-        return outer == SHAPE_CLOSED || (outer == SHAPE_LOGIC && around->kind != BX_NOT &&
-                                         (e->kind != BX_OR || around->kind == BX_OR));
-    }
-    return false;
-}
-
 static void print_inside(struct printer *p, const struct bx *e, const struct bx *around,
                          bool implicit)
 {
-    bool closed = !p->text.pretty || stands_alone(e, around);
+    bool closed = !p->text.pretty || bx_stands_alone(e, around);
 
     put(p, closed ? "" : "(");
     print(p, e, implicit);
@@ -281,7 +191,7 @@ static const struct bx *operand(const struct bx *e)
 /* An operator of citext may need its schema: without it, PostgreSQL would take that of text. */
 static void put_sign(struct printer *p, enum sql_type left, const char *sign)
 {
-    if (left != TYPE_CITEXT || !is_sign(sign)) {
+    if (left != TYPE_CITEXT || !name_is_sign(sign)) {
         put(p, sign);
         return;
     }
@@ -452,13 +362,13 @@ static void print_func(struct printer *p, const struct bx *e)
         put(p, "ARRAY[");
         print_list(p, e->func.args, e->func.n);
         put(p, "]");
-    } else if (is_subscript(e)) {
+    } else if (bx_is_subscript(e)) {
         print_subscripts(p, e);
     } else if (e->func.func->id != 0) {
         print_call(p, e);
     } else if (print_record(p, e) || print_worded(p, e)) {
         return;
-    } else if (!is_sign(name)) {
+    } else if (!name_is_sign(name)) {
         print_call(p, e);
     } else if (e->func.n == 2) {
         print_binary(p, e, e->func.args[0], name, e->func.args[1]);
@@ -767,7 +677,7 @@ static void print_node(struct printer *p, const struct bx *e, bool implicit)
 
 static void print(struct printer *p, const struct bx *e, bool implicit)
 {
-    bool bare = !p->text.pretty || shape_of(e) == SHAPE_CLOSED || shape_of(e) == SHAPE_CAST;
+    bool bare = !p->text.pretty || bx_shape(e) == SHAPE_CLOSED || bx_shape(e) == SHAPE_CAST;
 
     if (!e->decl.is_written) {
         print_node(p, e, implicit);
@@ -789,8 +699,8 @@ void rule_trim(struct buf *out)
 bool rule_is_call(const struct bx *e)
 {
     return e->kind == BX_AGG ||
-           (e->kind == BX_FUNC && shape_of(e) == SHAPE_CLOSED && e->func.func != &func_array_of &&
-            e->func.func != &func_field && !is_subscript(e));
+           (e->kind == BX_FUNC && bx_shape(e) == SHAPE_CLOSED && e->func.func != &func_array_of &&
+            e->func.func != &func_field && !bx_is_subscript(e));
 }
 
 void rule_print(const struct bx *e, const struct rule_text *out)

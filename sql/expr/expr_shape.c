@@ -1,0 +1,86 @@
+#include "sql/expr/expr_shape.h"
+
+#include <string.h>
+
+#include "sql/func/func_array.h"
+
+bool name_is_sign(const char *name)
+{
+    return strchr("+-*/%<=>!~|&#^@?", name[0]) != NULL;
+}
+
+bool bx_is_subscript(const struct bx *e)
+{
+    return e->func.func == &func_array_item || e->func.func == &func_array_slice;
+}
+
+enum shape bx_shape(const struct bx *e)
+{
+    switch (e->kind) {
+    case BX_AND:
+    case BX_OR:
+    case BX_NOT:
+        return SHAPE_LOGIC;
+    case BX_TEST:
+    case BX_DISTINCT:
+    case BX_SUBQUERY:
+        return SHAPE_TEST;
+    case BX_IN:
+        return e->in.n == 1 ? SHAPE_OPERATOR : SHAPE_ARRAY;
+    case BX_ANY:
+        return SHAPE_ARRAY;
+    case BX_CAST:
+    case BX_TYPMOD:
+        return SHAPE_CAST;
+    case BX_FUNC:
+        return name_is_sign(e->func.func->name) && e->func.func != &func_array_of &&
+                       !bx_is_subscript(e)
+                   ? SHAPE_OPERATOR
+                   : SHAPE_CLOSED;
+    case BX_CONST:
+    case BX_PARAM:
+    case BX_VAR:
+    case BX_CASE:
+    case BX_COALESCE:
+    case BX_NULLIF:
+    case BX_MINMAX:
+    case BX_TESTED:
+    case BX_AGG:
+        break;
+    }
+    return SHAPE_CLOSED;
+}
+
+/* 2: * / %, 1: + -, 0: another one. */
+static int rank(const struct bx *e)
+{
+    const char *name = e->kind == BX_FUNC && e->func.n == 2 ? e->func.func->name : "";
+
+    if (strlen(name) != 1)
+        return 0;
+    return strchr("*/%", name[0]) != NULL ? 2 : strchr("+-", name[0]) != NULL ? 1 : 0;
+}
+
+bool bx_stands_alone(const struct bx *e, const struct bx *around)
+{
+    enum shape outer = bx_shape(around);
+
+    switch (bx_shape(e)) {
+    case SHAPE_CLOSED:
+        return true;
+    case SHAPE_CAST:
+        return bx_stands_alone(e->kind == BX_CAST ? e->cast.arg : e->typmodded.arg, e);
+    case SHAPE_OPERATOR:
+        if (outer == SHAPE_OPERATOR && rank(e) > 0 && rank(around) > 0)
+            return rank(e) > rank(around) || (rank(e) == rank(around) && e == around->func.args[0]);
+        return outer == SHAPE_LOGIC || outer == SHAPE_CLOSED;
+    case SHAPE_TEST:
+        return outer == SHAPE_LOGIC || outer == SHAPE_CLOSED;
+    case SHAPE_ARRAY:
+        return false;
+    case SHAPE_LOGIC:
+        return outer == SHAPE_CLOSED || (outer == SHAPE_LOGIC && around->kind != BX_NOT &&
+                                         (e->kind != BX_OR || around->kind == BX_OR));
+    }
+    return false;
+}

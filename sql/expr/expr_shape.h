@@ -1,0 +1,26 @@
+/*
+ * expr_shape.h - where a printed expression needs parentheses. Pure functions.
+ */
+#ifndef MRD_SQL_EXPR_EXPR_SHAPE_H
+#define MRD_SQL_EXPR_EXPR_SHAPE_H
+
+#include "sql/expr/expr_rule.h"
+
+/* What an expression looks like to the one around it. */
+enum shape {
+    SHAPE_CLOSED, /* a name, a constant, a call: nothing can be misread */
+    SHAPE_CAST,
+    SHAPE_OPERATOR,
+    SHAPE_TEST,  /* IS NULL and its like, subqueries */
+    SHAPE_ARRAY, /* = ANY (...) */
+    SHAPE_LOGIC
+};
+
+bool name_is_sign(const char *name);
+/* `e` is a BX_FUNC. */
+bool bx_is_subscript(const struct bx *e);
+enum shape bx_shape(const struct bx *e);
+/* Returns whether `e` can stand inside `around` without parentheses. */
+bool bx_stands_alone(const struct bx *e, const struct bx *around);
+
+#endif
