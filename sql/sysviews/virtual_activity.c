@@ -294,6 +294,37 @@ static const char *locked_text(const struct virtual_source *from, const struct t
                                : virtual_range_text(from, l->start, l->end, mem);
 }
 
+/* The catalogs by which a superuser sees the locks of other databases, as the console does. */
+struct elsewhere {
+    struct catalog *all;  /* NULL for other roles */
+    struct catalog *last; /* of `database`; locks come by key, so it mostly serves again */
+    uint32_t database;
+};
+
+/* Puts the database before the names in the first two cells, if the lock is on a table of one. */
+static void name_elsewhere(const struct virtual_source *from, struct elsewhere *e,
+                           const struct txn_shown_lock *l, struct datum *row, struct arena *mem)
+{
+    const struct table *t = virtual_key_of(e->all, l->start).table;
+    uint32_t home = t == NULL ? 0 : catalog_home(e->all, catalog_object_by_id(e->all, t->id));
+    struct virtual_source there = *from;
+    const struct object *o;
+    const char *name;
+
+    if (home == 0)
+        return;
+    if (home != e->database) {
+        catalog_unref(e->last);
+        e->last = catalog_of_database(e->all, home);
+        e->database = home;
+    }
+    there.catalog = e->last;
+    o = catalog_object_by_id(e->all, home);
+    name = o != NULL ? o->name : CATALOG_DATABASE_NAME;
+    row[0] = virtual_text(arena_printf(mem, "%s.%s", name, t->name));
+    row[1] = virtual_text(arena_printf(mem, "%s.%s", name, locked_text(&there, l, mem)));
+}
+
 static void put_lock(const struct virtual_source *from, const struct activity_view *v,
                      const struct txn_shown_lock *l, int64_t now_us, struct datum *row,
                      struct arena *mem)
@@ -317,14 +348,24 @@ enum status virtual_fill_locks(const struct virtual_source *from, struct virtual
 {
     struct activity_question q = {.what = ACTIVITY_SESSIONS | ACTIVITY_LOCKS};
     int64_t now_us = txn_now(from->space) / 1000;
+    struct elsewhere others = {0};
     struct activity_view v;
 
     (void)err;
     if (from->env->activities == NULL)
         return ST_OK;
     activities_ask(from->env->activities, 0, &q, out->mem, &v);
-    for (size_t i = 0; i < v.n_locks; i++)
-        put_lock(from, &v, &v.locks[i], now_us, empty_row(out, virtual_locks_columns), out->mem);
+    if (from->env->user == NULL || from->env->user->superuser)
+        others.all = catalog_of_database((struct catalog *)(uintptr_t)from->catalog, 0);
+    for (size_t i = 0; i < v.n_locks; i++) {
+        struct datum *row = empty_row(out, virtual_locks_columns);
+
+        put_lock(from, &v, &v.locks[i], now_us, row, out->mem);
+        if (row[0].null && others.all != NULL)
+            name_elsewhere(from, &others, &v.locks[i], row, out->mem);
+    }
+    catalog_unref(others.last);
+    catalog_unref(others.all);
     put_silent(&v, virtual_locks_columns, LOCK_NODE, LOCK_STATE, out);
     if (v.cut && from->env->catalog != NULL)
         from->env->catalog->warn(from->env->catalog->arg,
