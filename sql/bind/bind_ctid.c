@@ -69,15 +69,21 @@ static bool is_stored(const struct binder *b, const struct block *k)
 static enum status bind_checksum(struct binder *b, struct block *k, struct block *home,
                                  const struct rte *r, int pos, struct bx **out, struct err *err)
 {
-    struct bx **args = arena_alloc(b->mem, r->n_columns * sizeof *args);
+    struct bx **args = arena_alloc(b->mem, 2 * r->n_columns * sizeof *args);
     size_t n = 0;
     enum status st = ST_OK;
 
     for (uint16_t c = 0; c < r->table->n_columns; c++) {
+        const struct column *column = &r->table->columns[c];
         size_t at = find_column(home, r, c);
 
-        if (at < home->scope.n && !r->table->columns[c].hidden)
-            TRY(scope_value(b, k, home, at, pos, &args[n++], err));
+        if (at == home->scope.n || column->hidden)
+            continue;
+        TRY(scope_value(b, k, home, at, pos, &args[n++], err));
+        args[n++] = bx_const(b,
+                             column->missing != NULL ? datum_copy(column->missing, b->mem)
+                                                     : datum_null(column->type),
+                             pos);
     }
     *out = call(b, &func_ctid_checksum, args, n, pos);
 out:

@@ -129,22 +129,34 @@ static bool is_integer(enum sql_type type)
     return type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
 }
 
+/* Integers count as the same after a change of their type. */
+static void put_value(struct buf *out, const struct datum *v)
+{
+    buf_reset(out);
+    buf_put_u8(out, v->null);
+    if (!v->null && is_integer(v->type))
+        buf_put_u64(out, (uint64_t)v->i);
+    else if (!v->null)
+        datum_to_binary(v, out);
+}
+
 static enum status ctid_checksum(FUNC_ARGS)
 {
-    struct buf value = {0};
+    struct buf value = {0}, initial = {0};
     uint32_t sum = 0;
 
     (void)env, (void)mem, (void)err;
-    for (size_t i = 0; i < n; i++) {
-        if (args[i].null) /* so that a new column without a default changes nothing */
+    for (size_t i = 0; i < n; i += 2) {
+        put_value(&value, &args[i]);
+        put_value(&initial, &args[i + 1]);
+        if (bytes_eq(buf_bytes(&value), buf_bytes(&initial))) /* a new column changes nothing */
             continue;
-        buf_reset(&value);
-        datum_to_binary(&args[i], &value);
         buf_put_u32(&value, (uint32_t)value.len);
         buf_put_u32(&value, (uint32_t)i);
         sum = crc32c(sum, value.ptr, value.len);
     }
     buf_fini(&value);
+    buf_fini(&initial);
     *out = (struct datum){.type = TYPE_INT8, .i = sum};
     return ST_OK;
 }

@@ -52,3 +52,12 @@ begin
 end $$;
 select v, count(*) from ci_b group by v;
 drop table ci_a, ci_b, ci_c;
+
+-- A new column leaves it alone, until a row gets a value of its own there.
+create table ci_d (k int primary key, v int);
+insert into ci_d values (1, 1), (2, 2), (3, 3);
+create table ci_e as select ctid::text as c from ci_d;
+alter table ci_d add w text default 'new';
+update ci_d set w = null where k = 3;
+delete from ci_d where ctid = any (array(select c::tid from ci_e)) returning k;
+drop table ci_d, ci_e;
