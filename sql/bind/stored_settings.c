@@ -92,7 +92,7 @@ static bool differs_in_style(const struct bx *e, const struct text_style *style)
     return style != NULL && bx_visit(e, stop_at_setting, &(struct search){.style = style});
 }
 
-static bool reads_zone(const struct bx *e)
+bool stored_reads_zone(const struct bx *e)
 {
     return bx_visit(e, stop_at_setting, &(struct search){0});
 }
@@ -100,7 +100,7 @@ static bool reads_zone(const struct bx *e)
 bool stored_differs_in_query(const struct column *c, const struct bx *e, const struct func_env *env)
 {
     return differs_in_style(e, env->style) ||
-           (c->zone != NULL && !zone_same(c->zone, env->zone) && reads_zone(e));
+           (c->zone != NULL && !zone_same(c->zone, env->zone) && stored_reads_zone(e));
 }
 
 static enum walk_step stop_at_routine(void *arg, const struct bx *e, unsigned level)
@@ -118,7 +118,7 @@ bool stored_reads_time_settings(const struct bx *e)
 {
     static const struct text_style other = {.date_form = DATE_FORM_SQL, .interval = INTERVAL_ISO};
 
-    return differs_in_style(e, &other) || reads_zone(e);
+    return differs_in_style(e, &other) || stored_reads_zone(e);
 }
 
 static bool is_utc(const struct zone *z)
@@ -139,7 +139,7 @@ bool stored_differs_in_zone(const struct bind_options *opts, const struct table 
         uint16_t column = values[i].column;
 
         if (((ix->partial && ix->where == column) || index_has_part(ix, column)) &&
-            t->columns[column].zone == NULL && reads_zone(values[i].value))
+            t->columns[column].zone == NULL && stored_reads_zone(values[i].value))
             return true;
     }
     return false;

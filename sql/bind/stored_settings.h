@@ -14,6 +14,8 @@
 /* Returns whether a new computed column records the zone. That holds for every call of a user's
  * function, so that the entries match the rows whatever its body does. */
 bool stored_needs_zone(const struct bx *e);
+/* Returns whether the value may depend on TimeZone. */
+bool stored_reads_zone(const struct bx *e);
 /* Returns whether a query may get another value for `e` than the computed column has. */
 bool stored_differs_in_query(const struct column *c, const struct bx *e,
                              const struct func_env *env);

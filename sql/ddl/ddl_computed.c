@@ -72,6 +72,11 @@ enum status ddl_add_computed(struct change *c, struct table *t, const struct exp
     if (stored_needs_zone(bound) &&
         version_allows(txn_cluster_version(c->env->space), FEATURE_INDEX_ZONES))
         new.zone = zone_copy(c->env->env->zone, c->mem);
+    if (new.zone != NULL && stored_reads_zone(bound))
+        ddl_notice(
+            c->env, SQLSTATE_WARNING, "WARNING",
+            "the index expression depends on the time zone, and is always computed in \"%s\"",
+            new.zone->name[0] != '\0' ? new.zone->name : "UTC");
     new.id = t->next_column_id++;
     new.name = "";
     *out = (uint16_t)t->n_columns;

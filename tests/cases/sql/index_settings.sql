@@ -1,4 +1,5 @@
 -- An index does not change what a query finds, in any time zone or style.
+SET client_min_messages = error; -- index_zone_warning has the warning that PostgreSQL lacks
 SET TimeZone = 'Asia/Tokyo';
 SET DateStyle = German;
 SET bytea_output = escape;
@@ -23,6 +24,7 @@ ALTER TABLE is_large DROP CONSTRAINT is_large_at_check;
 ALTER TABLE is_large ALTER at TYPE date USING is_day(at);
 SELECT max(at) FROM is_large;
 RESET ALL;
+SET client_min_messages = error;
 -- Writers in other zones keep an index consistent with its rows.
 CREATE TABLE is_z (k int PRIMARY KEY, at timestamptz, v int, g date GENERATED ALWAYS AS (is_day(at)) STORED);
 SET TimeZone = 'Asia/Tokyo';
@@ -69,3 +71,4 @@ DROP FUNCTION is_date;
 DROP TABLE is_t, is_large;
 DROP FUNCTION is_day, is_text;
 RESET ALL;
+SET client_min_messages = error;
