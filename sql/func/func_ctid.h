@@ -23,7 +23,7 @@ void row_numbers_clear(struct row_numbers *r); /* NULL is fine */
  * clears them only if they take more than half of their memory limit. NULL is fine. */
 void row_numbers_trim(struct row_numbers *r);
 
-/* Takes two arguments for each column: its value, and the one that older rows got when it was added.
+/* Takes two arguments for each column: its value, and the one that rows got when it was added.
  * Returns a checksum that is the same on all nodes. */
 extern const struct func func_ctid_checksum;
 /* (table id, key parts ..., checksum) returns the row's ctid. */

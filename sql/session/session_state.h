@@ -11,7 +11,7 @@
  *   meridian_session_pending   "on" while an open transaction would change either one by
  *                              committing. The first two change only between transactions.
  *
- * Two more are sent once, and cover the settings that ALTER ROLE or ALTER DATABASE gave the session.
+ * Two more are sent once, and cover the settings that the session got from its role or database.
  * If the first differs on a new connection, the driver runs the new second and the old first one.
  *
  *   meridian_session_defaults     ASCII SQL that sets them to their values at the start.

@@ -2,8 +2,8 @@
  * tracked.h - writes that change streams can read.
  *
  * These are txn_put, txn_delete and txn_move, except that the version is also listed in the change
- * index. Writes in a bulk-load span (T27) are not tracked, except steps. The cluster version must allow
- * FEATURE_CHANGE_STREAMS. Thread: the transaction's.
+ * index. Writes in a bulk-load span (T27) are not tracked, except steps. The cluster version must
+ * allow FEATURE_CHANGE_STREAMS. Thread: the transaction's.
  */
 #ifndef MRD_TXN_CHANGES_TRACKED_H
 #define MRD_TXN_CHANGES_TRACKED_H

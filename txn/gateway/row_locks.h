@@ -17,8 +17,8 @@ bool txn_can_await(const struct txn *t);
 /* Like txn_lock_key(), for a key that is never written, and txn_unlock_since() may release it. */
 enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock,
                           struct err *err) MRD_CHECKED;
-/* Before the first row of a scan with TXN_LOCK_SHARED: its locks will exclude writers, but not those
- * who only lock rows at a weak level (T39). */
+/* Before the first row of a scan with TXN_LOCK_SHARED: its locks will exclude writers, but not
+ * those who only lock rows at a weak level (T39). */
 void txn_scan_admit_lockers(struct txn_scan *sc);
 
 /* Must precede the write of a new row. If the transaction has deleted another row at that key,
