@@ -15,6 +15,9 @@ static enum status to_lsn(const struct numeric *v, struct arena *mem, struct dat
     int64_t shifted;
     enum status st;
 
+    if (numeric_is_nan(v))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "cannot convert NaN to pg_lsn");
     TRY(numeric_round(v, 0, NUMERIC_ROUND, mem, &v, err));
     TRY(numeric_add(v, numeric_from_int128(INT64_MIN, mem), mem, &v, err));
     if (numeric_to_int(v, "pg_lsn", INT64_MIN, INT64_MAX, &shifted, NULL) != ST_OK)
