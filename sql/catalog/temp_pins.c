@@ -71,8 +71,9 @@ static const char *pin_before(const char *sql, const char *end)
     if ((size_t)(end - sql) < strlen(FIELD_PIN_END) ||
         strncmp(end - strlen(FIELD_PIN_END), FIELD_PIN_END, strlen(FIELD_PIN_END)) != 0)
         return NULL;
-    while (at > sql && strncmp(at, FIELD_PIN_BEGIN, strlen(FIELD_PIN_BEGIN)) != 0)
+    do /* another pin may begin at `end` */
         at--;
+    while (at > sql && strncmp(at, FIELD_PIN_BEGIN, strlen(FIELD_PIN_BEGIN)) != 0);
     return at > sql ? at : NULL;
 }
 

@@ -75,12 +75,12 @@ static void renames_do_not_change_a_meaning(void **state)
     expect(t,
            "CREATE TABLE kv (k int PRIMARY KEY, v int UNIQUE, w int); "
            "CREATE FUNCTION f() RETURNS kv LANGUAGE sql AS 'SELECT 1, 2, 3'; "
-           "CREATE TEMP VIEW field AS SELECT (f()).v; "
+           "CREATE TEMP VIEW field AS SELECT (f()).v, (f()).k; "
            "CREATE TEMP VIEW literal AS SELECT 'kv_pkey'::regclass; "
            "CREATE TEMP TABLE d (r regclass DEFAULT 'kv_pkey')",
            "CREATE TABLE\nCREATE FUNCTION\nCREATE VIEW\nCREATE VIEW\nCREATE TABLE");
     expect_in(t, other, "ALTER TABLE kv RENAME w TO x", "ALTER TABLE");
-    expect_rows(t, "TABLE field", "2");
+    expect_rows(t, "SELECT v FROM field", "2");
     expect_in(t, other, "ALTER TABLE kv RENAME v TO w; ALTER TABLE kv RENAME k TO v",
               "ALTER TABLE\nALTER TABLE");
     expect(t, "TABLE field",
