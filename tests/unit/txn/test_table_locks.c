@@ -191,6 +191,25 @@ static void cycle_through_a_queue_aborts_nobody(void **state)
     txn_free(change.txn);
 }
 
+static void strong_holder_does_not_queue(void **state)
+{
+    struct txn_space *s = world_space(*state, 0);
+    struct txn *holder = holder_of(s, share_a);
+    struct asker writer = {.txn = begin_rw(s), .lock = write_a};
+    struct asker sharer = {.txn = begin_rw(s), .lock = share_a};
+
+    start_waiting(&writer);
+    start_waiting(&sharer);
+    world_wait(has_two_barriers, s, "the barrier is posted");
+    txn_set_lock_timeout(holder, 1); /* any wait fails, also one that a probe would end */
+    assert_int_equal(lock_now(holder, write_a), ST_OK);
+    txn_free(holder);
+    assert_int_equal(finish(&writer), ST_OK);
+    txn_free(writer.txn);
+    assert_int_equal(finish(&sharer), ST_OK);
+    txn_free(sharer.txn);
+}
+
 static void deadlock_aborts_who_can_repeat(void **state)
 {
     struct txn *older = holder_of(world_space(*state, 0), write_a);
@@ -300,6 +319,7 @@ int main(void)
         CASE(second_barrier_overtakes),
         CASE(yielding_request_lets_writers_pass),
         CASE(cycle_through_a_queue_aborts_nobody),
+        CASE(strong_holder_does_not_queue),
         CASE(deadlock_aborts_who_can_repeat),
         CASE(deadlock_aborts_the_younger),
         CASE(late_post_is_lifted),
