@@ -109,6 +109,34 @@ static void hold_published(const struct sql_database *db, const struct live_slot
     }
 }
 
+/* Holds the tables that were published at the slot's position, and are not any more. */
+static enum status hold_unpublished(const struct sql_database *db, const struct live_slots *slots,
+                                    const struct slot_row *slot, const struct txn_patience *how,
+                                    struct arena *mem, struct found_holds *out, struct err *err)
+{
+    struct catalog *then = NULL;
+    struct err why;
+    enum status st = catalog_cache_as_of(db->cache, slot_restart_lsn(slot), how, &then, &why);
+
+    if (st == ST_REJECT && strcmp(why.sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0)
+        return ST_OK; /* the slot is lost already */
+    if (st != ST_OK && err != NULL)
+        *err = why;
+    for (size_t i = 0; st == ST_OK && i < then->n_tables; i++) {
+        const struct table *t = catalog_table_by_id(slots->all, then->tables[i]->id);
+        uint32_t id;
+
+        if (t == NULL || publisher_of(then, then->tables[i]) != slot->publications.database ||
+            publisher_of(slots->all, t) != 0)
+            continue;
+        id = place_root(slots->all, t)->id;
+        add_hold(out, slot, (struct id_range){CATALOG_USER_DATABASE, id, id},
+                 place_table_history_ns(slots->all, t, db->opts.history_ns), mem);
+    }
+    catalog_unref(then);
+    return st;
+}
+
 /* The catalog no longer says whether a dropped table was published, or where. But then it had a
  * history setting, unless the nodes keep as much as publishing would have set. */
 static void hold_dropped(const struct sql_database *db, const struct live_slots *slots,
@@ -145,6 +173,10 @@ static enum status read_holds(void *arg, struct txn *t, const struct txn_patienc
              (struct id_range){CATALOG_DATABASE, CATALOG_TABLE_OBJECTS, CATALOG_TABLE_META},
              db->opts.history_ns, mem);
     hold_published(db, &slots, mem, &found);
+    for (const struct slot_row *s = slots.items; s < slots.items + slots.n; s++)
+        if (slot_restart_lsn(s) < slots.all->from &&
+            s == oldest_slot(&slots, s->publications.database))
+            TRY(hold_unpublished(db, &slots, s, how, mem, &found, err));
     hold_dropped(db, &slots, &dropped, mem, &found);
     out->items = arena_alloc(mem, found.n * sizeof *out->items);
     for (out->n = 0; out->n < found.n; out->n++)

@@ -6,7 +6,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
-#include "sql/catalog/publication.h"
+#include "sql/catalog/pending_changes.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/parse/ast_publication.h"
@@ -181,8 +181,10 @@ static enum status edit_members(struct draft *d, struct err *err)
     d->body.members = d->members =
         arena_alloc(d->c->mem, (was.n_members + s->tables.n + s->schemas.n + 1) * sizeof id);
     d->body.n_members = 0;
-    for (size_t i = 0; i < was.n_members; i++) /* without those that were dropped */
-        if (publication_member_is(d->c->catalog, was.members[i], OBJECT_TABLE) ||
+    /* Dropped members go, unless the transaction may have changes of them to send. */
+    for (size_t i = 0; i < was.n_members; i++)
+        if (pending_has_ended(d->c->txn) ||
+            publication_member_is(d->c->catalog, was.members[i], OBJECT_TABLE) ||
             publication_member_is(d->c->catalog, was.members[i], OBJECT_SCHEMA))
             d->members[d->body.n_members++] = was.members[i];
     for (size_t i = 0; i < s->tables.n; i++) {
@@ -311,6 +313,7 @@ static enum status alter(struct draft *d, struct err *err)
         : verb == PUBLICATION_OWNER     ? set_owner(d, err)
         : verb == PUBLICATION_RENAME    ? set_name(d, err)
                                         : alter_members(d, err));
+    TRY(ddl_check_publication(d->c, o, &d->body, err));
     st = store(d, err);
 out:
     return st;
@@ -330,6 +333,7 @@ static enum status drop(struct change *c, const struct publication_stmt *s, stru
             continue;
         }
         TRY(find_own(c, name, &o, err));
+        TRY(ddl_check_publication(c, o, NULL, err));
         ddl_note_publication(c, o->id, NULL);
         TRY(catalog_delete(c->txn, o->id, err));
     }
@@ -377,6 +381,7 @@ enum status ddl_drop_publications_of(struct change *c, uint32_t role, struct err
     for (size_t i = 0; i < n; i++) {
         if (list[i]->owner != role || list[i]->publication->database != database_of(c))
             continue;
+        TRY(ddl_check_publication(c, list[i], NULL, err));
         ddl_note_publication(c, list[i]->id, NULL);
         TRY(catalog_delete(c->txn, list[i]->id, err));
         dropped = true;

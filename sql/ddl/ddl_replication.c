@@ -5,8 +5,8 @@
 
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/dump_options.h"
-#include "sql/catalog/publication.h"
-#include "sql/catalog/table_history.h"
+#include "sql/catalog/pending_changes.h"
+#include "sql/catalog/row.h"
 #include "sql/ddl/ddl_partition.h"
 #include "txn/admin/version.h"
 #include "txn/gateway/row_locks.h"
@@ -138,6 +138,39 @@ enum status ddl_check_published_tree(const struct change *c, const struct table 
     return st;
 }
 
+/* LR10: only a client's transaction block can mix a schema change with changes of rows. */
+static bool is_in_block(const struct change *c)
+{
+    return c->env->stmt != NULL && c->env->txn != NULL && c->env->deferred != NULL;
+}
+
+/* A table has become published. If the block has replaced its rows, their later changes need
+ * images, which begin with an event. */
+static enum status record_joining(struct change *c, const struct table *t, struct err *err)
+{
+    struct catalog *committed;
+    struct buf start = {0};
+    bool is_replaced, is_new;
+
+    if (!is_in_block(c))
+        return ST_OK;
+    row_put_start(&start, t, &t->indexes[0]);
+    is_replaced = txn_is_private(c->txn, buf_bytes(&start));
+    buf_fini(&start);
+    if (!is_replaced)
+        return ST_OK;
+    committed = catalog_cache_find(c->env->cache, c->catalog->version);
+    is_new = committed != NULL && catalog_table_by_id(committed, t->id) == NULL;
+    catalog_unref(committed);
+    return pending_begin_table(c->txn, t, is_new, err);
+}
+
+enum status ddl_check_publication(const struct change *c, const struct object *was,
+                                  const struct publication *now, struct err *err)
+{
+    return is_in_block(c) ? pending_check_publication(c->txn, c->catalog, was, now, err) : ST_OK;
+}
+
 enum status ddl_follow_members(struct change *c, struct err *err)
 {
     enum status st = ST_OK;
@@ -148,6 +181,9 @@ enum status ddl_follow_members(struct change *c, struct err *err)
 
         if (t->partitioning != NULL && t->partition_of == 0)
             TRY(ddl_check_published_tree(c, t, err));
+        if (t->changes && !t->changes_implied && is_published(c, t) &&
+            !table_is_published(c->catalog, t, 0))
+            TRY(record_joining(c, t, err));
         if (catalog_is_temp(t->id) || t->changes != t->changes_implied ||
             t->changes == is_published(c, t))
             continue;
@@ -172,19 +208,13 @@ enum status ddl_note_rewrite(struct change *c, const struct table *was, const st
                         arena_printf(c->mem, "%u", t->indexes[0].id), err);
 }
 
-/* LR10: only a client's transaction block can mix a schema change with changes of rows. */
-static bool is_in_block(const struct change *c)
-{
-    return c->env->stmt != NULL && c->env->txn != NULL && c->env->deferred != NULL;
-}
-
 static bool is_tracked_for_publication(const struct change *c, const struct table *t)
 {
     return t->changes && (t->changes_implied || is_published(c, t));
 }
 
-static enum status record_end(struct change *c, const struct table *was, struct table_event e,
-                              struct err *err)
+static enum status record_end(struct change *c, const struct table *was, const struct table *next,
+                              struct table_event e, struct err *err)
 {
     struct table named = *was;
 
@@ -193,27 +223,36 @@ static enum status record_end(struct change *c, const struct table *was, struct 
     e.database = c->env->database;
     /* A copy may bear the name of a schema that was renamed since, or that it has left. */
     named.schema_name = catalog_schema_name(c->catalog, was->schema);
-    return table_event_record(c->txn, &e, err);
+    return pending_end_definition(c->txn, &e, next, err);
+}
+
+/* Its later writes have no steps, and would hide earlier ones of the same rows. */
+static enum status record_leaving(struct change *c, const struct table *t, struct err *err)
+{
+    const struct table_event e = {.kind = TABLE_UNRECORDED, .table_id = t->id};
+    enum status st = pending_check_leaving(c->txn, t, err);
+
+    return st == ST_OK ? table_event_record(c->txn, &e, err) : st;
 }
 
 enum status ddl_record_table_event(struct change *c, const struct table *was, const struct table *t,
                                    struct err *err)
 {
     bool replaces = was != NULL && t != NULL && was->indexes[0].id != t->indexes[0].id;
+    bool is_tracked;
 
-    if (!is_in_block(c) || c->env->stmt->kind == STMT_TRUNCATE ||
-        !is_tracked_for_publication(c, was != NULL ? was : t))
+    if (!is_in_block(c) || c->env->stmt->kind == STMT_TRUNCATE)
         return ST_OK;
+    is_tracked = t != NULL && is_tracked_for_publication(c, t);
     if (was == NULL)
-        return table_event_record(
-            c->txn, &(struct table_event){.kind = TABLE_CREATED, .table_id = t->id}, err);
-    /* Its later writes would have no steps, and would hide the earlier ones of the same rows. */
-    if (t != NULL && !is_tracked_for_publication(c, t))
-        return table_event_record(
-            c->txn, &(struct table_event){.kind = TABLE_UNRECORDED, .table_id = t->id}, err);
+        return is_tracked ? pending_begin_table(c->txn, t, true, err) : ST_OK;
+    if (!is_tracked_for_publication(c, was))
+        return is_tracked ? record_joining(c, t, err) : ST_OK;
+    if (t != NULL && !is_tracked)
+        return record_leaving(c, was, err);
     if (!replaces && !txn_has_steps(c->txn))
         return ST_OK;
-    return record_end(c, was, (struct table_event){.kind = TABLE_CHANGED}, err);
+    return record_end(c, was, t, (struct table_event){.kind = TABLE_CHANGED}, err);
 }
 
 enum status ddl_record_truncation(struct change *c, const struct truncate_stmt *s,
@@ -227,7 +266,7 @@ enum status ddl_record_truncation(struct change *c, const struct truncate_stmt *
 
     for (size_t i = 0; st == ST_OK && i < n; i++)
         if (is_tracked_for_publication(c, tables[i]))
-            st = record_end(c, tables[i], e, err);
+            st = record_end(c, tables[i], NULL, e, err);
     return st;
 }
 
@@ -241,8 +280,8 @@ enum status ddl_record_schema_event(struct change *c, const struct object *schem
     for (size_t i = 0; st == ST_OK && i < c->catalog->n_tables; i++) {
         const struct table *t = ddl_latest(c, c->catalog->tables[i]);
 
-        if (t != NULL && t->schema == schema->id)
-            st = ddl_record_table_event(c, t, t, err);
+        if (t != NULL && t->schema == schema->id && is_tracked_for_publication(c, t))
+            st = record_end(c, t, NULL, (struct table_event){.kind = TABLE_CHANGED}, err);
     }
     return st;
 }

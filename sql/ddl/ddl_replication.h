@@ -34,6 +34,10 @@ enum status ddl_record_truncation(struct change *c, const struct truncate_stmt *
 /* The same for the tables of a schema that is being stored, if that renames it. */
 enum status ddl_record_schema_event(struct change *c, const struct object *schema,
                                     struct err *err) MRD_CHECKED;
+/* 55000 if replacing the publication by `now`, or by NULL, would lose changes that the transaction
+ * block has made (LR11). */
+enum status ddl_check_publication(const struct change *c, const struct object *was,
+                                  const struct publication *now, struct err *err) MRD_CHECKED;
 /* Applies UNLOGGED or LOGGED to a new table or a copy. */
 void ddl_set_unlogged(const struct change *c, struct table *t, bool unlogged);
 /* At the end of a statement that has stored `t`: a table that a logged one references is made

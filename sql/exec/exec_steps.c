@@ -1,7 +1,6 @@
 #include "sql/exec/exec_steps.h"
 
-#include "sql/catalog/publication.h"
-#include "sql/catalog/table_history.h"
+#include "sql/catalog/pending_changes.h"
 #include "sql/types/type_ops.h"
 #include "txn/changes/steps.h"
 
@@ -21,17 +20,16 @@ static bool may_change_unique_key(const struct table *t, const struct datum *old
     return false;
 }
 
-/* LR10: without room, the sender reads the table's new rows from the table instead. */
 static enum status record_images(struct write_env *w, const struct datum *old,
                                  const struct datum *fresh, struct step_change c, struct err *err)
 {
     const struct table *t = w->table;
     struct buf old_value = {0}, new_value = {0};
-    enum status st;
+    bool as_images;
+    enum status st = pending_admit(w->txn, t, &c, &as_images, err);
 
-    if (!txn_has_room_for_images(w->txn, &c))
-        return table_event_record(
-            w->txn, &(struct table_event){.kind = TABLE_UNRECORDED, .table_id = t->id}, err);
+    if (st != ST_OK || !as_images)
+        return st;
     if (old != NULL)
         row_value(&old_value, t, &t->indexes[0], old);
     if (fresh != NULL)
@@ -39,6 +37,8 @@ static enum status record_images(struct write_env *w, const struct datum *old,
     c.old_value = buf_bytes(&old_value);
     c.new_value = buf_bytes(&new_value);
     st = txn_record_images(w->txn, &c, err);
+    if (st == ST_OK)
+        pending_note_images(w->txn, t, &c);
     buf_fini(&old_value);
     buf_fini(&new_value);
     return st;

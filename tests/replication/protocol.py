@@ -298,14 +298,51 @@ def changes_in_blocks():
         ("INSERT INTO c VALUES (1, 2); TRUNCATE c; INSERT INTO c VALUES (1, 3); DROP TABLE c",
          ["I c N(1,2)", "T c", "I c N(1,3)"]),
         # A key that is too long for a step: the table is sent as the transaction leaves it (LR5).
-        (f"ALTER TABLE u ALTER k TYPE text USING k || 'y'; INSERT INTO u VALUES ('{long_key}')",
-         ["D u K(6x)", "I u N(6xy)", f"I u N({long_key})"]),
+        (f"TRUNCATE u; INSERT INTO u VALUES ('{long_key}'), ('a')",
+         ["T u", "I u N(a)", f"I u N({long_key})"]),
         ("UPDATE n SET k = 1.00", ["U n K(1.0) N(1.00)"])]
     for statements, _ in steps:
         sql.run(f"BEGIN; {statements}; COMMIT")
     stream = follow()
     for _, wanted in steps:
         expect(stream.changes(), wanted)
+
+
+def nothing_lost():
+    """LR11. A key that is too long for a step counts as a large load."""
+    publish("CREATE SCHEMA s; CREATE TABLE s.t (k text PRIMARY KEY); CREATE TABLE s.u (k int);"
+            "CREATE TABLE named (k int); CREATE TABLE late (k int PRIMARY KEY)",
+            "FOR TABLE named, TABLES IN SCHEMA s")
+    long_row = f"INSERT INTO s.t VALUES ('{'z' * 8176}')"
+    load, write = f"TRUNCATE s.t; {long_row}", "INSERT INTO s.u VALUES (1)"
+    typed = "CREATE TYPE e AS ENUM ('x'); CREATE TABLE s.e2 (v e); INSERT INTO s.e2 VALUES ('x')"
+    for before, refused, wanted in [
+            (load, "DELETE FROM s.t", "54000"),
+            (load, "TRUNCATE s.t", "54000"),
+            (load, "ALTER TABLE s.t RENAME TO x", "54000"),
+            (load, "DROP TABLE s.t", "54000"),
+            (load, "CREATE INDEX ON s.t (length(k))", "ok"),
+            (f"SAVEPOINT a; {load}; ROLLBACK TO a", "DROP TABLE s.t", "ok"),
+            ("INSERT INTO s.t VALUES ('a'); TRUNCATE s.t", long_row, "54000"),
+            (long_row, "DELETE FROM s.t", "54000"),
+            (write, "ALTER TABLE s.u SET SCHEMA public", "55000"),
+            (write, "ALTER TABLE s.u SET UNLOGGED", "55000"),
+            (write, "ALTER PUBLICATION p SET (publish = 'delete')", "55000"),
+            (write, "DROP PUBLICATION p", "55000"),
+            (write, "ALTER PUBLICATION p DROP TABLE named", "ok"),
+            (f"{write}; DROP TABLE s.u", "ALTER PUBLICATION p SET TABLE named", "55000"),
+            (f"SAVEPOINT a; {write}; ROLLBACK TO a", "DROP PUBLICATION p", "ok"),
+            ("TRUNCATE named", "ALTER PUBLICATION p DROP TABLE named", "55000"),
+            (typed, "DROP TYPE e CASCADE", "55000"),
+            (f"{typed}; ALTER TABLE s.e2 ALTER v TYPE text", "DROP TYPE e", "55000")]:
+        sql.run(f"BEGIN; {before}")
+        expect((refused[:40], sqlstate(sql.run, refused)), (refused[:40], wanted))
+        sql.run("ROLLBACK")
+    stream = follow()
+    expect(replicate(stream, "INSERT INTO named VALUES (1); DROP TABLE named; TRUNCATE late;"
+                             "INSERT INTO late VALUES (1); ALTER PUBLICATION p ADD TABLE late;"
+                             "INSERT INTO late VALUES (2); DELETE FROM late WHERE k = 1"),
+           ["I named N(1)", "I late N(2)", "D late K(1)"])
 
 
 def unlogged():
@@ -545,10 +582,14 @@ def held():
     Connection(PORTS[0]).run("CREATE DATABASE neighbour")
     neighbour = Connection(PORTS[0], database="neighbour")
     neighbour.run(brief.format("t") + "CREATE PUBLICATION p FOR ALL TABLES")
-    publish("".join(map(brief.format, ["t", "gone", "private"])) +
+    publish("".join(map(brief.format, ["t", "gone", "taken_out", "private"])) +
+            "CREATE PUBLICATION r FOR TABLE taken_out;"
             "CREATE PUBLICATION q FOR TABLE gone; CREATE INDEX i ON t (v)", "FOR TABLE t")
     sql.run("INSERT INTO t VALUES (1, 0); INSERT INTO gone VALUES (1, 0)")
     for statement in "UPDATE t SET v = 1", "TRUNCATE t", "DROP TABLE gone", "DROP INDEX i":
+        sql.run(statement)
+    for statement in ("INSERT INTO taken_out VALUES (1, 0)", "UPDATE taken_out SET v = 1",
+                      "ALTER PUBLICATION r DROP TABLE taken_out"):
         sql.run(statement)
     then = lsn_of(sql.value("SELECT pg_current_wal_lsn()"))
     for session, table in (sql, "private"), (neighbour, "t"):
@@ -560,7 +601,8 @@ def held():
         sql.run("SHOW JOBS")))
     peek = ("SELECT string_agg(chr(get_byte(data, 0)), '') FROM pg_logical_slot_peek_binary_changes"
             f"('{NAME}', NULL, NULL, 'proto_version', '1', 'publication_names', '{{}}')")
-    expect([sql.value(peek.format(name)) for name in "pq"], ["BRICBUCBRTC", "BRIC"])
+    expect([sql.value(peek.format(name)) for name in "pqr"],
+           ["BRICBUCBRTC", "BRIC", "BRICBUC"])
     expect(slot("wal_status"), "reserved")
 
 

@@ -1,5 +1,6 @@
 #include "txn/changes/steps.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/keycodec.h"
 #include "txn/admin/version.h"
@@ -25,18 +26,28 @@ struct step_log {
     enum change_kind last_kind;
     struct buf last_key;
     bool has_events;
-    struct buf last_event; /* empty if it may have been rolled back */
-    size_t image_bytes;
+    struct buf last_event;                /* empty if it may have been rolled back */
+    size_t image_bytes, more_image_bytes; /* recorded; allowed beyond STEP_IMAGES_MAX */
+    struct {
+        ARRAY_OF(struct step_mark)
+    } marks;                     /* in order */
     struct buf key, note, value; /* scratch */
 };
 
-void step_log_go_back(struct step_log *log)
+void step_log_go_back(struct step_log *log, uint64_t seq)
 {
+    size_t n = 0;
+
+    for (size_t i = 0; i < log->marks.n; i++)
+        if (log->marks.items[i].seq <= seq)
+            log->marks.items[n++] = log->marks.items[i];
+    log->marks.n = n;
     buf_reset(&log->last_event);
 }
 
 void step_log_free(struct step_log *log)
 {
+    ARRAY_FINI(&log->marks);
     buf_fini(&log->last_event);
     buf_fini(&log->last_key);
     buf_fini(&log->key);
@@ -97,6 +108,14 @@ static bool is_too_long(struct bytes key)
     return key.len > TXN_KEY_MAX - SUFFIX_MAX;
 }
 
+static enum status refuse_long_key(struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                  "cannot publish this change of a row whose key takes more than %d bytes",
+                  TXN_KEY_MAX - SUFFIX_MAX);
+    return err_hint(err, "Make the change in a transaction of its own.");
+}
+
 static enum status write_step(struct txn *t, struct bytes key, struct err *err)
 {
     struct step_piece p = {.id = t->steps->last, .row_key = key};
@@ -104,9 +123,9 @@ static enum status write_step(struct txn *t, struct bytes key, struct err *err)
     const struct wbuf_value *own;
     enum status st;
 
-    if (is_too_long(key))
-        return ST_OK;
     TRY(find_own(t, key, &own, err));
+    if (is_too_long(key)) /* without a step, it would hide the row's earlier change */
+        return own != NULL ? refuse_long_key(err) : ST_OK;
     p.rewrites = own != NULL;
     p.has_row = own != NULL && !own->tombstone;
     buf_assign(value, p.has_row ? own->value : bytes_of(NULL, 0)); /* the next write may move it */
@@ -208,20 +227,89 @@ bool txn_needs_images(const struct txn *t, struct bytes key)
 
 bool txn_has_room_for_images(const struct txn *t, const struct step_change *c)
 {
-    return t->steps->image_bytes < STEP_IMAGES_MAX && !is_too_long(c->old_key) &&
-           !is_too_long(c->new_key);
+    return t->steps->image_bytes < STEP_IMAGES_MAX + t->steps->more_image_bytes &&
+           !is_too_long(c->old_key) && !is_too_long(c->new_key);
+}
+
+void txn_extend_images(struct txn *t)
+{
+    enum { EXTENSION_BYTES = 1024 * 1024 };
+
+    if (t->steps->more_image_bytes < STEP_IMAGES_MAX)
+        t->steps->more_image_bytes += EXTENSION_BYTES;
 }
 
 enum status txn_record_images(struct txn *t, const struct step_change *c, struct err *err)
 {
     enum status st;
 
+    if (is_too_long(c->old_key) || is_too_long(c->new_key))
+        return refuse_long_key(err);
     take_number(t)->image_bytes +=
         2 * SUFFIX_MAX + c->old_key.len + c->old_value.len + c->new_key.len + c->new_value.len;
     TRY(write_image(t, IMAGE_OLD, c->old_key, c->old_value, err));
     TRY(write_image(t, IMAGE_NEW, c->new_key, c->new_value, err));
 out:
     return st;
+}
+
+enum status txn_has_tracked_span(struct txn *t, struct bytes start, struct bytes end, bool *out,
+                                 struct err *err)
+{
+    struct record_write *first = NULL;
+    struct arena mem;
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    arena_init(&mem, 0);
+    if (t->has_writes && !txn_is_private(t, start))
+        TRY(wbuf_slice(&t->writes, start, 1, 1, &mem, &first, &n, err));
+    *out = n > 0 && bytes_cmp(first->key, end) < 0;
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+static size_t marks_before(const struct step_log *log, uint32_t kind, uint32_t id, uint32_t detail)
+{
+    size_t low = 0, high = log->marks.n;
+
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        const struct step_mark *m = &log->marks.items[middle];
+
+        if (m->kind != kind ? m->kind < kind : m->id != id ? m->id < id : m->detail < detail)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const struct step_mark *txn_seek_mark(const struct txn *t, uint32_t kind, uint32_t id,
+                                      uint32_t detail)
+{
+    const struct step_log *log = t->steps;
+    size_t at = log != NULL ? marks_before(log, kind, id, detail) : 0;
+
+    return log != NULL && at < log->marks.n && log->marks.items[at].kind == kind
+               ? &log->marks.items[at]
+               : NULL;
+}
+
+void txn_add_mark(struct txn *t, uint32_t kind, uint32_t id, uint32_t detail)
+{
+    const struct step_mark *next = txn_seek_mark(t, kind, id, detail);
+    struct step_log *log = t->steps;
+    size_t at;
+
+    if (log == NULL || (next != NULL && next->id == id && next->detail == detail))
+        return;
+    at = marks_before(log, kind, id, detail);
+    (void)ARRAY_PUSH(&log->marks);
+    memmove(&log->marks.items[at + 1], &log->marks.items[at],
+            (log->marks.n - 1 - at) * sizeof *log->marks.items);
+    log->marks.items[at] = (struct step_mark){kind, id, detail, t->writes.seq};
 }
 
 enum status step_decode(const struct row_change *c, struct step_piece *out, struct err *err)

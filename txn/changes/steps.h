@@ -50,11 +50,31 @@ enum status txn_record_event(struct txn *t, struct bytes prefix, struct bytes va
 bool txn_needs_images(const struct txn *t, struct bytes key);
 /* Returns false if the key is too long for a step, or the images have reached STEP_IMAGES_MAX. */
 bool txn_has_room_for_images(const struct txn *t, const struct step_change *c);
+/* Makes a little more room, for the small tables that follow a large one. */
+void txn_extend_images(struct txn *t);
+/* It records them even without room. 54000 if a key is too long. */
 enum status txn_record_images(struct txn *t, const struct step_change *c,
                               struct err *err) MRD_CHECKED;
 
-/* Tells the log that the transaction has gone back to a savepoint. */
-void step_log_go_back(struct step_log *log);
+/* Returns whether the transaction has written a key in [start, end) outside a bulk-load span. */
+enum status txn_has_tracked_span(struct txn *t, struct bytes start, struct bytes end, bool *out,
+                                 struct err *err) MRD_CHECKED;
+
+/* What the caller remembers about the last event or image. It is not stored, and goes if that is
+ * rolled back. */
+struct step_mark {
+    uint32_t kind, id, detail;
+    uint64_t seq; /* of the transaction's last write when it was added */
+};
+
+void txn_add_mark(struct txn *t, uint32_t kind, uint32_t id, uint32_t detail);
+/* Returns the first mark of this kind at or after (id, detail), or NULL. It is valid until marks
+ * are added or rolled back. */
+const struct step_mark *txn_seek_mark(const struct txn *t, uint32_t kind, uint32_t id,
+                                      uint32_t detail);
+
+/* Tells the log that the transaction has undone the writes after number `seq`. */
+void step_log_go_back(struct step_log *log, uint64_t seq);
 void step_log_free(struct step_log *log);
 
 /* One stored piece of a step. A change of a row's key has a step under each key. */

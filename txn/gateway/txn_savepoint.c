@@ -48,7 +48,7 @@ enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
         wbuf_go_back(t->moves, savepoint);
     private_rollback_to(t, savepoint);
     if (t->steps != NULL)
-        step_log_go_back(t->steps);
+        step_log_go_back(t->steps, t->writes.marks[savepoint - 1].seq);
     if (t->local != NULL)
         wbuf_go_back(&t->local->w, savepoint + 1);
     return ST_OK;

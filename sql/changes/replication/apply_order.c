@@ -433,8 +433,11 @@ out:
 
 /* The passes. Each returns ST_NOTFOUND at its end. */
 
-static enum status next_truncation(struct commit *c, struct applied_change *io)
+static enum status next_truncation(struct apply_order *a, struct applied_change *io)
 {
+    struct commit *c = &a->commit;
+
+    io->truncate_options = a->history.ts == c->ts ? a->history.load_options : 0;
     io->action = PUBLISH_TRUNCATE;
     io->tables = c->truncated.items;
     io->n_tables = c->truncated.n;
@@ -578,7 +581,7 @@ enum status apply_order_next(struct apply_order *a, tstamp through, struct appli
             TRY(survey(a, through, err));
         *out = (struct applied_change){.ts = c->ts, .catalog = c->catalog, .n_tables = 1};
         st = (c->needed & 1U << c->pass) == 0 ? ST_NOTFOUND
-             : c->pass == PASS_TRUNCATE       ? next_truncation(c, out)
+             : c->pass == PASS_TRUNCATE       ? next_truncation(a, out)
              : c->pass == PASS_OLD_ROWS       ? next_old_row(a, out, err)
              : c->pass == PASS_STEPS          ? next_step(a, out, err)
                                               : next_row(a, out, err);

@@ -87,16 +87,30 @@ static void add_table(struct commit_tables *c, const struct commit_source *from,
         add_recorded(&c->recorded, last);
 }
 
+/* Returns whether the table was truncated. */
+static bool note_load(struct commit_tables *c, struct table_events own)
+{
+    for (size_t i = 0; i < own.n; i++) {
+        if (own.items[i].kind != TABLE_TRUNCATED)
+            continue;
+        c->load_options &= own.items[i].options;
+        return true;
+    }
+    return false;
+}
+
 enum status commit_tables_load(struct commit_tables *c, const struct commit_source *from,
                                struct err *err)
 {
     struct table_events all = {0};
+    bool has_loads = false;
     enum status st = ST_OK;
 
     if (c->ts == from->after->from)
         return ST_OK;
     c->ts = 0;
     c->n_earlier = c->recorded.n = 0;
+    c->load_options = TRUNCATE_CASCADE | TRUNCATE_RESTART;
     arena_reset(&c->mem);
     TRY(table_events_read(from->space, from->after->from, from->how, &c->mem, &all, err));
     qsort(all.items, all.n, sizeof *all.items, by_table_and_step);
@@ -109,7 +123,10 @@ enum status commit_tables_load(struct commit_tables *c, const struct commit_sour
             own.n++;
         if (is_recorded(from->before, own))
             add_table(c, from, own);
+        else
+            has_loads |= note_load(c, own);
     }
+    c->load_options = has_loads ? c->load_options : 0;
     c->ts = from->after->from;
 out:
     return st;

@@ -23,6 +23,7 @@ struct commit_tables {
     struct earlier_table *earlier; /* by table, then by step */
     size_t n_earlier;
     struct stream_recorded recorded;
+    unsigned load_options; /* enum truncate_option: those of all truncations before large loads */
 };
 
 /* The catalogs around the commit, which must outlive the use of what is loaded. */
