@@ -506,9 +506,7 @@ enum status bind_expand_inserted(struct binder *b, const struct stmt **io,
 enum status bind_set_item(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                           struct err *err) MRD_CHECKED;
 
-/* bind_routine_writes.c: returns false if a call of the interpreted routine surely only reads. */
-bool routine_may_write(const struct catalog *c, const struct object *o, struct arena *mem);
-/* Returns false if it surely neither reads nor writes a table. */
+/* bind_routine_writes.c: returns false if a call surely neither reads nor writes a table. */
 bool routine_may_query(const struct catalog *c, const struct object *o, struct arena *mem);
 
 /* bind_trigger.c */

@@ -4,6 +4,7 @@
  */
 #include "sql/bind/bind_int.h"
 #include "sql/bind/refs.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/policy.h"
 #include "sql/parse/lex.h"
 

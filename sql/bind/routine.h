@@ -39,6 +39,9 @@ enum status routine_bind_query(const struct bind_options *opts, const struct obj
 const char *routine_query_text(const struct catalog *c, const struct func_env *session,
                                const struct object *o, struct arena *mem);
 
+/* Returns false if a call surely only reads. It goes by the words of the body. */
+bool routine_may_write(const struct catalog *c, const struct object *o, struct arena *mem);
+
 /* Returns the session's check_function_bodies. Dumps and restores turn it off. */
 bool routine_bodies_are_checked(const struct func_env *env);
 

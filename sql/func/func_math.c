@@ -328,6 +328,8 @@ static enum status set_seed(FUNC_ARGS)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "setseed() is not allowed here");
     rng_seed(env->rng, (uint64_t)(int64_t)ldexp(args[0].d, 62));
+    if (env->catalog != NULL && env->catalog->seeded != NULL)
+        *env->catalog->seeded = true;
     return func_put_text(bytes_str(""), out);
 }
 

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/pending_changes.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
@@ -374,6 +375,7 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
         s->shared_change = true;
         TRY(session_own_catalog(s, err));
         TRY(session_check_unused(s, stmt, err));
+        TRY(pending_check_types(s->txn, s->committed, s->catalog, err));
     }
     altered_note(s, stmt);
 out:
@@ -553,8 +555,10 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
         : temp                 ? session_change_temp(s, &env, stmt, err)
         : in_block && !nothing ? change_in_block(s, &env, stmt, err)
                                : change_alone(s, &env, stmt, err));
-    if (changed)
+    if (changed) {
         session_audit_change(s, stmt);
+        hidden_writes_note_change(s, stmt);
+    }
     if (stmt->kind == STMT_PLACEMENT && !in_block)
         s->db->hooks->placement_set(s, stmt->placement->policy);
     (void)snprintf(tag, size, "%s", stmt_tag(stmt));

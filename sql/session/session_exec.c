@@ -255,8 +255,11 @@ static inline enum status plan_and_lock(struct session *s, struct prepared *p, t
     }
     TRY(session_check_plan(s, p, err));
     *out_stale = false;
-    if (s->mode == TXN_READ_WRITE)
-        TRY(session_use_tables(s, p, out_stale, err));
+    if (s->mode != TXN_READ_WRITE)
+        return ST_OK;
+    if (p->bound.calls_write)
+        hidden_writes_announce(s);
+    TRY(session_use_tables(s, p, out_stale, err));
 out:
     return st;
 }

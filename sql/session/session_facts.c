@@ -539,6 +539,7 @@ void session_name_types(struct session *s, struct err *err)
 void session_open_facts(struct session *s)
 {
     s->facts = (struct func_catalog){.oid_of = oid_of,
+                                     .seeded = &s->state_report.seeded,
                                      .name_of = name_of,
                                      .tell = tell,
                                      .may = session_may,

@@ -225,17 +225,26 @@ void session_report_state(struct session *s, const struct sql_sink *sink)
     bool idle = s->state == SESSION_IDLE, pending;
     unsigned objects;
 
-    if (!r->sent_defaults)
+    if (!r->sent_defaults) {
         send_defaults(s, sink);
+        hidden_writes_greet(s, sink);
+    }
     follow_settings(r, s->settings);
     objects = find_objects(s);
-    pending = !idle && (r->settings_unsent || objects != r->sent_objects);
+    pending =
+        !idle && (r->settings_unsent || objects != r->sent_objects || r->seeded != r->sent_seeded);
     if (idle && (r->resend || r->settings_unsent))
         send_settings(r, sink);
     if (idle && (r->resend || objects != r->sent_objects)) {
         send_objects(objects, sink);
         r->sent_objects = objects;
     }
+    if (r->seeded && idle && (r->resend || !r->sent_seeded)) {
+        sink->parameter(sink->arg, "meridian_session_seeded", "on");
+        r->sent_seeded = true;
+    }
+    if (idle && s->who.by != NULL && (r->resend || s->who.by->from != r->hidden_writes.catalog))
+        hidden_writes_report(s, sink);
     if (r->resend || pending != r->sent_pending)
         sink->parameter(sink->arg, "meridian_session_pending", pending ? "on" : "off");
     r->sent_pending = pending;
@@ -247,4 +256,5 @@ void session_state_report_fini(struct session_state_report *r)
     buf_fini(&r->restore_sql);
     buf_fini(&r->sent_sql);
     buf_fini(&r->defaults);
+    buf_fini(&r->hidden_writes.sent);
 }

@@ -11,6 +11,9 @@
  *   meridian_session_pending   "on" while an open transaction would change either one by
  *                              committing. The first two change only between transactions.
  *
+ * meridian_session_seeded is sent once the session has called setseed(). It is not one of the
+ * objects, because a pool may go on using such a session.
+ *
  * Two more are sent once, and cover the settings that the session got from its role or database.
  * If the first differs on a new connection, the driver runs the new second and the old first one.
  *
@@ -26,6 +29,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "sql/session/hidden_writes.h"
 
 struct session;
 struct sql_sink;
@@ -46,6 +50,8 @@ struct session_state_report {
     bool resend;         /* the last report may not have reached the client */
     struct buf defaults; /* pairs of strings: a name and its built-in value; until they are sent */
     bool sent_defaults;
+    bool seeded, sent_seeded;
+    struct hidden_writes hidden_writes;
 };
 
 /* Call the first before a stored default is applied, and the second if the client overrides it. */

@@ -161,6 +161,7 @@ enum status session_take_catalog(struct session *s, struct err *err)
     enum status st;
 
     TRY(txn_schema_lease(s->db->opts.space, &how, session_uses(s), &s->lease, err));
+    s->state_report.hidden_writes.is_behind = false;
     /* A read of the past leaves a catalog that the roles have not been taken from. */
     if (s->catalog != NULL && s->catalog->version == s->lease.from && !s->temp_changed &&
         s->who.by == s->catalog)

@@ -287,6 +287,7 @@ struct func_catalog {
      * number. */
     size_t (*blockers)(void *arg, int64_t pid, struct buf *out);
     void *arg;
+    bool *seeded; /* setseed() sets it; may be NULL */
 };
 
 /* Who runs the statement. */

@@ -84,6 +84,7 @@ struct mrd_conn {
     bool ended;          /* the server has said that it ends the connection */
     int64_t after_ns;    /* mrd_read_after; 0 none */
     int64_t settled_ns;  /* timestamp of the last commit that had to be asked for; 0 none */
+    uint64_t settled_in; /* the generation that asked */
     uint64_t chance;     /* state of the generator for pauses */
     void (*notice)(void *arg, const struct mrd_error *notice);
     void *notice_arg;
@@ -171,7 +172,7 @@ MRD_HIDDEN PGresult *conn_next_result(struct mrd_conn *c);
 MRD_HIDDEN bool conn_was_refused(const struct mrd_conn *c, enum mrd_status st, int n_tried);
 
 /* lost_answer.c */
-MRD_HIDDEN bool sql_may_commit(const char *sql, bool in_txn);
+MRD_HIDDEN bool conn_may_commit(const struct mrd_conn *c, const char *sql);
 /* Turns the last error into MRD_UNKNOWN (08007). */
 MRD_HIDDEN enum mrd_status conn_in_doubt(struct mrd_conn *c);
 /* The text was sent, and ended with st. Returns MRD_UNKNOWN for MRD_LOST if it may have committed. */

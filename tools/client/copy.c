@@ -1,4 +1,5 @@
 #include "client_int.h"
+#include "sql_words.h"
 
 enum { COPY_PIECE = 1 << 16 };
 
@@ -30,6 +31,20 @@ static bool receive_data(struct mrd_conn *c, const struct mrd_copy *io)
     return taken;
 }
 
+static enum mrd_status refuse_statement(struct mrd_conn *c)
+{
+    return conn_misuse(c, "the statement is not COPY FROM STDIN or COPY TO STDOUT");
+}
+
+static bool begins_with_copy(const char *sql)
+{
+    static const char *const copy[] = {"copy", NULL};
+
+    while (*(sql = skip_blanks_and_comments(sql)) == ';')
+        sql++;
+    return is_one_of(sql, copy);
+}
+
 static enum mrd_status copy_once(struct mrd_conn *c, const char *sql, const struct mrd_copy *io,
                                  int64_t *rows, bool *out_began)
 {
@@ -50,7 +65,7 @@ static enum mrd_status copy_once(struct mrd_conn *c, const char *sql, const stru
     else if (PQresultStatus(res) == PGRES_FATAL_ERROR)
         st = conn_failed(c, res);
     else
-        st = conn_misuse(c, "the statement is not COPY FROM STDIN or COPY TO STDOUT");
+        st = refuse_statement(c);
     PQclear(res);
     if (st != MRD_OK) {
         struct mrd_error first = c->error;
@@ -69,6 +84,8 @@ enum mrd_status mrd_copy(struct mrd_conn *c, const char *sql, const struct mrd_c
     bool began = false;
     int n = 0;
 
+    if (!begins_with_copy(sql)) /* it would run, and perhaps commit, before it is refused */
+        return refuse_statement(c);
     do {
         st = copy_once(c, sql, io, rows, &began);
         if (began)

@@ -1,8 +1,9 @@
 /*
  * D13: decides whether a call whose answer was lost may have committed something.
  *
- * Only the text can tell. Inside a transaction, it takes a statement that ends the transaction.
- * Outside one, every statement counts, except a query that names no function of a user's.
+ * Inside a transaction, it takes a statement that ends the transaction. Outside one, every statement
+ * counts, except a query that calls no function of a user's and has none of the names through which
+ * the server says that a query can write (sql/session/hidden_writes.h).
  */
 #include <stdio.h>
 
@@ -17,6 +18,20 @@ static const char *skip_quoted(const char *p, bool has_escapes)
         if (p[1] != '\0' && (*p == quote || (has_escapes && *p == '\\')))
             p++;
     return p + (*p != '\0');
+}
+
+/* A string goes on after a line break, and its later parts have escapes too. */
+static const char *skip_escape_string(const char *p)
+{
+    for (;;) {
+        size_t n_blanks;
+
+        p = skip_quoted(p, true);
+        n_blanks = strspn(p, " \t\n\r\f\v");
+        if (p[n_blanks] != '\'' || strcspn(p, "\n\r") >= n_blanks)
+            return p;
+        p += n_blanks;
+    }
 }
 
 static const char *skip_word(const char *p)
@@ -46,7 +61,7 @@ static const char *next_token(const char *p)
     if (*p == '\'' || *p == '"')
         p = skip_quoted(p, false);
     else if ((*p == 'e' || *p == 'E') && p[1] == '\'')
-        p = skip_quoted(p + 1, true);
+        p = skip_escape_string(p + 1);
     else if (*p == '$')
         p = skip_dollar_quoted(p);
     else
@@ -54,8 +69,26 @@ static const char *next_token(const char *p)
     return skip_blanks_and_comments(p);
 }
 
+static bool is_listed(const char *name, const char *list)
+{
+    enum { NAME_BYTES = 63 };
+    size_t len = 0;
+
+    if (list == NULL || *list == '\0')
+        return false;
+    if (*list == '*' || strncasecmp(name, "u&\"", 3) == 0)
+        return true;
+    name += *name == '"';
+    while (len < NAME_BYTES && (unsigned char)name[len] < 0x80 && is_word_char(name[len]))
+        len++;
+    for (const char *end; (end = strchr(list, ',')) != NULL; list = end + 1)
+        if ((size_t)(end - list) == len && strncasecmp(list, name, len) == 0)
+            return true;
+    return false;
+}
+
 /* Returns whether this token of a query may make it write. */
-static bool may_write(const char *token)
+static bool may_write(const char *token, const char *writers)
 {
     static const char *const writes[] = {"insert", "update", "delete", "merge", "into", NULL};
     static const char *const harmless[] = {
@@ -66,18 +99,19 @@ static bool may_write(const char *token)
         "then", "union",     "upper", "using",   "values", "when",   "where",   NULL};
     bool is_name = *token == '"' || skip_word(token) > token;
 
-    return is_one_of(token, writes) ||
+    return is_one_of(token, writes) || (is_name && is_listed(token, writers)) ||
            (is_name && *next_token(token) == '(' && !is_one_of(token, harmless));
 }
 
-bool sql_may_commit(const char *sql, bool in_txn)
+bool conn_may_commit(const struct mrd_conn *c, const char *sql)
 {
     static const char *const commits[] = {"commit", "end", NULL}, *const to[] = {"to", NULL};
     static const char *const begins[] = {"begin", "start", NULL};
     static const char *const undoes[] = {"rollback", "abort", NULL};
     static const char *const queries[] = {"select", "with", "table", "values", NULL};
     static const char *const local[] = {"set", "reset", "show", "deallocate", NULL};
-    bool has_written = false;
+    const char *writers = PQparameterStatus(c->pg, "meridian_hidden_writes");
+    bool has_written = false, in_txn = c->was_in_txn;
 
     for (const char *p = skip_blanks_and_comments(sql); *p != '\0';) {
         const char *first = p;
@@ -85,7 +119,7 @@ bool sql_may_commit(const char *sql, bool in_txn)
 
         for (; *p != '\0' && *p != ';'; p = next_token(p)) {
             has_to |= is_one_of(p, to);
-            writes = writes || may_write(p);
+            writes = writes || may_write(p, writers);
         }
         if (is_one_of(first, commits))
             return true;
@@ -109,5 +143,5 @@ enum mrd_status conn_judge_loss(struct mrd_conn *c, enum mrd_status st, const ch
 {
     if (st != MRD_LOST || strcmp(c->error.sqlstate, "57P01") == 0)
         return st;
-    return sql_may_commit(sql, c->was_in_txn) ? conn_in_doubt(c) : st;
+    return conn_may_commit(c, sql) ? conn_in_doubt(c) : st;
 }

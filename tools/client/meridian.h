@@ -151,7 +151,8 @@ struct mrd_copy {
     bool (*write)(void *arg, const char *data, size_t len); /* a row a call; false: a failure */
     void *arg;
 };
-/* One COPY ... FROM STDIN or TO STDOUT. `rows` may be NULL. */
+/* One COPY ... FROM STDIN or TO STDOUT. `rows` may be NULL. A text that does not begin with COPY
+ * is not sent (MRD_MISUSE). */
 enum mrd_status mrd_copy(struct mrd_conn *c, const char *sql, const struct mrd_copy *io,
                          int64_t *rows);
 
@@ -212,10 +213,11 @@ enum mrd_status mrd_transaction(struct mrd_conn *c, const struct mrd_txn_options
                                 mrd_work work, void *arg);
 
 /* Timestamp of this connection's last commit that wrote, ns since 1970; 0 if there is none. Hand it to whoever must
- * see that commit: a read at or after it does. */
+ * see that commit: a read at or after it does. MRD_ERROR (55000) if the connection was lost since. */
 enum mrd_status mrd_commit_timestamp(struct mrd_conn *c, int64_t *out_ns);
 
-/* The same as a token of a few letters and digits, for a cookie or a header; "" if there is none. */
+/* The same as a token of a few letters and digits, for a cookie or a header; "" if there is none.
+ * If the connection was lost since, the token stands for the present. */
 enum { MRD_TOKEN_SIZE = 16 };
 enum mrd_status mrd_commit_token(struct mrd_conn *c, char out[MRD_TOKEN_SIZE]);
 /* Whoever gave the token must find his commit: from now on the read-only transactions of this connection that name no time are at least as new as

@@ -211,6 +211,8 @@ void session_state_save(struct mrd_conn *c)
     c->session.in_place = false;
     if (!keep_replayed(&c->session) || c->session.suspected)
         mark_lost(c, "settings or other state that this server does not report");
+    if (!c->session.is_shared && PQparameterStatus(c->pg, "meridian_session_seeded") != NULL)
+        mark_lost(c, "seed of random()");
     if (objects != NULL && *objects != '\0')
         mark_lost(c, objects);
     free(c->session.defaults_sql);

@@ -113,7 +113,7 @@ static enum mrd_status query(const struct order *o, enum fetch how, struct mrd_r
     } while (conn_was_refused(o->c, st, n++));
     o->c->rest_may_commit = st == MRD_OK &&
                             (how == FETCH_STREAM || (o->plain && strchr(o->sql, ';') != NULL)) &&
-                            sql_may_commit(text_of(o), o->c->was_in_txn);
+                            conn_may_commit(o->c, text_of(o));
     return st;
 }
 

@@ -129,6 +129,7 @@ static enum mrd_status ask_outcome(struct attempt *a)
     if (st != MRD_OK)
         return st == MRD_ERROR ? MRD_ERROR : MRD_UNKNOWN;
     c->settled_ns = strtoll(ts, NULL, 10);
+    c->settled_in = c->generation;
     return c->settled_ns != 0 ? MRD_OK : MRD_RETRY;
 }
 
@@ -223,7 +224,8 @@ enum mrd_status mrd_transaction(struct mrd_conn *c, const struct mrd_txn_options
     return st;
 }
 
-enum mrd_status mrd_commit_timestamp(struct mrd_conn *c, int64_t *out_ns)
+/* *out_is_lost: an earlier session of this connection may have made the last commit. */
+static enum mrd_status last_commit(struct mrd_conn *c, int64_t *out_ns, bool *out_is_lost)
 {
     char text[32];
     enum mrd_status st = show(c, "SHOW commit_timestamp", text, sizeof text);
@@ -231,9 +233,38 @@ enum mrd_status mrd_commit_timestamp(struct mrd_conn *c, int64_t *out_ns)
     if (st != MRD_OK)
         return st;
     *out_ns = strtoll(text, NULL, 10);
-    if (*out_ns < c->settled_ns)
+    if (*out_ns < c->settled_ns && c->settled_in == c->generation)
         *out_ns = c->settled_ns; /* another session made that commit */
+    *out_is_lost = *out_ns == 0 && c->generation > 1;
     return MRD_OK;
+}
+
+enum mrd_status mrd_commit_timestamp(struct mrd_conn *c, int64_t *out_ns)
+{
+    bool is_lost = false;
+    enum mrd_status st = last_commit(c, out_ns, &is_lost);
+
+    if (!is_lost)
+        return st;
+    c->error = (struct mrd_error){
+        .status = MRD_ERROR,
+        .sqlstate = "55000",
+        .severity = "ERROR",
+        .message = "the timestamp of the last commit was lost with the connection",
+        .hint = "mrd_commit_token() still gives a token that covers that commit."};
+    return MRD_ERROR;
+}
+
+/* Returns a timestamp after all commits that have been acknowledged. */
+static enum mrd_status present(struct mrd_conn *c, int64_t *out_ns)
+{
+    char us[32];
+    enum mrd_status st =
+        show(c, "SELECT (extract(epoch FROM pg_catalog.now()) * 1000000)::bigint", us, sizeof us);
+
+    if (st == MRD_OK)
+        *out_ns = (strtoll(us, NULL, 10) + 1) * 1000;
+    return st;
 }
 
 static const char digits[] = "0123456789abcdefghijklmnopqrstuvwxyz";
@@ -243,8 +274,11 @@ enum mrd_status mrd_commit_token(struct mrd_conn *c, char out[MRD_TOKEN_SIZE])
     char back[MRD_TOKEN_SIZE];
     int64_t ts = 0;
     size_t n = 0;
-    enum mrd_status st = mrd_commit_timestamp(c, &ts);
+    bool is_lost = false;
+    enum mrd_status st = last_commit(c, &ts, &is_lost);
 
+    if (is_lost)
+        st = present(c, &ts);
     if (st != MRD_OK)
         return st;
     for (; ts > 0; ts /= 36) /* 13 digits at most */

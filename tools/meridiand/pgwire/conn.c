@@ -718,7 +718,8 @@ static void negotiate(struct conn *c, const struct startup *su)
 static void tell_defaults(void *wire, const char *name, const char *value)
 {
     if (strcmp(name, "meridian_session_defaults") == 0 ||
-        strcmp(name, "meridian_session_no_defaults") == 0)
+        strcmp(name, "meridian_session_no_defaults") == 0 ||
+        strcmp(name, "meridian_hidden_writes") == 0)
         encode_parameter_status(wire, name, value);
 }
 
