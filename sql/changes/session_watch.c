@@ -61,8 +61,6 @@ struct request {
     const struct table *table;
     struct arena mem;
     const struct expr **values; /* by part of the primary key; NULL where WHERE has none */
-    struct datum key[CATALOG_KEY_PARTS_MAX];
-    size_t n_key;
     struct buf encoded;
 };
 
@@ -167,8 +165,7 @@ static enum status read_condition(struct request *r, const struct expr *where, s
         if (v.null)
             return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
                            "the watched value of column \"%s\" is null", c->name);
-        r->key[r->n_key++] = v;
-        watch_target_put_value(&r->encoded, t, i, &v);
+        watch_target_put_value(&r->encoded, t, i, &v, &r->session->catalog->enums);
     }
     if (r->encoded.len > TXN_KEY_MAX)
         st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
@@ -261,8 +258,6 @@ static enum status check_start(const struct request *r, const struct watch_optio
                             "snapshot taken after that.");
         goto out;
     }
-    for (size_t i = 0; i < r->n_key; i++)
-        TRY(watch_check_label(&r->key[i], s->catalog, then, err));
     st = check_history(r, buf_bytes(&prefix), o->after, err);
 out:
     buf_fini(&prefix);

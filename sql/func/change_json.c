@@ -65,22 +65,36 @@ void change_json_put(const struct change_json *x, const struct datum *v, size_t 
     json_put_string(text, json);
 }
 
-static bool has_own_bounds(const struct datum *v)
+/* Returns whether another value has the same JSON. That shows no lower bounds, and does not tell
+ * the nulls and arrays of a jsonb from those around it. */
+static bool is_ambiguous(const struct datum *v, bool is_inner, bool is_item, struct arena *mem)
 {
-    struct array_iter it;
+    struct array_iter items;
+    struct record_iter fields;
+    struct record_field f;
+    bool found = false;
 
-    if (v->null || !type_is_array(v->type))
+    if (v->null)
         return false;
-    array_open(v, &it);
-    for (int i = 0; i < it.shape.n_dims; i++)
-        if (it.shape.lower[i] != 1)
-            return true;
-    return false;
+    if (v->type == TYPE_JSONB)
+        return is_inner &&
+               (json_kind(v->s) == JSON_NULL || (is_item && json_kind(v->s) == JSON_ARRAY));
+    if (type_is_array(v->type)) {
+        array_open(v, &items);
+        for (int i = 0; i < items.shape.n_dims; i++)
+            found |= items.shape.lower[i] != 1;
+        while (!found && array_next(&items, mem, &f.value))
+            found = is_ambiguous(&f.value, true, true, mem);
+    } else if (type_is_row(v->type)) {
+        for (record_open(v, &fields); !found && record_next(&fields, mem, &f);)
+            found = is_ambiguous(&f.value, true, false, mem);
+    }
+    return found;
 }
 
 void change_json_put_key(const struct change_json *x, const struct datum *v, struct buf *text)
 {
-    if (has_own_bounds(v))
+    if (is_ambiguous(v, false, false, x->mem))
         json_put_string(text, datum_output(v, x->env, x->mem));
     else
         change_json_put(x, v, 1, text);
@@ -110,35 +124,41 @@ static void put_row(const struct change_json *x, const struct datum *row, struct
     buf_put_u8(text, '}');
 }
 
-static enum status convert(const struct change_json *x, const struct datum *v, struct datum *out,
-                           struct err *err)
+static enum status convert(const struct change_json *x, const struct datum *v, bool is_key,
+                           struct datum *out, struct err *err)
 {
     struct buf text = {0};
 
-    if (type_is_row(v->type))
+    if (type_is_row(v->type) && !is_key)
         put_row(x, v, &text);
     else
         change_json_put_key(x, v, &text);
     return json_put_made(TYPE_JSONB, x->env, &text, x->mem, out, err);
 }
 
-static enum status to_watch_json(FUNC_ARGS)
+static enum status convert_plainly(const struct func_env *env, const struct datum *v, bool is_key,
+                                   struct arena *mem, struct datum *out, struct err *err)
 {
     struct func_env plain = *env;
     struct change_json x = {.env = &plain, .mem = mem};
     struct err why;
     enum status st;
 
-    (void)n;
     plain.zone = NULL;
     plain.style = NULL;
     plain.catalog = NULL;
-    st = convert(&x, &args[0], out, &why);
+    st = convert(&x, v, is_key, out, &why);
     if (change_json_retries(&x, st, &why))
-        return convert(&x, &args[0], out, err);
+        return convert(&x, v, is_key, out, err);
     if (st != ST_OK && err != NULL)
         *err = why;
     return st;
+}
+
+static enum status to_watch_json(FUNC_ARGS)
+{
+    (void)n;
+    return convert_plainly(env, &args[0], false, mem, out, err);
 }
 
 static enum status change_key(FUNC_ARGS)
@@ -148,7 +168,7 @@ static enum status change_key(FUNC_ARGS)
     enum status st = ST_OK;
 
     for (size_t i = 1; i < n; i++)
-        TRY(to_watch_json(env, &args[i], 1, mem, &parts[i], err));
+        TRY(convert_plainly(env, &args[i], true, mem, &parts[i], err));
     buf_put_u8(&text, '[');
     for (size_t i = 1; i < n; i++) {
         buf_put(&text, ",", i > 1);

@@ -6,6 +6,7 @@
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/row_type.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/func/func_json.h"
 #include "sql/types/cast.h"
@@ -385,6 +386,62 @@ static enum status check_labels(const struct stream *s, const struct followed *f
     return err_hint(err, "Start from a new snapshot.");
 }
 
+enum relabeling { LABELS_SAME, LABELS_ADDED, LABELS_RENAMED };
+
+static enum relabeling compare_labels(const struct enum_def *was, const struct enum_def *is)
+{
+    for (size_t i = 0, k = 0; i < was->n_labels; i++) {
+        while (k < is->n_labels && is->labels[k].id != was->labels[i].id)
+            k++;
+        if (k == is->n_labels || strcmp(is->labels[k].name, was->labels[i].name) != 0)
+            return LABELS_RENAMED;
+    }
+    return was->n_labels == is->n_labels ? LABELS_SAME : LABELS_ADDED;
+}
+
+/* Tells what the last schema change has done to the enums in a type. Row types nest to a bounded
+ * depth. */
+static enum relabeling relabeling_of(const struct stream *s, enum sql_type type)
+{
+    const struct enum_def *was = enum_find(&s->before->enums, type);
+    const struct enum_def *is = enum_find(&s->catalog->enums, type);
+    enum relabeling most = LABELS_SAME;
+    struct record_field *fields;
+    struct arena mem;
+    size_t n = 0;
+
+    if (!type_is_record(type))
+        return was != NULL && is != NULL ? compare_labels(was, is) : LABELS_SAME;
+    arena_init(&mem, 0);
+    fields = row_type_fields_by_id(&s->catalog->enums, type_user_id(type), &mem, &n);
+    for (size_t i = 0; fields != NULL && i < n; i++) {
+        enum relabeling own = relabeling_of(s, fields[i].value.type);
+
+        most = own > most ? own : most;
+    }
+    arena_fini(&mem);
+    return most;
+}
+
+/* A new label changes keys and values without a write, so the consumer gets all rows again.
+ * Returns whether any label is new. */
+static bool follow_labels(const struct stream *s, struct followed *f)
+{
+    bool has_new = false;
+
+    for (size_t i = 0; s->o.find_recorded == NULL && i < f->table->n_columns; i++) {
+        const struct column *c = &f->table->columns[i];
+        enum relabeling how = c->hidden ? LABELS_SAME : relabeling_of(s, c->type);
+
+        has_new |= how != LABELS_SAME;
+        if (how == LABELS_RENAMED && !f->replaced) {
+            f->replaced = true;
+            f->reload = RELOAD_TRUNCATE;
+        }
+    }
+    return has_new;
+}
+
 /* Compares what a consumer sees of two descriptors. */
 static bool same_shape(const struct table *a, const struct table *b)
 {
@@ -470,6 +527,8 @@ static enum status take_version(struct stream *s, struct err *err)
             f->reload = RELOAD_ROWS;
         }
         new_spans |= f->replaced && !MUTATED(catalog_keeps_spans);
+        if (follow_labels(s, f) && s->o.add_spans != NULL) /* watches check their labels there */
+            new_spans = true;
     }
     if (s->o.find_recorded != NULL)
         TRY(follow_recorded(s, err));

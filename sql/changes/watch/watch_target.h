@@ -14,12 +14,9 @@ struct watch_target {
 
 /* Appends the value of part i of the table's primary key. */
 void watch_target_put_value(struct buf *values, const struct table *t, size_t i,
-                            const struct datum *v);
-/* 55000 if the key value is of an enum, and its label belonged to another value in `then`. */
-enum status watch_check_label(const struct datum *v, const struct catalog *now,
-                              const struct catalog *then, struct err *err) MRD_CHECKED;
+                            const struct datum *v, const struct enum_defs *enums);
 /* Makes the prefix of the target's keys under catalog `c`. 55000 if the table is missing there, has
- * changes off, or has other key columns. */
+ * changes off, has other key columns, or if an enum label of the target names another value. */
 enum status watch_target_prefix(const struct watch_target *target, const struct catalog *c,
                                 struct buf *out, struct err *err) MRD_CHECKED;
 /* Returns whether `t` is the target's table or is interleaved in it. */
