@@ -95,12 +95,19 @@ static void natural_names(struct binder *b, struct block *k, size_t lo, size_t m
 static void give_name(struct binder *b, struct scope_column *c, const struct from_item *join,
                       const char *table, const char *name)
 {
+    struct citext_notes *notes = b->opts->uses != NULL ? b->opts->uses->citext : NULL;
+    const struct bx *was = c->value;
+
     c->join = join;
     c->table = table;
     c->name = name;
-    if (c->value->kind != BX_VAR)
+    if (c->value->kind != BX_VAR && notes == NULL)
         return;
     c->value = ARENA_COPY(b->mem, c->value, 1, 0);
+    if (notes != NULL && !c->hidden)
+        citext_note_alias(notes, join, table != join->alias.name, name, was, c->value);
+    if (c->value->kind != BX_VAR)
+        return;
     c->value->var.table = table; /* a star is written out by these */
     c->value->var.name = name;
 }

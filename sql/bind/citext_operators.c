@@ -28,7 +28,13 @@ struct citext_notes {
         size_t n_conds;
     } * joins;
     size_t n_joins;
-    bool has_join_alias;
+    struct alias_note {
+        struct from_item *join;
+        const char *table, *name;
+        const struct bx *value;
+        bool of_using;
+    } * aliases; /* those of one alias are adjacent, and follow those inside its join */
+    size_t n_aliases;
     struct target_note {
         struct target *target;
         const char *name;
@@ -77,13 +83,37 @@ void citext_note(struct citext_notes *q, const struct expr *e, const struct bx *
 
 void citext_note_join(struct citext_notes *q, const struct from_item *item, const struct jtree *j)
 {
-    q->has_join_alias |= item->alias.name != NULL || item->join.using_alias != NULL;
     if (item->join.on != NULL || j->n_conds == 0)
         return;
     ARENA_EXTEND(q->mem, q->joins, q->n_joins);
     q->joins[q->n_joins++] =
         (struct join_note){(struct from_item *)(uintptr_t)item,
                            ARENA_COPY(q->mem, j->conds, j->n_conds, 0), j->n_conds};
+}
+
+/* Returns where a merged column keeps its first operand, or NULL if it is a plain one. */
+static struct bx **first_operand(struct bx *v)
+{
+    return v->kind == BX_COALESCE ? &v->list.items[0] : v->kind == BX_CAST ? &v->cast.arg : NULL;
+}
+
+/* A merged column has no room for a name, and each use copies it. So the position of its first
+ * operand, which nothing reads while a text is printed, numbers its note from -1 downwards. */
+void citext_note_alias(struct citext_notes *q, const struct from_item *join, bool of_using,
+                       const char *name, const struct bx *value, struct bx *shown)
+{
+    const char *table = of_using ? join->join.using_alias : join->alias.name;
+    struct bx **operand;
+
+    if (shown->kind == BX_COALESCE)
+        shown->list.items = ARENA_COPY(q->mem, shown->list.items, shown->list.n, 0);
+    if ((operand = first_operand(shown)) != NULL) {
+        *operand = ARENA_COPY(q->mem, *operand, 1, 0);
+        (*operand)->pos = -1 - (int)q->n_aliases;
+    }
+    ARENA_EXTEND(q->mem, q->aliases, q->n_aliases);
+    q->aliases[q->n_aliases++] =
+        (struct alias_note){(struct from_item *)(uintptr_t)join, table, name, value, of_using};
 }
 
 void citext_note_targets(struct citext_notes *q, const struct target_list *targets)
@@ -456,14 +486,25 @@ static void respell(struct citext_notes *q, const struct note *n)
         respell_row_query(q, n, e->subquery.left, e);
 }
 
+static struct expr *column_of(struct citext_notes *q, const char *table, const char *name)
+{
+    return node(q,
+                (struct expr){.kind = EXPR_COLUMN, .column = {2, {table, name}, .stored = true}});
+}
+
 /* Spells out a column that a join compares or has merged. Returns NULL for anything else. */
 static struct expr *join_column(struct citext_notes *q, const struct bx *v)
 {
+    const struct bx *operand = v->kind == BX_COALESCE ? v->list.items[0]
+                               : v->kind == BX_CAST   ? v->cast.arg
+                                                      : NULL;
     struct expr *a, *b;
 
     if (v->kind == BX_VAR && v->var.table != NULL && v->var.name != NULL)
-        return node(q, (struct expr){.kind = EXPR_COLUMN,
-                                     .column = {2, {v->var.table, v->var.name}, .stored = true}});
+        return column_of(q, v->var.table, v->var.name);
+    if (operand != NULL && operand->pos < 0 && (size_t)-operand->pos <= q->n_aliases)
+        return column_of(q, q->aliases[-1 - operand->pos].table,
+                         q->aliases[-1 - operand->pos].name);
     if (v->kind == BX_CAST)
         return (a = join_column(q, v->cast.arg)) != NULL ? cast(q, a, v->type) : NULL;
     if (v->kind != BX_COALESCE || (a = join_column(q, v->list.items[0])) == NULL ||
@@ -494,8 +535,63 @@ static struct expr *join_condition(struct citext_notes *q, const struct join_not
     return all;
 }
 
-/* USING becomes ON in all joins, and the bare names that it has merged get their tables. Under the
- * alias of a join those have no names. */
+/* Returns a lateral subquery with the columns of the n notes of one alias. */
+static struct from_item alias_query(struct citext_notes *q, const struct alias_note *first,
+                                    size_t n)
+{
+    struct select_stmt *s = parsed(q, "(SELECT)")->subquery.select;
+
+    s->targets.items = arena_alloc(q->mem, n * sizeof *s->targets.items);
+    s->targets.n = n;
+    for (size_t i = 0; i < n; i++)
+        s->targets.items[i] =
+            (struct target){.expr = join_column(q, first[i].value), .alias = first[i].name};
+    return (struct from_item){
+        .kind = FROM_SUBQUERY, .alias.name = first->table, .subquery = {s, true}};
+}
+
+/* ON merges no columns, so a subquery takes over the alias. That of USING is joined to the join,
+ * and that of the whole join wraps it. */
+static void respell_alias(struct citext_notes *q, const struct alias_note *first, size_t n)
+{
+    struct from_item query = alias_query(q, first, n), *item = first->join;
+    struct from_item *inner = ARENA_COPY(q->mem, item, 1, 0);
+
+    inner->alias = (struct alias){0};
+    inner->join.using_alias = NULL;
+    if (first->of_using) {
+        *item = (struct from_item){
+            .kind = FROM_JOIN,
+            .alias = item->alias,
+            .join = {.join = JOIN_CROSS, .left = inner, .right = ARENA_COPY(q->mem, &query, 1, 0)}};
+    } else {
+        query.subquery.select->from = (struct from_list){ARENA_COPY(q->mem, &inner, 1, 0), 1};
+        *item = query;
+    }
+}
+
+static bool has_notes_before(const struct citext_notes *q, const struct alias_note *first)
+{
+    for (const struct alias_note *n = q->aliases; n < first; n++)
+        if (n->join == first->join && n->of_using == first->of_using)
+            return true;
+    return false;
+}
+
+static void respell_aliases(struct citext_notes *q)
+{
+    const struct alias_note *end = q->aliases + q->n_aliases;
+
+    for (const struct alias_note *first = q->aliases, *next; first < end; first = next) {
+        next = first + 1;
+        while (next < end && next->join == first->join && next->of_using == first->of_using)
+            next++;
+        if (!has_notes_before(q, first)) /* a join may be bound twice */
+            respell_alias(q, first, (size_t)(next - first));
+    }
+}
+
+/* USING becomes ON in all joins, and the bare names that it has merged get their tables. */
 static void respell_joins(struct citext_notes *q)
 {
     struct expr **on = arena_alloc(q->mem, (q->n_joins + 1) * sizeof *on);
@@ -503,14 +599,19 @@ static void respell_joins(struct citext_notes *q)
 
     for (size_t i = 0; i < q->n_joins; i++) {
         on[i] = join_condition(q, &q->joins[i], &found);
-        if (on[i] == NULL || q->has_join_alias)
+        if (on[i] == NULL)
             return;
     }
+    for (size_t i = 0; i < q->n_aliases; i++)
+        if (join_column(q, q->aliases[i].value) == NULL)
+            return;
     for (size_t i = 0; found && i < q->n_joins; i++) {
         q->joins[i].item->join.on = on[i];
         q->joins[i].item->join.natural = false;
         q->joins[i].item->join.using.n = 0;
     }
+    if (found && q->n_aliases > 0)
+        respell_aliases(q);
     for (const struct note *n = q->items; found && n < q->items + q->n; n++) {
         bool is_bare = n->e->kind == EXPR_COLUMN && n->e->column.n_names == 1;
         struct expr *column = is_bare ? join_column(q, n->bound) : NULL;

@@ -31,6 +31,10 @@ const char *citext_respell_expr(struct citext_notes *q);
 /* For the binder. `bound` is what `e` has just become, and `j` what the join has. */
 void citext_note(struct citext_notes *q, const struct expr *e, const struct bx *bound);
 void citext_note_join(struct citext_notes *q, const struct from_item *item, const struct jtree *j);
+/* The join's alias, or with `of_using` that of its USING, shows `value` under `name`. `shown` is
+ * the copy that this name is bound to. */
+void citext_note_alias(struct citext_notes *q, const struct from_item *join, bool of_using,
+                       const char *name, const struct bx *value, struct bx *shown);
 void citext_note_targets(struct citext_notes *q, const struct target_list *targets);
 
 #endif

@@ -9,7 +9,8 @@ struct search {
     const struct text_style *style; /* NULL: it looks for the zone */
     const struct routine *seen[ROUTINES_MAX];
     size_t n_seen;
-    bool in_text; /* of a body, whose literals each session reads anew */
+    bool suspects; /* a body that it cannot see */
+    bool in_text;  /* of a body, whose literals each session reads anew */
 };
 
 static bool is_read_by_setting(const struct search *s, enum sql_type type, bool is_mutable)
@@ -46,8 +47,10 @@ static bool body_reads_setting(struct search *s, const struct routine *r)
 {
     bool in_text = s->in_text, found;
 
+    if (r->value == NULL)
+        return s->suspects;
     s->in_text = r->object->function->form == BODY_STRING;
-    found = r->value != NULL && is_new_routine(s, r) && bx_visit(r->value, stop_at_setting, s);
+    found = is_new_routine(s, r) && bx_visit(r->value, stop_at_setting, s);
     s->in_text = in_text;
     return found;
 }
@@ -95,6 +98,46 @@ static bool differs_in_style(const struct bx *e, const struct text_style *style)
 bool stored_reads_zone(const struct bx *e)
 {
     return bx_visit(e, stop_at_setting, &(struct search){0});
+}
+
+bool stored_may_read_zone(const struct bx *e)
+{
+    return bx_visit(e, stop_at_setting, &(struct search){.suspects = true});
+}
+
+/* Returns the name of the column's zone, or NULL if its value does not depend on one. */
+static const char *zone_that_matters(const struct bind_options *opts, const struct table *t,
+                                     size_t column)
+{
+    const struct zone *zone = t->columns[column].zone;
+    struct row_value *values;
+    size_t n = 0;
+
+    if (zone == NULL)
+        return NULL;
+    if (bind_computed(opts, t, 0, &values, &n, NULL) != ST_OK)
+        n = 0; /* then it may matter */
+    for (size_t i = 0; i < n; i++)
+        if (values[i].column == column && !stored_may_read_zone(values[i].value))
+            return NULL;
+    return zone->name[0] != '\0' ? zone->name : "UTC";
+}
+
+const char *stored_zone_option(const struct bind_options *opts, const struct table *t,
+                               const struct index *ix)
+{
+    const char *first = NULL, *all = "";
+    bool differ = false;
+
+    for (size_t i = 0; i < ix->n_parts + ix->partial; i++) {
+        const char *name =
+            zone_that_matters(opts, t, i < ix->n_parts ? ix->parts[i].column : ix->where);
+
+        first = first != NULL ? first : name;
+        differ |= name != NULL && strcmp(name, first) != 0;
+        all = arena_printf(opts->mem, "%s%s%s", all, i > 0 ? " " : "", name != NULL ? name : "UTC");
+    }
+    return differ ? all : first;
 }
 
 bool stored_differs_in_query(const struct column *c, const struct bx *e, const struct func_env *env)

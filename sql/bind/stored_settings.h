@@ -16,6 +16,11 @@
 bool stored_needs_zone(const struct bx *e);
 /* Returns whether the value may depend on TimeZone. */
 bool stored_reads_zone(const struct bx *e);
+/* The same, but also true if it calls a function whose body is not one expression. */
+bool stored_may_read_zone(const struct bx *e);
+/* Returns the value of OPTION_TIME_ZONE for an index, or NULL if no zone matters. */
+const char *stored_zone_option(const struct bind_options *opts, const struct table *t,
+                               const struct index *ix);
 /* Returns whether a query may get another value for `e` than the computed column has. */
 bool stored_differs_in_query(const struct column *c, const struct bx *e,
                              const struct func_env *env);

@@ -2,8 +2,10 @@
  * Computed columns: what indexes are over that is no column, and the conditions of partial ones. They are hidden, no row has them,
  * and indexes with the same expression share one. So an index knows nothing but columns.
  */
+#include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/stored_settings.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
@@ -36,9 +38,70 @@ void ddl_name_computed(struct change *c, struct table *t)
     }
 }
 
-enum status ddl_add_computed(struct change *c, struct table *t, const struct expr *e, bool where,
+/* *out stays NULL if the options name no zone. */
+static enum status read_zone(struct change *c, struct computed_part what, const struct zone **out,
+                             struct err *err)
+{
+    struct txn_patience how = ddl_patience(c->env);
+    const struct table_option *o = NULL;
+    const char *name = "";
+    struct zone zone;
+
+    for (size_t i = 0; i < what.options.n; i++)
+        if (strcmp(what.options.items[i].name.name, OPTION_TIME_ZONE) == 0)
+            o = &what.options.items[i];
+    if (o == NULL)
+        return ST_OK;
+    if (o->value != NULL && o->value->kind == EXPR_CONST && !o->value->konst.value.null &&
+        o->value->konst.value.type == TYPE_UNKNOWN)
+        name = arena_strndup(c->mem, (const char *)o->value->konst.value.s.ptr,
+                             o->value->konst.value.s.len);
+    for (size_t i = 0; i < what.part && strchr(name, ' ') != NULL; i++)
+        name = strchr(name, ' ') + 1;
+    name = arena_strndup(c->mem, name, strcspn(name, " "));
+    if (*name == '\0' || !zone_load(name, &zone))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "invalid value for option \"" OPTION_TIME_ZONE "\": \"%s\"", name);
+    *out = zone_copy(&zone, c->mem);
+    zone_fini(&zone);
+    return cluster_require(c->env->space, FEATURE_INDEX_ZONES, &how, err);
+}
+
+static bool is_indexed(const struct table *t, uint16_t column)
+{
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const struct index *ix = &t->indexes[i];
+
+        if (index_has_part(ix, column) || (ix->partial && ix->where == column))
+            return true;
+    }
+    return false;
+}
+
+/* A partition key stores nothing in the zone of its column, so an index may replace that. */
+static enum status share_column(struct table *t, uint16_t column, const struct bx *e,
+                                const struct zone *wanted, struct err *err)
+{
+    struct column *shared = own_column(t, column);
+
+    if (wanted == NULL || !stored_may_read_zone(e) ||
+        (shared->zone != NULL && zone_same(shared->zone, wanted)))
+        return ST_OK;
+    if (!is_indexed(t, column) && partition_key_has(t, shared->id)) {
+        shared->zone = wanted;
+        return ST_OK;
+    }
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                  "the table already computes %s in another time zone", shared->name);
+    return err_hint(err, "Drop the other indexes on this expression first.");
+}
+
+enum status ddl_add_computed(struct change *c, struct table *t, struct computed_part what,
                              uint16_t *out, struct err *err)
 {
+    const struct expr *e = what.expr;
+    const struct zone *zone = NULL;
+    bool where = what.where;
     struct bind_uses uses = {0};
     struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
     struct column new = {.hidden = true};
@@ -51,6 +114,7 @@ enum status ddl_add_computed(struct change *c, struct table *t, const struct exp
         *out = (uint16_t)bound->var.slot;
         return ST_OK;
     }
+    TRY(read_zone(c, what, &zone, err));
     TRY(kept_copy(e, c->mem, &copy, err));
     opts.uses = &uses;
     TRY(bind_index_expr(&opts, t, copy, where, &bound, err));
@@ -63,7 +127,7 @@ enum status ddl_add_computed(struct change *c, struct table *t, const struct exp
         if (t->columns[i].computed_sql != NULL &&
             t->columns[i].type == new.type &&strcmp(t->columns[i].computed_sql, new.computed_sql) ==
                 0)
-            return ST_OK;
+            return share_column(t, i, bound, zone, err);
     }
     if (t->n_columns >= CATALOG_COLUMNS_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
@@ -71,8 +135,8 @@ enum status ddl_add_computed(struct change *c, struct table *t, const struct exp
                        CATALOG_COLUMNS_MAX);
     if (stored_needs_zone(bound) &&
         version_allows(txn_cluster_version(c->env->space), FEATURE_INDEX_ZONES))
-        new.zone = zone_copy(c->env->env->zone, c->mem);
-    if (new.zone != NULL && stored_reads_zone(bound))
+        new.zone = zone != NULL ? zone : zone_copy(c->env->env->zone, c->mem);
+    if (zone == NULL && new.zone != NULL && stored_reads_zone(bound))
         ddl_notice(
             c->env, SQLSTATE_WARNING, "WARNING",
             "the index expression depends on the time zone, and is always computed in \"%s\"",
@@ -113,13 +177,7 @@ void ddl_remove_column(struct change *c, struct table *t, size_t column)
 
 static bool is_used(const struct table *t, uint16_t column)
 {
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        const struct index *ix = &t->indexes[i];
-
-        if (index_has_part(ix, column) || (ix->partial && ix->where == column))
-            return true;
-    }
-    return partition_key_has(t, t->columns[column].id);
+    return is_indexed(t, column) || partition_key_has(t, t->columns[column].id);
 }
 
 void ddl_forget_computed(struct change *c, struct table *t)

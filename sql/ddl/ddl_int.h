@@ -423,8 +423,15 @@ struct building {
 /* ddl_computed.c: they change a table of one's own, whose indexes are its own as well. */
 /* Gives it columns of its own, with room for more. */
 void ddl_own_columns(struct change *c, struct table *t, size_t more);
-/* The column that has the expression, or with `where` the condition, of an index. */
-enum status ddl_add_computed(struct change *c, struct table *t, const struct expr *e, bool where,
+/* An expression, or with `where` the condition, of an index. */
+struct computed_part {
+    const struct expr *expr;
+    bool where;
+    struct table_options options; /* of the index */
+    size_t part;                  /* its position in the key; a condition comes after the last */
+};
+/* Finds or adds the column that has it. */
+enum status ddl_add_computed(struct change *c, struct table *t, struct computed_part what,
                              uint16_t *out, struct err *err) MRD_CHECKED;
 /* What errors call them, after the names of today. */
 void ddl_name_computed(struct change *c, struct table *t);

@@ -723,6 +723,7 @@ struct create_index_stmt {
     struct expr *where;                /* partial index, or NULL */
     struct constraint_options options; /* of the constraint that asks for it */
     int pos;                           /* of the name, or of the statement */
+    struct table_options storage;      /* WITH (...) */
 };
 
 /* CREATE SEQUENCE, ALTER SEQUENCE */

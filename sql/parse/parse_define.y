@@ -255,6 +255,7 @@ create_index(A) ::= CREATE(T) opt_unique(U) INDEX opt_concurrently(C) index_name
     L->concurrently = C != 0;
     L->if_not_exists = N->if_not_exists;
     L->options.created_with_table = is_created_with_table(O);
+    L->storage = O;
     L->name = N->name;
     L->pos = N->pos != 0 ? N->pos : T.pos;
     L->table = R;

@@ -1,6 +1,7 @@
 /* Expressions and definitions as pg_get_expr(), pg_get_constraintdef() and pg_get_indexdef() write them. */
 #include "base/text.h"
 #include "sql/bind/citext_operators.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/term_class.h"
@@ -271,6 +272,35 @@ const char **pg_index_columns(const struct table *t, const struct index *ix, str
     return names;
 }
 
+/* Only a unique index enforces its zone, and the table's other indexes may share that. Without one
+ * the dump has no option, so that PostgreSQL can load it. */
+static const char *zone_in_dump(const struct pg_text_source *from, const struct table *t,
+                                const struct index *ix)
+{
+    const struct bind_options opts = {.catalog = from->catalog, .env = from->env, .mem = from->mem};
+
+    for (size_t i = 0; dump_is_reading(from->env) && i < t->n_indexes; i++)
+        if (index_is_unique(&t->indexes[i]) && stored_zone_option(&opts, t, &t->indexes[i]) != NULL)
+            return stored_zone_option(&opts, t, ix);
+    return NULL;
+}
+
+static void put_index_options(const struct pg_text_source *from, struct buf *out,
+                              const struct table *t, const struct index *ix)
+{
+    const char *zone = zone_in_dump(from, t, ix);
+    bool is_early = pg_creates_indexes(from->catalog, from->env, t);
+
+    if (zone == NULL && !is_early)
+        return;
+    buf_put_str(out, is_early ? " WITH (" OPTION_CREATED_WITH_TABLE "='true'" : " WITH (");
+    if (zone != NULL) {
+        buf_put_str(out, is_early ? ", " OPTION_TIME_ZONE "=" : OPTION_TIME_ZONE "=");
+        deparse_literal(out, &(struct datum){.type = TYPE_UNKNOWN, .s = bytes_str(zone)});
+    }
+    buf_put_u8(out, ')');
+}
+
 const char *pg_index_text(const struct pg_text_source *from, const struct table *t,
                           const struct index *ix, size_t part)
 {
@@ -286,8 +316,7 @@ const char *pg_index_text(const struct pg_text_source *from, const struct table 
     put_parts(from, &out, t, ix, true);
     pg_put_included(&out, t, ix);
     buf_put_str(&out, ix->nulls_same ? " NULLS NOT DISTINCT" : "");
-    if (pg_creates_indexes(from->catalog, from->env, t))
-        buf_put_str(&out, " WITH (" OPTION_CREATED_WITH_TABLE "='true')");
+    put_index_options(from, &out, t, ix);
     if (ix->partial) {
         buf_put_str(&out, " WHERE ");
         buf_put_str(&out, pg_condition_text(from, t, ix));

@@ -26,7 +26,16 @@ CREATE VIEW written AS SELECT rank() OVER (), (k, name) = (1, 'ADA') AS r1,
     name BETWEEN SYMMETRIC 'ae' AND 'ab' AS s FROM a;
 CREATE VIEW joined AS SELECT name, count(*) FROM a JOIN b USING (k, name) GROUP BY name;
 CREATE VIEW merged AS SELECT rank() OVER (ORDER BY name), * FROM a NATURAL FULL JOIN b;
+CREATE VIEW aliased AS SELECT j.*, name AS bare, to_jsonb(j) AS whole
+    FROM (a FULL JOIN b USING (k, name)) AS j (id);
+CREATE VIEW using_alias AS SELECT u.name, k, a.gone FROM a JOIN b USING (k, name) AS u;
+CREATE VIEW nested AS SELECT rank() OVER (), name
+    FROM (a FULL JOIN b USING (name) AS u) AS j (name, ka)
+    JOIN (b AS c CROSS JOIN (SELECT 1 AS one) AS d) AS e USING (name);
 CREATE VIEW answers AS SELECT "nullif" IS NULL AS n, d, c, mixed, r, f.l AND w.l AS l,
     f.s AND w.s AS s, r1, r2, r3, r4, r5, r6, same('a', 'A'), (SELECT gone FROM a) AS gone,
-    (SELECT count(*) = 1 FROM joined) AS joined, (SELECT count(*) = 1 FROM merged) AS merged
+    (SELECT count(*) = 1 FROM joined) AS joined, (SELECT count(*) = 1 FROM merged) AS merged,
+    (SELECT whole ->> 'id' = '1' AND bare::text = 'Ada' FROM aliased) AS aliased,
+    (SELECT count(*) = 1 FROM using_alias) AS using_alias,
+    (SELECT count(*) = 1 FROM nested) AS nested
     FROM forms f, written w;

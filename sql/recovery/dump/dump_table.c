@@ -1,6 +1,7 @@
 /* A table: its columns, keys, indexes, constraints, policies and options. */
 #include "placement/core/policy.h"
 #include "sql/bind/routine.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -295,7 +296,17 @@ static void emit_for_index(const struct dumper *d, const struct object *o, const
     d->o->emit(d->o->arg, &statement);
 }
 
-/* Unlike pg_index_text(), it carries no option for pg_dump. */
+static void put_zone(const struct dumper *d, struct buf *out, const struct table *t,
+                     const struct index *ix)
+{
+    const struct bind_options opts = {.catalog = d->catalog, .env = d->o->env, .mem = d->mem};
+    const char *zone = stored_zone_option(&opts, t, ix);
+
+    if (zone != NULL)
+        buf_printf(out, " WITH (" OPTION_TIME_ZONE " = %s)", dump_literal(zone, d->mem));
+}
+
+/* Unlike pg_index_text(), it carries no option that only pg_dump needs. */
 void dump_create_index(const struct dumper *d, const struct object *table, const struct index *ix)
 {
     const struct table *t = table->table;
@@ -321,6 +332,7 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
         buf_printf(&sql, "%s%s", i > 0 ? ", " : ") INCLUDE (",
                    pg_column_text(&d->text, t, ix->included[i]));
     buf_printf(&sql, ")%s", ix->nulls_same ? " NULLS NOT DISTINCT" : "");
+    put_zone(d, &sql, t, ix);
     if (ix->partial)
         buf_printf(&sql, " WHERE %s", pg_condition_text(&d->text, t, ix));
     emit_for_index(d, table, ix, arena_strndup(d->mem, (const char *)sql.ptr, sql.len));
