@@ -9,6 +9,7 @@
 #include "base/mutant.h"
 #include "txn/changes/tracked.h"
 #include "txn/gateway/carried.h"
+#include "txn/gateway/long_waits.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/probe.h"
@@ -354,70 +355,6 @@ void txn_take_part(struct txn *t, const struct op *op)
     }
 }
 
-static enum status wounded_elsewhere(struct txn *t, struct err *err)
-{
-    struct space_open *list = txn_open_list(t);
-    enum status st = ST_OK;
-
-    pthread_mutex_lock(&list->mu);
-    if (t->wound != NULL) {
-        *err = *t->wound;
-        st = t->wound->st;
-    }
-    pthread_mutex_unlock(&list->mu);
-    return st;
-}
-
-static bool has_locks_elsewhere(const struct txn *t, const struct op *op)
-{
-    for (const struct txn_part *p = &t->part; p != NULL; p = p->more)
-        if (p->at != 0 && p->group != op->rq.group)
-            return true;
-    return false;
-}
-
-/* The leaders of its other locks hear that it waits. */
-static enum status say_stuck(struct txn *t, const struct op *op, struct err *err)
-{
-    struct buf b = {0};
-    enum status st = ST_OK;
-
-    for (const struct txn_part *p = &t->part; st == ST_OK && p != NULL; p = p->more) {
-        node_id at = p->at == 0 ? 0 : space_leader_of(t->s, p->group, p->at);
-        struct group *here = at == t->s->o.node ? store_group(t->s->o.store, p->group) : NULL;
-
-        if (p->group == op->rq.group)
-            continue;
-        if (here != NULL)
-            st = leader_waits_elsewhere(space_leader(here), t->ref.id, err);
-        if (at == 0 || at == t->s->o.node)
-            continue;
-        wire_put_ids_begin(&b);
-        buf_put_u64(&b, p->group);
-        wire_put_id(&b, t->ref.id);
-        space_send(t->s, at, WIRE_STUCK, buf_bytes(&b));
-    }
-    buf_fini(&b);
-    return st;
-}
-
-/* It waits for a lock, while others may wait for those that it has in other groups, or have taken them from it. */
-static enum status on_waits(void *arg, struct op *op, struct err *err)
-{
-    struct txn *t = arg;
-    bool lasts = space_mono(t->s) - op->waits_since >= LEADER_LONG_MS * (int64_t)NS_PER_MS;
-    enum status st = wounded_elsewhere(t, err);
-
-    if (st != ST_OK)
-        return st;
-    probe_waits(t, op); /* somebody may be waiting for its table locks */
-    if (!has_locks_elsewhere(t, op))
-        return ST_OK;
-    if (!MUTATED(circles_not_looked_for))
-        probe_begin(t, op);
-    return lasts ? say_stuck(t, op, err) : ST_OK;
-}
-
 /* True: the transaction goes on under the schema that is in force, and the leader is asked again. */
 static bool renews(struct txn *t, struct op *op, const struct err *why)
 {
@@ -471,7 +408,7 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
 
     if (t->prefetch != NULL && prefetch_answer(t, &op->rq, &op->a, &st))
         return st;
-    op->waits_long = on_waits;
+    op->waits_long = txn_waits_long;
     op->waits_arg = t;
     do { /* what it looks for may be another tablet's by now */
         op->moved = false;
