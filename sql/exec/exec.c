@@ -15,6 +15,7 @@
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "txn/gateway/prefetch.h"
+#include "txn/gateway/row_locks.h"
 
 enum { POOL_KEEP = 64, POOL_BUFFER_KEEP = 64 * 1024, TICKS_PER_CLOCK = 256 };
 
@@ -495,6 +496,13 @@ struct freed_keys *run_kept(struct run *r)
     return keys_in(r, &r->kept, TXN_LOCK_KEY_UPDATE);
 }
 
+enum status run_may_not_write(struct run *r, struct bytes key)
+{
+    if (txn_can_await(r->o.txn) && keys_in(r, &r->unwritten, TXN_LOCK_NONE) != NULL)
+        freed_note_unwritten(r->unwritten, key);
+    return ST_OK;
+}
+
 /* The last row has been shown: what is still to be written, and to be checked. */
 static enum status finish(struct run *r, struct err *err)
 {
@@ -502,6 +510,8 @@ static enum status finish(struct run *r, struct err *err)
 
     if (r->o.bound->with_writes && !r->finished)
         TRY(with_finish(r, err));
+    if (r->unwritten != NULL)
+        TRY(freed_leave_unwritten(r->unwritten, r->o.txn, err));
     if (r->foreign == NULL && r->freed == NULL && r->kept == NULL && r->triggers == NULL)
         return ST_OK;
     if (r->view != 0)

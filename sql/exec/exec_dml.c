@@ -596,7 +596,7 @@ static enum status conflict_update(struct node *n, struct bytes old_key, struct 
     if (*out_done && dml_of(n)->triggers != NULL)
         TRY(before_change(n, old, &fresh, out_done, err));
     if (!*out_done)
-        return ST_OK;
+        return run_may_not_write(n->run, old_key);
     TRY(check_stays(n, fresh, "ON CONFLICT DO UPDATE", err));
     TRY(check_updated_row(n, fresh, err));
     TRY(write_update(&w, old, fresh, err));

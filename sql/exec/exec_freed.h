@@ -26,4 +26,10 @@ enum status freed_note(struct freed_keys *f, struct txn *t, struct bytes key,
 /* The statement ends. */
 enum status freed_lock(struct freed_keys *f, struct txn *t, struct err *err) MRD_CHECKED;
 
+/* Keeps a row that was locked for a write which may not happen (T42). Those that do not fit are
+ * left out: others then wait for them as if they were written. */
+void freed_note_unwritten(struct freed_keys *f, struct bytes key);
+/* The statement has made its writes. */
+enum status freed_leave_unwritten(struct freed_keys *f, struct txn *t, struct err *err) MRD_CHECKED;
+
 #endif

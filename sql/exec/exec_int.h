@@ -249,6 +249,7 @@ struct run {
     uint64_t view;                   /* of the transaction's writes, in use while it runs; 0 none */
     struct foreign *foreign;         /* what its rows owe; NULL: nothing */
     struct freed_keys *freed, *kept; /* to be locked; NULL: none yet */
+    struct freed_keys *unwritten;    /* rows that it has locked and may not write; likewise */
     bool finished;                   /* nothing is left to be written */
     bool settled;                    /* nor to be checked: only AFTER triggers are left */
     struct run_triggers *triggers;   /* exec_trigger.c; NULL: none has been met */
@@ -300,6 +301,8 @@ enum status run_check(struct run *r, struct err *err) MRD_CHECKED;
 /* Where writers note them; NULL: the transaction ends with this statement. */
 struct freed_keys *run_freed(struct run *r); /* of unique indexes */
 struct freed_keys *run_kept(struct run *r);  /* of rows locked FOR UPDATE */
+/* The row was locked for a write that may not happen (T42). Returns ST_OK. */
+enum status run_may_not_write(struct run *r, struct bytes key);
 enum status check_budget(const struct arena *a, struct err *err) MRD_CHECKED;
 
 /* exec_rows.c */

@@ -55,8 +55,9 @@ static struct datum *row_of(struct foreign *f, const struct event *e)
     return row;
 }
 
-/* Returns whether the transaction has taken the key from its rows again. It then adds no duplicate,
- * and must not wait for others who pass through the same value. In doubt the key is checked. */
+/* Returns whether the transaction has taken the key from its rows again, or undone the write. It
+ * then adds no duplicate, and must not wait for others who pass through the same value. Temporary
+ * tables and bulk loads are written past the buffer, so their keys are always checked. */
 static bool is_given_up(struct foreign *f, const struct event *e)
 {
     struct buf start = {0}, end = {0};
@@ -65,14 +66,14 @@ static bool is_given_up(struct foreign *f, const struct event *e)
     size_t n = 0;
     struct err ignored;
     bool given_up =
-        !txn_is_private(f->e.txn, o.start) &&
+        !catalog_is_temp(e->link->child->id) && !txn_is_private(f->e.txn, o.start) &&
         txn_written(f->e.txn, o.start, o.end, f->e.row_mem, &own, &n, &ignored) == ST_OK;
 
     for (size_t i = 0; given_up && i < n; i++)
         given_up = own[i].deletes;
     buf_fini(&start);
     buf_fini(&end);
-    return given_up && n > 0;
+    return given_up;
 }
 
 void key_prefetch(struct foreign *f, const struct event *e)

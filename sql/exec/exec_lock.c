@@ -184,6 +184,8 @@ enum status lock_judge(struct node *n, const struct rte *r, tstamp moment, struc
         return overtaken(io, err);
     if (io->found && !(changed && r->by_ctid)) /* in PostgreSQL a new version has a new ctid */
         *out = changed ? ROW_CHANGED : ROW_SAME;
+    if (io->found && changed && !r->only_locked)
+        st = run_may_not_write(n->run, io->key);
 out:
     return st;
 }

@@ -19,8 +19,10 @@ static struct buf take_changes(struct session *s)
 struct redo_mark redo_begin_utility(struct session *s)
 {
     struct buf changes = take_changes(s);
+    /* Savepoints that precede all changes are set again in the new transaction. */
+    bool is_first = s->state == SESSION_IN_TXN && !s->touched && !s->named;
 
-    return (struct redo_mark){changes, changes.len > 0 || session_may_begin_again(s)};
+    return (struct redo_mark){changes, changes.len > 0 || is_first};
 }
 
 /* A block that has stopped writers must keep its place before them. */

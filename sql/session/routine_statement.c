@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "sql/bind/routine.h"
 #include "sql/limits.h"
+#include "sql/session/linked_loan.h"
 #include "sql/session/routine_frame.h"
 #include "txn/gateway/row_locks.h"
 
@@ -299,15 +300,19 @@ out:
 static enum status attempt_planned(struct session *s, const struct pl_request *request,
                                    struct pl_sink *sink, struct err *err)
 {
+    struct linked_loan loan = {.before = session_mark_used(s)};
     struct prepared *p = NULL;
     enum status st = ST_OK;
 
     TRY(routine_start(s, request, &p, err));
     TRY(routine_plan(s, p, request, request->values, err));
+    if (p->tables.has_linked)
+        linked_loan_begin(&loan, s, p);
     s->routines.frame->attempt = sink;
     s->routines.frame->write_mark = txn_write_mark(s->txn);
     TRY(routine_run_plan(s, p, request, sink, err));
 out:
+    linked_loan_end(&loan);
     prepared_unref(p);
     return st;
 }

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "sql/session/linked_loan.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -526,10 +527,13 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     struct session *s = a->s;
     struct uses *watching = watch_into(&s->watch, NULL);
     struct run *run = NULL;
+    struct linked_loan loan;
     bool leases = false;
     enum status st = ST_OK;
 
     a->count = 0;
+    loan.s = NULL;
+    loan.before = session_mark_used(s);
     s->replans = false;
     st = session_enter(s, a->p, a->params, age, &a->own, err);
     s->n_running++;
@@ -540,6 +544,8 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     leases = s->cache != NULL && a->own && session_cache_begin(s, a->p);
     if (a->p->past != NULL)
         TRY(past_query_open(a->p->past, a->params, err));
+    if (a->p->tables.has_linked)
+        linked_loan_begin(&loan, s, a->p);
     TRY(session_open_run(s, a->p, a->params, a->stats, &run, err));
     TRY(take_rows(a, run, err));
     if (a->p->choice.candidate)
@@ -548,6 +554,7 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
         a->count = session_count_writes(s, a->p, run);
 out:
     run_close(run);
+    linked_loan_end(&loan);
     past_query_close(a->p->past);
     watch_into(&s->watch, watching);
     if ((st == ST_OK || st == ST_REJECT) && check_covered(s, a->p, err) != ST_OK)

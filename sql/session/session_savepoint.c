@@ -97,26 +97,37 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
     return ST_OK;
 }
 
-/* The transaction has lost its locks. A savepoint that came before all else goes on in a new one, of the same age: nothing is
- * missing there. Unless the client may ask for the outcome by the id of the old one. */
-static enum status begin_again(struct session *s, size_t n, struct err *err)
+static enum status begin_with_savepoints(struct session *s, enum txn_mode mode, size_t n,
+                                         struct err *err)
 {
-    enum status st = ST_OK;
+    enum status st;
 
-    if (!s->savepoints[n - 1].first || s->named)
-        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "could not serialize access: the transaction was aborted with its "
-                       "savepoints and must be retried from the start");
     session_rollback_own(s);
-    TRY(session_begin(s, TXN_READ_WRITE, 0, s->last_age, err));
+    TRY(session_begin(s, mode, 0, s->last_age, err));
     for (size_t i = 1; i <= n; i++) {
         size_t again = txn_savepoint(s->txn);
 
         ASSERT(again == i);
+        s->own_sequences.has_savepoint = true;
     }
-    s->own_sequences.has_savepoint = true;
 out:
     return st;
+}
+
+enum status session_begin_again(struct session *s, struct err *err)
+{
+    return begin_with_savepoints(s, s->mode, s->n_savepoints, err);
+}
+
+/* The transaction has lost its locks. A savepoint that came before all else goes on in a new one, of the same age: nothing is
+ * missing there. Unless the client may ask for the outcome by the id of the old one. */
+static enum status begin_again(struct session *s, size_t n, struct err *err)
+{
+    if (!s->savepoints[n - 1].first || s->named)
+        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                       "could not serialize access: the transaction was aborted with its "
+                       "savepoints and must be retried from the start");
+    return begin_with_savepoints(s, TXN_READ_WRITE, n, err);
 }
 
 /* The transaction is back at savepoint n: the rest of the session's state follows. */

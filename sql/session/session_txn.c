@@ -619,12 +619,6 @@ bool session_may_begin_again(const struct session *s)
     return s->state == SESSION_IN_TXN && !s->touched && !s->named && s->n_savepoints == 0;
 }
 
-enum status session_begin_again(struct session *s, struct err *err)
-{
-    session_rollback_own(s);
-    return session_begin(s, s->mode, 0, s->last_age, err);
-}
-
 enum status session_renew(struct session *s, struct err *err)
 {
     struct txn_patience how = session_patience(s);

@@ -160,7 +160,8 @@ void prepared_list_tables(struct prepared *p)
             locks[n_locks++] = (struct table_lock){
                 used[i].id, used[i].how > USE_LOCK ? TABLE_ROW_EXCLUSIVE : TABLE_ROW_SHARE};
     }
-    p->tables = (struct plan_tables){used, l.used.n, locks, NULL, n_locks};
+    p->tables = (struct plan_tables){used, l.used.n, locks,
+                                     NULL, n_locks,  l.used.n > 0 && used[l.used.n - 1].is_linked};
     p->tables.admitted = admitted_locks(&p->tables, &p->plan_mem);
     ARRAY_FINI(&l.used);
     ARRAY_FINI(&l.changes);
@@ -326,7 +327,8 @@ enum status session_use_partition(void *session, const struct run_options *run, 
 
 struct used_mark session_mark_used(const struct session *s)
 {
-    return (struct used_mark){s->n_used, txn_table_mark(s->txn)};
+    return s->txn != NULL ? (struct used_mark){s->n_used, txn_table_mark(s->txn)}
+                          : (struct used_mark){0, 0};
 }
 
 void session_unuse(struct session *s, struct used_mark mark)

@@ -41,6 +41,7 @@ struct plan_tables {
     const struct table_lock *locks;
     const struct table_lock *admitted; /* in their place under T39; NULL: the same */
     size_t n_locks;
+    bool has_linked;
 };
 
 static inline bool fk_action_writes(enum fk_action action)

@@ -45,7 +45,8 @@ enum lock_promise {
     LOCK_WRITES_NOTHING = 1, /* the owner only locks the row */
     LOCK_KEEPS_KEYS = 2,     /* it neither deletes the row nor changes a unique key */
     LOCK_ADMITS_LOCKERS = 4, /* a guard: a shared range lock that excludes only writers (T39) */
-    LOCK_GUARD_SUFFICES = 8  /* a shared point needs no lock under a guard of its owner */
+    LOCK_GUARD_SUFFICES = 8, /* a shared point needs no lock under a guard of its owner */
+    LOCK_UNWRITTEN = 16      /* it was taken for a write that did not happen (T42) */
 };
 
 /* What a request says about the use of its lock. Zeroed: the lock lasts as long as its owner. A
@@ -127,9 +128,15 @@ void lock_drop_claim(struct lock_table *t, struct lock_owner *o, struct bytes ke
                      struct lock_events *out);
 void lock_drop_since(struct lock_table *t, struct lock_owner *o, uint32_t savepoint,
                      struct lock_events *out);
-/* Returns whether another owner holds the key exclusively, without this promise. */
+/* Returns whether another owner holds the key exclusively, without any of these promises. */
 bool lock_has_writer(struct lock_table *t, const struct lock_owner *o, struct bytes key,
-                     enum lock_promise unless);
+                     unsigned unless);
+/* Adds LOCK_UNWRITTEN to the owner's exclusive lock on the key, unless that is in a set. */
+void lock_mark_unwritten(struct lock_table *t, const struct lock_owner *o, struct bytes key);
+/* Returns an owner that waits only for writers (T36), at a lock of `holder` that has a promise, and
+ * that `accepts` accepts; or NULL. */
+struct lock_owner *lock_find_awaiter(struct lock_table *t, const struct lock_owner *holder,
+                                     bool (*accepts)(struct lock_owner *o));
 
 /* Returns one of the owners that wait for a row under a positive claim (T35), and whose key
  * `matches` accepts; or NULL. */

@@ -142,7 +142,11 @@ static inline void lock_tighten(struct lock *held, const struct lock *other)
         held->terms.claim = 0;
     if (held->terms.savepoint > other->terms.savepoint)
         held->terms.savepoint = other->terms.savepoint;
-    if (other->mode == LOCK_EXCLUSIVE)
+    if (other->mode != LOCK_EXCLUSIVE)
+        return;
+    if ((other->terms.promises & LOCK_WRITES_NOTHING) != 0)
+        held->terms.promises &= other->terms.promises | LOCK_UNWRITTEN;
+    else
         held->terms.promises &= other->terms.promises;
 }
 

@@ -48,7 +48,7 @@ void lock_drop_since(struct lock_table *t, struct lock_owner *o, uint32_t savepo
 }
 
 bool lock_has_writer(struct lock_table *t, const struct lock_owner *o, struct bytes key,
-                     enum lock_promise unless)
+                     unsigned unless)
 {
     find_on_key(t, key, 1);
     for (size_t i = 0; i < t->found.n; i++) {
@@ -58,6 +58,45 @@ bool lock_has_writer(struct lock_table *t, const struct lock_owner *o, struct by
             return true;
     }
     return false;
+}
+
+void lock_mark_unwritten(struct lock_table *t, const struct lock_owner *o, struct bytes key)
+{
+    find_on_key(t, key, 1);
+    for (size_t i = 0; i < t->found.n; i++) {
+        struct lock *l = t->found.at[i];
+
+        /* A range is the row's if it adds only the row's existence. */
+        if (l->owner == o && l->mode == LOCK_EXCLUSIVE && l->set == NULL && !l->coarse &&
+            bytes_eq(l->node.key, key) && l->end.len <= key.len + 2 && bytes_starts(l->end, key))
+            l->terms.promises |= LOCK_UNWRITTEN;
+    }
+}
+
+static bool meets_promise_of(struct lock_table *t, const struct lock *want,
+                             const struct lock_owner *holder)
+{
+    t->found.n = 0;
+    lock_overlapping(t->held.root, want->node.key, want->end, &t->found);
+    for (size_t i = 0; i < t->found.n; i++)
+        if (t->found.at[i]->owner == holder && t->found.at[i]->terms.promises != 0)
+            return true;
+    return false;
+}
+
+struct lock_owner *lock_find_awaiter(struct lock_table *t, const struct lock_owner *holder,
+                                     bool (*accepts)(struct lock_owner *o))
+{
+    if (t->waiting.n == 0)
+        return NULL;
+    for (struct keynode *n = keytree_at_least(&t->waiting, bytes_str("")); n != NULL;
+         n = keytree_after(&t->waiting, n->key, n->rank)) {
+        const struct lock *w = lock_of(n);
+
+        if (w->terms.claim < 0 && accepts(w->owner) && meets_promise_of(t, w, holder))
+            return w->owner;
+    }
+    return NULL;
 }
 
 struct lock_owner *lock_find_row_waiter(struct lock_table *t,

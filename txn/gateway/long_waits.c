@@ -5,6 +5,7 @@
 #include "txn/gateway/probe.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
+#include "txn/tables/table_locks.h"
 
 static enum status wounded_elsewhere(struct txn *t, struct err *err)
 {
@@ -61,10 +62,20 @@ enum status txn_waits_long(void *arg, struct op *op, struct err *err)
 
     if (st != ST_OK)
         return st;
+    if (t->tables.loan != NULL && !t->tables.loan->is_out)
+        t->tables.loan->lend(t->tables.loan);
     probe_waits(t, op); /* somebody may be waiting for its table locks */
     if (!has_locks_elsewhere(t, op))
         return ST_OK;
     if (!MUTATED(circles_not_looked_for))
         probe_begin(t, op);
     return lasts ? say_stuck(t, op, err) : ST_OK;
+}
+
+enum status txn_reclaim_tables(struct txn *t, enum status st, struct err *err)
+{
+    struct table_loan *loan = t->tables.loan;
+    enum status reclaimed = loan->is_out ? loan->reclaim(loan, err) : ST_OK;
+
+    return reclaimed != ST_OK ? reclaimed : st;
 }

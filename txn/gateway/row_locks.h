@@ -25,6 +25,12 @@ void txn_scan_admit_lockers(struct txn_scan *sc);
  * those who wait for the old row will not take the new one for it. */
 enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err) MRD_CHECKED;
 
+/* The transaction has locked these rows in order to write them. Of those that it has not written,
+ * the leaders are told so, and then treat them as locked FOR UPDATE (T42). The items, at most
+ * TXN_GETS_MAX, must be in key order, and are overwritten. */
+enum status txn_leave_unwritten(struct txn *t, struct mvcc_item *items, size_t n, struct arena *mem,
+                                struct err *err) MRD_CHECKED;
+
 /* Releases the locks that reads have taken since the savepoint. The caller relies on none of
  * them any more, and goes back to this savepoint or an earlier one before it reads or commits.
  * Locks may stay, and do under SERIALIZABLE. Returns false if it knows that some do. */

@@ -439,6 +439,8 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     t->n_journeys += !locks && op->at != t->s->o.node;
     if (st == ST_ABORT)
         (void)txn_fail(t, st, &own);
+    else if (t->tables.loan != NULL && (st == ST_OK || st == ST_NOTFOUND))
+        st = txn_reclaim_tables(t, st, &own);
     if (st != ST_OK && st != ST_NOTFOUND && err != NULL)
         *err = own;
     return st;

@@ -285,3 +285,26 @@ enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,
             txn_want(t, items[i].key);
     return st;
 }
+
+enum status txn_leave_unwritten(struct txn *t, struct mvcc_item *items, size_t n, struct arena *mem,
+                                struct err *err)
+{
+    const struct way way = {.mode = LOCK_EXCLUSIVE, .promises = LOCK_UNWRITTEN};
+    size_t n_left = 0;
+    enum status st;
+
+    ASSERT(txn_can_await(t));
+    TRY(txn_usable(t, err));
+    for (size_t i = 0; i < n; i++) {
+        bool wrote = local_has(t->local, items[i].key) || txn_is_private(t, items[i].key);
+
+        if (!wrote)
+            TRY(txn_wrote_since(t, TXN_VIEW_EMPTY, items[i].key, &wrote, err));
+        if (!wrote)
+            items[n_left++] = items[i];
+    }
+    for (size_t done = 0, got; done < n_left; done += got)
+        TRY(ask_for_many(t, items + done, n_left - done, way, mem, &got, err));
+out:
+    return st;
+}

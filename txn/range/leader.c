@@ -12,6 +12,7 @@
 #include "txn/cache/leader_leases.h"
 #include "txn/core/lock_budget.h"
 #include "txn/range/leader_int.h"
+#include "txn/range/leader_rows.h"
 #include "txn/txn.h"
 
 void leader_lock_mu(struct leader *l)
@@ -182,6 +183,9 @@ void leader_publish_locked(struct leader *l, const struct lock_events *ev)
         metric_add(l->m_wounds, 1);
         leader_wake_txn_locked(ltxn_of(o));
     }
+    for (struct lock_owner *o = ev->granted; o != NULL; o = o->next)
+        if (o->terms.promises != 0)
+            leader_wake_awaiters_locked(l, o);
 }
 
 void leader_wound_range_locked(struct leader *l, struct bytes start, struct bytes end)

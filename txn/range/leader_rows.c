@@ -90,6 +90,17 @@ static bool ends_awaited_row(void *body, struct bytes key)
                                    ends_row(body, bytes_of(key.ptr, key.len - 1)));
 }
 
+static void ask_again_locked(struct leader *l, struct lock_owner *waiter)
+{
+    struct ltxn *x = KEYTREE_OWNER(waiter, struct ltxn, owner);
+    struct lock_events ev;
+
+    x->waited.left_mono = leader_mono(l);
+    lock_cancel(l->locks, waiter, &ev);
+    leader_publish_locked(l, &ev);
+    leader_wake_txn_locked(x);
+}
+
 void leader_wake_row_waiters_locked(struct leader *l, const struct lcommit *c)
 {
     struct bytes body = buf_bytes(&c->body);
@@ -98,15 +109,8 @@ void leader_wake_row_waiters_locked(struct leader *l, const struct lcommit *c)
     /* A participant may have been aborted. Its waiters then ask in vain, and keep their age. */
     if (body.len == 0 || MUTATED(waiter_outlasts_its_row))
         return;
-    while ((o = lock_find_row_waiter(l->locks, ends_awaited_row, &body)) != NULL) {
-        struct ltxn *x = KEYTREE_OWNER(o, struct ltxn, owner);
-        struct lock_events ev;
-
-        x->waited.left_mono = leader_mono(l);
-        lock_cancel(l->locks, o, &ev);
-        leader_publish_locked(l, &ev);
-        leader_wake_txn_locked(x);
-    }
+    while ((o = lock_find_row_waiter(l->locks, ends_awaited_row, &body)) != NULL)
+        ask_again_locked(l, o);
 }
 
 static void drop_claim_locked(struct leader *l, struct ltxn *x, struct bytes key, int64_t claim)
@@ -247,6 +251,48 @@ enum status leader_await_rows(struct leader *l, struct leader_ref *ref, struct l
     ASSERT(io->n > 0);
     st = leader_stands(l, ref, err);
 out:
+    return st;
+}
+
+/* A request that has just joined the queue is not parked yet, and could not be woken. */
+static bool is_parked(struct lock_owner *o)
+{
+    return KEYTREE_OWNER(o, struct ltxn, owner)->wait != NULL;
+}
+
+void leader_wake_awaiters_locked(struct leader *l, const struct lock_owner *holder)
+{
+    struct lock_owner *o;
+
+    while (!MUTATED(awaiter_waits_for_locker) &&
+           (o = lock_find_awaiter(l->locks, holder, is_parked)) != NULL)
+        ask_again_locked(l, o);
+}
+
+/* Rows that were locked and not written: T42. */
+
+enum status leader_leave_unwritten(struct leader *l, struct leader_ref *ref,
+                                   struct mvcc_item *items, size_t *io_n, struct leader_wait *w,
+                                   struct err *err)
+{
+    struct ltxn *x;
+    size_t n = 0;
+    enum status st;
+
+    leader_begin(w);
+    leader_lock_mu(l);
+    TRY(leader_find_locked(l, ref, &x, err));
+    TRY(leader_check_range(l, items[0].key, bytes_of(NULL, 0), w, err));
+    for (; n < *io_n && range_holds(leader_range(l), items[n].key); n++) {
+        items[n].found = false;
+        if (x->commit == NULL && !MUTATED(unwritten_row_awaited))
+            lock_mark_unwritten(l->locks, &x->owner, items[n].key);
+    }
+    ASSERT(n > 0);
+    *io_n = n;
+    leader_wake_awaiters_locked(l, &x->owner);
+out:
+    leader_unlock_mu(l);
     return st;
 }
 

@@ -33,13 +33,21 @@ struct leader_awaiting {
     size_t n;                /* afterwards those that are answered, at least one */
     struct arena *mem;
     struct mvcc_read *seen;
-    enum lock_promise unless; /* whose holders are not waited for */
+    unsigned unless; /* enum lock_promise: whose holders are not waited for */
     bool locks_absent;
 };
 /* Reads the newest versions of the items once no other transaction is writing them. Keys that exist
  * are not locked afterwards. */
 enum status leader_await_rows(struct leader *l, struct leader_ref *ref, struct leader_awaiting *io,
                               struct leader_wait *w, struct err *err) MRD_CHECKED;
+
+/* The holder has a lock with a promise. Those who wait there for a writer ask again. */
+void leader_wake_awaiters_locked(struct leader *l, const struct lock_owner *holder);
+/* T42: the transaction has locked these rows for a write, and has left them as they were. *io_n
+ * becomes the number of items that the tablet holds. */
+enum status leader_leave_unwritten(struct leader *l, struct leader_ref *ref,
+                                   struct mvcc_item *items, size_t *io_n, struct leader_wait *w,
+                                   struct err *err) MRD_CHECKED;
 
 /* For a parked request that would give up its lock. If only jobs are in its way, it leaves the
  * queue but stays parked until one of them ends, and the result is true (T40). */

@@ -41,8 +41,9 @@ static enum status await_items(struct leader *l, struct request *rq, struct mvcc
                                 .n = n,
                                 .mem = a->mem,
                                 .seen = &a->seen,
-                                .unless = rq->mode == REQUEST_AWAIT_DELETER ? LOCK_KEEPS_KEYS
-                                                                            : LOCK_WRITES_NOTHING,
+                                .unless = rq->mode == REQUEST_AWAIT_DELETER
+                                              ? LOCK_KEEPS_KEYS
+                                              : LOCK_WRITES_NOTHING | LOCK_UNWRITTEN,
                                 .locks_absent = rq->mode >= REQUEST_IF_ABSENT};
     enum status st = leader_await_rows(l, &rq->ref, &r, w, err);
 
@@ -276,6 +277,10 @@ static enum status run_gets(struct leader *l, struct request *rq, struct answer 
                               err);
     if (rq->mode == REQUEST_KEY_SHARED)
         return share_keys(l, rq, a, w, err);
+    if ((rq->ref.terms.promises & LOCK_UNWRITTEN) != 0) {
+        a->n_got = rq->n_items;
+        return leader_leave_unwritten(l, &rq->ref, rq->items, &a->n_got, w, err);
+    }
     return leader_locked_gets(
         l, &rq->ref, rq->items, rq->n_items,
         (struct leader_locking){.mode = rq->mode == LOCK_SHARED ? LOCK_SHARED : LOCK_EXCLUSIVE,

@@ -13,6 +13,7 @@ void txn_tables_init(struct txn_tables *tables)
     tables->items = tables->room;
     tables->cap = TABLE_LOCKS_INLINE;
     tables->n = tables->n_granted = 0;
+    tables->loan = NULL;
     tables->is_awaited = tables->gives_way = tables->can_repeat = tables->has_barriers = false;
 }
 
@@ -50,6 +51,20 @@ void txn_give_way_at_tables(struct txn *t)
 size_t txn_table_mark(const struct txn *t)
 {
     return t->tables.n;
+}
+
+struct table_lock txn_table_lock_at(const struct txn *t, size_t mark)
+{
+    ASSERT(mark < t->tables.n);
+    return t->tables.items[mark].lock;
+}
+
+struct table_loan *txn_set_table_loan(struct txn *t, struct table_loan *loan)
+{
+    struct table_loan *before = t->tables.loan;
+
+    t->tables.loan = loan;
+    return before;
 }
 
 static void grow(struct txn_tables *own, size_t cap)

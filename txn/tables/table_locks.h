@@ -49,5 +49,21 @@ size_t txn_table_mark(const struct txn *t);
 void txn_unlock_tables(struct txn *t, size_t mark);
 /* Stops at the latest strong lock, for a caller who keeps the locks on rows that came with it. */
 void txn_unlock_weak_tables(struct txn *t, size_t mark);
+/* Returns the lock that was taken at this mark. */
+struct table_lock txn_table_lock_at(const struct txn *t, size_t mark);
+
+/* Lets the caller give up table locks for as long as a request waits for a row (T43). */
+struct table_loan {
+    /* A request waits, and deadlock detection is about to follow that wait. Sets is_out if it has
+     * released locks. */
+    void (*lend)(struct table_loan *loan);
+    /* A request has ended while is_out. An error is the request's, and leaves the transaction
+     * usable. */
+    enum status (*reclaim)(struct table_loan *loan, struct err *err);
+    bool is_out;
+};
+
+/* Borrows the loan, which may be NULL, and returns the one before. */
+struct table_loan *txn_set_table_loan(struct txn *t, struct table_loan *loan);
 
 #endif

@@ -34,6 +34,7 @@ struct txn_tables {
     bool gives_way;          /* barriers do not wait for it */
     bool can_repeat;         /* only its own thread uses this */
     bool has_barriers;       /* only its own thread uses this */
+    struct table_loan *loan; /* only its own thread uses this; may be NULL */
     struct txn *next, *prev; /* in space_open.table_holders, while n > 0 */
     struct held_table room[TABLE_LOCKS_INLINE];
 };

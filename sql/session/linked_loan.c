@@ -1,0 +1,87 @@
+#include "sql/session/linked_loan.h"
+
+#include "base/mutant.h"
+#include "sql/session/session_int.h"
+
+static bool is_only_linked(const struct plan_tables *tables, uint32_t id)
+{
+    for (size_t i = 0; i < tables->n_used; i++)
+        if (tables->used[i].id == id && !tables->used[i].is_linked &&
+            tables->used[i].how != USE_READ)
+            return false;
+    return true;
+}
+
+/* A plan lists its linked tables last. */
+static struct used_mark mark_before_linked(const struct linked_loan *l)
+{
+    const struct session *s = l->s;
+    struct used_mark at = l->all;
+
+    while (at.table_locks > l->before.table_locks &&
+           is_only_linked(&l->p->tables, txn_table_lock_at(s->txn, at.table_locks - 1).table))
+        at.table_locks--;
+    while (at.n_used > l->before.n_used && s->used[at.n_used - 1].is_linked)
+        at.n_used--;
+    return at;
+}
+
+/* A partition or a routine that the statement has used meanwhile may rely on the locks. */
+static void lend(struct table_loan *loan)
+{
+    struct linked_loan *l = (struct linked_loan *)loan;
+    struct session *s = l->s;
+    struct used_mark now = session_mark_used(s);
+
+    if (now.n_used != l->all.n_used || now.table_locks != l->all.table_locks ||
+        s->routines.frame != l->frame || !session_can_replan(s) ||
+        MUTATED(table_linked_kept_in_wait))
+        return;
+    l->kept = mark_before_linked(l);
+    if (l->kept.table_locks == now.table_locks)
+        return;
+    session_unuse(s, l->kept);
+    loan->is_out = true;
+}
+
+/* After a failure the loan stays out, so that no later request of the run succeeds. */
+static enum status reclaim(struct table_loan *loan, struct err *err)
+{
+    struct linked_loan *l = (struct linked_loan *)loan;
+    struct session *s = l->s;
+    bool stale = s->replans;
+    enum status st = stale ? ST_OK : session_use_tables(s, l->p, &stale, err);
+
+    if (st != ST_OK)
+        return st;
+    if ((!stale && s->catalog->from == l->catalog_from) || MUTATED(table_loan_keeps_old_plan)) {
+        l->all = session_mark_used(s);
+        loan->is_out = false;
+        return ST_OK;
+    }
+    session_unuse(s, l->kept);
+    s->replans = true;
+    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: the schema changed while the statement waited");
+}
+
+void linked_loan_begin(struct linked_loan *l, struct session *s, const struct prepared *p)
+{
+    /* COPY may be unable to start again, and a block's own changes take locks of their own. */
+    if (s->mode != TXN_READ_WRITE || txn_isolation_of(s->txn) != TXN_READ_COMMITTED ||
+        s->feed != NULL || s->has_altered || s->committed != NULL)
+        return;
+    l->loan = (struct table_loan){.lend = lend, .reclaim = reclaim};
+    l->s = s;
+    l->p = p;
+    l->frame = s->routines.frame;
+    l->all = session_mark_used(s);
+    l->catalog_from = s->catalog->from;
+    l->outer = txn_set_table_loan(s->txn, &l->loan);
+}
+
+void linked_loan_end(struct linked_loan *l)
+{
+    if (l->s != NULL && l->s->txn != NULL)
+        (void)txn_set_table_loan(l->s->txn, l->outer);
+}
