@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rules_in_force.h"
+#include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
@@ -269,7 +270,7 @@ out:
     return st;
 }
 
-static enum status run_alone(struct order *o, tstamp *out_ts, struct err *err)
+static enum status try_alone(struct order *o, tstamp *out_ts, struct err *err)
 {
     const struct txn_work work = {change_alone, o, .rollback = &o->unchanged,
                                   .local = o->env->local, .out_ts = out_ts};
@@ -278,6 +279,18 @@ static enum status run_alone(struct order *o, tstamp *out_ts, struct err *err)
 
     if (o->env->show_txn != NULL)
         o->env->show_txn(o->env->session, NULL);
+    return st;
+}
+
+static enum status run_alone(struct order *o, tstamp *out_ts, struct err *err)
+{
+    enum status st = try_alone(o, out_ts, err);
+
+    for (int i = 0; st == ST_REJECT && ddl_is_busy(o->env); i++) {
+        TRY(ddl_await_job(o->env, i, err));
+        st = try_alone(o, out_ts, err);
+    }
+out:
     return st;
 }
 
@@ -489,7 +502,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     TRY(ddl_follow_changes(c, was, t, err));
     c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
-        TRY(ddl_check_not_rewritten(was, err));
+        TRY(ddl_check_not_rewritten(c, was, err));
     TRY(ddl_check_region(c, was, t, err));
     if (was != NULL)
         TRY(ddl_follow_indexes(c, was, t, err));

@@ -69,6 +69,8 @@ struct ddl_env {
     struct txn *
         txn; /* of the block that the change is a part of: who commits it commits all; NULL: each has its own */
     bool *changed; /* set if anything was; may be NULL */
+    /* Set to the table if the change is refused because a job is at work on it. May be NULL. */
+    uint32_t *busy_table;
     /* Only temporary objects are made or changed, or nothing is: the session's next id for one, and its catalog, which has them. No lock is taken on
      * the schema. NULL: the change is the cluster's, which knows none of them. */
     uint32_t *temp_id;

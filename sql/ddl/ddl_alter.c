@@ -636,7 +636,7 @@ static enum status alter(struct change *c, struct alter a, struct err *err)
     enum status st = ST_OK;
 
     TRY(ddl_check_unused(c, t, "ALTER TABLE", err));
-    TRY(ddl_check_not_rewritten(t, err));
+    TRY(ddl_check_not_rewritten(c, t, err));
     copy_table(&a, c);
     for (size_t i = 0; i < s->n_actions; i++) {
         if (s->actions[i].kind == ALTER_TYPE)

@@ -480,7 +480,7 @@ static enum status drop_table_part(const struct drop_set *d, const struct depend
     if (!part_exists(d, f->object, r)) /* it has gone with another part */
         return ST_OK;
     if (r->part == PART_CONVERSION)
-        return ddl_check_not_rewritten(t, err);
+        return ddl_check_not_rewritten(d->c, t, err);
     if (is_draft(d, f->object))
         return alter_drop_part(d->root->alter, r->part, x.name.name, err);
     if (r->part == PART_INDEX)

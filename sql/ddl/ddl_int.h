@@ -589,7 +589,8 @@ enum status ddl_replace_index(struct change *c, struct table *copy, uint32_t old
 enum status ddl_order_by_key(struct change *c, const void *name, struct err *err) MRD_CHECKED;
 void ddl_register_rewrite(const struct ddl_env *env);
 /* 55006 while it is at work on the table. */
-enum status ddl_check_not_rewritten(const struct table *t, struct err *err) MRD_CHECKED;
+enum status ddl_check_not_rewritten(const struct change *c, const struct table *t,
+                                    struct err *err) MRD_CHECKED;
 /* ddl_rename.c */
 enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_stmt *s,
                             tstamp *out_ts, struct err *err) MRD_CHECKED;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_int.h"
 
 void pending_builds_clear(struct pending_builds *p)
@@ -51,9 +52,11 @@ enum status ddl_absorb_builds(struct change *c, struct table *copy, struct err *
 
         if (ix->state == INDEX_PUBLIC || ix->n_parts == 0)
             continue;
-        if (b == NULL)
+        if (b == NULL) {
+            ddl_note_busy(c->env, copy->id);
             return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
                            "index \"%s\" of table \"%s\" is being built", ix->name, copy->name);
+        }
         if (b->replaced_id != 0) /* the index that it would replace is written anew, too */
             ddl_remove_index(copy, ix);
         else

@@ -9,6 +9,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_alter.h"
+#include "sql/ddl/ddl_busy.h"
 #include "sql/exec/exec_rewrite.h"
 
 static const char rewrite_kind[] = TABLE_JOB_REWRITE;
@@ -32,10 +33,11 @@ static struct rewrite rewrite_of(struct job_slice *s)
     return w;
 }
 
-enum status ddl_check_not_rewritten(const struct table *t, struct err *err)
+enum status ddl_check_not_rewritten(const struct change *c, const struct table *t, struct err *err)
 {
     if (t->rewrite.column == 0)
         return ST_OK;
+    ddl_note_busy(c->env, t->id);
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE, "table \"%s\" is being rewritten",
                   t->name);
     return err_hint(err, "Use SHOW JOBS to follow its progress.");

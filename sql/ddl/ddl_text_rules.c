@@ -259,7 +259,7 @@ static enum status check_placed_values(struct rebuild *r, struct err *err)
 }
 
 /* A job goes by the keys that it has passed. */
-static enum status check_no_job(const struct table *t, struct err *err)
+static enum status check_no_job(const struct change *c, const struct table *t, struct err *err)
 {
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (t->indexes[i].state == INDEX_PUBLIC || t->partitioning != NULL)
@@ -268,7 +268,7 @@ static enum status check_no_job(const struct table *t, struct err *err)
                       t->indexes[i].name);
         return err_hint(err, "Use SHOW JOBS to follow its progress.");
     }
-    return ddl_check_not_rewritten(t, err);
+    return ddl_check_not_rewritten(c, t, err);
 }
 
 /* One table */
@@ -334,7 +334,7 @@ static enum status rebuild_table(struct correction *all, struct change *c, const
     arena_init(&r.mem, c->env->memory);
     arena_init(&r.differing_mem, c->env->memory);
     arena_init(&r.row_mem, c->env->memory);
-    TRY(check_no_job(t, err));
+    TRY(check_no_job(c, t, err));
     TRY(t->partitioning != NULL ? check_bounds(&r, err) : rebuild_rows(&r, err));
     *out_changed = r.needs_rewrite || r.differing.n > 0;
     (void)text_rules_use(TEXT_RULES_LATEST);

@@ -117,7 +117,7 @@ enum status ddl_verify_action(struct change *c, const void *stmt, struct err *er
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
                        s.table.name);
     c->schema = t->schema;
-    TRY(ddl_check_not_rewritten(t, err));
+    TRY(ddl_check_not_rewritten(c, t, err));
     if (x.kind == ALTER_ADD_CONSTRAINT) {
         x.constraint.options.not_valid = true;
         s.actions = &x;

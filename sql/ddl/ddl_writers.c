@@ -21,7 +21,8 @@ struct affected {
     struct change *change;
     const struct catalog *committed; /* set if the transaction has changed the schema before */
     struct table_lock_list locks;
-    bool reads_rows; /* the run is about to */
+    bool reads_rows;        /* the run is about to */
+    bool removes_partition; /* from a table that stays */
     struct table_lock_list
         online; /* weak ones, for the tables that a block alters beside writers */
 };
@@ -57,13 +58,13 @@ static bool is_replaced(const struct change *c, const struct object *was, const 
             strcmp(was->view->sql, is->view->sql) != 0);
 }
 
-/* Writers of the parent wait for a block, which may put another partition in this one's place.
- * Otherwise old partitions are removed beside the writers of the current ones. */
+/* An open writer of the parent may yet need the partition, and a later one has to find the
+ * partition that a block puts in its place. */
 static bool stops_parent(const struct change *c, const struct table *was, const struct object *is)
 {
     bool leaves = is == NULL || is->table->partition_of != was->partition_of;
 
-    return leaves && (in_block(c) || was->n_references > 0) && has_writers(c, was->id);
+    return leaves && has_writers(c, was->id);
 }
 
 /* Two online changes may add up to one that is not, as when a column takes another's old name. */
@@ -89,17 +90,37 @@ static bool loses_default(const struct change *c, const struct table *was, const
     return false;
 }
 
+/* An open writer at one end of a foreign key may yet need the table at the other end. A partition
+ * has only a copy of its parent's key. */
+static bool loses_linked_table(const struct change *c, const struct table *t)
+{
+    for (size_t i = 0; i < t->n_references; i++) {
+        const struct table *child = catalog_table_by_id(c->catalog, t->references[i].child);
+
+        if (child != NULL && child->partition_of == 0 && ddl_latest(c, child) == NULL)
+            return true;
+    }
+    for (size_t i = 0; i < t->n_constraints; i++)
+        if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY &&
+            ddl_latest(c, catalog_table_by_id(c->catalog, t->constraints[i].foreign->parent)) ==
+                NULL)
+            return true;
+    return false;
+}
+
 static void add_table(struct affected *a, const struct object *was, const struct object *is)
 {
     const struct table *t = was->table;
 
-    if (!is_online(a, was, is) || loses_default(a->change, t, is->table))
+    if (!is_online(a, was, is) || loses_default(a->change, t, is->table) ||
+        loses_linked_table(a->change, t))
         add(a, was->id, TABLE_EXCLUSIVE);
     else if (in_block(a->change) && has_writers(a->change, was->id) &&
              !txn_has_table_lock(a->change->txn, (struct table_lock){was->id, TABLE_SHARE}))
         table_locks_add(&a->online, (struct table_lock){was->id, TABLE_ROW_EXCLUSIVE});
     if (!stops_parent(a->change, t, is) || MUTATED(table_parent_not_locked))
         return;
+    a->removes_partition |= ddl_latest(a->change, partition_parent(a->change->catalog, t)) != NULL;
     while ((t = partition_parent(a->change->catalog, t)) != NULL)
         table_locks_add(&a->locks, (struct table_lock){t->id, TABLE_PART_EXCLUSIVE});
 }
@@ -175,10 +196,12 @@ out:
 }
 
 /* An online change must not stop all writers because one of them stays open. */
-static enum table_queueing queueing_of(const struct change *c)
+static enum table_queueing queueing_of(const struct affected *a)
 {
+    const struct change *c = a->change;
     const struct stmt *stmt = c->env->stmt;
-    bool yields = stmt == NULL || c->job != 0 || stmt->kind == STMT_PUBLICATION ||
+    bool yields = stmt == NULL || c->job != 0 || a->removes_partition ||
+                  stmt->kind == STMT_PUBLICATION ||
                   (stmt->kind == STMT_DROP && stmt->drop->concurrently);
 
     return yields && !in_block(c) ? TABLE_YIELDS : TABLE_QUEUES;
@@ -189,7 +212,7 @@ static enum table_queueing queueing_of(const struct change *c)
 static enum status exclude(const struct affected *a, struct err *err)
 {
     struct txn *txn = a->change->txn;
-    enum table_queueing queueing = queueing_of(a->change);
+    enum table_queueing queueing = queueing_of(a);
     size_t mark = txn_table_mark(txn);
     bool passed_over = false;
     enum status st = ST_OK;

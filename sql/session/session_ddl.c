@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
+#include "sql/ddl/ddl_busy.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
@@ -380,12 +381,28 @@ out:
     return st;
 }
 
+/* As session_may_begin_again(), but the block may have set savepoints, as drivers do. */
+static bool is_first_in_block(const struct session *s)
+{
+    return s->state == SESSION_IN_TXN && !s->touched && !s->named;
+}
+
+static enum status restart_block(struct session *s, struct err *err)
+{
+    enum status st = session_begin_again(s, err);
+
+    for (size_t i = 0; st == ST_OK && i < s->n_savepoints; i++)
+        (void)txn_savepoint(s->txn); /* it has the number that it had */
+    s->own_sequences.has_savepoint = s->n_savepoints > 0;
+    return st;
+}
+
 static enum status attempt_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                                     int attempt, struct err *err)
 {
     enum status st;
 
-    txn_set_repeatable(s->txn, session_may_begin_again(s) && attempt < TABLE_REPEATS_MAX);
+    txn_set_repeatable(s->txn, is_first_in_block(s) && attempt < TABLE_REPEATS_MAX);
     st = try_in_block(s, env, stmt, err);
     txn_set_repeatable(s->txn, false);
     return st;
@@ -396,9 +413,16 @@ static enum status change_in_block(struct session *s, struct ddl_env *env, const
 {
     enum status st = attempt_in_block(s, env, stmt, 0, err);
 
-    for (int i = 1; st == ST_ABORT && session_may_begin_again(s) && i < AUTOCOMMIT_TRIES; i++) {
-        TRY(session_begin_again(s, err));
-        session_back_off(s, i);
+    for (int i = 1, n_waits = 0; is_first_in_block(s) && i < AUTOCOMMIT_TRIES; i++) {
+        bool is_busy = st == ST_REJECT && ddl_is_busy(env);
+
+        if (st != ST_ABORT && !is_busy)
+            break;
+        TRY(restart_block(s, err));
+        if (is_busy)
+            TRY(ddl_await_job(env, n_waits++, err));
+        else
+            session_back_off(s, i);
         st = attempt_in_block(s, env, stmt, i, err);
     }
     s->touched = true;
@@ -509,9 +533,11 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     bool several = s->state == SESSION_IDLE && s->batch.several && !s->batch.apart;
     bool in_block = s->state != SESSION_IDLE || several, changed = false;
     struct ddl_env env = statement_env(s, in_block, &changed);
+    uint32_t busy_table = 0;
     bool temp, nothing;
     enum status st = ST_OK;
 
+    env.busy_table = &busy_table;
     arena_init(&rows.mem, s->pool.budget);
     session_thin_catalogs(s);
     TRY(triggers_settle_callers(session_routine_caller(s), err));
