@@ -35,4 +35,9 @@ bool table_has_other_defaults(const struct table *was, const struct table *is);
  * but a running statement must not continue. */
 bool table_has_stricter_security(const struct table *was, const struct table *is);
 
+static inline bool fk_action_writes(enum fk_action action)
+{
+    return action != FK_NO_ACTION && action != FK_RESTRICT;
+}
+
 #endif

@@ -139,6 +139,8 @@ const struct run *run_caller(const struct run *r);
 const struct run_options *run_options_of(const struct run *r);
 /* Returns whether the run has written its rows and settled their foreign keys. */
 bool run_is_settled(const struct run *r);
+/* Returns whether only its AFTER triggers may still write. */
+bool run_has_written(const struct run *r);
 /* Calls fn for each relation whose triggers the run has fired or queued. */
 void run_each_triggered(const struct run *r, void (*fn)(void *arg, const struct object *relation),
                         void *arg);

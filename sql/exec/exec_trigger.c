@@ -547,6 +547,11 @@ enum status triggers_settle_callers(const struct run *caller, struct err *err)
     return st;
 }
 
+bool run_has_written(const struct run *r)
+{
+    return r->settled || (r->triggers != NULL && r->triggers->is_firing && r->foreign == NULL);
+}
+
 void run_each_triggered(const struct run *r, void (*fn)(void *arg, const struct object *relation),
                         void *arg)
 {

@@ -507,7 +507,7 @@ static bool callers_may_write(const struct session *s, uint32_t table)
     for (const struct run *r = session_routine_caller(s); r != NULL; r = run_caller(r)) {
         const struct run_options *o = run_options_of(r);
 
-        if (statement_reaches(o->catalog, o->bound, table, false))
+        if (!run_has_written(r) && statement_reaches(o->catalog, o->bound, table, false))
             return true;
     }
     return false;
@@ -543,6 +543,20 @@ enum status session_catch_up_nested(struct session *s, struct err *err)
     return st;
 }
 
+/* Rows of an older descriptor can be read under the new one, unless they lack entries. */
+static bool is_readable(const struct session *s, const struct outdated_table *outdated)
+{
+    const struct table *was = catalog_table_by_id(outdated->was, outdated->id);
+    const struct table *is = catalog_table_by_id(s->catalog, outdated->id);
+
+    if (is == NULL || !table_is_compatible(was, is))
+        return false;
+    for (size_t i = 0; i < is->n_indexes; i++)
+        if (table_index_by_id(was, is->indexes[i].id) == NULL)
+            return false;
+    return true;
+}
+
 enum status session_check_caught_up(const struct session *s, const struct bound *b, struct err *err)
 {
     const struct catch_up *c = &s->catch_up;
@@ -551,7 +565,7 @@ enum status session_check_caught_up(const struct session *s, const struct bound 
         /* A function that is not volatile reads through its caller's view, which is older. */
         if (c->items[i].is_current && !s->routines.frame->read_only)
             continue;
-        if (b == NULL || statement_reaches(s->catalog, b, c->items[i].id, true))
+        if (b == NULL || statement_reaches(s->catalog, b, c->items[i].id, !is_readable(s, &c->items[i])))
             return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                            "could not serialize access: a table that the transaction wrote was "
                            "altered while a function that uses it was running");

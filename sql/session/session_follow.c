@@ -288,16 +288,16 @@ static bool absorbs(struct session *s, const struct object *was, const struct ob
 }
 
 static bool loses_rights(const struct session *s, const struct catalog *was,
-                         const struct catalog *is, const struct object *a, const struct object *b)
+                         const struct catalog *is, const struct object *a, const struct object *b, unsigned rights)
 {
     uint32_t role = s->env.user->role;
 
-    if ((rights_held(was, role, a, false) & ~rights_held(is, role, b, false)) != 0)
+    if ((rights & rights_held(was, role, a, false) & ~rights_held(is, role, b, false)) != 0)
         return true;
     for (size_t i = 0; i < a->table->n_columns; i++) {
         uint32_t column = a->table->columns[i].id;
 
-        if ((rights_on_column(was, role, a, column) & ~rights_on_column(is, role, b, column)) != 0)
+        if ((rights & rights_on_column(was, role, a, column) & ~rights_on_column(is, role, b, column)) != 0)
             return true;
     }
     return false;
@@ -324,7 +324,7 @@ static const struct object *find_outdated_table(const struct session *s, const s
         if (!is_named_and_locked(&s->used[i]) || a == NULL || b == NULL || a->table == NULL)
             continue;
         if (table_has_stricter_security(a->table, b->table) ||
-            needs_new_defaults(s, a->table, b->table) || loses_rights(s, was, is, a, b) ||
+            needs_new_defaults(s, a->table, b->table) || loses_rights(s, was, is, a, b, ~(unsigned)s->used[i].unused_rights) ||
             (b->table->row_security && a->owner != b->owner))
             return a;
     }

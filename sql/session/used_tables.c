@@ -33,7 +33,8 @@ struct listing {
 static bool implies(const struct used *known, struct used u)
 {
     return known->id == u.id && known->how >= u.how && known->is_linked == u.is_linked &&
-           known->is_altered >= u.is_altered;
+           known->is_altered >= u.is_altered &&
+           (u.how == USE_READ || (known->unused_rights & ~u.unused_rights) == 0);
 }
 
 static void add_used(struct listing *l, struct used u)
@@ -73,7 +74,9 @@ static void add_access(void *arg, const struct relation_access *a)
                          : a->locks_rows        ? USE_LOCK
                                                 : USE_READ;
 
-    add_used(arg, (struct used){.id = a->object->id, .how = how});
+    unsigned rights = RIGHT_SELECT | (a->changes != 0 ? a->changes : RIGHT_UPDATE);
+
+    add_used(arg, (struct used){.id = a->object->id, .how = how, .unused_rights = (uint16_t)~rights});
     if (a->changes != 0)
         add_changes(arg, (struct row_changes){a->object->id, a->changes, a->columns});
 }

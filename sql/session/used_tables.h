@@ -32,6 +32,7 @@ struct used {
     enum use_level how;
     bool is_linked;  /* it is not named, but reached through a foreign key */
     bool is_altered; /* a schema change of the transaction has named it */
+    uint16_t unused_rights; /* those that a write or lock is known not to need */
 };
 
 /* In the plan's memory. */
@@ -43,11 +44,6 @@ struct plan_tables {
     size_t n_locks;
     bool has_linked;
 };
-
-static inline bool fk_action_writes(enum fk_action action)
-{
-    return action != FK_NO_ACTION && action != FK_RESTRICT;
-}
 
 /* Fills p->tables, once p has a new plan. */
 void prepared_list_tables(struct prepared *p);

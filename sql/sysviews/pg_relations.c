@@ -261,10 +261,11 @@ const struct table *pg_as_table(const struct object *o, struct table *room)
     return room;
 }
 
+/* DEFAULT NULL is no default, except where it overrides that of a domain. */
 bool pg_has_default(const struct column *c)
 {
     return c->generated_sql != NULL || (c->identity == IDENTITY_NONE && c->default_sql != NULL &&
-                                        strcmp(c->default_sql, "NULL") != 0);
+                                        (c->domain != 0 || strcmp(c->default_sql, "NULL") != 0));
 }
 
 static struct datum *put_attribute(struct virtual_rows *out, uint32_t relation,
