@@ -33,7 +33,8 @@ struct listing {
 static bool implies(const struct used *known, struct used u)
 {
     return known->id == u.id && known->how >= u.how && known->is_linked == u.is_linked &&
-           known->is_altered >= u.is_altered;
+           known->is_altered >= u.is_altered &&
+           (u.how == USE_READ || (known->unused_rights & ~u.unused_rights) == 0);
 }
 
 static void add_used(struct listing *l, struct used u)
@@ -73,7 +74,9 @@ static void add_access(void *arg, const struct relation_access *a)
                          : a->locks_rows        ? USE_LOCK
                                                 : USE_READ;
 
-    add_used(arg, (struct used){.id = a->object->id, .how = how});
+    unsigned rights = RIGHT_SELECT | (a->changes != 0 ? a->changes : RIGHT_UPDATE);
+
+    add_used(arg, (struct used){.id = a->object->id, .how = how, .unused_rights = (uint16_t)~rights});
     if (a->changes != 0)
         add_changes(arg, (struct row_changes){a->object->id, a->changes, a->columns});
 }
@@ -160,7 +163,8 @@ void prepared_list_tables(struct prepared *p)
             locks[n_locks++] = (struct table_lock){
                 used[i].id, used[i].how > USE_LOCK ? TABLE_ROW_EXCLUSIVE : TABLE_ROW_SHARE};
     }
-    p->tables = (struct plan_tables){used, l.used.n, locks, NULL, n_locks};
+    p->tables = (struct plan_tables){used, l.used.n, locks,
+                                     NULL, n_locks,  l.used.n > 0 && used[l.used.n - 1].is_linked};
     p->tables.admitted = admitted_locks(&p->tables, &p->plan_mem);
     ARRAY_FINI(&l.used);
     ARRAY_FINI(&l.changes);
@@ -326,7 +330,8 @@ enum status session_use_partition(void *session, const struct run_options *run, 
 
 struct used_mark session_mark_used(const struct session *s)
 {
-    return (struct used_mark){s->n_used, txn_table_mark(s->txn)};
+    return s->txn != NULL ? (struct used_mark){s->n_used, txn_table_mark(s->txn)}
+                          : (struct used_mark){0, 0};
 }
 
 void session_unuse(struct session *s, struct used_mark mark)
