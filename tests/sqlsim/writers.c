@@ -95,7 +95,13 @@ static bool toggle_changes(struct world *w, struct connection *c)
 
     if (w->profile.toggles_by_option)
         return connection_run(c, "ALTER TABLE toggled SET (changes = %s)", on ? "on" : "off");
-    return connection_run(c, "ALTER PUBLICATION lasting SET TABLE steady%s", on ? ", toggled" : "");
+    if (on || session_state(c->session) != SESSION_IN_TXN)
+        return connection_run(c, "ALTER PUBLICATION lasting SET TABLE steady%s",
+                              on ? ", toggled" : "");
+    /* LR11 refuses this if the transaction has changed the table. */
+    return connection_run(c, "SAVEPOINT p; ALTER PUBLICATION lasting SET TABLE steady") ||
+           (connection_failed_with(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) &&
+            connection_run(c, "ROLLBACK TO p"));
 }
 
 static bool add_column(struct world *w, struct connection *c, const char *table,
