@@ -8,6 +8,7 @@
 #include "sql/func/func.h"
 #include "sql/session/session_int.h"
 
+#define PARAMETER  "meridian_hidden_writes"
 #define NO_CATALOG INT64_MIN
 
 enum verdict { UNSEEN, HARMLESS, WRITES };
@@ -101,7 +102,7 @@ static bool send_list(struct session *s, struct bytes names, const struct sql_si
         return false;
     buf_assign(sent, names);
     *buf_reserve(sent, 1) = '\0';
-    sink->parameter(sink->arg, "meridian_hidden_writes", (const char *)sent->ptr);
+    sink->parameter(sink->arg, PARAMETER, (const char *)sent->ptr);
     return true;
 }
 
@@ -137,10 +138,14 @@ void hidden_writes_report(struct session *s, const struct sql_sink *sink)
 {
     const struct hidden_writes *h = &s->state_report.hidden_writes;
 
-    if (!h->is_behind)
+    if (h->catalog == s->who.by->from) {
+        if (h->sent.ptr != NULL) /* the last report may not have arrived */
+            sink->parameter(sink->arg, PARAMETER, (const char *)h->sent.ptr);
+    } else if (!h->is_behind) {
         (void)send_current(s, s->who.by, sink); /* it leaves with ReadyForQuery */
-    else if (h->may_have_more)
+    } else if (h->may_have_more) {
         (void)send_list(s, bytes_str("*"), sink); /* likewise */
+    }
 }
 
 void hidden_writes_announce(struct session *s)

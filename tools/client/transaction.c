@@ -189,6 +189,9 @@ static enum mrd_status once(struct attempt *a, mrd_work work, void *arg)
     is_partial = c->has_left_txn && !a->options->read_only;
     if (st == MRD_OK && mrd_txn_state(c) == MRD_FAILED_TRANSACTION)
         st = c->error.status != MRD_OK ? c->error.status : MRD_ERROR; /* work overlooked an error */
+    if (st == MRD_OK && !a->options->read_only && !is_partial && mrd_connected(c) &&
+        mrd_txn_state(c) == MRD_IDLE)
+        st = conn_misuse(c, "the work has rolled its transaction back, so nothing was committed");
     if (st == MRD_OK)
         st = commit(a, !is_partial);
     if (st != MRD_OK)
