@@ -317,22 +317,6 @@ static enum status random_unit(FUNC_ARGS)
     return func_put_double(rng_unit(env->rng), out);
 }
 
-/* The same seed gives the same numbers again, though not those of PostgreSQL. */
-static enum status set_seed(FUNC_ARGS)
-{
-    FUNC_UNUSED;
-    if (!(args[0].d >= -1 && args[0].d <= 1))
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "setseed parameter %g is out of allowed range [-1,1]", args[0].d);
-    if (env->rng == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "setseed() is not allowed here");
-    rng_seed(env->rng, (uint64_t)(int64_t)ldexp(args[0].d, 62));
-    if (env->catalog != NULL && env->catalog->seeded != NULL)
-        *env->catalog->seeded = true;
-    return func_put_text(bytes_str(""), out);
-}
-
 static enum status cube_root(FUNC_ARGS)
 {
     FUNC_UNUSED;
@@ -394,12 +378,6 @@ static const struct func table[] = {
     F2("pow", N, N, N, num_power),
     {.name = "pi", .n_args = 0, .result = D, .call = pi},
     {.name = "random", .n_args = 0, .result = D, .volatility = FUNC_VOLATILE, .call = random_unit},
-    {.name = "setseed",
-     .n_args = 1,
-     .args = {D},
-     .result = TYPE_TEXT,
-     .volatility = FUNC_VOLATILE,
-     .call = set_seed},
 };
 
 const struct func_table func_math_table = {table, sizeof table / sizeof table[0]};

@@ -1,5 +1,8 @@
 /* Functions of the session and of types. */
+#include <math.h>
+
 #include "base/clock.h"
+#include "base/rng.h"
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
@@ -207,6 +210,22 @@ static enum status type_of(FUNC_ARGS)
         .call = reset_statements                                                                   \
     }
 
+/* The same seed gives the same numbers again, though not those of PostgreSQL. */
+static enum status set_seed(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    if (!(args[0].d >= -1 && args[0].d <= 1))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "setseed parameter %g is out of allowed range [-1,1]", args[0].d);
+    if (env->rng == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "setseed() is not allowed here");
+    rng_seed(env->rng, (uint64_t)(int64_t)ldexp(args[0].d, 62));
+    if (env->catalog != NULL && env->catalog->seeded != NULL)
+        *env->catalog->seeded = true;
+    return func_put_text(bytes_str(""), out);
+}
+
 static const struct func table[] = {
     {.name = "pg_stat_reset",
      .result = TYPE_TEXT,
@@ -265,6 +284,12 @@ static const struct func table[] = {
      .lax = true,
      .sees_unknown = true,
      .call = type_of},
+    {.name = "setseed",
+     .n_args = 1,
+     .args = {TYPE_FLOAT8},
+     .result = TYPE_TEXT,
+     .volatility = FUNC_VOLATILE,
+     .call = set_seed},
 };
 
 const struct func_table func_session_table = {table, sizeof table / sizeof table[0]};
