@@ -32,7 +32,7 @@ struct own_lock {
 
 enum {
     CATCH_UP_TIMEOUT_S = 5,
-    MARK_WAIT_MS = 200,
+    MARK_WAIT_S = 10,
     RESERVE_AHEAD_PARTS = 16 /* a reserve grows by this part of what was taken, so gaps are small */
 };
 
@@ -127,8 +127,9 @@ enum status own_sequences_get(struct own_sequences *own, struct txn *t, uint32_t
     return st;
 }
 
-/* The marking transaction is unknown to deadlock detection, so it waits only briefly. A row that is
- * locked for longer stays unmarked, and so does a damaged one, which can still be dropped. */
+/* The caller's table lock has waited for other changes of the sequence, unless their gateway was
+ * silent. Deadlock detection does not know the marking transaction, so its own wait has a limit. A
+ * damaged row stays unmarked, and can still be dropped. */
 static enum status mark_row(const struct own_sequences *own, uint32_t id,
                             const struct txn_patience *how, struct err *err)
 {
@@ -138,9 +139,8 @@ static enum status mark_row(const struct own_sequences *own, uint32_t id,
     if (!own->has_savepoint ||
         !version_allows(txn_cluster_version(own->space), FEATURE_SEQUENCE_RESERVES))
         return ST_OK;
-    st = sequence_reserve_prepare(own->space, id, how, MARK_WAIT_MS * (int64_t)NS_PER_MS, &why);
-    if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0 ||
-        strcmp(why.sqlstate, SQLSTATE_DATA_CORRUPTED) == 0)
+    st = sequence_reserve_prepare(own->space, id, how, MARK_WAIT_S * (int64_t)NS_PER_S, &why);
+    if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_DATA_CORRUPTED) == 0)
         return ST_OK;
     if (err != NULL)
         *err = why;

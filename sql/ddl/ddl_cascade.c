@@ -14,6 +14,7 @@
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
+#include "sql/ddl/ddl_writers.h"
 
 enum { LINES_BYTES = 220 }; /* what a message's detail has room for, with a last line */
 
@@ -566,6 +567,26 @@ out:
     return st;
 }
 
+/* Open writers may still need the sequences that go with a table or a column. So the tables are
+ * locked before those. */
+static enum status await_numbered_writers(const struct drop_set *d, struct err *err)
+{
+    const struct table **tables = arena_alloc(d->c->mem, (d->objects.n + 1) * sizeof *tables);
+    bool has_sequence = false;
+    size_t n = 0;
+
+    for (size_t i = 0; i < d->objects.n; i++) {
+        const struct object *o = d->objects.items[i];
+
+        has_sequence |= o->kind == OBJECT_SEQUENCE;
+        if (o->kind == OBJECT_TABLE)
+            tables[n++] = o->table;
+    }
+    if (d->root != NULL)
+        tables[n++] = d->root->table;
+    return has_sequence ? ddl_await_writers(d->c, tables, n, TABLE_EXCLUSIVE, err) : ST_OK;
+}
+
 static enum status finish(struct drop_set *d, struct err *err)
 {
     struct change *c = d->c;
@@ -579,6 +600,9 @@ static enum status finish(struct drop_set *d, struct err *err)
     if (d->root != NULL && goes(d, d->root->table->id))
         return err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                        "cannot drop %s because its own table depends on it", d->root->what);
+    st = await_numbered_writers(d, err);
+    if (st != ST_OK)
+        return st;
     report(d);
     silent.notice = NULL;
     c->env = &silent;

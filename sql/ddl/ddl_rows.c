@@ -408,18 +408,34 @@ out:
     return st;
 }
 
+/* In an empty table no row can answer for those of open writers, so these are waited for. One empty
+ * partition must not stop the writers of all others, though. */
+static enum status needs_all_rows(const struct alter *a, bool *out, struct err *err)
+{
+    const struct table *t = a->old;
+    bool has_rows = true;
+    enum status st = ST_OK;
+
+    *out = a->rewrite || a->ask || !a->ask_one;
+    if (!*out && !catalog_is_temp(t->id) && t->partition_of == 0 && t->partitioning == NULL)
+        st = has_committed_or_own_rows(a->b.c, t, &has_rows, err);
+    *out |= !has_rows;
+    return st;
+}
+
 static enum status walk_rows(struct alter *a, struct err *err)
 {
-    bool all = a->rewrite || a->ask || !a->ask_one;
     enum table_mode mode = table_is_compatible(a->old, a->b.t) && !a->rewrite
                                ? TABLE_SHARE_ROW_EXCLUSIVE
                                : TABLE_EXCLUSIVE;
     struct txn_scan *scan = NULL;
     struct row_walk w;
     struct bytes key, value;
+    bool all;
     enum status st = ST_OK;
 
     TRY(walk_init(&w, a, err));
+    TRY(needs_all_rows(a, &all, err));
     TRY(a->unlocked ? open_snapshot(a, &scan, err)
         : all       ? open_checked_rows(a->b.c, a->old, &w.ask.table, mode, &scan, err)
                     : open_first_row(a, &scan, err));

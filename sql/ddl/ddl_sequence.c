@@ -4,6 +4,7 @@
 #include "sql/catalog/sequence_blocks.h"
 #include "sql/catalog/sequence_own.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_writers.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -373,9 +374,12 @@ static enum status lock_state(struct change *c, const struct object *o, struct s
 {
     struct own_sequences *own = c->env->txn != NULL ? c->env->own_sequences : NULL;
     const struct txn_patience how = ddl_patience(c->env);
-    enum status st = own != NULL ? own_sequences_lock(own, c->txn, o->id, &how, out, err)
-                                 : sequence_get(c->txn, o->id, TXN_LOCK_EXCLUSIVE, out, err);
+    enum status st = ddl_await_users(c, o->id, err);
 
+    if (st != ST_OK)
+        return st;
+    st = own != NULL ? own_sequences_lock(own, c->txn, o->id, &how, out, err)
+                     : sequence_get(c->txn, o->id, TXN_LOCK_EXCLUSIVE, out, err);
     if (st == ST_NOTFOUND)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "sequence \"%s\" has no state",
                        o->name);

@@ -21,8 +21,8 @@ struct affected {
     struct change *change;
     const struct catalog *committed; /* set if the transaction has changed the schema before */
     struct table_lock_list locks;
-    bool reads_rows;        /* the run is about to */
-    bool removes_partition; /* from a table that stays */
+    bool reads_rows; /* the run is about to */
+    bool lets_pass;  /* it has to wait for open writers, but need not stop new ones meanwhile */
     struct table_lock_list
         online; /* weak ones, for the tables that a block alters beside writers */
 };
@@ -108,19 +108,58 @@ static bool loses_linked_table(const struct change *c, const struct table *t)
     return false;
 }
 
+static void add_awaited(struct affected *a, uint32_t table)
+{
+    add(a, table, TABLE_SHARE_ROW_EXCLUSIVE);
+    a->lets_pass = true;
+}
+
+/* The rows of open writers may break a constraint that is NOT VALID, or left to a job. They have to
+ * be committed before it, as the older rows are. */
+static void add_unchecked(struct affected *a, const struct table *was, const struct table *is)
+{
+    for (size_t i = 0; i < is->n_constraints; i++) {
+        const struct constraint *k = &is->constraints[i];
+
+        if (!k->not_valid || table_constraint_by_id(was, k->id) != NULL)
+            continue;
+        add_awaited(a, was->id);
+        if (k->kind == CONSTRAINT_FOREIGN_KEY)
+            add_awaited(a, k->foreign->parent);
+    }
+    for (size_t i = 0; i < is->n_columns; i++) {
+        const struct column *old =
+            is->columns[i].no_new_null ? table_find_column(was, is->columns[i].id) : NULL;
+
+        if (old != NULL && !old->no_new_null)
+            add_awaited(a, was->id);
+    }
+}
+
+/* pg_restore -j may alter a table while it still loads those that are interleaved in it. Above READ
+ * COMMITTED no change would be online for that load, which is never repeated. */
+static bool is_parent_in_restore(const struct change *c, uint32_t id)
+{
+    const struct table *t = catalog_table_by_id(c->catalog, id);
+
+    return t != NULL && table_awaited_children(c->catalog, t) > 0;
+}
+
 static void add_table(struct affected *a, const struct object *was, const struct object *is)
 {
     const struct table *t = was->table;
 
     if (!is_online(a, was, is) || loses_default(a->change, t, is->table) ||
-        loses_linked_table(a->change, t))
+        loses_linked_table(a->change, t) || is_parent_in_restore(a->change, was->id))
         add(a, was->id, TABLE_EXCLUSIVE);
     else if (in_block(a->change) && has_writers(a->change, was->id) &&
              !txn_has_table_lock(a->change->txn, (struct table_lock){was->id, TABLE_SHARE}))
         table_locks_add(&a->online, (struct table_lock){was->id, TABLE_ROW_EXCLUSIVE});
+    if (is != NULL)
+        add_unchecked(a, t, is->table);
     if (!stops_parent(a->change, t, is) || MUTATED(table_parent_not_locked))
         return;
-    a->removes_partition |= ddl_latest(a->change, partition_parent(a->change->catalog, t)) != NULL;
+    a->lets_pass |= ddl_latest(a->change, partition_parent(a->change->catalog, t)) != NULL;
     while ((t = partition_parent(a->change->catalog, t)) != NULL)
         table_locks_add(&a->locks, (struct table_lock){t->id, TABLE_PART_EXCLUSIVE});
 }
@@ -144,6 +183,9 @@ static void add_affected(struct affected *a, const struct object *was, const str
 
     if (o->kind == OBJECT_TRIGGER) {
         add(a, o->schema, is == NULL ? TABLE_EXCLUSIVE : TABLE_SHARE_ROW_EXCLUSIVE);
+    } else if (o->kind == OBJECT_POLICY) {
+        if (is_parent_in_restore(a->change, o->schema))
+            add(a, o->schema, TABLE_EXCLUSIVE);
     } else if (was == NULL) {
         if (o->kind == OBJECT_TABLE && in_block(a->change) && !catalog_is_temp(o->id))
             txn_record_table_lock(a->change->txn, (struct table_lock){o->id, TABLE_EXCLUSIVE});
@@ -200,8 +242,7 @@ static enum table_queueing queueing_of(const struct affected *a)
 {
     const struct change *c = a->change;
     const struct stmt *stmt = c->env->stmt;
-    bool yields = stmt == NULL || c->job != 0 || a->removes_partition ||
-                  stmt->kind == STMT_PUBLICATION ||
+    bool yields = stmt == NULL || c->job != 0 || a->lets_pass || stmt->kind == STMT_PUBLICATION ||
                   (stmt->kind == STMT_DROP && stmt->drop->concurrently);
 
     return yields && !in_block(c) ? TABLE_YIELDS : TABLE_QUEUES;
@@ -348,6 +389,17 @@ enum status ddl_await_writers(struct change *c, const struct table *const *table
 
     for (size_t i = 0; i < n; i++)
         add(&a, tables[i]->id, mode);
+    st = exclude(&a, err);
+    ARRAY_FINI(&a.locks);
+    return st;
+}
+
+enum status ddl_await_users(struct change *c, uint32_t sequence, struct err *err)
+{
+    struct affected a = {.change = c};
+    enum status st;
+
+    add(&a, sequence, TABLE_SHARE_ROW_EXCLUSIVE);
     st = exclude(&a, err);
     ARRAY_FINI(&a.locks);
     return st;

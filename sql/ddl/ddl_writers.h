@@ -23,5 +23,7 @@ enum status ddl_lock_with_parents(struct change *c, const struct table *t, enum 
 /* Takes only the table locks. */
 enum status ddl_await_writers(struct change *c, const struct table *const *tables, size_t n,
                               enum table_mode mode, struct err *err) MRD_CHECKED;
+/* Before a sequence's row is locked: waits for the blocks that have used or changed it. */
+enum status ddl_await_users(struct change *c, uint32_t sequence, struct err *err) MRD_CHECKED;
 
 #endif

@@ -474,10 +474,10 @@ static enum status create_with_writes(struct session *s, struct ddl_env *env,
     env->deferred = &s->deferred;
     env->row_seq = &s->row_seq;
     TRY(temp ? session_change_temp(s, env, stmt, err) : change_in_block(s, env, stmt, err));
-    if (!*env->changed) /* another session has taken the name since the query began */
-        return err_set(
-            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-            "could not serialize access: the schema has changed since the statement began");
+    /* Another session has taken the name since the query began. It is too late to skip the query,
+     * and PostgreSQL fails too. */
+    if (!*env->changed)
+        return reject_relation_exists(stmt->create_as->name.name, 0, err);
     if (alone)
         TRY(session_commit(s, err));
 out:

@@ -10,6 +10,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "txn/tables/table_locks.h"
 
 struct session_sequences {
     struct func_sequences calls;
@@ -116,6 +117,16 @@ struct shared_call {
     const bool *called;
 };
 
+/* A change of the sequence waits for the blocks that have used it (T38). */
+static enum status lock_in_block(struct session *s, uint32_t id, struct err *err)
+{
+    bool stale; /* the newest descriptor is found in any case */
+
+    if (s->txn == NULL || s->mode != TXN_READ_WRITE)
+        return ST_OK;
+    return txn_lock_tables(s->txn, &(struct table_lock){id, TABLE_ROW_EXCLUSIVE}, 1, &stale, err);
+}
+
 /* Changes the sequence by its newest descriptor, which may be newer than the statement's. */
 static enum status change_shared(struct session *s, const struct object *seq, struct shared_call c,
                                  int64_t *out, struct err *err)
@@ -125,6 +136,8 @@ static enum status change_shared(struct session *s, const struct object *seq, st
     const uint32_t id = seq->id;
     enum status st;
 
+    if (s->state != SESSION_IDLE)
+        TRY(lock_in_block(s, id, err));
     c.call.how = session_patience(s);
     c.call.demand = &s->sequences->demand;
     c.call.schema = &schema;

@@ -38,6 +38,7 @@ struct privates {
     struct private_range *ranges; /* by key */
     size_t n, cap;
     struct batches batches;
+    uint64_t n_ahead; /* writes that went to the lower layer */
     struct buf guard; /* a key that the owner has locked: no batch leaves once it has lost that */
     tstamp guarded;   /* when the guard was last confirmed */
     struct keyfilter
@@ -328,6 +329,7 @@ static enum status write_ahead(struct txn *t, struct private_range *r, const str
     struct privates *p = t->privates;
     enum status st;
 
+    p->n_ahead++;
     TRY(keep_past(t, r, err));
     if (!r->noted)
         TRY(leave_note(t, r, err));
@@ -361,6 +363,11 @@ enum status private_write(struct txn *t, struct private_range *r, const struct r
         buf_assign(&r->highest, w->key);
 out:
     return st;
+}
+
+uint64_t private_count_ahead(const struct txn *t)
+{
+    return t->privates->n_ahead;
 }
 
 /* Reads. */

@@ -19,6 +19,8 @@ struct private_range *private_find(const struct txn *t, struct bytes key);
 /* Into one layer or the other. */
 enum status private_write(struct txn *t, struct private_range *r, const struct record_write *w,
                           struct err *err) MRD_CHECKED;
+/* Returns how many writes have bypassed the buffer. The transaction must have had a range. */
+uint64_t private_count_ahead(const struct txn *t);
 /* As txn_get_many, for items that all lie in the range. */
 enum status private_gets(struct txn *t, struct private_range *r, struct mvcc_item *items, size_t n,
                          struct arena *mem, size_t *out_n, struct err *err) MRD_CHECKED;

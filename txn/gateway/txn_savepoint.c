@@ -56,12 +56,13 @@ enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
 
 uint64_t txn_write_mark(const struct txn *t)
 {
-    return (t->has_writes ? t->writes.seq : 0) + (t->local != NULL ? t->local->w.seq : 0);
+    return (t->has_writes ? t->writes.seq : 0) + (t->local != NULL ? t->local->w.seq : 0) +
+           (t->privates != NULL ? private_count_ahead(t) : 0);
 }
 
 bool txn_wrote_after(const struct txn *t, uint64_t mark)
 {
-    return t->staging != NULL || t->privates != NULL || txn_write_mark(t) != mark;
+    return txn_write_mark(t) != mark;
 }
 
 uint32_t txn_lock_savepoint(const struct txn *t)
