@@ -161,7 +161,9 @@ struct constraint {
     uint32_t id; /* from the same counter as those of indexes */
     const char *name;
     enum constraint_kind kind;
-    bool not_valid;                    /* rows that were there before it may break it */
+    bool not_valid; /* rows that were there before it may break it */
+    bool
+        is_tentative; /* with not_valid: a foreign key with an action that its job may yet remove */
     const char *check_sql;             /* CHECK: the condition, with the columns' bare names */
     const struct foreign_key *foreign; /* FOREIGN_KEY */
     uint32_t parent_id; /* of the constraint that a partition has inherited it from; or 0 */

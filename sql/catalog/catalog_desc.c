@@ -16,8 +16,8 @@ enum { FORMAT_AFTER_BUILTIN = 4 }; /* laid out as FORMAT_OWNED */
  * new comes without a new format; it is written only where there are any. An unknown tag is an error: what it says must be obeyed.
  */
 enum { TABLE_PLAIN = 1, TABLE_SECTIONS = 2 };
-enum { CONSTRAINT_NOT_VALID = 0x80 }; /* beside its kind */
-enum {                                /* beside how it matches */
+enum { CONSTRAINT_TENTATIVE = 0x40, CONSTRAINT_NOT_VALID = 0x80 }; /* beside its kind */
+enum {                                                             /* beside how it matches */
        FOREIGN_INTERLEAVED = 0x20,
        FOREIGN_DEFERRABLE = 0x40,
        FOREIGN_DEFERRED = 0x80
@@ -236,7 +236,8 @@ static void encode_constraint(struct buf *out, const struct constraint *k)
 {
     buf_put_varint(out, k->id);
     put_string(out, k->name);
-    buf_put_u8(out, (uint8_t)(k->kind | (k->not_valid ? CONSTRAINT_NOT_VALID : 0)));
+    buf_put_u8(out, (uint8_t)(k->kind | (k->not_valid ? CONSTRAINT_NOT_VALID : 0) |
+                              (k->not_valid && k->is_tentative ? CONSTRAINT_TENTATIVE : 0)));
     if (k->kind == CONSTRAINT_CHECK)
         put_string(out, k->check_sql);
     else
@@ -599,7 +600,8 @@ static void decode_constraint(struct rd *r, struct arena *mem, struct table *t)
     k->name = rd_text(r, mem);
     kind = rd_u8(r);
     k->not_valid = (kind & CONSTRAINT_NOT_VALID) != 0;
-    kind = (uint8_t)(kind & ~CONSTRAINT_NOT_VALID);
+    k->is_tentative = (kind & CONSTRAINT_TENTATIVE) != 0;
+    kind = (uint8_t)(kind & ~(CONSTRAINT_NOT_VALID | CONSTRAINT_TENTATIVE));
     r->bad |= kind != CONSTRAINT_CHECK && kind != CONSTRAINT_FOREIGN_KEY;
     k->kind = kind == CONSTRAINT_FOREIGN_KEY ? CONSTRAINT_FOREIGN_KEY : CONSTRAINT_CHECK;
     if (k->kind == CONSTRAINT_CHECK)

@@ -640,17 +640,12 @@ static bool is_blind(const struct node *n)
            (level == TXN_SERIALIZABLE || (level == TXN_READ_COMMITTED && !n->run->o.in_block));
 }
 
-static bool is_arbiter(const struct dml *d, const struct index *ix)
-{
-    return d->arbiters == 0 || (d->arbiters >> (ix - d->table->indexes) & 1) != 0;
-}
-
 /* An arbiter before the deferrable one may have told already. */
 static enum status check_arbiters(const struct dml *d, const struct write_conflict *c,
                                   struct err *err)
 {
     if (d->late_arbiter == NULL ||
-        (c->index != NULL && c->index < d->late_arbiter && is_arbiter(d, c->index)))
+        (c->index != NULL && c->index < d->late_arbiter && dml_is_arbiter(d, c->index)))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "ON CONFLICT does not support deferrable unique constraints as arbiters");
@@ -694,14 +689,14 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
         TRY(lock_rows_first(n, &w, &row, 1, n->row_mem, err));
     TRY(write_find_conflict(&w, row, d->arbiters, d->conflict == CONFLICT_UPDATE, &conflict, err));
     TRY(check_arbiters(d, &conflict, err));
-    if (conflict.index == NULL || !is_arbiter(d, conflict.index))
+    if (conflict.index == NULL || !dml_is_arbiter(d, conflict.index))
         TRY(require_complete(n, row, err));
     if (conflict.index == NULL) {
         TRY(write_insert(&w, row, err));
         TRY(note_change(n, NULL, row, err));
         TRY(check_views(n, row, err));
         memcpy(dml_target_row(n), row, d->table->n_columns * sizeof *row);
-    } else if (d->conflict != CONFLICT_NONE && is_arbiter(d, conflict.index)) {
+    } else if (d->conflict != CONFLICT_NONE && dml_is_arbiter(d, conflict.index)) {
         *out_done = false;
         TRY(check_shown(n, &conflict, err));
         if (d->conflict == CONFLICT_UPDATE)
@@ -963,7 +958,7 @@ static enum status queue_updated_keys(struct node *n, const struct datum *row, s
     bool updates;
     enum status st = write_find_conflict(&w, row, d->arbiters, true, &c, err);
 
-    if (st != ST_OK || c.index == NULL || !is_arbiter(d, c.index))
+    if (st != ST_OK || c.index == NULL || !dml_is_arbiter(d, c.index))
         return st;
     memcpy(n->frame->slots + d->new_slot, row, d->table->n_columns * sizeof *row);
     if (updated_conflict(n, c.row_key, c.row_value, fresh, &updates, &ignored) == ST_OK && updates)

@@ -486,4 +486,11 @@ void keep_datums(struct datum *to, const struct datum *from, size_t n, struct ar
 /* exec_dml_merge.c */
 enum status dml_merge_next(struct node *n, struct err *err) MRD_CHECKED;
 
+/* No row is skipped for an index that is being built, since the build may fail. */
+static inline bool dml_is_arbiter(const struct dml *d, const struct index *ix)
+{
+    return d->arbiters == 0 ? ix->state == INDEX_PUBLIC
+                            : (d->arbiters >> (ix - d->table->indexes) & 1) != 0;
+}
+
 #endif

@@ -565,7 +565,8 @@ enum status session_check_caught_up(const struct session *s, const struct bound 
         /* A function that is not volatile reads through its caller's view, which is older. */
         if (c->items[i].is_current && !s->routines.frame->read_only)
             continue;
-        if (b == NULL || statement_reaches(s->catalog, b, c->items[i].id, !is_readable(s, &c->items[i])))
+        if (b == NULL ||
+            statement_reaches(s->catalog, b, c->items[i].id, !is_readable(s, &c->items[i])))
             return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                            "could not serialize access: a table that the transaction wrote was "
                            "altered while a function that uses it was running");

@@ -19,10 +19,8 @@ static struct buf take_changes(struct session *s)
 struct redo_mark redo_begin_utility(struct session *s)
 {
     struct buf changes = take_changes(s);
-    /* Savepoints that precede all changes are set again in the new transaction. */
-    bool is_first = s->state == SESSION_IN_TXN && !s->touched && !s->named;
 
-    return (struct redo_mark){changes, changes.len > 0 || is_first};
+    return (struct redo_mark){changes, changes.len > 0 || redo_is_first(s)};
 }
 
 /* A block that has stopped writers must keep its place before them. */

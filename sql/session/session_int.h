@@ -410,10 +410,10 @@ enum status session_check_setting(struct session *s, const struct set_stmt *t,
 /* The catalog of the lease, with the session's temporary objects. */
 enum status session_read_catalog(struct session *s, struct txn_schema_lease *out_lease,
                                  struct catalog **out, struct err *err) MRD_CHECKED;
-/* For txn_schema_lease(). Who has changed the schema goes by all of it. */
+/* For txn_schema_lease(). Own changes need all of it: temporary objects may refer to new ones. */
 static inline const struct schema_scope *session_uses(const struct session *s)
 {
-    return s->committed != NULL ? NULL : uses_scope(&s->uses);
+    return s->committed != NULL || (s->temp_changed && s->local) ? NULL : uses_scope(&s->uses);
 }
 /* Is the session's lease good for these rows, too? */
 static inline bool session_covers(const struct session *s, const struct uses *u)

@@ -76,7 +76,8 @@ static void add_access(void *arg, const struct relation_access *a)
 
     unsigned rights = RIGHT_SELECT | (a->changes != 0 ? a->changes : RIGHT_UPDATE);
 
-    add_used(arg, (struct used){.id = a->object->id, .how = how, .unused_rights = (uint16_t)~rights});
+    add_used(arg,
+             (struct used){.id = a->object->id, .how = how, .unused_rights = (uint16_t)~rights});
     if (a->changes != 0)
         add_changes(arg, (struct row_changes){a->object->id, a->changes, a->columns});
 }
