@@ -4,7 +4,8 @@
  *
  * Transactions do not record their role; only the session at the gateway knows it. If no session
  * claims the id (a job's transaction, a commit in flight, a gateway that does not answer), a role
- * other than a superuser waits until the transaction holds no locks.
+ * other than a superuser waits until the transaction has committed or holds no locks. A gateway
+ * that does not answer first gets the time after which its transactions count as abandoned.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -12,8 +13,10 @@
 #include "base/clock.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
+#include "txn/admin/committed.h"
+#include "txn/range/leader.h"
 
-enum { POLL_MS = 50, UNCLAIMED_WAIT_S = 2 * TXN_IDLE_TIMEOUT_S };
+enum { POLL_MS = 50, LOOK_MS = 1000, UNCLAIMED_WAIT_S = 2 * TXN_IDLE_TIMEOUT_S };
 
 /* A decimal number up to `max`, followed by `separator`. */
 static bool take_number(const char **io_text, uint64_t max, char separator, uint64_t *out)
@@ -41,20 +44,30 @@ static bool parse_id(const char *text, struct txn_id *out)
     return start > 0;
 }
 
+/* An id also aborts the transaction whose id lies whole seconds before it (T34). */
 static bool holds_locks(const struct activity_view *v, struct txn_id id)
 {
     for (size_t i = 0; i < v->n_holders; i++) {
         const struct txn_shown_holder *h = &v->holders[i];
 
-        if (h->id.start == id.start && h->id.gateway == id.gateway && h->id.counter == id.counter &&
-            (h->n_locks > 0 || h->waits))
+        if (leader_is_name_of(id, h->id) && (h->n_locks > 0 || h->waits))
             return true;
     }
     return false;
 }
 
-/* *out_wait: no session claims the transaction, but it is still open. */
-static enum status check_owner(struct session *s, struct txn_id id, bool *out_wait, struct err *err)
+static bool is_silent(const struct activity_view *v, node_id node)
+{
+    for (size_t i = 0; i < v->n_silent; i++) {
+        if (v->silent[i] == node)
+            return true;
+    }
+    return false;
+}
+
+/* *out_wait: no session claims the transaction, but it may still be open. */
+static enum status check_owner(struct session *s, struct txn_id id, int64_t abandoned_mono,
+                               bool *out_wait, struct err *err)
 {
     struct activity_question q = {.what = ACTIVITY_SESSIONS | ACTIVITY_HOLDERS, .txn = id};
     const struct activity_session *owner;
@@ -65,7 +78,8 @@ static enum status check_owner(struct session *s, struct txn_id id, bool *out_wa
     arena_init(&mem, 0);
     activities_ask(s->db->activities, 0, &q, &mem, &v);
     owner = activity_of_txn(&v, id);
-    *out_wait = owner == NULL && holds_locks(&v, id);
+    *out_wait = owner == NULL &&
+                (holds_locks(&v, id) || (is_silent(&v, id.gateway) && mono_now() < abandoned_mono));
     if (owner != NULL && owner->role != s->who.login &&
         session_check_signal(s, owner, false, NULL) != ST_OK) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
@@ -78,14 +92,22 @@ static enum status check_owner(struct session *s, struct txn_id id, bool *out_wa
 
 static enum status check_may_settle(struct session *s, struct txn_id id, struct err *err)
 {
-    int64_t until = mono_now() + UNCLAIMED_WAIT_S * (int64_t)NS_PER_S;
+    const struct txn_patience how = session_patience(s);
+    int64_t next_look = mono_now();
+    int64_t abandoned = next_look + TXN_IDLE_TIMEOUT_S * (int64_t)NS_PER_S;
+    int64_t until = next_look + UNCLAIMED_WAIT_S * (int64_t)NS_PER_S;
     bool wait;
     enum status st = ST_OK;
 
     TRY(session_refresh_roles(s, err));
     if (s->env.user->superuser)
         return ST_OK;
-    while ((st = check_owner(s, id, &wait, err)) == ST_OK && wait) {
+    while ((st = check_owner(s, id, abandoned, &wait, err)) == ST_OK && wait) {
+        if (mono_now() >= next_look) {
+            if (txn_has_committed(s->db->opts.space, id, &how))
+                return ST_OK;
+            next_look = mono_now() + LOOK_MS * (int64_t)NS_PER_MS;
+        }
         TRY(limit_time(&s->env, err));
         if (mono_now() >= until) {
             (void)err_set(err, ST_REJECT, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,

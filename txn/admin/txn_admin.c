@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/committed.h"
 #include "txn/space_int.h"
 
 enum { LEASE_TRIES = 100, DIGEST_TIMEOUT_S = 60 };
@@ -33,6 +34,14 @@ static enum status ask_all(struct txn_space *s, struct txn_id id, bool look,
     arena_fini(&mem);
     buf_fini(&from);
     return st;
+}
+
+bool txn_has_committed(struct txn_space *s, struct txn_id id, const struct txn_patience *how)
+{
+    struct err ignored;
+    tstamp ts;
+
+    return ask_all(s, id, true, how, &ts, &ignored) == ST_OK;
 }
 
 enum status txn_outcome(struct txn_space *s, struct txn_id id, const struct txn_patience *how,

@@ -1,0 +1,14 @@
+/*
+ * committed.h - asks whether a transaction has committed, without deciding it as txn_outcome() does.
+ *
+ * Thread: any that may block.
+ */
+#ifndef MRD_TXN_ADMIN_COMMITTED_H
+#define MRD_TXN_ADMIN_COMMITTED_H
+
+#include "txn/txn.h"
+
+/* False is not final: the transaction may be open, or a tablet may not have answered. */
+bool txn_has_committed(struct txn_space *s, struct txn_id id, const struct txn_patience *how);
+
+#endif
