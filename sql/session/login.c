@@ -152,6 +152,12 @@ enum status login_confirm(struct session *s, const struct stmt *stmt, struct err
     if (st != ST_OK)
         return st == ST_RETRY && stmt_has(stmt, STMT_WITHOUT_MAJORITY) ? ST_OK : st;
     describe_login(c, s->user, &now);
+    if (s->database != CATALOG_THE_DATABASE) {
+        const struct object *database = catalog_object_by_id(c, s->database);
+
+        now.may_connect = database != NULL && now.role != 0 &&
+                          rights_check(c, now.role, database, RIGHT_CONNECT, NULL) == ST_OK;
+    }
     catalog_unref(c);
     if (is_same_login(&s->stale_login, &now)) {
         s->stale_login.stale = false;

@@ -57,6 +57,16 @@ static enum status find_database(struct sql_database *db, const struct session_o
                                "database \"%s\" does not exist", o->database);
 }
 
+/* find_database() has checked the privilege on any other database. */
+static enum status check_first_database(const struct sql_login *login, struct err *err)
+{
+    if (login == NULL || login->role == 0 || login->may_connect)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "permission denied for database " DATABASE);
+    return err_detail(err, "User does not have CONNECT privilege.");
+}
+
 /* pg_dumpall runs pg_dump for each database by its name, and would save the wrong one unawares. */
 static enum status check_alias(struct sql_database *db, const struct session_options *o,
                                struct err *err)
@@ -124,6 +134,8 @@ enum status session_open(struct sql_database *db, const struct session_options *
     bool missing = false;
     enum status st = find_database(db, opts, &database, &missing, err);
 
+    if (st == ST_OK && database == CATALOG_THE_DATABASE)
+        st = check_first_database(opts->login, err);
     if (st == ST_OK)
         st = check_alias(db, opts, err);
     if (st == ST_OK)

@@ -175,11 +175,6 @@ enum status auth_check(struct conn *c, const char *user, struct sql_login *out, 
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_AUTHORIZATION_SPECIFICATION,
                        "role \"%s\" is not permitted to log in", user);
     }
-    if (*out_known && !out->may_connect) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                      "permission denied for the database");
-        return err_detail(err, "User does not have CONNECT privilege.");
-    }
 out:
     return st;
 }
