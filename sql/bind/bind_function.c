@@ -558,15 +558,15 @@ static enum status refuse_call(const struct call *c, const char *sqlstate, const
                                const char *after, struct err *err)
 {
     const struct expr_func *f = &c->e->func;
-    const char *types = "";
+    const char *types = "", *schema = is_by_id(f) ? NULL : f->schema;
 
     for (size_t i = 0; i < c->n; i++)
         types = arena_printf(c->b->mem, "%s%s%s%s%s", types, i > 0 ? ", " : "",
                              c->names[i] != NULL ? c->names[i] : "",
                              c->names[i] != NULL ? " => " : "", type_called(c->types[i]).s);
     return reject_at(err, c->e->pos, sqlstate, "%s%s%s%s(%s) %s", before,
-                     f->schema != NULL ? f->schema : "", f->schema != NULL ? "." : "", f->name,
-                     types, after);
+                     schema != NULL ? schema : "", schema != NULL ? "." : "", f->name, types,
+                     after);
 }
 
 /* Like choose(), and checks that a procedure is called by CALL and a function is not. */

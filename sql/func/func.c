@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "sql/func/func_int.h"
+#include "sql/parse/internal_names.h"
 #include "sql/reject.h"
 #include "sql/types/cast.h"
 
@@ -508,6 +509,8 @@ enum status func_choose(const struct func_choice *among, const enum sql_type *ar
         func_check_later(name, err) != ST_OK)
         return err_position(err, among->pos);
     arg_names(&c, types, sizeof types);
+    if (schema != NULL && schema_is_internal(schema))
+        schema = NULL;
     if (left > 1) {
         (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_FUNCTION, "function %s(%s) is not unique",
                       name, types);

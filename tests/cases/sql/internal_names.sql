@@ -17,6 +17,13 @@ SELECT "meridian.function.102".answer();
 -- An alias would become a qualifier in a view's stored text. A string is only a string.
 SELECT * FROM secret AS "meridian.type" ("101") UNION ALL SELECT 1;
 SELECT 1, 'meridian.id'::text;
+-- Nor does an error show them.
+CREATE FUNCTION twice(n int) RETURNS int RETURN 2 * n;
+ALTER TABLE secret ADD CHECK (twice(n) > 0);
+DO $$ BEGIN ALTER TABLE secret ALTER n TYPE bigint;
+EXCEPTION WHEN undefined_function THEN INSERT INTO secret VALUES (length(SQLERRM)); END $$;
+SELECT n = length('function twice(bigint) does not exist') FROM secret;
+DROP FUNCTION twice CASCADE;
 DROP FUNCTION answer;
 DROP TYPE shade;
 DROP TABLE secret;
