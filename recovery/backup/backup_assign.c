@@ -1,6 +1,7 @@
 #include "recovery/backup/backup_assign.h"
 
 #include "base/check.h"
+#include "base/err_text.h"
 #include "base/mutant.h"
 
 struct candidate {
@@ -62,7 +63,8 @@ static enum status report_unavailable(const struct backup_survey *survey,
     for (size_t i = 0; i < survey->n_nodes; i++) {
         if (survey->nodes[i].st != ST_OK)
             return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                           "a tablet has no replica to back up from: %s", survey->nodes[i].err.msg);
+                           "a tablet has no replica to back up from: %s",
+                           err_text(&survey->nodes[i].err, ERR_MESSAGE));
     }
     if (work->readers != NULL)
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,

@@ -7,6 +7,7 @@
 #include "recovery/backup/backup_pieces.h"
 #include "recovery/backup/backup_scope.h"
 #include "txn/admin/replica_export.h"
+#include "txn/admin/version.h"
 
 enum {
     SLICES_PER_S = 50, /* at least, so that a low rate is smooth and cancellation prompt */
@@ -277,7 +278,7 @@ enum status backup_serve_export(struct backups *b, enum backup_request kind, str
     ASSERT(x.n_complete == 0 || x.advanced); /* BK7: a piece covers what is reported as done */
     buf_put_varint(out, x.n_complete);
     buf_put_bytes(out, buf_bytes(&x.reached));
-    backup_error_encode(out, span_st, &span_err);
+    backup_error_encode(out, txn_cluster_version(b->o.space), span_st, &span_err);
     if (x.advanced)
         TRY(put_piece(&x, out, err));
 out:

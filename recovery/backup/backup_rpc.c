@@ -12,8 +12,10 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/cond.h"
+#include "base/err_text.h"
 #include "base/err_wire.h"
 #include "base/rpc_types.h"
+#include "base/version.h"
 
 enum { CANCEL_POLL_MS = 20 };
 
@@ -30,6 +32,7 @@ struct served {
 
 struct backup_rpc {
     struct rpc *rpc;
+    const struct cluster_version *version;
     enum status (*serve)(void *arg, struct bytes request, const bool *cancel, struct buf *out,
                          struct err *err);
     void *arg;
@@ -41,24 +44,30 @@ struct backup_rpc {
 
 /* Errors */
 
-void backup_error_encode(struct buf *out, enum status st, const struct err *err)
+void backup_error_encode(struct buf *out, const struct cluster_version *version, enum status st,
+                         const struct err *err)
 {
     buf_put_u8(out, (uint8_t)st);
     if (st == ST_OK)
         return;
     buf_put_bytes(out, bytes_str(err->sqlstate));
-    err_put_texts(out, err);
+    if (version_allows(version, FEATURE_LONG_ERRORS))
+        err_put_whole_texts(out, err);
+    else
+        err_put_texts(out, err);
 }
 
 enum status backup_error_decode(struct rd *in, node_id node, struct err *out)
 {
     enum status st = rd_u8(in);
-    char sqlstate[sizeof out->sqlstate] = "", msg[sizeof out->msg];
+    char sqlstate[sizeof out->sqlstate] = "";
+    struct err sent;
 
     if (st == ST_OK && !in->bad)
         return ST_OK;
     err_read_text(in, sqlstate, sizeof sqlstate);
-    err_read_text(in, msg, sizeof msg);
+    err_clear(&sent);
+    err_read_texts(in, &sent);
     if (in->bad)
         return err_set(out, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                        "malformed backup reply from node %u", node);
@@ -69,9 +78,9 @@ enum status backup_error_decode(struct rd *in, node_id node, struct err *out)
     }
     /* The caller's own replica or transaction is not affected by what happened on that node. */
     st = st == ST_RETRY || st == ST_ABORT || st == ST_UNKNOWN ? ST_RETRY : ST_REJECT;
-    (void)err_set(out, st, sqlstate, "node %u: %s", node, msg);
-    err_read_text(in, out->detail, sizeof out->detail);
-    err_read_text(in, out->hint, sizeof out->hint);
+    (void)err_set(out, st, sqlstate, "node %u: %s", node, err_text(&sent, ERR_MESSAGE));
+    err_put_text(out, ERR_DETAIL, "%s", err_text(&sent, ERR_DETAIL));
+    err_put_text(out, ERR_HINT, "%s", err_text(&sent, ERR_HINT));
     return st;
 }
 
@@ -93,7 +102,7 @@ static void *run_served(void *arg)
         st = err_set(&err, ST_RETRY, SQLSTATE_ADMIN_SHUTDOWN, "the request was interrupted");
     if (st != ST_OK) {
         buf_reset(&reply);
-        backup_error_encode(&reply, st, &err);
+        backup_error_encode(&reply, r->version, st, &err);
     }
     rpc_reply(r->rpc, s->token, ST_OK, buf_bytes(&reply), NULL);
     buf_fini(&reply);
@@ -171,7 +180,7 @@ static void on_message(void *arg, const struct rpc_msg *msg)
                   bytes_of(NULL, 0), &err);
 }
 
-struct backup_rpc *backup_rpc_new(struct rpc *rpc,
+struct backup_rpc *backup_rpc_new(struct rpc *rpc, const struct cluster_version *version,
                                   enum status (*serve)(void *arg, struct bytes request,
                                                        const bool *cancel, struct buf *out,
                                                        struct err *err),
@@ -180,6 +189,7 @@ struct backup_rpc *backup_rpc_new(struct rpc *rpc,
     struct backup_rpc *r = xcalloc(1, sizeof *r);
 
     r->rpc = rpc;
+    r->version = version;
     r->serve = serve;
     r->arg = arg;
     pthread_mutex_init(&r->mu, NULL);

@@ -14,9 +14,10 @@
 enum { BACKUP_REQUESTS_MAX = 32 }; /* that a node serves at once; one more is ST_RETRY */
 
 struct backup_rpc;
+struct cluster_version;
 
 /* `serve` may block. It should return soon after *cancel is set. */
-struct backup_rpc *backup_rpc_new(struct rpc *rpc,
+struct backup_rpc *backup_rpc_new(struct rpc *rpc, const struct cluster_version *version,
                                   enum status (*serve)(void *arg, struct bytes request,
                                                        const bool *cancel, struct buf *out,
                                                        struct err *err),
@@ -47,7 +48,8 @@ enum status backup_calls_next(struct backup_calls *c, const bool *cancel, struct
                               struct backup_reply *out, struct err *err) MRD_CHECKED;
 
 /* An error inside a message. Decoding makes the message name the node. */
-void backup_error_encode(struct buf *out, enum status st, const struct err *err);
+void backup_error_encode(struct buf *out, const struct cluster_version *version, enum status st,
+                         const struct err *err);
 enum status backup_error_decode(struct rd *in, node_id node, struct err *out);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err_text.h"
 #include "base/version.h"
 #include "recovery/backup/backup_assign.h"
 #include "recovery/backup/backup_export.h"
@@ -402,7 +403,8 @@ static enum status run_rounds(struct backup_run *run, enum backup_request kind, 
         TRY(run_round(&r, &work, n_stalled, err));
         n_stalled = r.advanced ? 0 : n_stalled + 1;
         if (n_stalled == STALLED_ROUNDS_MAX)
-            TRY(err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "%s", problem.msg));
+            TRY(err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "%s",
+                        err_text(&problem, ERR_MESSAGE)));
         if (n_stalled > 0 && run->o.reports_progress)
             job_task_progress(run->o.task, run->n_records, problem.msg);
         TRY(job_task_sleep(run->o.task, (int64_t)n_stalled * STALL_PAUSE_MS * NS_PER_MS, err));

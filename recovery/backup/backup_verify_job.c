@@ -8,6 +8,7 @@
 #include "recovery/backup/backups_int.h"
 #include "recovery/format/database_folder.h"
 #include "recovery/format/reader.h"
+#include "txn/admin/version.h"
 
 enum { ARGS_FORMAT = 1, REGION_TIMEOUT_S = 7 * 24 * 3600 };
 
@@ -89,7 +90,7 @@ enum status backup_serve_verify(struct backups *b, struct rd *in, const bool *ca
     if (__atomic_load_n(cancel, __ATOMIC_RELAXED))
         TRY(verdict);
     encode_result(out, &result);
-    backup_error_encode(out, verdict, err);
+    backup_error_encode(out, txn_cluster_version(b->o.space), verdict, err);
 out:
     arena_fini(&mem);
     return st;

@@ -11,6 +11,7 @@
 #include "recovery/backup/backup_pieces.h"
 #include "recovery/backup/backups_int.h"
 #include "txn/admin/protection.h"
+#include "txn/admin/version.h"
 
 enum {
     BACKGROUND_NICENESS = 10,
@@ -76,7 +77,7 @@ struct backups *backups_new(const struct backups_options *opts)
         opts->changed_keys_bytes != 0 ? opts->changed_keys_bytes : BACKUP_CHANGED_KEYS_BYTES;
     pthread_mutex_init(&b->mu, NULL);
     register_metrics(b);
-    b->rpc = backup_rpc_new(opts->rpc, serve, b);
+    b->rpc = backup_rpc_new(opts->rpc, txn_cluster_version(opts->space), serve, b);
     backup_job_register(b);
     backup_cleanup_register(b);
     backup_verify_register(b);

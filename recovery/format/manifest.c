@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/err_text.h"
 #include "base/mutant.h"
 #include "recovery/format/container.h"
 #include "recovery/format/manifest_int.h"
@@ -243,7 +244,8 @@ void manifest_name_objects(const struct backup_manifest *m, const struct key_spa
 
     if (err == NULL)
         return;
-    buf_printf(&detail, "%s%sThis affects ", err->detail, err->detail[0] != '\0' ? " " : "");
+    buf_printf(&detail, "%s%sThis affects ", err_text(err, ERR_DETAIL),
+               err->detail[0] != '\0' ? " " : "");
     for (size_t i = 0; i < m->n_objects; i++) {
         size_t j = 0;
 

@@ -8,13 +8,16 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err_text.h"
 #include "base/fault.h"
 #include "base/mutant.h"
+#include "base/version.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "sql/recovery/cluster_restore/row_source.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "txn/admin/dropped_spans.h"
 #include "txn/admin/shown.h"
+#include "txn/admin/version.h"
 #include "txn/gateway/batches.h"
 
 enum {
@@ -385,14 +388,23 @@ out:
 static void note_error(struct loader *l, const struct err *cause)
 {
     struct err *stored = &l->part.error;
+    node_id node = txn_node(l->r->o.space);
 
     round_reader_close(&l->r->loader_reader); /* retention may have replaced its files */
     if (strcmp(cause->sqlstate, SQLSTATE_QUERY_CANCELED) == 0)
         return;
     *stored = *cause;
     stored->st = cause->st == ST_RETRY || restore_error_is_local(cause) ? ST_RETRY : ST_REJECT;
-    (void)snprintf(stored->msg, sizeof stored->msg, "%.220s (on node %u)", cause->msg,
-                   txn_node(l->r->o.space));
+    stored->whole = 0;
+    if (!version_allows(txn_cluster_version(l->r->o.space), FEATURE_LONG_ERRORS)) {
+        (void)snprintf(stored->msg, sizeof stored->msg, "%.220s (on node %u)", cause->msg, node);
+        return;
+    }
+    err_pin(cause);
+    err_put_text(stored, ERR_MESSAGE, "%s (on node %u)", err_text(cause, ERR_MESSAGE), node);
+    err_put_text(stored, ERR_DETAIL, "%s", err_text(cause, ERR_DETAIL));
+    err_put_text(stored, ERR_HINT, "%s", err_text(cause, ERR_HINT));
+    err_unpin(cause);
 }
 
 static enum status work_on_claim(struct loader *l, struct err *err)

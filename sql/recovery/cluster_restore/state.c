@@ -206,7 +206,7 @@ enum status restore_part_put(struct txn *t, const struct restore_part *part, str
     buf_put_varint(&value, part->takeovers);
     buf_put_u8(&value, (uint8_t)part->error.st);
     buf_put_bytes(&value, bytes_str(part->error.sqlstate));
-    err_put_texts(&value, &part->error);
+    err_put_whole_texts(&value, &part->error);
     return put_row(t, &key, &value, err);
 }
 
