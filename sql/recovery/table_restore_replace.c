@@ -5,9 +5,11 @@
  */
 #include <inttypes.h>
 
+#include "base/fault.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
+#include "sql/recovery/restore/digest.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/table_restore.h"
@@ -34,6 +36,8 @@ static enum status feed_next(void *arg, const struct dml *d, struct datum *out, 
         TRY(job_task_check(run->task, err));
     }
     TRY(restore_rows_next(run->source, r->mapping.from, &key, &value, err));
+    if (FAULT(run->db->opts.faults, "restore.skip_row"))
+        TRY(restore_rows_next(run->source, r->mapping.from, &key, &value, err));
     TRY(row_mapping_decode(&r->mapping, key, value, mem, err));
     for (size_t i = 0; i < d->copied->n_columns; i++)
         TRY(row_mapping_value(&r->mapping, d->copied->columns[i].column, mem, &out[i], err));
@@ -85,12 +89,28 @@ static struct ident_list restored_columns(const struct row_mapping *m, struct ar
     return list;
 }
 
+/* RT9 */
+static enum status compare_rows(struct restore_run *run, const struct mapping_options *tables,
+                                struct err *err)
+{
+    const struct restore_comparison c = {.space = run->db->opts.space,
+                                         .stop = job_task_stop_flag(run->task),
+                                         .source = run->source,
+                                         .tables = *tables,
+                                         .replacing = run->session->txn};
+
+    job_task_progress(run->task, run->n_rows,
+                      arena_printf(&run->mem, "the check of %s", tables->to->name));
+    return restore_compare_digests(&c, err);
+}
+
 static enum status copy_rows(struct restore_run *run, const struct table *from,
                              const struct object *to, struct err *err)
 {
     static const struct copy_stmt copy = {.from = true};
     struct session *s = run->session;
     struct catalog *catalog = catalog_ref(s->catalog); /* holds `to` */
+    const struct mapping_options tables = {run->then, catalog, from, to->table, &run->request};
     struct replacing r = {.run = run};
     struct insert_stmt insert = {.table = {.schema = to->table->schema_name, .name = to->name},
                                  .copy = &copy};
@@ -102,9 +122,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
 
     r.feed = (struct row_feed){.arg = &r, .next = feed_next, .blame = feed_blame};
     r.status = arena_printf(&run->mem, "rows of %s", names_show_full(catalog, to, &run->mem));
-    row_mapping_init(&r.mapping,
-                     &(struct mapping_options){run->then, catalog, from, to->table, &run->request},
-                     &run->mem);
+    row_mapping_init(&r.mapping, &tables, &run->mem);
     insert.columns = restored_columns(&r.mapping, &run->mem);
     prepared_init(s, &p, &stmt, &s->pool.held);
     TRY(restore_rows_seek(run->source, from, (struct bytes){0}, err));
@@ -113,6 +131,8 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     st = session_run_planned(s, &p, NULL, &(struct row_out){no_row, NULL}, NULL, &count, err);
     s->env.user = &s->who.shown;
     s->feed = NULL;
+    if (st == ST_OK)
+        st = compare_rows(run, &tables, err);
     if (st != ST_OK)
         session_name_types(s, err);
     if (st == ST_REJECT && place_has_residency(catalog, to->table) &&

@@ -532,6 +532,23 @@ static enum status run_last_part(struct restore_run *run, void *part, struct err
     return st == ST_OK && run->request.inert ? restore_make_inert(run, err) : st;
 }
 
+/* A role's setting is left out if the role is gone, or if the cluster's version does not allow it.
+ * Returns false for any other error. */
+static bool omit_role_setting(struct script_part *part, const struct err *why)
+{
+    struct restore_run *run = part->g->run;
+    const struct object *o = part->failed != NULL ? part->failed->of : NULL;
+
+    if (o == NULL || o->kind != OBJECT_SETTING ||
+        strcmp(why->sqlstate, SQLSTATE_QUERY_CANCELED) == 0)
+        return false;
+    part->g->omitted[o - run->named->objects] = true;
+    part->failed = NULL;
+    restore_warn(run, "setting %s of role %s is not restored: %s", strchr(o->name, ':') + 1,
+                 roles_name(run->named, NULL, o->schema), why->msg);
+    return true;
+}
+
 static enum status publish_tables(struct restore_run *run, void *part, struct err *err)
 {
     enum status st;
@@ -584,7 +601,10 @@ static enum status finish(const struct staged *g, struct err *err)
         TRY(restore_verify_constraints(run, err));
     if (run->request.kind == RESTORE_TABLES)
         return restore_in_transaction(run, publish_tables, &last, err);
-    TRY(restore_in_transaction(run, run_last_part, &last, err));
+    do
+        st = restore_in_transaction(run, run_last_part, &last, err);
+    while (st == ST_REJECT && omit_role_setting(&last, err));
+    TRY(st);
     restore_close_session(run); /* a database that is in use cannot be dropped */
     TRY(job_task_transact(run->task, publish_database, run, err));
 out:

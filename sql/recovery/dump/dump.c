@@ -15,6 +15,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/deparse.h"
 #include "sql/recovery/dump/dump_int.h"
@@ -448,14 +449,14 @@ void dump_create_database(const struct dump_options *o, const char *name)
               dump_role(&d, rights_database(o->catalog).owner));
 }
 
-static void put_setting(const struct dumper *d, const char *database, const struct object *o)
+/* `target` is what follows ALTER. */
+static void put_setting(const struct dumper *d, const char *target, const struct object *o)
 {
-    const char *name = o->name + strlen(SETTING_PLAIN), *value = dump_literal(o->comment, d->mem);
+    const char *name = strchr(o->name, ':') + 1, *value = dump_literal(o->comment, d->mem);
 
     if (strcasecmp(name, "search_path") == 0) /* stored as a list of quoted names */
         value = strcmp(o->comment, "\"\"") == 0 ? "''" : o->comment;
-    dump_emit(d, DUMP_DATABASE, "ALTER DATABASE %s SET %s = %s", database, dump_ident(name, d->mem),
-              value);
+    dump_emit(d, DUMP_DATABASE, "ALTER %s SET %s = %s", target, dump_ident(name, d->mem), value);
 }
 
 void dump_database_properties(const struct dump_options *o, uint32_t id, const char *name)
@@ -469,7 +470,18 @@ void dump_database_properties(const struct dump_options *o, uint32_t id, const c
 
         if (setting->kind == OBJECT_SETTING && setting->schema == id &&
             strncmp(setting->name, SETTING_PLAIN, strlen(SETTING_PLAIN)) == 0)
-            put_setting(&d, database, setting);
+            put_setting(&d, arena_printf(o->mem, "DATABASE %s", database), setting);
+    }
+    for (size_t i = 0; i < o->catalog->n_objects; i++) {
+        const struct object *setting = &o->catalog->objects[i];
+
+        if (setting->kind != OBJECT_SETTING || role_setting_database(setting->name) != id)
+            continue;
+        *d.current = setting;
+        put_setting(&d,
+                    arena_printf(o->mem, "ROLE %s IN DATABASE %s", dump_role(&d, setting->schema),
+                                 database),
+                    setting);
     }
 }
 

@@ -5,6 +5,7 @@
 #include "base/hex.h"
 #include "recovery/format/database_folder.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -33,7 +34,9 @@ static bool belongs_to(const struct catalog *all, const struct object *o, uint32
     if (o->kind == OBJECT_DATABASE)
         return o->id == database;
     if (o->kind == OBJECT_SETTING)
-        return o->schema == database && strncmp(o->name, SETTING_PLAIN, strlen(SETTING_PLAIN)) == 0;
+        return role_setting_database(o->name) == database ||
+               (o->schema == database &&
+                strncmp(o->name, SETTING_PLAIN, strlen(SETTING_PLAIN)) == 0);
     if (o->kind == OBJECT_PLACEMENT && o->schema == CATALOG_THE_DATABASE)
         return true; /* tables may have their residency from it */
     return o->schema == database || catalog_home(all, o) == database;
@@ -47,8 +50,11 @@ const char *backup_catalog_encode(struct catalog *all, uint32_t database, struct
     const char *text;
 
     for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
-        if (belongs_to(all, o, database))
-            dump_each_role(all, o, select_role, &s);
+        if (!belongs_to(all, o, database))
+            continue;
+        dump_each_role(all, o, select_role, &s);
+        if (o->kind == OBJECT_SETTING && o->schema != database)
+            select_role(&s, &(struct object){.id = o->schema});
     }
     buf_put_u8(&out, DATABASE_CATALOG_FORMAT);
     buf_put_u8(&out, (uint8_t)catalog_text_rules(all));

@@ -2,31 +2,75 @@
 
 #include <inttypes.h>
 
+#include "sql/bind/bind.h"
+#include "sql/catalog/marks.h"
+#include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/terms.h"
+#include "sql/exec/exec_rules.h"
 #include "storage/mvcc/mvcc_export.h"
 
 struct digester {
     const struct restore_comparison *c;
-    const struct table *t; /* the staged one */
+    const struct table *t; /* the restored one */
     struct arena mem, row_mem;
-    bool *copied; /* for each column: its values come from the source. The others count as NULL. */
+    bool *copied;  /* for each column: its values come from the source. The others count as NULL. */
+    bool computes; /* the expressions and conditions of its indexes are evaluated, by `rules` */
+    struct table_rules rules;
+    struct func_user owner;
+    struct func_env env;
     struct datum *row;
     struct buf key, value;
     struct mvcc_digest expected[CATALOG_INDEXES_MAX];
 };
 
+/* Of the types and functions that users define, only enums are sure to run none of their code. */
+static bool may_run_user_code(const struct catalog *c, const char *sql)
+{
+    struct mark m;
+
+    while (mark_next(&sql, &m)) {
+        const struct object *o = catalog_object_by_id(c, m.id);
+
+        if (o == NULL || o->kind != OBJECT_ENUM)
+            return true;
+    }
+    return false;
+}
+
 static void choose_columns(struct digester *d, const struct row_mapping *m)
 {
-    /* Under other text rules, the load computes generated columns again. */
-    bool same_rules = catalog_text_rules(d->c->tables.from_catalog) ==
-                      catalog_text_rules(d->c->tables.to_catalog);
+    const struct mapping_options *o = &d->c->tables;
+    bool replaces = d->c->replacing != NULL;
+    /* Under other text rules, the load computes generated columns again. A replacement always does,
+     * and assigns new row ids. */
+    bool copies_all =
+        !replaces && catalog_text_rules(o->from_catalog) == catalog_text_rules(o->to_catalog);
 
     d->copied = arena_alloc(&d->mem, d->t->n_columns * sizeof *d->copied);
     d->row = arena_alloc(&d->mem, d->t->n_columns * sizeof *d->row);
-    for (size_t i = 0; i < d->t->n_columns; i++)
-        d->copied[i] = m->sources[i] >= 0 && (same_rules || d->t->columns[i].generated_sql == NULL);
+    d->computes = copies_all && table_has_computed(d->t);
+    for (size_t i = 0; i < d->t->n_columns; i++) {
+        const struct column *c = &d->t->columns[i];
+
+        d->copied[i] = m->sources[i] >= 0 && (copies_all || c->generated_sql == NULL) &&
+                       !(replaces && c->hidden);
+        if (c->computed_sql != NULL ? may_run_user_code(o->to_catalog, c->computed_sql)
+                                    : !d->copied[i])
+            d->computes = false;
+    }
+}
+
+/* The environment is that of the load. */
+static enum status bind_indexes(struct digester *d, struct err *err)
+{
+    const struct catalog *c = d->c->tables.to_catalog;
+    const struct bind_options opts = {.catalog = c, .env = &d->env, .mem = &d->mem};
+
+    d->owner = roles_owner_of(c, d->t, NULL);
+    d->env = (struct func_env){.enums = &c->enums, .user = &d->owner, .cancel = d->c->stop};
+    return bind_computed(&opts, d->t, 0, &d->rules.computed, &d->rules.n_computed, err);
 }
 
 static bool has_copied_columns(const struct digester *d, const struct index *ix)
@@ -40,8 +84,10 @@ static bool has_copied_columns(const struct digester *d, const struct index *ix)
 
 static bool is_compared(const struct digester *d, const struct index *ix)
 {
-    return ix == d->t->indexes ||
-           (has_copied_columns(d, d->t->indexes) && has_copied_columns(d, ix));
+    if (ix == d->t->indexes)
+        return true;
+    return ix->state == INDEX_PUBLIC &&
+           (d->computes || (has_copied_columns(d, d->t->indexes) && has_copied_columns(d, ix)));
 }
 
 /* A value begins with the version of its table, which is no part of the data. */
@@ -81,6 +127,7 @@ static void clear_other_columns(struct digester *d)
 
 static enum status digest_source(struct digester *d, struct row_mapping *m, struct err *err)
 {
+    const struct rules_env rules = {d->t, &d->rules, &d->env, &d->row_mem};
     struct bytes key, value;
     enum status st;
 
@@ -91,8 +138,10 @@ static enum status digest_source(struct digester *d, struct row_mapping *m, stru
         for (size_t i = 0; i < d->t->n_columns; i++)
             TRY(row_mapping_value(m, i, &d->row_mem, &d->row[i], err));
         clear_other_columns(d);
+        if (d->computes)
+            TRY(rules_compute(&rules, d->row, err));
         for (size_t i = 0; i < d->t->n_indexes; i++) {
-            if (is_compared(d, &d->t->indexes[i]))
+            if (is_compared(d, &d->t->indexes[i]) && index_takes(&d->t->indexes[i], d->row))
                 TRY(add_row(d, &d->t->indexes[i], &d->expected[i], err));
         }
     }
@@ -120,18 +169,21 @@ static enum status digest_stored(struct digester *d, const struct index *ix,
     const struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = d->c->stop};
     struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
-    struct txn *t = NULL;
+    struct txn *own = NULL;
     struct bytes key, value;
     enum status st;
 
     row_put_range(&start, &end, d->t, ix);
-    TRY(txn_begin(d->c->space, &opts, &t, err));
-    txn_in_background(t);
-    TRY(txn_scan_open(t,
-                      &(struct txn_scan_options){.start = buf_bytes(&start),
-                                                 .end = buf_bytes(&end),
-                                                 .lock = TXN_LOCK_NONE},
-                      &scan, err));
+    if (d->c->replacing == NULL) {
+        TRY(txn_begin(d->c->space, &opts, &own, err));
+        txn_in_background(own);
+    }
+    TRY(txn_scan_open(
+        own != NULL ? own : d->c->replacing,
+        &(struct txn_scan_options){.start = buf_bytes(&start),
+                                   .end = buf_bytes(&end),
+                                   .lock = own != NULL ? TXN_LOCK_NONE : TXN_LOCK_SHARED},
+        &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         if (ix != d->t->indexes)
             add_entry(sum, key, value);
@@ -141,7 +193,7 @@ static enum status digest_stored(struct digester *d, const struct index *ix,
     st = st == ST_NOTFOUND ? ST_OK : st;
 out:
     txn_scan_close(scan);
-    txn_free(t);
+    txn_free(own);
     buf_fini(&start);
     buf_fini(&end);
     return st;
@@ -189,6 +241,8 @@ enum status restore_compare_digests(const struct restore_comparison *c, struct e
     (void)catalog_use_text_rules(c->tables.to_catalog); /* as in the load */
     row_mapping_init(&mapping, &c->tables, &d.mem);
     choose_columns(&d, &mapping);
+    if (d.computes)
+        TRY(bind_indexes(&d, err));
     TRY(digest_source(&d, &mapping, err));
     for (size_t i = 0; i < d.t->n_indexes; i++) {
         if (is_compared(&d, &d.t->indexes[i]))
