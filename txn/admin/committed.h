@@ -1,5 +1,5 @@
 /*
- * committed.h - asks whether a transaction has committed, without deciding it as txn_outcome() does.
+ * committed.h - asks whether a transaction has committed. Unlike txn_outcome(), it aborts none.
  *
  * Thread: any that may block.
  */
