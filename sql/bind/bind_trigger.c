@@ -208,14 +208,16 @@ out:
 static void add_events(const struct bind_options *opts, const struct trigger *t,
                        struct bound_triggers *io)
 {
+    const struct object *function;
+
     io->old_tables |= t->old_table != NULL ? t->events : 0;
     io->new_tables |= t->new_table != NULL ? t->events : 0;
     if (!t->for_each_row || t->timing != TRIGGER_BEFORE)
         return;
     io->before_row |= t->events;
-    if (t->function != 0 &&
-        routine_may_query(opts->catalog, catalog_object_by_id(opts->catalog, t->function),
-                          opts->mem))
+    /* Another session may have dropped the function of a temporary table's trigger. */
+    function = t->function != 0 ? catalog_object_by_id(opts->catalog, t->function) : NULL;
+    if (function != NULL && routine_may_query(opts->catalog, function, opts->mem))
         io->before_row_queries |= t->events;
 }
 

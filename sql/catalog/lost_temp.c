@@ -2,7 +2,6 @@
 
 #include "sql/catalog/function.h"
 #include "sql/catalog/object_kinds.h"
-#include "sql/catalog/trigger.h"
 
 static const struct object *gathered(const struct temp_overlay *g, uint32_t id)
 {
@@ -54,9 +53,6 @@ static bool is_founded(const struct temp_overlay *g, const struct object *o)
             (c->domain != 0 && gathered(g, c->domain) == NULL))
             return false;
     }
-    if (o->kind == OBJECT_TRIGGER)
-        return gathered(g, o->schema) != NULL &&
-               (o->trigger->function == 0 || gathered(g, o->trigger->function) != NULL);
     for (size_t i = 0; o->function != NULL && i < o->function->n_args; i++) {
         if (!has_type(g, &o->function->args[i].type))
             return false;

@@ -136,18 +136,32 @@ static void add_unchecked(struct affected *a, const struct table *was, const str
     }
 }
 
-/* An open writer that has removed a parent's key could not run the action of a new foreign key.
- * `was` is NULL for a new table. */
-static void add_acting_keys(struct affected *a, const struct table *was, const struct table *is)
+/* An open writer of the parent could not run the action of a new foreign key, and would run that of
+ * a dropped one for only some rows. Adds the keys of `t` that `other`, which may be NULL, lacks. */
+static void add_acting_keys(struct affected *a, const struct table *t, const struct table *other)
 {
-    for (size_t i = 0; i < is->n_constraints; i++) {
-        const struct constraint *k = &is->constraints[i];
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const struct constraint *k = &t->constraints[i];
 
-        if (k->kind == CONSTRAINT_FOREIGN_KEY &&
-            (was == NULL || table_constraint_by_id(was, k->id) == NULL) &&
+        if (k->kind == CONSTRAINT_FOREIGN_KEY && !k->is_tentative &&
+            (other == NULL || table_constraint_by_id(other, k->id) == NULL) &&
             (fk_action_writes(k->foreign->on_delete) || fk_action_writes(k->foreign->on_update)))
             add_awaited(a, k->foreign->parent);
     }
+}
+
+/* An open writer would run partly under each definition, and commit rows with an old default after
+ * the backfill that follows the change. It has no rows with a column that is new. */
+static void add_altered_writes(struct affected *a, const struct table *was, const struct table *is)
+{
+    const struct table *first =
+        a->committed != NULL ? catalog_table_by_id(a->committed, was->id) : NULL;
+
+    add_acting_keys(a, was, is);
+    if ((table_has_other_defaults(first != NULL ? first : was, is) ||
+         table_has_stricter_security(was, is)) &&
+        !MUTATED(table_default_not_awaited))
+        add_awaited(a, was->id);
 }
 
 /* pg_restore -j may alter a table while it still loads those that are interleaved in it. Above READ
@@ -169,8 +183,10 @@ static void add_table(struct affected *a, const struct object *was, const struct
     else if (in_block(a->change) && has_writers(a->change, was->id) &&
              !txn_has_table_lock(a->change->txn, (struct table_lock){was->id, TABLE_SHARE}))
         table_locks_add(&a->online, (struct table_lock){was->id, TABLE_ROW_EXCLUSIVE});
-    if (is != NULL)
+    if (is != NULL) {
         add_unchecked(a, t, is->table);
+        add_altered_writes(a, t, is->table);
+    }
     if (!stops_parent(a->change, t, is) || MUTATED(table_parent_not_locked))
         return;
     a->lets_pass |= ddl_latest(a->change, partition_parent(a->change->catalog, t)) != NULL;
@@ -196,12 +212,16 @@ static void add_affected(struct affected *a, const struct object *was, const str
     const struct object *o = was != NULL ? was : is;
 
     if (o->kind == OBJECT_TABLE && is != NULL)
-        add_acting_keys(a, was != NULL ? was->table : NULL, is->table);
+        add_acting_keys(a, is->table, was != NULL ? was->table : NULL);
     if (o->kind == OBJECT_TRIGGER) {
         add(a, o->schema, is == NULL ? TABLE_EXCLUSIVE : TABLE_SHARE_ROW_EXCLUSIVE);
     } else if (o->kind == OBJECT_POLICY) {
+        const struct table *t = catalog_table_by_id(a->change->catalog, o->schema);
+
         if (is_parent_in_restore(a->change, o->schema))
             add(a, o->schema, TABLE_EXCLUSIVE);
+        else if (t != NULL && t->row_security)
+            add_awaited(a, t->id);
     } else if (was == NULL) {
         if (o->kind == OBJECT_TABLE && in_block(a->change) && !catalog_is_temp(o->id))
             txn_record_table_lock(a->change->txn, (struct table_lock){o->id, TABLE_EXCLUSIVE});

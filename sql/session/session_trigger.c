@@ -17,15 +17,26 @@ enum trigger_mode session_trigger_mode(const struct session *s)
                                               : TRIGGERS_ORIGIN;
 }
 
+/* DROP FUNCTION cannot see the triggers of other sessions' temporary tables. */
+static enum status lacks_function(struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
+                  "the function of a trigger on a temporary table has been dropped");
+    return err_hint(err, "Drop the trigger.");
+}
+
 enum status session_fire_trigger(void *session, const struct trigger_call *call, struct err *err)
 {
     struct session *s = session;
     const struct object *function =
         catalog_object_by_id(call->catalog, call->trigger->trigger->function);
-    struct arena *mem = err == NULL ? run_pool_take(&s->pool) : NULL;
     struct routine_frame frame, as_role = {0};
+    struct arena *mem;
     enum status st;
 
+    if (function == NULL)
+        return lacks_function(err);
+    mem = err == NULL ? run_pool_take(&s->pool) : NULL;
     if (mem != NULL)
         err = arena_alloc(mem, sizeof *err);
     uses_add_all(&s->uses);

@@ -58,10 +58,12 @@ static const char *condition_text(const struct pg_text_source *from, const struc
 
 static const char *call_text(const struct pg_text_source *from, const struct trigger *t)
 {
-    const char *name =
-        t->function == 0 ? arena_printf(from->mem, "%s()", trigger_builtin_name(t->builtin))
-                         : names_show(from->catalog, from->env->path,
-                                      catalog_object_by_id(from->catalog, t->function), from->mem);
+    /* A temporary table's trigger may have lost its function. */
+    const struct object *f = catalog_object_by_id(from->catalog, t->function);
+    const char *name = t->function == 0
+                           ? arena_printf(from->mem, "%s()", trigger_builtin_name(t->builtin))
+                       : f == NULL ? arena_printf(from->mem, "\"%u\"()", pg_oid(t->function))
+                                   : names_show(from->catalog, from->env->path, f, from->mem);
     struct buf out = {0};
 
     buf_printf(&out, "EXECUTE FUNCTION %.*s", (int)(strlen(name) - strlen(")")), name);

@@ -33,3 +33,9 @@ DROP TABLE t;
 DROP DOMAIN positive;
 DROP TABLE a, b, c, d, e, f;
 DROP DOMAIN positive, code;
+-- DEFAULT NULL overrides the default of a domain, so the catalog and dumps must show it.
+CREATE DOMAIN preset AS text DEFAULT 'z';
+CREATE TABLE overriding (a preset DEFAULT NULL, b preset, c text DEFAULT NULL);
+SELECT adnum, pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'overriding'::regclass;
+DROP TABLE overriding;
+DROP DOMAIN preset;
