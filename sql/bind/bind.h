@@ -35,6 +35,7 @@ struct with_query {
     size_t n_tracking;  /* of them so many, the last ones, are what SEARCH and CYCLE add */
     size_t n_mentions;
     const struct rte *mention; /* the last one */
+    bool has_effects;          /* it writes, locks or is volatile, or reads a query that does */
     bool keep; /* MATERIALIZED, volatile or locking: never run at its only mention */
     struct block_plan
         *plan; /* filled by the planner; NULL: it never runs, or at its only mention */
@@ -106,7 +107,8 @@ struct rte {
     struct bx **partner_keys;
     size_t n_partner_keys;
     bool by_ctid; /* TABLE: WHERE names its rows by ctid, so a changed one is not meant */
-    struct row_value *computed; /* TABLE: what its indexes are over that is no column */
+    const struct cursor_row *current_of; /* TABLE: see exec_current_of.h; or NULL */
+    struct row_value *computed;          /* TABLE: what its indexes are over that is no column */
     size_t n_computed;
     /* TABLE: the conditions of row-level security. Its scan tests them before all others (RS1). */
     struct bx **policies;
@@ -115,7 +117,8 @@ struct rte {
     /* Of a partitioned table, by partition: the relations that the planner has made; or NULL. */
     struct rte **members;
     /* QUERY, WITH, CALLS: the slot after the columns is true in each row. An outer join sets it to
-     * NULL like a column, which tells a missing row from one whose columns are all NULL. */
+     * NULL like a column, which tells a missing row from one whose columns are all NULL.
+     * TABLE: that slot has the row's checksum, for ctid. */
     bool marks_rows;
 };
 

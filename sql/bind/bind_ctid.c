@@ -26,7 +26,7 @@ static const char *name_of(const struct expr *e)
 }
 
 /* *out is the table of the block that e refers to, or NULL. */
-static enum status find_table(const struct block *k, const struct expr *e, const struct rte **out,
+static enum status find_table(const struct block *k, const struct expr *e, struct rte **out,
                               struct err *err)
 {
     const char *alias = e->column.n_names > 1 ? e->column.names[e->column.n_names - 2] : NULL;
@@ -65,27 +65,28 @@ static bool is_stored(const struct binder *b, const struct block *k)
            k->clause == CLAUSE_INDEX_WHERE;
 }
 
-/* The columns are those of `SELECT *`. */
+/* The checksum tells something of every column, so it needs the right to read them all. *out stays
+ * NULL if a view hides one. */
 static enum status bind_checksum(struct binder *b, struct block *k, struct block *home,
-                                 const struct rte *r, int pos, struct bx **out, struct err *err)
+                                 struct rte *r, int pos, struct bx **out, struct err *err)
 {
-    struct bx **args = arena_alloc(b->mem, 2 * r->n_columns * sizeof *args);
-    size_t n = 0;
+    struct bx *value;
+    unsigned level = 0;
     enum status st = ST_OK;
 
     for (uint16_t c = 0; c < r->table->n_columns; c++) {
-        const struct column *column = &r->table->columns[c];
         size_t at = find_column(home, r, c);
 
-        if (at == home->scope.n || column->hidden)
+        if (r->table->columns[c].hidden)
             continue;
-        TRY(scope_value(b, k, home, at, pos, &args[n++], err));
-        args[n++] = bx_const(b,
-                             column->missing != NULL ? datum_copy(column->missing, b->mem)
-                                                     : datum_null(column->type),
-                             pos);
+        if (at == home->scope.n)
+            return ST_OK;
+        TRY(scope_value(b, k, home, at, pos, &value, err));
     }
-    *out = call(b, &func_ctid_checksum, args, n, pos);
+    for (; k != home; k = k->outer)
+        level++;
+    r->marks_rows = true;
+    *out = bx_var(b, level, rte_mark_slot(r), TYPE_INT8, -1, r->alias, "checksum");
 out:
     return st;
 }
@@ -93,7 +94,7 @@ out:
 enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err)
 {
-    const struct rte *r = NULL;
+    struct rte *r = NULL;
     const struct index *key;
     struct block *home = k;
     struct bx **args;
@@ -130,8 +131,10 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
         *out = call(b, &func_change_key, args, key->n_parts + 1, e->pos);
         return ST_OK;
     }
+    args[key->n_parts + 1] = NULL;
     TRY(bind_checksum(b, k, home, r, e->pos, &args[key->n_parts + 1], err));
-    *out = call(b, &func_ctid, args, key->n_parts + 2, e->pos);
+    if (args[key->n_parts + 1] != NULL)
+        *out = call(b, &func_ctid, args, key->n_parts + 2, e->pos);
 out:
     return st;
 }

@@ -709,10 +709,12 @@ static enum status bind_returning(struct binder *b, struct block *k, const struc
         return ST_OK;
     k->clause = CLAUSE_RETURNING;
     d->returning = true;
+    bind_next_stage(b);
     TRY(bind_targets(b, k, list, err));
     for (size_t i = 0; i < q->n_targets; i++)
         TRY(settle_unknown(b, q->targets[i], &q->targets[i], err));
     query_outputs(b, q);
+    bind_next_stage(b);
 out:
     return st;
 }

@@ -61,13 +61,6 @@ struct bx *bx_not(struct binder *b, struct bx *arg, int pos)
     return bx_fold(b, e, &folded, NULL) == ST_OK ? folded : e;
 }
 
-/* These show or change what other calls see, so no row may be evaluated ahead of its turn. */
-static bool depends_on_row_order(const struct func *f)
-{
-    return strcmp(f->name, "currval") == 0 || strcmp(f->name, "lastval") == 0 ||
-           strcmp(f->name, "set_config") == 0;
-}
-
 enum status bind_func_call(struct binder *b, const struct func *f, struct bx **args, size_t n,
                            int pos, struct bx **out, struct err *err)
 {
@@ -78,8 +71,8 @@ enum status bind_func_call(struct binder *b, const struct func *f, struct bx **a
     enum status st = ST_OK;
 
     b->impure |= f->volatility == FUNC_VOLATILE;
-    if (f->volatility == FUNC_VOLATILE && depends_on_row_order(f))
-        binder_shared(b)->calls = FUNC_VOLATILE;
+    if (f->volatility == FUNC_VOLATILE)
+        bind_note_volatile(b, f, args);
     e->func.func = f;
     e->func.n = n;
     e->func.args = arena_alloc(b->mem, (n + 1) * sizeof *e->func.args);

@@ -25,7 +25,7 @@ struct regroup {
 static struct rte *rte_of_slot(const struct query *q, unsigned slot)
 {
     for (size_t i = 0; i < q->n_rtes; i++) {
-        if (slot >= q->rtes[i]->slot && slot < q->rtes[i]->slot + q->rtes[i]->n_columns)
+        if (rte_has_slot(q->rtes[i], slot))
             return q->rtes[i];
     }
     return NULL;

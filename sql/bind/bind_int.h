@@ -135,9 +135,11 @@ struct bind_shared {
     struct routine *routines;
     size_t n_routines;
     struct user_agg *aggregates;
-    bool writes;                  /* one of them changes data, or locks rows */
-    bool interpreted;             /* see bound.calls_interpreted */
-    enum func_volatility calls;   /* bound.calls of the statement that is being bound */
+    bool writes;                     /* one of them changes data, or locks rows */
+    bool interpreted;                /* see bound.calls_interpreted */
+    enum func_volatility calls;      /* bound.calls of the statement that is being bound */
+    struct sequence_call *sequences; /* its calls of nextval(): see bind_row_order.c */
+    unsigned stage;
     uint32_t watched;             /* an enum: see bind_column_reaches() */
     size_t n_labels;              /* literals of it that have been read */
     uint64_t called;              /* sums up the calls in the body that is being bound */
@@ -717,5 +719,13 @@ enum status bind_extension_call(struct binder *b, const struct expr_func *f,
                                 const struct func *chosen, struct err *err) MRD_CHECKED;
 /* Dumps name min() and max() of citext by its schema. Returns the call without that. */
 const struct expr *bind_extension_aggregate(struct binder *b, const struct expr *call);
+
+/* bind_row_order.c */
+/* Notes a call of a volatile function. */
+void bind_note_volatile(struct binder *b, const struct func *f, struct bx *const *args);
+/* What is bound from now on may be evaluated for a batch of rows apart from what came before. */
+void bind_next_stage(struct binder *b);
+/* Returns whether the statement's triggers could tell that rows were evaluated in batches. */
+bool bind_triggers_see_order(struct binder *b);
 
 #endif

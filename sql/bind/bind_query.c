@@ -900,10 +900,12 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     struct binder b = {.opts = &own, .mem = opts->mem, .out = out};
     struct bind_shared *shared = binder_shared(&b);
     enum func_volatility callers = shared->calls;
+    struct sequence_call *callers_sequences = shared->sequences;
     enum status st = ST_OK;
 
     own.shared = shared; /* defaults and checks have binders of their own */
     shared->calls = FUNC_IMMUTABLE;
+    shared->sequences = NULL;
     *out = (struct bound){0};
     own.inserted_into = NULL;
     TRY(bind_expand_inserted(&b, &stmt, err));
@@ -918,7 +920,7 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
         TRY(check_params(opts->params, err));
     TRY(bind_row_security(&b, stmt, err));
     TRY(bind_check_rights(&b, err));
-    if (out->dml != NULL && dml_triggers_see_order(out->dml, b.impure))
+    if ((out->dml != NULL || out->with_writes) && bind_triggers_see_order(&b))
         shared->calls = FUNC_VOLATILE;
     out->impure = b.impure;
     out->calls = shared->calls;
@@ -929,6 +931,7 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     }
 out:
     shared->calls = callers;
+    shared->sequences = callers_sequences;
     return st;
 }
 

@@ -368,7 +368,12 @@ static void leave_to_interpreter(struct binder *b, struct routine *r)
     r->blank = shape != NULL ? shape->record : datum_null(TYPE_RECORD);
     r->interpreted = r->ready = true;
     all->interpreted = true;
-    all->writes = all->writes || routine_may_write(b->opts->catalog, r->object, b->mem);
+    if (r->func.volatility == FUNC_VOLATILE) {
+        all->writes = all->writes || routine_may_write(b->opts->catalog, r->object, b->mem);
+    } else { /* it can write only through a volatile function */
+        r->hides_volatile = routine_may_write(b->opts->catalog, r->object, b->mem);
+        all->writes |= r->hides_volatile;
+    }
 }
 
 static enum status routine_new(struct binder *b, const struct routine_use *use,
@@ -477,6 +482,8 @@ void routine_note_call(const struct routine *r, struct bind_shared *shared)
     if (r->func.volatility > shared->calls)
         shared->calls = r->func.volatility;
     /* A volatile function sees the statement's rows also when a stable one calls it. */
+    if (r->hides_volatile)
+        shared->calls = FUNC_VOLATILE;
     for (size_t i = 0; i < r->n_steps; i++)
         if (r->steps[i].bound.calls == FUNC_VOLATILE)
             shared->calls = FUNC_VOLATILE;

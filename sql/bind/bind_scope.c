@@ -468,7 +468,7 @@ struct rte *rte_new(struct binder *b, struct block *k, enum rte_kind kind, size_
     r->want = arena_zalloc(b->mem, n * sizeof *r->want);
     r->uses = arena_zalloc(b->mem, n * sizeof *r->uses);
     r->hidden = arena_zalloc(b->mem, n * sizeof *r->hidden);
-    r->slot = query_slots(k->query, n_columns + can_mark_rows(r));
+    r->slot = query_slots(k->query, n_columns + (can_mark_rows(r) || kind == RTE_TABLE));
     for (size_t i = 0; i < n_columns; i++)
         r->typmods[i] = -1;
     if (b->opts->inputs != NULL)

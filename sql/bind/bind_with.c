@@ -195,6 +195,7 @@ static enum status bind_one(struct binder *b, struct block *k, struct bind_cte *
     b->barrier = NULL;
     b->cte = c;
     c->state = CTE_BASE;
+    bind_next_stage(b);
     if (cte->stmt->kind == STMT_SELECT) {
         TRY(c->recursive && is_union(cte) && unfit_form(cte->stmt->select, &pos) == NULL
                 ? bind_recursive(b, k, c, w, err)
@@ -213,6 +214,11 @@ static enum status bind_one(struct binder *b, struct block *k, struct bind_cte *
     }
     if (is_tracked(cte) && w->step == NULL)
         TRY(check_tracked(cte, w, err));
+    w->has_effects = b->impure;
+    for (size_t i = 0; i < w->query->n_rtes; i++)
+        w->has_effects |=
+            w->query->rtes[i]->kind == RTE_WITH && w->query->rtes[i]->with->has_effects;
+    bind_next_stage(b);
     w->keep = b->impure || cte->materialized == CTE_MATERIALIZED;
     b->impure |= impure;
     if (w->names == NULL)

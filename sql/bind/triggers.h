@@ -25,14 +25,6 @@ struct bound_triggers {
     unsigned old_tables, new_tables; /* whose rows are collected in transition tables */
 };
 
-/* Returns whether a BEFORE INSERT trigger could tell that nextval() has run for later rows. */
-static inline bool dml_triggers_see_order(const struct dml *d, bool is_impure)
-{
-    return (d->kind == DML_MERGE || (d->kind == DML_INSERT && is_impure)) &&
-           (d->partition_triggers ||
-            (d->triggers != NULL && (d->triggers->before_row & TRIGGER_INSERT) != 0));
-}
-
 /* A call of this function scans a transition table. Its arguments are the id of the trigger, and
  * whether the new rows are meant. The executor implements it. */
 extern const struct func func_transition_rows;

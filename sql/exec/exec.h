@@ -121,6 +121,9 @@ void run_set_deadline(struct run *r, int64_t deadline_mono_ns);
 void run_set_view(struct run *r, uint64_t view);
 /* The caller takes at most so many rows (0: all), so FOR UPDATE must lock no more. */
 void run_limit_locks(struct run *r, uint64_t rows);
+/* The caller surely takes so many more rows (0: all). It may ask for others later, but FOR UPDATE
+ * must not lock those yet. */
+void run_expect_rows(struct run *r, uint64_t rows);
 /* Tells the statistics how many rows a writing statement has changed in each table. */
 void run_count_writes(const struct run *r, struct stats_cache *stats);
 uint64_t run_affected(const struct run *r); /* rows inserted, updated, deleted */

@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "sql/catalog/partition_image.h"
+#include "sql/exec/exec_checksum.h"
 #include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_int.h"
@@ -210,6 +211,8 @@ static enum status show_returning(struct node *n, const struct datum *row, struc
 
     if (row != dml_target_row(n))
         memmove(dml_target_row(n), row, dml_of(n)->table->n_columns * sizeof *row);
+    if (q->rtes[0]->marks_rows && dml_of(n)->kind != DML_DELETE)
+        checksum_written_row(n, q->rtes[0]);
     for (size_t i = 0; i < q->n_targets; i++) {
         enum status st = bx_eval(q->targets[i], &ev, &n->frame->slots[q->out_slot + i], err);
 
@@ -569,6 +572,8 @@ static enum status updated_conflict(struct node *n, struct bytes old_key, struct
 
     TRY(row_decode(t, &t->indexes[0], old_key, old_value, d->query->rtes[0]->want, old, n->row_mem,
                    err));
+    if (d->query->rtes[0]->marks_rows)
+        checksum_stored_row(n, d->query->rtes[0], old_value);
     TRY(policies_check(n, CHECK_CONFLICT, old, err));
     TRY(check_in_views(n, err));
     TRY(rules_compute(&rules, old, err));
@@ -1072,12 +1077,6 @@ enum status dml_touch(struct node *n, const struct datum *row, bool *out_first, 
     for (size_t i = 0; n->dml.router == NULL && i < width; i++)
         key[i] = row[pk->parts[i].column];
     return row_map_add_new(&n->dml.touched, key, out_first, err);
-}
-
-void keep_datums(struct datum *to, const struct datum *from, size_t n, struct arena *mem)
-{
-    for (size_t i = 0; i < n; i++)
-        to[i] = from[i].null ? from[i] : datum_copy(&from[i], mem);
 }
 
 /* Keeps old row and, for UPDATE, new row of everything that the path meets; and of the relations joined to it what

@@ -233,6 +233,7 @@ struct with_state {
     struct row_map seen;    /* of UNION */
     size_t lo, hi;
     bool stepping;
+    const struct node *reader; /* the one that has asked for its newest row */
 };
 
 struct run {
@@ -256,6 +257,7 @@ struct run {
     bool *firing; /* while it waits for a trigger, &trigger_changed_target; otherwise NULL */
     bool trigger_changed_target; /* a trigger may have changed rows that the statement writes */
     uint64_t affected;
+    uint64_t rows_wanted; /* see run_expect_rows() */
     uint64_t ticks;
     struct spill_file *spill_file; /* exec_spill.h; NULL: memory was enough so far */
     struct node_stats *measured;   /* of the node that is making a row; or NULL */
@@ -311,6 +313,7 @@ enum status rows_sort(struct run *r, struct row_store *s, row_order *cmp, const 
 struct datum *copy_slots(const struct datum *slots, const unsigned *which, size_t n,
                          struct arena *mem);
 struct datum *copy_row(const struct datum *row, size_t n, struct arena *mem);
+void keep_datums(struct datum *to, const struct datum *from, size_t n, struct arena *mem);
 bool rows_equal(const struct datum *a, const struct datum *b, size_t n); /* NULLs are equal */
 uint64_t row_hash(const struct datum *row, size_t n);
 int datum_order(const struct datum *a, const struct datum *b, bool desc, bool nulls_first);
@@ -398,9 +401,17 @@ enum status scan_show(struct node *n, const struct mvcc_item *row, struct err *e
 /* exec_lock.c */
 /* Are the relation's rows locked one by one, and not all that is read of it? */
 bool locks_one_by_one(const struct run *run, const struct rte *r);
+/* As in PostgreSQL, a query with a locking clause does not return the rows that its transaction has
+ * changed since it began, as it can between the fetches of a cursor. */
+static inline bool lock_skips_own_changes(const struct run *run)
+{
+    return !run->o.plan->writes && run->view_in_use != 0;
+}
 /* How such rows are read before they are locked. */
 enum txn_lock lock_for_search(const struct run *run, const struct rte *r);
 enum status scan_next_locked(struct node *n, struct err *err) MRD_CHECKED;
+/* The next row of a relation that has a lock, whichever way it is taken. */
+enum status scan_next_locking(struct node *n, struct err *err) MRD_CHECKED;
 /* Locks rows of the relation, and reads them as they are now. */
 enum status lock_keys(struct node *n, const struct rte *r, struct lookups *l,
                       struct err *err) MRD_CHECKED;
@@ -416,6 +427,9 @@ enum row_fate {
 /* *io: as lock_keys has it; then as the row is now, which may have another key. */
 enum status lock_judge(struct node *n, const struct rte *r, tstamp moment, struct mvcc_item *io,
                        enum row_fate *out, struct err *err) MRD_CHECKED;
+/* Locks the row that had io->key at `moment`, wherever it is now. ST_NOTFOUND: it is gone. */
+enum status lock_row_seen_at(struct node *n, const struct rte *r, tstamp moment,
+                             struct mvcc_item *io, struct err *err) MRD_CHECKED;
 /* All columns of the row, into the relation's slots. */
 enum status lock_show(struct node *n, const struct rte *r, const struct mvcc_item *item,
                       struct err *err) MRD_CHECKED;
@@ -479,7 +493,6 @@ enum status dml_change_row(struct node *n, const struct datum *old, const struct
 enum status dml_touch(struct node *n, const struct datum *row, bool *out_first,
                       struct err *err) MRD_CHECKED;
 void dml_count_row(struct node *n, bool done);
-void keep_datums(struct datum *to, const struct datum *from, size_t n, struct arena *mem);
 /* exec_dml_merge.c */
 enum status dml_merge_next(struct node *n, struct err *err) MRD_CHECKED;
 

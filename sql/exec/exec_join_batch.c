@@ -33,7 +33,7 @@ static bool any_has_effects(struct bx *const *items, size_t n)
 static bool is_repeatable(const struct plan *p)
 {
     if (p->kind != PLAN_SCAN || p->scan.rte->wait != TXN_WAITS || p->scan.rte->key_share ||
-        (p->scan.rte->key_update != NULL && !p->scan.late))
+        p->scan.rte->current_of != NULL || (p->scan.rte->key_update != NULL && !p->scan.late))
         return false;
     return !any_has_effects(p->filter, p->n_filter) &&
            !any_has_effects(p->scan.conds, p->scan.n_conds) &&
@@ -62,7 +62,7 @@ static bool is_read_to_the_end(const struct node *n)
         if (b != NULL && b->root->plan->kind == PLAN_DML && reads_all_of(b->root, n))
             return true;
     }
-    return (r->root->root->plan->kind == PLAN_DML || r->o.bound->locks) &&
+    return (r->root->root->plan->kind == PLAN_DML || (r->o.bound->locks && r->rows_wanted == 0)) &&
            reads_all_of(r->root->root, n);
 }
 

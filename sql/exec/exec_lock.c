@@ -5,10 +5,12 @@
  */
 #include "base/check.h"
 #include "sql/catalog/row.h"
-#include "sql/exec/exec_dml_stepwise.h"
+#include "sql/exec/exec_checksum.h"
+#include "sql/exec/exec_current_of.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_key_update.h"
+#include "sql/exec/exec_lock_batch.h"
 #include "sql/exec/exec_rules.h"
 #include "txn/core/conflict.h"
 
@@ -73,10 +75,7 @@ static enum status gather(struct node *n, struct err *err)
     if (!n->started)
         TRY(scan_start(n, err));
     n->scan.moment = txn_moment(n->run->o.txn);
-    lookups_begin(n->run, l,
-                  n->scan.wanted > 0    ? n->scan.wanted
-                  : locks_row_by_row(n) ? 1
-                                        : lookups_more(l, 0));
+    lookups_begin(n->run, l, lock_batch_size(n, l, n->scan.wanted));
     while (!lookups_full(l)) {
         if (is_direct(n)) {
             struct key_span span;
@@ -119,6 +118,8 @@ enum status lock_show(struct node *n, const struct rte *r, const struct mvcc_ite
     memset(all, true, r->n_columns + 1);
     TRY(row_decode(r->table, &r->table->indexes[0], item->key, item->value, all, slots, n->row_mem,
                    err));
+    if (r->marks_rows)
+        checksum_stored_row(n, r, item->value);
     for (size_t i = 0; i < r->n_computed; i++)
         TRY(rules_value(r->table, &r->computed[i], &ev, slots, err));
 out:
@@ -184,6 +185,21 @@ enum status lock_judge(struct node *n, const struct rte *r, tstamp moment, struc
         return overtaken(io, err);
     if (io->found && !(changed && r->by_ctid)) /* in PostgreSQL a new version has a new ctid */
         *out = changed ? ROW_CHANGED : ROW_SAME;
+out:
+    return st;
+}
+
+enum status lock_row_seen_at(struct node *n, const struct rte *r, tstamp moment,
+                             struct mvcc_item *io, struct err *err)
+{
+    struct txn_locking how = locking_of(r, moment);
+    enum row_fate fate;
+    size_t got;
+    enum status st;
+
+    TRY(txn_lock_rows(n->run->o.txn, io, 1, &how, n->row_mem, &got, err));
+    TRY(lock_judge(n, r, moment, io, &fate, err));
+    st = fate == ROW_GONE ? ST_NOTFOUND : ST_OK;
 out:
     return st;
 }
@@ -301,6 +317,34 @@ enum status scan_next_locked(struct node *n, struct err *err)
     }
     if (n->scan.wanted > 1)
         n->scan.wanted--;
+out:
+    return st;
+}
+
+static enum status next_with_lock(struct node *n, struct err *err)
+{
+    const struct rte *r = n->plan->scan.rte;
+    enum status st;
+
+    if (r->current_of != NULL)
+        return current_of_next(n, err);
+    if (locks_one_by_one(n->run, r))
+        return n->plan->scan.late ? scan_read(n, err) : scan_next_locked(n, err);
+    st = scan_read(n, err);
+    return st == ST_OK && r->lock_keys && !r->deleted ? lock_note(n, n->scan.row_key, err) : st;
+}
+
+enum status scan_next_locking(struct node *n, struct err *err)
+{
+    bool outdated = true;
+    enum status st = ST_OK;
+
+    if (!lock_skips_own_changes(n->run) || n->plan->scan.late)
+        return next_with_lock(n, err);
+    while (outdated) {
+        TRY(next_with_lock(n, err));
+        TRY(txn_wrote_since(n->run->o.txn, n->run->view_in_use, n->scan.row_key, &outdated, err));
+    }
 out:
     return st;
 }

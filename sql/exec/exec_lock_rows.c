@@ -7,9 +7,9 @@
 #include "sql/catalog/partition_image.h"
 #include "sql/catalog/row.h"
 #include "sql/exec/exec_dml_merge.h"
-#include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_key_update.h"
+#include "sql/exec/exec_lock_batch.h"
 #include "sql/limits.h"
 
 struct locked_rel {
@@ -35,7 +35,7 @@ static void find_rels(struct node *n)
         n->lock.rels = arena_zalloc(n->run->mem, q->n_rtes * sizeof *n->lock.rels);
     n->lock.n_rels = 0;
     for (size_t i = 0; i < q->n_rtes; i++)
-        if (locks_one_by_one(n->run, q->rtes[i]))
+        if (locks_one_by_one(n->run, q->rtes[i]) && q->rtes[i]->current_of == NULL)
             n->lock.rels[n->lock.n_rels++].r = q->rtes[i];
 }
 
@@ -154,9 +154,7 @@ static enum status lock_as_deleter(struct node *n, const struct rte *r, struct l
 static enum status gather(struct node *n, struct err *err)
 {
     struct locked_rel *rels = n->lock.rels;
-    size_t batch = n->lock.wanted > 0    ? n->lock.wanted
-                   : locks_row_by_row(n) ? 1
-                                         : lookups_more(&rels[0].keys, 0);
+    size_t batch = lock_batch_size(n, &rels[0].keys, n->lock.wanted);
     bool all_deleted = true;
     enum status st = next_below(n, err);
 
@@ -279,7 +277,7 @@ out:
     return st;
 }
 
-enum status lock_next(struct node *n, struct err *err)
+static enum status next_locked(struct node *n, struct err *err)
 {
     bool pass = false;
     enum status st = ST_OK;
@@ -297,6 +295,43 @@ enum status lock_next(struct node *n, struct err *err)
     }
     if (n->lock.wanted > 1)
         n->lock.wanted--;
+out:
+    return st;
+}
+
+/* Tells whether the transaction has changed one of the locked rows since the query began. */
+static enum status is_outdated(struct node *n, bool *out, struct err *err)
+{
+    const struct query *q = n->plan->lock.query;
+    struct buf *key = &n->run->o.pool->key;
+    enum status st = ST_OK;
+
+    *out = false;
+    for (size_t i = 0; i < q->n_rtes && !*out; i++) {
+        const struct rte *r = q->rtes[i];
+        const struct table *t;
+
+        if (r->lock == TXN_LOCK_NONE)
+            continue;
+        t = storing(n, r)->table;
+        buf_reset(key);
+        TRY(row_key(key, t, &t->indexes[0], n->frame->slots + r->slot, err));
+        TRY(txn_wrote_since(n->run->o.txn, n->run->view_in_use, buf_bytes(key), out, err));
+    }
+out:
+    return st;
+}
+
+enum status lock_next(struct node *n, struct err *err)
+{
+    bool outdated = false;
+    enum status st;
+
+    do {
+        TRY(next_locked(n, err));
+        if (lock_skips_own_changes(n->run))
+            TRY(is_outdated(n, &outdated, err));
+    } while (outdated);
 out:
     return st;
 }

@@ -55,11 +55,14 @@ static enum status check_callers(const struct run *caller, const struct dml *d, 
 
             if (outer == NULL || !may_change(caller->o.catalog, d, outer))
                 continue;
-            if (caller->firing == NULL)
-                return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                               "a function cannot modify table \"%s\" while the calling statement "
-                               "is modifying it",
-                               outer->table->name);
+            if (caller->firing == NULL) {
+                (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                              "a function cannot modify table \"%s\" while the calling statement "
+                              "is modifying it",
+                              outer->table->name);
+                return err_hint(err,
+                                "Call the function in a statement of its own, or use a trigger.");
+            }
             /* G2: one that is firing a trigger looks for such changes itself. */
             *caller->firing |= !dml_only_inserts(d);
         }

@@ -217,3 +217,9 @@ struct hash_entry *hash_add(struct hash_table *t, struct datum *key, uint64_t ha
     link_entry(t, t->n);
     return &t->entries[t->n++];
 }
+
+void keep_datums(struct datum *to, const struct datum *from, size_t n, struct arena *mem)
+{
+    for (size_t i = 0; i < n; i++)
+        to[i] = from[i].null ? from[i] : datum_copy(&from[i], mem);
+}

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/row.h"
+#include "sql/exec/exec_checksum.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_inverted.h"
 #include "sql/exec/exec_partial.h"
@@ -460,7 +461,7 @@ bool scan_reduce_for(struct node *n, const struct query *q)
     const struct rte *r = p->scan.rte;
     bool whole_rows = p->scan.index->primary || p->scan.index_only;
     bool plain = p->scan.lock == TXN_LOCK_NONE && !r->lock_keys && !locks_one_by_one(n->run, r) &&
-                 r->n_computed == 0;
+                 r->n_computed == 0 && !r->marks_rows;
 
     n->scan.reduced_for =
         !p->scan.point && whole_rows && plain && p->scan.n_early == p->n_filter ? q : NULL;
@@ -629,6 +630,8 @@ enum status scan_show(struct node *n, const struct mvcc_item *row, struct err *e
     enum status st =
         row_decode(t, &t->indexes[0], row->key, row->value, r->want, slots, n->row_mem, err);
 
+    if (r->marks_rows && st == ST_OK)
+        checksum_stored_row(n, r, row->value);
     return st == ST_OK && r->n_computed > 0 ? compute(n, slots, err) : st;
 }
 
@@ -654,16 +657,7 @@ out:
 
 enum status scan_next(struct node *n, struct err *err)
 {
-    const struct rte *r = n->plan->scan.rte;
-    bool by_row = locks_one_by_one(n->run, r);
-    enum status st;
-
-    if (by_row && n->plan->scan.late)
-        return scan_read(n, err);
-    st = by_row ? scan_next_locked(n, err) : scan_read(n, err);
-    return st == ST_OK && r->lock_keys && !r->deleted && !by_row
-               ? lock_note(n, n->scan.row_key, err)
-               : st;
+    return n->plan->scan.rte->lock == TXN_LOCK_NONE ? scan_read(n, err) : scan_next_locking(n, err);
 }
 
 enum status scan_read(struct node *n, struct err *err)
@@ -691,6 +685,8 @@ enum status scan_read(struct node *n, struct err *err)
             n->scan.row_key = key;
             TRY(row_decode(r->table, p->scan.index, key, value, p->scan.entry_want, slots,
                            n->row_mem, err));
+            if (r->marks_rows)
+                checksum_stored_row(n, r, value);
             if (r->n_computed > 0 && !p->scan.index_only)
                 TRY(compute(n, slots, err));
         } else {

@@ -205,8 +205,15 @@ void block_limit_locks(struct block_run *b, uint64_t rows)
 
 void run_limit_locks(struct run *r, uint64_t rows)
 {
-    if (!r->o.plan->writes)
-        block_limit_locks(r->root, rows);
+    if (r->o.plan->writes)
+        return;
+    r->rows_wanted = rows;
+    block_limit_locks(r->root, rows);
+}
+
+void run_expect_rows(struct run *r, uint64_t rows)
+{
+    r->rows_wanted = rows;
 }
 
 static enum status limit_start(struct node *n, struct err *err)

@@ -208,11 +208,12 @@ static enum status applies(const struct trigger_target *t, const struct bound_tr
            (o->event != TRIGGER_UPDATE || assigns_column(t, trigger->columns));
     if (!*out || bound->when == NULL)
         return ST_OK;
-    frame.slots = arena_alloc(t->mem, (2 * n + 1) * sizeof *frame.slots);
+    /* Each row is followed by the slot of its mark. */
+    frame.slots = arena_alloc(t->mem, 2 * (n + 1) * sizeof *frame.slots);
     if (o->old != NULL)
         memcpy(frame.slots, o->old, n * sizeof *o->old);
     if (o->fresh != NULL)
-        memcpy(frame.slots + n, o->fresh, n * sizeof *o->fresh);
+        memcpy(frame.slots + n + 1, o->fresh, n * sizeof *o->fresh);
     return bx_true(bound->when, &ev, out, err);
 }
 

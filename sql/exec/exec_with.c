@@ -85,8 +85,10 @@ enum status with_next(struct node *n, struct err *err)
 
         if (r->self && n->with.at == s->hi)
             return ST_NOTFOUND;
-        if (n->with.at == s->rows.n)
+        if (n->with.at == s->rows.n) {
+            s->reader = n;
             TRY(pull(s, r->with, true, err));
+        }
         TRY(run_check(n->run, err));
         arena_reset(n->row_mem);
         TRY(buffer_read(&s->rows, n->with.at++, n->row_mem, &row, err));

@@ -31,8 +31,9 @@ struct routine {
     /* The session's interpreter runs the body (function_is_interpreted), and the fields below
      * are empty. */
     bool interpreted;
-    struct datum blank; /* the result's fields as a record of NULLs; NULL if they are unknown */
-    bool ready;         /* false while its body is being bound */
+    bool hides_volatile; /* it is interpreted and not volatile, but may call one that is */
+    struct datum blank;  /* the result's fields as a record of NULLs; NULL if they are unknown */
+    bool ready;          /* false while its body is being bound */
     /* A body that is one expression needs no plan, and no transaction. */
     struct bx *value;
     struct routine_step *steps; /* all others */

@@ -4,7 +4,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
-#include "base/frame.h"
+#include "base/hash.h"
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
 
@@ -19,8 +19,22 @@ struct numbered_row {
     struct datum args[]; /* of func_ctid */
 };
 
+/* A ctid that holds its key, and all of the checksum that it has 16 bits of. */
+struct short_ctid {
+    uint32_t table; /* 0: an empty slot */
+    uint32_t key;
+    uint64_t checksum;
+};
+
+struct short_ctids {
+    struct short_ctid *slots; /* a hash table, at most half full */
+    size_t n, n_slots;
+};
+
 struct row_numbers {
-    int64_t first; /* the ctid of rows.items[0] */
+    struct short_ctids shorts;  /* that the transaction has given out */
+    struct short_ctids earlier; /* the same of the last one that gave any out */
+    int64_t first;              /* the ctid of rows.items[0] */
     struct {
         ARRAY_OF(struct numbered_row *)
     } rows;
@@ -37,27 +51,59 @@ struct row_numbers *row_numbers_new(uint64_t seed)
     return r;
 }
 
-void row_numbers_clear(struct row_numbers *r)
+static void forget_numbers(struct row_numbers *r)
 {
-    if (r == NULL || r->n_slots == 0)
+    if (r->n_slots == 0)
         return;
     free(r->slots);
     arena_fini(&r->mem);
     r->first += (int64_t)r->rows.n;
     ARRAY_FINI(&r->rows);
-    *r = (struct row_numbers){.first = r->first};
+    *r = (struct row_numbers){.shorts = r->shorts, .earlier = r->earlier, .first = r->first};
+}
+
+void row_numbers_clear(struct row_numbers *r)
+{
+    if (r == NULL)
+        return;
+    forget_numbers(r);
+    if (r->shorts.n_slots == 0)
+        return;
+    free(r->earlier.slots);
+    r->earlier = r->shorts;
+    r->shorts = (struct short_ctids){0};
+    if (r->earlier.n > SHORT_CTIDS_KEPT) {
+        free(r->earlier.slots);
+        r->earlier = (struct short_ctids){0};
+    }
 }
 
 void row_numbers_trim(struct row_numbers *r)
 {
     if (r != NULL && r->mem.used > ROW_NUMBERS_BYTES_MAX / 2)
-        row_numbers_clear(r);
+        forget_numbers(r);
 }
 
 void row_numbers_free(struct row_numbers *r)
 {
-    row_numbers_clear(r);
+    if (r == NULL)
+        return;
+    forget_numbers(r);
+    free(r->shorts.slots);
+    free(r->earlier.slots);
     free(r);
+}
+
+static bool is_integer(enum sql_type type)
+{
+    return type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
+}
+
+/* A key keeps its ctid when its column changes between types that are stored alike. */
+static struct datum widened(struct datum v)
+{
+    v.type = is_integer(v.type) ? TYPE_INT8 : v.type == TYPE_VARCHAR ? TYPE_TEXT : v.type;
+    return v;
 }
 
 static bool is_row(const struct numbered_row *row, uint64_t hash, const struct datum *args,
@@ -65,8 +111,11 @@ static bool is_row(const struct numbered_row *row, uint64_t hash, const struct d
 {
     bool same = row->hash == hash && row->n == n;
 
-    for (size_t i = 0; same && i < n; i++)
-        same = row->args[i].type == args[i].type && datum_cmp(&row->args[i], &args[i]) == 0;
+    for (size_t i = 0; same && i < n; i++) {
+        struct datum v = widened(args[i]);
+
+        same = row->args[i].type == v.type && datum_cmp(&row->args[i], &v) == 0;
+    }
     return same;
 }
 
@@ -101,8 +150,11 @@ static enum status number_row(struct row_numbers *r, const struct datum *args, s
     uint64_t hash = 0;
     uint32_t *slot;
 
-    for (size_t i = 0; i < n; i++)
-        hash = hash * 31 + datum_hash(&args[i]);
+    for (size_t i = 0; i < n; i++) {
+        struct datum v = widened(args[i]);
+
+        hash = hash * 31 + datum_hash(&v);
+    }
     if (2 * r->rows.n >= r->n_slots)
         grow(r);
     slot = find_slot(r, hash, args, n);
@@ -116,7 +168,7 @@ static enum status number_row(struct row_numbers *r, const struct datum *args, s
 
         *row = (struct numbered_row){hash, n};
         for (size_t i = 0; i < n; i++)
-            row->args[i] = datum_copy(&args[i], &r->mem);
+            row->args[i] = widened(datum_copy(&args[i], &r->mem));
         *ARRAY_PUSH(&r->rows) = row;
         *slot = (uint32_t)r->rows.n;
     }
@@ -124,51 +176,52 @@ static enum status number_row(struct row_numbers *r, const struct datum *args, s
     return ST_OK;
 }
 
-static bool is_integer(enum sql_type type)
+/* Returns the slot of the row's short ctid, or the empty one where it belongs. */
+static struct short_ctid *find_short(const struct short_ctids *s, const struct short_ctid *c)
 {
-    return type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
+    uint64_t name = (uint64_t)c->key << OFFSET_BITS | (uint16_t)c->checksum;
+    size_t at = hash_add(hash_add(0, name), c->table) % s->n_slots;
+
+    while (s->slots[at].table != 0 &&
+           (s->slots[at].table != c->table || s->slots[at].key != c->key ||
+            (uint16_t)s->slots[at].checksum != (uint16_t)c->checksum))
+        at = (at + 1) % s->n_slots;
+    return &s->slots[at];
 }
 
-/* Integers count as the same after a change of their type. */
-static void put_value(struct buf *out, const struct datum *v)
+static void grow_shorts(struct short_ctids *s)
 {
-    buf_reset(out);
-    buf_put_u8(out, v->null);
-    if (!v->null && is_integer(v->type))
-        buf_put_u64(out, (uint64_t)v->i);
-    else if (!v->null)
-        datum_to_binary(v, out);
-}
+    struct short_ctids old = *s;
 
-static enum status ctid_checksum(FUNC_ARGS)
-{
-    struct buf value = {0}, initial = {0};
-    uint32_t sum = 0;
-
-    (void)env, (void)mem, (void)err;
-    for (size_t i = 0; i < n; i += 2) {
-        put_value(&value, &args[i]);
-        put_value(&initial, &args[i + 1]);
-        if (bytes_eq(buf_bytes(&value), buf_bytes(&initial))) /* a new column changes nothing */
-            continue;
-        buf_put_u32(&value, (uint32_t)value.len);
-        buf_put_u32(&value, (uint32_t)i);
-        sum = crc32c(sum, value.ptr, value.len);
+    s->n_slots = old.n_slots == 0 ? FIRST_SLOTS : 2 * old.n_slots;
+    s->slots = xcalloc(s->n_slots, sizeof *s->slots);
+    for (size_t i = 0; i < old.n_slots; i++) {
+        if (old.slots[i].table != 0)
+            *find_short(s, &old.slots[i]) = old.slots[i];
     }
-    buf_fini(&value);
-    buf_fini(&initial);
-    *out = (struct datum){.type = TYPE_INT8, .i = sum};
-    return ST_OK;
+    free(old.slots);
 }
 
-const struct func func_ctid_checksum = {.name = "ctid_checksum",
-                                        .n_args = 1,
-                                        .args = {FUNC_ANY},
-                                        .variadic = true,
-                                        .lax = true,
-                                        .result = TYPE_INT8,
-                                        .volatility = FUNC_STABLE,
-                                        .call = ctid_checksum};
+/* Returns false if the row's short ctid has been given out for other contents. */
+static bool claim_short(struct row_numbers *r, const struct short_ctid *c)
+{
+    struct short_ctids *s = &r->shorts;
+    struct short_ctid *slot;
+
+    if (2 * s->n >= s->n_slots && s->n < SHORT_CTIDS_MAX)
+        grow_shorts(s);
+    slot = r->earlier.n > 0 ? find_short(&r->earlier, c) : NULL;
+    if (slot != NULL && slot->table != 0 && slot->checksum != c->checksum)
+        return false;
+    slot = find_short(s, c);
+    if (slot->table != 0)
+        return slot->checksum == c->checksum;
+    if (s->n < SHORT_CTIDS_MAX) {
+        *slot = *c;
+        s->n++;
+    }
+    return true;
+}
 
 static enum status ctid(FUNC_ARGS)
 {
@@ -178,14 +231,15 @@ static enum status ctid(FUNC_ARGS)
     (void)mem;
     if (env->row_numbers == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "ctid cannot be used here");
+    memory_guard_pause(); /* this memory outlives the statement */
     if (n == 3 && is_integer(args[1].type) && number >= 0 &&
-        number < FIRST_NUMBERED >> OFFSET_BITS) {
+        number < FIRST_NUMBERED >> OFFSET_BITS &&
+        claim_short(env->row_numbers, &(struct short_ctid){(uint32_t)args[0].i, (uint32_t)number,
+                                                           (uint64_t)args[2].i}))
         number = number << OFFSET_BITS | (uint16_t)args[2].i;
-    } else {
-        memory_guard_pause(); /* this memory outlives the statement */
+    else
         st = number_row(env->row_numbers, args, n, &number, err);
-        memory_guard_resume();
-    }
+    memory_guard_resume();
     if (st == ST_OK)
         *out = (struct datum){.type = TYPE_TID, .i = number};
     return st;
@@ -251,11 +305,18 @@ static enum status ctid_part(FUNC_ARGS)
     if (check_number(r, &args[CTID], err) != ST_OK)
         return ST_REJECT;
     row = r->rows.items[number - r->first];
-    if (row->args[0].i == args[TABLE].i && (size_t)args[PART].i + 2 < row->n &&
-        row->args[args[PART].i + 1].type == type)
-        *out = datum_copy(&row->args[args[PART].i + 1], mem);
-    else
+    if (row->args[0].i != args[TABLE].i) {
         *out = datum_null(type);
+        return ST_OK;
+    }
+    if ((size_t)args[PART].i + 2 >= row->n ||
+        row->args[args[PART].i + 1].type != widened(datum_null(type)).type) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "the table's primary key has changed since the ctid was read");
+        return err_hint(err, "Read the ctid again.");
+    }
+    *out = datum_copy(&row->args[args[PART].i + 1], mem);
+    out->type = type;
     return ST_OK;
 }
 

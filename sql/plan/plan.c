@@ -480,6 +480,8 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
         n->dml.in_place = d->kind != DML_MERGE && single_point(n->child);
         if (d->returning && d->query->n_rtes > 1)
             n->dml.joined = plan_slots_of(p, d->query, ~rel_bit(0));
+        if (d->returning && d->query->rtes[0]->marks_rows)
+            slots_add(p, &n->dml.joined, rte_mark_slot(d->query->rtes[0]));
         n->rows = n->child->rows;
         n->cost = n->child->cost;
     }
@@ -535,7 +537,8 @@ static enum status rewrite_dml(struct planner *p, const struct dml *d, rewrite_f
         TRY(rewrite(p, d->source));
     if (rewrite == plan_simplify ||
         (rewrite == plan_pushdown && d->instead && d->kind != DML_INSERT) ||
-        (rewrite == plan_outer_joins && (d->kind == DML_UPDATE || d->kind == DML_DELETE)))
+        ((rewrite == plan_outer_joins || rewrite == plan_push_into_locks) &&
+         (d->kind == DML_UPDATE || d->kind == DML_DELETE)))
         return rewrite(p, d->query);
     for (size_t i = 0; i < d->query->n_rtes; i++)
         if (d->query->rtes[i]->kind == RTE_QUERY)
@@ -574,9 +577,12 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
     struct planner p = {.opts = opts, .mem = opts->mem, .impure = b->impure, .err = err};
     enum status st = ST_OK;
 
+    p.stepwise = b->calls == FUNC_VOLATILE;
     p.outermost = b->dml != NULL ? b->dml->source : b->query;
     TRY(rewrite_all(&p, b, plan_simplify));
     TRY(rewrite_all(&p, b, plan_outer_joins));
+    if (b->locks)
+        TRY(rewrite_all(&p, b, plan_push_into_locks));
     TRY(rewrite_all(&p, b, plan_inline));
     if (p.has_calls) { /* only now, as a call may match an index of a view's table */
         p.inline_depth = INLINE_DEPTH_MAX;

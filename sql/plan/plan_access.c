@@ -294,7 +294,7 @@ static void rate(struct planner *p, struct search *w, struct access *a)
     count_rows(p, w->q, r, a);
     /* Who locks rows has to come to them. */
     a->index_only = !a->index->primary && !index_is_hash(a->index) && r->lock == TXN_LOCK_NONE &&
-                    covers(p, w->q, r, a->index, w->pool);
+                    !r->marks_rows && covers(p, w->q, r, a->index, w->pool);
     rows = a->point && a->rows > most && !plan_knows(p, r) ? most : a->rows;
     a->cost = COST_OPEN + rows * row_cost(p, r, a);
     a->ordering = ordering_of(w->q, w->rte, w->order, a, &a->reverse);
@@ -490,7 +490,8 @@ static void note_early(void *arg, const struct bx *e, unsigned level)
     struct early *a = arg;
 
     (void)level;
-    if (bx_has(e, BX_EFFECTS)) {
+    if (bx_has(e, BX_EFFECTS) ||
+        (a->r->marks_rows && e->kind == BX_VAR && e->var.slot == rte_mark_slot(a->r))) {
         a->good = false;
     } else if (e->kind == BX_VAR && e->var.level == 0 && e->var.slot >= a->r->slot &&
                e->var.slot < a->r->slot + a->r->n_columns) {

@@ -32,7 +32,19 @@ bool plan_is_repeatable(const struct query *q, rel_set relations)
     return true;
 }
 
-bool plan_follows_writes(const struct query *q, rel_set relations)
+/* Returns whether reading the relation runs a WITH query that has effects. */
+static bool reads_effects(const struct rte *r)
+{
+    if (r->kind == RTE_WITH)
+        return r->with->has_effects;
+    for (size_t i = 0; r->kind == RTE_QUERY && i < r->query->n_rtes; i++) {
+        if (reads_effects(r->query->rtes[i]))
+            return true;
+    }
+    return false;
+}
+
+bool plan_follows_writes(const struct planner *p, const struct query *q, rel_set relations)
 {
     if (q->rtes[0]->lock == TXN_LOCK_NONE || q->rtes[0]->only_locked)
         return false;
@@ -41,6 +53,8 @@ bool plan_follows_writes(const struct query *q, rel_set relations)
 
         if (inner != NULL && query_contains(inner, BX_VOLATILE) &&
             query_contains(inner, BX_ROUTINE))
+            return true;
+        if (p->stepwise && (relations >> i & 1) != 0 && reads_effects(q->rtes[i]))
             return true;
     }
     return false;

@@ -56,6 +56,7 @@ struct planner {
     const struct query *simplifying;
     const struct query *outermost; /* the statement's SELECT, or the source of its INSERT */
     bool impure;                   /* the statement calls a volatile function or locks rows */
+    bool stepwise;                 /* each row is written before the next one is read (Q3) */
     bool has_parameters;           /* in conditions */
     bool has_calls;                /* of SQL functions, likewise */
     unsigned inline_depth;         /* so many levels of these may still be inlined */
@@ -497,7 +498,7 @@ void plan_place_with(struct planner *p, const struct query *q, unsigned rte);
 bool plan_is_repeatable(const struct query *q, rel_set relations);
 /* Returns whether the block writes, and a derived table among these calls a volatile user function.
  * That sees the statement's earlier rows only if the table is not read ahead into a hash table. */
-bool plan_follows_writes(const struct query *q, rel_set relations);
+bool plan_follows_writes(const struct planner *p, const struct query *q, rel_set relations);
 /* True if the condition compares something of these relations that is indexed. */
 bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e, rel_set relations);
 
@@ -519,6 +520,8 @@ void plan_reduce_outer_joins(struct planner *p, struct query *copy);
 struct query *plan_derived_of(const struct rte *r);
 /* plan_pushdown.c: conditions of the block move into its derived tables, and on from there. Before any subquery becomes a join. */
 enum status plan_pushdown(struct planner *p, struct query *q) MRD_CHECKED;
+/* plan_push_locks.c: the same for any condition on a derived table that locks rows. */
+enum status plan_push_into_locks(struct planner *p, struct query *q) MRD_CHECKED;
 /* Conditions of HAVING that only use grouping keys move to WHERE. */
 void plan_push_having(struct planner *p, struct query *q);
 /* Appends to WHERE, unless the condition is there already. The old array is left unchanged. */

@@ -296,7 +296,7 @@ static void join_nullable(struct planner *p, const struct query *q, enum jtree_k
 {
     double kept = outer->plan->rows;
 
-    if (is_swapped(kind, outer, inner, order) && !plan_follows_writes(q, outer->mask)) {
+    if (is_swapped(kind, outer, inner, order) && !plan_follows_writes(p, q, outer->mask)) {
         struct joined left = *outer;
 
         *outer = *inner;

@@ -328,7 +328,7 @@ static void offer_hash(struct ordering_work *w, const struct part *outer, const 
     double probe =
         is_equal_join(w, outer->units, inner->units) ? COST_PROBE : COST_PAIR * inner->rows;
 
-    if (plan_follows_writes(w->q, inner->mask))
+    if (plan_follows_writes(w->p, w->q, inner->mask))
         build += LAST_RESORT;
     for (int o = 0; o < N_ORDERS; o++) {
         const struct join_way *from = &outer->best[o];

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "sql/limits.h"
+#include "sql/session/current_of.h"
 #include "sql/session/routine_frame.h"
 
 static enum status open_portal(struct session *s, const char *name, struct portal **out,
@@ -57,6 +58,8 @@ static enum status start_query(struct session *s, struct portal *p,
     portal_set_scroll(p, options->scroll);
     /* A loop of a function that is not volatile ends before the caller's view does. */
     p->view = frame->view != 0 && options->for_loop ? 0 : txn_view_open(s->txn);
+    p->batches =
+        options->for_loop && options->name == NULL && q->bound.impure && !frame->may_commit;
     p->n_moved = s->moved.n;
     if (q->n_hidden > 0)
         moved_want(&s->moved, s->pool.budget, &s->in_portals);
@@ -155,6 +158,18 @@ out:
     return st;
 }
 
+/* PostgreSQL fetches the rows of FOR over a query in batches, unless the loop can commit. That
+ * shows in which rows are locked, and in when volatile functions run. */
+static enum status prepare_next(struct session *s, struct portal *p, struct err *err)
+{
+    enum { FIRST_BATCH = 10, NEXT_BATCH = 50 };
+
+    if (p->batches && p->run != NULL && p->at == p->n_read)
+        return portal_read_ahead(s, p, p->n_read == 0 ? FIRST_BATCH : NEXT_BATCH, err);
+    portal_expect_rows(p, 1);
+    return ST_OK;
+}
+
 enum status routine_next(void *session, struct portal *portal, const struct datum **out,
                          struct err *err)
 {
@@ -167,7 +182,9 @@ enum status routine_next(void *session, struct portal *portal, const struct datu
     portal_enter(s, portal);
     if (portal->view == 0)
         txn_view_use(s->txn, s->routines.frame->view);
-    st = portal_next(s, portal, out, err);
+    st = prepare_next(s, portal, err);
+    if (st == ST_OK)
+        st = portal_next(s, portal, out, err);
     portal_leave(s, portal, st == ST_NOTFOUND ? ST_OK : st);
     routine_end_statement(s);
     return st;

@@ -9,9 +9,9 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
+#include "sql/session/current_of.h"
 #include "sql/session/session_int.h"
 
 /* Rows */
@@ -26,8 +26,7 @@ enum status portal_keep_row(struct portal *p, const struct datum *values, size_t
     return st;
 }
 
-/* Good until the next one. */
-static enum status kept_row(struct portal *p, uint64_t number, const struct datum **out,
+enum status portal_kept_row(struct portal *p, uint64_t number, const struct datum **out,
                             struct err *err)
 {
     ASSERT(number > p->n_lost);
@@ -51,6 +50,7 @@ enum status portal_start(struct session *s, struct portal *p, struct err *err)
     s->uses.all = true;
     TRY(session_enter(s, p->prepared, p->params, 0, &own, err));
     s->uses.all = true; /* nobody watches what it looks up */
+    p->snapshot = txn_snapshot_ts(s->txn);
     p->row_width = p->prepared->n_cols;
     TRY(session_open_run(s, p->prepared, p->params, NULL, &p->run, err));
     if (p->view != 0)
@@ -95,12 +95,34 @@ enum status portal_next(struct session *s, struct portal *p, const struct datum 
     if (p->at > p->n_read)
         return ST_NOTFOUND;
     if (p->at < p->n_read)
-        st = kept_row(p, p->at + 1, out, err);
+        st = portal_kept_row(p, p->at + 1, out, err);
     else
         st = read_row(s, p, out, err);
     if (st == ST_OK || st == ST_NOTFOUND)
         p->at++;
     return st;
+}
+
+void portal_expect_rows(struct portal *p, uint64_t rows)
+{
+    if (p->run != NULL)
+        run_expect_rows(p->run, rows >= FETCH_ALL / 2 ? 0 : rows);
+}
+
+enum status portal_read_ahead(struct session *s, struct portal *p, uint64_t rows, struct err *err)
+{
+    const struct datum *row;
+    enum status st = ST_OK;
+
+    ASSERT(p->at == p->n_read);
+    buffer_clear(&p->rows);
+    p->n_lost = p->n_read;
+    p->keeps = true;
+    for (; st == ST_OK && rows > 0; rows--) {
+        portal_expect_rows(p, rows);
+        st = read_row(s, p, &row, err);
+    }
+    return st == ST_NOTFOUND ? ST_OK : st;
 }
 
 void portal_enter(struct session *s, struct portal *p)
@@ -199,7 +221,7 @@ static enum status show(struct travel *t, const struct datum *row, struct err *e
 static enum status show_kept(struct travel *t, struct err *err)
 {
     const struct datum *row = NULL;
-    enum status st = t->out == NULL ? ST_OK : kept_row(t->p, t->p->at, &row, err);
+    enum status st = t->out == NULL ? ST_OK : portal_kept_row(t->p, t->p->at, &row, err);
 
     return st == ST_OK ? show(t, row, err) : st;
 }
@@ -220,6 +242,7 @@ static enum status forward(struct travel *t, int64_t count, struct err *err)
     enum status st = ST_OK;
 
     for (int64_t i = 0; i < count; i++) {
+        portal_expect_rows(t->p, (uint64_t)(count - i));
         st = portal_next(t->s, t->p, &row, err);
         if (st == ST_NOTFOUND)
             return ST_OK;
@@ -313,7 +336,7 @@ static enum status travel(struct travel *t, const struct fetch_stmt *f, struct e
     return count > 0 ? forward(t, count, err) : backward(t, -count, err);
 }
 
-static enum status no_cursor(const char *name, struct err *err)
+enum status portal_missing(const char *name, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_CURSOR_NAME, "cursor \"%s\" does not exist",
                    name);
@@ -327,7 +350,7 @@ enum status session_fetch(struct session *s, const struct fetch_stmt *t, const s
     enum status st;
 
     if (p == NULL)
-        return no_cursor(t->name, err);
+        return portal_missing(t->name, err);
     if (p->failed || p->active || p == s->running || (!p->begun && !portal_reads(p)))
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "portal \"%s\" cannot be run", t->name);
@@ -344,129 +367,12 @@ out:
     return st;
 }
 
-/* WHERE CURRENT OF */
-
-static enum status not_updatable(const char *cursor, const char *table, struct err *err)
-{
-    return err_set(err, ST_REJECT, SQLSTATE_INVALID_CURSOR_STATE,
-                   "cursor \"%s\" is not a simply updatable scan of table \"%s\"", cursor, table);
-}
-
-/* What finds a cursor's row again: the primary key, or else the hidden row id, which never changes. */
-static const struct index *cursor_key(const struct table *t)
-{
-    return table_finding_key(t) != NULL ? table_finding_key(t) : &t->indexes[0];
-}
-
-static const char *key_column_name(const struct table *t, const struct index_part *part)
-{
-    return part->column == table_row_id(t) ? BIND_ROW_ID : t->columns[part->column].name;
-}
-
-/* "key = value AND ...". */
-static struct expr *find_row(const struct datum *row, const struct table *t, const char *alias,
-                             struct arena *mem)
-{
-    const struct index *key = cursor_key(t);
-    struct expr *all = arena_zalloc(mem, sizeof *all);
-
-    *all = (struct expr){.kind = EXPR_AND, .depth = 3};
-    all->list.items = arena_alloc(mem, key->n_parts * sizeof *all->list.items);
-    for (size_t i = 0; i < key->n_parts; i++) {
-        struct expr *e = arena_zalloc(mem, 3 * sizeof *e);
-
-        e[0] = (struct expr){.kind = EXPR_OP, .depth = 2};
-        e[0].op = (struct expr_op){.name = "=", .left = &e[1], .right = &e[2]};
-        e[1] = (struct expr){.kind = EXPR_COLUMN, .depth = 1, .column.stored = true};
-        e[1].column.n_names = 2;
-        e[1].column.names[0] = alias;
-        e[1].column.names[1] = key_column_name(t, &key->parts[i]);
-        e[2] = (struct expr){.kind = EXPR_CONST, .depth = 1};
-        e[2].konst.value = datum_copy(&row[key->parts[i].column], mem);
-        all->list.items[all->list.n++] = e;
-    }
-    return all->list.n == 1 ? all->list.items[0] : all;
-}
-
-/* Where the row at hand is now, by its primary key; or a condition that no row meets. */
-static enum status where_now(const struct session *s, struct portal *p, const struct table *t,
-                             const char *alias, struct arena *mem, struct expr **out,
-                             struct err *err)
-{
-    const struct datum *hand = p->hand;
-    const struct index *key = cursor_key(t);
-    struct datum *row = arena_zalloc(mem, t->n_columns * sizeof *row);
-    bool gone = false;
-    enum status st = ST_OK;
-
-    if (p->at > p->n_lost)
-        TRY(kept_row(p, p->at, &hand, err));
-    for (size_t i = 0; i < key->n_parts; i++)
-        row[key->parts[i].column] = hand[p->row_width + i];
-    if (key == table_finding_key(t))
-        TRY(moved_follow(&s->moved, p->n_moved, t, row, &gone, err));
-    if (gone) {
-        *out = arena_zalloc(mem, sizeof **out);
-        **out = (struct expr){.kind = EXPR_CONST, .depth = 1};
-        (*out)->konst.value = (struct datum){.type = TYPE_BOOL};
-    } else {
-        *out = find_row(row, t, alias, mem);
-    }
-out:
-    return st;
-}
-
-enum status session_at_cursor(struct session *s, const struct stmt *stmt,
-                              const struct catalog *catalog, struct arena *mem, struct stmt *out,
-                              struct err *err)
-{
-    const char *cursor = stmt_cursor(stmt);
-    bool update = stmt->kind == STMT_UPDATE;
-    const struct qual_name *name = update ? &stmt->update->table : &stmt->delete->table;
-    const char *alias = update ? stmt->update->alias : stmt->delete->alias;
-    const struct object *o = names_find(catalog, s->env.path, name);
-    struct portal *p = portal_find(s, cursor);
-    struct expr *where;
-    enum status st = ST_OK;
-
-    if (o == NULL)
-        return names_missing(name, err);
-    if (p == NULL)
-        return no_cursor(cursor, err);
-    if (p->made == 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_CURSOR_STATE,
-                       "cursor \"%s\" is held from a previous transaction", cursor);
-    if (o->table != NULL && o->table->partitioning != NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "WHERE CURRENT OF is not supported for a partitioned table");
-        return err_hint(err, "Find the row by its key, or open the cursor on a partition.");
-    }
-    if (p->prepared->n_hidden == 0 || p->prepared->bound.query->rtes[0]->table->id != o->id)
-        return not_updatable(cursor, o->name, err);
-    if (p->failed || p->at == 0 || p->at > p->n_read)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_CURSOR_STATE,
-                       "cursor \"%s\" is not positioned on a row", cursor);
-    TRY(where_now(s, p, o->table, alias != NULL ? alias : o->name, mem, &where, err));
-    *out = *stmt;
-    if (update) {
-        out->update = arena_alloc(mem, sizeof *out->update);
-        *out->update = *stmt->update;
-        out->update->where = where;
-    } else {
-        out->delete = arena_alloc(mem, sizeof *out->delete);
-        *out->delete = *stmt->delete;
-        out->delete->where = where;
-    }
-out:
-    return st;
-}
-
 enum status session_close_cursor(struct session *s, const char *name, struct err *err)
 {
     struct portal *p = name == NULL ? s->portals : portal_find(s, name);
 
     if (name != NULL && p == NULL)
-        return no_cursor(name, err);
+        return portal_missing(name, err);
     if (name != NULL && p->pinned)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_CURSOR_STATE,
                        "cannot drop pinned portal \"%s\"", name);
@@ -530,39 +436,6 @@ static enum status make_query(struct session *s, const struct prepared *by, stru
     }
     free(text);
     return st;
-}
-
-/* WHERE CURRENT OF finds a row by its key: the query of one table gives that, too, behind what it was asked for. */
-enum status prepared_add_key(struct session *s, struct prepared *q, struct err *err)
-{
-    const struct query *b = q->bound.query;
-    const struct rte *r = query_n_shown(b) == 1 ? b->rtes[0] : NULL;
-    bool has_rows = r != NULL && r->table != NULL && r->table->partitioning == NULL;
-    const struct index *key = has_rows ? cursor_key(r->table) : NULL;
-    struct select_stmt *select = q->stmt->select;
-    struct target *items;
-    size_t n = select->targets.n;
-
-    if (key == NULL || b->kind != QUERY_SELECT || b->grouped || b->distinct ||
-        b->n_distinct_on > 0 || b->n_visible + key->n_parts > RESULT_COLUMNS_MAX)
-        return ST_OK;
-    items = arena_zalloc(&q->ast_mem, (n + key->n_parts) * sizeof *items);
-    if (n > 0)
-        memcpy(items, select->targets.items, n * sizeof *items);
-    for (size_t i = 0; i < key->n_parts; i++) {
-        struct expr *e = arena_zalloc(&q->ast_mem, sizeof *e);
-
-        *e = (struct expr){.kind = EXPR_COLUMN, .depth = 1, .column.stored = true};
-        e->column.n_names = 2;
-        e->column.names[0] = arena_strdup(&q->ast_mem, r->alias);
-        e->column.names[1] = arena_strdup(&q->ast_mem, key_column_name(r->table, &key->parts[i]));
-        items[n + i].expr = e;
-    }
-    select->targets.items = items;
-    select->targets.n = n + key->n_parts;
-    q->n_hidden = key->n_parts;
-    q->planned = false;
-    return prepared_plan(s, q, s->catalog, err);
 }
 
 void portal_set_scroll(struct portal *p, enum cursor_scroll scroll)
@@ -641,6 +514,7 @@ static enum status hold(struct session *s, struct portal *p, struct err *err)
     if (p->scroll)
         TRY(keep_all(s, p, err));
     p->keeps = true;
+    portal_expect_rows(p, FETCH_ALL);
     while (st == ST_OK)
         st = read_row(s, p, &row, err);
     if (st == ST_NOTFOUND)

@@ -293,6 +293,7 @@ static enum status fetch(struct session *s, struct portal *p, uint64_t max_rows,
     enum status st = ST_OK;
 
     for (; n < max_rows; n++) {
+        portal_expect_rows(p, max_rows - n);
         st = portal_next(s, p, &row, err);
         if (st == ST_NOTFOUND)
             break;

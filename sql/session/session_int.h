@@ -136,6 +136,7 @@ struct portal {
     bool failed;     /* it cannot go on, even if its block can */
     bool active;     /* it is producing a row, so the functions that it calls must not use it */
     bool pinned;     /* a FOR loop reads it, and closes it */
+    bool batches;    /* that loop reads rows ahead */
     bool begun;      /* its run, whose rows come bit by bit; or all of them wait here */
 
     /* Rows, counted from 1. */
@@ -641,13 +642,16 @@ enum status session_declare(struct session *s, const struct prepared *by,
                             const struct datum *params, struct err *err) MRD_CHECKED;
 enum status session_fetch(struct session *s, const struct fetch_stmt *t, const struct row_out *out,
                           char *tag, size_t size, struct err *err) MRD_CHECKED;
-/* UPDATE, DELETE ... WHERE CURRENT OF: the same with a condition that finds the row, into mem. 34000, 24000 */
-enum status session_at_cursor(struct session *s, const struct stmt *stmt,
-                              const struct catalog *catalog, struct arena *mem, struct stmt *out,
+enum status portal_missing(const char *name, struct err *err); /* 34000 */
+/* A row that is not lost. It is valid until the next one is asked for. */
+enum status portal_kept_row(struct portal *p, uint64_t number, const struct datum **out,
+                            struct err *err) MRD_CHECKED;
+/* Its caller will take so many rows, so its run may lock them together. */
+void portal_expect_rows(struct portal *p, uint64_t rows);
+/* Drops the kept rows, which must all have been taken, and reads up to so many more. */
+enum status portal_read_ahead(struct session *s, struct portal *p, uint64_t rows,
                               struct err *err) MRD_CHECKED;
 enum status session_close_cursor(struct session *s, const char *name, struct err *err) MRD_CHECKED;
-/* Plans a cursor's query again with the hidden columns that WHERE CURRENT OF needs. */
-enum status prepared_add_key(struct session *s, struct prepared *q, struct err *err) MRD_CHECKED;
 /* Sets how a planned cursor may move. */
 void portal_set_scroll(struct portal *p, enum cursor_scroll scroll);
 /* Reads the remaining rows into the portal, so that it can outlive its transaction. */

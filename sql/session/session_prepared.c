@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
+#include "sql/session/current_of.h"
 #include "sql/session/route_key.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
@@ -458,7 +459,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     struct bind_rights rights;
     const struct stmt *stmt = p->stmt;
     struct uses *watching;
-    struct stmt found;
+    struct at_cursor found;
     enum status st = ST_OK;
 
     rights =
@@ -473,9 +474,11 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     watching = watch_into(&s->watch, &p->uses);
     if (stmt_cursor(p->stmt) != NULL) {
         TRY(session_at_cursor(s, p->stmt, catalog, &p->plan_mem, &found, err));
-        stmt = &found;
+        stmt = &found.stmt;
     }
     TRY(bind_stmt(&bind, stmt, &p->bound, err));
+    if (stmt != p->stmt)
+        p->bound.dml->query->rtes[0]->current_of = found.row;
     TRY(make_columns(p, err)); /* before views are inlined */
     TRY(plan_stmt(&opts, &p->bound, &p->plan, err));
     plan_choice_planned(&p->choice, &p->plan, values != NULL);

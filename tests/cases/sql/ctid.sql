@@ -61,3 +61,37 @@ alter table ci_d add w text default 'new';
 update ci_d set w = null where k = 3;
 delete from ci_d where ctid = any (array(select c::tid from ci_e)) returning k;
 drop table ci_d, ci_e;
+
+-- So do a dropped column and a type that needs no rewrite, also for a key that is no integer.
+create table ci_f (k varchar(5) primary key, v int, w text);
+insert into ci_f values ('a', 1, 'x'), ('b', 2, 'y'), ('c', 3, 'z');
+begin;
+create table ci_g as select ctid::text as c from ci_f;
+alter table ci_f drop v, alter k type text, alter w type varchar;
+with gone as (delete from ci_f where k < 'c' returning ctid as t)
+select count(*) from gone join ci_g on c = t::text;
+select k from ci_f, ci_g where ci_f.ctid = c::tid;
+insert into ci_f values ('c') on conflict (k) do update set w = 'new'
+where ci_f.ctid::text in (select c from ci_g) returning w;
+select k, ctid is null from ci_f group by k;
+commit;
+drop table ci_f, ci_g;
+
+-- No two versions of a row share one, although some of so many share 16 bits of their checksums.
+create table ci_h (k int primary key, v text);
+insert into ci_h values (1, '');
+create function ci_versions() returns bigint language plpgsql as $$
+declare
+    seen text[];
+    c tid;
+begin
+    select ctid into c from ci_h;
+    for i in 1..1000 loop
+        update ci_h set v = md5(i::text) where ctid = c returning ctid into strict c;
+        seen[i] := c;
+    end loop;
+    return (select count(distinct s) from unnest(seen) s);
+end $$;
+select ci_versions();
+drop function ci_versions;
+drop table ci_h;

@@ -226,3 +226,31 @@ MOVE FORWARD 1 FROM forward;
 FETCH FORWARD ALL FROM forward;
 COMMIT;
 DROP TABLE item;
+
+-- FOR UPDATE skips the rows that the transaction has changed since the cursor was opened. FOR over
+-- a query fetches ten rows ahead.
+create table cu_own (k int primary key, v int);
+insert into cu_own select g, -g from generate_series(1, 12) g;
+begin;
+declare by_key cursor for select k from cu_own order by k for update;
+declare sorted cursor for select k from cu_own order by v for update;
+fetch by_key;
+fetch sorted;
+update cu_own set v = v where k in (2, 11);
+fetch by_key;
+fetch sorted;
+commit;
+create function cu_loop() returns int[] language plpgsql as $$
+declare
+    r record;
+    seen int[];
+begin
+    for r in select k from cu_own order by k for update loop
+        seen := seen || r.k;
+        update cu_own set v = 0 where k = r.k + 1;
+    end loop;
+    return seen;
+end $$;
+select cu_loop();
+drop function cu_loop;
+drop table cu_own;

@@ -11,3 +11,27 @@ MERGE INTO so USING generate_series(1, 3) g ON false WHEN NOT MATCHED THEN INSER
 SELECT count(*), count(*) FILTER (WHERE id = v) FROM so;
 DROP TABLE so;
 DROP FUNCTION so_stamp;
+
+-- A writing WITH query takes turns with its reader, and so do two users of one sequence.
+create table ro_first (id serial primary key, v int);
+create table ro_second (id int, n int);
+with a as (insert into ro_first values (default), (default), (default) returning id)
+insert into ro_second select id, nextval('ro_first_id_seq') from a returning *;
+with a as (insert into ro_first values (default), (default) returning id)
+merge into ro_second using a on false
+when not matched then insert values (a.id, currval('ro_first_id_seq'));
+select * from ro_second order by 1;
+insert into ro_first (v) select nextval('ro_first_id_seq') from generate_series(1, 2) returning *;
+update ro_first set v = nextval('ro_first_id_seq') where id < 4
+returning v, nextval('ro_first_id_seq');
+create function ro_count() returns int language sql as 'select count(*)::int from ro_second';
+create function ro_set() returns trigger language plpgsql as
+    'begin new.v := (select count(*) from ro_second); return new; end';
+create trigger ro_set before insert on ro_first for each row execute function ro_set();
+with a as (insert into ro_first values (21), (22), (23) returning *)
+insert into ro_second select * from a returning *;
+-- A volatile function sees the statement's rows also through a stable one in PL/pgSQL.
+create function ro_stable() returns int stable language plpgsql as 'begin return ro_count(); end';
+insert into ro_second values (31, ro_stable()), (32, ro_stable()) returning *;
+drop table ro_first, ro_second;
+drop function ro_count, ro_set, ro_stable;
