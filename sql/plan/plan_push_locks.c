@@ -1,8 +1,12 @@
 /*
  * Conditions on a derived table with a locking clause move into it, as in PostgreSQL, so that the
- * rows which fail them are not locked. Unlike in plan_pushdown.c, they may fail or call any function.
- * So this runs before views are inlined, which then keeps such conditions from their hidden rows.
+ * rows which fail them are not locked. Unlike in plan_pushdown.c, they may fail or call any
+ * function, and so must not see the rows that a view hides. They move before views are inlined,
+ * which takes care of that. A view that stays gets a copy that is guarded by its own conditions.
  */
+#include "sql/plan/plan_push_locks.h"
+
+#include "base/arena_array.h"
 #include "sql/plan/plan_move.h"
 
 struct push {
@@ -32,13 +36,18 @@ static bool keeps_rows_hidden(const struct rte *view)
            !query_contains(q, BX_RUNS);
 }
 
-static bool takes_any_condition(const struct rte *r)
+/* Returns the only relation that the condition uses, if it locks rows and could test it first. */
+static const struct rte *locker_of(const struct query *outer, const struct bx *e)
 {
-    const struct query *q = r->kind == RTE_QUERY ? r->query : NULL;
+    rel_set mask = plan_mask(outer, e);
+    const struct rte *r = rel_count(mask) == 1 ? outer->rtes[rel_first(mask)] : NULL;
+    const struct query *q = r != NULL && r->kind == RTE_QUERY ? r->query : NULL;
 
-    return q != NULL && q->kind == QUERY_SELECT && q->limit == NULL && q->offset == NULL &&
-           !q->grouped && !q->distinct && q->n_distinct_on == 0 && q->n_windows == 0 &&
-           q->target_calls.n == 0 && locks_rows(q) && (r->object == NULL || keeps_rows_hidden(r));
+    if (q == NULL || q->kind != QUERY_SELECT || !locks_rows(q) || q->limit != NULL ||
+        q->offset != NULL || q->grouped || q->distinct || q->n_distinct_on > 0 ||
+        q->n_windows > 0 || q->target_calls.n > 0)
+        return NULL;
+    return (mask & nullable_mask(outer->from)) != 0 || bx_contains(e, BX_RUNS) ? NULL : r;
 }
 
 static struct bx *same_leaf(void *unused, struct bx *leaf)
@@ -68,14 +77,12 @@ static struct bx *inner_leaf(void *arg, struct bx *leaf)
 /* Returns whether the condition has moved. */
 static bool push_condition(struct planner *p, const struct query *q, const struct bx *e)
 {
-    rel_set mask = plan_mask(q, e);
-    struct push d = {.p = p};
+    struct push d = {.p = p, .from = locker_of(q, e)};
     struct bx *pushed;
 
-    if (rel_count(mask) != 1 || (mask & nullable_mask(q->from)) != 0 || bx_contains(e, BX_RUNS))
+    if (d.from == NULL || (d.from->object != NULL && !keeps_rows_hidden(d.from)))
         return false;
-    d.from = q->rtes[rel_first(mask)];
-    pushed = takes_any_condition(d.from) ? plan_copy(p, e, inner_leaf, &d) : NULL;
+    pushed = plan_copy(p, e, inner_leaf, &d);
     if (pushed == NULL)
         return false;
     plan_add_where(p, d.from->query, pushed);
@@ -123,4 +130,58 @@ enum status plan_push_into_locks(struct planner *p, struct query *q)
     }
 out:
     return st;
+}
+
+/* Adds copies of the conditions to the AND. Returns false if one cannot be tested twice. */
+static bool add_guards(struct planner *p, struct bx *const *conds, size_t n, struct bx *guard)
+{
+    guard->list.items = ARENA_COPY(p->mem, guard->list.items, guard->list.n, n + 1);
+    for (size_t i = 0; i < n; i++) {
+        if (bx_contains(conds[i], BX_VOLATILE | BX_RUNS))
+            return false;
+        guard->list.items[guard->list.n++] = plan_copy(p, conds[i], same_leaf, NULL);
+    }
+    return true;
+}
+
+/* The nullable side of an outer join is complete before a condition of WHERE sees it. */
+static bool add_join_guards(struct planner *p, const struct jtree *j, struct bx *guard)
+{
+    bool good = j->kind == JTREE_RTE || j->kind == JTREE_INNER;
+
+    if (j->kind == JTREE_LEFT)
+        return add_join_guards(p, j->parts[0], guard);
+    for (size_t i = 0; good && i < j->n_parts; i++)
+        good = add_join_guards(p, j->parts[i], guard);
+    return good && add_guards(p, j->conds, j->n_conds, guard);
+}
+
+void plan_copy_into_locks(struct planner *p, const struct query *q, const struct bx *e)
+{
+    struct push d = {.p = p, .from = locker_of(q, e)};
+    const struct object *view = d.from != NULL ? d.from->object : NULL;
+    struct query *into;
+    struct bx_when *when;
+    struct bx *guarded;
+
+    if (view == NULL || view->view == NULL || view->view->barrier || bx_contains(e, BX_VOLATILE))
+        return;
+    into = d.from->query;
+    when = arena_alloc(p->mem, sizeof *when);
+    when->then = plan_copy(p, e, inner_leaf, &d);
+    when->when = arena_alloc(p->mem, sizeof *when->when);
+    *when->when = (struct bx){.kind = BX_AND, .type = TYPE_BOOL, .typmod = -1, .pos = e->pos};
+    if (when->then == NULL || !add_join_guards(p, into->from, when->when) ||
+        !add_guards(p, into->where, into->n_where, when->when))
+        return;
+    guarded = arena_alloc(p->mem, sizeof *guarded);
+    *guarded = (struct bx){.kind = BX_CASE, .type = TYPE_BOOL, .typmod = -1, .pos = e->pos};
+    guarded->kase.whens = when;
+    guarded->kase.n = 1;
+    /* A relation that it does not use could still hide all rows, by being empty. */
+    if (when->when->list.n == 0 ||
+        (jtree_mask(into->from) & ~nullable_mask(into->from) & ~plan_mask(into, guarded)) != 0)
+        return;
+    plan_add_where(p, into, guarded);
+    into->correlated |= d.correlated;
 }

@@ -11,6 +11,7 @@
  */
 #include "base/check.h"
 #include "sql/plan/plan_move.h"
+#include "sql/plan/plan_push_locks.h"
 
 /* A condition on the columns of `from` is made anew of those of `into`, whose rows these are. */
 struct pushdown {
@@ -414,7 +415,10 @@ static bool push_where(struct planner *p, const struct query *q, struct bx *e)
 
     if (r == NULL || plan_derived_of(r) == NULL || (plan_mask(q, e) & nullable_mask(q->from)) != 0)
         return false;
-    return push_into(p, r, plan_derived_of(r), e, 0);
+    if (push_into(p, r, plan_derived_of(r), e, 0))
+        return true;
+    plan_copy_into_locks(p, q, e);
+    return false;
 }
 
 enum status plan_pushdown(struct planner *p, struct query *q)

@@ -150,7 +150,7 @@ out:
     return st;
 }
 
-/* WHERE CURRENT OF finds a row by its key: the query of one table gives that, too, behind what it was asked for. */
+/* The query of one table returns the row's key too, behind the columns that it was asked for. */
 enum status prepared_add_key(struct session *s, struct prepared *q, struct err *err)
 {
     const struct query *b = q->bound.query;

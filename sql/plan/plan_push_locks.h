@@ -1,0 +1,12 @@
+/*
+ * plan_push_locks.h - keeps a view from locking rows that fail a condition of its reader.
+ */
+#ifndef MRD_SQL_PLAN_PUSH_LOCKS_H
+#define MRD_SQL_PLAN_PUSH_LOCKS_H
+
+#include "sql/plan/plan_int.h"
+
+/* For a condition of q's WHERE that stays there, after views have been inlined. */
+void plan_copy_into_locks(struct planner *p, const struct query *q, const struct bx *e);
+
+#endif
