@@ -121,7 +121,8 @@ static void add_unchecked(struct affected *a, const struct table *was, const str
     for (size_t i = 0; i < is->n_constraints; i++) {
         const struct constraint *k = &is->constraints[i];
 
-        if (!k->not_valid || table_constraint_by_id(was, k->id) != NULL)
+        if (!k->not_valid || table_constraint_by_id(was, k->id) != NULL ||
+            MUTATED(table_unchecked_not_awaited))
             continue;
         add_awaited(a, was->id);
         if (k->kind == CONSTRAINT_FOREIGN_KEY)
@@ -144,6 +145,7 @@ static void add_acting_keys(struct affected *a, const struct table *t, const str
         const struct constraint *k = &t->constraints[i];
 
         if (k->kind == CONSTRAINT_FOREIGN_KEY && !k->is_tentative &&
+            !MUTATED(table_action_not_awaited) &&
             (other == NULL || table_constraint_by_id(other, k->id) == NULL) &&
             (fk_action_writes(k->foreign->on_delete) || fk_action_writes(k->foreign->on_update)))
             add_awaited(a, k->foreign->parent);
@@ -435,7 +437,8 @@ enum status ddl_await_users(struct change *c, uint32_t sequence, struct err *err
     struct affected a = {.change = c};
     enum status st;
 
-    add(&a, sequence, TABLE_SHARE_ROW_EXCLUSIVE);
+    if (!MUTATED(table_sequence_not_awaited))
+        add(&a, sequence, TABLE_SHARE_ROW_EXCLUSIVE);
     st = exclude(&a, err);
     ARRAY_FINI(&a.locks);
     return st;

@@ -76,10 +76,6 @@ class Oracle:
             return True
         changes = [steps for steps in self.transactions
                    if any(step.role is Role.ONLINE for step in steps)]
-        # Outside a block, DETACH is online for those who have used only the other partitions.
-        changes += [steps for steps in self.transactions
-                    if [step.kind for step in steps] == ["partition_detach"]
-                    and not self.outcomes[steps[0]].has_waited]
         movable = list(filter(self.has_committed, changes))
         # A change that did not commit has only read the tables, like a snapshot read. One that was
         # aborted must still find its deadlock on PostgreSQL.
