@@ -29,10 +29,9 @@ static const struct {
     {                                                                 \
         offsetof(struct err, member), sizeof((struct err *)0)->member \
     }
-    [ERR_MESSAGE] = PART(msg),
-    [ERR_DETAIL] = PART(detail),
-    [ERR_HINT] = PART(hint),
-    [ERR_CONTEXT] = PART(context),
+    [ERR_MESSAGE] = PART(msg),     [ERR_DETAIL] = PART(detail),         [ERR_HINT] = PART(hint),
+    [ERR_CONTEXT] = PART(context), [ERR_SCHEMA] = PART(schema),         [ERR_TABLE] = PART(table),
+    [ERR_COLUMN] = PART(column),   [ERR_CONSTRAINT] = PART(constraint),
 #undef PART
 };
 

@@ -13,7 +13,17 @@
 enum { ERR_TEXT_MAX = 1 << 20 }; /* bytes of one text; a longer one ends in "..." */
 
 /* struct err has no room for the name of a data type, so only its thread knows that part. */
-enum err_part { ERR_MESSAGE, ERR_DETAIL, ERR_HINT, ERR_CONTEXT, ERR_DATATYPE };
+enum err_part {
+    ERR_MESSAGE,
+    ERR_DETAIL,
+    ERR_HINT,
+    ERR_CONTEXT,
+    ERR_DATATYPE,
+    ERR_SCHEMA,
+    ERR_TABLE,
+    ERR_COLUMN,
+    ERR_CONSTRAINT
+};
 
 /* Replaces one text of the error. No argument may point into that part of `err`. */
 void err_put_text(struct err *err, enum err_part part, const char *fmt, ...) MRD_PRINTF(3, 4);

@@ -394,6 +394,8 @@ struct bound {
     const struct routine *routines; /* all that it may call, through others too */
     bool calls_write;               /* one of them changes data, or locks rows */
     bool calls_interpreted;         /* one of them plans its statements when it runs */
+    struct bx **param_checks;       /* cast each parameter that has a domain to it */
+    size_t n_param_checks;
     /* Of a CALL: the call of the procedure. The query returns its arguments as one record. */
     const struct bx *procedure;
     /* Of the users' functions that it calls, by defaults and checks too, the most volatile one. */
@@ -413,6 +415,9 @@ struct bind_params {
     const struct bind_variables *variables; /* of a PL/pgSQL function (variables.h); or NULL */
     const enum sql_type *declared; /* may name domains, whose base types are in `types`; or NULL */
     const struct type_decl *decls; /* of a function's parameters; or NULL */
+    /* Reads the statement's literals that may depend on a setting or the clock; NULL: `env` does. */
+    const struct func_env *literal_env;
+    bool has_such_literal; /* set by the binder */
 };
 
 /* An object of the catalog, and where it was mentioned; or what a star stands for. */
@@ -584,6 +589,9 @@ enum status bind_column_default(const struct bind_options *opts, const struct co
 enum status bind_over_row(const struct bind_options *opts, const struct table *t,
                           const struct expr *e, enum sql_type want, int32_t typmod, struct bx **out,
                           struct err *err) MRD_CHECKED;
+/* Sets only the domains of *io. */
+enum status bind_column_domains(const struct bind_options *opts, const struct table *t,
+                                struct table_rules *io, struct err *err) MRD_CHECKED;
 enum status bind_rules(const struct bind_options *opts, const struct table *t,
                        struct table_rules *out, struct err *err) MRD_CHECKED;
 

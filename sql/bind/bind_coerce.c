@@ -187,6 +187,15 @@ static enum status note_literal(struct binder *b, const struct expr *at, const s
     return ST_OK;
 }
 
+/* Returns whether the clock, the time zone or a style may decide what a literal of the type means. */
+static bool reads_settings(enum sql_type type)
+{
+    char category = type_info(type)->category;
+
+    return category == 'D' || category == 'T' || category == 'R' || type_is_array(type) ||
+           type_is_record(type);
+}
+
 static const struct func_env *literal_env(const struct binder *b, const struct expr *literal,
                                           enum sql_type to)
 {
@@ -194,6 +203,10 @@ static const struct func_env *literal_env(const struct binder *b, const struct e
     bool stored = literal != NULL && literal->kind == EXPR_CONST && literal->konst.stored;
     const struct func_env *env = o->env;
 
+    if (!stored && o->params != NULL && reads_settings(to)) {
+        o->params->has_such_literal = true;
+        env = o->params->literal_env != NULL ? o->params->literal_env : env;
+    }
     if (stored && lacks_array_nulls(env)) { /* a stored literal means the same to every session */
         struct func_env *own = ARENA_COPY(b->mem, env, 1, 0);
         struct text_style *style = ARENA_COPY(b->mem, env->style, 1, 0);

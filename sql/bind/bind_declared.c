@@ -35,11 +35,14 @@ struct type_decl decl_of_function_type(const struct catalog *c, const struct fun
                               .domain_items = t->domain_items};
 }
 
-struct type_decl decl_of_field(const struct object *relation, size_t i)
+struct type_decl decl_of_field(const struct bind_options *opts, const struct object *relation,
+                               size_t i)
 {
     size_t n = 0;
     const struct column *c = relation != NULL ? object_columns(relation, &n) : NULL;
 
+    if (relation != NULL && relation->view != NULL && text_rules_are_dissected())
+        c = view_declared_columns(opts, relation);
     for (; n > 0; n--, c++) {
         if (!c->hidden && i-- == 0)
             return decl_of_column(c);
@@ -47,10 +50,13 @@ struct type_decl decl_of_field(const struct object *relation, size_t i)
     return plain;
 }
 
-struct type_decl decl_of_output(const struct catalog *c, const struct function_def *f, size_t i)
+struct type_decl decl_of_output(const struct bind_options *opts, const struct function_def *f,
+                                size_t i)
 {
+    const struct catalog *c = opts->catalog;
+
     if (f->result.rows_of != 0)
-        return decl_of_field(catalog_object_by_id(c, f->result.rows_of), i);
+        return decl_of_field(opts, catalog_object_by_id(c, f->result.rows_of), i);
     for (size_t k = 0; k < f->n_args; k++) {
         if (function_arg_goes_out(&f->args[k]) && i-- == 0)
             return decl_of_function_type(c, &f->args[k].type);
@@ -66,13 +72,13 @@ struct type_decl decl_of_record_field(struct binder *b, const struct bx *record,
                                         ? catalog_object_by_id(c, type_user_id(record->type))
                                         : NULL;
 
-    if (relation != NULL && relation->view == NULL)
-        return decl_of_field(relation, i);
+    if (relation != NULL && (relation->view == NULL || text_rules_are_dissected()))
+        return decl_of_field(b->opts, relation, i);
     if (f != NULL && func_makes_row(f) && ROW_FIRST_VALUE + i < record->func.n)
         return decl_of_result(record->func.args[ROW_FIRST_VALUE + i]);
     if (f == NULL || f->routine == NULL || relation != NULL)
         return plain;
-    return decl_of_output(c, f->routine->object->function, i);
+    return decl_of_output(b->opts, f->routine->object->function, i);
 }
 
 void column_declare(struct column *io, struct type_decl decl)
@@ -443,4 +449,12 @@ const struct column *view_declared_columns(const struct bind_options *opts,
     }
     arena_fini(&mem);
     return columns;
+}
+
+const struct column *declared_columns(const struct bind_options *opts,
+                                      const struct object *relation, size_t *out_n)
+{
+    const struct column *columns = object_columns(relation, out_n);
+
+    return relation->view != NULL ? view_declared_columns(opts, relation) : columns;
 }

@@ -122,3 +122,22 @@ enum status bind_param_domain(struct binder *b, enum sql_type declared, struct b
     st = coerce_typmod(b, *io, (*io)->type, d->typmod, CAST_ASSIGNMENT, io, err);
     return st == ST_OK ? bind_to_domain(b, *io, &to, io, err) : st;
 }
+
+/* A statement need not use a parameter, or may never come to evaluate it. */
+enum status bind_param_checks(struct binder *b, struct err *err)
+{
+    const struct bind_params *p = b->opts->params;
+    enum status st = ST_OK;
+
+    for (unsigned i = 0; p != NULL && p->declared != NULL && i < p->n; i++) {
+        struct bx *value;
+
+        if (p->declared[i] == p->types[i] || type_user_id(p->declared[i]) == 0)
+            continue;
+        value = bx_param(b, i, 0);
+        TRY(bind_param_domain(b, p->declared[i], &value, err));
+        bx_append(b, &b->out->param_checks, &b->out->n_param_checks, value);
+    }
+out:
+    return st;
+}

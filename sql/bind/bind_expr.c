@@ -272,6 +272,12 @@ static enum status bind_op(struct binder *b, struct block *k, const struct expr 
     if (e->op.left != NULL)
         TRY(bind_expr(b, k, e->op.left, &left, err));
     TRY(bind_expr(b, k, e->op.right, &right, err));
+    if (left != NULL && strcmp(e->op.name, "||") == 0 && !type_is_array(left->type) &&
+        !type_is_array(right->type)) {
+        TRY(bind_address_as_inet(b, e->op.left, &left, err));
+        if (left->type != TYPE_INET) /* one side must be a text */
+            TRY(bind_address_as_inet(b, e->op.right, &right, err));
+    }
     TRY(bind_operator(b, e->op.schema, e->op.name, left, right, e->pos, out, err));
     TRY(bind_ctid_lookup(b, out, err));
 out:

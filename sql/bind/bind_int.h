@@ -213,6 +213,9 @@ enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err) 
 void bind_ctid_list(struct binder *b, struct bx **io);
 /* Sets rte.by_ctid for the tables of q whose ctid this WHERE condition equates with something. */
 void bind_ctid_note(struct query *q, const struct bx *cond);
+/* 0A000 if `e` is a ctid whose order is not the one in which the rows were inserted. */
+enum status bind_ctid_order(const struct binder *b, const struct bx *e,
+                            struct err *err) MRD_CHECKED;
 
 /* bind_published.c: 55000 as publication_check_identity(), also for the target's partitions. */
 enum status bind_check_published(const struct binder *b, const struct dml *d,
@@ -352,12 +355,18 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
 void bind_note_missing(struct binder *b, const char *id);
 enum status bind_as_null(struct binder *b, const struct expr *e, struct bx **out) MRD_CHECKED;
 
+/* bind_type.c: for an operand that is converted to text. *io is what `call` has been bound to. */
+enum status bind_address_as_inet(struct binder *b, struct expr *call, struct bx **io,
+                                 struct err *err) MRD_CHECKED;
+
 /* bind_domain.c: e must obey the domain's rules. */
 enum status bind_to_domain(struct binder *b, struct bx *e, const struct named_type *to,
                            struct bx **out, struct err *err) MRD_CHECKED;
 /* The same for a parameter whose declared type is a domain or an array of one. */
 enum status bind_param_domain(struct binder *b, enum sql_type declared, struct bx **io,
                               struct err *err) MRD_CHECKED;
+/* Sets bound.param_checks. */
+enum status bind_param_checks(struct binder *b, struct err *err) MRD_CHECKED;
 
 /* bind_call.c */
 enum status bind_func(struct binder *b, struct block *k, const struct expr *e, struct bx **out,

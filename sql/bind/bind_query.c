@@ -918,6 +918,7 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     TRY(check_loose(&b, err));
     if (opts->inserted_into == NULL) /* else the rest of the INSERT may give them types */
         TRY(check_params(opts->params, err));
+    TRY(bind_param_checks(&b, err));
     TRY(bind_row_security(&b, stmt, err));
     TRY(bind_check_rights(&b, err));
     if ((out->dml != NULL || out->with_writes) && bind_triggers_see_order(&b))

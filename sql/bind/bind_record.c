@@ -420,7 +420,7 @@ enum status bind_row_domains(struct binder *b, const struct object *relation, st
 
     if (relation == NULL)
         return ST_OK;
-    c = object_columns(relation, &n_columns);
+    c = declared_columns(b->opts, relation, &n_columns);
     types = arena_zalloc(b->mem, (n_columns + 1) * sizeof *types);
     for (size_t i = 0; i < n_columns; i++, c++) {
         if (!c->hidden)

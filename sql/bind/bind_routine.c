@@ -221,7 +221,7 @@ static enum status give_field_domains(struct binder *b, const struct routine *r,
         return ST_OK;
     *io = ARENA_COPY(b->mem, *io, n, 1);
     for (size_t i = 0; i < n; i++) {
-        struct type_decl to = decl_of_output(b->opts->catalog, r->object->function, i);
+        struct type_decl to = decl_of_output(b->opts, r->object->function, i);
         struct bx *value;
 
         if (to.domain == 0 || (*io)[i]->decl.domain == to.domain || type_is_row((*io)[i]->type) ||

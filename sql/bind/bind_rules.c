@@ -445,7 +445,7 @@ static enum status bind_fields_of_column(const struct bind_options *opts, const 
     return st;
 }
 
-static enum status bind_domains(const struct bind_options *opts, const struct table *t,
+enum status bind_column_domains(const struct bind_options *opts, const struct table *t,
                                 struct table_rules *out, struct err *err)
 {
     for (uint16_t i = 0; i < t->n_columns; i++) {
@@ -504,7 +504,7 @@ enum status bind_rules(const struct bind_options *opts, const struct table *t,
     struct table_rules rules = {0};
     enum status st = ST_OK;
 
-    TRY(bind_domains(opts, t, &rules, err));
+    TRY(bind_column_domains(opts, t, &rules, err));
     TRY(bind_checks(opts, t, &rules, err));
     for (uint16_t i = 0; i < t->n_columns; i++) {
         const struct column *c = &t->columns[i];

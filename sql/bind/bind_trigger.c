@@ -1,6 +1,7 @@
 /* Triggers in the binder: their conditions, their transition tables, and views as targets. */
 #include <stdlib.h>
 
+#include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/refs.h"
@@ -369,6 +370,7 @@ bool view_has_instead(const struct catalog *c, const struct object *view, enum d
 enum status bind_instead_target(struct binder *b, struct block *k, const struct qual_name *name,
                                 const char *alias, unsigned rights, struct dml *d, struct err *err)
 {
+    struct table *declared;
     struct rte *r;
     enum status st;
 
@@ -376,7 +378,8 @@ enum status bind_instead_target(struct binder *b, struct block *k, const struct 
     TRY(bind_note_change(b, &(struct bind_change){r->object, r, rights, NULL, NULL}, name->pos,
                          err));
     d->instead = true;
-    d->table = table_of(b->opts->catalog, r->object, b->mem);
+    d->table = declared = ARENA_COPY(b->mem, table_of(b->opts->catalog, r->object, b->mem), 1, 0);
+    declared->columns = view_declared_columns(b->opts, r->object);
     d->name = name->name;
     d->query = k->query;
     d->new_slot = query_slots(k->query, r->n_columns);
@@ -386,6 +389,8 @@ enum status bind_instead_target(struct binder *b, struct block *k, const struct 
         r->want[d->n_columns] = true;
     }
     scope_add_rte(b, k, r);
+    if (d->kind != DML_DELETE)
+        TRY(bind_column_domains(b->opts, d->table, &d->rules, err));
 out:
     return st;
 }

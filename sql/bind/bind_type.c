@@ -118,11 +118,9 @@ out:
 
 /* inet_client_addr()::text has the netmask, as the cast of an inet does. A definition that is to be
  * stored gets that step in its text, so that those of earlier releases keep their meaning. */
-static enum status address_as_inet(struct binder *b, const struct expr *cast, struct bx **io,
-                                   struct err *err)
+enum status bind_address_as_inet(struct binder *b, struct expr *call, struct bx **io,
+                                 struct err *err)
 {
-    struct expr *call = cast->cast.arg;
-
     if (call->kind != EXPR_FUNC || call->func.builtin || !bx_is_address(*io))
         return ST_OK;
     if (b->opts->uses != NULL)
@@ -178,7 +176,7 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
     else
         TRY(bind_expr(b, k, e->cast.arg, &arg, err));
     if (to.type == TYPE_TEXT || to.type == TYPE_VARCHAR)
-        TRY(address_as_inet(b, e, &arg, err));
+        TRY(bind_address_as_inet(b, e->cast.arg, &arg, err));
     if (arg->literal != NULL && type_user_id(to.type) != 0 && to.domain == 0)
         arg->literal = e; /* is kept with its type */
     /* A value that has the domain already may be older than a check that is NOT VALID. */

@@ -121,7 +121,7 @@ enum status bind_variable(struct binder *b, const struct expr *e, struct bx **ou
     while (!bytes_eq(shape->fields[i].name, bytes_str(field)))
         i++;
     if (v.rows_of != 0)
-        (*out)->decl = decl_of_field(catalog_object_by_id(b->opts->catalog, v.rows_of), i);
+        (*out)->decl = decl_of_field(b->opts, catalog_object_by_id(b->opts->catalog, v.rows_of), i);
     else if (v.fields != NULL)
         (*out)->decl = v.fields[i];
 out:

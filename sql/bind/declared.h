@@ -29,14 +29,16 @@ struct type_decl decl_of_type(const struct named_type *t);
 struct type_decl decl_of_column(const struct column *c);
 struct type_decl decl_of_function_type(const struct catalog *c, const struct function_type *t);
 /* Of column i of the rows that a function returns. */
-struct type_decl decl_of_output(const struct catalog *c, const struct function_def *f, size_t i);
+struct type_decl decl_of_output(const struct bind_options *opts, const struct function_def *f,
+                                size_t i);
 /* Returns routine.decls for a call of f, or NULL if no polymorphic type stands for a domain. */
 const struct type_decl *decls_of_call(struct binder *b, const struct function_def *f,
                                       struct bx *const *args, size_t n);
 /* Of field i of a record whose shape is known. */
 struct type_decl decl_of_record_field(struct binder *b, const struct bx *record, size_t i);
 /* Of field i of a value that has the row type of a table, a view or a composite type. */
-struct type_decl decl_of_field(const struct object *relation, size_t i);
+struct type_decl decl_of_field(const struct bind_options *opts, const struct object *relation,
+                               size_t i);
 
 /* For a call that returns its polymorphic type. If that type is a domain, the arguments that had
  * no type (`before`) get that domain, and are checked. */
@@ -52,5 +54,8 @@ void column_declare(struct column *io, struct type_decl decl);
  * If its query cannot be bound, they have none. */
 const struct column *view_declared_columns(const struct bind_options *opts,
                                            const struct object *view);
+/* Like object_columns(), but a view's are those. */
+const struct column *declared_columns(const struct bind_options *opts,
+                                      const struct object *relation, size_t *out_n);
 
 #endif

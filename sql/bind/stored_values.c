@@ -29,8 +29,10 @@ bool type_follows_text_rules(const struct catalog *c, enum sql_type type)
     const struct column *fields;
     size_t n;
 
-    if (!type_is_record(type))
-        return type == TYPE_CITEXT || type == type_array_of(TYPE_CITEXT);
+    if (!type_is_record(type)) {
+        type = type_is_array(type) ? type_item_of(type) : type;
+        return type == TYPE_CITEXT || type == TYPE_TSQUERY;
+    }
     o = catalog_object_by_id(c, type_user_id(type));
     if (o == NULL)
         return true;

@@ -131,6 +131,8 @@ struct index {
     bool partial; /* only rows whose computed column `where` is true have an entry */
     uint16_t where;
     uint8_t classes[CATALOG_KEY_PARTS_MAX]; /* enum term_class of each part */
+    /* Of a unique index: bit i is set if part i names another class of strings than the default. */
+    uint32_t classed_parts;
     /* Of a partitioned table: its first id. The indexes of partitions name it in `parent_link`. */
     uint32_t link;
     uint32_t parent_link; /* 0: it is not attached */

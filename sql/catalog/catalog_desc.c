@@ -43,8 +43,9 @@ enum section {
     SECTION_INHERITED_REFERENCE = 37,
     SECTION_FOREIGN_KEYS_OFF = 38, /* empty */
     SECTION_ROW_SECURITY = 44,
-    SECTION_INVERTED = 50, /* an index, and the class of each part */
-    SECTION_CHANGES = 15,  /* empty */
+    SECTION_INVERTED = 50,      /* an index, and the class of each part */
+    SECTION_CLASSED_PARTS = 51, /* an index, and its classed_parts */
+    SECTION_CHANGES = 15,       /* empty */
     SECTION_REPLICATION = 16,
     SECTION_CACHE_LEASE = 18
 };
@@ -283,6 +284,13 @@ static void encode_index_sections(struct buf *out, const struct table *t)
         buf_put_varint(&content, t->indexes[i].id);
         buf_put(&content, t->indexes[i].classes, t->indexes[i].n_parts);
         put_section(out, SECTION_INVERTED, &content);
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (t->indexes[i].classed_parts == 0)
+            continue;
+        buf_put_varint(&content, t->indexes[i].id);
+        buf_put_varint(&content, t->indexes[i].classed_parts);
+        put_section(out, SECTION_CLASSED_PARTS, &content);
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (!t->indexes[i].nulls_same)
@@ -702,6 +710,14 @@ static void decode_nulls_same(struct rd *r, const struct table *t)
         ix->nulls_same = true;
 }
 
+static void decode_classed_parts(struct rd *r, const struct table *t)
+{
+    struct index *ix = get_index(r, t);
+
+    if (ix != NULL)
+        ix->classed_parts = (uint32_t)rd_varint(r);
+}
+
 static void decode_inverted(struct rd *r, const struct table *t)
 {
     struct index *ix = get_index(r, t);
@@ -843,6 +859,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_deferrable(&content, t);
         else if (tag == SECTION_INVERTED)
             decode_inverted(&content, t);
+        else if (tag == SECTION_CLASSED_PARTS)
+            decode_classed_parts(&content, t);
         else if (tag == SECTION_NULLS_SAME)
             decode_nulls_same(&content, t);
         else if (tag == SECTION_INTERLEAVED)

@@ -34,7 +34,7 @@ enum status row_check_key_type(const struct column *c, struct err *err)
 
 bool row_key_exact(enum sql_type type)
 {
-    return !type_ops(type)->key_inexact;
+    return !type_key_is_inexact(type);
 }
 
 void row_put_table(struct buf *out, uint32_t table_id)

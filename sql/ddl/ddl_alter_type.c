@@ -9,6 +9,7 @@
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_cascade.h"
+#include "sql/ddl/ddl_operator_class.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -32,6 +33,15 @@ static bool same_bytes(const struct column *c, enum sql_type type, int32_t typmo
     return type == c->type && typmod == c->typmod;
 }
 
+/* A column's length or precision is applied to its default afterwards, and goes with the old type.
+ * But it decides how an interval is read, and bare char and bit mean a length of 1. */
+static int32_t literal_typmod(const struct column *c)
+{
+    enum sql_type type = type_is_array(c->type) ? type_item_of(c->type) : c->type;
+
+    return type == TYPE_INTERVAL || type == TYPE_BPCHAR || type == TYPE_BIT ? c->typmod : -1;
+}
+
 /* The default keeps its own type, and its text: read as a new one, its names would be looked for again. A literal without a type was read as one
  * of the column's old type. */
 static enum status retype_default(struct alter *a, struct column *c, const struct column *old,
@@ -49,7 +59,7 @@ static enum status retype_default(struct alter *a, struct column *c, const struc
     TRY(sql_parse_kept_expr(c->default_sql, mem, &e, err));
     if (e->kind == EXPR_CONST && e->konst.value.type == TYPE_UNKNOWN)
         c->default_sql = arena_printf(mem, "CAST(%s AS %s)", c->default_sql,
-                                      type_name_format(old->type, old->typmod, mem));
+                                      type_name_format(old->type, literal_typmod(old), mem));
     if (bind_column_default(&opts, c, &value, &why) != ST_OK)
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "default for column \"%s\" cannot be cast automatically to type %s", c->name,
@@ -170,43 +180,69 @@ static enum status check_indexes(const struct table *t, const struct column *c, 
     return ST_OK;
 }
 
-static bool binds(const struct alter *a, const struct expr *e, bool of_index,
-                  struct bind_uses *uses, struct bx **out)
+static enum status check_classes(const struct table *t, const struct column *c, enum sql_type was,
+                                 struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
+        for (size_t i = 0; i < ix->n_parts; i++) {
+            if ((ix->classed_parts >> i & 1) != 0 && &t->columns[ix->parts[i].column] == c)
+                TRY(ddl_check_class_survives(ix->name, was, c->type, err));
+        }
+    }
+out:
+    return st;
+}
+
+static enum status bind_text(const struct alter *a, const struct table *t, const struct expr *e,
+                             bool of_index, struct bind_uses *uses, struct bx **out,
+                             struct err *err)
 {
     const struct change *c = a->b.c;
     struct bind_options opts = {
         .catalog = c->catalog, .env = c->env->env, .mem = c->mem, .uses = uses};
 
-    return (of_index ? bind_index_expr(&opts, a->b.t, e, false, out, NULL)
-                     : bind_check(&opts, a->b.t, e, NULL, out, NULL)) == ST_OK;
+    return of_index ? bind_index_expr(&opts, t, e, false, out, err)
+                    : bind_check(&opts, t, e, NULL, out, err);
 }
 
 /*
- * Returns the text of a check or an index expression for the new types. As in PostgreSQL, it keeps
- * the casts and the types of literals that the old types implied. If it is invalid with those, the
- * old text is read anew, which release 0.2.0 did always.
+ * Sets *out to the text of a check or an index expression for the new types. As in PostgreSQL, it
+ * keeps the casts and the types of literals that the old types implied, and may be invalid with
+ * those. A text that cannot be printed with them stays as it is.
  */
-static const char *keep_meaning(const struct alter *a, const char *sql, bool of_index)
+static enum status keep_meaning(const struct alter *a, const char *sql, bool of_index,
+                                const char **out, struct err *err)
 {
     const struct change *c = a->b.c;
+    const struct table *t = a->b.t;
     struct func_env env = *c->env->env;
     const struct pg_text_source source = {c->catalog, &env, c->mem, false};
     struct bind_uses uses = {0};
     struct expr *plain, *typed;
     struct bx *anew, *kept;
+    enum status st = ST_OK;
 
     env.style = NULL;
+    *out = sql;
     if (sql_parse_expr(bytes_str(pg_expr_text(&source, a->old, sql)), c->mem, &typed, NULL) !=
             ST_OK ||
-        !binds(a, typed, of_index, NULL, &kept))
-        return sql;
+        bind_text(a, a->old, typed, of_index, NULL, &kept, NULL) != ST_OK)
+        return ST_OK;
+    TRY(bind_text(a, t, typed, of_index, NULL, &kept, err));
     if (sql_parse_kept_expr(sql, c->mem, &plain, NULL) == ST_OK &&
-        binds(a, plain, of_index, NULL, &anew) && bx_equal(anew, kept))
-        return sql;
-    if (!binds(a, typed, of_index, &uses, &kept))
-        return sql;
+        bind_text(a, t, plain, of_index, NULL, &anew, NULL) == ST_OK && bx_equal(anew, kept))
+        return ST_OK;
+    TRY(bind_text(a, t, typed, of_index, &uses, &kept, err));
     kept_settle(&uses, c->mem);
-    return ddl_bare_sql(typed, c->mem);
+    *out = ddl_bare_sql(typed, c->mem);
+out:
+    if (st == ST_OK || err == NULL)
+        return st;
+    err->position = 0; /* in a text that nobody has written just now */
+    return err_hint(err, "Drop the %s that uses the column, and create it again after the change.",
+                    of_index ? "index" : "check constraint");
 }
 
 /* Indexes are over what their expressions give for the new type; with other values they are made anew. */
@@ -226,7 +262,7 @@ static enum status retype_computed(struct alter *a, const struct column *c, bool
             continue;
         old = table_find_column(a->old, t->columns[i].id);
         if (old != NULL && was != NULL && c->type != was->type) {
-            a->b.columns[i].computed_sql = keep_meaning(a, old->computed_sql, true);
+            TRY(keep_meaning(a, old->computed_sql, true, &a->b.columns[i].computed_sql, err));
             ddl_name_computed(a->b.c, t);
         }
         TRY(ddl_retype_computed(a->b.c, t, i, err));
@@ -303,7 +339,7 @@ static enum status keep_checks(struct alter *a, const struct column *c, struct e
             continue;
         TRY(alter_mentions(a, old->check_sql, c->name, &mentions, err));
         if (mentions)
-            own[i].check_sql = keep_meaning(a, old->check_sql, false);
+            TRY(keep_meaning(a, old->check_sql, false, &own[i].check_sql, err));
     }
     t->constraints = own;
 out:
@@ -373,6 +409,7 @@ enum status alter_type(struct alter *a, const struct alter_action *x, struct err
     if (c->identity != IDENTITY_NONE)
         TRY(alter_retype_identity(a, c, err));
     TRY(check_indexes(a->b.t, c, err));
+    TRY(check_classes(a->b.t, c, was.type, err));
     /* Under another collation, indexes and checks may compute other values. */
     same = x->expr == NULL && same_bytes(&was, c->type, c->typmod) &&
            (collation_is_ascii(was.collation) == collation_is_ascii(c->collation) ||

@@ -273,13 +273,14 @@ out:
     return st;
 }
 
-/* PostgreSQL refuses this. Release 0.2.0 accepted it, so this only warns. */
-static void warn_of_no_inherit(const struct building *b, const struct constraint_options *o)
+static enum status check_no_inherit(const struct building *b, const struct constraint_options *o,
+                                    struct err *err)
 {
-    if (o->no_inherit && (b->gets_partition_key || b->t->partitioning != NULL))
-        ddl_notice(b->c->env, SQLSTATE_WARNING, "WARNING",
-                   "NO INHERIT is ignored: the check applies to all partitions of \"%s\"",
-                   b->t->name);
+    if (!o->no_inherit || (!b->gets_partition_key && b->t->partitioning == NULL))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                  "cannot add NO INHERIT constraint to partitioned table \"%s\"", b->t->name);
+    return err_hint(err, "Leave out NO INHERIT, or add the check to single partitions.");
 }
 
 enum status ddl_add_constraint(struct building *b, const struct table_constraint *k,
@@ -296,7 +297,7 @@ enum status ddl_add_constraint(struct building *b, const struct table_constraint
                            err);
     case TABLE_CHECK:
         TRY(ddl_check_options("CHECK", &k->options, err));
-        warn_of_no_inherit(b, &k->options);
+        TRY(check_no_inherit(b, &k->options, err));
         return ddl_add_check(b->c, b->t, k->name, k->expr,
                              k->options.not_valid && b->t->version > 0, err);
     case TABLE_FOREIGN_KEY:
@@ -315,8 +316,9 @@ enum status ddl_add_column_checks(struct building *b, const struct column_def *d
 
         if (con->kind != COLUMN_CHECK)
             continue;
-        warn_of_no_inherit(b, &con->options);
-        st = ddl_add_check(b->c, b->t, con->name, con->expr, false, err);
+        st = check_no_inherit(b, &con->options, err);
+        if (st == ST_OK)
+            st = ddl_add_check(b->c, b->t, con->name, con->expr, false, err);
         if (st != ST_OK)
             return st;
     }

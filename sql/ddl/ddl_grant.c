@@ -662,14 +662,15 @@ enum status ddl_check_role_unused(struct change *c, const struct object *role, s
     return n > 0 ? ST_REJECT : ST_OK;
 }
 
-/* PostgreSQL refuses another grantor. Release 0.2.0 accepted it, so this only warns. */
-static void warn_of_grantor(struct change *c, const struct role_name *name)
+static enum status check_grantor(struct change *c, const struct role_name *name, struct err *err)
 {
     const struct object *role;
+    enum status st = ddl_find_role(c, name, &role, err);
 
-    if (ddl_find_role(c, name, &role, NULL) != ST_OK || role->id != role_of(c))
-        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
-                   "GRANTED BY is ignored: the grantor is the current user; use SET ROLE instead");
+    if (st != ST_OK || role->id == role_of(c))
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "grantor must be current user");
+    return err_hint(err, "Use SET ROLE to act as the grantor.");
 }
 
 enum status ddl_grant(struct change *c, const void *stmt, struct err *err)
@@ -681,7 +682,7 @@ enum status ddl_grant(struct change *c, const void *stmt, struct err *err)
     if (s->act == OWNED_REASSIGN || s->act == OWNED_DROP)
         return change_owned(c, s, err);
     if (s->grantor != NULL)
-        warn_of_grantor(c, s->grantor);
+        TRY(check_grantor(c, s->grantor, err));
     if (s->defaults)
         return ddl_default_rights(c, s, err);
     for (size_t i = 0; i < s->objects.n; i++) {

@@ -6,6 +6,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_operator_class.h"
 #include "sql/types/range.h"
+#include "txn/admin/version.h"
 
 static bool uses(const struct create_index_stmt *s, const char *method)
 {
@@ -131,6 +132,9 @@ enum status ddl_choose_classes(const struct change *c, const struct create_index
 
         TRY(inverted ? choose_class(c, s, &s->columns[i], column->type, &io->classes[i], err)
                      : check_ordered(c, s, &s->columns[i], column, err));
+        if (s->unique && ddl_is_special_class(s->columns[i].opclass, column->type) &&
+            version_allows(txn_cluster_version(c->env->space), FEATURE_INDEX_CLASSES))
+            io->classed_parts |= UINT32_C(1) << i;
     }
     if (uses(s, "hash"))
         TRY(choose_hash(c, s, t, io, err));

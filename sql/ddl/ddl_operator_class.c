@@ -91,3 +91,21 @@ enum status ddl_check_operator_class(const char *name, enum sql_type type, bool 
                   name, type_called(type).s);
     return err_hint(err, "Cast the column to the type of the class instead.");
 }
+
+bool ddl_is_special_class(const char *name, enum sql_type type)
+{
+    return name != NULL && is_string(type) &&
+           (strstr(name, "_pattern_") != NULL || strcmp(name, "varchar_ops") == 0);
+}
+
+/* PostgreSQL keeps the class, and with it the equality of the old type. */
+enum status ddl_check_class_survives(const char *index, enum sql_type from, enum sql_type to,
+                                     struct err *err)
+{
+    if (fit_of_strings(from, to) == SAME_EQUALITY)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "the operator class of unique index \"%s\" is not supported for type %s", index,
+                  type_called(to).s);
+    return err_hint(err, "Drop the index, and create it again after the change.");
+}

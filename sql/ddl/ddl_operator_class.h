@@ -2,7 +2,7 @@
  * ddl_operator_class.h - operator classes that an ordered index or a partition key names.
  *
  * Keys are always compared as their type compares. So a class is accepted only where that gives
- * the same results. A pure function.
+ * the same results. Pure functions.
  */
 #ifndef MRD_SQL_DDL_DDL_OPERATOR_CLASS_H
 #define MRD_SQL_DDL_DDL_OPERATOR_CLASS_H
@@ -11,6 +11,12 @@
 
 /* `name` may be NULL. decides_equality: the key is unique, or routes rows. 42704, 42804, 0A000 */
 enum status ddl_check_operator_class(const char *name, enum sql_type type, bool decides_equality,
+                                     struct err *err) MRD_CHECKED;
+
+/* Returns whether the class, which suits the type, is one of strings other than the default. */
+bool ddl_is_special_class(const char *name, enum sql_type type);
+/* 0A000 unless a unique index with such a class means the same for the new type. */
+enum status ddl_check_class_survives(const char *index, enum sql_type from, enum sql_type to,
                                      struct err *err) MRD_CHECKED;
 
 #endif

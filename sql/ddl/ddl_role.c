@@ -106,7 +106,7 @@ static struct role_membership *own_memberships(struct change *c, const struct ro
 }
 
 static enum status let_in(struct change *c, const struct object *role, const struct object *member,
-                          bool admin, struct err *err)
+                          uint32_t grantor, bool admin, struct err *err)
 {
     struct role now = latest(c, member);
     size_t i = find_membership(&now, role->id);
@@ -126,7 +126,7 @@ static enum status let_in(struct change *c, const struct object *role, const str
     if (i == CATALOG_MEMBERSHIPS_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "a role can be a member of at most %d other roles", CATALOG_MEMBERSHIPS_MAX);
-    of[i] = (struct role_membership){role->id, runs_it(c)->id, admin};
+    of[i] = (struct role_membership){role->id, grantor, admin};
     now.n_of += i == now.n_of;
     now.of = of;
     return put_role(c, member, &now, err);
@@ -163,18 +163,28 @@ static enum status check_may_grant(const struct change *c, const struct object *
     return ST_OK;
 }
 
+struct membership_change {
+    bool revoke, admin;
+    const struct role_name *grantor; /* NULL: the current role */
+};
+
 static enum status change_members(struct change *c, const struct object *role,
-                                  const struct role_names *members, bool revoke, bool admin,
+                                  const struct role_names *members, struct membership_change how,
                                   struct err *err)
 {
-    const struct object *member;
+    const struct object *member, *grantor = runs_it(c);
     enum status st = ST_OK;
 
+    if (how.grantor != NULL && !how.revoke) /* PostgreSQL 15 ignores it in REVOKE */
+        TRY(ddl_find_role(c, how.grantor, &grantor, err));
     if (members->n > 0)
         TRY(check_may_grant(c, role, err));
+    if (grantor->id != runs_it(c)->id && !is_super(c))
+        return deny(err, "must be superuser to set grantor");
     for (size_t i = 0; i < members->n; i++) {
         TRY(ddl_find_role(c, &members->items[i], &member, err));
-        TRY(revoke ? put_out(c, role, member, admin, err) : let_in(c, role, member, admin, err));
+        TRY(how.revoke ? put_out(c, role, member, how.admin, err)
+                       : let_in(c, role, member, grantor->id, how.admin, err));
     }
 out:
     return st;
@@ -187,7 +197,9 @@ static enum status grant(struct change *c, const struct role_stmt *s, struct err
 
     for (size_t i = 0; i < s->roles.n; i++) {
         TRY(ddl_find_role(c, &s->roles.items[i], &role, err));
-        TRY(change_members(c, role, &s->members, s->act == ROLE_REVOKE, s->admin, err));
+        TRY(change_members(c, role, &s->members,
+                           (struct membership_change){s->act == ROLE_REVOKE, s->admin, s->grantor},
+                           err));
     }
 out:
     return st;
@@ -321,10 +333,10 @@ static enum status create(struct change *c, const struct role_stmt *s, struct er
     for (size_t i = 0; i < s->in.n; i++) {
         TRY(ddl_find_role(c, &s->in.items[i], &other, err));
         TRY(check_may_grant(c, other, err));
-        TRY(let_in(c, other, &o, false, err));
+        TRY(let_in(c, other, &o, runs_it(c)->id, false, err));
     }
-    TRY(change_members(c, &o, &s->members, false, false, err));
-    TRY(change_members(c, &o, &s->admins, false, true, err));
+    TRY(change_members(c, &o, &s->members, (struct membership_change){0}, err));
+    TRY(change_members(c, &o, &s->admins, (struct membership_change){.admin = true}, err));
 out:
     return st;
 }

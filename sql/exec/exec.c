@@ -444,10 +444,29 @@ void block_close(struct block_run *b)
 
 /* Runs */
 
+/* Closes the run if a parameter does not obey its domain. */
+static enum status check_params(struct run *r, struct err *err)
+{
+    const struct bound *b = r->o.bound;
+    const struct eval ev = {.params = r->o.params, .env = r->o.env, .run = r, .mem = r->mem};
+    struct run *before = r->o.pool->running;
+    struct datum value;
+    enum status st = ST_OK;
+
+    r->o.pool->running = r;
+    for (size_t i = 0; st == ST_OK && i < b->n_param_checks; i++)
+        st = bx_eval(b->param_checks[i], &ev, &value, err);
+    r->o.pool->running = before;
+    if (st != ST_OK)
+        run_close(r);
+    return st;
+}
+
 enum status run_open(const struct run_options *opts, struct run **out, struct err *err)
 {
     struct arena *mem;
     struct run *r;
+    enum status st;
 
     if (opts->bound->unpopulated != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -471,6 +490,9 @@ enum status run_open(const struct run_options *opts, struct run **out, struct er
     r->view_in_use = r->view;
     r->calls_write = opts->bound->calls_write;
     r->root = block_new(r, opts->plan->root, NULL);
+    if (opts->bound->n_param_checks > 0 && opts->params != NULL &&
+        (st = check_params(r, err)) != ST_OK)
+        return st;
     *out = r;
     return ST_OK;
 }

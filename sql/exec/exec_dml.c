@@ -155,12 +155,8 @@ static bool inserts_row_by_row(const struct node *n)
 
 static struct trigger_target target_of(struct node *n, const struct dml *d)
 {
-    return (struct trigger_target){.run = n->run,
-                                   .triggers = d->triggers,
-                                   .assigned = d->assigned,
-                                   .mem = n->row_mem,
-                                   .check_changed = check_changed,
-                                   .arg = n};
+    return (struct trigger_target){n->run,      d->triggers, &d->rules,     d->table->places,
+                                   d->assigned, n->row_mem,  check_changed, n};
 }
 
 /* Triggers and foreign keys know a partition's rows as its own descriptor has them. */

@@ -136,7 +136,7 @@ static bool spelled_differently(const struct datum *a, const struct datum *b)
     struct buf x = {0}, y = {0};
     bool differ;
 
-    if (!type_ops(a->type)->key_inexact)
+    if (!type_key_is_inexact(a->type))
         return false;
     datum_to_binary(a, &x);
     datum_to_binary(b, &y);

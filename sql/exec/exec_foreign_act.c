@@ -318,8 +318,11 @@ static enum status make_target(struct foreign *f, const struct event *e,
             is_set(l->foreign, e->fresh == NULL, i);
     TRY(rules_of(f, triggers->table, &rules, err));
     triggers_add_generated(triggers, rules, assigned);
-    *out = (struct trigger_target){
-        .run = f->e.run, .triggers = triggers, .assigned = assigned, .mem = f->e.row_mem};
+    *out = (struct trigger_target){.run = f->e.run,
+                                   .triggers = triggers,
+                                   .rules = rules,
+                                   .assigned = assigned,
+                                   .mem = f->e.row_mem};
 out:
     return st;
 }

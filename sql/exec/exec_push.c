@@ -109,7 +109,9 @@ static bool put_layout(struct buf *out, const struct plan *p, const bool *want,
     uint16_t *names = arena_alloc(ev->mem, (t->n_columns + 1) * sizeof *names);
 
     if (text_rules_are_corrected())
-        buf_put_u8(out, text_rules_are_collated() ? PUSH_COLLATED_FORMAT : PUSH_CORRECTED_FORMAT);
+        buf_put_u8(out, text_rules_are_dissected()  ? PUSH_DISSECTED_FORMAT
+                        : text_rules_are_collated() ? PUSH_COLLATED_FORMAT
+                                                    : PUSH_CORRECTED_FORMAT);
     buf_put_u8(out, row_is_mixed(t, p->scan.index) ? PUSH_INTERLEAVED : PUSH_FORMAT);
     if (row_is_mixed(t, p->scan.index))
         put_levels(out, t);
@@ -293,7 +295,8 @@ static bool get_pushed(struct rd *in, struct pushed *p)
     uint8_t format = rd_u8(in);
     uint64_t id;
 
-    p->rules = format == PUSH_COLLATED_FORMAT    ? TEXT_RULES_COLLATED
+    p->rules = format == PUSH_DISSECTED_FORMAT   ? TEXT_RULES_DISSECTED
+               : format == PUSH_COLLATED_FORMAT  ? TEXT_RULES_COLLATED
                : format == PUSH_CORRECTED_FORMAT ? TEXT_RULES_CORRECTED
                                                  : TEXT_RULES_ORIGINAL;
     (void)text_rules_use(p->rules); /* long lists are sorted as they are read */

@@ -17,6 +17,7 @@ enum {
     PUSH_INTERLEAVED = 2,      /* the same, behind the tables in whose rows they lie */
     PUSH_CORRECTED_FORMAT = 3, /* precedes one of these two: TEXT_RULES_CORRECTED apply */
     PUSH_COLLATED_FORMAT = 4,  /* likewise, for TEXT_RULES_COLLATED */
+    PUSH_DISSECTED_FORMAT = 5, /* and for TEXT_RULES_DISSECTED */
     PUSH_COLUMNS_MAX = 256,    /* that are looked at, or are parts of the key; more: it stays */
     PUSH_MEMORY_MAX = 8 * 1024 * 1024, /* of a row's values */
     PUSH_MS = 20                       /* of work in one answer */

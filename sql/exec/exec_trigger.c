@@ -253,6 +253,24 @@ out:
     return st;
 }
 
+/* A value obeys its domain before a trigger sees it, even if that discards the row. */
+static enum status check_domains(const struct trigger_target *t, const struct datum *old,
+                                 const struct datum *fresh, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < t->rules->n_domains; i++) {
+        const struct row_domain *d = &t->rules->domains[i];
+        size_t c = t->places != NULL ? 0 : d->column;
+
+        while (t->places != NULL && t->places[c] != d->column)
+            c++;
+        if (t->triggers->table->columns[c].generated_sql == NULL && (old == NULL || t->assigned[c]))
+            st = domain_check(d->domain, &fresh[c], t->run->o.env, t->mem, err);
+    }
+    return st;
+}
+
 enum status triggers_before_row(const struct trigger_target *t, const struct datum *old,
                                 struct datum *fresh, bool *out_proceed, struct err *err)
 {
@@ -265,6 +283,8 @@ enum status triggers_before_row(const struct trigger_target *t, const struct dat
         if (all->table->columns[i].generated_sql != NULL)
             fresh[i] = datum_null(all->table->columns[i].type);
     }
+    if (fresh != NULL && t->rules != NULL)
+        TRY(check_domains(t, old, fresh, err));
     *out_proceed = true;
     for (size_t i = 0; *out_proceed && i < all->n; i++) {
         const struct trigger *trigger = all->items[i].object->trigger;

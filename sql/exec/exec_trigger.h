@@ -35,8 +35,10 @@ enum status trigger_transition_rows(const struct run_pool *pool, const struct da
 struct trigger_target {
     struct run *run;
     const struct bound_triggers *triggers;
-    const bool *assigned; /* by column: an UPDATE assigns it */
-    struct arena *mem;    /* of the current row */
+    const struct table_rules *rules; /* for the domains of new rows; NULL: they have been checked */
+    const uint16_t *places;          /* of the triggers' columns in `rules`; NULL: the same */
+    const bool *assigned;            /* by column: an UPDATE assigns it */
+    struct arena *mem;               /* of the current row */
     /* Checks a new row that a trigger inherited by a partition has changed; may be NULL. */
     enum status (*check_changed)(void *arg, const struct datum *row, struct err *err);
     void *arg;

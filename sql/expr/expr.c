@@ -229,7 +229,7 @@ static bool any_by_bytes(const struct bx *e)
     const struct func *op = e->any.op;
 
     return op->cmp == (e->any.all ? CMP_NE : CMP_EQ) && op->args[0] == op->args[1] &&
-           !type_ops(op->args[0])->key_inexact;
+           !type_key_is_inexact(op->args[0]);
 }
 
 static struct datum find_by_bytes(const struct bx *e, const struct datum *left,

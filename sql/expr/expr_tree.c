@@ -5,6 +5,7 @@
 #include "sql/expr/expr_match.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
+#include "sql/types/type_ops.h"
 
 static bool each_item(struct bx **items, size_t n, bool (*fn)(void *arg, struct bx **child),
                       void *arg)
@@ -93,11 +94,23 @@ static bool collect(void *arg, struct bx **child)
     return true;
 }
 
+/* Equal values may still give other results, as 1.0 and 1.00 do. */
 static bool same_const(const struct datum *a, const struct datum *b)
 {
+    struct buf x = {0}, y = {0};
+    bool same;
+
     if (a->null || b->null)
         return a->null && b->null;
-    return a->type == TYPE_UNKNOWN ? bytes_eq(a->s, b->s) : datum_cmp(a, b) == 0;
+    same = a->type == TYPE_UNKNOWN ? bytes_eq(a->s, b->s) : datum_cmp(a, b) == 0;
+    if (!same || a->type != b->type || !type_key_is_inexact(a->type))
+        return same;
+    datum_to_binary(a, &x);
+    datum_to_binary(b, &y);
+    same = bytes_eq(buf_bytes(&x), buf_bytes(&y));
+    buf_fini(&x);
+    buf_fini(&y);
+    return same;
 }
 
 /* What is written alike in one block means the same. */

@@ -308,16 +308,26 @@ static enum status pi(FUNC_ARGS)
     return func_put_double(M_PI, out);
 }
 
+/* PostgreSQL's generator, xoroshiro128**, on the first half of the session's state. So the same
+ * seed gives the same numbers. */
+static uint64_t next_random(uint64_t state[2])
+{
+    uint64_t first = state[0], mixed = state[1] ^ first, product = first * 5;
+
+    state[0] = (first << 24 | first >> 40) ^ mixed ^ mixed << 16;
+    state[1] = mixed << 37 | mixed >> 27;
+    return (product << 7 | product >> 57) * 9;
+}
+
 static enum status random_unit(FUNC_ARGS)
 {
     FUNC_UNUSED;
     if (env->rng == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "random() is not allowed here");
-    return func_put_double(rng_unit(env->rng), out);
+    return func_put_double(ldexp((double)(next_random(env->rng->s) >> 12), -52), out);
 }
 
-/* The same seed gives the same numbers again, though not those of PostgreSQL. */
 static enum status set_seed(FUNC_ARGS)
 {
     FUNC_UNUSED;
@@ -327,7 +337,7 @@ static enum status set_seed(FUNC_ARGS)
     if (env->rng == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "setseed() is not allowed here");
-    rng_seed(env->rng, (uint64_t)(int64_t)ldexp(args[0].d, 62));
+    rng_seed(env->rng, (uint64_t)(int64_t)(args[0].d * (ldexp(1, 52) - 1)));
     if (env->catalog != NULL && env->catalog->seeded != NULL)
         *env->catalog->seeded = true;
     return func_put_text(bytes_str(""), out);

@@ -9,6 +9,7 @@
 #include "sql/limits.h"
 #include "sql/types/text_rules.h"
 #include "sql/types/type_decl.h"
+#include "sql/types/utf8.h"
 
 enum {
     /* Backtracking gives way to the DFA matcher after this much, where that can answer. */
@@ -21,7 +22,7 @@ enum {
     DFA_WORKSPACE_MIN = 4096, /* ints, of which a state takes six */
     DFA_WORKSPACE_MAX = 256 * 1024,
     IDLE_BYTES_MAX = 512 * 1024, /* that a session keeps between calls */
-    END_CALLOUT = 1
+    END_CALLOUT = 1              /* regex_outline() has number 2, and all others 0 */
 };
 
 /* The forms in which a pattern is compiled, each when it is first needed. */
@@ -47,8 +48,14 @@ struct func_regex {
     enum text_rules rules; /* under which it was translated */
     struct regex_traits traits;
     pcre2_code *code[N_FORMS];
-    size_t wanted_end; /* for END_CALLOUT */
-    size_t last_end;   /* the furthest end that END_CALLOUT has seen */
+    /* For regex_dissect(), in one allocation that `excerpts` owns; NULL until it is needed. */
+    pcre2_code **excerpts; /* each is compiled when it is first needed */
+    const struct regex_part *parts;
+    size_t *positions;
+    const uint8_t *outline;
+    struct regex_ends *ends; /* while an excerpt is matched */
+    size_t wanted_end;       /* for END_CALLOUT */
+    size_t last_end;         /* the furthest end that END_CALLOUT has seen */
 };
 
 /* Memory */
@@ -102,6 +109,51 @@ static enum status out_of_memory(const struct regex *re)
                                 : memory_pool_refuse(re->err);
 }
 
+/* The DFA matcher advances all its states together, so one that is past the last position of
+ * interest ends the search. */
+static int note_end(struct regex_ends *ends, const pcre2_callout_block *b)
+{
+    size_t at = b->current_position;
+
+    if (at > ends->most)
+        return PCRE2_ERROR_NOMATCH;
+    if (b->callout_number != END_CALLOUT)
+        return 0;
+    if (at < ends->least)
+        return 1;
+    ends->found = at;
+    if (ends->all != NULL)
+        ends->all[(at - ends->from) / 8] |= (uint8_t)(1 << (at - ends->from) % 8);
+    return ends->wants_first ? PCRE2_ERROR_NOMATCH : 1;
+}
+
+/* The library takes more letters as equal than PostgreSQL does, and ignores the collation. The one
+ * pair that only PostgreSQL has is the dotted capital I and i. */
+static int check_repetition(const struct regex *re, const pcre2_callout_block *b)
+{
+    size_t n = strtoul((const char *)b->callout_string, NULL, 10), len;
+    struct bytes group,
+        text = bytes_of(b->subject + b->current_position, b->subject_length - b->current_position);
+
+    if (n >= b->capture_top || b->offset_vector[2 * n] == PCRE2_UNSET)
+        return 1;
+    group = bytes_of(b->subject + b->offset_vector[2 * n],
+                     b->offset_vector[2 * n + 1] - b->offset_vector[2 * n]);
+    len = regex_repeats(group, text, re->traits.flags);
+    if (len == REGEX_UNSET)
+        return 1;
+    for (size_t i = 0, k = 0; k < len; i += utf8_step(group, i), k += utf8_step(text, k)) {
+        if ((utf8_get(group, i) == 0x130) == (utf8_get(text, k) == 0x130))
+            continue;
+        (void)err_set(re->err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "a backreference cannot ignore the case of U+0130");
+        if (re->err != NULL)
+            (void)err_hint(re->err, "Apply lower() to the text.");
+        return PCRE2_ERROR_CALLOUT;
+    }
+    return 0;
+}
+
 /* The library counts its steps anew at each position in the text, and a scan of the whole text as
  * one. So the statement's time is checked here. */
 static int on_callout(pcre2_callout_block *b, void *arg)
@@ -109,17 +161,23 @@ static int on_callout(pcre2_callout_block *b, void *arg)
     struct func_regex *c = arg;
     struct regex *re = c->user;
 
-    if (b->callout_number == END_CALLOUT) {
+    if (b->callout_number == END_CALLOUT && c->ends == NULL) {
         c->last_end = b->current_position > c->last_end ? b->current_position : c->last_end;
         return b->current_position != c->wanted_end; /* 1: look for another way */
     }
     if (limit_work(re->env, &re->work, 16 + b->subject_length, re->err) != ST_OK)
         return PCRE2_ERROR_CALLOUT;
-    return 0;
+    if (b->callout_string != NULL)
+        return check_repetition(re, b);
+    return b->callout_number != 0 ? note_end(c->ends, b) : 0;
 }
 
 static void forget(struct func_regex *c)
 {
+    for (size_t i = 0; c->excerpts != NULL && i < c->parts[0].after * REGEX_EXCERPTS_PER_PART; i++)
+        pcre2_code_free(c->excerpts[i]);
+    release(c->excerpts, c);
+    c->excerpts = NULL;
     for (int form = 0; form < N_FORMS; form++) {
         pcre2_code_free(c->code[form]);
         c->code[form] = NULL;
@@ -250,6 +308,7 @@ enum status regex_open(struct regex *re, const struct func_env *env, struct byte
     }
     re->compiled = c;
     c->user = re;
+    c->ends = NULL; /* the last call may have been abandoned */
     if (collation_is_ascii(env->collation))
         flags |= REGEX_ASCII;
     if (c->code[FORM_SEARCH] == NULL || c->flags != flags || c->rules != text_rules_now() ||
@@ -288,7 +347,7 @@ static uint32_t heap_limit_kib(void)
     return kib < UINT32_MAX ? (uint32_t)kib : UINT32_MAX;
 }
 
-static int run_dfa(const struct regex *re, enum form form, struct bytes text, size_t from,
+static int run_dfa(const struct regex *re, const pcre2_code *code, struct bytes text, size_t from,
                    uint32_t options)
 {
     struct func_regex *c = re->compiled;
@@ -298,15 +357,15 @@ static int run_dfa(const struct regex *re, enum form form, struct bytes text, si
     pcre2_set_depth_limit(c->matching, DFA_DEPTH_MAX);
     pcre2_set_heap_limit(c->matching, heap_limit_kib());
     options |= PCRE2_NO_UTF_CHECK;
-    result = pcre2_dfa_match(c->code[form], text.ptr, text.len, from, options, c->whole,
-                             c->matching, small, DFA_WORKSPACE_MIN);
+    result = pcre2_dfa_match(code, text.ptr, text.len, from, options, c->whole, c->matching, small,
+                             DFA_WORKSPACE_MIN);
     if (result != PCRE2_ERROR_DFA_WSSIZE)
         return result;
     large = allocate(DFA_WORKSPACE_MAX * sizeof *large, c);
     if (large == NULL)
         return PCRE2_ERROR_NOMEMORY;
-    result = pcre2_dfa_match(c->code[form], text.ptr, text.len, from, options, c->whole,
-                             c->matching, large, DFA_WORKSPACE_MAX);
+    result = pcre2_dfa_match(code, text.ptr, text.len, from, options, c->whole, c->matching, large,
+                             DFA_WORKSPACE_MAX);
     release(large, c);
     return result;
 }
@@ -344,23 +403,6 @@ static bool gave_up(int result)
            result == PCRE2_ERROR_HEAPLIMIT;
 }
 
-enum status regex_test(struct regex *re, struct bytes text, bool *out)
-{
-    int result;
-    enum status st = ST_OK;
-
-    if (re->traits.has_backreference) {
-        result = backtrack(re, FORM_SEARCH, text, 0, STEPS_MAX, heap_limit_kib());
-    } else if (gave_up(result = backtrack(re, FORM_SEARCH, text, 0, QUICK_STEPS, QUICK_HEAP_KIB))) {
-        TRY(compile(re, FORM_ANYWHERE));
-        result = run_dfa(re, FORM_ANYWHERE, text, 0, PCRE2_DFA_SHORTEST);
-    }
-    st = status_of(re, result);
-    *out = st == ST_OK;
-out:
-    return st == ST_NOTFOUND ? ST_OK : st;
-}
-
 /* A result of 0 means that all pairs are set for which there is room. */
 static enum status take_positions(const struct regex *re, int result, pcre2_match_data *from,
                                   size_t at[2 * REGEX_GROUPS_MAX])
@@ -391,24 +433,185 @@ out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
+/* Dissection */
+
+static enum status keep_outline(struct regex *re, struct bytes text, struct bytes parts)
+{
+    struct func_regex *c = re->compiled;
+    size_t n = parts.len / sizeof *c->parts, n_positions = 2 * ((size_t)c->traits.n_groups + 1);
+    size_t code_bytes = n * REGEX_EXCERPTS_PER_PART * sizeof(void *), n_levels = 0;
+    const struct regex_part *all = (const void *)parts.ptr;
+
+    for (size_t i = 1; i < n; i++)
+        n_levels += all[i].kind == REGEX_GROUP || all[i].kind == REGEX_BACKREFERENCE;
+    if (n_levels > REGEX_DISSECTED_MAX)
+        return err_set(re->err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "a regular expression whose groups are used may have at most %d of them",
+                       REGEX_DISSECTED_MAX);
+    c->excerpts = allocate(code_bytes + n_positions * sizeof(size_t) + parts.len + text.len, c);
+    if (c->excerpts == NULL)
+        return out_of_memory(re);
+    memset(c->excerpts, 0, code_bytes);
+    c->positions = (size_t *)(void *)(c->excerpts + n * REGEX_EXCERPTS_PER_PART);
+    c->parts = memcpy(c->positions + n_positions, parts.ptr, parts.len);
+    c->outline = memcpy((uint8_t *)(c->positions + n_positions) + parts.len, text.ptr, text.len);
+    return ST_OK;
+}
+
+static enum status make_outline(struct regex *re)
+{
+    struct buf text = {0}, parts = {0};
+    enum status st =
+        regex_outline(re->compiled->pattern, re->compiled->flags, &text, &parts, re->err);
+
+    if (st == ST_OK)
+        st = keep_outline(re, buf_bytes(&text), buf_bytes(&parts));
+    buf_fini(&text);
+    buf_fini(&parts);
+    return st;
+}
+
+static enum status compile_excerpt(struct regex *re, const struct regex_excerpt *e)
+{
+    const uint32_t options = PCRE2_ANCHORED | PCRE2_NO_AUTO_POSSESS | PCRE2_NO_START_OPTIMIZE;
+    struct func_regex *c = re->compiled;
+    struct buf text = {0};
+    PCRE2_SIZE offset;
+    int error;
+
+    buf_printf(&text, "(?:%.*s){%d,", (int)(e->end - e->begin), c->outline + e->begin, e->min);
+    if (e->max != REGEX_UNBOUNDED)
+        buf_printf(&text, "%d", e->max);
+    buf_printf(&text, "}(?C%d)", END_CALLOUT);
+    c->excerpts[e->id] = pcre2_compile(text.ptr, text.len, options_of(c->traits.flags) | options,
+                                       &error, &offset, c->compiling);
+    buf_fini(&text);
+    return c->excerpts[e->id] != NULL ? ST_OK : not_compiled(re, error);
+}
+
+struct subject {
+    struct regex *re;
+    struct bytes text;
+};
+
+static enum status find_ends(void *arg, const struct regex_excerpt *e, struct regex_ends *io)
+{
+    const struct subject *s = arg;
+    struct func_regex *c = s->re->compiled;
+    enum status st;
+
+    TRY(limit_work(s->re->env, &s->re->work, 64, s->re->err));
+    if (c->excerpts[e->id] == NULL)
+        TRY(compile_excerpt(s->re, e));
+    io->found = REGEX_UNSET;
+    c->ends = io;
+    st = status_of(s->re, run_dfa(s->re, c->excerpts[e->id], s->text, io->from, 0));
+    c->ends = NULL;
+out:
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+/* `how` is regex_dissect() or regex_dissect_best(). */
+static enum status dissect(struct regex *re, struct bytes text,
+                           enum status (*how)(const struct regex_dissection *, size_t, size_t),
+                           size_t at[2 * REGEX_GROUPS_MAX])
+{
+    struct func_regex *c = re->compiled;
+    struct subject subject = {re, text};
+    enum status st = ST_OK;
+
+    if (c->excerpts == NULL)
+        TRY(make_outline(re));
+    TRY(how(
+        &(struct regex_dissection){c->parts, c->traits, text, c->positions, find_ends, &subject},
+        at[0], at[1]));
+    for (size_t i = 0; i < 2 * REGEX_GROUPS_MAX; i++)
+        at[i] = i / 2 <= c->traits.n_groups ? c->positions[i] : REGEX_UNSET;
+out:
+    return st;
+}
+
+static bool verifies_matches(const struct regex *re)
+{
+    return re->traits.has_backreference && !(re->traits.greedy && re->traits.lazy) &&
+           text_rules_are_dissected();
+}
+
+enum wanted_match { MATCH_ANY, MATCH_PREFERRED };
+
+/* PostgreSQL's backreferences match less than the library's: a group forgets its text in each
+ * repetition, and one that has none cannot even be repeated zero times. So the library proposes
+ * matches, and those count that can be dissected. */
+static enum status find_verified(struct regex *re, struct bytes text, size_t from,
+                                 enum wanted_match wanted, size_t at[2 * REGEX_GROUPS_MAX])
+{
+    bool longest = wanted == MATCH_PREFERRED && !re->traits.lazy;
+    enum status st;
+
+    for (;; from = at[0] + utf8_step(text, at[0])) {
+        TRY(take_positions(re, backtrack(re, FORM_SEARCH, text, from, STEPS_MAX, heap_limit_kib()),
+                           re->compiled->whole, at));
+        if (longest && at[1] < text.len)
+            TRY(extend_match(re, text, at));
+        st = dissect(re, text, regex_dissect_best, at);
+        if (st == ST_NOTFOUND && !longest && at[1] < text.len) {
+            at[1] = text.len;
+            st = dissect(re, text, regex_dissect_best, at);
+        }
+        if (st != ST_NOTFOUND || at[0] == text.len)
+            break;
+    }
+out:
+    return st;
+}
+
+/* The calls */
+
+enum status regex_test(struct regex *re, struct bytes text, bool *out)
+{
+    size_t at[2 * REGEX_GROUPS_MAX];
+    int result;
+    enum status st = ST_OK;
+
+    if (verifies_matches(re)) {
+        st = find_verified(re, text, 0, MATCH_ANY, at);
+        *out = st == ST_OK;
+        goto out;
+    }
+    if (re->traits.has_backreference) {
+        result = backtrack(re, FORM_SEARCH, text, 0, STEPS_MAX, heap_limit_kib());
+    } else if (gave_up(result = backtrack(re, FORM_SEARCH, text, 0, QUICK_STEPS, QUICK_HEAP_KIB))) {
+        TRY(compile(re, FORM_ANYWHERE));
+        result = run_dfa(re, re->compiled->code[FORM_ANYWHERE], text, 0, PCRE2_DFA_SHORTEST);
+    }
+    st = status_of(re, result);
+    *out = st == ST_OK;
+out:
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 enum status regex_find(struct regex *re, struct bytes text, size_t from,
                        size_t at[2 * REGEX_GROUPS_MAX])
 {
-    int result =
-        re->traits.has_backreference
-            ? backtrack(re, FORM_SEARCH, text, from, STEPS_MAX, heap_limit_kib())
-            : run_dfa(re, FORM_SEARCH, text, from, re->traits.lazy ? PCRE2_DFA_SHORTEST : 0);
-    enum status st = take_positions(re, result, re->compiled->whole, at);
+    int result;
+    enum status st;
 
+    if (verifies_matches(re))
+        return find_verified(re, text, from, MATCH_PREFERRED, at);
+    result = re->traits.has_backreference
+                 ? backtrack(re, FORM_SEARCH, text, from, STEPS_MAX, heap_limit_kib())
+                 : run_dfa(re, re->compiled->code[FORM_SEARCH], text, from,
+                           re->traits.lazy ? PCRE2_DFA_SHORTEST : 0);
+    st = take_positions(re, result, re->compiled->whole, at);
     if (st == ST_OK && re->traits.has_backreference && !re->traits.lazy && at[1] < text.len &&
         text_rules_are_corrected())
         st = extend_match(re, text, at);
     return st;
 }
 
-/* Where several ways lead to the end, as for (a|ab)(b?) in "ab", this takes the first one.
- * PostgreSQL takes the one whose first groups are longest. */
-enum status regex_find_groups(struct regex *re, struct bytes text, size_t at[2 * REGEX_GROUPS_MAX])
+/* Takes the first way that leads to the end of the match. */
+static enum status backtrack_to_end(struct regex *re, struct bytes text,
+                                    size_t at[2 * REGEX_GROUPS_MAX])
 {
     enum status st = ST_OK;
 
@@ -416,9 +619,18 @@ enum status regex_find_groups(struct regex *re, struct bytes text, size_t at[2 *
     re->compiled->wanted_end = at[1];
     st = take_positions(re, backtrack(re, FORM_TO_END, text, at[0], STEPS_MAX, heap_limit_kib()),
                         re->compiled->groups, at);
-    if (st == ST_NOTFOUND)
-        st = err_set(re->err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                     "the groups of this regular expression cannot be determined");
 out:
     return st;
+}
+
+enum status regex_find_groups(struct regex *re, struct bytes text, size_t at[2 * REGEX_GROUPS_MAX])
+{
+    enum status st = re->traits.branched && text_rules_are_dissected()
+                         ? dissect(re, text, regex_dissect, at)
+                         : backtrack_to_end(re, text, at);
+
+    if (st != ST_NOTFOUND)
+        return st;
+    return err_set(re->err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                   "the groups of this regular expression cannot be determined");
 }

@@ -13,10 +13,9 @@
 #define MRD_SQL_REGEX_MATCH_H
 
 #include "sql/func/func.h"
-#include "sql/func/regex_syntax.h"
+#include "sql/func/regex_dissect.h"
 
 enum { REGEX_GROUPS_MAX = 32 }; /* whose positions can be asked for, including the whole match */
-#define REGEX_UNSET SIZE_MAX    /* the position of a group that took no part in the match */
 
 /* The use of one pattern during one function call. */
 struct regex {

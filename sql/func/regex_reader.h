@@ -10,6 +10,8 @@
 struct regex_reader {
     struct bytes rest; /* of the pattern */
     struct buf *out;
+    struct buf *parts;                 /* of the outline; NULL if none is made */
+    uint32_t n_backreferences, n_lazy; /* so far, of those that take part in a match */
     struct regex_traits traits;
     uint32_t open_groups[REGEX_NESTING_MAX]; /* their numbers; 0 if one does not capture */
     unsigned depth;

@@ -4,11 +4,11 @@
 
 #include "sql/func/regex_posix.h"
 #include "sql/func/regex_reader.h"
+#include "sql/types/text_rules.h"
 
 enum {
     DIALECTS = REGEX_LITERAL | REGEX_BASIC | REGEX_EXTENDED,
-    LINES = REGEX_STOP_AT_LINES | REGEX_ANCHOR_LINES,
-    UNBOUNDED = -1
+    LINES = REGEX_STOP_AT_LINES | REGEX_ANCHOR_LINES
 };
 
 /* What a quantifier would apply to. */
@@ -61,6 +61,99 @@ enum status regex_translate(struct bytes pattern, uint32_t flags, struct buf *ou
     if (st == ST_OK)
         *out_traits = r.traits;
     return st;
+}
+
+/* The outline */
+
+static size_t n_parts(const struct regex_reader *r)
+{
+    return r->parts != NULL ? r->parts->len / sizeof(struct regex_part) : 0;
+}
+
+static struct regex_part *part_at(const struct regex_reader *r, size_t i)
+{
+    return (struct regex_part *)(void *)r->parts->ptr + i;
+}
+
+/* Returns the index of a new part that begins here. */
+static size_t open_part(struct regex_reader *r, enum regex_part_kind kind)
+{
+    const struct regex_part p = {kind, .begin = r->out->len, .min = 1, .max = 1,
+                                 .groups_before = r->traits.n_groups};
+    size_t i = n_parts(r);
+
+    if (r->parts != NULL)
+        buf_put(r->parts, &p, sizeof p);
+    return i;
+}
+
+static void close_part(struct regex_reader *r, size_t i)
+{
+    if (r->parts == NULL)
+        return;
+    part_at(r, i)->after = n_parts(r);
+    part_at(r, i)->end = r->out->len;
+    part_at(r, i)->groups_after = r->traits.n_groups;
+}
+
+/* Tells the part of the current piece what its atom has turned out to be. */
+static void mark_piece(struct regex_reader *r, enum regex_part_kind kind, uint32_t number)
+{
+    if (r->parts == NULL)
+        return;
+    part_at(r, n_parts(r) - 1)->kind = kind;
+    part_at(r, n_parts(r) - 1)->number = number;
+}
+
+/* Where a piece's atom has ended, and what the reader had counted before it. */
+struct piece {
+    size_t part, atom_end;
+    uint32_t n_backreferences, n_lazy;
+};
+
+static void close_piece(struct regex_reader *r, struct piece at, struct quantifier q)
+{
+    size_t i = at.part;
+    bool is_lazy = r->n_lazy > at.n_lazy;
+    struct regex_part *p;
+
+    r->n_lazy += q.has_preference && q.lazy;
+    if (q.max == 0 || r->n_lookarounds > 0)
+        r->n_lazy = at.n_lazy;
+    if (q.max == 0)
+        r->n_backreferences = at.n_backreferences;
+    if (r->parts == NULL)
+        return;
+    p = part_at(r, i);
+    p->min = q.min;
+    p->max = q.max;
+    p->atom_end = at.atom_end;
+    p->is_lazy = is_lazy;
+    p->has_backreference = r->n_backreferences > at.n_backreferences;
+    if (q.max == 0 || (!p->has_backreference && r->traits.n_groups == p->groups_before)) {
+        p->kind = REGEX_PLAIN;
+        r->parts->len = (i + 1) * sizeof *p;
+    }
+    close_part(r, i);
+}
+
+enum status regex_outline(struct bytes pattern, uint32_t flags, struct buf *out,
+                          struct buf *out_parts, struct err *err)
+{
+    struct regex_reader r = {
+        .rest = pattern, .out = out, .parts = out_parts, .traits = {.flags = flags}, .err = err};
+    struct buf advanced = {0};
+    size_t whole = open_part(&r, REGEX_GROUP);
+    enum status st = read_pattern(&r, &advanced);
+
+    close_part(&r, whole);
+    buf_fini(&advanced);
+    return st;
+}
+
+static void emit_callout(struct regex_reader *r)
+{
+    regex_emit(r, r->parts != NULL && r->n_lookarounds == 0 ? "(?C2)" : "(?C)");
 }
 
 /* Flags */
@@ -156,13 +249,13 @@ static bool accept_bound(struct regex_reader *r)
     return false;
 }
 
-/* UNBOUNDED if no digit follows. A count that is too large stays so. */
+/* REGEX_UNBOUNDED if no digit follows. A count that is too large stays so. */
 static int read_count(struct regex_reader *r)
 {
-    int n = UNBOUNDED;
+    int n = REGEX_UNBOUNDED;
 
     for (skip_space(r); isdigit(regex_peek(r)) && n <= REGEX_REPEAT_MAX; skip_space(r))
-        n = (n == UNBOUNDED ? 0 : n * 10) + (int)(regex_next_char(r) - '0');
+        n = (n == REGEX_UNBOUNDED ? 0 : n * 10) + (int)(regex_next_char(r) - '0');
     return n;
 }
 
@@ -175,7 +268,7 @@ static enum status read_bound(struct regex_reader *r, struct quantifier *q)
     if (r->rest.len == 0)
         return regex_invalid(r, "braces {} not balanced");
     if (!regex_accept(r, "}") || q->min > REGEX_REPEAT_MAX || q->max > REGEX_REPEAT_MAX ||
-        (q->max != UNBOUNDED && q->max < q->min))
+        (q->max != REGEX_UNBOUNDED && q->max < q->min))
         return regex_invalid(r, "invalid repetition count(s)");
     return ST_OK;
 }
@@ -185,7 +278,7 @@ static enum status read_quantifier(struct regex_reader *r, struct quantifier *q)
 {
     enum status st = ST_OK;
 
-    *q = (struct quantifier){.max = UNBOUNDED, .has_preference = true};
+    *q = (struct quantifier){.max = REGEX_UNBOUNDED, .has_preference = true};
     skip_ignored(r);
     if (regex_accept(r, "+"))
         q->min = 1;
@@ -206,18 +299,20 @@ static void emit_quantifier(struct regex_reader *r, struct quantifier q, enum op
 {
     /* PCRE2's DFA matcher counts the repetitions of x+, and so needs a state for each count.
      * For xx* it needs one. */
-    if (operand == OPERAND_CHARACTER && q.min == 1 && q.max == UNBOUNDED) {
+    if (operand == OPERAND_CHARACTER && q.min == 1 && q.max == REGEX_UNBOUNDED) {
         size_t len = r->out->len - start;
         uint8_t *copy = buf_extend(r->out, len);
 
         memcpy(copy, r->out->ptr + start, len);
         q.min = 0;
     }
-    if (q.max == UNBOUNDED)
+    if (q.max == REGEX_UNBOUNDED)
         buf_printf(r->out, "{%d,}", q.min);
     else
         buf_printf(r->out, "{%d,%d}", q.min, q.max);
-    regex_emit(r, q.lazy ? "?(?C)" : "(?C)");
+    regex_emit(r, q.lazy ? "?" : "");
+    emit_callout(r);
+    r->traits.branched |= operand == OPERAND_SUBEXPRESSION;
     r->traits.lazy |= q.has_preference && q.lazy;
     r->traits.greedy |= q.has_preference && !q.lazy;
 }
@@ -243,6 +338,7 @@ static enum status read_group(struct regex_reader *r, enum operand *out)
     }
     if (r->depth == REGEX_NESTING_MAX)
         return regex_invalid(r, "regular expression is too complex");
+    mark_piece(r, REGEX_GROUP, number);
     buf_printf(r->out, "(%s", kind);
     r->open_groups[r->depth++] = number;
     r->n_lookarounds += looks;
@@ -265,8 +361,15 @@ static enum status emit_backreference(struct regex_reader *r, uint32_t number)
         closed &= r->open_groups[i] != number;
     if (!closed || r->n_lookarounds > 0)
         return regex_invalid(r, "invalid backreference number");
-    buf_printf(r->out, "\\g{%u}", number);
-    r->traits.has_backreference = true;
+    mark_piece(r, REGEX_BACKREFERENCE, number);
+    if (r->parts != NULL)
+        regex_emit(r, "(?s:.*(?C2))");
+    else if ((r->traits.flags & REGEX_ANY_CASE) != 0 && text_rules_are_dissected())
+        buf_printf(r->out, "(?:(?C'%u')\\g{%u})", number, number);
+    else
+        buf_printf(r->out, "\\g{%u}", number);
+    r->n_backreferences++;
+    r->traits.has_backreference = r->traits.branched = true;
     return ST_OK;
 }
 
@@ -333,15 +436,20 @@ static enum status read_atom(struct regex_reader *r, enum operand *out)
 static enum status read_piece(struct regex_reader *r)
 {
     size_t start = r->out->len;
+    struct piece at = {open_part(r, REGEX_PLAIN), 0, r->n_backreferences, r->n_lazy};
     enum operand operand = OPERAND_NONE;
     struct quantifier q;
-    enum status st = read_atom(r, &operand);
+    enum status st;
 
-    if (st != ST_OK || operand == OPERAND_NONE)
-        return st;
-    st = read_quantifier(r, &q);
+    TRY(read_atom(r, &operand));
+    at.atom_end = r->out->len;
+    st = operand == OPERAND_NONE ? ST_NOTFOUND : read_quantifier(r, &q);
     if (st == ST_OK)
         emit_quantifier(r, q, operand, start);
+    else
+        q = (struct quantifier){.min = 1, .max = 1};
+    close_piece(r, at, q);
+out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
@@ -350,17 +458,22 @@ static enum status read_piece(struct regex_reader *r)
 static enum status read_alternatives(struct regex_reader *r)
 {
     enum { CALLOUT_INTERVAL = 64 };
-    size_t n_bars = 0;
+    size_t n_bars = 0, branch = open_part(r, REGEX_BRANCH);
     enum status st = ST_OK;
 
     for (skip_ignored(r); r->rest.len > 0 && regex_peek(r) != ')'; skip_ignored(r)) {
         if (regex_accept(r, "|")) {
-            regex_emit(r, n_bars++ % CALLOUT_INTERVAL == 0 ? "|(?C)" : "|");
-            r->traits.greedy = true;
+            close_part(r, branch);
+            regex_emit(r, "|");
+            if (n_bars++ % CALLOUT_INTERVAL == 0)
+                emit_callout(r);
+            branch = open_part(r, REGEX_BRANCH);
+            r->traits.greedy = r->traits.branched = true;
         } else {
             TRY(read_piece(r));
         }
     }
+    close_part(r, branch);
 out:
     return st;
 }

@@ -15,7 +15,8 @@
 
 enum {
     REGEX_NESTING_MAX = 200, /* of parentheses */
-    REGEX_REPEAT_MAX = 255   /* in {m,n}, as in PostgreSQL */
+    REGEX_REPEAT_MAX = 255,  /* in {m,n}, as in PostgreSQL */
+    REGEX_UNBOUNDED = -1     /* as the n of {m,n} */
 };
 
 enum regex_flag {
@@ -36,6 +37,28 @@ struct regex_traits {
     bool has_backreference;
     bool greedy; /* it has an alternation, or a quantifier that prefers more */
     bool lazy;   /* it has a quantifier that prefers less */
+    /* It has an alternation, a quantified group or a backreference. Without them, the first way
+     * to match is also the one that PostgreSQL prefers. */
+    bool branched;
+};
+
+enum regex_part_kind {
+    REGEX_PLAIN, /* an atom without capturing groups and backreferences */
+    REGEX_BACKREFERENCE,
+    REGEX_GROUP, /* contains branches; the whole pattern is one */
+    REGEX_BRANCH /* contains pieces, which are of the other kinds */
+};
+
+/* A node of a pattern's outline. Those that it contains follow it. */
+struct regex_part {
+    enum regex_part_kind kind;
+    size_t after;                /* the index of the first part that it does not contain */
+    size_t begin, atom_end, end; /* in the outline's text; the quantifier follows the atom */
+    int min, max;
+    uint32_t number;                      /* of the group that it captures or refers to; or 0 */
+    uint32_t groups_before, groups_after; /* how many groups open before it, and before its end */
+    bool has_backreference;
+    bool is_lazy; /* its atom has a quantifier that prefers less */
 };
 
 /* Applies one letter of a function's flags or of embedded options. False if it is none. */
@@ -43,8 +66,13 @@ bool regex_apply_flag(uint8_t letter, uint32_t *io_flags);
 
 /* Appends the translation of a pattern, which must be valid UTF-8; 2201B if it is malformed. The
  * translation has a callout, (?C), in every repetition and list of alternatives, where a match
- * can be interrupted. Case and the meaning of ., ^ and $ are left to PCRE2's options. */
+ * can be interrupted. Case and the meaning of ., ^ and $ are left to PCRE2's options. A
+ * backreference that ignores case follows a callout whose string is its number. */
 enum status regex_translate(struct bytes pattern, uint32_t flags, struct buf *out,
                             struct regex_traits *out_traits, struct err *err) MRD_CHECKED;
+/* Writes another translation, and an array of its parts. There a backreference matches any text,
+ * and the callouts outside lookarounds are (?C2). Both buffers must be empty. */
+enum status regex_outline(struct bytes pattern, uint32_t flags, struct buf *out,
+                          struct buf *out_parts, struct err *err) MRD_CHECKED;
 
 #endif

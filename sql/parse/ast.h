@@ -897,6 +897,7 @@ struct role_stmt {
     struct role_names admins;       /* ADMIN */
     bool admin;                     /* WITH ADMIN OPTION, ADMIN OPTION FOR */
     bool altered;                   /* ALTER GROUP says so */
+    struct role_name *grantor;      /* GRANTED BY, or NULL */
     const struct set_stmt *setting; /* ROLE_SETTING: SET or RESET */
     enum setting_of of;
     const char *database; /* IN DATABASE, or whose setting it is; or NULL */

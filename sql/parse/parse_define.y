@@ -162,7 +162,10 @@ opt_sequence_options(A) ::= . [OP] { A = (struct sequence_options){NULL, 0}; }
 opt_sequence_options(A) ::= LP sequence_options(L) RP. { A = L; }
 %type opt_definition {struct table_options}
 opt_definition(A) ::= . [OP] { A = (struct table_options){NULL, 0}; }
-opt_definition(A) ::= WITH LP storages(L) RP. { A = L; }
+opt_definition(A) ::= WITH LP storages(L) RP. {
+    check_index_options(p, NULL, L);
+    A = L;
+}
 
 %type table_constraint {struct table_constraint *}
 table_constraint(A) ::= constraint_elem(C) constraint_attrs(X). {
@@ -260,6 +263,7 @@ create_index(A) ::= CREATE(T) opt_unique(U) INDEX opt_concurrently(C) index_name
     L->pos = N->pos != 0 ? N->pos : T.pos;
     L->table = R;
     L->method = M;
+    check_index_options(p, M, O);
     L->include = I;
     L->where = W;
     A = stmt_new(p, STMT_CREATE_INDEX, L);

@@ -342,6 +342,8 @@ struct alter_table_stmt *alter_add(struct parser *p, struct alter_table_stmt *a,
                                    const struct alter_action *action);
 /* What CREATE SCHEMA makes besides; its name gets the schema's. */
 void schema_add(struct parser *p, struct schema_stmt *s, struct stmt *element);
+/* 22023 for an option that no index of PostgreSQL has, or no B-tree if `method` is NULL. */
+void check_index_options(struct parser *p, const char *method, struct table_options options);
 bool is_created_with_table(struct table_options index_options);
 struct table_options option_add(struct parser *p, struct table_options l, struct table_option o);
 struct sequence_options sequence_add(struct parser *p, struct sequence_options l,

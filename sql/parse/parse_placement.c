@@ -93,6 +93,38 @@ struct stmt *show_placement_new(struct parser *p, struct token topic, struct tok
     return s;
 }
 
+static bool is_index_option(const char *method, const char *name)
+{
+    static const char *const options[][2] = {{"btree", "fillfactor"},
+                                             {"btree", "deduplicate_items"},
+                                             {"btree", "vacuum_cleanup_index_scale_factor"},
+                                             {"hash", "fillfactor"},
+                                             {"gist", "fillfactor"},
+                                             {"gist", "buffering"},
+                                             {"spgist", "fillfactor"},
+                                             {"gin", "fastupdate"},
+                                             {"gin", "gin_pending_list_limit"},
+                                             {"brin", "pages_per_range"},
+                                             {"brin", "autosummarize"}};
+
+    for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+        if (strcmp(method, options[i][0]) == 0 && strcmp(name, options[i][1]) == 0)
+            return true;
+    }
+    return strcmp(name, OPTION_CREATED_WITH_TABLE) == 0;
+}
+
+void check_index_options(struct parser *p, const char *method, struct table_options options)
+{
+    for (size_t i = 0; i < options.n; i++) {
+        const struct ident *name = &options.items[i].name;
+
+        if (!is_index_option(method != NULL ? method : "btree", name->name))
+            parser_fail(p, SQLSTATE_INVALID_PARAMETER_VALUE, name->pos,
+                        "unrecognized parameter \"%s\"", name->name);
+    }
+}
+
 bool is_created_with_table(struct table_options index_options)
 {
     for (size_t i = 0; i < index_options.n; i++) {

@@ -302,9 +302,8 @@ struct stmt *grant_new(struct parser *p, bool revoke, struct token_list words)
     }
     if (words_accept(&w, "granted")) {
         words_expect(&w, "by");
-        (void)words_role(
-            &w,
-            false); /* who is not known is not asked: as in PostgreSQL it is who runs the statement */
+        s->grantor = arena_alloc(p->mem, sizeof *s->grantor);
+        *s->grantor = words_role(&w, false);
     }
     if (revoke && !words_accept(&w, "cascade"))
         (void)words_accept(&w, "restrict");

@@ -1,5 +1,6 @@
 /* Looks up the declared types of variables in the catalog. */
 #include "sql/bind/bind.h"
+#include "sql/bind/declared.h"
 #include "sql/plpgsql/program.h"
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -25,20 +26,24 @@ static enum status type_in_system_view(const struct virtual_table *view,
     return no_column(v, err);
 }
 
-static enum status type_of_column(const struct object *relation, const struct pl_variable *v,
-                                  struct pl_type *out, struct err *err)
+static enum status type_of_column(const struct catalog *catalog, const struct object *relation,
+                                  const struct pl_variable *v, struct pl_type *out, struct err *err)
 {
+    const struct func_env env = {.enums = &catalog->enums};
     size_t n;
-    const struct column *columns = object_columns(relation, &n);
+    const struct column *c;
+    struct arena mem;
 
-    for (const struct column *c = columns; c < columns + n; c++) {
-        if (!c->hidden && strcmp(c->name, v->column) == 0) {
-            out->base =
-                (struct named_type){c->type, c->typmod, c->domain, c->domain_items, c->collation};
-            return ST_OK;
-        }
-    }
-    return no_column(v, err);
+    arena_init(&mem, 0);
+    c = declared_columns(&(struct bind_options){.catalog = catalog, .env = &env, .mem = &mem},
+                         relation, &n);
+    for (; n > 0 && (c->hidden || strcmp(c->name, v->column) != 0); n--)
+        c++;
+    if (n > 0)
+        out->base =
+            (struct named_type){c->type, c->typmod, c->domain, c->domain_items, c->collation};
+    arena_fini(&mem);
+    return n > 0 ? ST_OK : no_column(v, err);
 }
 
 enum status pl_resolve_type(const struct catalog *c, const struct search_path *path,
@@ -57,7 +62,7 @@ enum status pl_resolve_type(const struct catalog *c, const struct search_path *p
         relation = names_find_composite(
             c, path, &(struct qual_name){.schema = name->schema, .name = name->name});
     if (relation != NULL && v->source == TYPE_OF_COLUMN)
-        return type_of_column(relation, v, out, err);
+        return type_of_column(c, relation, v, out, err);
     if (relation != NULL) {
         if (names_row_type_number(relation) != TYPE_UNKNOWN)
             out->base.type = names_row_type_number(relation);

@@ -114,6 +114,13 @@ out:
     return st;
 }
 
+/* Unlike the name of an object, it may have any length. */
+static void put_name(struct err *report, enum err_part part, const char *name)
+{
+    if (name != NULL)
+        err_put_text(report, part, "%s", name);
+}
+
 static enum status make_report(struct pl_frame *f, const struct pl_stmt *s, struct err *report,
                                struct err *err)
 {
@@ -140,10 +147,11 @@ static enum status make_report(struct pl_frame *f, const struct pl_stmt *s, stru
         (void)err_detail(report, "%s", fields[ITEM_DETAIL]);
     if (fields[ITEM_HINT] != NULL)
         (void)err_hint(report, "%s", fields[ITEM_HINT]);
-    if (fields[ITEM_DATATYPE] != NULL)
-        err_put_text(report, ERR_DATATYPE, "%s", fields[ITEM_DATATYPE]);
-    (void)err_table(report, fields[ITEM_SCHEMA], fields[ITEM_TABLE], fields[ITEM_COLUMN],
-                    fields[ITEM_CONSTRAINT]);
+    put_name(report, ERR_DATATYPE, fields[ITEM_DATATYPE]);
+    put_name(report, ERR_SCHEMA, fields[ITEM_SCHEMA]);
+    put_name(report, ERR_TABLE, fields[ITEM_TABLE]);
+    put_name(report, ERR_COLUMN, fields[ITEM_COLUMN]);
+    put_name(report, ERR_CONSTRAINT, fields[ITEM_CONSTRAINT]);
 out:
     return st;
 }
@@ -212,11 +220,11 @@ static const char *error_field(const struct err *e, enum pl_item item)
                                   [ITEM_MESSAGE] = err_text(e, ERR_MESSAGE),
                                   [ITEM_DETAIL] = err_text(e, ERR_DETAIL),
                                   [ITEM_HINT] = err_text(e, ERR_HINT),
-                                  [ITEM_COLUMN] = e->column,
-                                  [ITEM_CONSTRAINT] = e->constraint,
+                                  [ITEM_COLUMN] = err_text(e, ERR_COLUMN),
+                                  [ITEM_CONSTRAINT] = err_text(e, ERR_CONSTRAINT),
                                   [ITEM_DATATYPE] = err_text(e, ERR_DATATYPE),
-                                  [ITEM_TABLE] = e->table,
-                                  [ITEM_SCHEMA] = e->schema,
+                                  [ITEM_TABLE] = err_text(e, ERR_TABLE),
+                                  [ITEM_SCHEMA] = err_text(e, ERR_SCHEMA),
                                   [ITEM_ERROR_CONTEXT] = err_text(e, ERR_CONTEXT)};
 
     return fields[item];

@@ -24,8 +24,9 @@ struct pl_request {
     bool (*is_used)(void *variables_arg, unsigned slot); /* valid once it is planned */
     /* Keeps a reference to the plan between executions; NULL: the plan is used once. */
     struct prepared **plan;
-    struct arena *mem; /* for column descriptions */
-    bool dynamic;      /* it comes from EXECUTE */
+    struct arena *mem;  /* for column descriptions */
+    bool dynamic;       /* it comes from EXECUTE */
+    bool pins_literals; /* it reads its dates once, as PL/pgSQL does and a SQL function does not */
 };
 
 /* Receives the result of a statement. */

@@ -78,6 +78,8 @@ void cache_release(struct pl_cache *cache, struct pl_cached *entry);
 void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type);
 /* Stored rows may violate a domain that has a NOT VALID check, and must still be assignable. */
 bool domain_is_unvalidated(const struct catalog *c, uint32_t domain);
+/* Returns the columns of a row type with their domains. NULL, without *out_n, if it is gone. */
+const struct column *frame_columns(struct pl_frame *f, uint32_t relation, size_t *out_n);
 /* Checks the value of a row's field against its domain. */
 enum status frame_check_field(struct pl_frame *f, struct type_decl decl, const struct datum *value,
                               struct err *err) MRD_CHECKED;

@@ -132,6 +132,7 @@ static enum status prepare_static(struct statement *s, struct pl_sql *sql, struc
     s->request.values = f->values;
     s->request.n_values = f->program->n_variables;
     s->request.plan = &sql->plan;
+    s->request.pins_literals = f->program->language != LANGUAGE_SQL;
     return resolve_cursor(s, err);
 }
 

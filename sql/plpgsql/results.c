@@ -38,6 +38,34 @@ static enum status wrong_type(const char *message, enum sql_type type, enum sql_
 
 /* Values */
 
+/* Returns the declarations of the first n fields of the result. A view is bound once for all. */
+static const struct type_decl *output_decls(struct pl_frame *f, size_t n)
+{
+    const struct bind_options opts = {.catalog = f->host->catalog(f->host->arg)};
+    const struct function_def *def = f->object->function;
+    struct type_decl *decls = arena_zalloc(f->scratch, (n + 1) * sizeof *decls);
+    size_t n_columns = 0, i = 0;
+    const struct column *columns = frame_columns(f, def->result.rows_of, &n_columns);
+
+    for (size_t c = 0; c < n_columns && i < n; c++) {
+        if (!columns[c].hidden)
+            decls[i++] = decl_of_column(&columns[c]);
+    }
+    for (; def->result.rows_of == 0 && i < n; i++)
+        decls[i] = decl_of_output(&opts, def, i);
+    return decls;
+}
+
+/* The catalog does not keep the domains of a view. */
+static bool result_may_have_domains(const struct pl_frame *f)
+{
+    const struct catalog *c = f->host->catalog(f->host->arg);
+    uint32_t rows_of = f->object != NULL ? f->object->function->result.rows_of : 0;
+    const struct object *o = rows_of != 0 ? catalog_object_by_id(c, rows_of) : NULL;
+
+    return (o != NULL && o->view != NULL) || row_type_has_domain(c, result_type(f)->type);
+}
+
 /* Checks a result's fields against their domains. `from` are the columns of the query that it came
  * from. Without them, a NULL or a value that is older than a check may have the domain already. */
 static enum status check_outputs(struct pl_frame *f, const struct record_field *from,
@@ -46,10 +74,11 @@ static enum status check_outputs(struct pl_frame *f, const struct record_field *
     const struct catalog *c = f->host->catalog(f->host->arg);
     size_t n;
     const struct datum *values = frame_row_values(f, row, &n);
+    const struct type_decl *decls = output_decls(f, n);
     enum status st = ST_OK;
 
     for (size_t i = 0; st == ST_OK && i < n; i++) {
-        struct type_decl to = decl_of_output(c, f->object->function, i);
+        struct type_decl to = decls[i];
 
         if (to.domain != 0 &&
             (from != NULL ? from[i].decl.domain != to.domain
@@ -126,9 +155,7 @@ enum status exec_return(struct pl_frame *f, const struct pl_stmt *s, struct err 
             !f->call->routine->blank.null)
             value = f->call->routine->blank; /* a set has rows of NULLs instead */
         if (type_is_row(result_type(f)->type) && !value.null) {
-            bool is_cast =
-                value.type != result_type(f)->type &&
-                row_type_has_domain(f->host->catalog(f->host->arg), result_type(f)->type);
+            bool is_cast = value.type != result_type(f)->type && result_may_have_domains(f);
 
             TRY(conform_record(f, s, &value, err));
             if (is_cast)
@@ -176,6 +203,7 @@ struct query_result {
 static enum status check_columns(struct pl_sink *sink, struct record_field *columns, size_t n,
                                  struct err *err)
 {
+    const struct type_decl *decls;
     static const char message[] = "structure of query does not match function result type";
     struct query_result *r = (struct query_result *)sink;
     struct pl_frame *f = r->frame;
@@ -196,15 +224,14 @@ static enum status check_columns(struct pl_sink *sink, struct record_field *colu
     }
     if (n != r->n)
         return wrong_count(message, n, r->n, err);
+    decls = r->as_record ? output_decls(f, n) : NULL;
     for (size_t i = 0; i < n; i++) {
         enum sql_type from = columns[i].value.type, to = expected[i].value.type;
         uint32_t domain;
 
         if (from != to && (exact || cast_find(from, to, CAST_ASSIGNMENT) == NULL))
             return wrong_type(message, from, to, i, err);
-        domain = r->as_record
-                     ? decl_of_output(f->host->catalog(f->host->arg), f->object->function, i).domain
-                     : 0;
+        domain = decls != NULL ? decls[i].domain : 0;
         if (domain != 0 && domain != columns[i].decl.domain)
             r->unchecked = columns;
     }

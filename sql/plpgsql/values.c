@@ -253,16 +253,23 @@ enum status frame_check_field(struct pl_frame *f, struct type_decl decl, const s
     return st;
 }
 
+const struct column *frame_columns(struct pl_frame *f, uint32_t relation, size_t *out_n)
+{
+    const struct bind_options opts = {
+        .catalog = f->host->catalog(f->host->arg), .env = f->host->env, .mem = f->scratch};
+    const struct object *o = relation != 0 ? catalog_object_by_id(opts.catalog, relation) : NULL;
+
+    return o != NULL ? declared_columns(&opts, o, out_n) : NULL;
+}
+
 /* Checks the row of a query whose columns are `from`. A value that has its field's domain already
  * is not checked, so it may be older than a NOT VALID check, or the NULL of an outer join. */
 static enum status check_query_row(struct pl_frame *f, unsigned slot,
                                    const struct record_field *from, size_t n_from,
                                    const struct datum *row, struct err *err)
 {
-    const struct object *o =
-        catalog_object_by_id(f->host->catalog(f->host->arg), f->slots[slot].type.rows_of);
     size_t n = 0, i = 0;
-    const struct column *c = o != NULL ? object_columns(o, &n) : NULL;
+    const struct column *c = frame_columns(f, f->slots[slot].type.rows_of, &n);
     enum status st = ST_OK;
 
     for (; st == ST_OK && n > 0; n--, i += !c->hidden, c++) {
@@ -300,16 +307,33 @@ static uint64_t hash_declarations(const struct pl_slot *slot)
     return hash << 1;
 }
 
+/* The same for a record that has been assigned a value of a row type. */
+static void declare_as_row(struct pl_frame *f, struct pl_slot *slot, enum sql_type type)
+{
+    size_t n_columns = 0, n = 0;
+    const struct column *columns = frame_columns(f, type_user_id(type), &n_columns);
+    struct record_field *fields = arena_zalloc(f->scratch, (n_columns + 1) * sizeof *fields);
+
+    for (size_t i = 0; i < n_columns; i++) {
+        if (!columns[i].hidden)
+            fields[n++].decl = decl_of_column(&columns[i]);
+    }
+    if (f->values[slot - f->slots].null)
+        return;
+    (void)record_fields(&f->values[slot - f->slots], f->scratch, &n_columns); /* only how many */
+    if (n != n_columns) /* the type has changed since the value was made */
+        return;
+    declare_fields(f, slot, fields, n);
+    slot->signature ^= hash_declarations(slot);
+}
+
 /* Checks the target's field, or else all that are not NULL, against the domains of the row
  * type. A NULL in a whole row may come from an outer join, which no domain forbids. */
 static enum status check_fields(struct pl_frame *f, struct pl_target target,
                                 const struct datum *row, struct err *err)
 {
-    uint32_t id = f->slots[target.slot].type.rows_of;
-    const struct object *o =
-        id == 0 ? NULL : catalog_object_by_id(f->host->catalog(f->host->arg), id);
     size_t n = 0;
-    const struct column *c = o != NULL ? object_columns(o, &n) : NULL;
+    const struct column *c = frame_columns(f, f->slots[target.slot].type.rows_of, &n);
     struct record_place place;
     enum status st = ST_OK;
 
@@ -401,6 +425,7 @@ enum status frame_assign(struct pl_frame *f, struct pl_target target, struct dat
 {
     const struct pl_variable *v = f->program->variables[target.slot];
     const struct pl_type *type = &f->slots[target.slot].type;
+    enum sql_type given = value.type;
     enum status st = ST_OK;
 
     if (target.field != NULL)
@@ -427,6 +452,8 @@ enum status frame_assign(struct pl_frame *f, struct pl_target target, struct dat
         TRY(check_fields(f, target, &value, err));
     }
     TRY(frame_store(f, target.slot, &value, err));
+    if (type_is_composite(given) && has_loose_fields(&f->slots[target.slot]))
+        declare_as_row(f, &f->slots[target.slot], given);
 out:
     return st;
 }

@@ -115,7 +115,7 @@ static const struct bx **indexed_expressions(const struct bind_options *opts, co
 
 /* At a timestamp of its own. A table that is not there, or not yet, is passed over. n 0: all columns. */
 static enum status analyze(struct sql_database *db, const struct txn_patience *how, uint32_t table,
-                           const uint32_t *columns, size_t n, struct err *err)
+                           const uint32_t *columns, size_t n, bool *out_missing, struct err *err)
 {
     struct stats_gather_options o = {.memory = db->opts.statement_memory / 4};
     struct catalog *catalog = NULL;
@@ -131,6 +131,8 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
     arena_init(&mem, 0);
     TRY(catalog_cache_consistent(db->cache, db->opts.space, how, &txn, &catalog, err));
     t = catalog_table_by_id(catalog, table);
+    if (out_missing != NULL)
+        *out_missing = t == NULL;
     if (t == NULL || t->partitioning != NULL)
         goto out;
     places = arena_alloc(&mem, (t->n_columns + 1) * sizeof *places);
@@ -198,13 +200,20 @@ static enum status analyze_tree(struct session *s, const struct txn_patience *ho
                                 struct err *err)
 {
     uint32_t ids[CATALOG_COLUMNS_MAX];
+    bool missing = false;
     enum status st;
 
     if (!may_analyze(s, t))
         return ST_OK;
     TRY(column_ids(t, columns, ids, err));
-    if (t->partitioning == NULL)
-        return analyze(s->db, how, t->id, ids, columns->n, err);
+    if (t->partitioning == NULL) {
+        st = analyze(s->db, how, t->id, ids, columns->n, &missing, err);
+        if (missing && !catalog_is_temp(t->id))
+            session_notice(s, SQLSTATE_WARNING, "WARNING",
+                           "skipping \"%s\" --- analyze it after its creation has committed",
+                           t->name);
+        return st;
+    }
     for (size_t i = 0; i < t->partitioning->n; i++)
         TRY(analyze_tree(s, how, catalog_table_by_id(s->catalog, t->partitioning->items[i].table),
                          columns, err));
@@ -242,7 +251,7 @@ enum status session_analyze(struct session *s, const struct analyzed_list *table
         TRY(analyze_named(s, &how, &tables->items[i], err));
     for (size_t i = 0; tables->n == 0 && i < s->catalog->n_tables; i++) {
         if (may_analyze(s, s->catalog->tables[i]))
-            TRY(analyze(s->db, &how, s->catalog->tables[i]->id, NULL, 0, err));
+            TRY(analyze(s->db, &how, s->catalog->tables[i]->id, NULL, 0, NULL, err));
     }
     st = stats_cache_refresh(s->db->stats, &how, err);
 out:
@@ -304,7 +313,7 @@ static enum status look_around(struct sql_database *db, const bool *stop, struct
         TRY(keep_residency(db, catalog, catalog->tables[i], &how, err));
         if (!is_due(db, catalog->tables[i]->id))
             continue;
-        TRY(analyze(db, &how, catalog->tables[i]->id, NULL, 0, err));
+        TRY(analyze(db, &how, catalog->tables[i]->id, NULL, 0, NULL, err));
         any = true;
     }
     if (any)

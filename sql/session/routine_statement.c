@@ -86,6 +86,7 @@ static struct prepared *take_statement(struct session *s, const struct pl_reques
                       request->plan != NULL ? &s->routines.cached_bytes : &s->pool.held);
         arena_count(&p->ast_mem, SESSION_OBJECT_BYTES);
         p->text = request->text;
+        p->pins_literals = request->pins_literals;
         if (request->plan == NULL)
             return p;
         *request->plan = p;

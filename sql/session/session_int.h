@@ -93,6 +93,8 @@ struct prepared {
     size_t n_params;
     /* Resolves the variables of a function while one of its statements is planned; else NULL. */
     const struct bind_variables *variables;
+    bool pins_literals;              /* its later plans read literals as the first one did */
+    struct literal_pin *literal_pin; /* owned; NULL while it has no such literal */
 
     struct arena plan_mem;
     bool planned;

@@ -6,6 +6,7 @@
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/session/current_of.h"
+#include "sql/session/literal_pin.h"
 #include "sql/session/route_key.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
@@ -57,6 +58,7 @@ void prepared_fini(struct prepared *p)
 {
     past_query_free(p->past);
     route_key_free(p->route_key);
+    literal_pin_free(p->literal_pin);
     catalog_unref(p->catalog);
     arena_fini(&p->plan_mem);
     arena_fini(&p->ast_mem);
@@ -207,8 +209,15 @@ static enum status plan_first(struct session *s, struct prepared *p, struct err 
     return prepared_plan(s, p, s->catalog, err);
 }
 
-static enum status try_new(struct session *s, const char *name, const char *text,
-                           const enum sql_type *types, size_t n_types, struct prepared **out,
+/* What a statement is prepared from. */
+struct source {
+    const char *name, *text;
+    const enum sql_type *types;
+    size_t n_types;
+    const struct prepared *original; /* of a private copy; or NULL */
+};
+
+static enum status try_new(struct session *s, const struct source *from, struct prepared **out,
                            struct err *err)
 {
     struct prepared *p = xcalloc(1, sizeof *p);
@@ -217,10 +226,13 @@ static enum status try_new(struct session *s, const char *name, const char *text
 
     prepared_init(s, p, NULL, &s->kept);
     p->made = ++s->n_made;
-    TRY(keep_text(p, name, text, err));
+    p->pins_literals = true;
+    if (from->original != NULL)
+        literal_pin_share(from->original, p);
+    TRY(keep_text(p, from->name, from->text, err));
     session_route_named(s, p);
     TRY(parse_one(p, err));
-    alloc_params(p, types, n_types);
+    alloc_params(p, from->types, from->n_types);
     TRY(limit_memory(&p->ast_mem, err));
     TRY(session_check_state(s, p->stmt, err));
     if (stmt_is_planned(p->stmt) || inner_query(p->stmt, &inner)) {
@@ -247,15 +259,21 @@ out:
 }
 
 /* It waits for a schema change only if it turns out to be concerned. */
-enum status prepared_new(struct session *s, const char *name, const char *text,
-                         const enum sql_type *types, size_t n_types, struct prepared **out,
-                         struct err *err)
+static enum status prepare(struct session *s, const struct source *from, struct prepared **out,
+                           struct err *err)
 {
     enum status st;
 
     s->uncovered = false;
-    st = try_new(s, name, text, types, n_types, out, err);
-    return st != ST_OK && s->uncovered ? try_new(s, name, text, types, n_types, out, err) : st;
+    st = try_new(s, from, out, err);
+    return st != ST_OK && s->uncovered ? try_new(s, from, out, err) : st;
+}
+
+enum status prepared_new(struct session *s, const char *name, const char *text,
+                         const enum sql_type *types, size_t n_types, struct prepared **out,
+                         struct err *err)
+{
+    return prepare(s, &(struct source){name, text, types, n_types, NULL}, out, err);
 }
 
 /* A client that was told of the columns must not get others. */
@@ -287,7 +305,7 @@ enum status prepared_unshare(struct session *s, struct prepared **io, struct err
 
     if (!is_being_read(s, p))
         return ST_OK;
-    TRY(prepared_new(s, p->name, p->text, p->declared, p->n_params, &copy, err));
+    TRY(prepare(s, &(struct source){p->name, p->text, p->declared, p->n_params, p}, &copy, err));
     if (p->shown_types != NULL) {
         copy->shown_types = xcalloc(p->n_shown + 1, sizeof *copy->shown_types);
         memcpy(copy->shown_types, p->shown_types, p->n_shown * sizeof *copy->shown_types);
@@ -460,11 +478,14 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     const struct stmt *stmt = p->stmt;
     struct uses *watching;
     struct at_cursor found;
+    struct func_env pinned;
     enum status st = ST_OK;
 
     rights =
         (struct bind_rights){s->who.by, catalog, s->who.shown.role, s->who.shown.superuser, NULL};
     bind.rights = &rights;
+    if (p->literal_pin != NULL && literal_pin_use(s, p, catalog, &pinned))
+        params.literal_env = &pinned;
     bind.past_source = past_source_of_insert(s, p);
     p->planned = false;
     catalog_unref(p->catalog);
@@ -479,6 +500,8 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     TRY(bind_stmt(&bind, stmt, &p->bound, err));
     if (stmt != p->stmt)
         p->bound.dml->query->rtes[0]->current_of = found.row;
+    if (params.has_such_literal && p->pins_literals && p->literal_pin == NULL)
+        p->literal_pin = literal_pin_new(s);
     TRY(make_columns(p, err)); /* before views are inlined */
     TRY(plan_stmt(&opts, &p->bound, &p->plan, err));
     plan_choice_planned(&p->choice, &p->plan, values != NULL);

@@ -180,6 +180,8 @@ bool session_asks_temp(const struct session *s, const struct stmt *stmt)
     if (s->local == NULL)
         return false;
     if (stmt->kind == STMT_ALTER_TYPE) {
+        if (stmt->type->change == TYPE_ATTRIBUTES)
+            return true;
         domain = stmt->type->action;
         return domain != NULL &&
                (domain->kind == ALTER_ADD_CONSTRAINT || domain->kind == ALTER_SET_NOT_NULL ||

@@ -15,6 +15,8 @@
 #include "sql/types/env.h"
 #include "sql/types/numeric.h"
 #include "sql/types/record.h"
+#include "sql/types/text_rules.h"
+#include "sql/types/ts_wire.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 
@@ -252,7 +254,12 @@ enum status datum_from_text(enum sql_type t, struct bytes text, struct arena *me
     return datum_input(t, text, NULL, mem, out, err);
 }
 
-/* Returns the client's encoding if the binary form of the type is text that must be converted. */
+static bool has_words(enum sql_type t)
+{
+    return t == TYPE_TSVECTOR || t == TYPE_TSQUERY;
+}
+
+/* Returns the client's encoding if the binary form of the type has text that must be converted. */
 static const struct charset *wire_charset(enum sql_type t, const struct func_env *env)
 {
     if (env == NULL || env->style == NULL || !charset_converts(env->style->charset) ||
@@ -260,16 +267,17 @@ static const struct charset *wire_charset(enum sql_type t, const struct func_env
         return NULL;
     return t == TYPE_UNKNOWN || t == TYPE_TEXT || t == TYPE_VARCHAR || t == TYPE_BPCHAR ||
                    t == TYPE_NAME || t == TYPE_JSON || t == TYPE_JSONB || t == TYPE_JSONPATH ||
-                   t == TYPE_CITEXT || type_ops(t)->send == NULL
+                   t == TYPE_CITEXT || has_words(t) || type_ops(t)->send == NULL
                ? env->style->charset
                : NULL;
 }
 
-static enum status decode_wire(const struct charset *charset, struct bytes *io, struct arena *mem,
-                               struct err *err)
+static enum status decode_wire(enum sql_type t, const struct charset *charset, struct bytes *io,
+                               struct arena *mem, struct err *err)
 {
     struct buf text = {0};
-    enum status st = charset_decode(charset, *io, &text, err);
+    enum status st = has_words(t) ? ts_wire_decode(t, charset, *io, &text, err)
+                                  : charset_decode(charset, *io, &text, err);
 
     if (st == ST_OK && text.len > io->len)
         *io = arena_copy(mem, buf_bytes(&text));
@@ -297,7 +305,9 @@ void datum_send(const struct datum *d, const struct func_env *env, struct buf *o
         buf_put(out, text.ptr, text.len);
         arena_fini(&mem);
     }
-    if (charset != NULL)
+    if (charset != NULL && has_words(d->type))
+        ts_wire_encode(d->type, charset, out, start);
+    else if (charset != NULL)
         charset_encode_tail(charset, out, start);
 }
 
@@ -314,7 +324,7 @@ static enum status read_binary(void *arg)
     const struct charset *charset = wire_charset(t, r->in.env);
     struct bytes wire;
 
-    if (charset != NULL && decode_wire(charset, &r->in.text, r->in.mem, r->err) != ST_OK)
+    if (charset != NULL && decode_wire(t, charset, &r->in.text, r->in.mem, r->err) != ST_OK)
         return ST_REJECT;
     wire = r->in.text;
     if (type_is_array(t))
@@ -384,4 +394,9 @@ struct bytes text_trim(struct bytes t)
     while (t.len > 0 && isspace(t.ptr[t.len - 1]))
         t.len--;
     return t;
+}
+
+bool type_key_is_inexact(enum sql_type type)
+{
+    return type_ops(type)->key_inexact || (type == TYPE_TSQUERY && text_rules_are_dissected());
 }

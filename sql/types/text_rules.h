@@ -17,9 +17,11 @@ enum text_rules {
     TEXT_RULES_ORIGINAL = 1, /* those of releases 0.1.0 and 0.2.0 */
     TEXT_RULES_CORRECTED = 2,
     /* Adds collations, the classes and cases of regular expressions, and overloads by domain. */
-    TEXT_RULES_COLLATED = 3
+    TEXT_RULES_COLLATED = 3,
+    /* Adds PostgreSQL's choice of the groups of a match, and its comparison of tsquery. */
+    TEXT_RULES_DISSECTED = 4
 };
-#define TEXT_RULES_LATEST TEXT_RULES_COLLATED /* a thread begins with these */
+#define TEXT_RULES_LATEST TEXT_RULES_DISSECTED /* a thread begins with these */
 
 extern _Thread_local enum text_rules thread_text_rules;
 
@@ -36,6 +38,11 @@ static inline bool text_rules_are_corrected(void)
 static inline bool text_rules_are_collated(void)
 {
     return thread_text_rules >= TEXT_RULES_COLLATED;
+}
+
+static inline bool text_rules_are_dissected(void)
+{
+    return thread_text_rules >= TEXT_RULES_DISSECTED;
 }
 
 /* Sets this thread's rules, unless they are TEXT_RULES_NONE. Returns those that it had. */

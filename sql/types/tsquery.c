@@ -5,6 +5,8 @@
 #include "sql/types/tsquery.h"
 
 #include "base/text.h"
+#include "sql/types/legacy_crc.h"
+#include "sql/types/text_rules.h"
 #include "sql/types/tsvector.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
@@ -240,6 +242,73 @@ static enum status tsquery_receive(struct bytes wire, struct arena *mem, struct 
     return tsquery_make(q, mem, out, err);
 }
 
+/* Comparison. PostgreSQL ignores weights and :*, and orders words by a checksum. */
+
+static void put_sorted_node(struct buf *out, const struct tsquery *q)
+{
+    if (q->kind == TSQUERY_WORD) {
+        buf_put_u8(out, UINT8_MAX);
+        put_be(out, legacy_crc32(q->word) ^ INT32_MAX, 4); /* descending, as a signed number */
+        buf_put(out, q->word.ptr, q->word.len);
+        buf_put_u8(out, 0);
+        return;
+    }
+    buf_put_u8(out, (uint8_t)(TSQUERY_PHRASE - q->kind));
+    put_sorted_node(out, q->right);
+    if (q->left != NULL)
+        put_sorted_node(out, q->left);
+    if (q->kind == TSQUERY_PHRASE)
+        put_be(out, (uint64_t)(UINT16_MAX - q->distance), 2);
+}
+
+/* Returns a value whose bytes compare as the query does. Earlier text rules use the stored form. */
+static struct datum sorted_form(const struct datum *d, struct arena *mem)
+{
+    const struct tsquery *q = text_rules_are_dissected() ? tsquery_open(d->s, mem) : NULL;
+    struct buf out = {0};
+
+    if (q == NULL)
+        return *d;
+    buf_put(&out, d->s.ptr, HEADER_BYTES);
+    put_sorted_node(&out, q);
+    return (struct datum){.type = d->type, .s = buf_finish_bytes(&out, mem)};
+}
+
+static int tsquery_cmp(const struct datum *a, const struct datum *b)
+{
+    struct arena mem;
+    int order;
+
+    arena_init(&mem, 0);
+    order = bytes_cmp(sorted_form(a, &mem).s, sorted_form(b, &mem).s);
+    arena_fini(&mem);
+    return order;
+}
+
+static uint64_t tsquery_hash(const struct datum *d)
+{
+    struct arena mem;
+    struct datum sorted;
+    uint64_t hash;
+
+    arena_init(&mem, 0);
+    sorted = sorted_form(d, &mem);
+    hash = bytes_datum_hash(&sorted);
+    arena_fini(&mem);
+    return hash;
+}
+
+static void tsquery_put_key(struct buf *out, const struct datum *d, enum key_dir dir)
+{
+    struct arena mem;
+    struct datum sorted;
+
+    arena_init(&mem, 0);
+    sorted = sorted_form(d, &mem);
+    bytes_put_key(out, &sorted, dir);
+    arena_fini(&mem);
+}
+
 const struct type_ops type_tsquery = {
     .info = {TYPE_TSQUERY, "tsquery", 3615, -1, 'U'},
     .form = FORM_BYTES,
@@ -247,9 +316,9 @@ const struct type_ops type_tsquery = {
     .output = tsquery_out,
     .send = tsquery_send,
     .receive = tsquery_receive,
-    .cmp = bytes_datum_cmp,
-    .hash = bytes_datum_hash,
+    .cmp = tsquery_cmp,
+    .hash = tsquery_hash,
     .key_class = TYPE_TSQUERY,
-    .put_key = bytes_put_key,
+    .put_key = tsquery_put_key,
     .get_key = bytes_get_key,
 };

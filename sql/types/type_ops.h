@@ -85,6 +85,9 @@ struct type_ops {
                                 struct datum *value, struct err *err);
 };
 
+/* Returns key_inexact as it is under the text rules in force. */
+bool type_key_is_inexact(enum sql_type type);
+
 extern const struct type_ops *const type_table[TYPE_COUNT];
 
 static inline const struct type_ops *type_ops(enum sql_type t)

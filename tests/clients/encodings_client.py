@@ -61,6 +61,14 @@ def results():
                       binary=True).pgresult
     check([raw.get_value(0, i) for i in range(3)],
           [b'\x01"\xe9"', b"s\xfc\xdf", b"\0\0\0\1\0\0\0\x19\0\0\0\1\xe9"])
+    query = "SELECT 'é:200 ü'::tsvector, 'é:* <200> !ü'::tsquery"
+    raw = win.execute(query, binary=True).pgresult
+    values = [raw.get_value(0, i) for i in range(2)]
+    check(values, [b"\0\0\0\2\xe9\0\0\1\0\xc8\xfc\0\0\0",
+                   b"\0\0\0\4\2\4\0\xc8\2\1\1\0\0\xfc\0\1\0\1\xe9\0"])
+    back = win.pgconn.exec_params(b"SELECT $1::tsvector, $2::tsquery", values, None, [1, 1])
+    check([back.get_value(0, i) for i in range(2)],
+          [b"'\xe9':200 '\xfc'", b"'\xe9':* <200> !'\xfc'"])
     with win.transaction(), win.cursor("zeiger_ä") as cursor:
         check(cursor.execute("SELECT 'é'").fetchone(), ("é",))
 

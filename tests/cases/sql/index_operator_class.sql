@@ -13,5 +13,12 @@ CREATE INDEX ON oc (t array_ops);
 CREATE UNIQUE INDEX ON oc (t bpchar_ops);
 CREATE TABLE oc_parts (t text) PARTITION BY LIST (t bpchar_ops);
 CREATE TABLE oc_ranges (t text) PARTITION BY RANGE (t text_pattern_ops);
-DROP TABLE IF EXISTS oc, oc_parts, oc_ranges;
+-- PostgreSQL keeps the class, and with it the equality of text.
+CREATE EXTENSION citext;
+CREATE TABLE oc_unique (t text);
+CREATE UNIQUE INDEX ON oc_unique (t text_pattern_ops);
+ALTER TABLE oc_unique ALTER t TYPE varchar;
+ALTER TABLE oc_unique ALTER t TYPE citext;
+DROP TABLE IF EXISTS oc, oc_parts, oc_ranges, oc_unique;
 DROP TYPE oc_mood;
+DROP EXTENSION citext;

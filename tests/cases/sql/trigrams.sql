@@ -16,6 +16,7 @@ SELECT id FROM files WHERE name LIKE '%a\\b\\%' OR name LIKE 'ab' ORDER BY id;
 SELECT count(*) FROM files WHERE name LIKE '%e\_1%';
 SELECT count(*) FROM files WHERE ns = 2;
 SELECT similarity('word', 'two Words'), similarity('', ''), show_trgm('a, Cat cat 9');
+SELECT show_trgm('é aéb Привет x1');
 SELECT id, name <-> 'report.pdf' FROM files WHERE name % 'report.pdf' OR name = 'ab' ORDER BY id;
 SET pg_trgm.similarity_threshold = 0.1;
 SELECT show_limit(), count(*) FROM files WHERE 'file c4ca' OPERATOR(public.%) name;

@@ -161,11 +161,11 @@ static void put_report(struct wire *w, char type, const char *severity, const st
     put_field(w, 'H', err_text(err, ERR_HINT));
     put_number_field(w, 'P', err->position);
     put_field(w, 'W', err_text(err, ERR_CONTEXT));
-    put_field(w, 's', err->schema);
-    put_field(w, 't', err->table);
-    put_field(w, 'c', err->column);
+    put_field(w, 's', err_text(err, ERR_SCHEMA));
+    put_field(w, 't', err_text(err, ERR_TABLE));
+    put_field(w, 'c', err_text(err, ERR_COLUMN));
     put_field(w, 'd', err_text(err, ERR_DATATYPE));
-    put_field(w, 'n', err->constraint);
+    put_field(w, 'n', err_text(err, ERR_CONSTRAINT));
     put_field(w, 'F', slash == NULL ? err->file : slash + 1);
     put_number_field(w, 'L', err->line);
     put_field(w, 'R', routine(err));

@@ -1,0 +1,34 @@
+-- A prepared statement reads its literals once, and again when one of its relations changes.
+CREATE TABLE pl_t (a int);
+INSERT INTO pl_t VALUES (1);
+SET datestyle = 'iso, mdy';
+SET timezone = 'UTC';
+PREPARE pl_dates AS SELECT '01/02/2020'::date, '{01/02/2020}'::date[], '[01/02/2020,)'::daterange FROM pl_t;
+PREPARE pl_zone(int) AS SELECT '2020-01-01'::timestamptz, '2020-01-01'::date::timestamptz, $1;
+PREPARE pl_interval AS SELECT extract(epoch FROM '-1 2:00'::interval);
+PREPARE pl_now AS SELECT 'now'::timestamptz < now();
+CREATE FUNCTION pl_cached() RETURNS date LANGUAGE plpgsql AS $$BEGIN RETURN '01/02/2020'::date; END$$;
+CREATE FUNCTION pl_anew() RETURNS date LANGUAGE sql AS $$SELECT 1; SELECT '01/02/2020'::date$$;
+SELECT pl_cached(), pl_anew();
+SET datestyle = 'iso, dmy';
+SET timezone = 'Asia/Tokyo';
+SET intervalstyle = sql_standard;
+EXECUTE pl_dates;
+EXECUTE pl_zone(1);
+EXECUTE pl_interval;
+EXECUTE pl_now;
+SELECT pl_cached(), pl_anew();
+ALTER TABLE pl_t ADD b int;
+EXECUTE pl_dates;
+-- A parameter obeys its domain even if it is never evaluated.
+CREATE DOMAIN pl_positive AS int NOT NULL CHECK (VALUE > 0);
+PREPARE pl_unused(pl_positive) AS SELECT 1;
+PREPARE pl_unreached(pl_positive[]) AS SELECT $1 WHERE false;
+EXECUTE pl_unused(1);
+EXECUTE pl_unused(-1);
+EXECUTE pl_unused(NULL);
+EXECUTE pl_unreached('{1,-1}');
+DEALLOCATE ALL;
+DROP DOMAIN pl_positive;
+DROP FUNCTION pl_cached, pl_anew;
+DROP TABLE pl_t;
