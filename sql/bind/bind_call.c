@@ -101,7 +101,6 @@ enum status bind_sorts(struct binder *b, struct block *k, const struct sort_list
         TRY(bind_expr(b, k, s->expr, &order[i].key, err));
         TRY(settle_unknown(b, order[i].key, &order[i].key, err));
         TRY(need_order(order[i].key->type, err));
-        TRY(bind_ctid_order(b, order[i].key, err));
         order[i].desc = s->desc;
         order[i].nulls_first = s->nulls == NULLS_DEFAULT ? s->desc : s->nulls == NULLS_FIRST;
     }
@@ -170,8 +169,6 @@ enum status bind_agg_call(struct binder *b, const struct expr *e, struct bx **ar
         else if (type_user_id(args[i]->type) == 0) /* any enum will do */
             TRY(coerce(b, args[i], agg->args[i], CAST_IMPLICIT, &args[i], err));
     }
-    if (f->args.n == 1 && (strcmp(f->name, "min") == 0 || strcmp(f->name, "max") == 0))
-        TRY(bind_ctid_order(b, args[0], err));
     /* min and max of a type that has no variant of its own give back the type that went in. */
     *out_type = agg->result == FUNC_ANY && f->args.n > 0 ? args[0]->type
                 : f->args.n > 0                          ? agg_type(agg, args[0]->type)

@@ -219,10 +219,6 @@ enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err)
     size_t n_parts;
     enum status st = ST_OK;
 
-    if (equal->kind == BX_FUNC && equal->func.n == 2 && is_ctid(equal->func.args[1]) &&
-        equal->func.func->cmp != CMP_NONE && equal->func.func->cmp != CMP_EQ &&
-        equal->func.func->cmp != CMP_NE)
-        return bind_ctid_order(b, equal->func.args[0], err);
     if (equal->kind != BX_FUNC || equal->func.func->cmp != CMP_EQ) {
         bind_ctid_list(b, io);
         return ST_OK;
@@ -280,28 +276,4 @@ void bind_ctid_note(struct query *q, const struct bx *cond)
     } else if (cond->kind == BX_SUBQUERY) {
         note_subquery(q, cond->subquery);
     }
-}
-
-static bool has_ascending_keys(const struct table *t)
-{
-    const struct column *first = &t->columns[t->indexes[0].parts[0].column];
-
-    return first->hidden || first->identity != IDENTITY_NONE ||
-           (first->default_sql != NULL && strncmp(first->default_sql, "nextval(", 8) == 0);
-}
-
-/* Programs take the least ctid for the oldest row, but it follows the primary key. */
-enum status bind_ctid_order(const struct binder *b, const struct bx *e, struct err *err)
-{
-    const struct table *t =
-        is_ctid(e) ? catalog_table_by_id(b->opts->catalog, (uint32_t)e->func.args[0]->konst.i)
-                   : NULL;
-
-    if (t == NULL || has_ascending_keys(t))
-        return ST_OK;
-    (void)reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                    "the order of ctid is not supported for table \"%s\"", t->name);
-    return err == NULL ? ST_REJECT
-                       : err_hint(err, "Rows are stored by primary key, not in the order of their "
-                                       "insertion. Compare the key, or a timestamp column.");
 }

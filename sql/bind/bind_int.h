@@ -213,9 +213,6 @@ enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err) 
 void bind_ctid_list(struct binder *b, struct bx **io);
 /* Sets rte.by_ctid for the tables of q whose ctid this WHERE condition equates with something. */
 void bind_ctid_note(struct query *q, const struct bx *cond);
-/* 0A000 if `e` is a ctid whose order is not the one in which the rows were inserted. */
-enum status bind_ctid_order(const struct binder *b, const struct bx *e,
-                            struct err *err) MRD_CHECKED;
 
 /* bind_published.c: 55000 as publication_check_identity(), also for the target's partitions. */
 enum status bind_check_published(const struct binder *b, const struct dml *d,

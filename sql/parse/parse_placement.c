@@ -111,7 +111,7 @@ static bool is_index_option(const char *method, const char *name)
         if (strcmp(method, options[i][0]) == 0 && strcmp(name, options[i][1]) == 0)
             return true;
     }
-    return strcmp(name, OPTION_CREATED_WITH_TABLE) == 0;
+    return strcmp(name, OPTION_CREATED_WITH_TABLE) == 0 || strcmp(name, OPTION_TIME_ZONE) == 0;
 }
 
 void check_index_options(struct parser *p, const char *method, struct table_options options)
