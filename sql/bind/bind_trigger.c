@@ -1,6 +1,7 @@
 /* Triggers in the binder: their conditions, their transition tables, and views as targets. */
 #include <stdlib.h>
 
+#include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/refs.h"
@@ -208,14 +209,16 @@ out:
 static void add_events(const struct bind_options *opts, const struct trigger *t,
                        struct bound_triggers *io)
 {
+    const struct object *function;
+
     io->old_tables |= t->old_table != NULL ? t->events : 0;
     io->new_tables |= t->new_table != NULL ? t->events : 0;
     if (!t->for_each_row || t->timing != TRIGGER_BEFORE)
         return;
     io->before_row |= t->events;
-    if (t->function != 0 &&
-        routine_may_query(opts->catalog, catalog_object_by_id(opts->catalog, t->function),
-                          opts->mem))
+    /* Another session may have dropped the function of a temporary table's trigger. */
+    function = t->function != 0 ? catalog_object_by_id(opts->catalog, t->function) : NULL;
+    if (function != NULL && routine_may_query(opts->catalog, function, opts->mem))
         io->before_row_queries |= t->events;
 }
 
@@ -367,6 +370,7 @@ bool view_has_instead(const struct catalog *c, const struct object *view, enum d
 enum status bind_instead_target(struct binder *b, struct block *k, const struct qual_name *name,
                                 const char *alias, unsigned rights, struct dml *d, struct err *err)
 {
+    struct table *declared;
     struct rte *r;
     enum status st;
 
@@ -374,7 +378,8 @@ enum status bind_instead_target(struct binder *b, struct block *k, const struct 
     TRY(bind_note_change(b, &(struct bind_change){r->object, r, rights, NULL, NULL}, name->pos,
                          err));
     d->instead = true;
-    d->table = table_of(b->opts->catalog, r->object, b->mem);
+    d->table = declared = ARENA_COPY(b->mem, table_of(b->opts->catalog, r->object, b->mem), 1, 0);
+    declared->columns = view_declared_columns(b->opts, r->object);
     d->name = name->name;
     d->query = k->query;
     d->new_slot = query_slots(k->query, r->n_columns);
@@ -384,6 +389,8 @@ enum status bind_instead_target(struct binder *b, struct block *k, const struct 
         r->want[d->n_columns] = true;
     }
     scope_add_rte(b, k, r);
+    if (d->kind != DML_DELETE)
+        TRY(bind_column_domains(b->opts, d->table, &d->rules, err));
 out:
     return st;
 }

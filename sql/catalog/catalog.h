@@ -131,6 +131,8 @@ struct index {
     bool partial; /* only rows whose computed column `where` is true have an entry */
     uint16_t where;
     uint8_t classes[CATALOG_KEY_PARTS_MAX]; /* enum term_class of each part */
+    /* Of a unique index: bit i is set if part i names another class of strings than the default. */
+    uint32_t classed_parts;
     /* Of a partitioned table: its first id. The indexes of partitions name it in `parent_link`. */
     uint32_t link;
     uint32_t parent_link; /* 0: it is not attached */
@@ -161,7 +163,9 @@ struct constraint {
     uint32_t id; /* from the same counter as those of indexes */
     const char *name;
     enum constraint_kind kind;
-    bool not_valid;                    /* rows that were there before it may break it */
+    bool not_valid; /* rows that were there before it may break it */
+    bool
+        is_tentative; /* with not_valid: a foreign key with an action that its job may yet remove */
     const char *check_sql;             /* CHECK: the condition, with the columns' bare names */
     const struct foreign_key *foreign; /* FOREIGN_KEY */
     uint32_t parent_id; /* of the constraint that a partition has inherited it from; or 0 */

@@ -16,8 +16,8 @@ enum { FORMAT_AFTER_BUILTIN = 4 }; /* laid out as FORMAT_OWNED */
  * new comes without a new format; it is written only where there are any. An unknown tag is an error: what it says must be obeyed.
  */
 enum { TABLE_PLAIN = 1, TABLE_SECTIONS = 2 };
-enum { CONSTRAINT_NOT_VALID = 0x80 }; /* beside its kind */
-enum {                                /* beside how it matches */
+enum { CONSTRAINT_TENTATIVE = 0x40, CONSTRAINT_NOT_VALID = 0x80 }; /* beside its kind */
+enum {                                                             /* beside how it matches */
        FOREIGN_INTERLEAVED = 0x20,
        FOREIGN_DEFERRABLE = 0x40,
        FOREIGN_DEFERRED = 0x80
@@ -43,8 +43,9 @@ enum section {
     SECTION_INHERITED_REFERENCE = 37,
     SECTION_FOREIGN_KEYS_OFF = 38, /* empty */
     SECTION_ROW_SECURITY = 44,
-    SECTION_INVERTED = 50, /* an index, and the class of each part */
-    SECTION_CHANGES = 15,  /* empty */
+    SECTION_INVERTED = 50,      /* an index, and the class of each part */
+    SECTION_CLASSED_PARTS = 51, /* an index, and its classed_parts */
+    SECTION_CHANGES = 15,       /* empty */
     SECTION_REPLICATION = 16,
     SECTION_CACHE_LEASE = 18
 };
@@ -236,7 +237,8 @@ static void encode_constraint(struct buf *out, const struct constraint *k)
 {
     buf_put_varint(out, k->id);
     put_string(out, k->name);
-    buf_put_u8(out, (uint8_t)(k->kind | (k->not_valid ? CONSTRAINT_NOT_VALID : 0)));
+    buf_put_u8(out, (uint8_t)(k->kind | (k->not_valid ? CONSTRAINT_NOT_VALID : 0) |
+                              (k->not_valid && k->is_tentative ? CONSTRAINT_TENTATIVE : 0)));
     if (k->kind == CONSTRAINT_CHECK)
         put_string(out, k->check_sql);
     else
@@ -282,6 +284,13 @@ static void encode_index_sections(struct buf *out, const struct table *t)
         buf_put_varint(&content, t->indexes[i].id);
         buf_put(&content, t->indexes[i].classes, t->indexes[i].n_parts);
         put_section(out, SECTION_INVERTED, &content);
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (t->indexes[i].classed_parts == 0)
+            continue;
+        buf_put_varint(&content, t->indexes[i].id);
+        buf_put_varint(&content, t->indexes[i].classed_parts);
+        put_section(out, SECTION_CLASSED_PARTS, &content);
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (!t->indexes[i].nulls_same)
@@ -599,7 +608,8 @@ static void decode_constraint(struct rd *r, struct arena *mem, struct table *t)
     k->name = rd_text(r, mem);
     kind = rd_u8(r);
     k->not_valid = (kind & CONSTRAINT_NOT_VALID) != 0;
-    kind = (uint8_t)(kind & ~CONSTRAINT_NOT_VALID);
+    k->is_tentative = (kind & CONSTRAINT_TENTATIVE) != 0;
+    kind = (uint8_t)(kind & ~(CONSTRAINT_NOT_VALID | CONSTRAINT_TENTATIVE));
     r->bad |= kind != CONSTRAINT_CHECK && kind != CONSTRAINT_FOREIGN_KEY;
     k->kind = kind == CONSTRAINT_FOREIGN_KEY ? CONSTRAINT_FOREIGN_KEY : CONSTRAINT_CHECK;
     if (k->kind == CONSTRAINT_CHECK)
@@ -698,6 +708,14 @@ static void decode_nulls_same(struct rd *r, const struct table *t)
 
     if (ix != NULL)
         ix->nulls_same = true;
+}
+
+static void decode_classed_parts(struct rd *r, const struct table *t)
+{
+    struct index *ix = get_index(r, t);
+
+    if (ix != NULL)
+        ix->classed_parts = (uint32_t)rd_varint(r);
 }
 
 static void decode_inverted(struct rd *r, const struct table *t)
@@ -841,6 +859,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_deferrable(&content, t);
         else if (tag == SECTION_INVERTED)
             decode_inverted(&content, t);
+        else if (tag == SECTION_CLASSED_PARTS)
+            decode_classed_parts(&content, t);
         else if (tag == SECTION_NULLS_SAME)
             decode_nulls_same(&content, t);
         else if (tag == SECTION_INTERLEAVED)

@@ -4,7 +4,9 @@
  * taken out again.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/bind/stored_settings.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
@@ -13,6 +15,7 @@
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/parse/parse.h"
+#include "txn/admin/version.h"
 
 enum { SLICE_ROWS = 5000 };
 
@@ -101,6 +104,25 @@ bool ddl_job_can_verify(struct change *c, const struct table *t, const struct al
            !stored_reads_time_settings(bound);
 }
 
+/* The rows that an action deletes or changes would stay so if the job then removed the key. */
+static enum status withhold_actions(struct change *c, const struct table *t, struct err *err)
+{
+    const struct foreign_key *k = t->constraints[t->n_constraints - 1].foreign;
+    struct constraint *all;
+    struct table *copy;
+
+    if (k == NULL || (!fk_action_writes(k->on_delete) && !fk_action_writes(k->on_update)) ||
+        !version_allows(txn_cluster_version(c->env->space), FEATURE_TENTATIVE_KEYS) ||
+        MUTATED(tentative_key_acts))
+        return ST_OK;
+    all = arena_alloc(c->mem, t->n_constraints * sizeof *all);
+    memcpy(all, t->constraints, t->n_constraints * sizeof *all);
+    all[t->n_constraints - 1].is_tentative = true;
+    copy = table_copy(c, t, 0);
+    copy->constraints = all;
+    return put_table(c, copy, err);
+}
+
 enum status ddl_verify_action(struct change *c, const void *stmt, struct err *err)
 {
     struct alter_table_stmt s = *(const struct alter_table_stmt *)stmt;
@@ -122,6 +144,7 @@ enum status ddl_verify_action(struct change *c, const void *stmt, struct err *er
         x.constraint.options.not_valid = true;
         s.actions = &x;
         TRY(ddl_alter_actions(c, t, &s, NULL, err));
+        TRY(withhold_actions(c, ddl_latest(c, t), err));
         t = ddl_latest(c, t);
         k = &t->constraints[t->n_constraints - 1];
         return make_job(c, t, TARGET_NEW, k->id, k->name, err);

@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "sql/catalog/partition_image.h"
+#include "sql/exec/exec_checksum.h"
 #include "sql/exec/exec_dml_stepwise.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_int.h"
@@ -154,12 +155,8 @@ static bool inserts_row_by_row(const struct node *n)
 
 static struct trigger_target target_of(struct node *n, const struct dml *d)
 {
-    return (struct trigger_target){.run = n->run,
-                                   .triggers = d->triggers,
-                                   .assigned = d->assigned,
-                                   .mem = n->row_mem,
-                                   .check_changed = check_changed,
-                                   .arg = n};
+    return (struct trigger_target){n->run,      d->triggers, &d->rules,     d->table->places,
+                                   d->assigned, n->row_mem,  check_changed, n};
 }
 
 /* Triggers and foreign keys know a partition's rows as its own descriptor has them. */
@@ -210,6 +207,8 @@ static enum status show_returning(struct node *n, const struct datum *row, struc
 
     if (row != dml_target_row(n))
         memmove(dml_target_row(n), row, dml_of(n)->table->n_columns * sizeof *row);
+    if (q->rtes[0]->marks_rows && dml_of(n)->kind != DML_DELETE)
+        checksum_written_row(n, q->rtes[0]);
     for (size_t i = 0; i < q->n_targets; i++) {
         enum status st = bx_eval(q->targets[i], &ev, &n->frame->slots[q->out_slot + i], err);
 
@@ -569,6 +568,8 @@ static enum status updated_conflict(struct node *n, struct bytes old_key, struct
 
     TRY(row_decode(t, &t->indexes[0], old_key, old_value, d->query->rtes[0]->want, old, n->row_mem,
                    err));
+    if (d->query->rtes[0]->marks_rows)
+        checksum_stored_row(n, d->query->rtes[0], old_value);
     TRY(policies_check(n, CHECK_CONFLICT, old, err));
     TRY(check_in_views(n, err));
     TRY(rules_compute(&rules, old, err));
@@ -640,17 +641,12 @@ static bool is_blind(const struct node *n)
            (level == TXN_SERIALIZABLE || (level == TXN_READ_COMMITTED && !n->run->o.in_block));
 }
 
-static bool is_arbiter(const struct dml *d, const struct index *ix)
-{
-    return d->arbiters == 0 || (d->arbiters >> (ix - d->table->indexes) & 1) != 0;
-}
-
 /* An arbiter before the deferrable one may have told already. */
 static enum status check_arbiters(const struct dml *d, const struct write_conflict *c,
                                   struct err *err)
 {
     if (d->late_arbiter == NULL ||
-        (c->index != NULL && c->index < d->late_arbiter && is_arbiter(d, c->index)))
+        (c->index != NULL && c->index < d->late_arbiter && dml_is_arbiter(d, c->index)))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "ON CONFLICT does not support deferrable unique constraints as arbiters");
@@ -694,14 +690,14 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
         TRY(lock_rows_first(n, &w, &row, 1, n->row_mem, err));
     TRY(write_find_conflict(&w, row, d->arbiters, d->conflict == CONFLICT_UPDATE, &conflict, err));
     TRY(check_arbiters(d, &conflict, err));
-    if (conflict.index == NULL || !is_arbiter(d, conflict.index))
+    if (conflict.index == NULL || !dml_is_arbiter(d, conflict.index))
         TRY(require_complete(n, row, err));
     if (conflict.index == NULL) {
         TRY(write_insert(&w, row, err));
         TRY(note_change(n, NULL, row, err));
         TRY(check_views(n, row, err));
         memcpy(dml_target_row(n), row, d->table->n_columns * sizeof *row);
-    } else if (d->conflict != CONFLICT_NONE && is_arbiter(d, conflict.index)) {
+    } else if (d->conflict != CONFLICT_NONE && dml_is_arbiter(d, conflict.index)) {
         *out_done = false;
         TRY(check_shown(n, &conflict, err));
         if (d->conflict == CONFLICT_UPDATE)
@@ -963,7 +959,7 @@ static enum status queue_updated_keys(struct node *n, const struct datum *row, s
     bool updates;
     enum status st = write_find_conflict(&w, row, d->arbiters, true, &c, err);
 
-    if (st != ST_OK || c.index == NULL || !is_arbiter(d, c.index))
+    if (st != ST_OK || c.index == NULL || !dml_is_arbiter(d, c.index))
         return st;
     memcpy(n->frame->slots + d->new_slot, row, d->table->n_columns * sizeof *row);
     if (updated_conflict(n, c.row_key, c.row_value, fresh, &updates, &ignored) == ST_OK && updates)
@@ -1072,12 +1068,6 @@ enum status dml_touch(struct node *n, const struct datum *row, bool *out_first, 
     for (size_t i = 0; n->dml.router == NULL && i < width; i++)
         key[i] = row[pk->parts[i].column];
     return row_map_add_new(&n->dml.touched, key, out_first, err);
-}
-
-void keep_datums(struct datum *to, const struct datum *from, size_t n, struct arena *mem)
-{
-    for (size_t i = 0; i < n; i++)
-        to[i] = from[i].null ? from[i] : datum_copy(&from[i], mem);
 }
 
 /* Keeps old row and, for UPDATE, new row of everything that the path meets; and of the relations joined to it what

@@ -318,8 +318,11 @@ static enum status make_target(struct foreign *f, const struct event *e,
             is_set(l->foreign, e->fresh == NULL, i);
     TRY(rules_of(f, triggers->table, &rules, err));
     triggers_add_generated(triggers, rules, assigned);
-    *out = (struct trigger_target){
-        .run = f->e.run, .triggers = triggers, .assigned = assigned, .mem = f->e.row_mem};
+    *out = (struct trigger_target){.run = f->e.run,
+                                   .triggers = triggers,
+                                   .rules = rules,
+                                   .assigned = assigned,
+                                   .mem = f->e.row_mem};
 out:
     return st;
 }
@@ -563,6 +566,17 @@ static void add_trigger_depth(const struct foreign *f, int levels)
         ((struct func_env *)(uintptr_t)f->e.env)->trigger_depth += levels;
 }
 
+static enum status check_not_tentative(const struct link *l, struct err *err)
+{
+    if (!l->constraint->not_valid || !l->constraint->is_tentative)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                  "foreign key \"%s\" cannot change rows of table \"%s\" while it is being added",
+                  l->constraint->name, l->child->name);
+    return err_hint(err, "Retry when the job that validates it has ended. A key that is added NOT "
+                         "VALID and then validated acts at once.");
+}
+
 enum status settle_parent(struct foreign *f, const struct event *e, struct err *err)
 {
     enum fk_action action = event_action(e);
@@ -578,6 +592,7 @@ enum status settle_parent(struct foreign *f, const struct event *e, struct err *
     TRY(begin_triggers(f, e, &a, err));
     TRY(children_find(f, e, &children, err));
     if (children.n > 0) {
+        TRY(check_not_tentative(e->link, err));
         TRY(publication_check_identity(f->e.catalog, e->link->child, published, err));
         TRY(change_children(f, e, &children, &a, err));
     }

@@ -210,7 +210,7 @@ static enum status type_of(FUNC_ARGS)
         .call = reset_statements                                                                   \
     }
 
-/* The same seed gives the same numbers again, though not those of PostgreSQL. */
+/* The same seed gives the numbers that it gives in PostgreSQL. */
 static enum status set_seed(FUNC_ARGS)
 {
     FUNC_UNUSED;
@@ -220,7 +220,7 @@ static enum status set_seed(FUNC_ARGS)
     if (env->rng == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "setseed() is not allowed here");
-    rng_seed(env->rng, (uint64_t)(int64_t)ldexp(args[0].d, 62));
+    rng_seed(env->rng, (uint64_t)(int64_t)(args[0].d * (ldexp(1, 52) - 1)));
     if (env->catalog != NULL && env->catalog->seeded != NULL)
         *env->catalog->seeded = true;
     return func_put_text(bytes_str(""), out);

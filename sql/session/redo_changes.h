@@ -13,6 +13,13 @@
 
 #include "sql/session/session_int.h"
 
+/* As session_may_begin_again(), but the block may have set savepoints, as drivers do.
+ * session_begin_again() sets them again. */
+static inline bool redo_is_first(const struct session *s)
+{
+    return s->state == SESSION_IN_TXN && !s->touched && !s->named;
+}
+
 /* These two enclose each statement without a plan. The second takes what the first has returned,
  * and `st` is the statement's outcome. */
 struct redo_mark {

@@ -16,6 +16,7 @@
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
+#include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -383,28 +384,12 @@ out:
     return st;
 }
 
-/* As session_may_begin_again(), but the block may have set savepoints, as drivers do. */
-static bool is_first_in_block(const struct session *s)
-{
-    return s->state == SESSION_IN_TXN && !s->touched && !s->named;
-}
-
-static enum status restart_block(struct session *s, struct err *err)
-{
-    enum status st = session_begin_again(s, err);
-
-    for (size_t i = 0; st == ST_OK && i < s->n_savepoints; i++)
-        (void)txn_savepoint(s->txn); /* it has the number that it had */
-    s->own_sequences.has_savepoint = s->n_savepoints > 0;
-    return st;
-}
-
 static enum status attempt_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                                     int attempt, struct err *err)
 {
     enum status st;
 
-    txn_set_repeatable(s->txn, is_first_in_block(s) && attempt < TABLE_REPEATS_MAX);
+    txn_set_repeatable(s->txn, redo_is_first(s) && attempt < TABLE_REPEATS_MAX);
     st = try_in_block(s, env, stmt, err);
     txn_set_repeatable(s->txn, false);
     return st;
@@ -415,12 +400,12 @@ static enum status change_in_block(struct session *s, struct ddl_env *env, const
 {
     enum status st = attempt_in_block(s, env, stmt, 0, err);
 
-    for (int i = 1, n_waits = 0; is_first_in_block(s) && i < AUTOCOMMIT_TRIES; i++) {
+    for (int i = 1, n_waits = 0; redo_is_first(s) && i < AUTOCOMMIT_TRIES; i++) {
         bool is_busy = st == ST_REJECT && ddl_is_busy(env);
 
         if (st != ST_ABORT && !is_busy)
             break;
-        TRY(restart_block(s, err));
+        TRY(session_begin_again(s, err));
         if (is_busy)
             TRY(ddl_await_job(env, n_waits++, err));
         else
@@ -476,10 +461,10 @@ static enum status create_with_writes(struct session *s, struct ddl_env *env,
     env->deferred = &s->deferred;
     env->row_seq = &s->row_seq;
     TRY(temp ? session_change_temp(s, env, stmt, err) : change_in_block(s, env, stmt, err));
-    if (!*env->changed) /* another session has taken the name since the query began */
-        return err_set(
-            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-            "could not serialize access: the schema has changed since the statement began");
+    /* Another session has taken the name since the query began. It is too late to skip the query,
+     * and PostgreSQL fails too. */
+    if (!*env->changed)
+        return reject_relation_exists(stmt->create_as->name.name, 0, err);
     if (alone)
         TRY(session_commit(s, err));
 out:

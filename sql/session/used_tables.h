@@ -30,8 +30,8 @@ enum use_level {
 struct used {
     uint32_t id;
     enum use_level how;
-    bool is_linked;  /* it is not named, but reached through a foreign key */
-    bool is_altered; /* a schema change of the transaction has named it */
+    bool is_linked;         /* it is not named, but reached through a foreign key */
+    bool is_altered;        /* a schema change of the transaction has named it */
     uint16_t unused_rights; /* those that a write or lock is known not to need */
 };
 
