@@ -16,6 +16,7 @@
 #include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/terms.h"
+#include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_pace.h"
 #include "sql/ddl/ddl_writers.h"
@@ -492,6 +493,20 @@ static bool may_be_refused(const struct table *t, const struct index *ix)
     for (size_t i = 0; i < ix->n_parts; i++)
         computes |= t->columns[ix->parts[i].column].computed_sql != NULL;
     return computes || index_is_unique(ix);
+}
+
+enum status ddl_check_index_built(const struct change *c, const char *name, struct err *err)
+{
+    const struct index *ix;
+    const struct table *t = catalog_index(c->catalog, c->schema, name, &ix);
+
+    /* A block may be unable to wait, and need not if no row can make the build fail. */
+    if (t == NULL || ddl_index_counts(c, t, ix) || (c->env->txn != NULL && !may_be_refused(t, ix)))
+        return ST_OK;
+    ddl_note_busy(c->env, t->id);
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                  "index \"%s\" of table \"%s\" is being built", ix->name, t->name);
+    return err_hint(err, "Try again when its job has ended. Use SHOW JOBS to follow it.");
 }
 
 static enum status fill_in_change(struct change *c, const struct table *t, const struct index *ix,

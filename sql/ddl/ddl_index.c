@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
+#include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/reject.h"
@@ -188,6 +189,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
     if (s->name != NULL && name_taken(c, NULL, s->name)) {
         if (!s->if_not_exists)
             return reject_relation_exists(s->name, 0, err);
+        TRY(ddl_check_index_built(c, s->name, err));
         ddl_notice(c->env, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
                    "relation \"%s\" already exists, skipping", s->name);
         return ST_OK;
