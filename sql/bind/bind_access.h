@@ -25,5 +25,8 @@ struct relation_access {
 /* Visits the relations of bind_each_access(). */
 void bind_each_relation(const struct bound *b,
                         void (*fn)(void *arg, const struct relation_access *a), void *arg);
+/* Visits the temporary tables, which bind_each_access() leaves out. */
+void bind_each_temp_table(const struct bound *b, void (*fn)(void *arg, const struct object *o),
+                          void *arg);
 
 #endif

@@ -7,6 +7,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row_type.h"
+#include "sql/catalog/temp_guard.h"
 #include "sql/parse/collation.h"
 #include "sql/reject.h"
 #include "sql/types/array.h"
@@ -121,6 +122,24 @@ static enum status kept_names(const struct binder *b, const struct datum *array,
     return array_make(TYPE_ARRAY_OF(TEXT), &it.shape, &items, b->opts->env, b->mem, out, err);
 }
 
+/* Only a new literal counts: a change may also bind the definitions of temporary objects. */
+static void guard_relations(const struct binder *b, const struct expr *at, const struct datum *v)
+{
+    struct array_iter it;
+    struct datum item;
+
+    if (b->opts->env == NULL || (at->kind == EXPR_CONST && at->konst.stored))
+        return;
+    if (v->type == TYPE_REGCLASS)
+        temp_guard_note_oid(b->opts->env->path, v->i);
+    if (v->type != TYPE_ARRAY_OF(REGCLASS))
+        return;
+    for (array_open(v, &it); array_next(&it, b->mem, &item);) {
+        if (!item.null)
+            temp_guard_note_oid(b->opts->env->path, item.i);
+    }
+}
+
 /* 'name'::regclass and its like go on to mean their object, under any name. A relation that is named by itself is needed, too. */
 static enum status note_names(struct binder *b, const struct expr *at, const struct datum *v,
                               struct err *err)
@@ -132,6 +151,7 @@ static enum status note_names(struct binder *b, const struct expr *at, const str
     if (v->type == TYPE_REGROLE) /* a dump does not have the roles */
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "constant of the type regrole cannot be used here");
+    guard_relations(b, at, v);
     if (o != NULL && o->composite == NULL) {
         bind_note_use(b, (struct bind_use){.object = o, .name = at, .as_oid = true});
         return ST_OK;

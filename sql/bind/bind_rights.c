@@ -373,6 +373,19 @@ void bind_each_access(const struct bound *b,
     bind_each_right(b, NULL, 0, fn, arg);
 }
 
+void bind_each_temp_table(const struct bound *b, void (*fn)(void *arg, const struct object *o),
+                          void *arg)
+{
+    for (const struct bind_access *a = b->accesses; a != NULL; a = a->next) {
+        if (catalog_is_temp(a->object->id) && a->object->table != NULL)
+            fn(arg, a->object);
+    }
+    for (const struct routine *r = b->routines; r != NULL; r = r->next) {
+        for (size_t i = 0; i < r->n_steps; i++)
+            bind_each_temp_table(&r->steps[i].bound, fn, arg);
+    }
+}
+
 void bind_each_relation(const struct bound *b,
                         void (*fn)(void *arg, const struct relation_access *a), void *arg)
 {

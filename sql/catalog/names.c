@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/lost_temp.h"
+#include "sql/catalog/temp_guard.h"
 #include "sql/catalog/temp_pins.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
@@ -140,7 +141,8 @@ static const struct object *find(const struct catalog *c, const struct search_pa
         if (o == NULL && schema == CATALOG_TEMP && !type && lost_temp_named(c, name->name) != NULL)
             return NULL;
     }
-    return o;
+    return temp_guard_hides(path, name, type ? GUARDED_TYPE : GUARDED_RELATION, o != NULL) ? NULL
+                                                                                           : o;
 }
 
 const struct object *names_find(const struct catalog *c, const struct search_path *path,
@@ -196,7 +198,7 @@ const struct table *names_find_index(const struct catalog *c, const struct searc
 
         t = schema == 0 ? NULL : catalog_index(c, schema, name->name, out);
     }
-    return t;
+    return temp_guard_hides(path, name, GUARDED_INDEX, t != NULL) ? NULL : t;
 }
 
 enum status names_missing(const struct qual_name *name, struct err *err)
@@ -333,6 +335,7 @@ struct qual_name names_shown(const struct catalog *c, const struct search_path *
 {
     struct qual_name name = {.name = o->name};
 
+    path = temp_guard_lift(path); /* to show an object is not to use it */
     if (o->function != NULL ? !function_is_visible(c, path, o)
                             : o->schema != 0 && o->extension == NULL &&
                                   find(c, path, &name, object_is_type(o)) != o)

@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rules_in_force.h"
+#include "sql/catalog/temp_guard.h"
 #include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_extension.h"
@@ -179,6 +180,21 @@ out:
     return st;
 }
 
+/* A change of permanent objects must not take a name that means a temporary one for another's. */
+static enum status run_guarded(struct change *c, const struct order *o, struct err *err)
+{
+    struct temp_guard guard;
+    enum status st;
+
+    if (o->env->temp_id != NULL || o->env->temp_catalog == NULL)
+        return run_watched(c, o, err);
+    temp_guard_init(&guard, c->func_env.path, o->env->temp_catalog);
+    c->func_env.path = &guard.path;
+    st = run_watched(c, o, err);
+    c->func_env.path = guard.original;
+    return c->outdated ? st : temp_guard_check(&guard, st, err);
+}
+
 static enum status run_once(struct order *o, struct claims *claims, bool *out_outdated,
                             struct err *err)
 {
@@ -190,7 +206,7 @@ static enum status run_once(struct order *o, struct claims *claims, bool *out_ou
     arena_init(&mem, o->env->memory);
     c.watch = o->env->watch != NULL ? o->env->watch : &own_watch;
     TRY(open_change(&c, o->env, &c.earlier, err));
-    st = run_watched(&c, o, err);
+    st = run_guarded(&c, o, err);
     if (st == ST_OK && c.changed && claims != NULL)
         st = ddl_lock_changed(&c, err);
     o->unchanged = !c.changed;

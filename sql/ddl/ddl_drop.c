@@ -198,7 +198,7 @@ static enum status drop_type(struct drop_list *d, const struct qual_name *name, 
 static enum status drop_name(struct drop_list *d, const struct qual_name *name, struct err *err)
 {
     struct change *c = d->c;
-    const struct object *o = ddl_find(c, name);
+    const struct object *o = d->s->drop == DROP_SCHEMA ? NULL : ddl_find(c, name);
     const struct index *ix;
     enum status st = ddl_check_schema(c->catalog, name, err);
 

@@ -1,6 +1,7 @@
 /* Foreign keys: both tables know of them. */
 #include "base/check.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/temp_guard.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/reject.h"
@@ -240,6 +241,9 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
     if (def->name != NULL)
         TRY(ddl_constraint_name_free(b->t, def->name, err));
     TRY(names_check_usage(b->c->catalog, b->c->env->env->path, r->table.schema, err));
+    if (temp_guard_covers(b->c->env->env->path, &r->table))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                       "constraints on permanent tables may reference only permanent tables");
     TRY(find_parent(&m, err));
     if (catalog_is_temp(b->t->id) && !catalog_is_temp(m.parent->id))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,

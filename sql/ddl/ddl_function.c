@@ -7,6 +7,7 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/temp_guard.h"
 #include "sql/ddl/ddl_aggregate.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/plpgsql/plpgsql.h"
@@ -40,7 +41,7 @@ static enum status type_of_column(struct change *c, const struct ident_list *lik
     struct qual_name name = {.name = like->items[like->n - 2].name,
                              .schema = like->n > 2 ? like->items[like->n - 3].name : NULL};
     const char *column = like->items[like->n - 1].name;
-    const struct object *o = names_find(c->catalog, c->env->env->path, &name);
+    const struct object *o = names_find(c->catalog, temp_guard_lift(c->env->env->path), &name);
     int at = o != NULL && o->table != NULL ? table_column(o->table, column) : -1;
 
     if (names_check_usage(c->catalog, c->env->env->path, name.schema, err) != ST_OK)
@@ -601,6 +602,7 @@ out:
 static enum status create(struct change *c, const struct function_stmt *s, struct err *err)
 {
     struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
+    struct func_env unguarded = *c->env->env;
     struct function_def f = {
         .gives_rows = s->gives_rows,
         .procedure = s->procedure,
@@ -634,7 +636,9 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
         TRY(ddl_check_not_stored(c, &o, REACH_BY_NAME,
                                  err)); /* it may take the place of another one */
     }
-    opts.catalog = c->catalog; /* a string may name temporary tables */
+    unguarded.path = temp_guard_lift(unguarded.path); /* a string may name temporary tables */
+    opts.env = &unguarded;
+    opts.catalog = c->catalog;
     if (ddl_checks_bodies(c) && !s->aggregate)
         TRY(check_body(&opts, &o, err));
     TRY(put(c, &o, err));

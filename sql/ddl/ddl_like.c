@@ -1,9 +1,12 @@
 /* CREATE TABLE (LIKE other INCLUDING ...): parts of another table's descriptor, under ids of the new one's own. */
 #include "base/check.h"
 #include "sql/bind/declared.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/sequence.h"
+#include "sql/catalog/temp_guard.h"
+#include "sql/catalog/temp_pins.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -11,7 +14,8 @@
 static enum status find_model(const struct change *c, const struct table_like *like,
                               const struct object **out, struct err *err)
 {
-    const struct object *o = names_find(c->named, c->env->env->path, &like->table);
+    const struct object *o =
+        names_find(c->catalog, temp_guard_lift(c->env->env->path), &like->table);
     enum status st = ST_OK;
 
     TRY(ddl_check_schema(c->catalog, &like->table, err));
@@ -272,6 +276,33 @@ out:
     return st;
 }
 
+/* A permanent table must not copy a reference that only this session can follow. The lookups also
+ * keep others from dropping the targets, which a temporary model does not. */
+static enum status check_copied_refs(struct change *c, const struct object *model,
+                                     const struct table *t, struct err *err)
+{
+    const struct object made = {
+        .kind = OBJECT_TABLE, .id = t->id, .schema = t->schema, .name = t->name, .table = t};
+    struct refs all = refs_derive(c->catalog, &made, c->mem);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+        const struct object *target = ref_target(c->catalog, model, r);
+        struct qual_name name;
+        bool is_pin = r->form == REF_INDEX_NAME &&
+                      names_split(bytes_str(r->name), c->mem, &name, NULL) == ST_OK &&
+                      index_pin_is_name(&name);
+
+        if (!is_pin && (target == NULL || !catalog_is_temp(target->id)))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "cannot copy an expression of temporary table \"%s\" that names %s",
+                      model->name, is_pin ? "an index" : "a temporary relation");
+        return err_hint(err, "Leave it out with EXCLUDING DEFAULTS or EXCLUDING CONSTRAINTS.");
+    }
+    return ST_OK;
+}
+
 enum status ddl_like_texts(struct change *c, const struct create_table_stmt *s,
                            const struct table *t, struct err *err)
 {
@@ -283,6 +314,8 @@ enum status ddl_like_texts(struct change *c, const struct create_table_stmt *s,
         unsigned parts = s->likes[i].parts;
 
         TRY(find_model(c, &s->likes[i], &o, err));
+        if (catalog_is_temp(o->id) && !catalog_is_temp(t->id))
+            TRY(check_copied_refs(c, o, t, err));
         if (o->table == NULL)
             continue;
         if ((parts & LIKE_COMMENTS) != 0) {

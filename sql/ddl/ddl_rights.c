@@ -9,6 +9,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/temp_guard.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_int.h"
 
@@ -247,7 +248,7 @@ static enum status authorize_create_table(struct change *c, const struct create_
         return err_position(err, s->table.pos); /* PostgreSQL gives a position for tables only */
     for (size_t i = 0; i < s->n_likes; i++) {
         const struct qual_name *name = &s->likes[i].table;
-        const struct object *o = ddl_find(c, name);
+        const struct object *o = names_find(c->catalog, temp_guard_lift(c->env->env->path), name);
 
         if (check_usage(c, name, err) != ST_OK ||
             (o != NULL && (o->table != NULL || o->view != NULL) &&

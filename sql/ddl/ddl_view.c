@@ -228,7 +228,7 @@ out:
 enum status ddl_rename(struct change *c, const void *stmt, struct err *err)
 {
     const struct rename_stmt *s = stmt;
-    const struct object *o = ddl_find(c, &s->name);
+    const struct object *o = s->kind == DROP_SCHEMA ? NULL : ddl_find(c, &s->name);
     struct object copy;
     enum status st = ST_OK;
 

@@ -1,4 +1,5 @@
 /* Refuses a routine's schema changes that would break a statement that is calling it (L3). */
+#include "sql/bind/bind_access.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/partition.h"
 #include "sql/session/routine_frame.h"
@@ -46,6 +47,15 @@ static void note_version(void *arg, const struct object *o)
     if (o->table == NULL || (now != NULL && now->table->version == o->table->version))
         return;
     if (now == NULL || !change->ignores_references || !only_references_differ(o, now))
+        change->changed = o;
+}
+
+/* A caller can go on with a temporary table as long as its rows stay where they are. */
+static void note_lost_rows(void *arg, const struct object *o)
+{
+    struct table_change *change = arg;
+
+    if (table_index_by_id(catalog_table_by_id(change->now, o->id), o->table->indexes[0].id) == NULL)
         change->changed = o;
 }
 
@@ -143,6 +153,7 @@ static void note_changes(const struct run *r, struct table_change *change)
     change->then = run_options_of(r)->catalog;
     change->ignores_references = only_inserts || run_is_settled(r);
     bind_each_access(b, note_with_partitions, change);
+    bind_each_temp_table(b, note_lost_rows, change);
     run_each_triggered(r, note_version, change);
     if (run_is_settled(r) || (!b->with_writes && (d == NULL || !d->foreign)))
         return;

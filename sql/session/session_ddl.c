@@ -533,6 +533,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     bool several = s->state == SESSION_IDLE && s->batch.several && !s->batch.apart;
     bool in_block = s->state != SESSION_IDLE || several, changed = false;
     struct ddl_env env = statement_env(s, in_block, &changed);
+    struct catalog *with_temp = NULL;
     uint32_t busy_table = 0;
     bool temp, nothing;
     enum status st = ST_OK;
@@ -572,8 +573,10 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
         env.temp_catalog = s->catalog;
         env.txn = s->txn;
     }
-    if (!temp && !nothing && session_asks_temp(s, stmt))
-        env.local = s->local;
+    if (!temp && !nothing && s->local != NULL) {
+        env.temp_catalog = with_temp = catalog_ref(s->catalog);
+        env.local = session_asks_temp(s, stmt) ? s->local : NULL;
+    }
     TRY(rows.skip              ? ST_OK
         : rows.writes          ? create_with_writes(s, &env, stmt, temp, !in_block, err)
         : temp                 ? session_change_temp(s, &env, stmt, err)
@@ -587,6 +590,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     if (env.rows != NULL && changed && !stmt->create_as->no_data && !is_refresh(stmt))
         (void)snprintf(tag, size, "SELECT %zu", count_gathered(&rows));
 out:
+    catalog_unref(with_temp);
     spill_free(rows.rows.more);
     free(rows.rows.rows);
     arena_fini(&rows.mem);

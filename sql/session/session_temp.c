@@ -185,6 +185,8 @@ bool session_asks_temp(const struct session *s, const struct stmt *stmt)
                (domain->kind == ALTER_ADD_CONSTRAINT || domain->kind == ALTER_SET_NOT_NULL ||
                 domain->kind == ALTER_VALIDATE_CONSTRAINT);
     }
+    if (stmt->kind == STMT_CREATE_TABLE)
+        return stmt->create_table->n_likes > 0;
     if (stmt->kind != STMT_ALTER_TABLE)
         return stmt->kind == STMT_DROP || stmt->kind == STMT_FUNCTION;
     for (size_t i = 0; i < a->n_actions; i++)
@@ -426,8 +428,24 @@ out:
     return st;
 }
 
+static enum status check_nothing_deferred(const struct session *s, struct err *err)
+{
+    const struct catalog *c = s->catalog;
+
+    for (size_t i = c->n_objects; i-- > 0 && catalog_is_temp(c->objects[i].id);) {
+        const struct object *o = &c->objects[i];
+
+        if (o->table != NULL && deferred_looks_at(&s->deferred, o->id))
+            return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                           "cannot DROP TABLE \"%s\" because it has pending trigger events",
+                           o->name);
+    }
+    return ST_OK;
+}
+
 enum status session_discard_temp(struct session *s, struct err *err)
 {
+    struct drop_stmt drop = {.drop = DROP_TABLE};
     struct buf start = {0}, end = {0};
     enum status st = ST_OK;
 
@@ -439,10 +457,12 @@ enum status session_discard_temp(struct session *s, struct err *err)
         s->temp_changed = true;
         return ST_OK;
     }
+    TRY(check_nothing_deferred(s, err));
     key_put_id(&start, CATALOG_LOCAL_DATABASE);
     key_put_id(&end, CATALOG_LOCAL_DATABASE + 1);
     TRY(txn_clear_local(s->txn, buf_bytes(&start), buf_bytes(&end), err));
     TRY(show_temp(s, err));
+    TRY(session_check_unused(s, &(struct stmt){.kind = STMT_DROP, .drop = &drop}, err));
 out:
     buf_fini(&start);
     buf_fini(&end);

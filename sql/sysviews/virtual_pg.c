@@ -8,6 +8,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/temp_guard.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
 #include "sql/types/type_ops.h"
@@ -71,6 +72,7 @@ bool pg_relation(const struct catalog *c, const struct search_path *path, int64_
     const struct table *t;
     const struct index *ix;
 
+    path = temp_guard_lift(path); /* to show a relation is not to use it */
     if (system != NULL) {
         *out = (struct pg_relation){system->kind == 'v' ? "view" : "table", system->table.schema,
                                     system->table.name,
