@@ -74,6 +74,7 @@ struct ddl_env {
     /* Only temporary objects are made or changed, or nothing is: the session's next id for one, and its catalog, which has them. No lock is taken on
      * the schema. NULL: the change is the cluster's, which knows none of them. */
     uint32_t *temp_id;
+    /* Without temp_id, it only tells which names mean temporary relations (temp_guard.h). */
     struct catalog *temp_catalog;
     /* Of a change that takes something away, or binds what is there: the session's temporary objects, which may depend on that. NULL: they are not
      * looked at. */
