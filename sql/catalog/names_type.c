@@ -8,6 +8,7 @@
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/marks.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/temp_guard.h"
 #include "sql/func/func.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -31,7 +32,7 @@ static const struct object *type_by_path(const struct catalog *c, const struct s
 
     if (name->schema != NULL && schema_is_internal(name->schema))
         return type;
-    relation = names_find(c, path, name);
+    relation = names_find(c, type != NULL ? temp_guard_lift(path) : path, name);
     if (relation == NULL || names_row_type_number(relation) == TYPE_UNKNOWN)
         return type;
     for (size_t i = 0; type != NULL && (schema = names_path_schema(c, path, i)) != NULL; i++) {

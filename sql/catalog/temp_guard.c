@@ -33,6 +33,22 @@ const struct search_path *temp_guard_lift(const struct search_path *path)
     return g != NULL ? g->original : path;
 }
 
+/* Returns whether the path lists the schema of such a type before pg_temp. */
+static bool type_comes_first(const struct temp_guard *g, const struct qual_name *name)
+{
+    const struct object *type = names_find_type(g->catalog, g->original, name);
+    bool has_passed = false;
+
+    for (size_t i = 0; type != NULL && i < g->original->n; i++) {
+        uint32_t schema = names_schema(g->catalog, g->original, g->original->schemas[i]);
+
+        if (schema == CATALOG_TEMP)
+            return has_passed;
+        has_passed |= schema == type->schema;
+    }
+    return false;
+}
+
 /* Returns the name of the temporary relation that is meant, or NULL. The change does not depend on
  * these lookups, so they are not watched. */
 static const char *find_temp(const struct temp_guard *g, const struct qual_name *name,
@@ -46,7 +62,7 @@ static const char *find_temp(const struct temp_guard *g, const struct qual_name 
 
     if (lookup == GUARDED_INDEX)
         t = names_find_index(c, g->original, name, &ix);
-    else
+    else if (lookup == GUARDED_RELATION || !type_comes_first(g, name))
         o = names_find(c, g->original, name);
     if (c->watch != NULL)
         watch_into(c->watch, watching);
