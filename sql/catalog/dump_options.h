@@ -24,10 +24,6 @@ struct func_env;
  * adds foreign keys last, and they would fail if referenced rows had expired by then. */
 #define OPTION_TTL_AWAITS_REFERENCES "ttl_awaits_references"
 
-/* The zone in which the expressions of an index are computed. If they differ, it has a word for
- * each part of the key, and then one for the condition. */
-#define OPTION_TIME_ZONE "time_zone"
-
 /* The name of the foreign key that INTERLEAVE IN PARENT creates, for SHOW CREATE. With it, the key
  * columns need not have the parent's names: either side may have been renamed or widened. */
 #define OPTION_INTERLEAVE_CONSTRAINT "interleave_constraint"

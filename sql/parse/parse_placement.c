@@ -11,6 +11,7 @@
 
 #include "lemon/parse.h"
 #include "placement/core/policy.h"
+#include "sql/parse/index_options.h"
 #include "sql/parse/words.h"
 #include "sql/types/utf8.h"
 

@@ -7,6 +7,7 @@
 #include "sql/catalog/term_class.h"
 #include "sql/expr/expr_rule.h"
 #include "sql/parse/deparse.h"
+#include "sql/parse/index_options.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_pg.h"

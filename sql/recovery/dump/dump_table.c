@@ -10,6 +10,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/term_class.h"
 #include "sql/parse/deparse.h"
+#include "sql/parse/index_options.h"
 #include "sql/recovery/dump/dump_int.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/types/interval.h"
