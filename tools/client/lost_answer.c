@@ -1,9 +1,9 @@
 /*
  * D13: decides whether a call whose answer was lost may have committed something.
  *
- * Inside a transaction, it takes a statement that ends the transaction. Outside one, every statement
- * counts, except a query that calls no function of a user's and has none of the names through which
- * the server says that a query can write (sql/session/hidden_writes.h).
+ * Inside a transaction, it takes a statement that ends the transaction. Outside one, every
+ * statement counts, except a query that calls no function of a user's and has none of the names
+ * through which the server says that a query can write (sql/session/hidden_writes.h).
  */
 #include <stdio.h>
 

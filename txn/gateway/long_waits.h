@@ -13,7 +13,7 @@ struct op;
 /* op.waits_long, with the transaction as its argument. Looks for a deadlock (T2), and fails if the
  * transaction has been aborted elsewhere. */
 enum status txn_waits_long(void *arg, struct op *op, struct err *err) MRD_CHECKED;
-/* A request has ended with `st` in a transaction that has a table loan (T43). Returns its result. */
+/* A request has ended with `st` in a transaction with a table loan (T43). Returns its result. */
 enum status txn_reclaim_tables(struct txn *t, enum status st, struct err *err) MRD_CHECKED;
 
 #endif
