@@ -93,6 +93,7 @@ struct prepared {
     size_t n_params;
     /* Resolves the variables of a function while one of its statements is planned; else NULL. */
     const struct bind_variables *variables;
+    uint64_t text_shape;             /* see shape_of(); 0 until it is needed */
     bool pins_literals;              /* its later plans read literals as the first one did */
     struct literal_pin *literal_pin; /* owned; NULL while it has no such literal */
 

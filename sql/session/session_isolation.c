@@ -78,13 +78,19 @@ static uint64_t shape_of(const struct session *s, const struct prepared *p)
     uint8_t shape[SHAPE_BYTES];
     size_t n = 0;
     bool quoted = false;
+    uint64_t hash;
 
+    if (p->text_shape != 0)
+        return p->text_shape;
     for (size_t i = 0; i < text.len && n < sizeof shape; i++) {
         quoted ^= text.ptr[i] == '\'';
         if (!quoted && !isdigit(text.ptr[i]))
             shape[n++] = text.ptr[i];
     }
-    return key_hash(bytes_of(shape, n));
+    hash = key_hash(bytes_of(shape, n));
+    if (p->text != NULL) /* the statement is the session's, and its text never changes */
+        ((struct prepared *)(uintptr_t)p)->text_shape = hash;
+    return hash;
 }
 
 static bool will_not_wait(const struct stmt *stmt)

@@ -14,7 +14,6 @@
 #include "sql/session/session_past.h"
 #include "sql/session/session_route.h"
 #include "sql/sysviews/virtual_pg.h"
-#include "txn/core/keytree.h"
 
 /* One kind may have forms with rows and forms without. */
 static bool feature_has_columns(const struct session *s, const struct stmt *stmt)
@@ -320,7 +319,11 @@ out:
 
 static struct prepared **recent_place(struct session *s, const char *name)
 {
-    return &s->recent_statements[key_hash(bytes_str(name)) % SESSION_RECENT_STATEMENTS];
+    size_t hash = 0;
+
+    for (; *name != '\0'; name++) /* most names are too short for key_hash() to pay */
+        hash = hash * 31 + (unsigned char)*name;
+    return &s->recent_statements[hash % SESSION_RECENT_STATEMENTS];
 }
 
 struct prepared *prepared_find(struct session *s, const char *name)
