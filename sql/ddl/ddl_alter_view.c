@@ -1,6 +1,7 @@
 /* ALTER VIEW: a view's options, and the defaults of its columns. */
 #include <strings.h>
 
+#include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
@@ -108,19 +109,26 @@ static enum status reset_options(const struct table_options *options, struct vie
     return ST_OK;
 }
 
-static enum status set_default(struct change *c, const char *view, const struct alter_action *x,
-                               struct view_def *io, struct err *err)
+static enum status set_default(struct change *c, const struct object *view,
+                               const struct alter_action *x, struct view_def *io, struct err *err)
 {
+    const struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
     struct column *column = ddl_own_view_columns(c, io), *end = column + io->n_columns;
 
     while (column < end && strcmp(column->name, x->name.name) != 0)
         column++;
     if (column == end)
-        return reject_no_column_of(x->name.name, view, 0, err);
+        return reject_no_column_of(x->name.name, view->name, 0, err);
     column->default_sql = NULL;
-    if (x->kind == ALTER_DROP_DEFAULT || (x->expr->kind == EXPR_CONST && x->expr->konst.value.null))
+    if (x->kind == ALTER_DROP_DEFAULT)
         return ST_OK;
-    return ddl_set_default(&(struct building){.c = c}, column, x->expr, err);
+    if (x->expr->kind != EXPR_CONST || !x->expr->konst.value.null)
+        return ddl_set_default(&(struct building){.c = c}, column, x->expr, err);
+    /* NULL overrides the default of a domain. A view's columns do not record their domains, so the
+     * parentheses tell the catalog that this default counts. */
+    if (view_declared_columns(&opts, view)[column - io->columns].domain != 0)
+        column->default_sql = "(NULL)";
+    return ST_OK;
 }
 
 enum status ddl_alter_view(struct change *c, const struct object *o,
@@ -134,7 +142,7 @@ enum status ddl_alter_view(struct change *c, const struct object *o,
     v = *o->view;
     for (const struct alter_action *x = s->actions; x < s->actions + s->n_actions; x++) {
         if (x->kind == ALTER_SET_DEFAULT || x->kind == ALTER_DROP_DEFAULT)
-            TRY(set_default(c, o->name, x, &v, err));
+            TRY(set_default(c, o, x, &v, err));
         else if (x->kind == ALTER_SET_OPTIONS && x->options.n > 0)
             TRY(x->resets ? reset_options(&x->options, &v, err)
                           : set_options(c, &x->options, &v, err));

@@ -58,6 +58,16 @@ static bool is_replaced(const struct change *c, const struct object *was, const 
             strcmp(was->view->sql, is->view->sql) != 0);
 }
 
+/* The owner decides which policies apply below a view. */
+static bool alters_view_writes(const struct object *was, const struct object *is)
+{
+    const struct table old = {.columns = was->view->columns, .n_columns = was->view->n_columns};
+    const struct table now = {.columns = is->view->columns, .n_columns = is->view->n_columns};
+
+    return was->view->invoker != is->view->invoker || was->owner != is->owner ||
+           table_has_other_defaults(&old, &now);
+}
+
 /* An open writer of the parent may yet need the partition, and a later one has to find the
  * partition that a block puts in its place. */
 static bool stops_parent(const struct change *c, const struct table *was, const struct object *is)
@@ -161,7 +171,7 @@ static void add_altered_writes(struct affected *a, const struct table *was, cons
 
     add_acting_keys(a, was, is);
     if ((table_has_other_defaults(first != NULL ? first : was, is) ||
-         table_has_stricter_security(was, is)) &&
+         table_has_stricter_security(was, is) || (is->row_security && was->owner != is->owner)) &&
         !MUTATED(table_default_not_awaited))
         add_awaited(a, was->id);
 }
@@ -233,6 +243,8 @@ static void add_affected(struct affected *a, const struct object *was, const str
         if ((is == NULL || is_renamed(was, is) || is_replaced(a->change, was, is)) &&
             !MUTATED(table_view_not_locked))
             add(a, was->id, TABLE_EXCLUSIVE);
+        else if (is != NULL && alters_view_writes(was, is))
+            add_awaited(a, was->id);
     } else if (o->kind == OBJECT_SCHEMA) {
         if (is != NULL && strcmp(was->name, is->name) != 0)
             add_users(a, was);

@@ -1,7 +1,9 @@
 #include "sql/session/linked_loan.h"
 
 #include "base/mutant.h"
+#include "sql/catalog/compatible.h"
 #include "sql/session/session_int.h"
+#include "txn/gateway/row_locks.h"
 
 static bool is_only_linked(const struct plan_tables *tables, uint32_t id)
 {
@@ -38,10 +40,24 @@ static void lend(struct table_loan *loan)
         MUTATED(table_linked_kept_in_wait))
         return;
     l->kept = mark_before_linked(l);
-    if (l->kept.table_locks == now.table_locks)
-        return;
     session_unuse(s, l->kept);
     loan->is_out = true;
+}
+
+static bool has_outdated_plan(const struct linked_loan *l)
+{
+    const struct plan_tables *tables = &l->p->tables;
+
+    for (size_t i = 0; l->s->catalog->from != l->catalog_from && i < tables->n_used; i++) {
+        const struct object *was = catalog_object_by_id(l->p->catalog, tables->used[i].id);
+        const struct object *is = catalog_object_by_id(l->s->catalog, tables->used[i].id);
+
+        /* A partition may have changed in the place of its parent. */
+        if (was == NULL || is == NULL || !object_is_unchanged(was, is) ||
+            (tables->used[i].is_linked && is->table != NULL && is->table->partitioning != NULL))
+            return true;
+    }
+    return false;
 }
 
 /* After a failure the loan stays out, so that no later request of the run succeeds. */
@@ -50,11 +66,13 @@ static enum status reclaim(struct table_loan *loan, struct err *err)
     struct linked_loan *l = (struct linked_loan *)loan;
     struct session *s = l->s;
     bool stale = s->replans;
-    enum status st = stale ? ST_OK : session_use_tables(s, l->p, &stale, err);
+    enum status st = stale ? ST_OK : session_renew_running(s, err);
 
+    if (st == ST_OK && !stale)
+        st = session_use_tables(s, l->p, &stale, err);
     if (st != ST_OK)
         return st;
-    if ((!stale && s->catalog->from == l->catalog_from) || MUTATED(table_loan_keeps_old_plan)) {
+    if ((!stale && !has_outdated_plan(l)) || MUTATED(table_loan_keeps_old_plan)) {
         l->all = session_mark_used(s);
         loan->is_out = false;
         return ST_OK;
@@ -69,7 +87,7 @@ void linked_loan_begin(struct linked_loan *l, struct session *s, const struct pr
 {
     /* COPY may be unable to start again, and a block's own changes take locks of their own. */
     if (s->mode != TXN_READ_WRITE || txn_isolation_of(s->txn) != TXN_READ_COMMITTED ||
-        s->feed != NULL || s->has_altered || s->committed != NULL)
+        s->feed != NULL || s->has_altered || s->committed != NULL || !txn_can_await(s->txn))
         return;
     l->loan = (struct table_loan){.lend = lend, .reclaim = reclaim};
     l->s = s;

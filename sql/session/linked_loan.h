@@ -5,6 +5,9 @@
  * It locks them before it runs, while PostgreSQL locks them when it checks the keys. So a
  * transaction that has the row and wants such a table would deadlock here, and not there.
  *
+ * A statement whose tables have changed during the wait starts again, as if it had waited for that
+ * change.
+ *
  * Thread: the session's.
  */
 #ifndef MRD_SQL_SESSION_LINKED_LOAN_H
@@ -26,8 +29,8 @@ struct linked_loan {
     tstamp catalog_from;
 };
 
-/* Call after session_use_tables(), if p->tables.has_linked. If a table changes while it is lent,
- * the run fails as with session_use_partition(). */
+/* Call after session_use_tables(), if p locks tables. If one of them changes during a wait, the run
+ * fails as with session_use_partition(). */
 void linked_loan_begin(struct linked_loan *l, struct session *s, const struct prepared *p);
 /* The run is over. */
 void linked_loan_end(struct linked_loan *l);

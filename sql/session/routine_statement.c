@@ -307,7 +307,7 @@ static enum status attempt_planned(struct session *s, const struct pl_request *r
 
     TRY(routine_start(s, request, &p, err));
     TRY(routine_plan(s, p, request, request->values, err));
-    if (p->tables.has_linked)
+    if (p->tables.n_locks > 0)
         linked_loan_begin(&loan, s, p);
     s->routines.frame->attempt = sink;
     s->routines.frame->write_mark = txn_write_mark(s->txn);

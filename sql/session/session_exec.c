@@ -547,7 +547,7 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     leases = s->cache != NULL && a->own && session_cache_begin(s, a->p);
     if (a->p->past != NULL)
         TRY(past_query_open(a->p->past, a->params, err));
-    if (a->p->tables.has_linked)
+    if (a->p->tables.n_locks > 0)
         linked_loan_begin(&loan, s, a->p);
     TRY(session_open_run(s, a->p, a->params, a->stats, &run, err));
     TRY(take_rows(a, run, err));

@@ -164,8 +164,7 @@ void prepared_list_tables(struct prepared *p)
             locks[n_locks++] = (struct table_lock){
                 used[i].id, used[i].how > USE_LOCK ? TABLE_ROW_EXCLUSIVE : TABLE_ROW_SHARE};
     }
-    p->tables = (struct plan_tables){used, l.used.n, locks,
-                                     NULL, n_locks,  l.used.n > 0 && used[l.used.n - 1].is_linked};
+    p->tables = (struct plan_tables){used, l.used.n, locks, NULL, n_locks};
     p->tables.admitted = admitted_locks(&p->tables, &p->plan_mem);
     ARRAY_FINI(&l.used);
     ARRAY_FINI(&l.changes);

@@ -42,7 +42,6 @@ struct plan_tables {
     const struct table_lock *locks;
     const struct table_lock *admitted; /* in their place under T39; NULL: the same */
     size_t n_locks;
-    bool has_linked;
 };
 
 /* Fills p->tables, once p has a new plan. */
