@@ -7,6 +7,8 @@
 
 #define FNV_PRIME UINT64_C(0x100000001b3)
 
+enum { KIND_OPENS_KEYS = -1 }; /* a word that a list of keys in parentheses follows */
+
 static const char omitted[] = " /*, ... */", cut_off[] = " ...";
 
 static bool is_constant(int kind)
@@ -61,6 +63,69 @@ static void continue_list(struct fingerprint *f, int kind)
     f->skipping = !ends && (f->skipping || kind == TK_COMMA);
 }
 
+/* Lists of keys, in which a number is the position of a column */
+
+static bool ends_keys(int kind)
+{
+    static const int clauses[] = {TK_RP,     TK_ORDER, TK_HAVING,    TK_WINDOW, TK_LIMIT,
+                                  TK_OFFSET, TK_FETCH, TK_FOR,       TK_UNION,  TK_INTERSECT,
+                                  TK_EXCEPT, TK_ON,    TK_RETURNING, TK_WITH};
+
+    for (size_t i = 0; i < sizeof clauses / sizeof clauses[0]; i++)
+        if (kind == clauses[i])
+            return true;
+    return false;
+}
+
+/* A number that begins a longer expression is a constant, and must not be stored. */
+static bool is_whole_key(struct bytes text, const struct token *t)
+{
+    struct arena mem;
+    struct lexer lx;
+    struct token next;
+    struct err ignored;
+    bool ends;
+
+    arena_init(&mem, 0);
+    lex_init(&lx, bytes_of(text.ptr + t->end, text.len - t->end), &mem);
+    ends = lex_next(&lx, &next, &ignored) == ST_OK &&
+           (next.kind == 0 || next.kind == LEX_SEMICOLON || next.kind == TK_COMMA ||
+            next.kind == TK_ASC || next.kind == TK_DESC || next.kind == TK_NULLS_LA ||
+            next.kind == TK_USING || ends_keys(next.kind));
+    arena_fini(&mem);
+    return ends;
+}
+
+static uint64_t bit_of(int depth)
+{
+    return depth >= 0 && depth < 64 ? UINT64_C(1) << depth : 0;
+}
+
+/* Follows the lists of keys, and returns the kind that the token counts as in them. */
+static int kind_among_keys(struct fingerprint *f, struct bytes text, const struct token *t,
+                           int kind)
+{
+    int before = f->previous[0];
+
+    if (kind == TK_BY && (before == TK_ORDER || before == TK_GROUP)) {
+        f->key_lists |= bit_of(f->depth);
+    } else if (kind == TK_ON && before == TK_DISTINCT) {
+        return KIND_OPENS_KEYS;
+    } else if (kind == TK_LP && before == KIND_OPENS_KEYS) {
+        f->key_lists |= bit_of(f->depth + 1);
+    } else if ((f->key_lists & bit_of(f->depth)) == 0) {
+        return kind;
+    } else if (ends_keys(kind)) {
+        f->key_lists &= ~bit_of(f->depth);
+    } else if (before == TK_BY || before == TK_COMMA || before == TK_LP) {
+        if (kind == TK_ID && (strcmp(t->str, "rollup") == 0 || strcmp(t->str, "cube") == 0))
+            return KIND_OPENS_KEYS;
+        if (kind == TK_ICONST && is_whole_key(text, t))
+            return TK_ID;
+    }
+    return kind;
+}
+
 static uint64_t hash_token(uint64_t hash, struct bytes text, const struct token *t, int kind)
 {
     if (is_constant(kind)) {
@@ -79,6 +144,8 @@ bool fingerprint_add(struct fingerprint *f, struct bytes text, const struct toke
 {
     int kind = kind_of(f, t);
 
+    if (f->key_lists != 0 || kind == TK_BY || kind == TK_ON || f->previous[0] == KIND_OPENS_KEYS)
+        kind = kind_among_keys(f, text, t, kind);
     if (f->list == LIST_NONE)
         begin_list(f, t->kind);
     else if (f->depth == f->list_depth)

@@ -2,8 +2,9 @@
  * fingerprint.h - identifies statements that differ only in their constants.
  *
  * The fingerprint is a hash of the tokens. Constants and parameters all count as the same token. Of
- * IN (constant, ...), ARRAY[constant, ...] and VALUES (...), ... only the first item counts. The
- * hash does not depend on the grammar's token numbers, so all releases agree on it. Pure functions.
+ * IN (constant, ...), ARRAY[constant, ...] and VALUES (...), ... only the first item counts. A
+ * column's position, as in ORDER BY 1, is no constant. The hash
+ * does not depend on the grammar's token numbers, so all releases agree on it. Pure functions.
  */
 #ifndef MRD_SQL_FINGERPRINT_H
 #define MRD_SQL_FINGERPRINT_H
@@ -13,9 +14,10 @@
 /* Zeroed memory is the state before a statement's first token. */
 struct fingerprint {
     uint64_t hash;
-    int previous[2]; /* kinds of the last two tokens that counted, the latest first */
-    int depth;       /* open brackets */
-    int list_depth;  /* depth of the commas of the current list */
+    uint64_t key_lists; /* bit n: depth n is in a list of keys, such as that of ORDER BY */
+    int previous[2];    /* kinds of the last two tokens that counted, the latest first */
+    int depth;          /* open brackets */
+    int list_depth;     /* depth of the commas of the current list */
     enum { LIST_NONE, LIST_OF_CONSTANTS, LIST_OF_ROWS } list;
     bool skipping; /* past the first item of that list */
 };
