@@ -6,14 +6,17 @@
  *
  * An aggregate goes on from the row before while its frame only grows at the end: with the frame that stands where none is
  * written, with that of a whole partition and with all others from UNBOUNDED PRECEDING on, each row is added once. Where the
- * start moves, rows leave a count, and a sum or average of integers and numerics: each is added and taken out once. For all other
- * aggregates, and where EXCLUDE tears the frame, its rows are added up anew for each row: that costs rows times the size of a
- * frame. RANGE with an offset looks for its ends near those of the row before.
+ * start moves, rows are taken out again if that is exact. min, max and their like keep the results for the frame's suffixes. For
+ * the others, such as sums of floats, and where EXCLUDE tears the frame, its rows are added up anew for each row, as in
+ * PostgreSQL. RANGE with an offset looks for its ends near those of the row before.
  */
 #include "sql/exec/exec_window.h"
 
 #include "base/check.h"
+#include "sql/func/agg_fold.h"
 #include "sql/limits.h"
+
+enum { SUFFIX_ROWS_MIN = 8 }; /* fewer rows are quicker to aggregate again */
 
 static size_t n_keys(const struct bx_window *w)
 {
@@ -111,6 +114,17 @@ static bool goes_on(const struct over_run *c, const struct framed *f)
     return true;
 }
 
+/* Returns how many rows a frame keeps whose start has moved forward; 0 for any other change. */
+static size_t rows_kept(const struct over_run *c, const struct framed *f)
+{
+    const struct stretch *seen = &c->seen.parts[0], *now = &f->parts[0];
+
+    return c->known && c->call->steady && c->seen.n == 1 && f->n == 1 && now->from > seen->from &&
+                   now->to >= seen->to && now->from < seen->to
+               ? seen->to - now->from
+               : 0;
+}
+
 /* Takes the rows out that the frame has left behind. False: to begin anew is better, or the only way. */
 static enum status leave_rows(struct node *n, struct over_run *c, const struct framed *f, bool *out,
                               struct err *err)
@@ -118,11 +132,10 @@ static enum status leave_rows(struct node *n, struct over_run *c, const struct f
     struct stretch *seen = &c->seen.parts[0];
     const struct stretch *now = &f->parts[0];
     struct datum args[AGG_ARGS_MAX];
+    size_t kept = rows_kept(c, f);
     enum status st = ST_OK;
 
-    *out = c->known && c->call->agg->undo != NULL && c->call->steady && c->seen.n == 1 &&
-           f->n == 1 && now->from > seen->from && now->to >= seen->to && now->from < seen->to &&
-           now->from - seen->from < seen->to - now->from;
+    *out = kept > 0 && now->from - seen->from < kept;
     while (*out && seen->from < now->from) {
         bool pass;
 
@@ -134,11 +147,86 @@ out:
     return st;
 }
 
-static void begin_anew(struct over_run *c, const struct framed *f)
+static void reset_state(struct over_run *c)
 {
     arena_reset(c->mem);
     c->state = arena_zalloc(c->mem, c->call->agg->state_size + 1);
     agg_init(c->call->agg, c->state);
+}
+
+static void drop_suffixes(struct over_run *c)
+{
+    if (c->split > 0)
+        buffer_clear(&c->suffixes);
+    c->split = c->n_suffixes = 0;
+}
+
+/* Replaces the state by the suffixes of these rows. A row that does not change the result gets
+ * none, so that a long value is not stored once for each row before it. */
+static enum status make_suffixes(struct node *n, struct over_run *c, struct stretch rows,
+                                 struct err *err)
+{
+    struct datum suffix[2] = {{.type = TYPE_INT8}, datum_null(TYPE_UNKNOWN)};
+    struct datum args[AGG_ARGS_MAX], result;
+    enum status st = ST_OK;
+
+    drop_suffixes(c);
+    if (c->suffixes.mem == NULL)
+        buffer_init(&c->suffixes, n->run, run_take(n->run), 2);
+    c->split = rows.to;
+    for (size_t row = rows.to; row-- > rows.from;) {
+        bool pass;
+
+        TRY(row_args(n, c, row, args, &pass, err));
+        if (!pass)
+            continue;
+        TRY(agg_fold(c->call->agg, &args[0], &suffix[1], n->window->scratch, &result, err));
+        if (agg_fold_kept(&result, &suffix[1]))
+            continue;
+        arena_reset(c->mem);
+        suffix[0].i = (int64_t)row;
+        suffix[1] = datum_copy(&result, c->mem);
+        TRY(buffer_add(&c->suffixes, suffix, err));
+    }
+    c->n_suffixes = c->suffixes.n;
+    reset_state(c);
+out:
+    return st;
+}
+
+/* As leave_rows(), for an aggregate of agg_fold.h. No row is among the suffixes twice. */
+static enum status slide(struct node *n, struct over_run *c, const struct framed *f, bool *out,
+                         struct err *err)
+{
+    struct stretch *seen = &c->seen.parts[0];
+
+    *out = rows_kept(c, f) >= SUFFIX_ROWS_MIN;
+    if (!*out)
+        return ST_OK;
+    seen->from = f->parts[0].from;
+    return seen->from > c->split ? make_suffixes(n, c, *seen, err) : ST_OK;
+}
+
+/* Folds the longest suffix that is still in the frame into the state's result. */
+static enum status add_suffix(struct node *n, struct over_run *c, struct err *err)
+{
+    const struct datum *suffix, later = c->value;
+    enum status st = ST_OK;
+
+    for (; c->n_suffixes > 0; c->n_suffixes--) {
+        arena_reset(n->window->scratch);
+        TRY(buffer_read(&c->suffixes, c->n_suffixes - 1, n->window->scratch, &suffix, err));
+        if ((size_t)suffix[0].i >= c->seen.parts[0].from)
+            return agg_fold(c->call->agg, &suffix[1], &later, c->value_mem, &c->value, err);
+    }
+out:
+    return st;
+}
+
+static void begin_anew(struct over_run *c, const struct framed *f)
+{
+    reset_state(c);
+    drop_suffixes(c);
     c->seen = *f;
     for (size_t i = 0; i < f->n; i++)
         c->seen.parts[i].to = f->parts[i].from;
@@ -152,8 +240,10 @@ static enum status aggregate(struct node *n, struct over_run *c, struct datum *o
 
     TRY(frame_rows(n, c, &f, err));
     same = goes_on(c, &f);
-    if (!same)
+    if (!same && c->call->agg->undo != NULL)
         TRY(leave_rows(n, c, &f, &left, err));
+    else if (!same && agg_is_fold(c->call->agg))
+        TRY(slide(n, c, &f, &left, err));
     if (!same && !left)
         begin_anew(c, &f);
     for (size_t i = 0; i < f.n; i++) {
@@ -166,6 +256,7 @@ static enum status aggregate(struct node *n, struct over_run *c, struct datum *o
     if (!same) {
         arena_reset(c->value_mem);
         TRY(agg_final(c->call->agg, n->run->o.env, c->state, c->value_mem, &c->value, err));
+        TRY(add_suffix(n, c, err));
     }
     *out = c->value;
 out:
@@ -461,6 +552,8 @@ void window_close(struct node *n)
     sorter_clear(&n->window->sorter);
     buffer_clear(&n->window->rows);
     buffer_clear(&n->window->groups);
+    for (size_t i = 0; i < n->plan->window.window->n_calls; i++)
+        drop_suffixes(&n->window->calls[i]);
 }
 
 static enum status start(struct node *n, struct err *err)

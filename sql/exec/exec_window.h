@@ -27,6 +27,12 @@ struct over_run {
     struct framed seen; /* rows that the state knows */
     bool known;         /* value is of these rows */
     struct datum value;
+    /* An aggregate of agg_fold.h whose frame moves. Unless `split` is 0, the state has only the
+     * rows from there on. Each suffix is a row's number and the result for the rows from it up to
+     * `split`. They are in descending order, and the first `n_suffixes` are still in the frame. */
+    size_t split;
+    struct row_buffer suffixes;
+    size_t n_suffixes;
     int64_t buckets; /* ntile; 0: not asked yet in this partition */
     size_t first;    /* row that was asked for them */
     size_t edges[2]; /* RANGE: where the frame of the row before began and ended */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "sql/func/agg_fold.h"
 #include "sql/func/agg_int.h"
 #include "sql/func/func_int.h"
 #include "sql/limits.h"
@@ -14,7 +15,7 @@
 #include "sql/types/numeric.h"
 #include "sql/types/type_ops.h"
 
-/* States. Zeroed memory is the state of no rows, but for the extremes, which say so by `any`. */
+/* States. Zeroed memory is the state of no rows. */
 
 struct count_state {
     int64_t n;
@@ -35,19 +36,10 @@ struct numeric_state {
     int64_t n;
 };
 
-struct value_state {
-    struct datum value;
-    void *room; /* what value points to, in the group's arena; grows by doubling */
-    size_t cap;
-    bool any;
-};
-
 _Static_assert(sizeof(struct numeric_state) <= AGG_STATE_MAX, "a state must fit");
 
-#define STEP         AGG_STEP
-#define FINAL        AGG_FINAL
-#define STEP_UNUSED  ((void)env, (void)state, (void)args, (void)mem, (void)err)
-#define FINAL_UNUSED ((void)env, (void)state, (void)mem, (void)out, (void)err)
+#define STEP  AGG_STEP
+#define FINAL AGG_FINAL
 
 static enum status count_step(STEP)
 {
@@ -264,6 +256,20 @@ static enum status interval_step(STEP)
     return interval_add(s->sum, args[0].span, &s->sum, err);
 }
 
+static bool interval_undo(void *state, const struct datum *args, struct arena *mem)
+{
+    struct interval_state *s = state;
+    struct interval negated, rest;
+
+    (void)mem;
+    if (interval_negate(args[0].span, &negated, NULL) != ST_OK ||
+        interval_add(s->sum, negated, &rest, NULL) != ST_OK)
+        return false;
+    s->sum = rest;
+    s->n--;
+    return true;
+}
+
 static enum status sum_interval_final(FINAL)
 {
     const struct interval_state *s = state;
@@ -285,136 +291,6 @@ static enum status avg_interval_final(FINAL)
     if (st == ST_OK)
         *out = d;
     return st;
-}
-
-/* Extremes keep one value; only a longer one than any before takes new memory, twice what it needs, so that the
- * use of the arena stays bounded. */
-static void keep_value(struct value_state *s, const struct datum *d, struct arena *mem)
-{
-    enum datum_form form = type_ops(d->type)->form;
-    bool number = form == FORM_NUMERIC;
-    size_t size;
-
-    s->value = *d;
-    s->any = true;
-    if (!number && form != FORM_BYTES)
-        return;
-    size = number ? numeric_size(d->n) : d->s.len;
-    if (s->cap < size || s->room == NULL) {
-        s->cap = 2 * size;
-        s->room = arena_alloc(mem, s->cap);
-    }
-    if (size > 0)
-        memcpy(s->room, number ? (const void *)d->n : d->s.ptr, size);
-    if (number)
-        s->value.n = s->room;
-    else
-        s->value.s = bytes_of(s->room, size);
-}
-
-/* Of equal values that look different, 1.0 and 1.00, the last one counts; of char(n) the first. */
-static bool replaces(const struct value_state *s, const struct datum *d, int sign)
-{
-    int c = s->any ? datum_cmp(d, &s->value) * sign : 1;
-
-    return c > 0 || (c == 0 && d->type != TYPE_BPCHAR);
-}
-
-static enum status min_step(STEP)
-{
-    struct value_state *s = state;
-
-    STEP_UNUSED;
-    if (replaces(s, &args[0], -1))
-        keep_value(s, &args[0], mem);
-    return ST_OK;
-}
-
-static enum status max_step(STEP)
-{
-    struct value_state *s = state;
-
-    STEP_UNUSED;
-    if (replaces(s, &args[0], 1))
-        keep_value(s, &args[0], mem);
-    return ST_OK;
-}
-
-/* A copy: the state may go on. The type of NULL comes from agg_final(). */
-static enum status value_final(FINAL)
-{
-    const struct value_state *s = state;
-
-    FINAL_UNUSED;
-    *out = s->any ? datum_copy(&s->value, mem) : datum_null(TYPE_UNKNOWN);
-    return ST_OK;
-}
-
-static enum status and_step(STEP)
-{
-    struct value_state *s = state;
-
-    STEP_UNUSED;
-    s->value = datum_bool(args[0].b && (!s->any || s->value.b));
-    s->any = true;
-    return ST_OK;
-}
-
-static enum status or_step(STEP)
-{
-    struct value_state *s = state;
-
-    STEP_UNUSED;
-    s->value = datum_bool(args[0].b || (s->any && s->value.b));
-    s->any = true;
-    return ST_OK;
-}
-
-/* bit_and and its like, of integers and of bit strings. */
-static enum status bits_step(struct value_state *s, const struct datum *v, char op,
-                             struct arena *mem, struct err *err)
-{
-    struct datum both = s->value;
-    enum status st = ST_OK;
-
-    if (!s->any) {
-        keep_value(s, v, mem);
-        return ST_OK;
-    }
-    if (v->type == TYPE_BIT)
-        st = func_combine_bits(s->value.s, v->s, op, mem, &both, err);
-    else
-        both.i = op == '&' ? both.i & v->i : op == '|' ? both.i | v->i : both.i ^ v->i;
-    if (st == ST_OK)
-        keep_value(s, &both, mem);
-    return st;
-}
-
-static enum status bit_and_step(STEP)
-{
-    STEP_UNUSED;
-    return bits_step(state, &args[0], '&', mem, err);
-}
-
-static enum status bit_or_step(STEP)
-{
-    STEP_UNUSED;
-    return bits_step(state, &args[0], '|', mem, err);
-}
-
-static enum status bit_xor_step(STEP)
-{
-    STEP_UNUSED;
-    return bits_step(state, &args[0], '#', mem, err);
-}
-
-static enum status bool_final(FINAL)
-{
-    const struct value_state *s = state;
-
-    FINAL_UNUSED;
-    *out = s->any ? s->value : datum_null(TYPE_BOOL);
-    return ST_OK;
 }
 
 enum status text_append(struct text_state *s, struct bytes b, struct arena *mem,
@@ -488,8 +364,6 @@ enum partial_kind {
 
 static enum partial_kind partial_kind(const struct agg *a)
 {
-    bool bits = a->step == bit_and_step || a->step == bit_or_step || a->step == bit_xor_step;
-
     if (a->step == count_step)
         return PARTIAL_COUNT;
     if (a->step == int_step)
@@ -498,8 +372,7 @@ static enum partial_kind partial_kind(const struct agg *a)
         return PARTIAL_SPREAD;
     if (a->step == numeric_step)
         return PARTIAL_NUMERIC;
-    if (a->step == min_step || a->step == max_step || a->step == and_step || a->step == or_step ||
-        (bits && a->result != TYPE_BIT))
+    if (agg_is_fold(a) && a->result != TYPE_BIT)
         return PARTIAL_VALUE;
     return PARTIAL_NONE;
 }
@@ -644,11 +517,11 @@ enum status agg_combine(const struct agg *a, void *state, const struct agg_parti
 
 /* What tells how far values lie from their mean. */
 #define SPREAD(fname, fn)                                                                    \
-    AGG(fname, TYPE_INT2, TYPE_NUMERIC, int_spread, int_spread_step, fn##_int_final),        \
-        AGG(fname, TYPE_INT4, TYPE_NUMERIC, int_spread, int_spread_step, fn##_int_final),    \
-        AGG(fname, TYPE_INT8, TYPE_NUMERIC, int_spread, int_spread_step, fn##_int_final),    \
-        AGG(fname, TYPE_NUMERIC, TYPE_NUMERIC, numeric_spread, numeric_spread_step,          \
-            fn##_numeric_final),                                                             \
+    AGG_MOVING(fname, TYPE_INT2, TYPE_NUMERIC, int_spread, int_spread, fn##_int_final),      \
+        AGG_MOVING(fname, TYPE_INT4, TYPE_NUMERIC, int_spread, int_spread, fn##_int_final),  \
+        AGG_MOVING(fname, TYPE_INT8, TYPE_NUMERIC, int_spread, int_spread, fn##_int_final),  \
+        AGG_MOVING(fname, TYPE_NUMERIC, TYPE_NUMERIC, numeric_spread, numeric_spread,        \
+                   fn##_numeric_final),                                                      \
         AGG(fname, TYPE_FLOAT4, TYPE_FLOAT8, float_state, avg_float_step, fn##_float_final), \
         AGG(fname, TYPE_FLOAT8, TYPE_FLOAT8, float_state, avg_float_step, fn##_float_final)
 
@@ -717,8 +590,8 @@ static const struct agg table[] = {
     AGG_MOVING("avg", TYPE_NUMERIC, TYPE_NUMERIC, numeric_state, numeric, avg_numeric_final),
     AGG("avg", TYPE_FLOAT4, TYPE_FLOAT8, float_state, avg_float_step, avg_float_final),
     AGG("avg", TYPE_FLOAT8, TYPE_FLOAT8, float_state, avg_float_step, avg_float_final),
-    AGG("sum", TYPE_INTERVAL, TYPE_INTERVAL, interval_state, interval_step, sum_interval_final),
-    AGG("avg", TYPE_INTERVAL, TYPE_INTERVAL, interval_state, interval_step, avg_interval_final),
+    AGG_MOVING("sum", TYPE_INTERVAL, TYPE_INTERVAL, interval_state, interval, sum_interval_final),
+    AGG_MOVING("avg", TYPE_INTERVAL, TYPE_INTERVAL, interval_state, interval, avg_interval_final),
     SPREAD("variance", var_samp),
     SPREAD("var_samp", var_samp),
     SPREAD("var_pop", var_pop),

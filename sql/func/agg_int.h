@@ -14,6 +14,8 @@
 #define AGG_FINAL                                                                        \
     const struct func_env *env, const void *state, struct arena *mem, struct datum *out, \
         struct err *err
+#define STEP_UNUSED  ((void)env, (void)state, (void)args, (void)mem, (void)err)
+#define FINAL_UNUSED ((void)env, (void)state, (void)mem, (void)out, (void)err)
 
 /* A text that grows in the group's arena, by doubling. */
 struct text_state {
@@ -35,6 +37,23 @@ struct array_state {
 enum status array_agg_step(AGG_STEP) MRD_CHECKED;
 enum status array_agg_final(AGG_FINAL) MRD_CHECKED;
 
+/* agg_fold.c. Zeroed memory is the state of no rows. */
+struct value_state {
+    struct datum value;
+    void *room; /* what value points to, in the group's arena; grows by doubling */
+    size_t cap;
+    bool any;
+};
+enum status min_step(AGG_STEP) MRD_CHECKED;
+enum status max_step(AGG_STEP) MRD_CHECKED;
+enum status value_final(AGG_FINAL) MRD_CHECKED;
+enum status and_step(AGG_STEP) MRD_CHECKED;
+enum status or_step(AGG_STEP) MRD_CHECKED;
+enum status bit_and_step(AGG_STEP) MRD_CHECKED;
+enum status bit_or_step(AGG_STEP) MRD_CHECKED;
+enum status bit_xor_step(AGG_STEP) MRD_CHECKED;
+enum status bool_final(AGG_FINAL) MRD_CHECKED;
+
 struct float_state {
     double sum;
     double
@@ -55,6 +74,8 @@ struct numeric_spread {
 };
 enum status int_spread_step(AGG_STEP) MRD_CHECKED;
 enum status numeric_spread_step(AGG_STEP) MRD_CHECKED;
+bool int_spread_undo(void *state, const struct datum *args, struct arena *mem);
+bool numeric_spread_undo(void *state, const struct datum *args, struct arena *mem);
 enum status var_samp_int_final(AGG_FINAL) MRD_CHECKED;
 enum status var_samp_numeric_final(AGG_FINAL) MRD_CHECKED;
 enum status var_samp_float_final(AGG_FINAL) MRD_CHECKED;

@@ -29,6 +29,20 @@ enum status int_spread_step(AGG_STEP)
     return ST_OK;
 }
 
+bool int_spread_undo(void *state, const struct datum *args, struct arena *mem)
+{
+    struct int_spread *s = state;
+    __int128 v = args[0].i;
+    unsigned __int128 square = (unsigned __int128)(v * v);
+
+    (void)mem;
+    s->sum -= v;
+    s->carry -= s->squares < square;
+    s->squares -= square;
+    s->n--;
+    return true;
+}
+
 enum status numeric_spread_step(AGG_STEP)
 {
     struct numeric_spread *s = state;
@@ -45,6 +59,25 @@ enum status numeric_spread_step(AGG_STEP)
 out:
     arena_fini(&own);
     return st;
+}
+
+bool numeric_spread_undo(void *state, const struct datum *args, struct arena *mem)
+{
+    struct numeric_spread *s = state;
+    const struct numeric *square;
+    struct arena own;
+    bool can;
+
+    arena_init(&own, 0);
+    can = numeric_mul(args[0].n, args[0].n, &own, &square, NULL) == ST_OK &&
+          numeric_sum_take(&s->squares, square, mem);
+    if (can && !numeric_sum_take(&s->sum, args[0].n, mem)) {
+        numeric_sum_add(&s->squares, square, mem);
+        can = false;
+    }
+    s->n -= can;
+    arena_fini(&own);
+    return can;
 }
 
 /* (n * squares - sum * sum) / (n * (n - 1)), or by n * n, and its root in the same scale. */
