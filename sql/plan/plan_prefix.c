@@ -3,6 +3,7 @@
 
 #include "base/keycodec.h"
 #include "sql/func/like.h"
+#include "sql/limits.h"
 #include "sql/plan/plan_int.h"
 
 enum { PREFIX_MAX = 1024 }; /* bytes; more would hardly narrow a range */
@@ -151,7 +152,8 @@ static size_t usable_length(struct bytes prefix)
 {
     size_t len = prefix.len < PREFIX_MAX ? prefix.len : PREFIX_MAX;
 
-    while (len < prefix.len && (prefix.ptr[len] & 0xc0) == 0x80) /* whole UTF-8 characters */
+    /* Whole UTF-8 characters. A bytea may consist of nothing but continuation bytes. */
+    while (len > 0 && len < prefix.len && (prefix.ptr[len] & 0xc0) == 0x80)
         len--;
     return len;
 }
@@ -176,12 +178,21 @@ static struct datum string_of(enum sql_type type, const struct buf *text, struct
     return (struct datum){.type = type, .s = arena_copy(mem, buf_bytes(text))};
 }
 
+/* A long pattern is read again for each of its uses, which can take seconds in all. */
+static bool has_time_for(struct planner *p, const struct bx *e)
+{
+    if (p->failure == ST_OK && e->kind == BX_FUNC && e->func.n >= 2 &&
+        is_string_constant(e->func.args[1]) && e->func.args[1]->konst.s.len > PREFIX_MAX)
+        p->failure = limit_time(p->opts->env, p->err);
+    return p->failure == ST_OK;
+}
+
 bool plan_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out)
 {
     struct arena_mark mark = arena_mark(p->mem);
     struct prefix prefix;
     struct buf low = {0}, high = {0};
-    struct bx *text = find_prefix(e, p->mem, &prefix);
+    struct bx *text = has_time_for(p, e) ? find_prefix(e, p->mem, &prefix) : NULL;
     bool bounded = text != NULL && put_range(prefix, text->type, &low, &high);
 
     arena_cut(p->mem, &mark); /* it may hold several copies of a long pattern */
