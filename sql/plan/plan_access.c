@@ -286,6 +286,15 @@ struct search {
     struct known known;
 };
 
+/* Returns whether the path will read more rows as the table grows. */
+static bool grows_with_table(struct planner *p, const struct rte *r, const struct access *a)
+{
+    for (size_t i = 0; i < a->base.bound.n_parts; i++)
+        if (!a->parts[i].is_null && plan_seems_unique(p, r, a->index->parts[i].column))
+            return false;
+    return !a->point;
+}
+
 static void rate(struct planner *p, struct search *w, struct access *a)
 {
     const struct rte *r = w->q->rtes[w->rte];
@@ -306,7 +315,7 @@ static void rate(struct planner *p, struct search *w, struct access *a)
         w->found = plan_relation_rows(p, w->q, w->rte, w->pool, w->avail);
     a->rank = rank_of(p, w->q, w->order, w->found, a);
     rows = plan_table_rows(p, r);
-    if (!a->point && rows < ROWS_EXPECTED)
+    if (rows < ROWS_EXPECTED && grows_with_table(p, r, a))
         a->rank *= ROWS_EXPECTED / rows;
 }
 

@@ -9,6 +9,8 @@
 /* Guesses, where there are no statistics; they only have to rank paths. */
 #define GUESS_TABLE_ROWS       10000.0
 #define GUESS_EQ               0.02
+#define GUESS_EQ_MOST          0.2 /* by outgrown statistics: an index stays better than all rows */
+#define GUESS_EQ_DISTINCT      0.002 /* likewise, if no value occurred twice */
 #define GUESS_RANGE_ONE        0.33
 #define GUESS_RANGE_BOTH       0.1
 #define GUESS_RANGE_ASKED      0.05 /* by a value that is not known yet */
@@ -65,9 +67,10 @@ struct planner {
     struct known_table {
         struct known_table *next;
         const struct table *table;
-        const struct table_stats *stats; /* a reference; NULL: there are none */
-        double rows;                     /* of the partitions; 0: not added up yet */
-    } * known;                           /* those that anybody has asked for */
+        const struct table_stats *stats;    /* a reference; NULL: there are none */
+        const struct table_stats *outgrown; /* likewise, of far fewer rows than it has now */
+        double rows;                        /* of the partitions; 0: not added up yet */
+    } * known;                              /* those that anybody has asked for */
 };
 
 /* A condition on its way to the node that will check it. */
@@ -150,6 +153,8 @@ double plan_share_range(struct planner *p, const struct rte *r, int column, cons
                         const struct bx *high);
 /* Distinct values of a column; 0: it is none, or nobody knows. */
 double plan_distinct(struct planner *p, const struct query *q, const struct bx *e);
+/* Returns whether statistics say that no value of the column occurs twice. */
+bool plan_seems_unique(struct planner *p, const struct rte *r, int column);
 void plan_forget_stats(struct planner *p);
 
 /* Of several conditions together; all begins as 1. */

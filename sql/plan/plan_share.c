@@ -28,7 +28,7 @@ static struct known_table *known_of(struct planner *p, const struct table *t)
             k->stats = stats_cache_get(p->opts->statistics, t->id);
         if (k->stats != NULL &&
             (k->stats->rows < 1 || stats_cache_outgrown(p->opts->statistics, k->stats))) {
-            stats_unref(k->stats);
+            k->outgrown = k->stats;
             k->stats = NULL;
         }
         p->known = k;
@@ -43,8 +43,10 @@ static const struct table_stats *stats_of(struct planner *p, const struct table 
 
 void plan_forget_stats(struct planner *p)
 {
-    for (struct known_table *k = p->known; k != NULL; k = k->next)
+    for (struct known_table *k = p->known; k != NULL; k = k->next) {
         stats_unref(k->stats);
+        stats_unref(k->outgrown);
+    }
     p->known = NULL;
 }
 
@@ -122,6 +124,29 @@ static const struct column_stats *column_stats_of(struct planner *p, const struc
         stats_column(stats_of(p, r->table), r->table->columns[column].id);
 
     return c == NULL || c->distinct == 0 ? NULL : c;
+}
+
+static bool are_all_distinct(const struct column_stats *c)
+{
+    return c != NULL && c->distinct < 0 && c->null_share - c->distinct > 1 - SHARE_MIN;
+}
+
+bool plan_seems_unique(struct planner *p, const struct rte *r, int column)
+{
+    return are_all_distinct(column_stats_of(p, r, column));
+}
+
+/* Statistics that the table has outgrown still tell which of two equalities selects fewer rows. */
+static double guess_equal(struct planner *p, const struct rte *r, int column)
+{
+    const struct table_stats *s = known_of(p, r->table)->outgrown;
+    const struct column_stats *c = stats_column(s, r->table->columns[column].id);
+
+    if (c == NULL || c->distinct == 0 || s->rows < 2)
+        return GUESS_EQ;
+    if (are_all_distinct(c))
+        return GUESS_EQ_DISTINCT;
+    return fmin(GUESS_EQ_MOST, fmax(GUESS_EQ_DISTINCT, 1 / stats_distinct(c, s->rows)));
 }
 
 static bool is_unique(const struct table *t, int column)
@@ -226,7 +251,9 @@ double plan_share_equal(struct planner *p, const struct query *q, const struct r
         return share > 0 ? share : share_unseen(p, r) / (column_distinct(p, r, column) + 1);
     }
     distinct = column_distinct(p, r, column);
-    return distinct < 1 ? GUESS_EQ : (1 - (c == NULL ? 0 : c->null_share)) / distinct;
+    if (distinct < 1)
+        return guess_equal(p, r, column);
+    return (1 - (c == NULL ? 0 : c->null_share)) / distinct;
 }
 
 double plan_share_list(struct planner *p, const struct query *q, const struct rte *r, int column,
