@@ -548,13 +548,13 @@ static void end_txn(struct session *s, bool committed)
 }
 
 /* A transaction that took long must not commit under a lease that has run out. */
-enum status session_commit(struct session *s, struct err *err)
+static enum status commit(struct session *s, bool renews, struct err *err)
 {
     enum status st = session_hold_cursors(s, err);
     bool came_through = s->txn != NULL && s->mode == TXN_READ_WRITE;
 
     session_end_turn(s);
-    if (st == ST_OK && s->txn != NULL)
+    if (st == ST_OK && s->txn != NULL && renews)
         st = session_renew(s, err);
     if (st == ST_OK)
         st = session_commit_own(s, err);
@@ -568,6 +568,11 @@ enum status session_commit(struct session *s, struct err *err)
     if (st == ST_OK)
         session_keep_cursors(s);
     return st;
+}
+
+enum status session_commit(struct session *s, struct err *err)
+{
+    return commit(s, true, err);
 }
 
 void session_rollback(struct session *s)
@@ -588,7 +593,7 @@ enum status session_end_batch(struct session *s, struct err *err)
     if (s->state == SESSION_IDLE) {
         ASSERT(!s->batch.committed || s->txn == NULL);
         if (!s->batch.committed)
-            TRY(session_commit(s, err));
+            TRY(commit(s, s->txn != NULL && !session_has_only_read(s), err));
         session_end_portals(s, 0);
     }
     forget_batch(s);

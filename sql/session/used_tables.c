@@ -10,6 +10,8 @@
 #include "sql/catalog/trigger.h"
 #include "sql/session/redo_changes.h"
 #include "sql/session/routine_frame.h"
+#include "txn/admin/shown.h"
+#include "txn/admin/space_admission.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/tables/table_locks.h"
 
@@ -210,6 +212,15 @@ void session_note_used(struct session *s, struct used u)
     if (s->n_used == s->cap_used)
         s->used = array_reserve(s->used, &s->cap_used, s->n_used + 1, sizeof *s->used);
     s->used[s->n_used++] = u;
+}
+
+bool session_has_only_read(const struct session *s)
+{
+    for (size_t i = 0; i < s->n_used; i++)
+        if (s->used[i].how != USE_READ)
+            return false;
+    return s->committed == NULL && s->notifies == NULL && !s->named && txn_n_writes(s->txn) == 0 &&
+           !txn_holds_locks(s->txn);
 }
 
 /* A table counts as used only after the wait for it, so that a change which went first is not a

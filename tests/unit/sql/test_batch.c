@@ -115,6 +115,18 @@ static void batch_commits_once_before_its_last_answer(void **state)
     session_close(other);
 }
 
+static void batch_that_only_read_commits_after_a_schema_change(void **state)
+{
+    struct sqltest *t = *state;
+    struct session *other = sqltest_session(t);
+
+    assert_string_equal(run(t, "SELECT count(*) FROM kv", SESSION_NEXT_WAITS), "9\nSELECT 1\n");
+    expect_in(t, other, "ALTER TABLE kv DROP COLUMN w", "ALTER TABLE");
+    sync_now(t);
+    expect_rows(t, "SELECT * FROM kv WHERE k = 1", "1|1");
+    session_close(other);
+}
+
 static void batch_conflict_at_commit_is_the_last_statements_error(void **state)
 {
     struct sqltest *t = *state;
@@ -503,6 +515,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(batch_failed_leaves_nothing),
         CASE(batch_commits_once_before_its_last_answer),
+        CASE(batch_that_only_read_commits_after_a_schema_change),
         CASE(batch_conflict_at_commit_is_the_last_statements_error),
         CASE(batch_that_gave_way_can_run_again),
         CASE(last_commit_of_a_batch_may_be_left),
