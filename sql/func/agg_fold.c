@@ -7,8 +7,8 @@
 #include "sql/types/numeric.h"
 #include "sql/types/type_ops.h"
 
-/* Extremes keep one value; only a longer one than any before takes new memory, twice what it needs, so that the
- * use of the arena stays bounded. */
+/* Extremes keep one value. Only a longer one than any before takes new memory, twice what it needs,
+ * so that the use of the arena stays bounded. */
 static void keep_value(struct value_state *s, const struct datum *d, struct arena *mem)
 {
     enum datum_form form = type_ops(d->type)->form;
