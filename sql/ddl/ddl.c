@@ -410,15 +410,6 @@ struct datum ddl_row_id(struct change *c, struct arena *mem)
     return write_row_id(c->txn, (*seq)++, mem);
 }
 
-enum status ddl_check_unused(const struct change *c, const struct table *t, const char *what,
-                             struct err *err)
-{
-    if (c->env->deferred == NULL || !deferred_looks_at(c->env->deferred, t->id))
-        return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                   "cannot %s \"%s\" because it has pending trigger events", what, t->name);
-}
-
 struct table *table_copy(struct change *c, const struct table *t, size_t more_indexes)
 {
     struct table *copy = arena_alloc(c->mem, sizeof *copy);

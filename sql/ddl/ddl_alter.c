@@ -635,7 +635,7 @@ static enum status alter(struct change *c, struct alter a, struct err *err)
     const struct alter_table_stmt *s = a.s;
     enum status st = ST_OK;
 
-    TRY(ddl_check_unused(c, t, "ALTER TABLE", err));
+    TRY(ddl_check_no_events(c, t, "ALTER TABLE", err));
     TRY(ddl_check_not_rewritten(c, t, err));
     copy_table(&a, c);
     for (size_t i = 0; i < s->n_actions; i++) {
@@ -661,6 +661,7 @@ static enum status alter(struct change *c, struct alter a, struct err *err)
         a.rows_left = NULL;
     }
     TRY(ask_rows(&a, err));
+    TRY(ddl_check_deferred_can_read(c, t, a.b.t, err));
     TRY(ddl_put_sequences(c, err));
     TRY(forget_indexes(&a, err));
     TRY(ddl_tell_parents(c, t, a.b.t, err));

@@ -186,7 +186,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
 
     TRY(find_table(c, s, &t, err));
     *q->out_table = t->id;
-    TRY(ddl_check_unused(c, t, "CREATE INDEX", err));
+    TRY(ddl_check_no_events(c, t, "CREATE INDEX", err));
     c->schema = t->schema;
     TRY(with_index(c, q, t, &copy, err));
     if (s->name != NULL && name_taken(c, NULL, s->name)) {

@@ -39,6 +39,8 @@ enum status deferred_route(struct deferred_checks *d, const struct catalog *now,
 void deferred_forget(struct deferred_checks *d); /* the transaction is over */
 /* Does a check that waits look at the table? It knows it as it was when the row was written. */
 bool deferred_looks_at(const struct deferred_checks *d, uint32_t table);
+/* Tells whether a foreign key's check or a trigger waits because of a write to this table. */
+bool deferred_has_events(const struct deferred_checks *d, uint32_t table);
 
 struct foreign_env {
     const struct catalog *catalog;

@@ -16,6 +16,15 @@ static struct foreign *new_deferred(struct foreign_env env)
     return foreign_new(&env);
 }
 
+static enum status add_deferred(struct foreign *to, const struct event *e, struct err *err)
+{
+    struct link *l = (struct link *)(uintptr_t)e->link; /* It belongs to `to`. */
+
+    l->defers_children |= e->kind == EVENT_CHILD;
+    l->defers_parents |= e->kind == EVENT_PARENT;
+    return event_add(to, e, err);
+}
+
 static enum status copy_event(struct foreign *to, const struct event *e, struct err *err)
 {
     const struct link *l = e->link;
@@ -23,7 +32,7 @@ static enum status copy_event(struct foreign *to, const struct event *e, struct 
 
     copy.link = e->kind == EVENT_KEY ? link_of_key(to, l->child, l->key)
                                      : link_of(to, l->child, l->constraint, l->parent);
-    return event_add(to, &copy, err);
+    return add_deferred(to, &copy, err);
 }
 
 /* Whatever comes of the row in the meantime: it is looked at again when its turn comes. */
@@ -123,7 +132,7 @@ static enum status route_event(struct foreign *to, struct event *e, struct err *
         child[l->columns[i]] = e->values[i];
     e->link = link_of(to, l->child, l->constraint, NULL);
     TRY(set_parent_key(to, child, e, err));
-    TRY(event_add(to, e, err));
+    TRY(add_deferred(to, e, err));
 out:
     return st;
 }
@@ -156,6 +165,16 @@ bool deferred_looks_at(const struct deferred_checks *d, uint32_t table)
     for (const struct link *l = d->foreign == NULL ? NULL : d->foreign->links; l != NULL;
          l = l->next)
         if (l->child->id == table || l->parent->id == table)
+            return true;
+    return deferred_triggers_pending(d, table);
+}
+
+bool deferred_has_events(const struct deferred_checks *d, uint32_t table)
+{
+    for (const struct link *l = d->foreign == NULL ? NULL : d->foreign->links; l != NULL;
+         l = l->next)
+        if ((l->defers_children && l->child->id == table) ||
+            (l->defers_parents && l->parent->id == table))
             return true;
     return deferred_triggers_pending(d, table);
 }

@@ -24,6 +24,7 @@ struct link {
     size_t n;                             /* columns */
     const struct link_triggers *triggers; /* NULL until an action needs them */
     bool noted;                           /* there are checks of children to make */
+    bool defers_children, defers_parents; /* which sides have deferred events */
     struct link *next;
 };
 

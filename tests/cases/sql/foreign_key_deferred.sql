@@ -129,3 +129,18 @@ begin; set constraints fb immediate; set constraints fb deferred; insert into c 
 begin; insert into c values (3, 3); savepoint s; update c set a = 4 where a = 3; release s; commit; select * from c;
 begin; insert into c values (3, 3); update c set a = -a; commit; select * from c;
 create table n (b int constraint nf references p); begin; set constraints nf immediate; set constraints nf deferred; rollback; drop table c, p, n;
+-- A table that a deferred check only reads can be altered.
+create table p (a int primary key, u int unique); create table c (a int references p deferrable initially deferred, u int references p (u) deferrable initially deferred);
+begin; insert into c values (1, 10); alter table p add x int default 7; create index on p (x); alter table p rename u to w; insert into p values (1, 10); commit; select * from p;
+begin; insert into c values (2, 10); alter table p add y int; commit; select * from c;
+insert into p values (2, 20); insert into c values (1, 20);
+begin; insert into c values (1, 10); alter table c add z int; rollback;
+begin; insert into c values (1, 10); create index on c (a); rollback;
+begin; delete from p where a = 2; alter table p add z int; rollback;
+begin; delete from p where a = 2; alter table c add z int; create index on c (u); commit; select count(*) from p;
+begin; delete from p where a = 2; alter table c add z int; delete from c where u = 20; commit; select count(*) from p;
+begin; delete from p; alter table c drop constraint c_a_fkey; rollback;
+create table k (a int unique deferrable initially deferred);
+begin; insert into k values (1); alter table k add b int; insert into k values (1); commit; select count(*) from k;
+begin; insert into k values (1); alter table k add b int; create index on k (b); commit; select count(*) from k;
+drop table c, p, k;
