@@ -155,8 +155,9 @@ static bool inserts_row_by_row(const struct node *n)
 
 static struct trigger_target target_of(struct node *n, const struct dml *d)
 {
-    return (struct trigger_target){n->run,      d->triggers, &d->rules,     d->table->places,
-                                   d->assigned, n->row_mem,  check_changed, n};
+    return (struct trigger_target){n->run,           d->triggers, &d->rules,
+                                   d->table->places, d->assigned, n->row_mem,
+                                   check_changed,    n,           d->copied};
 }
 
 /* Triggers and foreign keys know a partition's rows as its own descriptor has them. */

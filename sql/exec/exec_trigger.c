@@ -253,6 +253,15 @@ out:
     return st;
 }
 
+static bool copy_omits(const struct copied *copied, uint16_t column)
+{
+    bool omits = copied != NULL && copied->n_columns > 0;
+
+    for (size_t i = 0; omits && i < copied->n_columns; i++)
+        omits = copied->columns[i].column != column;
+    return omits;
+}
+
 /* A value obeys its domain before a trigger sees it, even if that discards the row. */
 static enum status check_domains(const struct trigger_target *t, const struct datum *old,
                                  const struct datum *fresh, struct err *err)
@@ -265,6 +274,9 @@ static enum status check_domains(const struct trigger_target *t, const struct da
 
         while (t->places != NULL && t->places[c] != d->column)
             c++;
+        /* As in PostgreSQL, COPY leaves such a column for a trigger to fill. */
+        if (fresh[c].null && copy_omits(t->copied, d->column))
+            continue;
         if (t->triggers->table->columns[c].generated_sql == NULL && (old == NULL || t->assigned[c]))
             st = domain_check(d->domain, &fresh[c], t->run->o.env, t->mem, err);
     }

@@ -42,6 +42,7 @@ struct trigger_target {
     /* Checks a new row that a trigger inherited by a partition has changed; may be NULL. */
     enum status (*check_changed)(void *arg, const struct datum *row, struct err *err);
     void *arg;
+    const struct copied *copied; /* the columns of a COPY, or NULL */
 };
 /* Fires the BEFORE STATEMENT triggers, once in a run for each event. */
 enum status triggers_begin_statement(const struct trigger_target *t, unsigned events,

@@ -29,3 +29,19 @@ DROP VIEW db_v;
 DROP TABLE db_t;
 DROP FUNCTION db_skip, db_f(db_d), db_f(int);
 DROP DOMAIN db_d;
+-- COPY leaves an omitted column to the trigger, but checks a NULL that it is given.
+CREATE DOMAIN db_given AS int NOT NULL;
+CREATE TABLE db_copied (a db_given, b int);
+CREATE FUNCTION db_fill() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.a := 7; RETURN NEW; END';
+CREATE TRIGGER fill BEFORE INSERT ON db_copied FOR EACH ROW EXECUTE FUNCTION db_fill();
+INSERT INTO db_copied (b) VALUES (1);
+COPY db_copied (b) FROM STDIN;
+2
+\.
+COPY db_copied FROM STDIN;
+\N	3
+\.
+TABLE db_copied;
+DROP TABLE db_copied;
+DROP FUNCTION db_fill;
+DROP DOMAIN db_given;
