@@ -28,18 +28,18 @@ static struct used_mark mark_before_linked(const struct linked_loan *l)
     return at;
 }
 
-/* A partition or a routine that the statement has used meanwhile may rely on the locks. */
 static void lend(struct table_loan *loan)
 {
     struct linked_loan *l = (struct linked_loan *)loan;
     struct session *s = l->s;
     struct used_mark now = session_mark_used(s);
 
-    if (now.n_used != l->all.n_used || now.table_locks != l->all.table_locks ||
-        s->routines.frame != l->frame || !session_can_replan(s) ||
+    if (s->routines.frame != l->frame || !session_can_replan(s) ||
         MUTATED(table_linked_kept_in_wait))
         return;
-    l->kept = mark_before_linked(l);
+    /* A partition or a routine that the statement has used meanwhile may rely on the locks. */
+    l->keeps_all = now.n_used != l->all.n_used || now.table_locks != l->all.table_locks;
+    l->kept = l->keeps_all ? now : mark_before_linked(l);
     session_unuse(s, l->kept);
     loan->is_out = true;
 }
@@ -68,12 +68,13 @@ static enum status reclaim(struct table_loan *loan, struct err *err)
     bool stale = s->replans;
     enum status st = stale ? ST_OK : session_renew_running(s, err);
 
-    if (st == ST_OK && !stale)
+    if (st == ST_OK && !stale && !l->keeps_all)
         st = session_use_tables(s, l->p, &stale, err);
     if (st != ST_OK)
         return st;
     if ((!stale && !has_outdated_plan(l)) || MUTATED(table_loan_keeps_old_plan)) {
-        l->all = session_mark_used(s);
+        if (!l->keeps_all)
+            l->all = session_mark_used(s);
         loan->is_out = false;
         return ST_OK;
     }

@@ -27,6 +27,7 @@ struct linked_loan {
     const struct routine_frame *frame;
     struct table_loan *outer;
     tstamp catalog_from;
+    bool keeps_all; /* nothing was released for this wait */
 };
 
 /* Call after session_use_tables(), if p locks tables. If one of them changes during a wait, the run
