@@ -33,6 +33,8 @@ struct drive {
     /* Of the driver's thread. */
     struct course course;
     struct far_groups far;
+    bool has_logged_wait;
+    char logged_wait[MOVES_TEXT_MAX];
     tstamp schema; /* under this version of it the plan is known to be good */
 };
 
@@ -269,9 +271,14 @@ static void plan(struct driver *d, struct drive *r)
         course_blind(c, &err);
     } else {
         course_planned(c, mono_now(), &v, thread_cpu_ns() - begun);
-        log_event(d->o.log, LOG_INFO, "placement.plan",
-                  "job=%llu steps=%zu tablets=%zu no_room=%zu", (unsigned long long)r->job,
-                  c->moves.n, v.n, v.plan.n_stuck);
+        /* A job that waits plans up to five times a second. */
+        if (c->moves.n > 0 || !r->has_logged_wait || strcmp(r->logged_wait, c->waits_for) != 0)
+            log_event(d->o.log, LOG_INFO, "placement.plan",
+                      "job=%llu steps=%zu tablets=%zu no_room=%zu waits_for=\"%s\"",
+                      (unsigned long long)r->job, c->moves.n, v.n, v.plan.n_stuck,
+                      c->moves.n > 0 ? "" : c->waits_for);
+        r->has_logged_wait = c->moves.n == 0;
+        memcpy(r->logged_wait, c->waits_for, sizeof r->logged_wait);
     }
     view_fini(&v);
 }

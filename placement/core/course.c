@@ -148,10 +148,11 @@ static void end_drain(struct course *c, int64_t now, const struct view *v)
         c->over = true;
         say(c, "");
     } else if (stays != NULL) {
-        (void)snprintf(c->waits_for, sizeof c->waits_for,
-                       "no other node in its region has disk space for tablet %llu, or some nodes "
-                       "are unavailable",
-                       (unsigned long long)stays->group);
+        (void)snprintf(
+            c->waits_for, sizeof c->waits_for,
+            "tablet %llu has %zu replicas, and no other node that is up can take the one "
+            "on node %u",
+            (unsigned long long)stays->group, stays->is.now.n, c->drains);
     } else {
         c->leave = v->t.nodes[at].state == NODE_DRAINING ? COURSE_STOP_NODE : COURSE_REMOVE_NODE;
         c->next = MUTATED(node_ends_unconfirmed) ? c->leave : COURSE_CONFIRM;

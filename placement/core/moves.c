@@ -36,7 +36,7 @@ static void make_drops(const struct view *v, struct moves *out)
         const struct plan_tablet *tb = &v->tablets[v->begun[i].tablet];
         node_id node = number(v, v->begun[i].node);
 
-        if (layout_find(&tb->is.now, v->begun[i].node) == NULL)
+        if (!v->begun[i].is_asked && layout_find(&tb->is.now, v->begun[i].node) == NULL)
             out->all[out->n++] = (struct move){
                 .group = tb->group, .leader = number(v, tb->leader), .drops = true, .in = node};
     }

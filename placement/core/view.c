@@ -54,17 +54,29 @@ struct plan_tablet *view_tablet(const struct view *v, group_id group)
     return bsearch(&key, v->tablets, v->n, sizeof *v->tablets, by_group);
 }
 
-static void add_replica(struct view *v, const struct topology_replica *r)
+static bool is_drained(const struct view *v, node_id node)
 {
+    for (size_t i = 0; i < v->n_drained; i++)
+        if (v->drained[i] == node)
+            return true;
+    return false;
+}
+
+static void add_replica(struct view *v, const struct topology_replica *r, node_id drains)
+{
+    bool is_asked = r->asked && v->t.unsettled && !is_drained(v, r->node);
     struct plan_tablet *tb = view_tablet(v, r->group);
     size_t node = topology_find(&v->t, r->node);
     struct layout *l;
 
     if (tb == NULL || node == v->t.n)
         return;
-    /* While people are at work, what they have begun counts as a read replica that they want. */
-    if (r->comes && !(r->asked && v->t.unsettled) && !MUTATED(begun_counts_as_placed)) {
-        v->begun[v->n_begun++] = (struct beginning){(size_t)(tb - v->tablets), (uint32_t)node};
+    /* While people are at work, what they have begun counts as a read replica that they want. A
+     * drain would make that a lasting one, and may need its node for a voter. */
+    if (r->comes && (!is_asked || (drains != 0 && !MUTATED(drain_keeps_unfinished))) &&
+        !MUTATED(begun_counts_as_placed)) {
+        v->begun[v->n_begun++] =
+            (struct beginning){(size_t)(tb - v->tablets), (uint32_t)node, is_asked};
         return;
     }
     l = &tb->is.now;
@@ -105,7 +117,7 @@ static void drop_twins(struct view *v)
 }
 
 /* Where they are; those that vote stand first. */
-static void find_tablets(struct view *v)
+static void find_tablets(struct view *v, node_id drains)
 {
     v->tablets = arena_zalloc(&v->mem, (v->t.n_tablets + 1) * sizeof *v->tablets);
     for (size_t i = 0; i < v->t.n_tablets; i++)
@@ -120,7 +132,7 @@ static void find_tablets(struct view *v)
     for (int k = REPLICA_VOTER; k <= REPLICA_READ; k++)
         for (size_t i = 0; i < v->t.n_replicas; i++)
             if (v->t.replicas[i].kind == (enum replica_kind)k)
-                add_replica(v, &v->t.replicas[i]);
+                add_replica(v, &v->t.replicas[i], drains);
     for (size_t i = 0; i < v->t.n_kept; i++)
         add_kept(v, &v->t.kept[i]);
 }
@@ -373,7 +385,7 @@ const struct wanted_range *view_needs(struct view *v, group_id group, node_id no
 
     if (at == v->t.n || v->t.nodes[at].state != NODE_UP)
         return NULL;
-    find_tablets(v);
+    find_tablets(v, 0);
     for (size_t i = 0; i < v->t.n_tablets; i++) {
         const struct topology_tablet *tb = &v->t.tablets[i];
         const struct policy *p = wanted_at(v->wanted, v->n_wanted, tb->start);
@@ -414,7 +426,7 @@ enum status view_check_reachable(struct view *v, const struct policy *p, struct 
 
     if (v->t.n_tablets == 0)
         return ST_OK;
-    find_tablets(v);
+    find_tablets(v, 0);
     qsort(v->t.tablets, v->t.n_tablets, sizeof *v->t.tablets, by_start);
     for (size_t i = 0; i < v->t.n_tablets; i++)
         TRY(check_tablet(v, p, i, err));
@@ -429,15 +441,22 @@ static void leave_to_others(struct view *v, node_id drains)
 {
     size_t n = 0;
 
-    for (size_t i = 0; i < v->n_begun; i++)
-        if (drained_from(v, &v->tablets[v->begun[i].tablet]) == drains)
+    for (size_t i = 0; i < v->n_begun; i++) {
+        node_id node = v->t.nodes[v->begun[i].node].node;
+        node_id owner = drained_from(v, &v->tablets[v->begun[i].tablet]);
+
+        /* A drain must not depend on the placement job, which may be paused. */
+        if (owner == 0 && is_drained(v, node))
+            owner = node;
+        if (owner == drains)
             v->begun[n++] = v->begun[i];
+    }
     v->n_begun = n;
 }
 
 void view_plan(struct view *v, node_id drains)
 {
-    find_tablets(v);
+    find_tablets(v, drains);
     leave_to_others(v, drains);
     place_all(v, drains);
     plan_make(&v->t, v->tablets, v->n, &v->plan);

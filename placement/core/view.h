@@ -17,6 +17,7 @@
 struct beginning {
     size_t tablet; /* its place in the view */
     uint32_t node; /* likewise */
+    bool is_asked; /* a manual change may still finish it, so it is not dropped */
 };
 
 enum {

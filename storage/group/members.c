@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "storage/group/ask.h"
 #include "storage/group/group_int.h"
@@ -465,6 +466,9 @@ enum status members_replace(struct group *g, node_id old, node_id new_node,
     is = find(&a.config, new_node);
     if (was == NULL)
         return is != NULL ? ST_OK : no_such(g, "is not a member of", old, err);
+    /* An unfinished replica has no role to pass on. Its successor would stay as a read replica. */
+    if (paxos_member_comes(was) && !MUTATED(unfinished_is_replaced))
+        return members_dismiss(g, old, wait, err);
     if (is != NULL && is->part == PAXOS_PART_VOTER)
         return no_such(g, "is already a voter of", new_node, err);
     to.part = (enum paxos_part)was->part;

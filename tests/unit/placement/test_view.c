@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "placement/core/moves.h"
 #include "placement/core/view.h"
 
 static const char nodes[] = "node 1 region=eu,zone=a\nnode 2 region=us,zone=a\n";
@@ -239,6 +240,38 @@ static void replica_that_people_began_is_left_over_once_they_are_done(void **sta
     }
 }
 
+/* Tablet 1 has voters on nodes 1 to 3, and a manual change has begun a replica on node 4. */
+static void plan_drain_beside_unfinished(struct view *v, node_id drains, struct moves *out)
+{
+    see_plain(v, VOTERS);
+    v->t.n_tablets = 1;
+    v->t.n_replicas = VOTERS + 1;
+    v->t.replicas[VOTERS] = (struct topology_replica){
+        .group = 1, .node = 4, .kind = REPLICA_READ, .comes = true, .asked = true};
+    v->t.unsettled = true;
+    view_drain(v, drains, drains);
+    view_plan(v, drains);
+    moves_make(v, out);
+}
+
+static void drain_uses_or_drops_an_unfinished_replica(void **state)
+{
+    struct moves moves;
+    struct view v;
+
+    (void)state;
+    for (node_id drains = 3; drains <= 4; drains++) {
+        plan_drain_beside_unfinished(&v, drains, &moves);
+        assert_null(view_stays(&v, drains));
+        assert_int_equal(moves.n, 1);
+        assert_int_equal(moves.all[0].in, 4);
+        assert_int_equal(moves.all[0].drops, drains == 4);
+        assert_int_equal(v.tablets[0].is.now.n, VOTERS);
+        moves_fini(&moves);
+        view_fini(&v);
+    }
+}
+
 static void node_that_a_promise_rests_on_is_needed_while_it_is_up(void **state)
 {
     struct policy p;
@@ -282,6 +315,7 @@ int main(void)
         cmocka_unit_test(voter_that_would_have_to_become_a_witness_is_the_reason),
         cmocka_unit_test(policy_that_tablets_of_its_keys_cannot_reach_is_refused),
         cmocka_unit_test(replica_that_people_began_is_left_over_once_they_are_done),
+        cmocka_unit_test(drain_uses_or_drops_an_unfinished_replica),
         cmocka_unit_test(node_that_a_promise_rests_on_is_needed_while_it_is_up),
         cmocka_unit_test(second_drain_needs_room_for_both),
         cmocka_unit_test(lost_node_is_replaced_where_there_is_room),
