@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/descriptors.h"
 #include "base/resolver.h"
 #include "base/rpc_int.h"
 #include "base/tls.h"
@@ -473,7 +474,12 @@ static void accept_ended(struct loop_ev *ev)
     struct nng_port *port = (struct nng_port *)((char *)ev - offsetof(struct nng_port, accept_ev));
     int rv = nng_aio_result(port->accept_aio);
 
-    if (rv == 0) {
+    if (rv == 0 && descriptors_are_short(DESCRIPTOR_PEER)) {
+        nng_stream_free(nng_aio_get_output(port->accept_aio, 0));
+        log_event(port->rpc->log, LOG_WARN, "rpc.accept",
+                  "why=\"too few file descriptors are left; raise ulimit -n\"");
+        mono_sleep_until(mono_now() + NS_PER_MS); /* nng closes it on a thread of its own */
+    } else if (rv == 0) {
         conn_adopt(nconn_new(port->rpc, NULL, nng_aio_get_output(port->accept_aio, 0)));
     } else if (!port->stopped) {
         log_event(port->rpc->log, LOG_WARN, "rpc.accept", "why=\"%s\"", nng_strerror(rv));

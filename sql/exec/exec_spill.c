@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/descriptors.h"
 #include "sql/limits.h"
 #include "sql/types/type_ops.h"
 
@@ -94,6 +95,11 @@ static enum status open_file(const char *dir, struct spill_file **out, struct er
     struct spill_file *f = xcalloc(1, sizeof *f);
 
     f->fd = open_nameless(dir);
+    if (f->fd >= 0 && descriptor_is_reserved(f->fd, DESCRIPTOR_SESSION)) {
+        (void)close(f->fd); /* nothing was written */
+        f->fd = -1;
+        errno = EMFILE;
+    }
     if (f->fd < 0) {
         free(f);
         return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR,

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/descriptors.h"
 #include "base/log.h"
 #include "base/log_json.h"
 #include "base/long_lived.h"
@@ -42,17 +42,6 @@ static void block_signals(sigset_t *out_wait_for)
     sigaddset(&blocked, SIGPIPE);
     sigaddset(&blocked, SIGUSR2);
     (void)pthread_sigmask(SIG_BLOCK, &blocked, NULL); /* cannot fail for these arguments */
-}
-
-/* A connection is a descriptor; the soft limit is often 1024. */
-static void raise_descriptor_limit(void)
-{
-    struct rlimit rl;
-
-    if (getrlimit(RLIMIT_NOFILE, &rl) == 0 && rl.rlim_cur < rl.rlim_max) {
-        rl.rlim_cur = rl.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &rl); /* refused: then the limit stays */
-    }
 }
 
 /* The store cannot vouch for its data any more: no destructor may run, no byte may still be written. */
@@ -187,7 +176,7 @@ int main(int argc, char **argv)
         return recover_command(argc - 1, argv + 1);
     long_lived_init();
     block_signals(&process.wait_for);
-    raise_descriptor_limit();
+    descriptors_raise_limit();
     options_init(&opts);
     switch (options_parse(&opts, argc, argv, &err)) {
     case OPTIONS_RUN:

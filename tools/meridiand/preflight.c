@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/descriptors.h"
 #include "base/tls.h"
 
 static enum status check_directory(const char *what, const char *path, struct err *err)
@@ -127,6 +128,19 @@ static bool has_files(const char *path)
     return found;
 }
 
+/* A session that writes has two descriptors. The rest is for the store, peers and the HTTP port. */
+static void warn_of_few_descriptors(const struct options *o, struct logger *log)
+{
+    enum { OTHER_DESCRIPTORS = 500 };
+    long long limit = descriptors_limit(), wanted = 2LL * o->max_connections + OTHER_DESCRIPTORS;
+
+    if (limit < wanted)
+        log_event(log, LOG_WARN, "node.descriptors",
+                  "limit=%lld wanted=%lld message=\"clients may be refused below "
+                  "--max-connections\" hint=\"Raise ulimit -Hn, or LimitNOFILE under systemd.\"",
+                  limit, wanted);
+}
+
 enum status preflight_check(const struct options *o, struct logger *log, struct err *err)
 {
     struct tls_context *clients = NULL, *peers = NULL;
@@ -140,6 +154,7 @@ enum status preflight_check(const struct options *o, struct logger *log, struct 
     tls_context_close(clients);
     tls_context_close(peers);
     TRY(destinations_check(o->destinations, err));
+    warn_of_few_descriptors(o, log);
     if (o->join && o->n_peers == 0 && !has_files(o->data))
         log_event(log, LOG_WARN, "node.no_peers",
                   "message=\"--join without --peer: the node waits until a member connects to it\" "

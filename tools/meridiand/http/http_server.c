@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/descriptors.h"
 #include "base/text_file.h"
 #include "tools/meridiand/http/http_clients.h"
 #include "tools/meridiand/http/routes.h"
@@ -178,6 +179,14 @@ static void daemon_stop(struct daemon *d)
     d->mhd = NULL;
 }
 
+static enum MHD_Result may_accept(void *arg, const struct sockaddr *from, socklen_t from_len)
+{
+    (void)arg;
+    (void)from;
+    (void)from_len;
+    return descriptors_are_short(DESCRIPTOR_CONNECTION) ? MHD_NO : MHD_YES;
+}
+
 static struct MHD_Daemon *run_library(struct http_server *s, const struct daemon *d, int fd)
 {
     char protocols[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
@@ -199,7 +208,7 @@ static struct MHD_Daemon *run_library(struct http_server *s, const struct daemon
     }
     if (d->ca.len > 0)
         *next = (struct MHD_OptionItem){MHD_OPTION_HTTPS_MEM_TRUST, 0, d->ca.ptr};
-    return MHD_start_daemon(flags, 0, NULL, NULL, on_request, s, MHD_OPTION_ARRAY, options,
+    return MHD_start_daemon(flags, 0, may_accept, NULL, on_request, s, MHD_OPTION_ARRAY, options,
                             MHD_OPTION_NOTIFY_CONNECTION, on_connection, s, MHD_OPTION_END);
 }
 

@@ -10,12 +10,12 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/random.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/descriptors.h"
 #include "sql/services/activity/activity.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
 #include "tools/meridiand/pgwire/listen.h"
@@ -344,24 +344,11 @@ static void log_dropped(struct frontend *f, const char *peer, bool reserved_fd)
                           : "all connection slots are in use");
 }
 
-/* A new descriptor is the lowest free one: its number tells how many are in use. */
-bool frontend_is_reserved_descriptor(int fd)
-{
-    enum { RESERVED_MAX = 64 };
-    struct rlimit limit;
-    rlim_t n_reserved;
-
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
-        return false;
-    n_reserved = limit.rlim_cur / 4 < RESERVED_MAX ? limit.rlim_cur / 4 : RESERVED_MAX;
-    return (rlim_t)fd >= limit.rlim_cur - n_reserved;
-}
-
 int frontend_open_event_fd(void)
 {
     int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 
-    if (fd < 0 || !frontend_is_reserved_descriptor(fd))
+    if (fd < 0 || !descriptor_is_reserved(fd, DESCRIPTOR_SESSION))
         return fd;
     (void)close(fd); /* it was never used */
     return -1;
@@ -371,7 +358,7 @@ int frontend_open_event_fd(void)
  * A new client on a reserved descriptor moves to the one that has become free. */
 static bool make_room(struct frontend *f, int *io_fd)
 {
-    bool reserved_fd = frontend_is_reserved_descriptor(*io_fd), has_evicted;
+    bool reserved_fd = descriptor_is_reserved(*io_fd, DESCRIPTOR_SESSION), has_evicted;
     char peer[CONN_PEER_MAX];
     int lower;
 
@@ -394,7 +381,7 @@ static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage
 {
     struct conn *c = xcalloc(1, sizeof *c);
     bool has_evicted = make_room(f, &fd);
-    bool reserved_fd = frontend_is_reserved_descriptor(fd);
+    bool reserved_fd = descriptor_is_reserved(fd, DESCRIPTOR_CONNECTION);
     int on = 1;
 
     c->f = f;
@@ -552,6 +539,10 @@ enum status frontend_admit(struct conn *c, const char *user, const struct sql_lo
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS, "too many clients already");
         (void)err_detail(err, "This node accepts at most %u connections.", f->opts.max_connections);
         (void)err_hint(err, "Connect to another node, or raise --max-connections.");
+    } else if (descriptor_is_reserved(c->w.fd, DESCRIPTOR_SESSION)) {
+        st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS,
+                     "too many clients already: the node has too few file descriptors left");
+        (void)err_hint(err, "Connect to another node, or raise this node's ulimit -Hn.");
     } else if (login != NULL && login->connections >= 0 && !login->superuser &&
                count_locked(f, login->role) >= login->connections) {
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS,

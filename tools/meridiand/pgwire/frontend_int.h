@@ -128,8 +128,6 @@ static inline bool frontend_ends(const struct conn *c)
 void frontend_cancel(struct frontend *f, uint32_t pid, uint32_t secret);
 /* session_options.end; the argument is the connection. */
 void frontend_end_session(void *conn);
-/* The store stops the node if it cannot open a file, so clients must not keep the last descriptors. */
-bool frontend_is_reserved_descriptor(int fd);
 /* Returns a non-blocking eventfd, or -1 if descriptors are short. */
 int frontend_open_event_fd(void);
 /* One of max_connections for c, and one of those that the role may have; its session can be cancelled from now on. 53300 if there is none
