@@ -74,18 +74,20 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
         f->opts.park_ms = FRONTEND_PARK_MS;
     if (f->opts.keepalive_ns == 0)
         f->opts.keepalive_ns = FRONTEND_KEEPALIVE_S * (int64_t)NS_PER_S;
-    f->listen_fd = f->local_fd = f->wake_fd = f->parking.epoll_fd = f->parking.stop_fd = -1;
+    f->local_fd = f->wake_fd = f->parking.epoll_fd = f->parking.stop_fd = -1;
     pthread_mutex_init(&f->mu, NULL);
     pthread_cond_init(&f->gone, NULL);
     make_metrics(f, opts->metrics);
     if (opts->listen != NULL) {
-        TRY(listen_tcp(opts->listen, &f->listen_fd, err));
-        listen_addr(f->listen_fd, f->addr, sizeof f->addr);
+        TRY(listen_tcp_all(opts->listen, f->listen_fds, &f->n_listen_fds, err));
+        listen_addr(f->listen_fds[0], f->addr, sizeof f->addr);
     } else {
         (void)snprintf(f->addr, sizeof f->addr, "local:%s", opts->socket_port);
     }
     f->opts.listen = f->addr;
-    f->shut_in = opts->listen == NULL || listen_is_local_fd(f->listen_fd);
+    f->shut_in = true;
+    for (size_t i = 0; i < f->n_listen_fds; i++)
+        f->shut_in &= listen_is_local_fd(f->listen_fds[i]);
     if (opts->socket_dir != NULL)
         TRY(listen_local(f, err));
     if (opts->tls_cert != NULL)
@@ -192,13 +194,13 @@ void frontend_refuse(struct frontend *f)
     if (f->accepting)
         pthread_join(f->acceptor, NULL);
     f->accepting = false;
-    if (f->listen_fd >= 0)
-        (void)close(f->listen_fd);
+    while (f->n_listen_fds > 0)
+        (void)close(f->listen_fds[--f->n_listen_fds]);
     if (f->local_fd >= 0) {
         (void)close(f->local_fd);
         (void)unlink(f->local_path); /* what stays is replaced by the next server */
     }
-    f->listen_fd = f->local_fd = -1;
+    f->local_fd = -1;
     /* Only now may sessions end: a client that reconnected sooner would be reset in the backlog,
      * and libpq does not try the next host after that. */
     f->closing = true;
@@ -421,14 +423,17 @@ static void accept_one(struct frontend *f, int listen_fd, struct pollfd *wake)
 static void *accept_main(void *arg)
 {
     struct frontend *f = arg;
-    struct pollfd fds[] = {{.fd = f->wake_fd, .events = POLLIN},
-                           {.fd = f->listen_fd, .events = POLLIN},
-                           {.fd = f->local_fd, .events = POLLIN}}; /* -1 is passed over */
+    struct pollfd fds[2 + LISTEN_ADDRESSES_MAX] = {
+        {.fd = f->wake_fd, .events = POLLIN},
+        {.fd = f->local_fd, .events = POLLIN}}; /* -1 is passed over */
+    nfds_t n = 2;
 
+    for (size_t i = 0; i < f->n_listen_fds; i++)
+        fds[n++] = (struct pollfd){.fd = f->listen_fds[i], .events = POLLIN};
     (void)pthread_setname_np(pthread_self(), "pg-accept"); /* for people */
     while (!f->refusing) {
-        (void)poll(fds, 3, watch(f)); /* interrupted or not: accept4 tells */
-        for (int i = 1; i < 3 && !f->refusing; i++)
+        (void)poll(fds, n, watch(f)); /* interrupted or not: accept4 tells */
+        for (nfds_t i = 1; i < n && !f->refusing; i++)
             if ((fds[i].revents & POLLIN) != 0)
                 accept_one(f, fds[i].fd, &fds[0]);
     }

@@ -11,6 +11,7 @@
 #include "base/arena.h"
 #include "tools/meridiand/pgwire/encode.h"
 #include "tools/meridiand/pgwire/frontend.h"
+#include "tools/meridiand/pgwire/listen.h"
 #include "tools/meridiand/pgwire/wire.h"
 
 enum { CONN_PEER_MAX = 64 };
@@ -86,7 +87,9 @@ struct frontend {
     struct tls_context *tls; /* NULL: plain connections alone */
     bool shut_in;            /* it listens for clients of this machine alone */
     char addr[96], local_path[108];
-    int listen_fd, wake_fd;
+    int listen_fds[LISTEN_ADDRESSES_MAX]; /* `addr` is that of the first */
+    size_t n_listen_fds;
+    int wake_fd;
     int local_fd; /* -1: no socket in the file system */
     pthread_t acceptor;
     bool accepting; /* the acceptor thread exists */

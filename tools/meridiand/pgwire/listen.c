@@ -73,23 +73,60 @@ out:
     return st;
 }
 
-enum status listen_tcp(const char *address, int *out_fd, struct err *err)
+static in_port_t *port_in(struct sockaddr *sa)
+{
+    return sa->sa_family == AF_INET6 ? &((struct sockaddr_in6 *)sa)->sin6_port
+                                     : &((struct sockaddr_in *)sa)->sin_port;
+}
+
+/* The system chooses the port for port 0, and the other addresses must get the same one. */
+static void copy_port(int from_fd, struct sockaddr *to)
+{
+    struct sockaddr_storage bound = {0};
+    socklen_t len = sizeof bound;
+
+    if (getsockname(from_fd, (struct sockaddr *)&bound, &len) == 0)
+        *port_in(to) = *port_in((struct sockaddr *)&bound);
+}
+
+static enum status bind_addresses(const char *address, size_t n_max, int *out_fds, size_t *out_n,
+                                  struct err *err)
 {
     struct addrinfo *found = NULL;
     enum status st;
-    int fd = -1;
+    size_t n = 0;
 
     TRY(resolve(address, &found, err));
-    for (const struct addrinfo *ai = found; ai != NULL && fd < 0; ai = ai->ai_next)
+    for (const struct addrinfo *ai = found; ai != NULL && n < n_max; ai = ai->ai_next) {
+        int fd;
+
+        if (n > 0)
+            copy_port(out_fds[0], ai->ai_addr);
         fd = bind_one(ai);
-    freeaddrinfo(found);
-    if (fd < 0)
+        if (fd >= 0)
+            out_fds[n++] = fd;
+    }
+    if (n == 0)
         st = err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "cannot listen on \"%s\": %s",
                      address, strerror(errno));
     else
-        *out_fd = fd;
+        *out_n = n;
+    freeaddrinfo(found);
 out:
     return st;
+}
+
+enum status listen_tcp(const char *address, int *out_fd, struct err *err)
+{
+    size_t n;
+
+    return bind_addresses(address, 1, out_fd, &n, err);
+}
+
+enum status listen_tcp_all(const char *address, int out_fds[static LISTEN_ADDRESSES_MAX],
+                           size_t *out_n, struct err *err)
+{
+    return bind_addresses(address, LISTEN_ADDRESSES_MAX, out_fds, out_n, err);
 }
 
 /* Of a server that ended without removing it: nobody answers there. */

@@ -12,6 +12,11 @@
 
 /* "127.0.0.1:5433", "localhost:0", "[::1]:5433". 22023 if it is no address, 08006 if it cannot be bound. */
 enum status listen_tcp(const char *address, int *out_fd, struct err *err) MRD_CHECKED;
+enum { LISTEN_ADDRESSES_MAX = 8 };
+/* The same for every address of a name, all with one port. It is enough that one can be bound: a
+ * name may have addresses of other machines, or of a protocol that is turned off. */
+enum status listen_tcp_all(const char *address, int out_fds[static LISTEN_ADDRESSES_MAX],
+                           size_t *out_n, struct err *err) MRD_CHECKED;
 /* A socket in the file system, open to every user of this machine. What a dead server left at `path` is replaced; 08006 if one lives. */
 enum status listen_unix(const char *path, int *out_fd, struct err *err) MRD_CHECKED;
 /* "127.0.0.1:5433" of a bound or peer address; "local" where it has none. */
