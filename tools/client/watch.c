@@ -106,12 +106,12 @@ static bool is_token(const char *text)
     return len > 0 && len < WATCH_TOKEN_SIZE && text[len] == '\0';
 }
 
-/* An idle connection may have been lost unnoticed, so that gets a second attempt. */
+/* An idle connection may have been lost unnoticed, or its node cut off: that gets a second attempt. */
 static enum mrd_status start_entry(struct mrd_watch *w, struct watch_entry *e)
 {
     enum mrd_status st = w->is_linked ? watch_start(w, e) : MRD_LOST;
 
-    if (st == MRD_LOST && (st = watch_relink(w)) == MRD_OK)
+    if (!w->is_linked && (st = watch_relink(w)) == MRD_OK)
         st = watch_start(w, e);
     return st;
 }

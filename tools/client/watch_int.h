@@ -36,10 +36,13 @@ struct mrd_watch {
     size_t n_entries, cap_entries, n_failures;
     int64_t last_id;
 
-    bool is_linked;    /* the connection has all watches */
-    int64_t heard_ms;  /* when the server last sent something */
-    int64_t redial_ms; /* when the next connection may be tried */
-    char *looked_up;   /* owned: the name for which `table` was read; or NULL */
+    bool is_linked;      /* the connection has all watches */
+    int64_t heard_ms;    /* when the server last sent something */
+    int64_t redial_ms;   /* when the next connection may be tried */
+    int64_t advanced_ms; /* when a watch last started, or got a change or a newer token */
+    int64_t resolved_ns; /* of the newest heartbeat */
+    int n_stalls;        /* nodes that were left for lack of progress since the last progress */
+    char *looked_up;     /* owned: the name for which `table` was read; or NULL */
     struct watch_table table;
 
     PGnotify *first, *last; /* taken from libpq and not read yet, linked by `next` */

@@ -9,7 +9,9 @@
 
 enum {
     RESUME_BATCH = 256, /* WATCH statements in one query */
-    PING_AFTER_MS = SILENCE_MAX_MS / 2
+    PING_AFTER_MS = SILENCE_MAX_MS / 2,
+    STALL_MAX_MS = 10000, /* without progress, before the first move to another node */
+    STALL_DOUBLINGS_MAX = 16
 };
 
 enum mrd_status watch_fail(struct mrd_watch *w, enum mrd_status st, const char *sqlstate,
@@ -27,6 +29,15 @@ static enum mrd_status out_of_memory(struct mrd_watch *w)
     return watch_fail(w, MRD_RETRY, "53200", "out of memory");
 }
 
+/* Makes the next connection go to another node, if the connection string names one. */
+static void leave_node(struct mrd_watch *w)
+{
+    if (!conn_names_other_nodes(w->conn))
+        return;
+    node_address_of(w->conn, &w->conn->avoided);
+    w->is_linked = false;
+}
+
 static enum mrd_status take_error(struct mrd_watch *w, const PGresult *res)
 {
     enum mrd_status st = conn_failed(w->conn, res);
@@ -34,6 +45,8 @@ static enum mrd_status take_error(struct mrd_watch *w, const PGresult *res)
     w->error = w->conn->error;
     if (res == NULL || strcmp(w->error.severity, "FATAL") == 0)
         st = w->error.status = MRD_LOST;
+    if (strcmp(w->error.sqlstate, "57P03") == 0)
+        leave_node(w);
     w->is_linked &= st != MRD_LOST;
     return st;
 }
@@ -46,8 +59,10 @@ static enum mrd_status read_input(struct mrd_watch *w, int64_t until_ms)
     int64_t wait_ms = (until_ms < silent_ms ? until_ms : silent_ms) - monotonic_ms();
     int n = input.fd < 0 ? 1 : poll(&input, 1, wait_ms > 0 ? (int)wait_ms : 0);
 
-    if (n == 0 && monotonic_ms() >= silent_ms)
+    if (n == 0 && monotonic_ms() >= silent_ms) {
+        leave_node(w);
         return watch_fail(w, MRD_LOST, "08006", "the server has stopped sending");
+    }
     if (n == 0 || (n < 0 && errno == EINTR))
         return MRD_DONE;
     if (PQconsumeInput(w->conn->pg) == 0)
@@ -200,6 +215,8 @@ static enum mrd_status start_batch(struct mrd_watch *w, struct batch *b)
         st = PQsendQuery(w->conn->pg, sql) ? finish_query(w, take_start, b) : take_error(w, NULL);
     free(sql);
     drop_heartbeats(w);
+    if (b->n_started > 0)
+        w->advanced_ms = monotonic_ms();
     if (b->is_other_table)
         return watch_fail(w, MRD_LOST, "40001", "the table was renamed while its watch resumed");
     return st;
@@ -294,12 +311,43 @@ static enum mrd_status read_or_ping(struct mrd_watch *w, int64_t until_ms)
     return st;
 }
 
+static void note_progress(struct mrd_watch *w, const PGnotify *n)
+{
+    if (strcmp(n->relname, RESOLVED_CHANNEL) == 0) {
+        int64_t resolved_ns = strtoll(n->extra, NULL, 10);
+
+        if (resolved_ns <= w->resolved_ns)
+            return;
+        w->resolved_ns = resolved_ns;
+    }
+    w->advanced_ms = monotonic_ms();
+    w->n_stalls = 0;
+}
+
+/* A node that is cut off from the others still answers, but its tokens stand still. So do they
+ * during a long search through the history, which each move starts again; hence the limit doubles.
+ * It is checked only when nothing is left to read, since the caller itself may have paused. */
+static enum mrd_status read_or_leave(struct mrd_watch *w, int64_t until_ms)
+{
+    int64_t stall_ms = w->advanced_ms + ((int64_t)STALL_MAX_MS << w->n_stalls);
+    enum mrd_status st = read_or_ping(w, until_ms < stall_ms ? until_ms : stall_ms);
+
+    if (st != MRD_DONE || monotonic_ms() < stall_ms)
+        return st;
+    w->n_stalls += w->n_stalls < STALL_DOUBLINGS_MAX;
+    w->advanced_ms = monotonic_ms();
+    leave_node(w);
+    return w->is_linked ? MRD_OK : watch_fail(w, MRD_LOST, "08006", "the watches do not advance");
+}
+
 PGnotify *watch_receive(struct mrd_watch *w, int64_t until_ms)
 {
     PGnotify *n;
 
-    while ((n = take_message(w)) == NULL && read_or_ping(w, until_ms) == MRD_OK)
+    while ((n = take_message(w)) == NULL && read_or_leave(w, until_ms) == MRD_OK)
         continue;
+    if (n != NULL)
+        note_progress(w, n);
     return n;
 }
 
