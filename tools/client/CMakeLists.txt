@@ -8,7 +8,7 @@ add_library(meridian_objects OBJECT
 target_sources(meridian_objects PRIVATE
   host_order.c lost_answer.c notification.c watch.c watch_link.c watch_message.c watch_sql.c)
 target_sources(meridian_objects PRIVATE
-  cache.c cache_conn.c cache_holders.c cache_listener.c cache_table.c stored_rows.c)
+  answer_wait.c cache.c cache_conn.c cache_holders.c cache_listener.c cache_table.c stored_rows.c)
 target_sources(meridian_objects PRIVATE
   backlog.c pipeline.c pool.c pool_batch.c pool_conn.c pool_node.c pool_queue.c route_map.c)
 target_compile_options(meridian_objects PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)

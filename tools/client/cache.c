@@ -285,7 +285,9 @@ static enum mrd_status run_on(struct miss *m, struct cache_conn *c)
     c->conn->error.sqlstate[0] = '\0';
     if (m->wants_lease && cache_conn_attach(m->cache, c))
         return fill(m, c);
-    return cache_conn_is_cut_off(c) ? MRD_RETRY : cache_conn_query(c, &m->query, false, &m->res);
+    if (cache_conn_is_cut_off(c))
+        return c->conn->error.status;
+    return cache_conn_query(c, &m->query, false, &m->res);
 }
 
 /* A tablet without a quorum fails on every node, and slowly, so one other node is enough. */
@@ -303,7 +305,9 @@ static enum mrd_status run_miss(struct miss *m, struct mrd_error *err)
             return st;
         st = run_on(m, c);
         tries_again = st == MRD_LOST;
-        if (st == MRD_RETRY && cache_conn_is_cut_off(c) && cache_leave_node(m->cache, c))
+        if (c->is_frozen)                        /* also after the query itself has succeeded */
+            (void)cache_leave_node(m->cache, c); /* an only node is simply tried again */
+        else if (st == MRD_RETRY && cache_conn_is_cut_off(c) && cache_leave_node(m->cache, c))
             tries_again = ++n_left_nodes == 1;
         if (st != MRD_OK)
             *err = c->conn->error;

@@ -45,7 +45,7 @@ enum mrd_status cache_connect(struct mrd_cache *cache, struct mrd_conn **out, ui
 
 bool cache_conn_is_cut_off(const struct cache_conn *c)
 {
-    return strcmp(c->conn->error.sqlstate, "57P03") == 0;
+    return c->is_frozen || strcmp(c->conn->error.sqlstate, "57P03") == 0;
 }
 
 bool cache_leave_node(struct mrd_cache *cache, const struct cache_conn *c)
@@ -63,6 +63,32 @@ bool cache_leave_node(struct mrd_cache *cache, const struct cache_conn *c)
     return true;
 }
 
+/* Takes what one of the PQsend functions has returned. */
+static PGresult *answer(struct cache_conn *c, int is_sent)
+{
+    return is_sent ? conn_await_answer(c->conn, &c->is_frozen) : NULL;
+}
+
+static enum mrd_status take_error(struct cache_conn *c, const PGresult *res)
+{
+    struct mrd_error *e = &c->conn->error;
+
+    if (!c->is_frozen)
+        return conn_failed(c->conn, res);
+    *e = (struct mrd_error){
+        .status = MRD_LOST, .sqlstate = "08006", .message = "the server has stopped answering"};
+    return e->status;
+}
+
+static enum mrd_status make_read_only(struct cache_conn *c)
+{
+    PGresult *res = answer(c, PQsendQuery(c->conn->pg, "SET default_transaction_read_only = on"));
+    enum mrd_status st = PQresultStatus(res) == PGRES_COMMAND_OK ? MRD_OK : take_error(c, res);
+
+    PQclear(res);
+    return st;
+}
+
 static enum mrd_status open_conn(struct mrd_cache *cache, struct cache_conn **out,
                                  struct mrd_error *err)
 {
@@ -74,7 +100,7 @@ static enum mrd_status open_conn(struct mrd_cache *cache, struct cache_conn **ou
     st = cache_connect(cache, &c->conn, &c->n_moves, err);
     if (st == MRD_OK) {
         c->conn->session.is_shared = true;
-        st = mrd_run(c->conn, "SET default_transaction_read_only = on", NULL);
+        st = make_read_only(c);
     }
     if (st == MRD_OK && (c->settings = strdup(reported(c, "meridian_session_settings"))) == NULL)
         st = conn_misuse(c->conn, "out of memory");
@@ -179,7 +205,8 @@ static void deallocate(struct cache_conn *c, struct cache_statement *s)
         return;
     name_of(s, name);
     (void)snprintf(sql, sizeof sql, "DEALLOCATE %s", name);
-    PQclear(PQexec(c->conn->pg, sql)); /* if the connection is lost, the next statement says so */
+    /* If the connection is lost, the next statement says so. */
+    PQclear(answer(c, PQsendQuery(c->conn->pg, sql)));
     free(s->text);
     s->text = NULL;
 }
@@ -208,7 +235,7 @@ static struct cache_statement *find_prepared(struct cache_conn *c, const char *t
         return NULL;
     memcpy(s->text, text, len);
     name_of(s, name);
-    res = PQprepare(c->conn->pg, name, text, (int)p->n, p->type);
+    res = answer(c, PQsendPrepare(c->conn->pg, name, text, (int)p->n, p->type));
     if (PQresultStatus(res) != PGRES_COMMAND_OK) {
         free(s->text);
         s->text = NULL;
@@ -236,13 +263,15 @@ static PGresult *execute(struct cache_conn *c, const char *text, size_t len, con
         PGresult *res;
 
         name_of(s, name);
-        res = PQexecPrepared(pg, name, (int)p->n, p->value, p->length, p->format, 0);
+        res =
+            answer(c, PQsendQueryPrepared(pg, name, (int)p->n, p->value, p->length, p->format, 0));
         if (!may_be_outdated(res))
             return res;
         PQclear(res);
         deallocate(c, s);
     }
-    return PQexecParams(pg, text, (int)p->n, p->type, p->value, p->length, p->format, 0);
+    return answer(
+        c, PQsendQueryParams(pg, text, (int)p->n, p->type, p->value, p->length, p->format, 0));
 }
 
 static bool has_new_state(const struct cache_conn *c)
@@ -257,7 +286,7 @@ static enum mrd_status check_result(struct cache_conn *c, const PGresult *res)
     enum mrd_status st = MRD_OK;
 
     if (res == NULL || PQresultStatus(res) == PGRES_FATAL_ERROR)
-        st = conn_failed(c->conn, res);
+        st = take_error(c, res);
     else if (PQresultStatus(res) != PGRES_TUPLES_OK || has_new_state(c))
         st = conn_misuse(c->conn, "a cache runs only queries that leave their session unchanged");
     c->spoiled |= st == MRD_LOST || st == MRD_MISUSE || c->conn->ended || has_new_state(c);

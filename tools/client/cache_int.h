@@ -63,6 +63,7 @@ struct cache_conn {
     struct cache_fill fill; /* has the lease ids that the session may still use */
     struct cache_statement statements[CACHE_STATEMENTS];
     bool spoiled;     /* it is closed when it is returned */
+    bool is_frozen;   /* it was ended because its node had stopped answering */
     uint64_t n_moves; /* of the cache, when it was opened */
 };
 
@@ -70,7 +71,8 @@ struct cache_conn {
  * *out_n_moves to cache->n_moves. */
 MRD_HIDDEN enum mrd_status cache_connect(struct mrd_cache *cache, struct mrd_conn **out,
                                          uint64_t *out_n_moves, struct mrd_error *err);
-/* Whether the last statement has failed because its node cannot reach a leader (57P03). */
+/* Whether the last statement has failed because its node is frozen or cannot reach a leader
+ * (57P03). */
 MRD_HIDDEN bool cache_conn_is_cut_off(const struct cache_conn *c);
 /* Moves all connections of the cache away from the node of `c`. False if there is no other node. */
 MRD_HIDDEN bool cache_leave_node(struct mrd_cache *cache, const struct cache_conn *c);

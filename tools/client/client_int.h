@@ -171,6 +171,10 @@ MRD_HIDDEN PGresult *conn_next_result(struct mrd_conn *c);
  * can be sent to another node. */
 MRD_HIDDEN bool conn_was_refused(const struct mrd_conn *c, enum mrd_status st, int n_tried);
 
+/* answer_wait.c: returns the result of the statement that was sent, as PQexec() would. If the node
+ * is frozen, it sets *io_is_frozen and ends the connection. */
+MRD_HIDDEN PGresult *conn_await_answer(struct mrd_conn *c, bool *io_is_frozen);
+
 /* lost_answer.c */
 MRD_HIDDEN bool conn_may_commit(const struct mrd_conn *c, const char *sql);
 /* Turns the last error into MRD_UNKNOWN (08007). */
