@@ -293,6 +293,9 @@ static bool sees_all_jobs(const struct virtual_source *from)
 static enum status fill_jobs(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
 {
+    const struct txn_options options = {.mode = TXN_READ_ONLY,
+                                        .deadline_mono_ns = from->env->deadline_mono_ns,
+                                        .cancel = from->env->cancel};
     struct txn *t = NULL;
     struct course_progress p;
     struct job *jobs;
@@ -300,7 +303,7 @@ static enum status fill_jobs(const struct virtual_source *from, struct virtual_r
     size_t n;
     enum status st;
 
-    TRY(txn_begin(from->space, &(struct txn_options){.mode = TXN_READ_ONLY}, &t, err));
+    TRY(txn_begin(from->space, &options, &t, err));
     TRY(jobs_list(t, TXN_LOCK_NONE, out->mem, &jobs, &n, err));
     TRY(txn_answer(t, err));
     for (size_t i = 0; i < n; i++) {

@@ -102,6 +102,7 @@ static void put_range(struct buf *start, struct buf *end, const struct table *t)
 enum status virtual_fill_tablets(const struct virtual_source *from, struct virtual_rows *out,
                                  struct err *err)
 {
+    const struct txn_patience how = {from->env->deadline_mono_ns, from->env->cancel};
     struct txn_tablet *tablets = NULL, tablet;
     struct buf start = {0}, end = {0};
     struct bytes at;
@@ -111,7 +112,7 @@ enum status virtual_fill_tablets(const struct virtual_source *from, struct virtu
     put_range(&start, &end, from->object == NULL ? NULL : from->object->table);
     at = buf_bytes(&start);
     do {
-        TRY(txn_tablet_at(from->space, at, NULL, out->mem, &tablet, err));
+        TRY(txn_tablet_at(from->space, at, &how, out->mem, &tablet, err));
         tablets = array_reserve(tablets, &cap, n + 1, sizeof *tablets);
         n = join(tablets, n, &tablet);
         at = tablet.end;
