@@ -140,6 +140,18 @@ static enum status current_catalog(struct session *s, struct catalog **out, stru
     return login_take_catalog(s->db, &how, out, err);
 }
 
+static void use_roles_if_newer(struct session *s, struct catalog *c_take)
+{
+    if (s->who.by != NULL && s->who.by->version >= c_take->version) {
+        catalog_unref(c_take);
+        return;
+    }
+    session_see_database(s, &c_take);
+    catalog_unref(s->who.by);
+    s->who.by = c_take;
+    session_know_roles(s);
+}
+
 enum status session_refresh_roles(struct session *s, struct err *err)
 {
     struct catalog *now;
@@ -150,16 +162,31 @@ enum status session_refresh_roles(struct session *s, struct err *err)
     if (s->txn != NULL && !session_keeps_catalog(s)) /* its own changes of roles count */
         return s->state == SESSION_FAILED ? ST_OK : session_renew(s, err);
     TRY(current_catalog(s, &now, err));
-    if (s->who.by != NULL && s->who.by->version >= now->version) {
-        catalog_unref(now);
-        return ST_OK;
-    }
-    session_see_database(s, &now);
-    catalog_unref(s->who.by);
-    s->who.by = now;
-    session_know_roles(s);
+    use_roles_if_newer(s, now);
 out:
     return st;
+}
+
+struct catalog *session_last_catalog_for_superuser(struct session *s,
+                                                   const struct txn_patience *how)
+{
+    struct txn_schema_lease lease;
+    struct catalog *c = NULL;
+    struct err err;
+
+    if (s->txn != NULL)
+        return NULL;
+    /* If the login is still unconfirmed, this statement has already waited for a leader. */
+    if (!s->stale_login.stale &&
+        catalog_cache_current(s->db->cache, how, &lease, &c, &err) != ST_RETRY) {
+        catalog_unref(c);
+        return NULL;
+    }
+    c = catalog_cache_last(s->db->cache);
+    if (c == NULL)
+        return NULL;
+    use_roles_if_newer(s, c);
+    return s->env.user->superuser ? catalog_ref(s->who.by) : NULL;
 }
 
 /* 22023 as in PostgreSQL: it is the value of a setting that is wrong. */

@@ -6,9 +6,15 @@
 
 #include "sql/catalog/role_chain.h"
 
+struct catalog;
 struct session;
+struct txn_patience;
 
 /* Returns the roles that the client has chosen. SECURITY DEFINER does not change them. */
 struct role_chain session_role_chain(const struct session *s);
+/* Returns a reference to the last catalog that the node saw, if no leader confirms one in time and
+ * it makes the current role a superuser. Otherwise NULL: other roles need current privileges. */
+struct catalog *session_last_catalog_for_superuser(struct session *s,
+                                                   const struct txn_patience *how);
 
 #endif

@@ -21,6 +21,7 @@
 #include "sql/session/session_lock_table.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_restore.h"
+#include "sql/session/session_role.h"
 #include "sql/session/session_text_rules.h"
 #include "sql/session/session_trigger.h"
 #include "sql/sysviews/status_tables.h"
@@ -99,6 +100,9 @@ static enum status catalog_to_show(struct session *s, const struct status_table 
             *out = NULL;
         return st == ST_RETRY ? ST_OK : st;
     }
+    if ((which->flags & STATUS_LAST_CATALOG) != 0 &&
+        (*out = session_last_catalog_for_superuser(s, &how)) != NULL)
+        return ST_OK;
     TRY(session_catalog(s, err));
     *out = catalog_ref(s->catalog);
 out:

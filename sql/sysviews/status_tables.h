@@ -19,7 +19,8 @@ enum status_table_flag {
     STATUS_NO_CATALOG = 1 << 2,       /* so SHOW works without a majority */
     STATUS_CATALOG_OPTIONAL = 1 << 3, /* likewise, with fewer details */
     STATUS_SUPERUSER = 1 << 4,        /* a topic that is costly or shows user data */
-    STATUS_NUMBERED = 1 << 5          /* the topic is followed by a number, as in log_7 */
+    STATUS_NUMBERED = 1 << 5,         /* the topic is followed by a number, as in log_7 */
+    STATUS_LAST_CATALOG = 1 << 6      /* SHOW works without a majority, but only for superusers */
 };
 
 struct status_table {

@@ -76,15 +76,20 @@ static const struct table {
     {"cluster_nodes", "SHOW CLUSTER nodes"},
     {"cluster_groups", "SHOW CLUSTER groups"},
     {"cluster_members", "SHOW CLUSTER members"},
-    {"cluster_mode", "SHOW CLUSTER mode"},
-    {"cluster_placement", "SHOW CLUSTER placement"},
     {"sessions", "SHOW SESSIONS"},
     {"transactions", "SHOW TRANSACTIONS"},
     {"locks", "SHOW LOCKS"},
-    {"tablets", "SHOW TABLETS"},
-    {"jobs", "SHOW JOBS"},
-    {"placement", "SHOW PLACEMENT"},
     {"statements", "SHOW STATEMENTS"},
+};
+
+/* These need the catalog's leader. The first needs nothing else, so if it times out, the others
+ * would only take as long or longer to fail. */
+static const struct table catalog_tables[] = {
+    {"jobs", "SHOW JOBS"},
+    {"cluster_mode", "SHOW CLUSTER mode"},
+    {"cluster_placement", "SHOW CLUSTER placement"},
+    {"tablets", "SHOW TABLETS"},
+    {"placement", "SHOW PLACEMENT"},
     {"quotas", "SHOW QUOTAS"},
     {"latencies", "SELECT * FROM meridian.latencies"},
 };
@@ -154,20 +159,41 @@ static void put_csv(struct mrd_rows *rows, struct buf *out)
         }
 }
 
-static void add_table(struct bundle *b, struct mrd_conn *conn, const char *dir,
+/* Returns false if the query has timed out. */
+static bool add_table(struct bundle *b, struct mrd_conn *conn, const char *dir,
                       const struct table *table)
 {
     const char *name = arena_printf(&b->mem, "%s/%s.csv", dir, table->name);
     struct mrd_rows *rows = NULL;
     struct buf csv = {0};
+    bool is_in_time = true;
 
     if (mrd_query(conn, table->query, &rows) == MRD_OK) {
         put_csv(rows, &csv);
         add_file(b, name, &csv);
     } else {
-        warn(b, name, mrd_error(conn)->message);
+        const struct mrd_error *e = mrd_error(conn);
+
+        warn(b, name, e->message);
+        is_in_time = strcmp(e->sqlstate, SQLSTATE_QUERY_CANCELED) != 0 &&
+                     strcmp(e->sqlstate, SQLSTATE_CANNOT_CONNECT_NOW) != 0;
     }
     mrd_rows_close(rows);
+    return is_in_time;
+}
+
+static void add_catalog_tables(struct bundle *b, struct mrd_conn *conn, const char *dir)
+{
+    bool has_leader = mrd_connected(conn) && add_table(b, conn, dir, &catalog_tables[0]);
+
+    for (size_t i = 1; i < sizeof catalog_tables / sizeof catalog_tables[0] && mrd_connected(conn);
+         i++) {
+        if (has_leader)
+            (void)add_table(b, conn, dir, &catalog_tables[i]); /* the summary has its failure */
+        else
+            warn(b, arena_printf(&b->mem, "%s/%s.csv", dir, catalog_tables[i].name),
+                 "skipped, because the catalog's leader does not answer");
+    }
 }
 
 static struct mrd_conn *connect_node(struct bundle *b, const char *where, const char *dir)
@@ -198,7 +224,8 @@ static void add_node(struct bundle *b, const struct where *node, size_t position
     if (mrd_run(conn, set_timeout, NULL) != MRD_OK)
         warn(b, dir, mrd_error(conn)->message);
     for (size_t i = 0; i < sizeof tables / sizeof tables[0] && mrd_connected(conn); i++)
-        add_table(b, conn, dir, &tables[i]);
+        (void)add_table(b, conn, dir, &tables[i]); /* the summary has its failure */
+    add_catalog_tables(b, conn, dir);
     mrd_close(conn);
 }
 
