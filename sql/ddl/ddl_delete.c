@@ -101,7 +101,9 @@ static const char *until(struct arena *mem, tstamp t)
 
     (void)gmtime_r(&seconds, &tm);
     return arena_printf(
-        mem, "AS OF SYSTEM TIME can read the dropped data until %04d-%02d-%02d %02d:%02d:%02d UTC",
+        mem,
+        "AS OF SYSTEM TIME can read the dropped data until %04d-%02d-%02d %02d:%02d:%02d UTC, "
+        "unless it was purged",
         tm.tm_year + 1900, tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec);
 }
 
