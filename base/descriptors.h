@@ -1,10 +1,10 @@
 /*
  * descriptors.h - keeps the last file descriptors of the process for the store.
  *
- * The store stops the node if it cannot open a file. So each kind of descriptor that others can make
- * the node open in numbers stays out of a reserve below the limit; the less important the kind, the
- * larger the reserve. A new descriptor is the lowest free one, so its number tells how many are in
- * use, and nothing needs to be counted. Thread: any.
+ * The store stops the node if it cannot open a file. So each kind of descriptor that others can
+ * make the node open in numbers stays out of a reserve below the limit; the less important the
+ * kind, the larger the reserve. A new descriptor is the lowest free one, so its number tells how
+ * many are in use, and nothing needs to be counted. Thread: any.
  */
 #ifndef MRD_BASE_DESCRIPTORS_H
 #define MRD_BASE_DESCRIPTORS_H

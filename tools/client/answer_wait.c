@@ -2,7 +2,7 @@
  * Waits for the answer to a statement for as long as its node is alive.
  *
  * The kernel of a frozen node still acknowledges packets, so TCP notices nothing, and a fixed limit
- * would end slow queries. So a node that has been quiet for a while is probed on a second connection.
+ * would end slow queries. So a node that stays quiet is probed on a second connection.
  */
 #include <arpa/inet.h>
 #include <errno.h>

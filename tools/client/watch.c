@@ -106,7 +106,7 @@ static bool is_token(const char *text)
     return len > 0 && len < WATCH_TOKEN_SIZE && text[len] == '\0';
 }
 
-/* An idle connection may have been lost unnoticed, or its node cut off: that gets a second attempt. */
+/* A connection that was lost unnoticed, or whose node is cut off, gets a second attempt. */
 static enum mrd_status start_entry(struct mrd_watch *w, struct watch_entry *e)
 {
     enum mrd_status st = w->is_linked ? watch_start(w, e) : MRD_LOST;
