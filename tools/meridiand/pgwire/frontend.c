@@ -10,12 +10,12 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/random.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/descriptors.h"
 #include "sql/services/activity/activity.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
 #include "tools/meridiand/pgwire/listen.h"
@@ -74,18 +74,20 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
         f->opts.park_ms = FRONTEND_PARK_MS;
     if (f->opts.keepalive_ns == 0)
         f->opts.keepalive_ns = FRONTEND_KEEPALIVE_S * (int64_t)NS_PER_S;
-    f->listen_fd = f->local_fd = f->wake_fd = f->parking.epoll_fd = f->parking.stop_fd = -1;
+    f->local_fd = f->wake_fd = f->parking.epoll_fd = f->parking.stop_fd = -1;
     pthread_mutex_init(&f->mu, NULL);
     pthread_cond_init(&f->gone, NULL);
     make_metrics(f, opts->metrics);
     if (opts->listen != NULL) {
-        TRY(listen_tcp(opts->listen, &f->listen_fd, err));
-        listen_addr(f->listen_fd, f->addr, sizeof f->addr);
+        TRY(listen_tcp_all(opts->listen, f->listen_fds, &f->n_listen_fds, err));
+        listen_addr(f->listen_fds[0], f->addr, sizeof f->addr);
     } else {
         (void)snprintf(f->addr, sizeof f->addr, "local:%s", opts->socket_port);
     }
     f->opts.listen = f->addr;
-    f->shut_in = opts->listen == NULL || listen_is_local_fd(f->listen_fd);
+    f->shut_in = true;
+    for (size_t i = 0; i < f->n_listen_fds; i++)
+        f->shut_in &= listen_is_local_fd(f->listen_fds[i]);
     if (opts->socket_dir != NULL)
         TRY(listen_local(f, err));
     if (opts->tls_cert != NULL)
@@ -192,13 +194,13 @@ void frontend_refuse(struct frontend *f)
     if (f->accepting)
         pthread_join(f->acceptor, NULL);
     f->accepting = false;
-    if (f->listen_fd >= 0)
-        (void)close(f->listen_fd);
+    while (f->n_listen_fds > 0)
+        (void)close(f->listen_fds[--f->n_listen_fds]);
     if (f->local_fd >= 0) {
         (void)close(f->local_fd);
         (void)unlink(f->local_path); /* what stays is replaced by the next server */
     }
-    f->listen_fd = f->local_fd = -1;
+    f->local_fd = -1;
     /* Only now may sessions end: a client that reconnected sooner would be reset in the backlog,
      * and libpq does not try the next host after that. */
     f->closing = true;
@@ -344,24 +346,11 @@ static void log_dropped(struct frontend *f, const char *peer, bool reserved_fd)
                           : "all connection slots are in use");
 }
 
-/* A new descriptor is the lowest free one: its number tells how many are in use. */
-bool frontend_is_reserved_descriptor(int fd)
-{
-    enum { RESERVED_MAX = 64 };
-    struct rlimit limit;
-    rlim_t n_reserved;
-
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
-        return false;
-    n_reserved = limit.rlim_cur / 4 < RESERVED_MAX ? limit.rlim_cur / 4 : RESERVED_MAX;
-    return (rlim_t)fd >= limit.rlim_cur - n_reserved;
-}
-
 int frontend_open_event_fd(void)
 {
     int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 
-    if (fd < 0 || !frontend_is_reserved_descriptor(fd))
+    if (fd < 0 || !descriptor_is_reserved(fd, DESCRIPTOR_SESSION))
         return fd;
     (void)close(fd); /* it was never used */
     return -1;
@@ -371,7 +360,7 @@ int frontend_open_event_fd(void)
  * A new client on a reserved descriptor moves to the one that has become free. */
 static bool make_room(struct frontend *f, int *io_fd)
 {
-    bool reserved_fd = frontend_is_reserved_descriptor(*io_fd), has_evicted;
+    bool reserved_fd = descriptor_is_reserved(*io_fd, DESCRIPTOR_SESSION), has_evicted;
     char peer[CONN_PEER_MAX];
     int lower;
 
@@ -394,7 +383,7 @@ static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage
 {
     struct conn *c = xcalloc(1, sizeof *c);
     bool has_evicted = make_room(f, &fd);
-    bool reserved_fd = frontend_is_reserved_descriptor(fd);
+    bool reserved_fd = descriptor_is_reserved(fd, DESCRIPTOR_CONNECTION);
     int on = 1;
 
     c->f = f;
@@ -434,14 +423,17 @@ static void accept_one(struct frontend *f, int listen_fd, struct pollfd *wake)
 static void *accept_main(void *arg)
 {
     struct frontend *f = arg;
-    struct pollfd fds[] = {{.fd = f->wake_fd, .events = POLLIN},
-                           {.fd = f->listen_fd, .events = POLLIN},
-                           {.fd = f->local_fd, .events = POLLIN}}; /* -1 is passed over */
+    struct pollfd fds[2 + LISTEN_ADDRESSES_MAX] = {
+        {.fd = f->wake_fd, .events = POLLIN},
+        {.fd = f->local_fd, .events = POLLIN}}; /* -1 is passed over */
+    nfds_t n = 2;
 
+    for (size_t i = 0; i < f->n_listen_fds; i++)
+        fds[n++] = (struct pollfd){.fd = f->listen_fds[i], .events = POLLIN};
     (void)pthread_setname_np(pthread_self(), "pg-accept"); /* for people */
     while (!f->refusing) {
-        (void)poll(fds, 3, watch(f)); /* interrupted or not: accept4 tells */
-        for (int i = 1; i < 3 && !f->refusing; i++)
+        (void)poll(fds, n, watch(f)); /* interrupted or not: accept4 tells */
+        for (nfds_t i = 1; i < n && !f->refusing; i++)
             if ((fds[i].revents & POLLIN) != 0)
                 accept_one(f, fds[i].fd, &fds[0]);
     }
@@ -552,6 +544,10 @@ enum status frontend_admit(struct conn *c, const char *user, const struct sql_lo
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS, "too many clients already");
         (void)err_detail(err, "This node accepts at most %u connections.", f->opts.max_connections);
         (void)err_hint(err, "Connect to another node, or raise --max-connections.");
+    } else if (descriptor_is_reserved(c->w.fd, DESCRIPTOR_SESSION)) {
+        st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS,
+                     "too many clients already: the node has too few file descriptors left");
+        (void)err_hint(err, "Connect to another node, or raise this node's ulimit -Hn.");
     } else if (login != NULL && login->connections >= 0 && !login->superuser &&
                count_locked(f, login->role) >= login->connections) {
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS,
