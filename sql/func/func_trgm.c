@@ -61,7 +61,7 @@ static void put_short_trigrams(struct trigrams t, struct arena *mem, struct buf 
         uint32_t sum = legacy_crc32(text);
 
         for (int k = 0; k < 3; k++)
-            all[i][k] = text.len == 3 ? text.ptr[k] : (uint8_t)(sum >> 8 * k);
+            all[i][k] = (uint8_t)(text.len == 3 ? text.ptr[k] : sum >> 8 * k);
     }
     qsort(all, t.n, sizeof *all, by_signed_bytes);
     *out_n = 0;
