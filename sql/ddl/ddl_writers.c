@@ -101,13 +101,15 @@ static bool loses_default(const struct change *c, const struct table *was, const
 }
 
 /* An open writer at one end of a foreign key may yet need the table at the other end. A partition
- * has only a copy of its parent's key. */
+ * has only a copy of its parent's key. The cancellation of a restore must not wait for the writer
+ * that holds the restore up. */
 static bool loses_linked_table(const struct change *c, const struct table *t)
 {
     for (size_t i = 0; i < t->n_references; i++) {
         const struct table *child = catalog_table_by_id(c->catalog, t->references[i].child);
 
-        if (child != NULL && child->partition_of == 0 && ddl_latest(c, child) == NULL)
+        if (child != NULL && child->partition_of == 0 && !is_staging_name(child->schema_name) &&
+            ddl_latest(c, child) == NULL)
             return true;
     }
     for (size_t i = 0; i < t->n_constraints; i++)
