@@ -49,6 +49,7 @@ struct world {
     bool introduce;      /* nodes know only the first one, and say where they are */
     char addr[NODES][32];
     uint16_t port[NODES];
+    int port_holder[NODES];
     struct node node[NODES]; /* node i has id i + 1 */
 };
 
@@ -168,19 +169,13 @@ static inline void node_open_as(struct world *w, int i, uint64_t incarnation, co
                                .now_arg = n,
                                .admission = n->admission};
     struct err err;
-    int64_t until;
 
     for (int k = 0; k < NODES; k++)
         peers[k] = (struct rpc_peer_addr){(node_id)k + 1, w->addr[k]};
     assert_null(n->rpc);
     n->incarnation = incarnation;
-    /* While a node is closed the system may lend its port to somebody else's connection. */
-    until = mono_now() + INT64_C(20) * NS_PER_S;
-    while (rpc_open(&opts, &n->rpc, &err) != ST_OK) {
-        if (mono_now() > until)
-            fail_msg("rpc_open: %s", err.msg);
-        mono_sleep_until(mono_now() + 10 * NS_PER_MS);
-    }
+    if (rpc_open(&opts, &n->rpc, &err) != ST_OK)
+        fail_msg("rpc_open: %s", err.msg);
     rpc_register(n->rpc, 100, 199, on_message, n);
     rpc_start(n->rpc);
 }
@@ -196,17 +191,20 @@ static inline void node_close(struct world *w, int i)
     w->node[i].rpc = NULL;
 }
 
-/* A port that was free a moment ago. */
-static inline uint16_t free_port(void)
+/* Gives the node a new port. A socket that never listens stays bound to it, so that the system does
+ * not lend the port to another connection while the node is closed. */
+static inline void take_port(struct world *w, int i)
 {
     struct sockaddr_in sa = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t len = sizeof sa;
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
 
     assert_int_equal(bind(fd, (struct sockaddr *)&sa, sizeof sa), 0);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&sa, &len), 0);
-    close(fd);
-    return ntohs(sa.sin_port);
+    w->port_holder[i] = fd;
+    w->port[i] = ntohs(sa.sin_port);
+    snprintf(w->addr[i], sizeof w->addr[i], "127.0.0.1:%u", w->port[i]);
 }
 
 static inline struct world *world_new(bool mem)
@@ -216,8 +214,7 @@ static inline struct world *world_new(bool mem)
     assert_non_null(w);
     w->hub = mem ? rpc_hub_new(7) : NULL;
     for (int i = 0; i < NODES; i++) {
-        w->port[i] = free_port();
-        snprintf(w->addr[i], sizeof w->addr[i], "127.0.0.1:%u", w->port[i]);
+        take_port(w, i);
         w->node[i].w = w;
         w->node[i].metrics = metrics_new();
         w->node[i].earliest = 1000;
@@ -230,8 +227,10 @@ static inline void world_free(struct world *w)
 {
     for (int i = 0; i < NODES; i++)
         node_close(w, i);
-    for (int i = 0; i < NODES; i++)
+    for (int i = 0; i < NODES; i++) {
         metrics_free(w->node[i].metrics);
+        close(w->port_holder[i]);
+    }
     rpc_hub_free(w->hub);
     free(w);
 }

@@ -600,8 +600,8 @@ static void node_that_moved_is_found(void **state)
     await_up(w, 0, 1);
     node_close(w, 1);
     AWAIT(!rpc_peer_up(w->node[0].rpc, 2));
-    w->port[1] = free_port();
-    snprintf(w->addr[1], sizeof w->addr[1], "127.0.0.1:%u", w->port[1]);
+    close(w->port_holder[1]);
+    take_port(w, 1);
     node_open(w, 1, 2);
     await_up(w, 0, 1);
     assert_int_equal(call(w, 0, 1, ECHO, "hello"), ST_OK);

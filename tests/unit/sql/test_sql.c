@@ -439,8 +439,8 @@ static void memory_and_time_of_a_statement_are_bounded(void **state)
     expect_in(t, s, "SET statement_timeout = 100", "SET");
     expect_in(
         t, s,
-        "SELECT count(m) FROM (SELECT max(g) OVER (ORDER BY g ROWS BETWEEN 5000 PRECEDING AND "
-        "5000 FOLLOWING) m FROM generate_series(1, 20000) g) x",
+        "SELECT count(m) FROM (SELECT sum(g::float8) OVER (ORDER BY g ROWS BETWEEN 5000 PRECEDING "
+        "AND 5000 FOLLOWING) m FROM generate_series(1, 20000) g) x",
         too_long);
     expect_in(t, s, "SELECT repeat('a', 1000000) LIKE '%' || repeat('a', 300000) || '_b%'",
               too_long);
