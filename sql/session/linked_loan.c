@@ -44,6 +44,14 @@ static void lend(struct table_loan *loan)
     loan->is_out = true;
 }
 
+/* A statement must go on after such a change: started again, it would miss a renamed column. */
+static bool keeps_its_columns(const struct object *was, const struct object *is)
+{
+    return was->table != NULL && is->table != NULL &&
+           was->table->n_columns == is->table->n_columns &&
+           table_is_compatible(was->table, is->table);
+}
+
 static bool has_outdated_plan(const struct linked_loan *l)
 {
     const struct plan_tables *tables = &l->p->tables;
@@ -52,6 +60,8 @@ static bool has_outdated_plan(const struct linked_loan *l)
         const struct object *was = catalog_object_by_id(l->p->catalog, tables->used[i].id);
         const struct object *is = catalog_object_by_id(l->s->catalog, tables->used[i].id);
 
+        if (was != NULL && is != NULL && !tables->used[i].is_linked && keeps_its_columns(was, is))
+            continue;
         /* A partition may have changed in the place of its parent. */
         if (was == NULL || is == NULL || !object_is_unchanged(was, is) ||
             (tables->used[i].is_linked && is->table != NULL && is->table->partitioning != NULL))
