@@ -5,8 +5,8 @@
  * It locks them before it runs, while PostgreSQL locks them when it checks the keys. So a
  * transaction that has the row and wants such a table would deadlock here, and not there.
  *
- * A statement whose tables have changed during the wait starts again, as if it had waited for that
- * change.
+ * The statement starts again if such a table has changed during the wait, or its own has got a
+ * column.
  *
  * Thread: the session's.
  */
@@ -30,8 +30,8 @@ struct linked_loan {
     bool keeps_all; /* nothing was released for this wait */
 };
 
-/* Call after session_use_tables(), if p locks tables. If one of them changes during a wait, the run
- * fails as with session_use_partition(). */
+/* Call after session_use_tables(), if p locks tables. If it has to start again after a wait, the
+ * run fails as with session_use_partition(). */
 void linked_loan_begin(struct linked_loan *l, struct session *s, const struct prepared *p);
 /* The run is over. */
 void linked_loan_end(struct linked_loan *l);
