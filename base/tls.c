@@ -14,6 +14,10 @@
 
 #include "base/check.h"
 
+/* libpq makes room for only so much before a read. The rest of a longer record would stay in its
+ * TLS library, where a client that waits with poll() does not see it. PostgreSQL sends no more. */
+enum { CLIENT_RECORD_BYTES = 8192 };
+
 struct binding {
     uint8_t hash[EVP_MAX_MD_SIZE];
     size_t len;
@@ -102,7 +106,8 @@ enum status tls_context_open(const char *cert, const char *key, const char *ca,
     (void)SSL_CTX_set_options(x->ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
                                           SSL_OP_NO_TICKET | SSL_OP_CIPHER_SERVER_PREFERENCE);
     (void)SSL_CTX_set_session_cache_mode(x->ctx, SSL_SESS_CACHE_OFF);
-    (void)SSL_CTX_set_mode(x->ctx, SSL_MODE_RELEASE_BUFFERS); /* most connections rest */
+    (void)SSL_CTX_set_mode(x->ctx, SSL_MODE_RELEASE_BUFFERS);         /* most connections rest */
+    (void)SSL_CTX_set_max_send_fragment(x->ctx, CLIENT_RECORD_BYTES); /* it is in range */
     SSL_CTX_set_default_passwd_cb(x->ctx, no_passphrase);
     TRY(check_secret(key, err));
     if (SSL_CTX_use_certificate_chain_file(x->ctx, cert) != 1)
@@ -135,6 +140,7 @@ enum status tls_context_open_peers(const char *cert, const char *key, const char
     (void)SSL_CTX_set_purpose((*out)->ctx, X509_PURPOSE_SSL_SERVER);
     (void)SSL_CTX_set_num_tickets((*out)->ctx, 0);
     (void)SSL_CTX_clear_mode((*out)->ctx, SSL_MODE_RELEASE_BUFFERS); /* these are never idle */
+    (void)SSL_CTX_set_max_send_fragment((*out)->ctx, SSL3_RT_MAX_PLAIN_LENGTH);
     return ST_OK;
 }
 
