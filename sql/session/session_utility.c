@@ -214,9 +214,13 @@ static enum status do_show(struct session *s, const struct show_stmt *t, const s
         settings_each(s->settings, show_setting, &w);
         return ST_OK;
     }
-    if (strcasecmp(t->name, "cluster") == 0)
-        return status_topic_rows(&s->db->opts.status, t->arg != NULL ? t->arg : "",
-                                 show_cluster_row, &w, err);
+    if (strcasecmp(t->name, "cluster") == 0) {
+        const struct txn_patience how = session_patience(s);
+
+        st = status_topic_rows(&s->db->opts.status, t->arg != NULL ? t->arg : "", &how,
+                               show_cluster_row, &w, err);
+        return session_check_timeout(s, st, err);
+    }
     if (strcasecmp(t->name, "placement") == 0)
         return session_show_placement(s, t->placed, out, err);
     if (table != NULL)

@@ -8,12 +8,14 @@
 
 #include "base/status.h"
 
+struct txn_patience;
+
 /* A value for each column, as text. NULL is null. */
 typedef void (*status_row_fn)(void *arg, const char *const *values, size_t n);
 
 struct status_server {
-    enum status (*topic_rows)(void *arg, const char *topic, status_row_fn row, void *row_arg,
-                              struct err *err);
+    enum status (*topic_rows)(void *arg, const char *topic, const struct txn_patience *how,
+                              status_row_fn row, void *row_arg, struct err *err);
     void *arg;
 };
 

@@ -176,7 +176,8 @@ const struct status_table *status_table_by_topic(const char *topic)
 }
 
 enum status status_topic_rows(const struct status_server *server, const char *topic,
-                              status_row_fn row, void *row_arg, struct err *err)
+                              const struct txn_patience *how, status_row_fn row, void *row_arg,
+                              struct err *err)
 {
     if (status_table_by_topic(topic) == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -186,7 +187,7 @@ enum status status_topic_rows(const struct status_server *server, const char *to
     if (server->topic_rows == NULL)
         return ST_OK;
     if (*topic != '\0')
-        return server->topic_rows(server->arg, topic, row, row_arg, err);
+        return server->topic_rows(server->arg, topic, how, row, row_arg, err);
     for (const struct status_table *t = tables; t < tables + N_TABLES; t++)
         if (t->summary != NULL)
             row(row_arg, (const char *[]){t->topic, t->summary}, 2);
@@ -217,9 +218,10 @@ static enum status fill_topic(const struct virtual_source *from, struct virtual_
                               struct err *err)
 {
     const struct status_table *t = status_table_by_name(out->table->name);
+    const struct txn_patience how = {from->env->deadline_mono_ns, from->env->cancel};
 
     ASSERT((t->flags & STATUS_SUPERUSER) == 0); /* every role can read schema meridian */
-    return status_topic_rows(from->env->status, t->topic, put_typed_row, out, err);
+    return status_topic_rows(from->env->status, t->topic, &how, put_typed_row, out, err);
 }
 
 /* The server supplies these tables under their own names, although they are not topics. */
@@ -227,10 +229,11 @@ static enum status fill_from_monitor(const struct virtual_source *from, struct v
                                      struct err *err)
 {
     const struct status_server *server = from->env->status;
+    const struct txn_patience how = {from->env->deadline_mono_ns, from->env->cancel};
 
     if (server->topic_rows == NULL)
         return ST_OK;
-    return server->topic_rows(server->arg, out->table->name, put_typed_row, out, err);
+    return server->topic_rows(server->arg, out->table->name, &how, put_typed_row, out, err);
 }
 
 /* The log names the roles and addresses of other clients. */

@@ -38,6 +38,7 @@ const struct status_table *status_table_by_topic(const char *topic);
 
 /* The rows of a topic. The topic "" lists the others. An unknown topic is 22023. */
 enum status status_topic_rows(const struct status_server *server, const char *topic,
-                              status_row_fn row, void *row_arg, struct err *err) MRD_CHECKED;
+                              const struct txn_patience *how, status_row_fn row, void *row_arg,
+                              struct err *err) MRD_CHECKED;
 
 #endif

@@ -8,12 +8,14 @@
 
 #include "base/clock.h"
 #include "placement/driver.h"
+#include "sql/limits.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/drill/drill.h"
 #include "tools/meridiand/monitor/monitor.h"
 #include "tools/meridiand/status/group_info.h"
 #include "tools/meridiand/status/replica_digest.h"
 #include "tools/meridiand/status/version_info.h"
+#include "txn/jobs/jobs.h"
 
 enum { ASK_NS = 200 * NS_PER_MS };
 
@@ -193,14 +195,44 @@ static void drill(const struct cluster_info *info, const struct rows *rows)
     drills_report(info->drills, one_fact, &to);
 }
 
-static void placement(const struct cluster_info *info, const struct rows *rows)
+/* The driver's reads know nothing of the statement, so this one waits for a majority first. */
+static enum status await_catalog_tablet(const struct cluster_info *info,
+                                        const struct txn_patience *how, struct err *err)
 {
-    struct err err;
+    const struct txn_options opts = {
+        .mode = TXN_READ_ONLY, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
+    struct txn *t = NULL;
+    struct job *jobs;
+    struct arena mem;
+    size_t n;
+    enum status st;
 
-    if (driver_check_done(info->driver, &err) == ST_OK)
+    arena_init(&mem, 0);
+    TRY(txn_begin(info->space, &opts, &t, err));
+    TRY(jobs_list(t, TXN_LOCK_NONE, &mem, &jobs, &n, err));
+out:
+    txn_free(t);
+    arena_fini(&mem);
+    return st;
+}
+
+static enum status placement(const struct cluster_info *info, const struct txn_patience *how,
+                             const struct rows *rows, struct err *err)
+{
+    const struct func_env limits = {.deadline_mono_ns = how->deadline_mono_ns,
+                                    .cancel = how->cancel};
+    struct err why;
+    enum status st = await_catalog_tablet(info, how, &why);
+
+    if (st == ST_OK)
+        st = driver_check_done(info->driver, &why);
+    if (limit_time(&limits, err) != ST_OK)
+        return ST_REJECT;
+    if (st == ST_OK)
         put(rows, "done", "%s", "all tablets satisfy their placement");
     else
-        put(rows, "waits_for", "%s", err.msg);
+        put(rows, "waits_for", "%s", why.msg);
+    return ST_OK;
 }
 
 static void one_metric(void *arg, const char *name, int64_t value)
@@ -220,8 +252,8 @@ static const struct {
     const char *name;
     void (*run)(const struct cluster_info *info, const struct rows *rows);
 } topics[] = {
-    {"drill", drill}, {"group", group},         {"members", members},  {"metrics", metrics},
-    {"nodes", nodes}, {"placement", placement}, {"time", time_source},
+    {"drill", drill},     {"group", group}, {"members", members},
+    {"metrics", metrics}, {"nodes", nodes}, {"time", time_source},
 };
 
 /* Returns false if the monitor has no report of this name. */
@@ -237,8 +269,8 @@ static bool monitor_rows(const struct cluster_info *info, const char *name, cons
     return true;
 }
 
-enum status cluster_info_rows(void *arg, const char *topic, status_row_fn row, void *row_arg,
-                              struct err *err)
+enum status cluster_info_rows(void *arg, const char *topic, const struct txn_patience *how,
+                              status_row_fn row, void *row_arg, struct err *err)
 {
     const struct cluster_info *info = arg;
     struct rows rows = {row, row_arg};
@@ -251,12 +283,14 @@ enum status cluster_info_rows(void *arg, const char *topic, status_row_fn row, v
     }
     if (monitor_rows(info, topic, &rows))
         return ST_OK;
+    if (strcasecmp(topic, "placement") == 0)
+        return placement(info, how, &rows, err);
     if (strcasecmp(topic, "mode") == 0)
-        return mode_info_rows(info, row, row_arg, err);
+        return mode_info_rows(info, how, row, row_arg, err);
     if (strcasecmp(topic, "digest") == 0)
-        return replica_digest_rows(info, row, row_arg, err);
+        return replica_digest_rows(info, how, row, row_arg, err);
     if (strcasecmp(topic, "id") == 0)
-        return version_info_id(info, row, row_arg, err);
+        return version_info_id(info, how, row, row_arg, err);
     if (strcasecmp(topic, "version") == 0)
         version_info_rows(info, row, row_arg);
     else if (group_info_has(topic))

@@ -33,12 +33,12 @@ struct cluster_info { /* all borrowed */
 };
 
 /* For struct status_server. sql/sysviews/status_tables.c has the topics and their columns. */
-enum status cluster_info_rows(void *info, const char *topic, status_row_fn row, void *row_arg,
-                              struct err *err) MRD_CHECKED;
+enum status cluster_info_rows(void *info, const char *topic, const struct txn_patience *how,
+                              status_row_fn row, void *row_arg, struct err *err) MRD_CHECKED;
 
 /* mode_info.c. "mode": one row. */
-enum status mode_info_rows(const struct cluster_info *info, status_row_fn row, void *row_arg,
-                           struct err *err) MRD_CHECKED;
+enum status mode_info_rows(const struct cluster_info *info, const struct txn_patience *how,
+                           status_row_fn row, void *row_arg, struct err *err) MRD_CHECKED;
 
 /* clock_info.c. "clocks": a row a node. "clock_pairs": a row for each node and each other one, as the first sees it. */
 void clock_info_rows(const struct cluster_info *info, const char *topic, status_row_fn row,

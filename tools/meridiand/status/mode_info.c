@@ -13,8 +13,8 @@ static const char *number_if(bool known, int64_t n, struct arena *mem)
     return known ? arena_printf(mem, "%lld", (long long)n) : NULL;
 }
 
-enum status mode_info_rows(const struct cluster_info *info, status_row_fn row, void *row_arg,
-                           struct err *err)
+enum status mode_info_rows(const struct cluster_info *info, const struct txn_patience *how,
+                           status_row_fn row, void *row_arg, struct err *err)
 {
     struct restore_status s;
     char time[BACKUP_TIME_TEXT];
@@ -22,7 +22,7 @@ enum status mode_info_rows(const struct cluster_info *info, status_row_fn row, v
     enum status st;
 
     arena_init(&mem, 0);
-    st = cluster_restore_status(info->restore, NULL, &mem, &s, err);
+    st = cluster_restore_status(info->restore, how, &mem, &s, err);
     if (st == ST_OK) {
         const char *values[] = {
             cluster_mode_name(s.mode),

@@ -76,9 +76,13 @@ static enum status await_link(const struct cluster_info *info, node_id node, str
     return ST_OK;
 }
 
-static enum status list_dropped(struct comparison *c, struct arena *mem, struct err *err)
+static enum status list_dropped(struct comparison *c, const struct txn_patience *how,
+                                struct arena *mem, struct err *err)
 {
-    const struct txn_options opts = {.mode = TXN_READ_ONLY, .read_ts = c->ts};
+    const struct txn_options opts = {.mode = TXN_READ_ONLY,
+                                     .read_ts = c->ts,
+                                     .deadline_mono_ns = how->deadline_mono_ns,
+                                     .cancel = how->cancel};
     struct txn *t = NULL;
     enum status st;
 
@@ -176,8 +180,8 @@ static void put_row(struct node_sum *sum, group_row_fn fn, void *row_arg)
     fn(row_arg, values, sizeof values / sizeof values[0]);
 }
 
-enum status replica_digest_rows(const struct cluster_info *info, group_row_fn fn, void *row_arg,
-                                struct err *err)
+enum status replica_digest_rows(const struct cluster_info *info, const struct txn_patience *how,
+                                group_row_fn fn, void *row_arg, struct err *err)
 {
     struct comparison c = {.info = info};
     struct txn_tablet tablet = {.end = bytes_str("")};
@@ -186,11 +190,11 @@ enum status replica_digest_rows(const struct cluster_info *info, group_row_fn fn
 
     arena_init(&mem, 0);
     TRY(txn_stable_ts(info->space, &c.ts, err));
-    TRY(list_dropped(&c, &mem, err));
+    TRY(list_dropped(&c, how, &mem, err));
     do {
         struct bytes start = tablet.end;
 
-        TRY(txn_tablet_at(info->space, start, NULL, &mem, &tablet, err));
+        TRY(txn_tablet_at(info->space, start, how, &mem, &tablet, err));
         tablet.start = start; /* after a merge the keys before it have been compared already */
         TRY(compare_tablet(&c, &tablet, err));
     } while (tablet.end.len > 0);

@@ -17,7 +17,7 @@
 #include "tools/meridiand/status/group_info.h"
 
 /* Fails without returning a row if a replica cannot be read. The error names tablet and node. */
-enum status replica_digest_rows(const struct cluster_info *info, group_row_fn fn, void *row_arg,
-                                struct err *err) MRD_CHECKED;
+enum status replica_digest_rows(const struct cluster_info *info, const struct txn_patience *how,
+                                group_row_fn fn, void *row_arg, struct err *err) MRD_CHECKED;
 
 #endif

@@ -76,14 +76,14 @@ void version_info_rows(const struct cluster_info *info, status_row_fn row, void 
     arena_fini(&mem);
 }
 
-enum status version_info_id(const struct cluster_info *info, status_row_fn row, void *row_arg,
-                            struct err *err)
+enum status version_info_id(const struct cluster_info *info, const struct txn_patience *how,
+                            status_row_fn row, void *row_arg, struct err *err)
 {
     char text[CLUSTER_ID_TEXT];
     struct cluster_id id;
     enum status st;
 
-    TRY(cluster_id_get(info->space, NULL, &id, err));
+    TRY(cluster_id_get(info->space, how, &id, err));
     row(row_arg, (const char *[]){cluster_id_format(&id, text)}, 1);
 out:
     return st;
