@@ -293,27 +293,6 @@ out:
     return st;
 }
 
-static bool is_seen_from(const struct catalog *all, uint32_t id, uint32_t database)
-{
-    const struct object *o = catalog_object_by_id(all, id);
-
-    return o != NULL && (catalog_home(all, o) == 0 || catalog_home(all, o) == database);
-}
-
-bool catalog_changed_for(const struct catalog *was, const struct catalog *is, uint32_t database)
-{
-    struct journal j;
-
-    if (journal_of(is, &j, NULL) != ST_OK || was->version < j.since ||
-        j.mode.kind != CLUSTER_MODE_READ_WRITE || catalog_text_rules(was) != j.rules)
-        return true;
-    for (size_t i = 0; i < j.n; i++)
-        if (j.items[i].changed >= was->version && (is_seen_from(was, j.items[i].id, database) ||
-                                                   is_seen_from(is, j.items[i].id, database)))
-            return true;
-    return false;
-}
-
 /* Ids */
 
 enum status catalog_take_id(struct txn_space *space, const struct catalog *version,
@@ -454,6 +433,39 @@ enum status catalog_writes_mean(const struct catalog *base, const struct catalog
 out:
     arena_fini(&mem);
     return st;
+}
+
+static bool note_if_seen(const struct catalog *all, uint32_t id, uint32_t database, bool is_new,
+                         struct uses *changed)
+{
+    const struct object *o = catalog_object_by_id(all, id);
+
+    if (o == NULL || (catalog_home(all, o) != 0 && catalog_home(all, o) != database))
+        return false;
+    uses_add(changed, id);
+    note_new_names(NULL, o, changed);
+    changed->all |= !is_looked_up(o, is_new);
+    return true;
+}
+
+bool catalog_changed_for(const struct catalog *was, const struct catalog *is, uint32_t database,
+                         struct uses *changed)
+{
+    struct journal j;
+    bool any = false;
+
+    if (journal_of(is, &j, NULL) != ST_OK || was->version < j.since ||
+        j.mode.kind != CLUSTER_MODE_READ_WRITE || catalog_text_rules(was) != j.rules) {
+        changed->all = true;
+        return true;
+    }
+    for (size_t i = 0; i < j.n; i++) {
+        if (j.items[i].changed >= was->version) {
+            any |= note_if_seen(was, j.items[i].id, database, false, changed);
+            any |= note_if_seen(is, j.items[i].id, database, true, changed);
+        }
+    }
+    return any;
 }
 
 enum status catalog_lock(struct txn *t, const catalog_row *rows, size_t n, enum txn_lock lock,

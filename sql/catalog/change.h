@@ -17,8 +17,10 @@ enum status catalog_read(struct txn *t, struct catalog *known, const struct syst
                          struct catalog **out, struct err *err) MRD_CHECKED;
 
 /* Returns false if the changes between two catalogs of all databases are known to have written only
- * objects that sessions of this database do not see. */
-bool catalog_changed_for(const struct catalog *was, const struct catalog *is, uint32_t database);
+ * objects that sessions of this database do not see. Otherwise it adds their ids and their old and
+ * new names to `changed`, or sets its `all` if those do not tell who is affected. */
+bool catalog_changed_for(const struct catalog *was, const struct catalog *is, uint32_t database,
+                         struct uses *changed);
 
 /* The id of a new object, in a transaction of its own: none is given twice, whatever becomes of who asked. 54000: there are no more. */
 enum status catalog_take_id(struct txn_space *space, const struct catalog *version,

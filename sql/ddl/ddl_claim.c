@@ -6,6 +6,8 @@
  * still the same then. Otherwise it runs again, with the locks that it has; as a rule it needs no others, and then it counts whatever has changed elsewhere.
  *
  * Changes in other databases do not make it run again, unless it writes outside its own database.
+ * Nor do changes of other objects, if the new locks are only on names and on objects that it reads.
+ * That is the usual case after a pass over a table's rows, which is slow and may call nextval().
  *
  * A change of privileges or of a role's attributes breaks nothing that depends on the object. So
  * it only shares the rows that it writes, and is kept apart from others of its kind by a twin of
@@ -73,10 +75,11 @@ static enum status lock_rows(struct change *c, const catalog_row *rows, size_t n
     return st;
 }
 
-/* Locks the rows of `wanted` from index `from` on. Sets *io_fresh if one of them was not locked
- * yet, so that others could change what the run has relied on. */
+/* Locks the rows of `wanted` from index `from` on. Adds to `fresh` those that were not locked yet,
+ * so that others could change what the run has relied on. Sets its `all` if a change of any other
+ * object could have done so. */
 static enum status lock_more(struct change *c, const struct uses *wanted, size_t from,
-                             enum txn_lock lock, bool *io_fresh, struct err *err)
+                             enum txn_lock lock, struct uses *fresh, struct err *err)
 {
     struct claims *k = c->claims;
     struct uses *held = lock == TXN_LOCK_EXCLUSIVE ? &k->exclusive : &k->shared;
@@ -90,16 +93,30 @@ static enum status lock_more(struct change *c, const struct uses *wanted, size_t
             continue;
         /* Others who shared an object may have made something depend on it; of a name they have only seen that it is free.
          * Nobody else knows a new id. Each run takes other ones, so no run would count if they did. */
-        if (!uses_has(&k->new_ids, id))
-            *io_fresh |= !row_is_name(row) || !uses_has(&k->shared, row);
+        if (!uses_has(&k->new_ids, id) && (!row_is_name(row) || !uses_has(&k->shared, row))) {
+            uses_add(fresh, row);
+            fresh->all |= lock == TXN_LOCK_EXCLUSIVE && !row_is_name(row);
+        }
         uses_add(held, row);
     }
     return held->n == first ? ST_OK : lock_rows(c, held->rows + first, held->n - first, lock, err);
 }
 
-/* Finds whether the run's catalog has changed in this database, or in any if that is 0. */
-static enum status check_catalog(struct change *c, uint32_t database, struct err *err)
+static bool is_affected(const struct change *c, const struct uses *fresh,
+                        const struct uses *changed)
 {
+    bool any = fresh->all || changed->all;
+
+    for (size_t i = 0; i < fresh->n && !any; i++)
+        any = uses_has(changed, fresh->rows[i]) || uses_has(changed, own_row(c, fresh->rows[i]));
+    return any;
+}
+
+/* Finds whether the fresh rows have changed in this database, or anything has if that is 0. */
+static enum status check_catalog(struct change *c, const struct uses *fresh, uint32_t database,
+                                 struct err *err)
+{
+    struct uses changed = {.lists = true};
     struct txn_patience how = ddl_patience(c->env);
     struct catalog *was = NULL, *is = NULL;
     struct txn_schema_lease lease;
@@ -112,31 +129,36 @@ static enum status check_catalog(struct change *c, uint32_t database, struct err
     }
     TRY(catalog_cache_current(c->env->cache, &how, &lease, &is, err));
     was = catalog_of_database(c->catalog, 0);
-    c->outdated = catalog_changed_for(was, is, database);
+    c->outdated =
+        catalog_changed_for(was, is, database, &changed) && is_affected(c, fresh, &changed);
 out:
+    uses_fini(&changed);
     catalog_unref(was);
     catalog_unref(is);
     return st;
 }
 
-static enum status claim(struct change *c, const struct uses *writes, uint32_t database,
-                         struct err *err)
+/* has_mere_locks: some rows stand for no object or name, so no change shows as one of theirs. */
+static enum status claim(struct change *c, const struct uses *writes, bool has_mere_locks,
+                         uint32_t database, struct err *err)
 {
     struct claims *k = c->claims;
-    bool fresh = false;
+    struct uses fresh = {.lists = true};
     enum status st;
 
     TRY(lock_more(c, writes, 0, TXN_LOCK_EXCLUSIVE, &fresh, err));
     TRY(lock_more(c, &k->seen, k->n_seen_locked, TXN_LOCK_SHARED, &fresh, err));
     k->n_seen_locked = k->seen.n;
-    if (!fresh)
-        return ST_OK;
-    TRY(check_catalog(c, database, err));
+    if (fresh.n == 0)
+        goto out;
+    fresh.all |= has_mere_locks;
+    TRY(check_catalog(c, &fresh, database, err));
     if (c->outdated)
         st = err_set(
             err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
             "could not serialize access: the schema kept changing while it was being locked");
 out:
+    uses_fini(&fresh);
     return st;
 }
 
@@ -148,7 +170,7 @@ static enum status claim_row(struct change *c, catalog_row row, struct err *err)
     if (c->claims == NULL)
         return ST_OK;
     uses_add(&one, row);
-    st = claim(c, &one, c->env->database, err);
+    st = claim(c, &one, row_is_name(row), c->env->database, err);
     uses_fini(&one);
     return st;
 }
@@ -171,7 +193,7 @@ enum status ddl_claim_table(struct change *c, const struct table *t, struct err 
         return claim_row(c, t->id, err);
     add_tree(&rows, c->catalog, c->tree);
     uses_add(&rows, t->id);
-    st = claim(c, &rows, c->env->database, err);
+    st = claim(c, &rows, false, c->env->database, err);
     uses_fini(&rows);
     return st;
 }
@@ -264,7 +286,7 @@ enum status ddl_claim_all(struct change *c, struct err *err)
     TRY(find_database(c, all, &w, &database, err));
     if (changes_only_rights(c->env->stmt))
         take_twins(c, all, &changed);
-    TRY(claim(c, &changed, database, err));
+    TRY(claim(c, &changed, changes_only_rights(c->env->stmt), database, err));
 out:
     uses_fini(&changed);
     catalog_unref(all);
