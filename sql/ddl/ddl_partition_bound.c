@@ -1,4 +1,6 @@
 /* The bounds of partitions: their values, their conflicts, and the rows that they must fit. */
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_partition.h"
@@ -30,6 +32,36 @@ static enum bound_kind kind_of(const struct expr *e)
                                            : BOUND_VALUE;
 }
 
+static bool is_being_restored(const struct joining *j)
+{
+    const struct catalog *c = j->c->catalog;
+
+    return is_staging_name(catalog_schema_name(c, j->table->schema)) ||
+           is_staging_name(rights_database(c).name);
+}
+
+/* The checks are not part of the statement, so they run as the table's owner. A restore skips them,
+ * because a bound stays valid whatever becomes of its domain. */
+static enum status check_domain(const struct joining *j, const struct column *key,
+                                const struct datum *value, struct err *err)
+{
+    struct change *c = j->c;
+    struct owner_env as_owner;
+    const struct bind_options opts = {.catalog = c->named, .env = &as_owner.env, .mem = c->mem};
+    const struct domain_rules *domain;
+    enum status st;
+
+    if (key->domain == 0 || is_being_restored(j))
+        return ST_OK;
+    owner_env_init(&as_owner, c->catalog, j->parent, c->env->env);
+    owner_env_enter(&as_owner);
+    TRY(bind_domain(&opts, key->domain, key->domain_items, &domain, err));
+    TRY(domain_check(domain, value, opts.env, opts.mem, err));
+out:
+    owner_env_leave(&as_owner);
+    return st;
+}
+
 static enum status evaluate(const struct joining *j, struct expr *e, size_t part,
                             struct bound_value *out, struct err *err)
 {
@@ -39,7 +71,6 @@ static enum status evaluate(const struct joining *j, struct expr *e, size_t part
         .catalog = j->c->named, .env = j->c->env->env, .mem = j->c->mem};
     const struct eval ev = {.env = opts.env, .mem = opts.mem};
     bool is_range = t->partitioning->strategy == PARTITION_RANGE;
-    const struct domain_rules *domain;
     struct bx *bound;
     enum status st;
 
@@ -54,10 +85,7 @@ static enum status evaluate(const struct joining *j, struct expr *e, size_t part
     TRY(bind_value(&opts, e, key->type, key->typmod, &bound, err));
     TRY(bx_eval(bound, &ev, &out->value, err));
     out->value.type = key->type;
-    if (key->domain != 0) {
-        TRY(bind_domain(&opts, key->domain, key->domain_items, &domain, err));
-        TRY(domain_check(domain, &out->value, opts.env, opts.mem, err));
-    }
+    TRY(check_domain(j, key, &out->value, err));
     if (is_range && out->value.null)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot specify NULL in range bound");

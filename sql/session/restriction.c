@@ -10,9 +10,14 @@ static enum status refuse(const char *verb, const char *what, struct err *err)
 
 void restriction_begin(struct session *s, struct restriction *r, uint32_t owner)
 {
+    uint64_t seed = rng_next(s->rng);
+
     *r = (struct restriction){.outer = s->routines.restriction,
+                              .rng = *s->rng,
+                              .currvals = session_save_currvals(s),
                               .n_made_portals = s->n_made_portals,
                               .n_deferred_triggers = deferred_triggers_mark(&s->deferred).n_events};
+    rng_seed(s->rng, seed);
     s->routines.restriction = r;
     routine_assume_role(s, &r->as_owner, owner);
 }
@@ -25,6 +30,10 @@ enum status restriction_end(struct session *s, enum status st, struct err *err)
     while (r->settings.n > 0)
         settings_end_override(s->settings, &r->settings.items[--r->settings.n], false);
     ARRAY_FINI(&r->settings);
+    session_unlock_restricted(s);
+    ARRAY_FINI(&r->locks);
+    session_restore_currvals(s, r->currvals);
+    *s->rng = r->rng;
     routine_resume_role(s, &r->as_owner);
     s->routines.restriction = r->outer;
     /* It would fire at the commit, where nothing restricts it. */

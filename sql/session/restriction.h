@@ -3,11 +3,13 @@
  *
  * This is PostgreSQL's security-restricted operation. The code acts as its owner, and leaves
  * nothing that the session's own role could later run or be misled by: its settings are undone, its
- * cursors are closed, and what cannot be undone is refused with 42501. Thread: the session's.
+ * cursors are closed, its advisory locks are released, and what cannot be undone is refused with
+ * 42501. Thread: the session's.
  */
 #ifndef MRD_SQL_SESSION_RESTRICTION_H
 #define MRD_SQL_SESSION_RESTRICTION_H
 
+#include "base/rng.h"
 #include "sql/session/routine_frame.h"
 
 struct restriction {
@@ -18,12 +20,23 @@ struct restriction {
     struct {
         ARRAY_OF(struct setting_override)
     } settings; /* as they were before their first change */
+    struct {
+        ARRAY_OF(struct func_lock)
+    } locks; /* the session-level advisory locks that it holds, once for each time it took them */
+    struct rng rng;                     /* the session's, which the operation does not use */
+    struct session_sequences *currvals; /* a copy of what currval() told before; owned */
 };
 
 void restriction_begin(struct session *s, struct restriction *r, uint32_t owner);
 /* Ends the innermost one, whose work has ended with st. Returns st, or 42501 if the work has
  * deferred a trigger. */
 enum status restriction_end(struct session *s, enum status st, struct err *err) MRD_CHECKED;
+
+/* session_lock.c: releases the advisory locks of the innermost one. */
+void session_unlock_restricted(struct session *s);
+/* session_sequence.c: copies what currval() and lastval() tell, and puts such a copy back. */
+struct session_sequences *session_save_currvals(const struct session *s);
+void session_restore_currvals(struct session *s, struct session_sequences *saved_take);
 
 /* The following do nothing outside a restricted operation. */
 

@@ -12,6 +12,7 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
 #include "sql/session/current_of.h"
+#include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 
 /* Rows */
@@ -603,7 +604,7 @@ void session_each_cursor(void *session, void (*fn)(void *fn_arg, const struct fu
                                 .scroll = p->scroll,
                                 .made_us = p->made_us};
 
-        if (!p->ended && p->name[0] != 0)
+        if (!p->ended && p->name[0] != 0 && !restriction_hides(s, p))
             fn(fn_arg, &c);
     }
 }

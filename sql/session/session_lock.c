@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/services/locks/advisory.h"
+#include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 
 enum { CLOSE_NS = NS_PER_S }; /* who closes waits no longer to be rid of a lock; the node goes on */
@@ -126,6 +127,8 @@ static enum status take_for_session(struct session *s, const struct func_lock *l
     }
     if (st == ST_OK && *out_got) {
         add(l, lock, false);
+        if (s->routines.restriction != NULL)
+            *ARRAY_PUSH(&s->routines.restriction->locks) = *lock;
         s->batch.kept |= s->mode == TXN_READ_WRITE; /* or it would be taken twice */
     }
 out:
@@ -153,11 +156,24 @@ static void let_go(struct session *s, struct held_lock *h, const struct txn_pati
         advisory_leave(s->db->advisory, &s->locks->me);
 }
 
+/* A restricted operation can release only what it has taken. */
+static bool may_release(struct restriction *r, const struct func_lock *lock)
+{
+    for (size_t i = r != NULL ? r->locks.n : 0; i-- > 0;) {
+        if (is_lock(&r->locks.items[i], lock)) {
+            ARRAY_REMOVE(&r->locks, i);
+            return true;
+        }
+    }
+    return r == NULL;
+}
+
 static enum status release(void *arg, const struct func_lock *lock, bool *out_held, struct err *err)
 {
     struct session *s = arg;
     struct txn_patience how = session_patience(s);
-    struct held_lock *h = find(s->locks, lock, false);
+    struct held_lock *h =
+        may_release(s->routines.restriction, lock) ? find(s->locks, lock, false) : NULL;
 
     (void)err;
     *out_held = h != NULL;
@@ -177,13 +193,29 @@ static void let_all_go(struct session *s, const struct txn_patience *how)
     }
 }
 
+void session_unlock_restricted(struct session *s)
+{
+    struct restriction *r = s->routines.restriction;
+    struct txn_patience how = session_patience(s);
+
+    while (r->locks.n > 0) {
+        struct held_lock *h = find(s->locks, &r->locks.items[--r->locks.n], false);
+
+        if (h != NULL && --h->n == 0)
+            let_go(s, h, &how);
+    }
+}
+
 static enum status release_all(void *arg, struct err *err)
 {
     struct session *s = arg;
     struct txn_patience how = session_patience(s);
 
     (void)err;
-    let_all_go(s, &how);
+    if (s->routines.restriction != NULL)
+        session_unlock_restricted(s);
+    else
+        let_all_go(s, &how);
     return ST_OK;
 }
 

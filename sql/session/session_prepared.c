@@ -386,7 +386,7 @@ void session_each_prepared(void *session, void (*fn)(void *fn_arg, const struct 
                                       .from_sql = p->written != NULL,
                                       .made_us = p->made_us};
 
-        if (p->name[0] != 0)
+        if (p->name[0] != 0 && s->routines.restriction == NULL) /* which prepares none */
             fn(fn_arg, &shown);
     }
 }

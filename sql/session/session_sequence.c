@@ -7,6 +7,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
+#include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -351,6 +352,26 @@ void session_forget_sequences(struct session *s)
 {
     s->sequences->n = 0;
     s->sequences->latest = 0;
+}
+
+struct session_sequences *session_save_currvals(const struct session *s)
+{
+    struct session_sequences *saved = xcalloc(1, sizeof *saved);
+
+    for (size_t i = 0; i < s->sequences->n; i++)
+        *ARRAY_PUSH(saved) = s->sequences->items[i];
+    saved->latest = s->sequences->latest;
+    return saved;
+}
+
+void session_restore_currvals(struct session *s, struct session_sequences *saved_take)
+{
+    session_forget_sequences(s);
+    for (size_t i = 0; i < saved_take->n; i++)
+        *ARRAY_PUSH(s->sequences) = saved_take->items[i];
+    s->sequences->latest = saved_take->latest;
+    free(saved_take->items);
+    free(saved_take);
 }
 
 void session_close_sequences(struct session *s)
