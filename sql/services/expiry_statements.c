@@ -150,6 +150,8 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
     e->owner.session = e->owner.current;
     e->session->who.job_owner = e->owner.role;
     e->session->env.user = &e->owner;
+    if (!e->owner.superuser)
+        tenancy_open_job(&e->session->tenancy, db->quotas, e->session->database);
     e->session->gives_way = true; /* a trigger may take minutes */
 out:
     return st;

@@ -54,7 +54,8 @@ static bool action_builds_storage(const struct alter_action *a)
 {
     if (a->kind == ALTER_ADD_CONSTRAINT)
         return a->constraint.kind == TABLE_PRIMARY_KEY || a->constraint.kind == TABLE_UNIQUE;
-    return a->kind == ALTER_ADD_COLUMN || a->kind == ALTER_TYPE;
+    return a->kind == ALTER_ADD_COLUMN || a->kind == ALTER_TYPE ||
+           a->kind == ALTER_ATTACH_PARTITION;
 }
 
 static bool builds_storage(const struct stmt *stmt)

@@ -227,6 +227,12 @@ out:
     return st;
 }
 
+void tenancy_open_job(struct tenancy *t, struct quotas *q, uint32_t database)
+{
+    *t = (struct tenancy){.quotas = q, .any_limit = &q->any_limit, .job_database = database};
+    quotas_refresh(q);
+}
+
 void tenancy_close(struct tenancy *t)
 {
     if (t->cpu_ns != 0)
@@ -243,8 +249,9 @@ void tenancy_close(struct tenancy *t)
 
 bool tenancy_limits_cpu(const struct tenancy *t)
 {
-    return tenancy_may_be_limited(t) && (t->tenants[0]->limits[QUOTA_CPU] != QUOTA_UNLIMITED ||
-                                         t->tenants[1]->limits[QUOTA_CPU] != QUOTA_UNLIMITED);
+    return tenancy_may_be_limited(t) && t->job_database == 0 &&
+           (t->tenants[0]->limits[QUOTA_CPU] != QUOTA_UNLIMITED ||
+            t->tenants[1]->limits[QUOTA_CPU] != QUOTA_UNLIMITED);
 }
 
 /* A token bucket that holds one second of this node's allowance. */
@@ -273,7 +280,7 @@ enum status tenancy_admit(struct tenancy *t, struct err *err)
 {
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < 2; i++)
+    for (size_t i = 0; i < 2 && t->job_database == 0; i++)
         if (t->tenants[i]->limits[QUOTA_STATEMENTS] != QUOTA_UNLIMITED)
             TRY(count_statement(t->quotas, t->tenants[i], err));
     tenancy_charge_cpu(t);
@@ -339,15 +346,24 @@ bool tenant_is_full_locked(const struct tenant *t)
            t->stored_bytes > t->limits[QUOTA_STORAGE];
 }
 
-enum status tenancy_check_storage(struct tenancy *t, uint32_t owner, struct err *err)
+/* `connected` saves the search if it is that tenant. It may be NULL. */
+static enum status check_storage_of(struct quotas *q, uint32_t id, struct tenant *connected,
+                                    struct err *err)
 {
-    struct quotas *q = t->quotas;
-    enum status st = check_storage(q, t->tenants[1], err);
+    enum status st;
 
-    if (st != ST_OK || owner == t->tenants[0]->id)
-        return st == ST_OK ? check_storage(q, t->tenants[0], err) : st;
+    if (connected != NULL && connected->id == id)
+        return check_storage(q, connected, err);
     pthread_mutex_lock(&q->mu);
-    st = check_storage(q, quotas_find_locked(q, owner), err);
+    st = check_storage(q, quotas_find_locked(q, id), err);
     pthread_mutex_unlock(&q->mu);
     return st;
+}
+
+enum status tenancy_check_storage(struct tenancy *t, uint32_t owner, struct err *err)
+{
+    uint32_t database = t->job_database != 0 ? t->job_database : t->tenants[1]->id;
+    enum status st = check_storage_of(t->quotas, database, t->tenants[1], err);
+
+    return st == ST_OK ? check_storage_of(t->quotas, owner, t->tenants[0], err) : st;
 }

@@ -36,7 +36,8 @@ bool quotas_serve(struct quotas *q, struct bytes question, struct buf *out);
 /* A session's tenants. Zeroed memory is a session that is exempt. Owner: the session. */
 struct tenancy {
     struct quotas *quotas;
-    struct tenant *tenants[2];     /* its role and its database */
+    struct tenant *tenants[2]; /* its role and its database; NULL in a job */
+    uint32_t job_database;
     const _Atomic bool *any_limit; /* some tenant of the cluster has a quota */
     int64_t cpu_ns;                /* the thread's CPU clock at the last charge; 0: none yet */
     int64_t resume_mono;           /* the CPU that it has used is paid for at this time */
@@ -46,6 +47,8 @@ struct tenancy {
 /* Counts a connection. Returns 53300 if the role or the database has too many in the cluster. */
 enum status tenancy_open(struct tenancy *t, struct quotas *q, uint32_t role, uint32_t database,
                          struct err *err) MRD_CHECKED;
+/* For a job that runs a tenant's code. Only the storage quotas apply to it. */
+void tenancy_open_job(struct tenancy *t, struct quotas *q, uint32_t database);
 void tenancy_close(struct tenancy *t);
 /* Returns false if the following calls would do nothing. */
 static inline bool tenancy_may_be_limited(const struct tenancy *t)
