@@ -11,6 +11,7 @@
 #include "sql/recovery/session_take_backup.h"
 #include "sql/recovery/table_restore.h"
 #include "sql/reject.h"
+#include "sql/session/session_audit.h"
 #include "sql/session/session_text_rules.h"
 #include "txn/jobs/jobs.h"
 
@@ -177,12 +178,15 @@ static enum status check_role(struct session *s, const struct handler *h,
                         : "");
 }
 
-static void audit(const struct session *s, const struct handler *h)
+static void audit(const struct session *s, const struct handler *h, const struct backup_stmt *t)
 {
-    char fields[64];
+    const struct qual_name whole = {.name = t->database.name != NULL ? t->database.name
+                                                                     : t->schema.name};
 
-    (void)snprintf(fields, sizeof fields, "change=\"%s\" object=\"\"", h->tag);
-    session_audit(s, fields);
+    for (size_t i = 0; i < t->tables.n; i++)
+        session_audit_object(s, h->tag, &t->tables.items[i]);
+    if (t->tables.n == 0)
+        session_audit_object(s, h->tag, whole.name != NULL ? &whole : NULL);
 }
 
 enum status session_backup_stmt(struct session *s, const struct backup_stmt *t,
@@ -201,8 +205,8 @@ enum status session_backup_stmt(struct session *s, const struct backup_stmt *t,
     if (h->run == NULL || s->db->opts.jobs == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "this server does not support this statement");
-    if (!h->read_only && s->db->opts.audit != NULL)
-        audit(s, h);
+    if (!h->read_only)
+        audit(s, h, t);
     st = h->run(s, t, out, err);
 out:
     return st;

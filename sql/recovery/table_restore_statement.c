@@ -14,6 +14,7 @@
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 #include "sql/reject.h"
+#include "sql/session/session_audit.h"
 #include "sql/session/session_mode.h"
 #include "txn/admin/version.h"
 #include "txn/run.h"
@@ -556,6 +557,8 @@ static size_t list_tables(struct planning *p)
             continue;
         if (p->request.latest)
             note_salvaged(p, o->table);
+        if (!p->request.trial)
+            session_audit_restored(p->s, p->then, o);
         n++;
     }
     return n;

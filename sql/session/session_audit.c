@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 
@@ -54,6 +55,48 @@ static void note(void *arg, const struct object *o, unsigned rights)
     }
 }
 
+/* Returns what the role has on the table or on any of its columns. */
+static unsigned audited_rights(const struct catalog *c, uint32_t role, uint32_t table)
+{
+    const struct object *o = catalog_object_by_id(c, table);
+    unsigned held;
+
+    if (o == NULL || o->table == NULL)
+        return 0;
+    held = rights_held(c, role, o, false);
+    for (size_t i = 0; i < o->table->n_columns; i++)
+        held |= rights_on_column(c, role, o, o->table->columns[i].id);
+    return held;
+}
+
+struct relatives {
+    struct audit *audit;
+    unsigned rights;
+};
+
+static void note_relative(void *arg, const struct object *o)
+{
+    const struct relatives *r = arg;
+
+    note(r->audit, o, r->rights & audited_rights(r->audit->s->who.by, r->audit->role, o->id));
+}
+
+/* A table shares its rows with its partitions and with the tables that it is a partition of. They
+ * are named only for privileges that are not audited on the table itself. */
+static void note_relatives(struct audit *a, const struct table *t, unsigned rights)
+{
+    const struct object *now = catalog_object_by_id(a->s->who.by, t->id);
+    struct relatives r = {a, rights};
+
+    if (now != NULL)
+        r.rights &= ~rights_held(a->s->who.by, a->role, now, false);
+    if (r.rights == 0)
+        return;
+    partition_each(a->catalog, t, note_relative, &r);
+    while ((t = partition_parent(a->catalog, t)) != NULL)
+        note_relative(&r, catalog_object_by_id(a->catalog, t->id));
+}
+
 /* What a foreign key does to children where that is done to parents. */
 static unsigned rights_of_actions(const struct foreign_key *k, unsigned on_parent)
 {
@@ -66,11 +109,13 @@ static unsigned rights_of_actions(const struct foreign_key *k, unsigned on_paren
     return rights;
 }
 
-/* Tables that it may change by way of foreign keys count as if it named them. */
+/* Tables that it may reach by way of partitions or foreign keys count as if it named them. */
 static void note_children(void *arg, const struct object *o, unsigned rights)
 {
     struct audit *a = arg;
 
+    if (o->table != NULL && (o->table->partitioning != NULL || o->table->partition_of != 0))
+        note_relatives(a, o->table, rights);
     for (size_t i = 0; o->table != NULL && i < o->table->n_references; i++) {
         const struct reference *r = &o->table->references[i];
         const struct object *child = catalog_object_by_id(a->catalog, r->child);
@@ -147,13 +192,25 @@ void session_audit_statistics(void *session, uint32_t table, uint32_t column)
     arena_fini(&mem);
 }
 
-static bool audits_any_column(const struct catalog *c, uint32_t role, const struct object *o)
+static bool audits_reads(const struct catalog *c, const char *audit_role, uint32_t table)
 {
-    unsigned held = rights_held(c, role, o, false);
+    const struct object *role = roles_find(c, NULL, audit_role);
 
-    for (size_t i = 0; i < o->table->n_columns; i++)
-        held |= rights_on_column(c, role, o, o->table->columns[i].id);
-    return (held & RIGHT_SELECT) != 0;
+    return role != NULL && (audited_rights(c, role->id, table) & RIGHT_SELECT) != 0;
+}
+
+void session_audit_restored(const struct session *s, const struct catalog *then,
+                            const struct object *table)
+{
+    const char *audit = s->db->opts.audit;
+    struct arena mem;
+
+    if (audit == NULL ||
+        !(audits_reads(then, audit, table->id) || audits_reads(s->who.by, audit, table->id)))
+        return;
+    arena_init(&mem, 0);
+    session_audit(s, arena_printf(&mem, "SELECT=%s via=restore", name_field(then, table, &mem)));
+    arena_fini(&mem);
 }
 
 struct audit_trail {
@@ -182,7 +239,6 @@ struct audit_trail *audit_trail_new(const struct session *s)
 void audit_trail_note(void *trail, const struct catalog *c, uint32_t table)
 {
     struct audit_trail *t = trail;
-    const struct object *role, *o;
     struct arena mem;
 
     if (t == NULL)
@@ -191,16 +247,14 @@ void audit_trail_note(void *trail, const struct catalog *c, uint32_t table)
         if (t->logged.items[i] == table)
             return;
     }
-    role = roles_find(c, NULL, t->db->opts.audit);
-    o = role == NULL ? NULL : catalog_object_by_id(c, table);
     /* A change shows the whole row, so one audited column is enough. */
-    if (o == NULL || !audits_any_column(c, role->id, o))
+    if (!audits_reads(c, t->db->opts.audit, table))
         return;
     *ARRAY_PUSH(&t->logged) = table;
     arena_init(&mem, 0);
     log_audit(t->db->opts.log, LOG_INFO, "sql.audit",
               WHO_FORMAT "SELECT=%s via=changes" WHERE_FORMAT, t->client, t->user, t->role,
-              name_field(c, o, &mem), t->database);
+              name_field(c, catalog_object_by_id(c, table), &mem), t->database);
     arena_fini(&mem);
 }
 
@@ -227,8 +281,8 @@ void session_audit_changes(void *session, uint32_t table)
     audit_trail_free(t);
 }
 
-static void say_change(const struct session *s, const struct stmt *stmt,
-                       const struct qual_name *name, const char *whom)
+static void say_tagged(const struct session *s, const char *tag, const struct qual_name *name,
+                       const char *whom)
 {
     char full[2 * CATALOG_NAME_MAX + 2];
 
@@ -238,12 +292,24 @@ static void say_change(const struct session *s, const struct stmt *stmt,
                    name == NULL ? "" : name->name); /* two identifiers fit */
     if (whom == NULL)
         log_audit(s->db->opts.log, LOG_INFO, "sql.audit",
-                  WHO_FORMAT "change=\"%s\" object=\"%s\"" WHERE_FORMAT, WHO_ARGS(s),
-                  stmt_tag(stmt), full, s->env.database);
+                  WHO_FORMAT "change=\"%s\" object=\"%s\"" WHERE_FORMAT, WHO_ARGS(s), tag, full,
+                  s->env.database);
     else
         log_audit(s->db->opts.log, LOG_INFO, "sql.audit",
                   WHO_FORMAT "change=\"%s\" object=\"%s\" grantee=\"%s\"" WHERE_FORMAT, WHO_ARGS(s),
-                  stmt_tag(stmt), full, whom, s->env.database);
+                  tag, full, whom, s->env.database);
+}
+
+static void say_change(const struct session *s, const struct stmt *stmt,
+                       const struct qual_name *name, const char *whom)
+{
+    say_tagged(s, stmt_tag(stmt), name, whom);
+}
+
+void session_audit_object(const struct session *s, const char *tag, const struct qual_name *name)
+{
+    if (s->db->opts.audit != NULL)
+        say_tagged(s, tag, name, NULL);
 }
 
 static const char *role_text(const struct session *s, const struct role_name *r)

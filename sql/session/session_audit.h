@@ -1,5 +1,5 @@
 /*
- * session_audit.h - audits reads that go on after their statement, such as those of a watch.
+ * session_audit.h - audits what has no plan, such as the reads of a watch or a restore.
  * Thread: a trail is made by its session's, and then used by one at a time.
  */
 #ifndef MRD_SQL_SESSION_SESSION_AUDIT_H
@@ -8,6 +8,7 @@
 #include "sql/catalog/catalog.h"
 
 struct audit_trail;
+struct qual_name;
 struct session;
 
 /* Copies who the session is now. Returns NULL without --audit; the other calls accept that. */
@@ -15,5 +16,12 @@ struct audit_trail *audit_trail_new(const struct session *s);
 /* Logs that the table's changes are read, if `c` has it audited and the trail has not logged it. */
 void audit_trail_note(void *trail, const struct catalog *c, uint32_t table);
 void audit_trail_free(void *trail);
+
+/* These two do nothing without --audit. */
+/* Logs a change that is not a schema change. `name` may be NULL. */
+void session_audit_object(const struct session *s, const char *tag, const struct qual_name *name);
+/* Logs that a restore copies a table of the catalog `then`, if it is audited there or today. */
+void session_audit_restored(const struct session *s, const struct catalog *then,
+                            const struct object *table);
 
 #endif

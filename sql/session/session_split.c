@@ -8,6 +8,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/func/func.h"
+#include "sql/session/session_audit.h"
 #include "sql/session/session_int.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/map.h"
@@ -239,6 +240,7 @@ enum status session_split(struct session *s, const struct split_stmt *t, struct 
     if (st != ST_OK || at.table == NULL)
         goto out;
     TRY(session_check_owner(s, catalog_object_by_id(s->catalog, at.table->id), err));
+    session_audit_object(s, t->index ? "ALTER INDEX" : "ALTER TABLE", &t->of);
     st = t->at == NULL ? merge(s, t, &at, &mem, err) : move_borders(s, t, &at, &mem, err);
 out:
     arena_fini(&mem);
