@@ -5,6 +5,9 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/limits_work.h"
+
+_Thread_local uint64_t limit_work_since_look;
 
 enum status limit_memory(const struct arena *mem, struct err *err)
 {
@@ -81,14 +84,13 @@ enum status limit_progress(const struct func_env *env, struct err *err)
 
 enum status limit_count(const struct func_env *env, uint64_t work, struct err *err)
 {
-    static _Thread_local uint64_t since_look;
     enum status st;
 
-    since_look += work;
-    if (since_look < LIMIT_WORK)
+    limit_note_work(work);
+    if (!limit_look_is_due())
         return ST_OK;
     st = limit_progress(env, err);
     if (st == ST_OK) /* else the next call says so again: not every caller can pass an error on */
-        since_look = 0;
+        limit_work_since_look = 0;
     return st;
 }

@@ -404,6 +404,9 @@ static bool means_aggregate(const struct call *c)
 
 /* The arguments of the chosen one */
 
+/* Defaults that call functions with defaults can take exponential time, and printing must not. */
+enum { SHOWN_DEFAULTS_MAX = 3 };
+
 static enum status bind_default(struct binder *b, const struct function_arg *a, struct bx **out,
                                 struct err *err)
 {
@@ -413,12 +416,17 @@ static enum status bind_default(struct binder *b, const struct function_arg *a, 
     struct expr *e;
     enum status st = ST_OK;
 
+    if (opts->as_written && b->default_depth == SHOWN_DEFAULTS_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                       "defaults of parameters are nested too deeply");
+    b->default_depth++;
     own.uses = NULL; /* what it needs, its function does */
     own.params = NULL;
     b->opts = &own;
     TRY(sql_parse_kept_expr(a->default_sql, b->mem, &e, err));
     TRY(bind_expr(b, &k, e, out, err));
 out:
+    b->default_depth--;
     b->opts = opts;
     return st;
 }
@@ -450,15 +458,26 @@ out:
 static enum status place_args(struct call *c, const struct candidate *k, size_t n_in,
                               struct bx **out, struct err *err)
 {
+    const struct bind_options *opts = c->b->opts;
+    size_t n_shown = 0; /* a text that is printed has the defaults between its arguments */
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < c->n; i++)
+    for (size_t i = 0; i < c->n; i++) {
         out[k->places[i]] = c->args[i];
+        if (opts->uses == NULL && k->places[i] >= n_shown)
+            n_shown = k->places[i] + 1;
+    }
     if (k->gathers)
         TRY(gather(c, k, n_in - 1, &out[n_in - 1], err));
     for (size_t i = 0; i < n_in; i++) {
-        if (out[i] == NULL)
-            TRY(bind_default(c->b, function_input(k->object->function, i), &out[i], err));
+        const struct function_arg *a = function_input(k->object->function, i);
+
+        if (out[i] != NULL)
+            continue;
+        if (opts->as_written && i >= n_shown && !function_type_is_polymorphic(a->type.type))
+            out[i] = bx_const(c->b, datum_null(a->type.type), c->e->pos);
+        else
+            TRY(bind_default(c->b, a, &out[i], err));
     }
 out:
     return st;

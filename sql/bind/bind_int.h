@@ -155,8 +155,9 @@ struct binder {
     size_t cap_subqueries;
     unsigned levels;
     unsigned n_windows;
-    bool keep_unknown;          /* for the block that is bound next */
-    bool impure;                /* something volatile or locking has been bound */
+    unsigned default_depth; /* parameters' defaults that are being bound, one inside the other */
+    bool keep_unknown;      /* for the block that is bound next */
+    bool impure;            /* something volatile or locking has been bound */
     const struct bind_cte *cte; /* the innermost one that is being bound */
     /* What stands between here and the step of a recursive query; NULL: nothing. */
     const char *barrier;

@@ -1,6 +1,7 @@
 /* Views in FROM, and what whoever keeps a query must know of it: see kept.h. */
 #include "sql/bind/bind_int.h"
 #include "sql/bind/citext_operators.h"
+#include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -9,6 +10,26 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
+
+/* A definition that is printed needs only the columns of the views that it reads. Expanding those
+ * can take exponential time. */
+static struct query *columns_as_nulls(struct binder *b, const struct view_def *v)
+{
+    struct query *q = query_new(b);
+
+    q->kind = QUERY_SELECT;
+    q->n_targets = q->n_visible = v->n_columns;
+    q->targets = q->out_vars = arena_alloc(b->mem, (v->n_columns + 1) * sizeof *q->targets);
+    q->untyped = arena_zalloc(b->mem, (v->n_columns + 1) * sizeof *q->untyped);
+    q->names = arena_alloc(b->mem, (v->n_columns + 1) * sizeof *q->names);
+    for (size_t i = 0; i < v->n_columns; i++) {
+        q->names[i] = v->columns[i].name;
+        q->targets[i] = bx_const(b, datum_null(v->columns[i].type), 0);
+        q->targets[i]->typmod = v->columns[i].typmod;
+        q->targets[i]->decl = decl_of_column(&v->columns[i]);
+    }
+    return q;
+}
 
 enum status bind_view(struct binder *b, struct block *k, const struct object *view,
                       struct rte **out, struct err *err)
@@ -20,6 +41,10 @@ enum status bind_view(struct binder *b, struct block *k, const struct object *vi
     enum status st = ST_OK;
 
     TRY(field_pins_check(b->opts->catalog, view, err));
+    if (opts->as_written) {
+        *out = rte_of_query(b, k, columns_as_nulls(b, view->view));
+        return ST_OK;
+    }
     TRY(kept_query_parse(view->view, b->mem, &s, err));
     /* What the view needs is noted with the view. */
     kept.uses = NULL;
@@ -195,7 +220,10 @@ enum status bind_only_read(enum dml_kind what, const char *view, const char *col
 static enum status find_why_read_only(const struct bind_options *opts, const struct select_stmt *s,
                                       const char **out, struct err *err)
 {
-    struct bind_options own = {.catalog = opts->catalog, .env = opts->env, .mem = opts->mem};
+    struct bind_options own = {.catalog = opts->catalog,
+                               .env = opts->env,
+                               .mem = opts->mem,
+                               .as_written = opts->as_written};
     struct stmt stmt = {.kind = STMT_SELECT, .select = (struct select_stmt *)(uintptr_t)s};
     struct bound bound = {.query = &(struct query){0}};
     bool plain = s->order_by.n == 0;

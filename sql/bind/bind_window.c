@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/expr/expr_match.h"
+#include "sql/limits.h"
 #include "sql/reject.h"
 
 /* What stands in the parentheses of OVER, with what it has from another window. */
@@ -274,6 +275,7 @@ enum status bind_windows(struct binder *b, struct block *k, const struct select_
         const struct ident *name = &s->windows[i].name;
         struct window_spec *spec = &k->windows[i];
 
+        TRY(limit_time(b->opts->env, err));
         if (find_spec(k, name->name) != NULL)
             return reject_at(err, name->pos, SQLSTATE_WINDOWING_ERROR,
                              "window \"%s\" is already defined", name->name);

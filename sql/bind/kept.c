@@ -101,7 +101,8 @@ static enum status read(const struct catalog *c, const struct func_catalog *name
                         struct arena *mem, struct expr **out, struct bind_uses *out_uses)
 {
     struct func_env env = {.enums = &c->enums, .catalog = names};
-    struct bind_options opts = {.catalog = c, .env = &env, .mem = mem, .uses = out_uses};
+    struct bind_options opts = {
+        .catalog = c, .env = &env, .mem = mem, .uses = out_uses, .as_written = true};
     struct bx *bound;
     enum status st = ST_OK;
 
@@ -624,6 +625,7 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
     struct err why;
 
     opts.uses = &uses;
+    opts.as_written = true;
     if (kept_query_parse(v, mem, &s, NULL) != ST_OK)
         return NULL;
     stmt.select = (struct select_stmt *)(uintptr_t)s;

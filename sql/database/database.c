@@ -9,6 +9,7 @@
 #include "sql/changes/slots.h"
 #include "sql/changes/watch/watch_hub.h"
 #include "sql/database/features.h"
+#include "sql/ddl/ddl_job_share.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/recovery/session_backup.h"
 #include "sql/recovery/table_restore.h"
@@ -50,7 +51,8 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
                                    .jobs = opts->jobs,
                                    .memory = db->opts.statement_memory,
                                    .history_ns = opts->history_ns,
-                                   .holds = slots_hold_source(db)};
+                                   .holds = slots_hold_source(db),
+                                   .shares = job_shares_new()};
     if (opts->jobs != NULL) {
         ddl_register_jobs(&db->job_env);
         session_register_expiry(db);
@@ -112,6 +114,7 @@ void sql_database_close(struct sql_database *db)
     activities_free(db->activities);
     statement_stats_free(db->statement_stats);
     usage_free(db->usage);
+    job_shares_free(db->job_env.shares);
     quotas_free(db->quotas);
     conflict_throttle_free(db->throttle);
     cpu_load_free(db->cpu_load);

@@ -161,6 +161,18 @@ static enum status follow_logging(struct change *c, struct err *err)
     return st;
 }
 
+/* Each index of such a table is cut at each value that has a policy. */
+static bool has_placed_rows(const struct change *c)
+{
+    struct uses *watching = watch_into(c->watch, NULL);
+    bool any = false;
+
+    for (const struct touched *x = c->touched; x != NULL && !any; x = x->next)
+        any = x->now != NULL && place_rows(c->catalog, x->now) != NULL;
+    watch_into(c->watch, watching);
+    return any;
+}
+
 static enum status run_watched(struct change *c, const struct order *o, struct err *err)
 {
     struct uses *watching = watch_into(c->watch, c->claims != NULL ? &c->claims->seen : NULL);
@@ -172,6 +184,8 @@ static enum status run_watched(struct change *c, const struct order *o, struct e
     TRY(o->fn(c, o->arg, err));
     if (checked)
         TRY(ddl_check_authorized(c, o->env->stmt, err));
+    if (checked && (o->env->stmt->kind == STMT_PLACEMENT || has_placed_rows(c)))
+        TRY(ddl_check_tablets(c, err));
     if (o->env->stmt != NULL &&
         (o->env->stmt->kind == STMT_CREATE_TABLE || o->env->stmt->kind == STMT_ALTER_TABLE))
         TRY(follow_logging(c, err));

@@ -45,10 +45,11 @@ struct ddl_env {
     struct pending_builds *pending_builds;
     struct jobs *jobs; /* NULL: no index can be made on a table that is there */
     const struct func_env *env;
-    size_t memory;            /* budget */
-    int64_t history_ns;       /* how long dropped rows may still be read AS OF */
-    struct hold_source holds; /* of jobs: what else keeps dropped rows */
-    struct watch *watch;      /* of the catalog that env's functions ask; NULL: there is none */
+    size_t memory;             /* budget */
+    int64_t history_ns;        /* how long dropped rows may still be read AS OF */
+    struct hold_source holds;  /* of jobs: what else keeps dropped rows */
+    struct job_shares *shares; /* of jobs: see ddl_job_share.h */
+    struct watch *watch;       /* of the catalog that env's functions ask; NULL: there is none */
     const bool *cancel;
     const bool *leave;        /* the client has gone: jobs go on without it */
     int64_t deadline_mono_ns; /* of the statement; 0 none */
@@ -62,6 +63,7 @@ struct ddl_env {
      * because another one came first. May be NULL. */
     enum status (*catch_up)(void *arg, struct err *err);
     void *session;               /* the argument of these two */
+    size_t tablets_max;          /* that only superusers may exceed; 0: no limit */
     unsigned tablets;            /* of each new index, sql_database_options.tablets */
     const struct ddl_rows *rows; /* CREATE TABLE AS; else NULL */
     const struct stmt

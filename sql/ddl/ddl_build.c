@@ -18,6 +18,7 @@
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_job_share.h"
 #include "sql/ddl/ddl_pace.h"
 #include "sql/ddl/ddl_writers.h"
 #include "sql/exec/exec_rewrite.h"
@@ -693,13 +694,19 @@ static enum status step_build(void *arg, struct job_slice *s, struct err *err)
                             : ddl_fill_slice(b.env, s, b.table_id, b.index_id, err);
 }
 
+static enum status step_in_share(void *env, struct job_slice *s, struct err *err)
+{
+    return job_share_step(env, step_build, s, err);
+}
+
 void ddl_register_build(struct ddl_env *env)
 {
     struct job_kind kind = {.name = build_kind,
                             .changes_data = true,
                             .restored = true,
                             .arg = env,
-                            .step = step_build,
+                            .tasks_max = JOB_SHARE_ALL_TASKS,
+                            .step = step_in_share,
                             .undo = undo_build,
                             .wanted = wanted,
                             .wanted_what = "remove incomplete indexes"};

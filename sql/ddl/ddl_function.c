@@ -563,7 +563,7 @@ static enum status check_body(const struct bind_options *opts, const struct obje
 
     if (f->language == LANGUAGE_SQL && !f->procedure && f->n_settings == 0)
         return routine_check(opts, o, err);
-    return pl_check(opts->catalog, opts->env->path, o, opts->mem, err);
+    return pl_check(opts->catalog, opts->env, o, opts->mem, err);
 }
 
 static enum status make_aggregate(struct change *c, const struct function_stmt *s,

@@ -7,6 +7,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/limits.h"
 
 /* A list of rights that is being changed. */
 struct list {
@@ -275,6 +276,7 @@ enum status ddl_change_rights(struct change *c, const struct grant_stmt *s, cons
         uint32_t grantee;
         struct acl_item *a;
 
+        TRY(limit_time(c->env->env, err));
         if (s->roles.items[i].word != ROLE_PUBLIC)
             TRY(ddl_find_role(c, &s->roles.items[i], &role, err));
         grantee = role == NULL ? ACL_PUBLIC : role->id;
@@ -688,6 +690,7 @@ enum status ddl_grant(struct change *c, const void *stmt, struct err *err)
     for (size_t i = 0; i < s->objects.n; i++) {
         const struct qual_name *name = &s->objects.items[i];
 
+        TRY(limit_time(c->env->env, err));
         if (s->in_schema) {
             TRY(in_schema(c, s, name->name, err));
             continue;

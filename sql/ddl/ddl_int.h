@@ -236,6 +236,8 @@ enum status ddl_keep_history(struct change *c, const struct table *t, const char
 /* 53000: tablets with the keys of that place cannot come to be as the policy wants them. */
 enum status ddl_check_reachable(struct change *c, const struct place *p,
                                 const struct policy *policy, struct err *err) MRD_CHECKED;
+/* Returns 53400 if policies would need more than ddl_env.tablets_max tablets after the run. */
+enum status ddl_check_tablets(struct change *c, struct err *err) MRD_CHECKED;
 enum status ddl_set_placement(const struct ddl_env *env, const struct placement_stmt *s,
                               tstamp *out_ts, struct err *err) MRD_CHECKED;
 

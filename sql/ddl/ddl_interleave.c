@@ -10,6 +10,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_job_share.h"
 #include "sql/reject.h"
 
 enum {
@@ -326,13 +327,19 @@ out:
     return st;
 }
 
+static enum status step_in_share(void *env, struct job_slice *s, struct err *err)
+{
+    return job_share_step(env, step_clear, s, err);
+}
+
 void ddl_register_clear(const struct ddl_env *env)
 {
     struct job_kind kind = {.name = clear_kind,
                             .changes_data = true,
                             .restored = true,
                             .arg = (void *)(uintptr_t)env /* only looked at */,
-                            .step = step_clear};
+                            .tasks_max = JOB_SHARE_ALL_TASKS,
+                            .step = step_in_share};
 
     jobs_register(env->jobs, &kind);
 }

@@ -1,9 +1,11 @@
 /* SET PLACEMENT, RESET PLACEMENT: a policy is proven against the nodes that there are before anything changes. */
 #include "placement/core/survive.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/snapshot.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
+#include "txn/admin/map.h"
 
 static enum status check_place(const struct placement_stmt *s, const struct place *p,
                                struct err *err)
@@ -148,6 +150,61 @@ static enum status prove(const struct ddl_env *env, const struct policy *p, bool
     st = policy_prove(&t, p, err);
     *out_outside = has_replicas_outside(&t, p);
     arena_fini(&mem);
+    return st;
+}
+
+static enum status count_borders(const struct catalog *all, size_t *out, struct err *err)
+{
+    struct wanted_range *ranges;
+    struct arena mem;
+    size_t n;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(catalog_policy_ranges(all, &mem, &ranges, &n, err));
+    *out = 0;
+    for (size_t i = 0; i < n; i++)
+        *out +=
+            (ranges[i].start.len > 0 && (i == 0 || !bytes_eq(ranges[i - 1].end, ranges[i].start))) +
+            (ranges[i].end.len > 0);
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+/* Tablets are split later, so the borders count even if no tablet has them yet. */
+enum status ddl_check_tablets(struct change *c, struct err *err)
+{
+    const struct txn_patience how = ddl_patience(c->env);
+    size_t max = c->env->tablets_max, n_before = 0, n_after = 0;
+    struct catalog *before, *after = NULL;
+    struct catalog_writes w;
+    struct uses *watching;
+    bool exceeds;
+    enum status st;
+
+    if (max == 0 || c->claims == NULL)
+        return ST_OK;
+    watching = watch_into(c->watch, NULL); /* or the change would lock all placed tables */
+    before = catalog_of_database(c->named, 0);
+    TRY(catalog_written(c->txn, c->mem, &w, err));
+    catalog_writes_since(&w, &c->earlier);
+    TRY(catalog_with_writes(before, &w, &after, err));
+    TRY(count_borders(before, &n_before, err));
+    TRY(count_borders(after, &n_after, err));
+    exceeds = n_after > n_before && n_after >= max;
+    if (n_after > n_before && !exceeds)
+        TRY(map_exceeds(c->env->space, n_after - n_before, max, &how, &exceeds, err));
+    if (!exceeds)
+        goto out;
+    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+                  "placement policies would give the cluster more than %zu tablets", max);
+    st = err_hint(err, "Place fewer tables or values, or raise --max-tablets. A superuser may "
+                       "exceed this limit.");
+out:
+    watch_into(c->watch, watching);
+    catalog_unref(after);
+    catalog_unref(before);
     return st;
 }
 

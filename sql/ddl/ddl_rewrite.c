@@ -10,6 +10,7 @@
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_busy.h"
+#include "sql/ddl/ddl_job_share.h"
 #include "sql/exec/exec_rewrite.h"
 
 static const char rewrite_kind[] = TABLE_JOB_REWRITE;
@@ -354,13 +355,19 @@ static enum status undo_rewrite(void *arg, struct job_slice *s, struct err *err)
     return ddl_change_in_job(arg, s, w.table_id, change_undo, &w, err);
 }
 
+static enum status step_in_share(void *env, struct job_slice *s, struct err *err)
+{
+    return job_share_step(env, step_rewrite, s, err);
+}
+
 void ddl_register_rewrite(const struct ddl_env *env)
 {
     struct job_kind kind = {.name = rewrite_kind,
                             .changes_data = true,
                             .restored = true,
                             .arg = (void *)(uintptr_t)env, /* only looked at */
-                            .step = step_rewrite,
+                            .tasks_max = JOB_SHARE_ALL_TASKS,
+                            .step = step_in_share,
                             .undo = undo_rewrite};
 
     jobs_register(env->jobs, &kind);

@@ -14,6 +14,7 @@
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/ddl/ddl_job_share.h"
 #include "sql/parse/parse.h"
 #include "txn/admin/version.h"
 
@@ -420,13 +421,19 @@ out:
     return st;
 }
 
+static enum status step_in_share(void *env, struct job_slice *s, struct err *err)
+{
+    return job_share_step(env, step_verify, s, err);
+}
+
 void ddl_register_verify(const struct ddl_env *env)
 {
     struct job_kind kind = {.name = verify_kind,
                             .changes_data = true,
                             .restored = true,
                             .arg = (void *)(uintptr_t)env, /* only looked at */
-                            .step = step_verify,
+                            .tasks_max = JOB_SHARE_ALL_TASKS,
+                            .step = step_in_share,
                             .undo = undo_verify};
 
     jobs_register(env->jobs, &kind);

@@ -56,14 +56,21 @@ static enum status check_columns(struct change *c, const struct view_def *old,
 /* Is the object among those that the view looks at, through others too? */
 static bool needs(const struct catalog *c, const struct view_def *v, uint32_t id)
 {
-    for (size_t i = 0; i < v->n_needs; i++) {
-        const struct object *o = catalog_object_by_id(c, v->needs[i].object);
+    struct uses found = {.lists = true};
+    bool is_needed;
 
-        if (v->needs[i].object == id ||
-            (o != NULL && object_query(o) != NULL && needs(c, object_query(o), id)))
-            return true;
+    for (size_t i = 0; i < v->n_needs; i++)
+        uses_add(&found, v->needs[i].object);
+    for (size_t at = 0; at < found.n; at++) {
+        const struct object *o = catalog_object_by_id(c, (uint32_t)found.rows[at]);
+        const struct view_def *below = o != NULL ? object_query(o) : NULL;
+
+        for (size_t i = 0; below != NULL && i < below->n_needs; i++)
+            uses_add(&found, below->needs[i].object);
     }
-    return false;
+    is_needed = uses_has(&found, id);
+    uses_fini(&found);
+    return is_needed;
 }
 
 static enum status replace(struct change *c, const struct object *old, struct view_def *v,

@@ -14,6 +14,7 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
+#include "sql/limits_work.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/row_locks.h"
 
@@ -110,10 +111,12 @@ enum status run_check(struct run *r, struct err *err)
     if (r->o.cancel != NULL && __atomic_load_n(r->o.cancel, __ATOMIC_RELAXED))
         return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
                        "canceling statement due to user request");
-    if (r->o.deadline_mono_ns != 0 && r->ticks % TICKS_PER_CLOCK == 0 &&
-        mono_now() > r->o.deadline_mono_ns)
-        return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
-                       "canceling statement due to statement timeout");
+    if (r->o.deadline_mono_ns != 0 && (r->ticks % TICKS_PER_CLOCK == 0 || limit_look_is_due())) {
+        if (mono_now() > r->o.deadline_mono_ns)
+            return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
+                           "canceling statement due to statement timeout");
+        limit_work_since_look = 0;
+    }
     r->ticks++; /* not once it is too late: a filter within a scan cannot pass the error on, so the next call must */
     return ST_OK;
 }

@@ -2,6 +2,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/exec/exec_int.h"
+#include "sql/limits_work.h"
 
 void store_add(struct row_store *s, struct arena *mem, struct datum *row)
 {
@@ -21,6 +22,11 @@ struct sorting {
     struct datum **tmp;
 };
 
+static inline enum status check_after_large_values(const struct sorting *s, struct err *err)
+{
+    return limit_look_is_due() ? limit_count(s->run->o.env, 0, err) : ST_OK;
+}
+
 static enum status merge_sort(struct sorting *s, struct datum **rows, size_t n, struct err *err)
 {
     size_t half = n / 2, a = 0, b = half;
@@ -30,6 +36,7 @@ static enum status merge_sort(struct sorting *s, struct datum **rows, size_t n, 
         return ST_OK;
     TRY(merge_sort(s, rows, half, err));
     TRY(merge_sort(s, rows + half, n - half, err));
+    TRY(check_after_large_values(s, err));
     if (s->cmp(s->arg, rows[half - 1], rows[half]) <= 0)
         return ST_OK;
     memcpy(s->tmp, rows, n * sizeof *rows);
@@ -40,6 +47,7 @@ static enum status merge_sort(struct sorting *s, struct datum **rows, size_t n, 
             rows[i] = s->tmp[b++];
         if (i % 64 == 63)
             TRY(run_check(s->run, err));
+        TRY(check_after_large_values(s, err));
     }
 out:
     return st;

@@ -1,6 +1,7 @@
 /* UNION, INTERSECT, EXCEPT; subqueries inside expressions. */
 #include "base/check.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/limits.h"
 #include "sql/types/array.h"
 
 static const struct datum *block_row(const struct block_run *b)
@@ -310,6 +311,7 @@ static enum status compare_order(const struct subquery *s, const struct datum *l
 
         if (i + 1 < s->n_left) {
             TRY(func_call(s->equal[i], ev->env, pair, 2, ev->mem, out, err));
+            TRY(limit_count(ev->env, 0, err));
             if (datum_is_true(out))
                 continue;
         }
@@ -335,6 +337,8 @@ static enum status compare_left(const struct subquery *s, const struct datum *le
 
         TRY(func_call(s->cmp[i], ev->env, (struct datum[]){left[i], row[i]}, 2, ev->mem, &one,
                       err));
+        if (i > 0)
+            TRY(limit_count(ev->env, 0, err));
         *out = any ? logic_or(*out, one) : logic_and(*out, one);
     }
 out:

@@ -45,6 +45,14 @@ static inline bool is_arithmetic(const struct datum *args, size_t n, const struc
            result->type <= TYPE_FLOAT8;
 }
 
+static inline enum status compare_pair(const struct func *op, const struct datum pair[static 2],
+                                       const struct eval *ev, struct datum *out, struct err *err)
+{
+    enum status st = func_call(op, ev->env, pair, 2, ev->mem, out, err);
+
+    return st == ST_OK && limit_is_near(ev->env) ? count_call(ev, pair, 2, out, err) : st;
+}
+
 /* Likewise before a list of n parts. */
 static inline enum status check_list(const struct eval *ev, size_t n, struct err *err)
 {
@@ -178,7 +186,7 @@ static enum status eval_distinct(const struct bx *e, const struct eval *ev, stru
     if (a.null || b.null) {
         differ = a.null != b.null;
     } else {
-        TRY(func_call(e->distinct.eq, ev->env, (struct datum[]){a, b}, 2, ev->mem, &eq, err));
+        TRY(compare_pair(e->distinct.eq, (struct datum[]){a, b}, ev, &eq, err));
         differ = !datum_is_true(&eq);
     }
     if (e->kind == BX_DISTINCT) {
@@ -211,7 +219,7 @@ static enum status eval_in(const struct bx *e, const struct eval *ev, struct dat
     }
     for (size_t i = 0; i < e->in.n; i++) {
         TRY(bx_eval(e->in.items[i], ev, &pair[1], err));
-        TRY(func_call(e->in.eq, ev->env, pair, 2, ev->mem, &eq, err));
+        TRY(compare_pair(e->in.eq, pair, ev, &eq, err));
         if (datum_is_true(&eq)) {
             *out = datum_bool(!e->in.negated);
             return ST_OK;
@@ -322,8 +330,7 @@ static enum status eval_minmax(const struct bx *e, const struct eval *ev, struct
             pair[0] = pair[1];
             continue;
         }
-        TRY(func_call(e->minmax.before, ev->env, (struct datum[]){pair[1], pair[0]}, 2, ev->mem,
-                      &before, err));
+        TRY(compare_pair(e->minmax.before, (struct datum[]){pair[1], pair[0]}, ev, &before, err));
         if (datum_is_true(&before))
             pair[0] = pair[1];
     }

@@ -86,7 +86,7 @@ static enum status compile(struct pl_cache *cache, const struct object *o, struc
     arena_init_shared(&entry->mem, cache->host.pool->budget, cache->host.cached_bytes);
     entry->id = o->id;
     entry->definition = arena_copy(&entry->mem, definition);
-    st = pl_compile(o->name, o->function, &entry->mem, &entry->program, err);
+    st = pl_compile(o->name, o->function, cache->host.env, &entry->mem, &entry->program, err);
     if (st == ST_OK)
         *out = entry;
     else

@@ -83,7 +83,7 @@ static void declare_implicit(struct compiler *c)
     c->program->found = declare_fixed(c, procedural ? "found" : NULL, TYPE_BOOL)->slot;
 }
 
-static void compile_plpgsql(struct compiler *c)
+static void compile_plpgsql(struct compiler *c, const struct func_env *env)
 {
     void *machine;
 
@@ -96,6 +96,8 @@ static void compile_plpgsql(struct compiler *c)
         pl_grammar(machine, token_at(c, i)->kind, i);
         if (c->st == ST_OK)
             c->st = limit_memory(c->mem, c->err);
+        if (c->st == ST_OK) /* a name is compared with all variables */
+            c->st = limit_count(env, 16 * c->program->n_variables, c->err);
     }
     pl_grammarFree(machine, free);
 }
@@ -128,8 +130,8 @@ static enum status locate_failure(const char *name, int line, struct err *err)
     return err_context(err, "compilation of PL/pgSQL function \"%s\" near line %d", name, line);
 }
 
-enum status pl_compile(const char *name, const struct function_def *f, struct arena *mem,
-                       struct pl_program **out, struct err *err)
+enum status pl_compile(const char *name, const struct function_def *f, const struct func_env *env,
+                       struct arena *mem, struct pl_program **out, struct err *err)
 {
     struct err unwanted;
     struct compiler c = {.mem = mem,
@@ -142,7 +144,7 @@ enum status pl_compile(const char *name, const struct function_def *f, struct ar
     c.program->language = f->language;
     declare_implicit(&c);
     if (c.st == ST_OK && f->language == LANGUAGE_PLPGSQL)
-        compile_plpgsql(&c);
+        compile_plpgsql(&c, env);
     else if (c.st == ST_OK)
         compile_sql(&c);
     if (c.st != ST_OK)
@@ -153,14 +155,14 @@ enum status pl_compile(const char *name, const struct function_def *f, struct ar
     return c.st;
 }
 
-enum status pl_check(const struct catalog *c, const struct search_path *path,
+enum status pl_check(const struct catalog *c, const struct func_env *env,
                      const struct object *routine, struct arena *mem, struct err *err)
 {
     struct pl_program *p;
     struct pl_type type;
     enum status st = ST_OK;
 
-    TRY(pl_compile(routine->name, routine->function, mem, &p, err));
+    TRY(pl_compile(routine->name, routine->function, env, mem, &p, err));
     for (size_t i = 0; i < routine->function->n_settings; i++) {
         if (strcmp(routine->function->settings[i].name, "search_path") == 0)
             return ST_OK; /* its types are looked up on another path */
@@ -168,7 +170,7 @@ enum status pl_check(const struct catalog *c, const struct search_path *path,
     for (size_t i = 0; i < p->n_variables; i++) {
         const struct pl_variable *v = p->variables[i];
 
-        if (pl_type_needs_catalog(v) && pl_resolve_type(c, path, v, &type, err) != ST_OK)
+        if (pl_type_needs_catalog(v) && pl_resolve_type(c, env->path, v, &type, err) != ST_OK)
             return locate_failure(routine->name, v->line, err);
     }
 out:

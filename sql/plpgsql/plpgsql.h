@@ -18,7 +18,7 @@ struct trigger_call;
 
 /* Checks the syntax of a routine's body and the types that it declares. The routine need not be in
  * the catalog yet. */
-enum status pl_check(const struct catalog *c, const struct search_path *path,
+enum status pl_check(const struct catalog *c, const struct func_env *env,
                      const struct object *routine, struct arena *mem, struct err *err) MRD_CHECKED;
 
 /* Copies *host. */

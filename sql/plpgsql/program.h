@@ -222,8 +222,8 @@ struct pl_program {
 };
 
 /* Compiles into mem, and keeps no pointer into f. */
-enum status pl_compile(const char *name, const struct function_def *f, struct arena *mem,
-                       struct pl_program **out, struct err *err) MRD_CHECKED;
+enum status pl_compile(const char *name, const struct function_def *f, const struct func_env *env,
+                       struct arena *mem, struct pl_program **out, struct err *err) MRD_CHECKED;
 
 /* Return the variable of that name, or that of the block with that label; NULL if there is none. */
 const struct pl_name *pl_find(const struct pl_name *scope, const char *name);

@@ -1,5 +1,6 @@
 /*
- * The row expiry job (see expiry.h). Each slice is one turn of the table that has been due longest.
+ * The row expiry job (see expiry.h). Each slice is one turn of the table that has been due longest,
+ * in the database whose last turn is the oldest.
  * A pass over a table takes as many turns as it needs. Position, schedule and last error are kept
  * per table, so a table that is large, locked or failing affects only its own schedule. The one
  * exception is the bounded head start of a background DELETE (expiry_head_start.h).
@@ -370,20 +371,57 @@ static tstamp due_at(const struct expiry *x, const struct progress *p)
     return p->last_turn + (p->rest_ns > pause ? p->rest_ns : pause);
 }
 
-static struct progress *next_table(const struct expiry *x, tstamp *out_due)
+static tstamp next_due(const struct expiry *x)
 {
-    struct progress *next = NULL;
+    tstamp next = INT64_MAX;
 
-    *out_due = INT64_MAX;
-    for (struct progress *p = x->tables; p < x->tables + x->n_tables; p++) {
+    for (const struct progress *p = x->tables; p < x->tables + x->n_tables; p++) {
         tstamp due = due_at(x, p);
 
-        if (due < *out_due) {
-            next = p;
-            *out_due = due;
-        }
+        next = due < next ? due : next;
     }
     return next;
+}
+
+static uint32_t database_of(const struct expiry *x, const struct progress *p)
+{
+    return catalog_home(x->catalog, catalog_object_by_id(x->catalog, p->table->id));
+}
+
+struct database_turn {
+    uint32_t id;
+    tstamp last_turn, due;
+    struct progress *next; /* of its tables, the one that is due first */
+};
+
+/* Databases take turns, so that the slow tables of one delay another by one turn at most. Some
+ * table must be due by the time `by`. */
+static struct progress *choose_table(const struct expiry *x, tstamp by)
+{
+    struct database_turn *all = arena_alloc(x->slice->mem, x->n_tables * sizeof *all), *best = NULL;
+    size_t n = 0;
+
+    for (struct progress *p = x->tables; p < x->tables + x->n_tables; p++) {
+        struct database_turn *d = all;
+        uint32_t id = database_of(x, p);
+        tstamp due = due_at(x, p);
+
+        while (d < all + n && d->id != id)
+            d++;
+        if (d == all + n)
+            all[n++] = (struct database_turn){.id = id, .due = INT64_MAX};
+        d->last_turn = p->last_turn > d->last_turn ? p->last_turn : d->last_turn;
+        if (due < d->due) {
+            d->due = due;
+            d->next = p;
+        }
+    }
+    for (struct database_turn *d = all; d < all + n; d++) {
+        if (d->due <= by && (best == NULL || d->last_turn < best->last_turn))
+            best = d;
+    }
+    ASSERT(best != NULL);
+    return best->next;
 }
 
 static const char *status_of(const struct expiry *x, const struct progress *p)
@@ -425,19 +463,17 @@ static void report(const struct expiry *x)
 static void run_slice(struct expiry *x)
 {
     struct job *job = &x->slice->job;
-    struct progress *p;
     tstamp due, now, soon = now_of(x) + EARLY_MS * (int64_t)NS_PER_MS;
 
     slow_rows_cancel_outdated(x->db->slow_rows, x->catalog);
     list_tables(x);
     load(x);
-    p = next_table(x, &due);
+    due = next_due(x);
     if (due <= soon && slow_rows_have_head_start(x->db->slow_rows)) {
         due = now_of(x) + HEAD_START_POLL_MS * (int64_t)NS_PER_MS;
     } else if (due <= soon) {
-        ASSERT(p != NULL);
-        take_turn(x, p);
-        (void)next_table(x, &due);
+        take_turn(x, choose_table(x, soon));
+        due = next_due(x);
     }
     now = now_of(x);
     if (x->n_tables == 0) {

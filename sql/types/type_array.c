@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "sql/limits_work.h"
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
 
@@ -181,6 +182,7 @@ static int array_cmp(const struct datum *a, const struct datum *b)
     int c = 0;
 
     arena_init(&mem, 0);
+    limit_note_work(a->s.len);
     array_open(a, &x);
     array_open(b, &y);
     while (c == 0 && x.at < x.n && y.at < y.n) {
@@ -201,6 +203,7 @@ static uint64_t array_hash(const struct datum *d)
     struct arena mem;
     uint64_t h = 1;
 
+    limit_note_work(d->s.len);
     arena_init(&mem, 0);
     array_open(d, &it);
     while (array_next(&it, &mem, &item))

@@ -1,6 +1,7 @@
 /* citext: text that keeps its case, and is compared, hashed and indexed as lower() gives it. */
 #include <xxhash.h>
 
+#include "sql/limits_work.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 
@@ -27,6 +28,7 @@ static int citext_cmp(const struct datum *a, const struct datum *b)
     struct arena mem;
     int c;
 
+    limit_note_work(n);
     for (; i < n && (x.ptr[i] | y.ptr[i]) < 0x80; i++) {
         if (ascii_lower(x.ptr[i]) != ascii_lower(y.ptr[i]))
             return ascii_lower(x.ptr[i]) < ascii_lower(y.ptr[i]) ? -1 : 1;
@@ -46,6 +48,7 @@ static uint64_t citext_hash(const struct datum *d)
     struct bytes lower;
     uint64_t h;
 
+    limit_note_work(d->s.len);
     arena_init(&mem, 0);
     lower = utf8_lower(d->s, &mem);
     h = XXH3_64bits(lower.ptr, lower.len);

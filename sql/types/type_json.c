@@ -1,6 +1,7 @@
 /* json, jsonb and jsonpath as types; see json.h and jsonpath.h for their text. */
 #include <xxhash.h>
 
+#include "sql/limits_work.h"
 #include "sql/types/json.h"
 #include "sql/types/jsonpath.h"
 #include "sql/types/type_ops.h"
@@ -99,6 +100,7 @@ static int jsonb_cmp(const struct datum *a, const struct datum *b)
 
     if (bytes_eq(a->s, b->s))
         return 0;
+    limit_note_work(a->s.len + b->s.len);
     json_order(a->s, &x);
     json_order(b->s, &y);
     c = bytes_cmp(buf_bytes(&x), buf_bytes(&y));
@@ -112,6 +114,7 @@ static uint64_t jsonb_hash(const struct datum *d)
     struct buf order = {0};
     uint64_t h;
 
+    limit_note_work(d->s.len);
     json_order(d->s, &order);
     h = XXH3_64bits(order.ptr, order.len);
     buf_fini(&order);
