@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "sql/catalog/catalog.h"
 #include "txn/jobs/jobs.h"
 
 #define TABLE_JOB_BUILD   "index build"
@@ -24,6 +25,13 @@ static inline uint32_t table_job_table(const struct job *job)
         if (strcmp(job->kind, kinds[i]) == 0)
             return (uint32_t)rd_varint(&args);
     return 0;
+}
+
+/* Writers obey a constraint that a job is still adding, but the job may remove it again. So
+ * PostgreSQL's catalogs, dumps and copies of the table leave it out. */
+static inline bool constraint_is_tentative(const struct constraint *k)
+{
+    return k->not_valid && k->is_tentative;
 }
 
 #endif

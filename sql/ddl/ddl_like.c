@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/sequence.h"
+#include "sql/catalog/table_job.h"
 #include "sql/catalog/temp_guard.h"
 #include "sql/catalog/temp_pins.h"
 #include "sql/ddl/ddl_int.h"
@@ -207,10 +208,11 @@ enum status ddl_like_rest(struct building *b, const struct table_like *like, str
          i++) {
         struct constraint k = t->constraints[i];
 
+        if (k.kind != CONSTRAINT_CHECK || constraint_is_tentative(&k))
+            continue;
         k.not_valid = false; /* there are no rows yet */
         k.parent_id = 0;
-        if (k.kind == CONSTRAINT_CHECK)
-            TRY(ddl_append_constraint(b->t, &k, err));
+        TRY(ddl_append_constraint(b->t, &k, err));
     }
     for (size_t i = 0; t != NULL && (like->parts & LIKE_INDEXES) != 0 && i < t->n_indexes; i++)
         TRY(ddl_copy_index(b, t, &t->indexes[i], &copy, err));

@@ -104,15 +104,14 @@ bool ddl_job_can_verify(struct change *c, const struct table *t, const struct al
            !stored_reads_time_settings(bound);
 }
 
-/* The rows that an action deletes or changes would stay so if the job then removed the key. */
-static enum status withhold_actions(struct change *c, const struct table *t, struct err *err)
+/* Copies of the new constraint would stay if the job then removed it, and so would the changes that
+ * the action of a foreign key has made. */
+static enum status mark_tentative(struct change *c, const struct table *t, struct err *err)
 {
-    const struct foreign_key *k = t->constraints[t->n_constraints - 1].foreign;
     struct constraint *all;
     struct table *copy;
 
-    if (k == NULL || (!fk_action_writes(k->on_delete) && !fk_action_writes(k->on_update)) ||
-        !version_allows(txn_cluster_version(c->env->space), FEATURE_TENTATIVE_KEYS) ||
+    if (!version_allows(txn_cluster_version(c->env->space), FEATURE_TENTATIVE_KEYS) ||
         MUTATED(tentative_key_acts))
         return ST_OK;
     all = arena_alloc(c->mem, t->n_constraints * sizeof *all);
@@ -144,7 +143,7 @@ enum status ddl_verify_action(struct change *c, const void *stmt, struct err *er
         x.constraint.options.not_valid = true;
         s.actions = &x;
         TRY(ddl_alter_actions(c, t, &s, NULL, err));
-        TRY(withhold_actions(c, ddl_latest(c, t), err));
+        TRY(mark_tentative(c, ddl_latest(c, t), err));
         t = ddl_latest(c, t);
         k = &t->constraints[t->n_constraints - 1];
         return make_job(c, t, TARGET_NEW, k->id, k->name, err);

@@ -4,6 +4,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/table_job.h"
 #include "sql/exec/exec_foreign_batch.h"
 #include "sql/exec/exec_foreign_find.h"
 #include "sql/exec/exec_route.h"
@@ -568,7 +569,7 @@ static void add_trigger_depth(const struct foreign *f, int levels)
 
 static enum status check_not_tentative(const struct link *l, struct err *err)
 {
-    if (!l->constraint->not_valid || !l->constraint->is_tentative)
+    if (!constraint_is_tentative(l->constraint))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
                   "foreign key \"%s\" cannot change rows of table \"%s\" while it is being added",

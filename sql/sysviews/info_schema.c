@@ -5,6 +5,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/collation.h"
 #include "sql/parse/parse.h"
@@ -363,6 +364,8 @@ static void table_constraints(const struct sink *s, const struct table *t)
     for (size_t i = 0; i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
 
+        if (constraint_is_tentative(k))
+            continue;
         row = put_constraint(s, t, k->name,
                              k->kind == CONSTRAINT_FOREIGN_KEY ? "FOREIGN KEY" : "CHECK");
         if (k->kind != CONSTRAINT_FOREIGN_KEY)
@@ -380,7 +383,7 @@ static void check_constraints(const struct sink *s, const struct table *t)
     struct datum *row;
 
     for (size_t i = 0; i < t->n_constraints; i++) {
-        if (t->constraints[i].kind != CONSTRAINT_CHECK)
+        if (t->constraints[i].foreign != NULL || constraint_is_tentative(&t->constraints[i]))
             continue;
         row = ROW(s, check_constraints);
         put_names(s, row, t->schema_name, t->constraints[i].name);
@@ -417,7 +420,7 @@ static void referential_constraints(const struct sink *s, const struct table *t)
         const struct index *key;
         struct datum *row;
 
-        if (k->kind != CONSTRAINT_FOREIGN_KEY)
+        if (k->kind != CONSTRAINT_FOREIGN_KEY || constraint_is_tentative(k))
             continue;
         parent = parent_of(s, k);
         key = table_key_of(parent, k->foreign->parent_columns, k->foreign->n);
@@ -468,7 +471,8 @@ static void key_column_usage(const struct sink *s, const struct table *t)
     for (size_t i = 0; i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
 
-        for (size_t p = 0; k->kind == CONSTRAINT_FOREIGN_KEY && p < k->foreign->n; p++) {
+        for (size_t p = 0; k->foreign != NULL && !constraint_is_tentative(k) && p < k->foreign->n;
+             p++) {
             struct datum *row = put_key_column(
                 s, t, k->name, &t->columns[table_column_of_id(t, k->foreign->columns[p])], p);
 
@@ -516,9 +520,10 @@ static void constraint_column_usage(const struct sink *s, const struct table *t)
     for (size_t i = 0; i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
 
-        if (k->kind == CONSTRAINT_CHECK)
+        if (k->kind == CONSTRAINT_CHECK && !constraint_is_tentative(k))
             put_check_usage(s, t, k);
-        for (size_t p = 0; k->kind == CONSTRAINT_FOREIGN_KEY && p < k->foreign->n; p++)
+        for (size_t p = 0; k->foreign != NULL && !constraint_is_tentative(k) && p < k->foreign->n;
+             p++)
             put_usage(s, t, k->name, parent_of(s, k),
                       table_column_of_id(parent_of(s, k), k->foreign->parent_columns[p]));
     }

@@ -6,6 +6,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/table_job.h"
 #include "sql/sysviews/pg_int.h"
 
 /* clang-format off */
@@ -117,7 +118,7 @@ static enum status fill_constraint_table_usage(const struct virtual_source *from
         for (size_t i = 0; i < t->n_constraints; i++) {
             const struct constraint *k = &t->constraints[i];
 
-            if (k->kind == CONSTRAINT_FOREIGN_KEY)
+            if (k->kind == CONSTRAINT_FOREIGN_KEY && !constraint_is_tentative(k))
                 put_table_usage(from, out, catalog_object_by_id(from->catalog, k->foreign->parent),
                                 o->schema, k->name);
         }

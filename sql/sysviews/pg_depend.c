@@ -6,6 +6,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
+#include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_partition.h"
@@ -200,7 +201,7 @@ static void put_keys(struct virtual_rows *out, const struct catalog *c, const st
         const struct table *parent = f != NULL ? catalog_table_by_id(c, f->parent) : NULL;
         const struct index *key = f != NULL ? table_key_of(parent, f->parent_columns, f->n) : NULL;
 
-        if (key != NULL)
+        if (key != NULL && !constraint_is_tentative(&t->constraints[i]))
             put(out, address(PG_OID_CONSTRAINT, pg_part_oid(c, t, t->constraints[i].id)),
                 address(PG_OID_CLASS, pg_part_oid(c, parent, key->id)), NORMAL);
     }
@@ -249,6 +250,8 @@ static void put_interleaving(const struct virtual_source *from, struct virtual_r
     for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
         struct pg_place part = address(PG_OID_CONSTRAINT, pg_part_oid(c, t, k->id));
 
+        if (constraint_is_tentative(k))
+            continue;
         if (k->foreign != NULL || k->not_valid)
             put_family(from, out, part, t);
         if (k->foreign != NULL && !k->foreign->interleaved)

@@ -3,6 +3,7 @@
 
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/table_job.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_partition.h"
@@ -173,6 +174,8 @@ static enum status fill_constraint(const struct virtual_source *from, struct vir
             if (t->indexes[k].constraint || &t->indexes[k] == table_primary_key(t))
                 put_key(out, from->catalog, t, &t->indexes[k]);
         for (size_t k = 0; k < t->n_constraints; k++) {
+            if (constraint_is_tentative(&t->constraints[k]))
+                continue;
             if (t->constraints[k].kind == CONSTRAINT_FOREIGN_KEY)
                 put_foreign(out, from->catalog, t, &t->constraints[k]);
             else

@@ -4,6 +4,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/sequence.h"
+#include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/sequence_label.h"
 #include "sql/services/stats/stats_cache.h"
@@ -159,7 +160,8 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
     bool creates_indexes = pg_creates_indexes(from->catalog, from->env, t);
 
     for (size_t i = 0; i < t->n_constraints; i++)
-        r.n_checks += t->constraints[i].kind == CONSTRAINT_CHECK;
+        r.n_checks += t->constraints[i].kind == CONSTRAINT_CHECK &&
+                      !constraint_is_tentative(&t->constraints[i]);
     put_owned(from, out, o, &r);
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
         const struct index *ix = &t->indexes[i];

@@ -8,6 +8,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/table_job.h"
 #include "sql/catalog/term_class.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/index_options.h"
@@ -134,7 +135,8 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
     for (size_t i = 0; i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
 
-        if (k->kind != CONSTRAINT_CHECK || is_lost(d, o, PART_CONSTRAINT, i))
+        if (k->kind != CONSTRAINT_CHECK || constraint_is_tentative(k) ||
+            is_lost(d, o, PART_CONSTRAINT, i))
             continue;
         /* CREATE TABLE ignores NOT VALID. */
         postponed[i] = k->not_valid || !dump_is_ready(d, o, PART_CONSTRAINT, i);
@@ -414,6 +416,8 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
     for (size_t i = 0; i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
 
+        if (constraint_is_tentative(k))
+            continue;
         if (postponed[t->n_columns + i])
             add_constraint(d, o, k, (struct dump_statement){0});
         if (k->kind == CONSTRAINT_CHECK ? !is_lost(d, o, PART_CONSTRAINT, i)
@@ -450,7 +454,8 @@ void dump_foreign_keys(const struct dumper *d, const struct object *o)
         const struct dump_statement about = {.part = DUMP_FOREIGN_KEY, .table = t, .constraint = k};
 
         if (k->kind != CONSTRAINT_FOREIGN_KEY || k->foreign->interleaved ||
-            is_omitted(d, k->foreign) || (k->parent_id != 0 && dump_is_attached(d, t)))
+            constraint_is_tentative(k) || is_omitted(d, k->foreign) ||
+            (k->parent_id != 0 && dump_is_attached(d, t)))
             continue;
         add_constraint(d, o, k, about);
         put_constraint_comment(d, o, k->id, k->name, about);
