@@ -710,7 +710,7 @@ enum status catalog_with_temp(struct catalog *base, const struct txn_local *loca
     ASSERT(key_prefix_end(&end));
     txn_local_each(local, buf_bytes(&start), buf_bytes(&end), gather_local, &g);
     if (g.st == ST_OK) {
-        struct temp_overlay all = {g.objects, first, g.n, &s->mem};
+        struct temp_overlay all = {g.objects, first, g.n, &s->mem, local};
 
         s->lost = lost_temp_remove(&all);
         arrange(s, base, all.objects, all.n);

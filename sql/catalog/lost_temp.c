@@ -1,14 +1,24 @@
 #include "sql/catalog/lost_temp.h"
 
+#include <stdlib.h>
+
 #include "sql/catalog/function.h"
 #include "sql/catalog/object_kinds.h"
+#include "sql/catalog/row.h"
+#include "sql/catalog/row_type.h"
+#include "sql/types/array.h"
+#include "txn/txn.h"
+
+static int compare_id(const void *id, const void *object)
+{
+    uint32_t a = *(const uint32_t *)id, b = ((const struct object *)object)->id;
+
+    return (a > b) - (a < b);
+}
 
 static const struct object *gathered(const struct temp_overlay *g, uint32_t id)
 {
-    for (size_t i = 0; i < g->n; i++)
-        if (g->objects[i].id == id)
-            return &g->objects[i];
-    return NULL;
+    return bsearch(&id, g->objects, g->n, sizeof *g->objects, compare_id);
 }
 
 static bool has_column(const struct object *o, uint32_t column)
@@ -60,6 +70,94 @@ static bool is_founded(const struct temp_overlay *g, const struct object *o)
     return o->function == NULL || has_type(g, &o->function->result);
 }
 
+/* A search for a stored value whose fields are not those that its type has now. */
+struct value_search {
+    const struct temp_overlay *overlay;
+    const struct table *table;
+    struct index rows; /* the primary one without its parts, since the value has all records */
+    bool *wanted;      /* the columns of row types in which no row value has been seen yet */
+    size_t n_wanted;
+    bool found;
+    struct arena mem;
+};
+
+/* Returns the value, or the first item of an array that is not NULL. */
+static struct datum first_record(const struct datum *v, struct arena *mem)
+{
+    struct array_iter it;
+    struct datum item;
+
+    if (v->null || !type_is_array(v->type))
+        return *v;
+    for (array_open(v, &it); array_next(&it, mem, &item);) {
+        if (!item.null)
+            return item;
+    }
+    return datum_null(TYPE_RECORD);
+}
+
+/* The type of a field cannot change its own fields, so one level is enough. */
+static bool has_fields_of(const struct datum *record, const struct object *type, struct arena *mem)
+{
+    size_t n, n_stored;
+    const struct record_field *fields = row_type_fields(type, mem, &n);
+    const struct record_field *stored = record_fields(record, mem, &n_stored);
+    bool same = n == n_stored;
+
+    for (size_t i = 0; same && i < n; i++)
+        same = bytes_eq(fields[i].name, stored[i].name) &&
+               fields[i].value.type == stored[i].value.type;
+    return same;
+}
+
+static void search_row(void *arg, struct bytes value)
+{
+    struct value_search *s = arg;
+    struct datum *row;
+
+    if (s->found || s->n_wanted == 0)
+        return;
+    arena_reset(&s->mem);
+    row = arena_alloc(&s->mem, s->table->n_columns * sizeof *row);
+    if (row_decode(s->table, &s->rows, (struct bytes){0}, value, s->wanted, row, &s->mem, NULL) !=
+        ST_OK)
+        return; /* whoever reads the row gets the error */
+    for (size_t i = 0; i < s->table->n_columns; i++) {
+        uint32_t type = type_user_id(s->table->columns[i].type);
+        struct datum record;
+
+        if (!s->wanted[i] || (record = first_record(&row[i], &s->mem)).null)
+            continue;
+        /* A table with outdated values cannot get new ones, so one value stands for all. */
+        s->found |= !has_fields_of(&record, gathered(s->overlay, type), &s->mem);
+        s->wanted[i] = false;
+        s->n_wanted--;
+    }
+}
+
+/* Values carry their own fields, which another session's change of their type has not updated. */
+static bool has_outdated_values(const struct temp_overlay *g, const struct table *t)
+{
+    struct value_search s = {.overlay = g, .table = t, .rows = t->indexes[0]};
+    struct buf start = {0}, end = {0};
+
+    for (size_t i = 0; i < t->n_columns; i++)
+        s.n_wanted += type_is_record(t->columns[i].type);
+    if (s.n_wanted == 0)
+        return false;
+    s.wanted = arena_alloc(g->mem, t->n_columns * sizeof *s.wanted);
+    for (size_t i = 0; i < t->n_columns; i++)
+        s.wanted[i] = type_is_record(t->columns[i].type);
+    s.rows.n_parts = 0;
+    arena_init(&s.mem, 0);
+    row_put_range(&start, &end, t, &t->indexes[0]);
+    txn_local_each(g->rows, buf_bytes(&start), buf_bytes(&end), search_row, &s);
+    buf_fini(&start);
+    buf_fini(&end);
+    arena_fini(&s.mem);
+    return s.found;
+}
+
 /* Foreign keys between temporary tables of which one has been left out go with it. */
 static void cut_foreign_keys(struct temp_overlay *g, struct object *o)
 {
@@ -93,7 +191,7 @@ const struct lost_temp *lost_temp_remove(struct temp_overlay *g)
     while (i < g->n) {
         struct object *o = &g->objects[i++];
 
-        if (is_founded(g, o))
+        if (is_founded(g, o) && (o->table == NULL || !has_outdated_values(g, o->table)))
             continue;
         if (object_has(o, OBJECT_IS_RELATION)) {
             struct lost_temp *lost = arena_alloc(g->mem, sizeof *lost);
@@ -125,6 +223,7 @@ enum status lost_temp_explain(const struct catalog *c, const char *name, enum st
 {
     if (err == NULL || lost_temp_named(c, name) == NULL)
         return st;
-    return err_hint(err, "Another session has dropped something that the temporary relation of "
-                         "this name needed. Drop that relation, or create it again.");
+    return err_hint(err, "Something that the temporary relation of this name needed was dropped, "
+                         "or the fields of a column's type have changed. Drop that relation, or "
+                         "create it again.");
 }

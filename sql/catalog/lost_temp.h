@@ -1,9 +1,9 @@
 /*
  * lost_temp.h - temporary objects that have lost something which they need.
  *
- * A session that drops a table or a type cannot see other sessions' temporary objects. Their
- * snapshots leave those out, but remember them, so that their names do not silently come to mean
- * permanent relations. Pure functions.
+ * A session that drops a table or a type, or changes the fields of a type, cannot see other
+ * sessions' temporary objects. Their snapshots leave those out, but remember them, so that their
+ * names do not silently come to mean permanent relations. Pure functions.
  */
 #ifndef MRD_SQL_CATALOG_LOST_TEMP_H
 #define MRD_SQL_CATALOG_LOST_TEMP_H
@@ -16,11 +16,12 @@ struct lost_temp {
     const struct lost_temp *next;
 };
 
-/* The objects of a snapshot that is being made. The temporary ones begin at `first`. */
+/* The objects of a snapshot that is being made, by id. The temporary ones begin at `first`. */
 struct temp_overlay {
     struct object *objects;
     size_t first, n;
     struct arena *mem;
+    const struct txn_local *rows;
 };
 /* Takes the lost objects out of the overlay, and returns the relations among them. */
 const struct lost_temp *lost_temp_remove(struct temp_overlay *g);

@@ -373,6 +373,11 @@ static enum status to_reg(enum sql_type type, FUNC_ARGS)
         return ST_OK;
     if (strcmp(why.sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0)
         return err_set(err, ST_REJECT, why.sqlstate, "%s", why.msg);
+    if (type == TYPE_REGTYPE && strcmp(why.sqlstate, SQLSTATE_WRONG_OBJECT_TYPE) == 0) {
+        if (err != NULL)
+            *err = why;
+        return ST_REJECT;
+    }
     *out = datum_null(type);
     return ST_OK;
 }

@@ -7,6 +7,23 @@
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 
+/* Says so, or else the name would seem to be unused, or mean a permanent type that it hides. */
+static enum status check_not_temporary(const struct session *s, const struct type_name *name,
+                                       struct err *err)
+{
+    const struct object *o = names_find(
+        s->catalog, s->env.path, &(struct qual_name){.schema = name->schema, .name = name->name});
+    enum sql_type builtin;
+
+    if (o == NULL || !catalog_is_temp(o->id) || o->sequence != NULL ||
+        type_by_name(name->name, &builtin))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                  "the row type of temporary relation \"%s\" has no OID", o->name);
+    return err != NULL ? err_hint(err, "Use regclass or to_regclass() to find the relation.")
+                       : ST_REJECT;
+}
+
 /* The type as it stands behind :: in an expression. */
 enum status session_type_named(const struct session *s, struct bytes text, struct arena *mem,
                                int64_t *out, struct err *err)
@@ -25,6 +42,8 @@ enum status session_type_named(const struct session *s, struct bytes text, struc
         *out = func_result_only_oid(e->cast.type.name);
         return ST_OK;
     }
+    if (s->local != NULL && s->catalog != NULL)
+        TRY(check_not_temporary(s, &e->cast.type, err));
     TRY(names_type(s->catalog, s->env.path, &e->cast.type, &type, err));
     *out = type_oid(named_type_declared(&type));
 out:

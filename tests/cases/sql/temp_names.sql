@@ -118,3 +118,8 @@ DROP TABLE p, q, parts, t;
 DROP SEQUENCE s;
 DROP TYPE alone;
 DROP FUNCTION by_string, refuse, run;
+-- The row type of a temporary table has no OID here, which is an error rather than NULL.
+CREATE TEMP TABLE typeless (n int);
+SELECT to_regtype('typeless') IS NULL;
+SELECT to_regtype('absent') IS NULL, to_regtype('public.typeless') IS NULL;
+DROP TABLE typeless;
