@@ -20,8 +20,9 @@ struct span {
 struct division {
     struct regex_excerpt left, right;
     struct span span;
-    struct buf ends; /* of `left`, as bits */
-    size_t n_tried;  /* positions */
+    struct buf ends;                  /* of `left`, as bits */
+    size_t n_tried;                   /* positions */
+    enum regex_preference preference; /* of `left` */
 };
 
 static enum status dissect_group(const struct regex_dissection *d, size_t i, struct span s);
@@ -48,6 +49,11 @@ static void unset_groups(const struct regex_dissection *d, size_t first, size_t 
         d->groups[2 * n] = d->groups[2 * n + 1] = REGEX_UNSET;
 }
 
+static bool prefers_less(const struct regex_dissection *d, enum regex_preference p)
+{
+    return p == REGEX_INDIFFERENT ? d->traits.lazy && !d->traits.greedy : p == REGEX_PREFERS_LESS;
+}
+
 /* Finds the next position at which the left pattern can end, in the order of preference. */
 static enum status next_end(const struct regex_dissection *d, struct division *v, size_t *out)
 {
@@ -61,7 +67,7 @@ static enum status next_end(const struct regex_dissection *d, struct division *v
         TRY(d->find_ends(d->arg, &v->left, &ends));
     }
     for (st = ST_NOTFOUND; st == ST_NOTFOUND && v->n_tried <= len; v->n_tried++) {
-        size_t at = d->traits.lazy ? v->n_tried : len - v->n_tried;
+        size_t at = prefers_less(d, v->preference) ? v->n_tried : len - v->n_tried;
 
         *out = v->span.from + at;
         if ((v->ends.ptr[at / 8] >> at % 8 & 1) != 0)
@@ -154,14 +160,15 @@ static enum status next_repetition(const struct regex_dissection *d, const struc
 {
     const struct regex_part *p = &d->parts[r->part];
     const struct regex_excerpt once = excerpt(d, r->part, ROLE_ONCE, p->atom_end);
+    bool is_lazy = prefers_less(d, p->atom_preference);
     enum status st;
 
     do {
-        struct regex_ends ends = {io->from, io->from, r->span.to, .wants_first = d->traits.lazy};
+        struct regex_ends ends = {io->from, io->from, r->span.to, .wants_first = is_lazy};
 
-        if (io->to == (d->traits.lazy ? ends.most : ends.least))
+        if (io->to == (is_lazy ? ends.most : ends.least))
             return ST_NOTFOUND;
-        if (io->to != REGEX_UNSET && d->traits.lazy)
+        if (io->to != REGEX_UNSET && is_lazy)
             ends.least = io->to + 1;
         else if (io->to != REGEX_UNSET)
             ends.most = io->to - 1;
@@ -186,7 +193,7 @@ static enum status dissect_repetitions(const struct regex_dissection *d, size_t 
     bool may_be_absent = p->min == 0 && all.from == all.to;
     enum status st;
 
-    if (may_be_absent && p->is_lazy)
+    if (may_be_absent && p->atom_preference == REGEX_PREFERS_LESS)
         return ST_OK;
     memset(buf_extend(&r.dead, n_bytes), 0, n_bytes);
     for (;;) {
@@ -215,7 +222,8 @@ static enum status dissect_last_repetition(const struct regex_dissection *d, siz
 {
     const struct regex_part *p = &d->parts[i];
     struct division v = {excerpt(d, i, ROLE_BUT_LAST, p->atom_end),
-                         excerpt(d, i, ROLE_ONCE, p->atom_end), .span = s};
+                         excerpt(d, i, ROLE_ONCE, p->atom_end), .span = s,
+                         .preference = p->preference};
     enum status st;
 
     v.left.min = p->min - 1;
@@ -257,6 +265,8 @@ static enum status dissect_pieces(const struct regex_dissection *d, size_t branc
     next = parts[last].after;
     if (next == after)
         return dissect_piece(d, i, s);
+    for (size_t k = i; k <= last && v.preference == REGEX_INDIFFERENT; k++)
+        v.preference = parts[k].preference;
     v.left = excerpt(d, i, ROLE_WHOLE, parts[last].end);
     v.right = excerpt(d, next, ROLE_REST, parts[branch].end);
     while ((st = next_middle(d, &v, &middle)) == ST_OK) {

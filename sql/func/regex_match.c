@@ -573,7 +573,8 @@ enum status regex_test(struct regex *re, struct bytes text, bool *out)
     int result;
     enum status st = ST_OK;
 
-    if (verifies_matches(re)) {
+    /* Any match will do, so greedy and non-greedy quantifiers may be mixed. */
+    if (re->traits.has_backreference && text_rules_are_dissected()) {
         st = find_verified(re, text, 0, MATCH_ANY, at);
         *out = st == ST_OK;
         goto out;

@@ -10,8 +10,9 @@
 struct regex_reader {
     struct bytes rest; /* of the pattern */
     struct buf *out;
-    struct buf *parts;                 /* of the outline; NULL if none is made */
-    uint32_t n_backreferences, n_lazy; /* so far, of those that take part in a match */
+    struct buf *parts;                /* of the outline; NULL if none is made */
+    uint32_t n_backreferences;        /* so far, of those that take part in a match */
+    enum regex_preference preference; /* of the innermost open group, so far */
     struct regex_traits traits;
     uint32_t open_groups[REGEX_NESTING_MAX]; /* their numbers; 0 if one does not capture */
     unsigned depth;

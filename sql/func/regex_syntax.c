@@ -108,18 +108,21 @@ static void mark_piece(struct regex_reader *r, enum regex_part_kind kind, uint32
 /* Where a piece's atom has ended, and what the reader had counted before it. */
 struct piece {
     size_t part, atom_end;
-    uint32_t n_backreferences, n_lazy;
+    uint32_t n_backreferences;
+    enum regex_preference preference;
 };
 
 static void close_piece(struct regex_reader *r, struct piece at, struct quantifier q)
 {
     size_t i = at.part;
-    bool is_lazy = r->n_lazy > at.n_lazy;
+    enum regex_preference of_atom = r->preference, own = of_atom;
     struct regex_part *p;
 
-    r->n_lazy += q.has_preference && q.lazy;
-    if (q.max == 0 || r->n_lookarounds > 0)
-        r->n_lazy = at.n_lazy;
+    if (q.has_preference)
+        own = q.lazy ? REGEX_PREFERS_LESS : REGEX_PREFERS_MORE;
+    if (q.max == 0)
+        own = REGEX_INDIFFERENT;
+    r->preference = at.preference != REGEX_INDIFFERENT ? at.preference : own;
     if (q.max == 0)
         r->n_backreferences = at.n_backreferences;
     if (r->parts == NULL)
@@ -128,7 +131,8 @@ static void close_piece(struct regex_reader *r, struct piece at, struct quantifi
     p->min = q.min;
     p->max = q.max;
     p->atom_end = at.atom_end;
-    p->is_lazy = is_lazy;
+    p->preference = own;
+    p->atom_preference = of_atom;
     p->has_backreference = r->n_backreferences > at.n_backreferences;
     if (q.max == 0 || (!p->has_backreference && r->traits.n_groups == p->groups_before)) {
         p->kind = REGEX_PLAIN;
@@ -436,12 +440,15 @@ static enum status read_atom(struct regex_reader *r, enum operand *out)
 static enum status read_piece(struct regex_reader *r)
 {
     size_t start = r->out->len;
-    struct piece at = {open_part(r, REGEX_PLAIN), 0, r->n_backreferences, r->n_lazy};
+    struct piece at = {open_part(r, REGEX_PLAIN), 0, r->n_backreferences, r->preference};
     enum operand operand = OPERAND_NONE;
     struct quantifier q;
     enum status st;
 
+    r->preference = REGEX_INDIFFERENT;
     TRY(read_atom(r, &operand));
+    if (operand == OPERAND_NONE) /* a lookaround takes no text */
+        r->preference = REGEX_INDIFFERENT;
     at.atom_end = r->out->len;
     st = operand == OPERAND_NONE ? ST_NOTFOUND : read_quantifier(r, &q);
     if (st == ST_OK)
@@ -469,6 +476,7 @@ static enum status read_alternatives(struct regex_reader *r)
                 emit_callout(r);
             branch = open_part(r, REGEX_BRANCH);
             r->traits.greedy = r->traits.branched = true;
+            r->preference = REGEX_PREFERS_MORE;
         } else {
             TRY(read_piece(r));
         }

@@ -49,6 +49,10 @@ enum regex_part_kind {
     REGEX_BRANCH /* contains pieces, which are of the other kinds */
 };
 
+/* A piece prefers what its quantifier does, or else its atom. A group prefers more if it has
+ * alternatives, and else what its first piece with a preference does. */
+enum regex_preference { REGEX_INDIFFERENT, REGEX_PREFERS_MORE, REGEX_PREFERS_LESS };
+
 /* A node of a pattern's outline. Those that it contains follow it. */
 struct regex_part {
     enum regex_part_kind kind;
@@ -58,7 +62,7 @@ struct regex_part {
     uint32_t number;                      /* of the group that it captures or refers to; or 0 */
     uint32_t groups_before, groups_after; /* how many groups open before it, and before its end */
     bool has_backreference;
-    bool is_lazy; /* its atom has a quantifier that prefers less */
+    enum regex_preference preference, atom_preference; /* of a piece */
 };
 
 /* Applies one letter of a function's flags or of embedded options. False if it is none. */

@@ -11,3 +11,5 @@ SELECT length((regexp_match(repeat('ab ', 5000), '^(\w+\s?)*$'))[1]);
 SELECT regexp_match('abab', '(a|ab)(b?)\1'), regexp_replace('aabbbc', '(.)\1+', '\1', 'g');
 SELECT 'b' ~ '^(a)?\1*b', 'aba' ~ '^(?:(a)|b)*\1$', regexp_match('<a>x</a></a>', '<(a)>(.*?)</\1>');
 SELECT 'Éé' ~* '(É)\1', 'Éé' ~* '(É)\1' COLLATE "C", 'sſ' ~* '(s)\1', 'aAa' ~* '^(a)\1+$';
+SELECT 'aaaa' ~ '(.(.))\2\1|\1??', 'abba' ~ '(a{2}b{2})?(a)\1*?', 'abab' ~ '^(a+?b*)\1$',
+    'aba' ~ '^(?:(a+?)|b)*\1$', 'x-y-x' ~ '(\w+).*?\1', 'bbb' ~ '((.)*[ab]*?)(\2)';
