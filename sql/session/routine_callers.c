@@ -1,7 +1,10 @@
 /* Refuses a routine's schema changes that would break a statement that is calling it (L3). */
 #include "sql/bind/bind_access.h"
 #include "sql/catalog/compatible.h"
+#include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/exec/exec_trigger.h"
+#include "sql/parse/stmt_kinds.h"
 #include "sql/session/routine_frame.h"
 
 struct table_change {
@@ -163,6 +166,54 @@ static void note_changes(const struct run *r, struct table_change *change)
     } else {
         note_reachable(b, change);
     }
+}
+
+static bool has_linked_temp_table(const struct catalog *c)
+{
+    for (size_t i = c->n_objects; i-- > 0 && catalog_is_temp(c->objects[i].id);) {
+        if (c->objects[i].table != NULL && is_linked(c->objects[i].table))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the statement leaves every table with foreign keys as it is. */
+static bool spares_linked_tables(const struct session *s, const struct stmt *stmt)
+{
+    struct stmt_subjects subjects = stmt_subjects(stmt);
+
+    if (stmt->kind == STMT_CREATE_TABLE_AS || stmt->kind == STMT_CREATE_VIEW ||
+        stmt->kind == STMT_COMMENT)
+        return true;
+    if (stmt->kind != STMT_TRUNCATE &&
+        (stmt->kind != STMT_DROP || stmt->drop->drop != DROP_TABLE || stmt->drop->cascade))
+        return false;
+    for (size_t i = 0; i < subjects.n; i++) {
+        const struct object *o = names_find(s->catalog, s->env.path, &subjects.names[i]);
+        const struct table *t = o != NULL ? o->table : NULL;
+
+        if (t != NULL && (is_linked(t) || t->partitioning != NULL || t->partition_of != 0))
+            return false;
+    }
+    return true;
+}
+
+enum status session_settle_callers(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    const struct run *caller = session_routine_caller(s);
+    bool is_temp;
+    enum status st = ST_OK;
+
+    if (caller == NULL)
+        return ST_OK;
+    TRY(session_catalog(s, err));
+    if (spares_linked_tables(s, stmt))
+        return ST_OK;
+    TRY(session_is_temp(s, stmt, &is_temp, err));
+    if (!is_temp || has_linked_temp_table(s->catalog))
+        TRY(triggers_settle_callers(caller, err));
+out:
+    return st;
 }
 
 enum status session_check_callers(struct session *s, const struct stmt *by, struct err *err)

@@ -12,7 +12,6 @@
 #include "sql/catalog/pending_changes.h"
 #include "sql/ddl/ddl_busy.h"
 #include "sql/exec/exec_spill.h"
-#include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
@@ -528,7 +527,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     env.busy_table = &busy_table;
     arena_init(&rows.mem, s->pool.budget);
     session_thin_catalogs(s);
-    TRY(triggers_settle_callers(session_routine_caller(s), err));
+    TRY(session_settle_callers(s, stmt, err));
     TRY(session_catalog(s, err)); /* says who runs it */
     TRY(check_writable(s, stmt, err));
     TRY(session_check_building(s, stmt, err));

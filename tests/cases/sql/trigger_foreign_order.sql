@@ -86,3 +86,27 @@ delete from a;
 select * from logged;
 drop table z, m2, m, a, log cascade;
 drop function note, fill, make_parent, adopt, gone;
+
+-- They keep their turns if a trigger changes tables that have no foreign keys.
+create table log (n serial, what text);
+create table scratch (n int);
+create table p (id int primary key);
+create table c (p int references p on delete cascade);
+create materialized view counted as select count(*) as n from c;
+create function work() returns trigger language plpgsql as $$
+begin
+    create temp table kept (n int);
+    create index on kept (n);
+    truncate scratch;
+    refresh materialized view counted;
+    insert into log (what) select count(*) || ' ' || (table counted) from c;
+    drop table kept;
+    return null;
+end $$;
+create trigger work after delete on p for each row execute function work();
+insert into p values (1), (2), (3);
+insert into c table p;
+delete from p;
+select what from log order by n;
+drop table c, p, scratch, log cascade;
+drop function work;
