@@ -95,3 +95,28 @@ end $$;
 select ci_versions();
 drop function ci_versions;
 drop table ci_h;
+
+-- Each way of deleting duplicates keeps exactly one row of a group, whatever the keys are.
+create table ci_dup (k bigint primary key, s text unique, v int);
+create procedure ci_fill() language sql as $$
+    delete from ci_dup;
+    insert into ci_dup select i * (1 + i % 2 * 5000000000), md5(i::text), abs(i) % 7
+    from generate_series(-60, 60) i
+$$;
+call ci_fill();
+delete from ci_dup where ctid not in (select max(ctid) from ci_dup group by v);
+select count(*), count(distinct v) from ci_dup;
+call ci_fill();
+delete from ci_dup a where exists (select from ci_dup b where b.v = a.v and b.ctid < a.ctid);
+select count(*), count(distinct v) from ci_dup;
+call ci_fill();
+alter table ci_dup drop constraint ci_dup_pkey;
+delete from ci_dup a using ci_dup b where a.v = b.v and a.ctid < b.ctid;
+select count(*), count(distinct v) from ci_dup;
+call ci_fill();
+delete from ci_dup where ctid in (
+    select c from (select ctid as c, row_number() over (partition by v order by ctid) as n
+        from ci_dup) x where n > 1);
+select count(*), count(distinct v) from ci_dup;
+drop procedure ci_fill;
+drop table ci_dup;
