@@ -4,6 +4,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/declared.h"
 #include "sql/bind/triggers.h"
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"
@@ -919,6 +920,7 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     if (opts->inserted_into == NULL) /* else the rest of the INSERT may give them types */
         TRY(check_params(opts->params, err));
     TRY(bind_param_checks(&b, err));
+    bind_report_fields(&b, out->query);
     TRY(bind_row_security(&b, stmt, err));
     TRY(bind_check_rights(&b, err));
     if ((out->dml != NULL || out->with_writes) && bind_triggers_see_order(&b))

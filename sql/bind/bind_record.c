@@ -634,13 +634,12 @@ enum status bx_field(struct binder *b, struct bx *record, const char *name, int 
     if (shape == NULL)
         return need_shape(b, record, name, pos, err);
     i = field_called(b, record, name);
-    if (i < shape->n) {
-        if (own_field_called(b, record, name) == shape->n)
-            bind_note_field(b, record->type, i, NULL);
-        *out = field_at(b, record, i, pos);
-        return ST_OK;
-    }
-    return no_field(record->type, name, pos, err);
+    if (i == shape->n)
+        return no_field(record->type, name, pos, err);
+    if (own_field_called(b, record, name) == shape->n)
+        bind_note_field(b, record->type, i, NULL);
+    *out = field_at(b, record, i, pos);
+    return ST_OK;
 }
 
 /* Appends the numbers of the fields that `part` names. *io begins as the column and ends as the last field. */
@@ -705,6 +704,7 @@ enum status bind_field(struct binder *b, struct block *k, const struct expr *e, 
             return ST_OK;
     }
     TRY(bx_field(b, record, e->field.name, e->pos, out, err));
+    bx_declare_field(b, k, *out);
 out:
     return st;
 }

@@ -1,5 +1,6 @@
 /* References to the variables of a PL/pgSQL function: see variables.h. */
 #include "sql/bind/bind_int.h"
+#include "sql/bind/declared.h"
 #include "sql/bind/variables.h"
 #include "sql/catalog/names.h"
 
@@ -99,9 +100,7 @@ enum status bind_variable(struct binder *b, const struct expr *e, struct bx **ou
 {
     struct bind_variable v;
     int used = find(b, e, &v), n = e->kind == EXPR_PARAM ? 1 : e->column.n_names;
-    const struct shape *shape;
     const char *field;
-    size_t i = 0;
     enum status st = ST_OK;
 
     *out = NULL;
@@ -116,16 +115,41 @@ enum status bind_variable(struct binder *b, const struct expr *e, struct bx **ou
     if (!has_field(shape_of(b, *out), field))
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                        "record \"%s\" has no field \"%s\"", e->column.names[used - 1], field);
-    shape = shape_of(b, *out);
     TRY(bx_field(b, *out, field, e->pos, out, err));
-    while (!bytes_eq(shape->fields[i].name, bytes_str(field)))
-        i++;
-    if (v.rows_of != 0)
-        (*out)->decl = decl_of_field(b->opts, catalog_object_by_id(b->opts->catalog, v.rows_of), i);
-    else if (v.fields != NULL)
-        (*out)->decl = v.fields[i];
 out:
     return st;
+}
+
+struct type_decl decl_of_variable_field(struct binder *b, unsigned slot, size_t i)
+{
+    const struct bind_variables *all = variables_of(b);
+    struct bind_variable v = {0};
+
+    if (all != NULL && all->describe != NULL)
+        all->describe(all->arg, slot, &v);
+    if (v.rows_of != 0)
+        return decl_of_field(b->opts, catalog_object_by_id(b->opts->catalog, v.rows_of), i);
+    return v.fields != NULL ? v.fields[i] : (struct type_decl){0};
+}
+
+void bind_report_fields(struct binder *b, const struct query *q)
+{
+    const struct bind_variables *all = variables_of(b);
+    const struct shape *shape;
+    struct type_decl *fields = NULL;
+    bool any = false;
+
+    if (all == NULL || all->report_fields == NULL || q == NULL)
+        return;
+    shape = q->n_visible == 1 && q->out_vars[0]->type == TYPE_RECORD ? shape_of(b, q->out_vars[0])
+                                                                     : NULL;
+    if (shape != NULL)
+        fields = arena_alloc(b->mem, (shape->n + 1) * sizeof *fields);
+    for (size_t i = 0; shape != NULL && i < shape->n; i++) {
+        fields[i] = decl_of_result_field(b, q, 0, i);
+        any |= fields[i].domain != 0 || fields[i].collation != COLLATION_NONE;
+    }
+    all->report_fields(all->arg, fields, any ? shape->n : 0);
 }
 
 enum sql_type variable_row_type(struct binder *b, const struct expr *e)

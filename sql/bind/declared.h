@@ -10,6 +10,7 @@
 #include "sql/bind/bind.h"
 
 struct binder;
+struct block;
 struct named_type;
 
 /* Sets e->decl by its children, and makes a call obey the collation of its arguments. */
@@ -36,6 +37,15 @@ const struct type_decl *decls_of_call(struct binder *b, const struct function_de
                                       struct bx *const *args, size_t n);
 /* Of field i of a record whose shape is known. */
 struct type_decl decl_of_record_field(struct binder *b, const struct bx *record, size_t i);
+/* The same for a record that is a column of a query's result. */
+struct type_decl decl_of_result_field(struct binder *b, const struct query *q, size_t column,
+                                      size_t i);
+/* Declares a selected field of an anonymous row that comes from a subquery in FROM or WITH. */
+void bx_declare_field(struct binder *b, const struct block *k, struct bx *field);
+/* bind_variable.c: of field i of a PL/pgSQL variable. */
+struct type_decl decl_of_variable_field(struct binder *b, unsigned slot, size_t i);
+/* bind_variable.c: calls bind_variables.report_fields() for the statement's query, or NULL. */
+void bind_report_fields(struct binder *b, const struct query *q);
 /* Of field i of a value that has the row type of a table, a view or a composite type. */
 struct type_decl decl_of_field(const struct bind_options *opts, const struct object *relation,
                                size_t i);

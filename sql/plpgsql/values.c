@@ -103,6 +103,8 @@ enum status frame_declare(struct pl_frame *f, unsigned slot, struct err *err)
     else if (type.base.domain == 0)
         return ST_OK;
     TRY(frame_assign(f, (struct pl_target){slot, NULL}, value, err));
+    if (v->initial != NULL && v->initial->fields.n > 0)
+        frame_declare_fields(f, slot, v->initial);
 out:
     return st;
 }
@@ -307,7 +309,22 @@ static uint64_t hash_declarations(const struct pl_slot *slot)
     return hash << 1;
 }
 
-/* The same for a record that has been assigned a value of a row type. */
+void frame_declare_fields(struct pl_frame *f, unsigned slot, const struct pl_sql *sql)
+{
+    struct pl_slot *s = &f->slots[slot];
+    struct record_iter it;
+
+    if (!has_loose_fields(s) || f->values[slot].null || s->fields != NULL)
+        return;
+    record_open(&f->values[slot], &it);
+    if (it.n != sql->fields.n) /* a recursive call has planned the expression anew */
+        return;
+    s->fields = ARENA_COPY(f->values_mem, sql->fields.items, it.n, 0);
+    s->n_fields = it.n;
+    s->signature ^= hash_declarations(s);
+}
+
+/* Like declare_fields(), for a record that has been assigned a value of a row type. */
 static void declare_as_row(struct pl_frame *f, struct pl_slot *slot, enum sql_type type)
 {
     size_t n_columns = 0, n = 0;
