@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/mutant.h"
 #include "sql/catalog/row.h"
 
 /* The id of a mark is that of a table, unless it says otherwise. */
@@ -213,7 +214,7 @@ enum status pending_check_publication(struct txn *txn, const struct catalog *c,
             (old->actions & ~actions_of(now, t->id, t->unlogged ? 0 : t->schema)) == 0)
             continue;
         TRY(has_changes(txn, t, &has_own, err));
-        if (has_own)
+        if (has_own && !MUTATED(changed_table_unpublished))
             return refuse_leaving(t, err);
     }
 out:

@@ -12,6 +12,7 @@
 #include "sql/exec/exec_key_update.h"
 #include "sql/exec/exec_lock_batch.h"
 #include "sql/exec/exec_rules.h"
+#include "sql/exec/exec_update_errors.h"
 #include "txn/core/conflict.h"
 
 /* How often one transaction may give a row another key, as far as those are followed who waited for it: it may have gone in a circle and away. */
@@ -94,8 +95,12 @@ static enum status gather(struct node *n, struct err *err)
     }
     if (l->n == 0)
         return ST_NOTFOUND;
-    st = (n->plan->scan.rte->key_update != NULL ? key_update_lock_unseen
-                                                : lock_keys)(n, n->plan->scan.rte, l, err);
+    if (n->plan->scan.rte->key_update != NULL)
+        st = key_update_lock_unseen(n, n->plan->scan.rte, l, err);
+    else if (n->plan->scan.fallible != NULL)
+        st = update_errors_lock(n, n->plan->scan.rte, l, err);
+    else
+        st = lock_keys(n, n->plan->scan.rte, l, err);
 out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }

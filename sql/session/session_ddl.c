@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/pending_changes.h"
@@ -387,9 +388,14 @@ out:
 static enum status attempt_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                                     int attempt, struct err *err)
 {
+    bool can_repeat = redo_is_first(s) && attempt < TABLE_REPEATS_MAX;
     enum status st;
 
-    txn_set_repeatable(s->txn, redo_is_first(s) && attempt < TABLE_REPEATS_MAX);
+    /* Under SERIALIZABLE its age is what protects a block that the client repeats. */
+    if (can_repeat && txn_isolation_of(s->txn) == TXN_READ_COMMITTED &&
+        !MUTATED(first_change_keeps_age))
+        txn_forget_age(s->txn);
+    txn_set_repeatable(s->txn, can_repeat);
     st = try_in_block(s, env, stmt, err);
     txn_set_repeatable(s->txn, false);
     return st;

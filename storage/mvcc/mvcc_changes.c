@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/keycodec.h"
+#include "base/mutant.h"
 #include "base/system_tables.h"
 #include "storage/engine/engine_int.h"
 #include "storage/mvcc/mvcc_int.h"
@@ -103,7 +104,7 @@ enum status mvcc_unindex(struct engine_txn *x, struct bytes engine_key, struct b
     tstamp ts;
 
     if (engine_value.len == 0 || (engine_value.ptr[0] & MVCC_TRACKED) == 0 ||
-        !mvcc_decode(engine_key, &key, &ts))
+        !mvcc_decode(engine_key, &key, &ts) || MUTATED(entries_outlive_rows))
         return ST_OK;
     encode_entry(buf_extend(&entry, HEAD_LEN + key.len + TS_LEN), key, ts);
     st = engine_delete(x, ENGINE_DATA, buf_bytes(&entry), err);

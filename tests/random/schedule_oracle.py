@@ -87,8 +87,11 @@ class Oracle:
         failed += filter(self.has_met_job, self.outcomes)
         reads = [read for read in reads if len(read) > 1 or read[0] not in failed]
         # A step with a certain error may still be needed, as the other member of a deadlock.
-        certain = list(filter(self.is_certain_error, self.outcomes))
+        errors = list(filter(self.is_certain_error, self.outcomes))
+        certain = [step for step in errors if not self.outcomes[step].has_waited]
         choices = [failed + certain, failed] if certain and self.victims else [failed + certain]
+        if errors != certain:
+            choices.append(failed + errors)
         orders = (moved for order in self.arrivals() for moved in self.moves(order, movable))
         return any(self.is_explained_by(order, reads, choice)
                    for order in itertools.islice(orders, RUNS_MAX) for choice in choices)
@@ -123,12 +126,12 @@ class Oracle:
 
     def is_certain_error(self, step: Step) -> bool:
         """A statement need not wait, as it may on PostgreSQL, for an error that it gets whether
-        the open transactions commit or roll back."""
+        the transactions that are open at its answer commit or roll back."""
         outcome = self.outcomes[step]
-        if not outcome.result.startswith(("ERROR 23", "ERROR 42")) or outcome.has_waited \
+        if not outcome.result.startswith(("ERROR 23", "ERROR 42")) \
                 or step.role not in (Role.WRITE, Role.CHANGE):
             return False
-        before = list(self.outcomes)[:outcome.sent]
+        before = [other for other in list(self.outcomes)[:outcome.ended + 1] if other != step]
         return all(self.agrees(self.run_alone(before, [step], end), [step])
                    for end in ("ROLLBACK", "COMMIT"))
 

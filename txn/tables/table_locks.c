@@ -42,6 +42,14 @@ void txn_set_repeatable(struct txn *t, bool can_repeat)
     t->tables.can_repeat = can_repeat;
 }
 
+void txn_forget_age(struct txn *t)
+{
+    tstamp now = txn_now(t->s); /* 0 without a clock */
+
+    if (t->part.group == 0 && t->tables.n == 0 && now != 0) /* no other thread sees it yet */
+        t->ref.age = now;
+}
+
 void txn_give_way_at_tables(struct txn *t)
 {
     if (t->tables.n == 0) /* no other thread sees it yet */

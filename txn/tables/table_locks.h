@@ -28,6 +28,9 @@ void txn_give_way_at_tables(struct txn *t);
  * should say so. */
 enum { TABLE_REPEATS_MAX = 10 };
 void txn_set_repeatable(struct txn *t, bool can_repeat);
+/* Makes a transaction that has locked nothing as young as a new one, so that it also loses the
+ * deadlocks in which it waits for a row. */
+void txn_forget_age(struct txn *t);
 
 enum table_queueing {
     TABLE_QUEUES, /* later transactions wait behind the request, however long it waits */
