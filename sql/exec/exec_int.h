@@ -69,6 +69,7 @@ struct node {
             struct bytes row_key;    /* of the row at hand; good until the node goes on */
             struct arena *early_mem; /* for the filters that the tablet asks; reset at each */
             enum text_rules rules;   /* for the early filter */
+            struct own_key *own_key; /* likewise, where tables are interleaved; or NULL */
             bool
                 doubt; /* an entry has passed because its filter failed: they are all asked again */
             struct bytes packed; /* the same filters, as other nodes read them; in keep_mem */

@@ -1,5 +1,6 @@
 /* Leaves: table access, derived tables, series, virtual tables, VALUES. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "sql/catalog/row.h"
@@ -384,6 +385,28 @@ static bool count_removed(struct node *n, bool pass)
     return pass;
 }
 
+/* The tablet asks of each key first whether to skip it, and then whether it passes. This is the key
+ * that was last found to be a row of the table, so that it is not decoded twice. */
+struct own_key {
+    size_t len;
+    uint8_t bytes[120];
+};
+
+static bool is_own_row(const struct node *n, struct bytes key)
+{
+    struct own_key *last = n->scan.own_key;
+
+    if (bytes_eq(key, bytes_of(last->bytes, last->len)))
+        return true;
+    if (!row_is_of(n->plan->scan.rte->table, key))
+        return false;
+    if (key.len <= sizeof last->bytes) {
+        memcpy(last->bytes, key.ptr, key.len);
+        last->len = key.len;
+    }
+    return true;
+}
+
 /* Run where the tablet is, on entries to come: what fails here may never be asked for, so it passes, and fails when it
  * is. */
 static bool early_filter(void *arg, struct bytes key, struct bytes value)
@@ -396,7 +419,7 @@ static bool early_filter(void *arg, struct bytes key, struct bytes value)
     struct err err;
     bool pass, known;
 
-    if (row_is_mixed(r->table, p->scan.index) && !row_is_of(r->table, key))
+    if (n->scan.own_key != NULL && !is_own_row(n, key))
         return false;
     if (p->scan.n_early == 0 || n->scan.doubt) /* a failure may be slow: it is not repeated */
         return true;
@@ -437,7 +460,8 @@ static bool skip_other_tables(void *arg, struct bytes key, struct buf *out_start
 {
     const struct node *n = arg;
 
-    return row_foreign_span(n->plan->scan.rte->table, key, out_start, out_end);
+    return !is_own_row(n, key) &&
+           row_foreign_span(n->plan->scan.rte->table, key, out_start, out_end);
 }
 
 /* Made when a scan turns out to be long. */
@@ -496,6 +520,8 @@ static enum status open_span(struct node *n, const struct key_span *s, struct er
     if (p->scan.n_early > 0 || mixed) {
         if (n->scan.early_mem == NULL)
             n->scan.early_mem = run_take(n->run);
+        if (mixed && n->scan.own_key == NULL)
+            n->scan.own_key = arena_zalloc(n->run->mem, sizeof *n->scan.own_key);
         n->scan.rules = text_rules_now();
         o.filter = early_filter;
         o.filter_packed = early_packed;
