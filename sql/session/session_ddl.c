@@ -7,12 +7,12 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/pending_changes.h"
 #include "sql/ddl/ddl_busy.h"
 #include "sql/exec/exec_spill.h"
-#include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
@@ -387,9 +387,14 @@ out:
 static enum status attempt_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                                     int attempt, struct err *err)
 {
+    bool can_repeat = redo_is_first(s) && attempt < TABLE_REPEATS_MAX;
     enum status st;
 
-    txn_set_repeatable(s->txn, redo_is_first(s) && attempt < TABLE_REPEATS_MAX);
+    /* Under SERIALIZABLE its age is what protects a block that the client repeats. */
+    if (can_repeat && txn_isolation_of(s->txn) == TXN_READ_COMMITTED &&
+        !MUTATED(first_change_keeps_age))
+        txn_forget_age(s->txn);
+    txn_set_repeatable(s->txn, can_repeat);
     st = try_in_block(s, env, stmt, err);
     txn_set_repeatable(s->txn, false);
     return st;
@@ -529,7 +534,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     env.busy_table = &busy_table;
     arena_init(&rows.mem, s->pool.budget);
     session_thin_catalogs(s);
-    TRY(triggers_settle_callers(session_routine_caller(s), err));
+    TRY(session_settle_callers(s, stmt, err));
     TRY(session_catalog(s, err)); /* says who runs it */
     TRY(check_writable(s, stmt, err));
     TRY(session_check_building(s, stmt, err));
