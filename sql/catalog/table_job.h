@@ -34,4 +34,12 @@ static inline bool constraint_is_tentative(const struct constraint *k)
     return k->not_valid && k->is_tentative;
 }
 
+/* Returns the name of the database in which a job works on the table. */
+static inline const char *table_job_database(const struct catalog *all, const struct table *t)
+{
+    uint32_t id = catalog_home(all, catalog_object_by_id(all, t->id));
+
+    return id == CATALOG_THE_DATABASE ? CATALOG_DATABASE_NAME : catalog_object_by_id(all, id)->name;
+}
+
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/memory_pool.h"
 #include "base/mutant.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/changes/session_watch.h"
@@ -24,6 +25,7 @@ struct notify_actions {
     ARRAY_OF(struct action *) /* owned; in the order of the statements, and never empty */
     struct keytree notes;     /* of the NOTIFY actions, to fold duplicates */
     size_t bytes;
+    struct memory_charge charge; /* for `bytes` */
 };
 
 static enum status queue(struct session *s, enum action_kind kind, struct bytes text,
@@ -40,6 +42,8 @@ static enum status queue(struct session *s, enum action_kind kind, struct bytes 
                       NOTIFY_QUEUED_BYTES_MAX);
         return err_hint(err, "Send fewer notifications, or use WATCH to follow a table.");
     }
+    if (q != NULL && q->bytes > MEMORY_POOL_EXEMPT && !memory_pool_admits(q->bytes, text.len))
+        return memory_pool_refuse(err);
     if (q == NULL) {
         q = s->notifies = xcalloc(1, sizeof *q);
         keytree_init(&q->notes, NULL);
@@ -51,6 +55,7 @@ static enum status queue(struct session *s, enum action_kind kind, struct bytes 
         keytree_insert(&q->notes, &a->node);
     *ARRAY_PUSH(q) = a;
     q->bytes += sizeof *a + text.len;
+    memory_charge_set(&q->charge, q->bytes);
     return ST_OK;
 }
 
@@ -73,6 +78,8 @@ void session_notify_go_back(struct session *s, size_t mark)
         q->bytes -= sizeof *a + a->node.key.len;
         free(a);
     }
+    if (q != NULL)
+        memory_charge_set(&q->charge, q->bytes);
     if (q != NULL && q->n == 0) {
         ARRAY_FINI(q);
         free(q);

@@ -522,6 +522,7 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     arena_init(&row_mem, 0);
     TRY(chunk_init(&k, c->catalog, t, ix, c->env->env != NULL ? c->env->env->zone : NULL, c->mem,
                    err));
+    k.env.database = c->env->env->database;
     k.env.cancel = c->env->cancel;
     k.env.deadline_mono_ns = c->env->deadline_mono_ns;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
@@ -624,6 +625,7 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
         s->age = LOCK_AGE_OF_JOB;
     TRY(job_begin(s, &k.txn, err));
     TRY(chunk_init(&k, catalog, table, ix, NULL, s->mem, err));
+    k.env.database = table_job_database(catalog, table);
     txn_set_schema(k.txn, &lease);
     schema = (struct chunk_schema){b, catalog, k.txn};
     if (s->deadline_mono_ns == 0)

@@ -250,18 +250,20 @@ static catalog_row twin_of(const struct change *c, catalog_row row)
 }
 
 /* Turns the rows that a change of rights writes into their twins, and shares the rows instead. It
- * also shares the twins of what it has read, so that two grants cannot close a cycle of roles. */
+ * also shares the twins of what it has read, so that two grants cannot close a cycle of roles. A
+ * setting grants nothing, and any role may store one for itself in any database. */
 static void take_twins(struct change *c, const struct catalog *all, struct uses *io_writes)
 {
     struct uses *seen = &c->claims->seen;
     struct uses twins = {.lists = true};
-    size_t n_seen = seen->n;
+    const struct stmt *s = c->env->stmt;
+    size_t n_seen = s->kind == STMT_ROLE && s->role->act == ROLE_SETTING ? 0 : seen->n;
 
     for (size_t i = 0; i < n_seen; i++) {
         catalog_row row = seen->rows[i];
         const struct object *o = row_is_name(row) ? NULL : catalog_object_by_id(all, (uint32_t)row);
 
-        if (o == NULL || o->kind != OBJECT_ROLE || c->env->stmt->kind == STMT_ROLE)
+        if (o == NULL || o->kind != OBJECT_ROLE || s->kind == STMT_ROLE)
             uses_add(seen, twin_of(c, row));
     }
     for (size_t i = 0; i < io_writes->n; i++) {

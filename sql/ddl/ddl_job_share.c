@@ -9,7 +9,7 @@
 #include "sql/catalog/table_job.h"
 
 enum {
-    /* A job keeps its thread while it pauses between slices, and nothing tells of its cancellation. */
+    /* A job keeps its thread between slices, and nothing tells of its cancellation. */
     KEEP_MS = 2000,
     /* A job that is put off waits for a part of its age, so that a long queue costs little. */
     DELAY_PART = 8,

@@ -371,6 +371,7 @@ static enum status ask_slice(const struct verify *v, struct err *err)
     }
     owner = roles_owner_of(catalog, t, NULL);
     env.user = &owner;
+    env.database = table_job_database(catalog, t);
     asked = asked_table(v, t);
     TRY(ask_init(&a,
                  &(struct ask_options){.catalog = catalog,

@@ -160,6 +160,8 @@ static enum status run_step(struct invocation *v, const struct routine_step *ste
     opts.params = v->args;
     opts.feed = NULL;
     opts.stats = NULL;
+    if (opts.trigger_mode == TRIGGERS_OFF) /* only for a restore's own statement */
+        opts.trigger_mode = TRIGGERS_ORIGIN;
     TRY(check_step(v, &step->bound, err));
     if (is_volatile && opts.pool->snapshot != NULL)
         TRY(opts.pool->snapshot(opts.pool->session, &opts, err));

@@ -3,6 +3,7 @@
 
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/table_job.h"
 #include "sql/parse/deparse.h"
 #include "sql/services/expiry.h"
 #include "sql/types/cast.h"
@@ -22,13 +23,6 @@ const struct index *expiry_key(const struct table *t)
     return key != NULL && key->state == INDEX_PUBLIC ? key : NULL;
 }
 
-static const char *database_of(const struct catalog *c, const struct table *t)
-{
-    uint32_t id = catalog_home(c, catalog_object_by_id(c, t->id));
-
-    return id == CATALOG_THE_DATABASE ? CATALOG_DATABASE_NAME : catalog_object_by_id(c, id)->name;
-}
-
 static void put_table(struct buf *out, const struct table *t)
 {
     deparse_ident(out, t->schema_name);
@@ -43,7 +37,7 @@ static char *copy_text(const struct buf *text, struct arena *mem)
 
 const char *expiry_table_name(const struct catalog *c, const struct table *t, struct arena *mem)
 {
-    const char *database = database_of(c, t), *copy;
+    const char *database = table_job_database(c, t), *copy;
     struct buf name = {0};
 
     if (strcmp(database, CATALOG_DATABASE_NAME) != 0) {
@@ -133,7 +127,7 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
 {
     const struct session_options opts = {.user = roles_name(e->catalog, NULL, CATALOG_SUPERUSER),
                                          .application_name = EXPIRY_JOB_KIND,
-                                         .database = database_of(e->catalog, e->table)};
+                                         .database = table_job_database(e->catalog, e->table)};
     /* Keys make a round trip through text, whatever the database's own settings are. */
     const char *const settings[][2] = {{"statement_timeout", timeouts.statement},
                                        {"lock_timeout", timeouts.lock},

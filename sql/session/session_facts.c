@@ -417,10 +417,13 @@ out:
 
 static const char *schema_by_oid(const struct session *s, int64_t oid)
 {
-    return oid == PG_OID_CATALOG ? "pg_catalog"
-           : oid == PG_OID_INFO  ? "information_schema"
-           : pg_id(oid) == 0     ? NULL
-                                 : catalog_schema_name(s->catalog, pg_id(oid));
+    const struct object *o = catalog_object_by_id(s->catalog, pg_id(oid));
+
+    if (oid == PG_OID_CATALOG || oid == PG_OID_INFO)
+        return oid == PG_OID_CATALOG ? "pg_catalog" : "information_schema";
+    if (o != NULL)
+        return o->kind == OBJECT_SCHEMA ? o->name : NULL;
+    return oid == PG_OID_PUBLIC ? CATALOG_SCHEMA : NULL;
 }
 
 static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct arena *mem,

@@ -12,9 +12,10 @@ enum { TAG_MAX = 64 };
 
 enum trigger_mode session_trigger_mode(const struct session *s)
 {
-    return s->routines.no_triggers            ? TRIGGERS_OFF
-           : settings_is_replica(s->settings) ? TRIGGERS_REPLICA
-                                              : TRIGGERS_ORIGIN;
+    /* A function that a restore calls may write any table, and so must not escape its triggers. */
+    if (s->routines.no_triggers && s->routines.frame == NULL)
+        return TRIGGERS_OFF;
+    return settings_is_replica(s->settings) ? TRIGGERS_REPLICA : TRIGGERS_ORIGIN;
 }
 
 /* DROP FUNCTION cannot see the triggers of other sessions' temporary tables. */
