@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/func/func_array.h"
 #include "sql/func/func_record.h"
+#include "sql/limits.h"
 #include "sql/parse/collation.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/text_rules.h"
@@ -447,43 +448,62 @@ void bind_declaration_query(struct binder *b, const struct func *f, const struct
     buf_fini(&text);
 }
 
-/* Spares the binding of most views. No view needs itself, so the recursion ends. */
-static bool may_have_declarations(const struct catalog *c, const struct view_def *v)
+static bool has_declarations(const struct object *o)
 {
-    if (strstr(v->sql, "COLLATE") != NULL || strstr(v->sql, TYPE_BY_ID_SCHEMA) != NULL ||
-        strstr(v->sql, NAMES_FUNCTION) != NULL)
-        return true;
-    for (size_t i = 0; i < v->n_needs; i++) {
-        const struct object *o = catalog_object_by_id(c, v->needs[i].object);
-
-        if (o != NULL && o->view != NULL && may_have_declarations(c, o->view))
+    for (size_t i = 0; o->table != NULL && i < o->table->n_columns; i++) {
+        if (o->table->columns[i].domain != 0 || o->table->columns[i].collation != 0)
             return true;
-        for (size_t k = 0; o != NULL && o->table != NULL && k < o->table->n_columns; k++) {
-            if (o->table->columns[k].domain != 0 || o->table->columns[k].collation != 0)
-                return true;
-        }
     }
-    return false;
+    return o->view != NULL && (strstr(o->view->sql, "COLLATE") != NULL ||
+                               strstr(o->view->sql, TYPE_BY_ID_SCHEMA) != NULL ||
+                               strstr(o->view->sql, NAMES_FUNCTION) != NULL);
 }
 
-const struct column *view_declared_columns(const struct bind_options *opts,
-                                           const struct object *view)
+/* Spares the binding of most views. */
+static bool may_have_declarations(const struct catalog *c, const struct object *view)
 {
-    const struct view_def *v = view->view;
-    struct column *columns;
+    struct uses found = {.lists = true};
+    bool any = false;
+
+    for (size_t at = 0; !any && at <= found.n; at++) {
+        const struct object *o =
+            at == 0 ? view : catalog_object_by_id(c, (uint32_t)found.rows[at - 1]);
+
+        any = o != NULL && has_declarations(o);
+        for (size_t i = 0; o != NULL && o->view != NULL && i < o->view->n_needs; i++)
+            uses_add(&found, o->view->needs[i].object);
+    }
+    uses_fini(&found);
+    return any;
+}
+
+/* The views that were bound for one outermost view, so that each is bound only once. */
+struct known_views {
+    struct arena *mem;
+    struct known_view {
+        uint32_t id;
+        const struct column *columns;
+    } * items;
+    size_t n;
+};
+
+static const struct column *bind_columns(const struct bind_options *opts, const struct view_def *v,
+                                         struct known_views *known)
+{
+    struct column *columns = ARENA_COPY(known->mem, v->columns, v->n_columns, 1);
     const struct select_stmt *s;
     struct stmt stmt = {.kind = STMT_SELECT};
     struct arena mem;
-    struct bind_options own = {
-        .catalog = opts->catalog, .env = opts->env, .mem = &mem, .as_written = true};
+    struct bind_options own = {.catalog = opts->catalog,
+                               .env = opts->env,
+                               .mem = &mem,
+                               .known_views = known,
+                               .as_written = true};
     struct bound bound;
     struct err why;
 
-    if (!may_have_declarations(opts->catalog, v))
-        return v->columns;
-    columns = ARENA_COPY(opts->mem, v->columns, v->n_columns, 1);
     arena_init(&mem, 0);
-    if (kept_query_parse(v, &mem, &s, &why) == ST_OK) {
+    if (limit_stack(&why) == ST_OK && kept_query_parse(v, &mem, &s, &why) == ST_OK) {
         stmt.select = (struct select_stmt *)(uintptr_t)s;
         if (bind_stmt(&own, &stmt, &bound, &why) == ST_OK &&
             bound.query->n_visible == v->n_columns) {
@@ -491,6 +511,31 @@ const struct column *view_declared_columns(const struct bind_options *opts,
                 column_declare(&columns[i], bound.query->out_vars[i]->decl);
         }
     }
+    arena_fini(&mem);
+    return columns;
+}
+
+const struct column *view_declared_columns(const struct bind_options *opts,
+                                           const struct object *view)
+{
+    struct known_views *known = opts->known_views;
+    const struct column *columns;
+    struct arena mem;
+
+    if (known != NULL) {
+        for (size_t i = 0; i < known->n; i++)
+            if (known->items[i].id == view->id)
+                return known->items[i].columns;
+        columns = bind_columns(opts, view->view, known);
+        ARENA_EXTEND(known->mem, known->items, known->n);
+        known->items[known->n++] = (struct known_view){view->id, columns};
+        return columns;
+    }
+    if (!may_have_declarations(opts->catalog, view))
+        return view->view->columns;
+    arena_init(&mem, 0);
+    columns = bind_columns(opts, view->view, &(struct known_views){.mem = &mem});
+    columns = ARENA_COPY(opts->mem, columns, view->view->n_columns, 1);
     arena_fini(&mem);
     return columns;
 }

@@ -84,7 +84,8 @@ enum status bind_domain(const struct bind_options *opts, uint32_t id, bool of_it
     r->items = arena_alloc(opts->mem, count_rules(opts->catalog, d) * sizeof *r->items);
     for (int i = 0; d != NULL && i < DOMAIN_DEPTH_MAX; i++, d = domain_of(opts->catalog, d->over)) {
         r->not_null |= d->not_null;
-        TRY(add_rules(opts, d, r, err));
+        if (!opts->as_written) /* checks that cast to domains can take exponential time */
+            TRY(add_rules(opts, d, r, err));
     }
     *out = r;
 out:

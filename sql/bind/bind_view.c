@@ -13,8 +13,10 @@
 
 /* A definition that is printed needs only the columns of the views that it reads. Expanding those
  * can take exponential time. */
-static struct query *columns_as_nulls(struct binder *b, const struct view_def *v)
+static struct query *columns_as_nulls(struct binder *b, const struct object *view)
 {
+    const struct view_def *v = view->view;
+    const struct column *declared = view_declared_columns(b->opts, view);
     struct query *q = query_new(b);
 
     q->kind = QUERY_SELECT;
@@ -26,7 +28,7 @@ static struct query *columns_as_nulls(struct binder *b, const struct view_def *v
         q->names[i] = v->columns[i].name;
         q->targets[i] = bx_const(b, datum_null(v->columns[i].type), 0);
         q->targets[i]->typmod = v->columns[i].typmod;
-        q->targets[i]->decl = decl_of_column(&v->columns[i]);
+        q->targets[i]->decl = decl_of_column(&declared[i]);
     }
     return q;
 }
@@ -42,7 +44,7 @@ enum status bind_view(struct binder *b, struct block *k, const struct object *vi
 
     TRY(field_pins_check(b->opts->catalog, view, err));
     if (opts->as_written) {
-        *out = rte_of_query(b, k, columns_as_nulls(b, view->view));
+        *out = rte_of_query(b, k, columns_as_nulls(b, view));
         return ST_OK;
     }
     TRY(kept_query_parse(view->view, b->mem, &s, err));

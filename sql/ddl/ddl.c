@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/temp_guard.h"
@@ -184,7 +185,7 @@ static enum status run_watched(struct change *c, const struct order *o, struct e
     TRY(o->fn(c, o->arg, err));
     if (checked)
         TRY(ddl_check_authorized(c, o->env->stmt, err));
-    if (checked && (o->env->stmt->kind == STMT_PLACEMENT || has_placed_rows(c)))
+    if (checked && (c->places || has_placed_rows(c)))
         TRY(ddl_check_tablets(c, err));
     if (o->env->stmt != NULL &&
         (o->env->stmt->kind == STMT_CREATE_TABLE || o->env->stmt->kind == STMT_ALTER_TABLE))
@@ -405,6 +406,7 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
         st = ddl_record_schema_event(c, o, err);
     if (st != ST_OK)
         return st;
+    c->places |= object_has(o, OBJECT_IS_PLACEMENT);
     own.after_builtin = comes_after_builtin(c, o);
     if (catalog_is_temp(o->id))
         ddl_pin_temp_object(c, &own);

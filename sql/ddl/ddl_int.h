@@ -56,6 +56,7 @@ struct change {
     bool cascading;                /* a drop is removing parts whose dependents it has found */
     bool defers_foreign_keys;      /* ATTACH PARTITION checks the inherited ones at its end */
     bool changed;
+    bool places;    /* it has written a placement policy */
     bool truncates; /* no row is written under the ids that it takes */
     uint64_t job;   /* that does the rest; 0: nothing is left to be done */
 };

@@ -37,6 +37,12 @@ enum status table_restore_create_job(struct sql_database *db, struct txn *t,
                                      const struct restore_spec *r, const char *description,
                                      uint64_t *out_job, struct err *err) MRD_CHECKED;
 
+/* table_restore_limits.c. For roles that are not superusers; both return 53400. */
+enum status table_restore_check_share(struct txn *t, const struct restore_spec *r,
+                                      struct err *err) MRD_CHECKED;
+enum status table_restore_check_tablets(const struct session *s, const struct catalog *then,
+                                        const struct restore_spec *r, struct err *err) MRD_CHECKED;
+
 enum restore_phase { PHASE_CREATE, PHASE_LOAD, PHASE_FOREIGN_KEYS, PHASE_DONE };
 
 /* One attempt of the job. */

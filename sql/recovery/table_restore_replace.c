@@ -115,7 +115,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     struct insert_stmt insert = {.table = {.schema = to->table->schema_name, .name = to->name},
                                  .copy = &copy};
     const struct stmt stmt = {.kind = STMT_INSERT, .insert = &insert};
-    const struct func_user owner = roles_owner_of(catalog, to->table, &s->who.shown);
+    struct func_user owner = roles_owner_of(catalog, to->table, &s->who.shown);
     struct prepared p;
     uint64_t count;
     enum status st;
@@ -127,9 +127,12 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     prepared_init(s, &p, &stmt, &s->pool.held);
     TRY(restore_rows_seek(run->source, from, (struct bytes){0}, err));
     s->feed = &r.feed;
+    owner.session = owner.current; /* policies and functions may trust session_user */
+    s->who.job_owner = owner.role;
     s->env.user = &owner; /* defaults, checks and indexes are the owner's code */
     st = session_run_planned(s, &p, NULL, &(struct row_out){no_row, NULL}, NULL, &count, err);
     s->env.user = &s->who.shown;
+    s->who.job_owner = 0;
     s->feed = NULL;
     if (st == ST_OK)
         st = compare_rows(run, &tables, err);

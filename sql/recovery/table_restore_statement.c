@@ -516,6 +516,7 @@ static enum status check_request(struct planning *p, struct err *err)
     if (p->limited) {
         TRY(restore_check_rights(&check, p->s->env.user->role, err));
         TRY(check_quotas(p, err));
+        TRY(table_restore_check_tablets(p->s, p->then, &p->request, err));
     }
     if (p->skip != NULL)
         TRY(restore_choose_skipped(&check, p->skip, &p->request, err));
@@ -594,7 +595,11 @@ struct creation {
 static enum status write_job(struct txn *t, void *arg, struct err *err)
 {
     const struct creation *c = arg;
+    enum status st =
+        c->plan->limited ? table_restore_check_share(t, &c->plan->request, err) : ST_OK;
 
+    if (st != ST_OK)
+        return st;
     return table_restore_create_job(c->plan->s->db, t, &c->plan->request, c->description,
                                     c->out_job, err);
 }

@@ -278,12 +278,17 @@ static void add_constraint(const struct dumper *d, const struct object *o,
  * tables complete. */
 static bool is_late(const struct dumper *d, const struct object *o, const struct index *ix)
 {
-    const struct bind_options opts = {.catalog = d->catalog, .env = d->o->env, .mem = d->mem};
+    struct arena mem;
+    const struct bind_options opts = {.catalog = d->catalog, .env = d->o->env, .mem = &mem};
     size_t at = (size_t)(ix - o->table->indexes);
+    bool late;
 
-    return d->o->rows_follow &&
+    arena_init(&mem, memory_statement_limit());
+    late = d->o->rows_follow &&
            refs_run_code(d->catalog, refs_of_part(refs_of(d->catalog, o), PART_INDEX, at)) &&
            bind_index_runs_statements(&opts, o->table, ix);
+    arena_fini(&mem);
+    return late;
 }
 
 static void emit_for_index(const struct dumper *d, const struct object *o, const struct index *ix,
@@ -302,11 +307,15 @@ static void emit_for_index(const struct dumper *d, const struct object *o, const
 static void put_zone(const struct dumper *d, struct buf *out, const struct table *t,
                      const struct index *ix)
 {
-    const struct bind_options opts = {.catalog = d->catalog, .env = d->o->env, .mem = d->mem};
-    const char *zone = stored_zone_option(&opts, t, ix);
+    struct arena mem; /* for the bodies of functions, which may be of any size */
+    const struct bind_options opts = {.catalog = d->catalog, .env = d->o->env, .mem = &mem};
+    const char *zone;
 
+    arena_init(&mem, memory_statement_limit());
+    zone = stored_zone_option(&opts, t, ix);
     if (zone != NULL)
         buf_printf(out, " WITH (" OPTION_TIME_ZONE " = %s)", dump_literal(zone, d->mem));
+    arena_fini(&mem);
 }
 
 /* Unlike pg_index_text(), it carries no option that only pg_dump needs. */

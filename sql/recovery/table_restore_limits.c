@@ -1,0 +1,64 @@
+/* What a role that is not a superuser may take of the cluster by restoring. */
+#include "sql/catalog/placement.h"
+#include "sql/recovery/table_restore.h"
+#include "txn/admin/map.h"
+
+/* An owner's code can keep a restore running for as long as it likes. */
+enum { RESTORES_PER_DATABASE_MAX = 4 };
+
+enum status table_restore_check_share(struct txn *t, const struct restore_spec *r, struct err *err)
+{
+    struct restore_spec other;
+    struct job *jobs;
+    struct arena mem;
+    size_t n = 0, n_running = 0;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(jobs_list(t, TXN_LOCK_SHARED, &mem, &jobs, &n, err));
+    for (const struct job *job = jobs; job < jobs + n; job++)
+        n_running += !job_ended(job) && strcmp(job->kind, TABLE_RESTORE_JOB_KIND) == 0 &&
+                     restore_spec_decode(job->args, &mem, &other, NULL) == ST_OK &&
+                     other.kind != RESTORE_DATABASE && other.database == r->database;
+    if (n_running < RESTORES_PER_DATABASE_MAX)
+        goto out;
+    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+                  "%d restores are already running in this database", RESTORES_PER_DATABASE_MAX);
+    st = err_hint(err, "Wait for one to end, or cancel it. See SHOW JOBS.");
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+/* Returns the most tablets that the table's own policies can need. */
+static size_t count_borders(const struct catalog *c, const struct table *t)
+{
+    const struct placed_rows *rows = place_rows(c, t);
+    size_t n = place_own(c, &(struct place){.table = t}) != NULL;
+
+    for (size_t i = 0; i < t->n_indexes; i++)
+        n += (rows != NULL ? rows->n : 0) +
+             (place_own(c, &(struct place){.table = t, .index = &t->indexes[i]}) != NULL);
+    return 2 * n;
+}
+
+enum status table_restore_check_tablets(const struct session *s, const struct catalog *then,
+                                        const struct restore_spec *r, struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+    size_t max = s->db->opts.tablets_max, n_new = 0;
+    bool exceeds = false;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < r->n_tables && r->kind != RESTORE_REPLACE && !r->drop_placement; i++)
+        n_new += count_borders(then, catalog_table_by_id(then, r->tables[i].source));
+    if (max != 0 && n_new > 0)
+        TRY(map_exceeds(s->db->opts.space, n_new, max, &how, &exceeds, err));
+    if (!exceeds)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+                  "placement policies would give the cluster more than %zu tablets", max);
+    st = err_hint(err, "Restore WITH (placement = 'drop'), or ask a superuser.");
+out:
+    return st;
+}
