@@ -641,6 +641,13 @@ struct table_constraint *constraint_attributes(struct parser *p, struct table_co
 
 struct table_options option_add(struct parser *p, struct table_options l, struct table_option o)
 {
+    enum { OPTIONS_MAX = 1000 }; /* each is compared with all others */
+
+    if (l.n == OPTIONS_MAX) {
+        parser_fail(p, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, o.name.pos,
+                    "a list can have at most %d options", OPTIONS_MAX);
+        return l;
+    }
     for (size_t i = 0; i < l.n; i++) {
         if (o.name.name[0] != 0 && strcmp(l.items[i].name.name, o.name.name) == 0)
             parser_fail(p, SQLSTATE_INVALID_PARAMETER_VALUE, o.name.pos,
