@@ -563,3 +563,22 @@ struct wanted_source catalog_wanted(struct catalog_cache *cache)
 {
     return (struct wanted_source){cache, look};
 }
+
+enum status catalog_count_borders(const struct catalog *all, size_t *out, struct err *err)
+{
+    struct wanted_range *ranges;
+    struct arena mem;
+    size_t n;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(catalog_policy_ranges(all, &mem, &ranges, &n, err));
+    *out = 0;
+    for (size_t i = 0; i < n; i++)
+        *out +=
+            (ranges[i].start.len > 0 && (i == 0 || !bytes_eq(ranges[i - 1].end, ranges[i].start))) +
+            (ranges[i].end.len > 0);
+out:
+    arena_fini(&mem);
+    return st;
+}

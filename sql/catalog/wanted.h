@@ -22,6 +22,9 @@ enum status catalog_ranges(const struct catalog *c, struct txn *t, struct arena 
 enum status catalog_policy_ranges(const struct catalog *c, struct arena *mem,
                                   struct wanted_range **out, size_t *out_n,
                                   struct err *err) MRD_CHECKED;
+/* Counts the keys at which those ranges begin or end, where tablets are or will be split. */
+enum status catalog_count_borders(const struct catalog *all, size_t *out,
+                                  struct err *err) MRD_CHECKED;
 /* The transaction drops an index, or (0) the table: keys that have a residency in `c`, where they are not dropped yet, keep their policy. */
 enum status catalog_keep_residency(struct txn *txn, const struct catalog *c, uint32_t table_id,
                                    uint32_t index_id, struct arena *mem,

@@ -153,25 +153,6 @@ static enum status prove(const struct ddl_env *env, const struct policy *p, bool
     return st;
 }
 
-static enum status count_borders(const struct catalog *all, size_t *out, struct err *err)
-{
-    struct wanted_range *ranges;
-    struct arena mem;
-    size_t n;
-    enum status st;
-
-    arena_init(&mem, 0);
-    TRY(catalog_policy_ranges(all, &mem, &ranges, &n, err));
-    *out = 0;
-    for (size_t i = 0; i < n; i++)
-        *out +=
-            (ranges[i].start.len > 0 && (i == 0 || !bytes_eq(ranges[i - 1].end, ranges[i].start))) +
-            (ranges[i].end.len > 0);
-out:
-    arena_fini(&mem);
-    return st;
-}
-
 /* Tablets are split later, so the borders count even if no tablet has them yet. */
 enum status ddl_check_tablets(struct change *c, struct err *err)
 {
@@ -190,8 +171,8 @@ enum status ddl_check_tablets(struct change *c, struct err *err)
     TRY(catalog_written(c->txn, c->mem, &w, err));
     catalog_writes_since(&w, &c->earlier);
     TRY(catalog_with_writes(before, &w, &after, err));
-    TRY(count_borders(before, &n_before, err));
-    TRY(count_borders(after, &n_after, err));
+    TRY(catalog_count_borders(before, &n_before, err));
+    TRY(catalog_count_borders(after, &n_after, err));
     exceeds = n_after > n_before && n_after >= max;
     if (n_after > n_before && !exceeds)
         TRY(map_exceeds(c->env->space, n_after - n_before, max, &how, &exceeds, err));

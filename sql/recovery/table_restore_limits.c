@@ -1,5 +1,6 @@
 /* What a role that is not a superuser may take of the cluster by restoring. */
 #include "sql/catalog/placement.h"
+#include "sql/catalog/wanted.h"
 #include "sql/recovery/table_restore.h"
 #include "txn/admin/map.h"
 
@@ -46,19 +47,23 @@ enum status table_restore_check_tablets(const struct session *s, const struct ca
                                         const struct restore_spec *r, struct err *err)
 {
     const struct txn_patience how = session_patience(s);
-    size_t max = s->db->opts.tablets_max, n_new = 0;
+    size_t max = s->db->opts.tablets_max, n_new = 0, n_old = 0;
+    struct catalog *all = catalog_of_database(s->catalog, 0);
     bool exceeds = false;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < r->n_tables && r->kind != RESTORE_REPLACE && !r->drop_placement; i++)
         n_new += count_borders(then, catalog_table_by_id(then, r->tables[i].source));
-    if (max != 0 && n_new > 0)
-        TRY(map_exceeds(s->db->opts.space, n_new, max, &how, &exceeds, err));
-    if (!exceeds)
-        return ST_OK;
+    if (max == 0 || n_new == 0)
+        goto out;
+    TRY(catalog_count_borders(all, &n_old, err)); /* their splits may be yet to come */
+    TRY(map_exceeds(s->db->opts.space, n_new, max, &how, &exceeds, err));
+    if (!exceeds && n_old + n_new < max)
+        goto out;
     (void)err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
                   "placement policies would give the cluster more than %zu tablets", max);
     st = err_hint(err, "Restore WITH (placement = 'drop'), or ask a superuser.");
 out:
+    catalog_unref(all);
     return st;
 }

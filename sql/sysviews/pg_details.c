@@ -120,7 +120,8 @@ static void note_column(void *arg, const struct bx *e, unsigned level)
 static void put_check(const struct virtual_source *from, struct virtual_rows *out,
                       const struct table *t, const struct constraint *k)
 {
-    struct bind_options opts = {.catalog = from->catalog, .env = from->env, .mem = out->mem};
+    struct bind_options opts = {
+        .catalog = from->catalog, .env = from->env, .mem = out->mem, .as_written = true};
     struct pg_text_source source = {from->catalog, from->env, out->mem, false};
     struct datum *row = put_constraint(out, from->catalog, t, k->id, k->name, "c");
     struct looked_at l = {t, arena_alloc(out->mem, t->n_columns * sizeof *l.columns), 0};
