@@ -76,53 +76,7 @@ struct type_decl decl_of_record_field(struct binder *b, const struct bx *record,
         return decl_of_field(b->opts, relation, i);
     if (f != NULL && func_makes_row(f) && ROW_FIRST_VALUE + i < record->func.n)
         return decl_of_result(record->func.args[ROW_FIRST_VALUE + i]);
-    if (record->kind == BX_PARAM)
-        return decl_of_variable_field(b, record->param, i);
-    if (record->kind == BX_SUBQUERY && record->subquery->kind == SUBQUERY_SCALAR)
-        return decl_of_result_field(b, record->subquery->query, record->column, i);
-    if (f == NULL || f->routine == NULL || relation != NULL)
-        return plain;
-    return decl_of_output(b->opts, f->routine->object->function, i);
-}
-
-/* Of field i of the record in a slot of the query's relations. */
-static struct type_decl decl_of_slot_field(struct binder *b, const struct query *q, unsigned slot,
-                                           size_t i)
-{
-    for (size_t k = 0; k < q->n_rtes; k++) {
-        const struct rte *r = q->rtes[k];
-        const struct query *from = r->with != NULL ? r->with->query : r->query;
-
-        if (from != NULL && slot >= r->slot && slot - r->slot < from->n_visible)
-            return decl_of_result_field(b, from, slot - r->slot, i);
-    }
-    return plain;
-}
-
-struct type_decl decl_of_result_field(struct binder *b, const struct query *q, size_t column,
-                                      size_t i)
-{
-    const struct bx *e = q->kind == QUERY_SELECT ? q->targets[column] : NULL;
-    const struct shape *shape = e != NULL ? shape_of(b, e) : NULL;
-
-    if (shape == NULL || i >= shape->n)
-        return plain;
-    if (e->kind == BX_VAR && e->var.level == 0 && e->type == TYPE_RECORD)
-        return decl_of_slot_field(b, q, e->var.slot, i);
-    return decl_of_record_field(b, e, i);
-}
-
-void bx_declare_field(struct binder *b, const struct block *k, struct bx *field)
-{
-    const struct bx *record = field->func.args[0];
-
-    if (record->kind != BX_VAR || record->type != TYPE_RECORD)
-        return;
-    for (unsigned level = record->var.level; k != NULL && level > 0; level--)
-        k = k->outer;
-    if (k != NULL && k->query != NULL)
-        field->decl =
-            decl_of_slot_field(b, k->query, record->var.slot, (size_t)field->func.args[1]->konst.i);
+    return shape_of(b, record)->fields[i].decl;
 }
 
 void column_declare(struct column *io, struct type_decl decl)

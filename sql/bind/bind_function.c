@@ -117,7 +117,8 @@ static bool fits_row(const struct call *c, const struct bx *arg, const struct fu
     if (t->type != TYPE_RECORD || relation == NULL || shape_of(c->b, arg) == NULL ||
         (arg->kind == BX_FUNC && func_makes_row(arg->func.func) && arg->func.args[1]->konst.null))
         return true;
-    return shape_of_relation(c->b, relation, &shape, NULL) == ST_OK && shape == arg->typmod;
+    return shape_of_relation(c->b, relation, &shape, NULL) == ST_OK &&
+           shape_undeclared(c->b, shape) == shape_undeclared(c->b, arg->typmod);
 }
 
 /* NULL: it cannot take so many, or of these names. */
@@ -472,6 +473,7 @@ static enum status fit_arg(struct binder *b, const struct function_type *t, enum
     enum status st = ST_OK;
 
     TRY(coerce(b, *io, type, CAST_ASSIGNMENT, io, err)); /* a default may need it */
+    TRY(bx_declare_cast(b, io, err));
     if (t->domain != 0 && t->domain != (*io)->decl.domain && !b->opts->as_written)
         TRY(bind_to_domain(
             b, *io, &(struct named_type){type, -1, t->domain, .domain_items = t->domain_items}, io,

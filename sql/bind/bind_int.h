@@ -132,6 +132,7 @@ struct field_names {
 struct bind_shared {
     struct shape **shapes;
     size_t n_shapes;
+    bool has_mixed_rows; /* the branches of a UNION declare the fields of their rows differently */
     struct routine *routines;
     size_t n_routines;
     struct user_agg *aggregates;
@@ -413,7 +414,8 @@ struct bind_shared *binder_shared(struct binder *b);
 /* The number of the shape with these fields. 54011 */
 enum status shape_add(struct binder *b, const struct record_field *fields, size_t n, int32_t *out,
                       struct err *err) MRD_CHECKED;
-/* That of the rows of a table or a view. */
+enum status too_many_fields(struct err *err);
+/* That of the rows of a table or a view, with their declarations. */
 enum status shape_of_relation(struct binder *b, const struct object *o, int32_t *out,
                               struct err *err) MRD_CHECKED;
 const struct shape *shape_at(struct binder *b, int32_t number); /* NULL: -1 */

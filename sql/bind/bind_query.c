@@ -598,9 +598,10 @@ static enum status bind_values(struct binder *b, struct block *k, const struct s
     query_outputs(b, q);
     for (size_t r = 1; r < s->n_rows; r++) /* a length holds only if all rows have it */
         for (size_t c = 0; c < width; c++)
-            if (q->rows[r][c]->typmod != q->out_vars[c]->typmod &&
-                !type_is_record(q->out_vars[c]->type))
-                q->out_vars[c]->typmod = -1;
+            if (q->rows[r][c]->typmod != q->out_vars[c]->typmod)
+                q->out_vars[c]->typmod = type_is_record(q->out_vars[c]->type)
+                                             ? shape_undeclared(b, q->out_vars[c]->typmod)
+                                             : -1;
     for (size_t c = 0; c < width; c++) {
         for (size_t r = 0; r < s->n_rows; r++)
             column[r] = q->rows[r][c];
@@ -662,10 +663,8 @@ static enum status unify_outputs(struct binder *b, struct query *q, const struct
         TRY(type_common(types, 2, words[s->setop], s->right->pos, &type, err));
         TRY(retype_output(b, l, i, type, err));
         TRY(retype_output(b, r, i, type, err));
-        q->targets[i] =
-            bx_var(b, 0, 0, type,
-                   l->out_vars[i]->typmod == r->out_vars[i]->typmod ? l->out_vars[i]->typmod : -1,
-                   NULL, q->names[i]);
+        q->targets[i] = bx_var(b, 0, 0, type, typmod_of_union(b, l->out_vars[i], r->out_vars[i]),
+                               NULL, q->names[i]);
         q->targets[i]->decl = decl_common((struct bx *[]){l->out_vars[i], r->out_vars[i]}, 2);
     }
 out:
@@ -920,7 +919,6 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     if (opts->inserted_into == NULL) /* else the rest of the INSERT may give them types */
         TRY(check_params(opts->params, err));
     TRY(bind_param_checks(&b, err));
-    bind_report_fields(&b, out->query);
     TRY(bind_row_security(&b, stmt, err));
     TRY(bind_check_rights(&b, err));
     if ((out->dml != NULL || out->with_writes) && bind_triggers_see_order(&b))

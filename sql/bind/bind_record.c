@@ -7,77 +7,6 @@
 #include "sql/func/func_record.h"
 #include "sql/types/composite.h"
 
-struct bind_shared *binder_shared(struct binder *b)
-{
-    if (b->shared == NULL)
-        b->shared = b->opts->shared;
-    if (b->shared == NULL)
-        b->shared = arena_zalloc(b->mem, sizeof *b->shared);
-    return b->shared;
-}
-
-/* Shapes */
-
-static enum status too_many_fields(struct err *err)
-{
-    (void)err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
-                  "ROW expressions can have at most %d entries", RECORD_FIELDS_MAX);
-    return ST_REJECT;
-}
-
-enum status shape_add(struct binder *b, const struct record_field *fields, size_t n, int32_t *out,
-                      struct err *err)
-{
-    struct bind_shared *all = binder_shared(b);
-    struct shape *shape = arena_alloc(b->mem, sizeof *shape);
-    enum status st = ST_OK;
-
-    if (n > RECORD_FIELDS_MAX)
-        return too_many_fields(err);
-    *shape = (struct shape){.fields = fields, .n = n};
-    TRY(record_make(fields, n, NULL, b->mem, &shape->record, err));
-    for (*out = 0; (size_t)*out < all->n_shapes; ++*out) {
-        if (bytes_eq(all->shapes[*out]->record.s, shape->record.s))
-            return ST_OK;
-    }
-    ARENA_EXTEND(b->mem, all->shapes, all->n_shapes);
-    all->shapes[all->n_shapes++] = shape;
-out:
-    return st;
-}
-
-enum status shape_of_relation(struct binder *b, const struct object *o, int32_t *out,
-                              struct err *err)
-{
-    size_t n;
-    const struct record_field *fields = row_type_fields(o, b->mem, &n);
-
-    return shape_add(b, fields, n, out, err);
-}
-
-const struct shape *shape_at(struct binder *b, int32_t number)
-{
-    const struct bind_shared *all = binder_shared(b);
-
-    return number >= 0 && (size_t)number < all->n_shapes ? all->shapes[number] : NULL;
-}
-
-int32_t shape_number(struct binder *b, enum sql_type type, int32_t typmod)
-{
-    const struct object *o;
-    int32_t number;
-
-    if (!type_is_record(type) || type_user_id(type) == 0)
-        return type_is_record(type) ? typmod : -1;
-    o = catalog_object_by_id(b->opts->catalog, type_user_id(type));
-    return o != NULL && shape_of_relation(b, o, &number, NULL) == ST_OK ? number : -1;
-}
-
-const struct shape *shape_of(struct binder *b, const struct bx *e)
-{
-    return type_is_row(e->type) ? shape_at(b, shape_number(b, e->type, e->typmod)) : NULL;
-}
-
 /* Making records */
 
 static struct bx *call_of(struct binder *b, const struct func *f, enum sql_type type, size_t n,
@@ -130,7 +59,8 @@ enum status bx_row(struct binder *b, struct bx **values, const char *const *name
             TRY(settle_unknown(b, values[i], &values[i], err));
         fields[i] = (struct record_field){
             bytes_str(name), values[i]->typmod,
-            .value = datum_null(values[i]->type == TYPE_UNKNOWN ? TYPE_TEXT : values[i]->type)};
+            .value = datum_null(values[i]->type == TYPE_UNKNOWN ? TYPE_TEXT : values[i]->type),
+            .decl = decl_of_result(values[i])};
     }
     TRY(shape_add(b, fields, n, &number, err));
     *out = row_of(b, values, number, pos);
@@ -187,7 +117,7 @@ out:
 static struct bx *field_at(struct binder *b, struct bx *record, size_t i, int pos)
 {
     const struct record_field *f = &shape_of(b, record)->fields[i];
-    struct bx *e = call_of(b, &func_field, f->value.type, 4, pos);
+    struct bx *e = call_of(b, &func_field, f->value.type, 5, pos);
 
     e->typmod = f->typmod;
     e->decl = decl_of_record_field(b, record, i);
@@ -195,6 +125,11 @@ static struct bx *field_at(struct binder *b, struct bx *record, size_t i, int po
     e->func.args[1] = bx_const(b, (struct datum){.type = TYPE_INT4, .i = (int64_t)i}, pos);
     e->func.args[2] = text_const(b, f->name, pos);
     e->func.args[3] = bx_const(b, f->value, pos);
+    e->func.n = 4;
+    if (e->decl.domain != 0 && record->type == TYPE_RECORD && binder_shared(b)->has_mixed_rows &&
+        record->kind != BX_PARAM)
+        e->func.args[e->func.n++] =
+            bx_const(b, (struct datum){.type = TYPE_INT8, .i = e->decl.domain}, pos);
     return e;
 }
 
@@ -237,6 +172,31 @@ out:
     return st;
 }
 
+enum status bx_declare_cast(struct binder *b, struct bx **io, struct err *err)
+{
+    struct bx *value =
+        (*io)->kind == BX_CAST && (*io)->type == TYPE_RECORD ? (*io)->cast.arg : NULL;
+    struct bx *call;
+    int32_t number;
+    enum status st = ST_OK;
+
+    if (b->opts->as_written || value == NULL || !type_is_composite(value->type) ||
+        (*io)->typmod < 0)
+        return ST_OK;
+    TRY(shape_of_relation(b, catalog_object_by_id(b->opts->catalog, type_user_id(value->type)),
+                          &number, err));
+    if (number == (*io)->typmod)
+        return ST_OK;
+    call = call_of(b, &func_declare_fields, value->type, 2, value->pos);
+    call->func.args[0] = value;
+    call->func.args[1] = bx_const(b, shape_at(b, number)->record, value->pos);
+    *io = ARENA_COPY(b->mem, *io, 1, 0);
+    (*io)->cast.arg = call;
+    (*io)->typmod = number;
+out:
+    return st;
+}
+
 enum status coerce_row(struct binder *b, struct bx *e, enum sql_type to, enum cast_context context,
                        struct bx **out, struct err *err)
 {
@@ -255,6 +215,8 @@ enum status coerce_row(struct binder *b, struct bx *e, enum sql_type to, enum ca
     cast->cast.cast = cast_find(e->type, to, context);
     cast->cast.context = context;
     *out = cast;
+    if (context != CAST_IMPLICIT) /* built-in functions have no use for declarations */
+        TRY(bx_declare_cast(b, out, err));
 out:
     return st;
 }
@@ -539,8 +501,10 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
         return ST_OK;
     }
     TRY(bx_row(b, values, names, n, pos, out, err));
-    if (r != NULL && r->object != NULL && has_row_type(b, r->object, *out))
+    if (r != NULL && r->object != NULL && has_row_type(b, r->object, *out)) {
+        *out = row_of(b, values, shape_undeclared(b, (*out)->typmod), pos);
         name_row(*out, names_row_type_number(r->object));
+    }
     (*out)->func.args[1] = text_const(b, bytes_str(first->table), pos);
     own->shape = (*out)->typmod;
     own->next = b->field_names;
@@ -704,7 +668,6 @@ enum status bind_field(struct binder *b, struct block *k, const struct expr *e, 
             return ST_OK;
     }
     TRY(bx_field(b, record, e->field.name, e->pos, out, err));
-    bx_declare_field(b, k, *out);
 out:
     return st;
 }

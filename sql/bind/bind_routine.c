@@ -110,6 +110,22 @@ static enum status shape_of_type(struct binder *b, const struct function_type *t
     return t->rows_of == 0 || relation == NULL ? ST_OK : shape_of_relation(b, relation, out, err);
 }
 
+/* A polymorphic output has the domain of an input of the same type. */
+static struct type_decl decl_of_parameter(struct binder *b, const struct routine_use *use,
+                                          const struct function_type *t)
+{
+    const struct function_def *f = use->object->function;
+    size_t n = use->decls != NULL && function_type_is_polymorphic(t->type)
+                   ? function_count(f, function_arg_comes_in)
+                   : 0;
+
+    for (size_t i = 0; i < n; i++) {
+        if (function_input(f, i)->type.type == t->type)
+            return use->decls[i];
+    }
+    return decl_of_function_type(b->opts->catalog, t);
+}
+
 static enum status shape_of_outputs(struct binder *b, const struct routine_use *use, int32_t *out,
                                     struct err *err)
 {
@@ -124,6 +140,7 @@ static enum status shape_of_outputs(struct binder *b, const struct routine_use *
         fields[n].name =
             bytes_str(a->name != NULL ? a->name : arena_printf(b->mem, "column%zu", n + 1));
         fields[n].value = datum_null(func_type_in(&use->settled, a->type.type));
+        fields[n].decl = decl_of_parameter(b, use, &a->type);
         TRY(shape_of_type(b, &a->type, &fields[n++].typmod, err));
     }
     TRY(shape_add(b, fields, n, out, err));

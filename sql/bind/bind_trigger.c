@@ -39,6 +39,19 @@ static const struct table *table_of(const struct catalog *c, const struct object
     return t;
 }
 
+/* The same, but a view's columns have their domains and collations. */
+static const struct table *declared_table_of(const struct bind_options *opts,
+                                             const struct object *relation)
+{
+    struct table *t;
+
+    if (relation->table != NULL)
+        return relation->table;
+    t = ARENA_COPY(opts->mem, table_of(opts->catalog, relation, opts->mem), 1, 0);
+    t->columns = view_declared_columns(opts, relation);
+    return t;
+}
+
 /* WHEN */
 
 struct condition {
@@ -247,7 +260,7 @@ enum status bind_triggers(const struct bind_options *opts, const struct object *
         return ST_OK;
     bound = arena_alloc(opts->mem, sizeof *bound);
     *bound =
-        (struct bound_triggers){relation, table_of(opts->catalog, relation, opts->mem),
+        (struct bound_triggers){relation, declared_table_of(opts, relation),
                                 .items = arena_zalloc(opts->mem, all.n * sizeof *bound->items)};
     for (size_t i = 0; i < all.n; i++) {
         const struct trigger *t = all.items[i]->trigger;
@@ -370,7 +383,6 @@ bool view_has_instead(const struct catalog *c, const struct object *view, enum d
 enum status bind_instead_target(struct binder *b, struct block *k, const struct qual_name *name,
                                 const char *alias, unsigned rights, struct dml *d, struct err *err)
 {
-    struct table *declared;
     struct rte *r;
     enum status st;
 
@@ -378,8 +390,7 @@ enum status bind_instead_target(struct binder *b, struct block *k, const struct 
     TRY(bind_note_change(b, &(struct bind_change){r->object, r, rights, NULL, NULL}, name->pos,
                          err));
     d->instead = true;
-    d->table = declared = ARENA_COPY(b->mem, table_of(b->opts->catalog, r->object, b->mem), 1, 0);
-    declared->columns = view_declared_columns(b->opts, r->object);
+    d->table = declared_table_of(b->opts, r->object);
     d->name = name->name;
     d->query = k->query;
     d->new_slot = query_slots(k->query, r->n_columns);
@@ -447,6 +458,7 @@ enum status bind_transition_table(struct binder *b, struct block *k, const struc
         r->names[i] = arena_strndup(b->mem, (const char *)f->name.ptr, f->name.len);
         r->types[i] = f->value.type;
         r->typmods[i] = f->typmod;
+        r->decls[i] = f->decl;
     }
     *out = r;
 out:

@@ -1,6 +1,5 @@
 /* References to the variables of a PL/pgSQL function: see variables.h. */
 #include "sql/bind/bind_int.h"
-#include "sql/bind/declared.h"
 #include "sql/bind/variables.h"
 #include "sql/catalog/names.h"
 
@@ -118,38 +117,6 @@ enum status bind_variable(struct binder *b, const struct expr *e, struct bx **ou
     TRY(bx_field(b, *out, field, e->pos, out, err));
 out:
     return st;
-}
-
-struct type_decl decl_of_variable_field(struct binder *b, unsigned slot, size_t i)
-{
-    const struct bind_variables *all = variables_of(b);
-    struct bind_variable v = {0};
-
-    if (all != NULL && all->describe != NULL)
-        all->describe(all->arg, slot, &v);
-    if (v.rows_of != 0)
-        return decl_of_field(b->opts, catalog_object_by_id(b->opts->catalog, v.rows_of), i);
-    return v.fields != NULL ? v.fields[i] : (struct type_decl){0};
-}
-
-void bind_report_fields(struct binder *b, const struct query *q)
-{
-    const struct bind_variables *all = variables_of(b);
-    const struct shape *shape;
-    struct type_decl *fields = NULL;
-    bool any = false;
-
-    if (all == NULL || all->report_fields == NULL || q == NULL)
-        return;
-    shape = q->n_visible == 1 && q->out_vars[0]->type == TYPE_RECORD ? shape_of(b, q->out_vars[0])
-                                                                     : NULL;
-    if (shape != NULL)
-        fields = arena_alloc(b->mem, (shape->n + 1) * sizeof *fields);
-    for (size_t i = 0; shape != NULL && i < shape->n; i++) {
-        fields[i] = decl_of_result_field(b, q, 0, i);
-        any |= fields[i].domain != 0 || fields[i].collation != COLLATION_NONE;
-    }
-    all->report_fields(all->arg, fields, any ? shape->n : 0);
 }
 
 enum sql_type variable_row_type(struct binder *b, const struct expr *e)

@@ -101,7 +101,7 @@ static enum status fit_step(struct binder *b, struct with_query *w, const struct
         const struct bx *first = q->out_vars[i], *more = step->out_vars[i];
         bool untyped = step->kind == QUERY_SELECT && step->untyped[i] != NULL;
         enum sql_type types[2] = {first->type, untyped ? TYPE_UNKNOWN : more->type}, type;
-        int32_t typmod = untyped || first->typmod == more->typmod ? first->typmod : -1;
+        int32_t typmod = untyped ? first->typmod : typmod_of_union(b, first, more);
 
         TRY(type_common(types, 2, "UNION", s->right->pos, &type, err));
         if (!w->once && (type != first->type || typmod != first->typmod))

@@ -10,7 +10,6 @@
 #include "sql/bind/bind.h"
 
 struct binder;
-struct block;
 struct named_type;
 
 /* Sets e->decl by its children, and makes a call obey the collation of its arguments. */
@@ -37,15 +36,13 @@ const struct type_decl *decls_of_call(struct binder *b, const struct function_de
                                       struct bx *const *args, size_t n);
 /* Of field i of a record whose shape is known. */
 struct type_decl decl_of_record_field(struct binder *b, const struct bx *record, size_t i);
-/* The same for a record that is a column of a query's result. */
-struct type_decl decl_of_result_field(struct binder *b, const struct query *q, size_t column,
-                                      size_t i);
-/* Declares a selected field of an anonymous row that comes from a subquery in FROM or WITH. */
-void bx_declare_field(struct binder *b, const struct block *k, struct bx *field);
-/* bind_variable.c: of field i of a PL/pgSQL variable. */
-struct type_decl decl_of_variable_field(struct binder *b, unsigned slot, size_t i);
-/* bind_variable.c: calls bind_variables.report_fields() for the statement's query, or NULL. */
-void bind_report_fields(struct binder *b, const struct query *q);
+/* bind_record.c: if *io casts a composite value to record, makes it keep the declarations of its
+ * fields, which a PL/pgSQL variable may need. */
+enum status bx_declare_cast(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
+/* bind_shape.c: returns the same shape without declarations at any depth, or -1. */
+int32_t shape_undeclared(struct binder *b, int32_t number);
+/* bind_shape.c: as in PostgreSQL, the fields of a record are declared by the left branch. */
+int32_t typmod_of_union(struct binder *b, const struct bx *left, const struct bx *right);
 /* Of field i of a value that has the row type of a table, a view or a composite type. */
 struct type_decl decl_of_field(const struct bind_options *opts, const struct object *relation,
                                size_t i);

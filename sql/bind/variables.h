@@ -20,7 +20,6 @@ struct bind_variable {
     uint32_t rows_of;          /* the table or view whose row type it has; or 0 */
     const struct datum *value; /* the current value, which tells the fields of other records */
     struct type_decl decl;
-    const struct type_decl *fields; /* of a record without a row type; or NULL */
 };
 
 struct bind_variables {
@@ -32,11 +31,6 @@ struct bind_variables {
     void *arg;
     enum name_conflict on_conflict;
     const struct object *trigger; /* the one whose transition tables are visible; or NULL */
-    /* Describes the variable that find() has reported with this slot. May be NULL. */
-    void (*describe)(void *arg, unsigned slot, struct bind_variable *out);
-    /* Reports the declarations of the fields, if the statement's result is one anonymous row and
-     * any of them has a domain or a collation; otherwise n is 0. May be NULL. */
-    void (*report_fields)(void *arg, const struct type_decl *fields, size_t n);
 };
 
 #endif

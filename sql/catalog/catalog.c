@@ -692,6 +692,13 @@ static void gather_local(void *arg, struct bytes value)
 enum status catalog_with_temp(struct catalog *base, const struct txn_local *local, tstamp from,
                               struct catalog **out, struct err *err)
 {
+    return catalog_with_checked_temp(base, local, (struct temp_check){0}, from, out, err);
+}
+
+enum status catalog_with_checked_temp(struct catalog *base, const struct txn_local *local,
+                                      struct temp_check check, tstamp from, struct catalog **out,
+                                      struct err *err)
+{
     struct snapshot *b = (struct snapshot *)base, *s = snapshot_new();
     struct gathering g = {.s = s, .err = err};
     struct buf start = {0}, end = {0};
@@ -710,7 +717,7 @@ enum status catalog_with_temp(struct catalog *base, const struct txn_local *loca
     ASSERT(key_prefix_end(&end));
     txn_local_each(local, buf_bytes(&start), buf_bytes(&end), gather_local, &g);
     if (g.st == ST_OK) {
-        struct temp_overlay all = {g.objects, first, g.n, &s->mem, local};
+        struct temp_overlay all = {g.objects, first, g.n, &s->mem, local, check};
 
         s->lost = lost_temp_remove(&all);
         arrange(s, base, all.objects, all.n);

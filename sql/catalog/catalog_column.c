@@ -13,9 +13,8 @@ enum {
     COLUMN_COLLATION_BIT = 128 /* its number follows the default */
 };
 
-void column_encode(struct buf *out, const struct column *c)
+static void encode_after_id(struct buf *out, const struct column *c)
 {
-    buf_put_varint(out, c->id);
     put_string(out, c->name);
     buf_put_varint(out, type_oid(c->type));
     buf_put_u32(out, (uint32_t)c->typmod);
@@ -31,11 +30,26 @@ void column_encode(struct buf *out, const struct column *c)
         buf_put_varint(out, c->collation);
 }
 
+void column_encode(struct buf *out, const struct column *c)
+{
+    buf_put_varint(out, c->id);
+    encode_after_id(out, c);
+}
+
+/* Every release reads the id as the lower half of its number, so this needs no gate. */
+void attribute_encode(struct buf *out, const struct column *c)
+{
+    buf_put_varint(out, (uint64_t)c->since << 32 | c->id);
+    encode_after_id(out, c);
+}
+
 void column_decode(struct rd *r, struct arena *mem, struct column *out)
 {
+    uint64_t id = rd_varint(r);
     uint8_t flags;
 
-    out->id = (uint32_t)rd_varint(r);
+    out->id = (uint32_t)id;
+    out->since = (uint32_t)(id >> 32);
     out->name = rd_text(r, mem);
     out->type = type_by_oid((uint32_t)rd_varint(r));
     out->typmod = (int32_t)rd_u32(r);

@@ -72,6 +72,8 @@ void table_encode(struct buf *out, const struct table *t);
 bool table_decode(struct rd *r, uint8_t format, const struct object *o, struct arena *mem,
                   struct table *out);
 void column_encode(struct buf *out, const struct column *c);
+/* For a composite type, whose ids are reused: adds `since`, the version that added the attribute. */
+void attribute_encode(struct buf *out, const struct column *c);
 void column_decode(struct rd *r, struct arena *mem, struct column *out);
 
 /* A view's definition takes up the rest of the input. */

@@ -364,7 +364,7 @@ static void encode_composite(struct buf *out, const struct composite *t)
     buf_put_u8(out, COMPOSITE_FORMAT);
     buf_put_varint(out, t->n_columns);
     for (size_t i = 0; i < t->n_columns; i++)
-        column_encode(out, &t->columns[i]);
+        attribute_encode(out, &t->columns[i]);
 }
 
 static bool decode_composite(struct rd *r, struct arena *mem, struct object *o)

@@ -1,11 +1,13 @@
 #include "sql/catalog/lost_temp.h"
 
 #include <stdlib.h>
+#include <xxhash.h>
 
+#include "base/array.h"
+#include "base/check.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/row.h"
-#include "sql/catalog/row_type.h"
 #include "sql/types/array.h"
 #include "txn/txn.h"
 
@@ -70,44 +72,70 @@ static bool is_founded(const struct temp_overlay *g, const struct object *o)
     return o->function == NULL || has_type(g, &o->function->result);
 }
 
-/* A search for a stored value whose fields are not those that its type has now. */
+/* Values of row types */
+
+struct temp_column {
+    uint32_t table, column, type;
+    uint64_t fields; /* hash_fields() of that type */
+    bool is_lost;
+};
+
+struct temp_fields {
+    ARRAY_OF(struct temp_column)
+};
+
+struct temp_fields *temp_fields_new(void)
+{
+    return xcalloc(1, sizeof(struct temp_fields));
+}
+
+void temp_fields_free(struct temp_fields *all)
+{
+    if (all != NULL)
+        ARRAY_FINI(all);
+    free(all);
+}
+
+/* The type of a field cannot change its own fields, so one level is enough. */
+static uint64_t hash_fields(const struct object *type)
+{
+    size_t n;
+    const struct column *c = object_columns(type, &n);
+    uint64_t hash = 0;
+
+    for (; n > 0; n--, c++) {
+        /* A table does not reuse the ids of its columns. */
+        const uint64_t parts[] = {hash, c->id, type->composite != NULL ? c->since : 0, c->type,
+                                  (uint32_t)c->typmod};
+
+        if (!c->hidden)
+            hash = XXH3_64bits_withSeed(c->name, strlen(c->name), XXH3_64bits(parts, sizeof parts));
+    }
+    return hash;
+}
+
+/* A search for a row value in one column. */
 struct value_search {
-    const struct temp_overlay *overlay;
     const struct table *table;
     struct index rows; /* the primary one without its parts, since the value has all records */
-    bool *wanted;      /* the columns of row types in which no row value has been seen yet */
-    size_t n_wanted;
+    bool *wanted;
+    size_t column;
     bool found;
     struct arena mem;
 };
 
-/* Returns the value, or the first item of an array that is not NULL. */
-static struct datum first_record(const struct datum *v, struct arena *mem)
+static bool has_record(const struct datum *v, struct arena *mem)
 {
     struct array_iter it;
     struct datum item;
 
     if (v->null || !type_is_array(v->type))
-        return *v;
+        return !v->null;
     for (array_open(v, &it); array_next(&it, mem, &item);) {
         if (!item.null)
-            return item;
+            return true;
     }
-    return datum_null(TYPE_RECORD);
-}
-
-/* The type of a field cannot change its own fields, so one level is enough. */
-static bool has_fields_of(const struct datum *record, const struct object *type, struct arena *mem)
-{
-    size_t n, n_stored;
-    const struct record_field *fields = row_type_fields(type, mem, &n);
-    const struct record_field *stored = record_fields(record, mem, &n_stored);
-    bool same = n == n_stored;
-
-    for (size_t i = 0; same && i < n; i++)
-        same = bytes_eq(fields[i].name, stored[i].name) &&
-               fields[i].value.type == stored[i].value.type;
-    return same;
+    return false;
 }
 
 static void search_row(void *arg, struct bytes value)
@@ -115,39 +143,22 @@ static void search_row(void *arg, struct bytes value)
     struct value_search *s = arg;
     struct datum *row;
 
-    if (s->found || s->n_wanted == 0)
+    if (s->found)
         return;
     arena_reset(&s->mem);
     row = arena_alloc(&s->mem, s->table->n_columns * sizeof *row);
-    if (row_decode(s->table, &s->rows, (struct bytes){0}, value, s->wanted, row, &s->mem, NULL) !=
-        ST_OK)
-        return; /* whoever reads the row gets the error */
-    for (size_t i = 0; i < s->table->n_columns; i++) {
-        uint32_t type = type_user_id(s->table->columns[i].type);
-        struct datum record;
-
-        if (!s->wanted[i] || (record = first_record(&row[i], &s->mem)).null)
-            continue;
-        /* A table with outdated values cannot get new ones, so one value stands for all. */
-        s->found |= !has_fields_of(&record, gathered(s->overlay, type), &s->mem);
-        s->wanted[i] = false;
-        s->n_wanted--;
-    }
+    s->found = row_decode(s->table, &s->rows, (struct bytes){0}, value, s->wanted, row, &s->mem,
+                          NULL) != ST_OK ||
+               has_record(&row[s->column], &s->mem);
 }
 
-/* Values carry their own fields, which another session's change of their type has not updated. */
-static bool has_outdated_values(const struct temp_overlay *g, const struct table *t)
+static bool has_values(const struct temp_overlay *g, const struct table *t, size_t column)
 {
-    struct value_search s = {.overlay = g, .table = t, .rows = t->indexes[0]};
+    struct value_search s = {.table = t, .rows = t->indexes[0], .column = column};
     struct buf start = {0}, end = {0};
 
-    for (size_t i = 0; i < t->n_columns; i++)
-        s.n_wanted += type_is_record(t->columns[i].type);
-    if (s.n_wanted == 0)
-        return false;
-    s.wanted = arena_alloc(g->mem, t->n_columns * sizeof *s.wanted);
-    for (size_t i = 0; i < t->n_columns; i++)
-        s.wanted[i] = type_is_record(t->columns[i].type);
+    s.wanted = arena_zalloc(g->mem, t->n_columns * sizeof *s.wanted);
+    s.wanted[column] = true;
     s.rows.n_parts = 0;
     arena_init(&s.mem, 0);
     row_put_range(&start, &end, t, &t->indexes[0]);
@@ -157,6 +168,63 @@ static bool has_outdated_values(const struct temp_overlay *g, const struct table
     arena_fini(&s.mem);
     return s.found;
 }
+
+/* Adds `now` if its column is new. */
+static struct temp_column *known_column(struct temp_fields *all, struct temp_column now)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        struct temp_column *c = &all->items[i];
+
+        if (c->table == now.table && c->column == now.column && c->type == now.type)
+            return c;
+    }
+    *ARRAY_PUSH(all) = now;
+    return &all->items[all->n - 1];
+}
+
+/* Values carry their own fields, which a change of their type does not update. A table that is lost
+ * misses its ON COMMIT action, so it comes back only if the change is rolled back. */
+static bool has_outdated_values(const struct temp_overlay *g, const struct table *t)
+{
+    for (size_t i = 0; g->check.known != NULL && i < t->n_columns; i++) {
+        const struct column *c = &t->columns[i];
+        struct temp_column now = {t->id, c->id, type_user_id(c->type), 0, false}, *known;
+
+        if (!type_is_record(c->type) || now.type == 0)
+            continue;
+        now.fields = hash_fields(gathered(g, now.type));
+        known = known_column(g->check.known, now);
+        if (known->fields != now.fields &&
+            (known->is_lost || !g->check.is_clean || has_values(g, t, i))) {
+            known->is_lost = true;
+            return true;
+        }
+        *known = now;
+    }
+    return false;
+}
+
+static void forget_dropped_columns(const struct temp_overlay *g)
+{
+    struct temp_fields *all = g->check.known;
+    size_t n = 0;
+
+    for (size_t i = 0; i < all->n; i++) {
+        const struct object *o = gathered(g, all->items[i].table);
+
+        for (size_t k = 0; o != NULL && k < o->table->n_columns; k++) {
+            const struct column *c = &o->table->columns[k];
+
+            if (c->id == all->items[i].column && type_user_id(c->type) == all->items[i].type) {
+                all->items[n++] = all->items[i];
+                break;
+            }
+        }
+    }
+    all->n = n;
+}
+
+/* Leaving objects out */
 
 /* Foreign keys between temporary tables of which one has been left out go with it. */
 static void cut_foreign_keys(struct temp_overlay *g, struct object *o)
@@ -188,6 +256,8 @@ const struct lost_temp *lost_temp_remove(struct temp_overlay *g)
     const struct lost_temp *all = NULL;
     size_t before = g->n, i = g->first;
 
+    if (g->check.is_clean)
+        forget_dropped_columns(g);
     while (i < g->n) {
         struct object *o = &g->objects[i++];
 

@@ -19,6 +19,7 @@ struct attributes {
     struct column *columns;
     size_t n;
     uint32_t next_id;
+    uint32_t since; /* tells a new attribute from a dropped one that had its id */
 };
 
 static struct attributes attributes_of(struct change *c, const char *type_name,
@@ -67,7 +68,7 @@ static enum status set_type(const struct attributes *all, const struct alter_act
 
 static enum status add(struct attributes *all, const struct alter_action *x, struct err *err)
 {
-    struct column fresh = {.id = all->next_id++, .name = x->name.name};
+    struct column fresh = {.id = all->next_id++, .name = x->name.name, .since = all->since};
     enum status st = ST_OK;
 
     if (all->n == CATALOG_COLUMNS_MAX)
@@ -171,6 +172,7 @@ enum status ddl_alter_composite(struct change *c, const struct type_stmt *s, str
                        s->name.name);
     TRY(ddl_list_known_fields(c, old, err));
     all = attributes_of(c, old->name, old->composite, s->n_attributes);
+    all.since = old->version + 1;
     for (size_t i = 0; i < s->n_attributes; i++)
         TRY(apply(&all, &s->attributes[i], err));
     TRY(put_attributes(&all, old, err));

@@ -192,9 +192,9 @@ static const struct sides *sides_of(struct foreign *f, const struct table *t)
 {
     struct sides *s = f->sides;
 
-    while (s != NULL && s->table != t)
+    while (s != f->outdated_sides && s->table != t)
         s = s->next;
-    if (s != NULL)
+    if (s != f->outdated_sides)
         return s;
     s = arena_alloc(f->e.mem, sizeof *s);
     *s = (struct sides){.table = t, .next = f->sides};
@@ -609,6 +609,10 @@ static enum status settle_next(struct foreign *f, struct err *err)
     arena_reset(&f->event_mem);
     arena_reset(f->e.row_mem);
     TRY(event_read(f, &next, &f->event_mem, &e, err));
+    if (e.kind == EVENT_VOID) {
+        f->at = next;
+        return ST_OK;
+    }
     if (event_may_wait(f, &e)) {
         TRY(f->at < f->e.deferred->n_kept ? ST_OK : defer_event(f, &e, err));
     } else if (e.kind == EVENT_CHILD) {
@@ -616,6 +620,8 @@ static enum status settle_next(struct foreign *f, struct err *err)
     } else {
         TRY(batch_prepare(f, err));
         TRY(e.kind == EVENT_KEY ? settle_key(f, &e, err) : settle_parent(f, &e, err));
+        if (e.was != NULL)
+            TRY(settle_new_partitions(f, &e, err));
     }
     f->at = next;
 out:

@@ -267,23 +267,11 @@ static enum status fire_before_statement(struct foreign *f, const struct event *
     return st;
 }
 
-/* The table on which the constraint was declared: the child, or a partitioned table above it. */
-static const struct table *declaring_table(const struct foreign *f, const struct link *l)
-{
-    const struct table *t = l->child;
-
-    for (const struct constraint *k = l->constraint; k->parent_id != 0;) {
-        t = partition_parent(f->e.catalog, t);
-        k = table_constraint_by_id(t, k->parent_id);
-    }
-    return t;
-}
-
 static enum status bind_link_triggers(struct foreign *f, struct link *l, struct err *err)
 {
     struct bind_options opts = {.catalog = f->e.catalog, .env = f->e.env, .mem = f->e.mem};
     struct link_triggers *all = arena_zalloc(f->e.mem, sizeof *all);
-    const struct table *declaring = declaring_table(f, l);
+    const struct table *declaring = declaring_table(f->e.catalog, l);
     enum status st;
 
     TRY(bind_triggers(&opts, catalog_object_by_id(f->e.catalog, l->child->id),
@@ -392,7 +380,8 @@ out:
 static enum status open_router(struct foreign *f, const struct link *l, struct err *err)
 {
     struct bind_options opts = {.catalog = f->e.catalog, .env = f->e.env, .mem = f->e.mem};
-    const struct table *layout = partition_layout(f->e.catalog, declaring_table(f, l), f->e.mem);
+    const struct table *layout =
+        partition_layout(f->e.catalog, declaring_table(f->e.catalog, l), f->e.mem);
     struct child_router *r = l->triggers->moves;
     enum status st;
 

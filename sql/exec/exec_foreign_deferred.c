@@ -42,6 +42,8 @@ enum status defer_event(struct foreign *f, const struct event *e, struct err *er
 
     if (d->foreign == NULL)
         d->foreign = new_deferred(f->e);
+    if (e->kind != EVENT_KEY)
+        link_adopt(d->foreign, e->link);
     return copy_event(d->foreign, e, err);
 }
 

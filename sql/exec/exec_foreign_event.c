@@ -15,6 +15,8 @@ enum fk_action event_action(const struct event *e)
 {
     if (e->link->no_actions)
         return FK_NO_ACTION;
+    if (e->is_detached) /* PostgreSQL would leave orphans */
+        return FK_RESTRICT;
     return e->fresh == NULL ? e->link->foreign->on_delete : e->link->foreign->on_update;
 }
 
@@ -74,8 +76,8 @@ out:
     return st;
 }
 
-enum status event_read(struct foreign *f, size_t *io_at, struct arena *mem, struct event *out,
-                       struct err *err)
+enum status event_read_as_noted(struct foreign *f, size_t *io_at, struct arena *mem,
+                                struct event *out, struct err *err)
 {
     struct event_head head;
     struct datum *fixed;
@@ -95,4 +97,12 @@ enum status event_read(struct foreign *f, size_t *io_at, struct arena *mem, stru
         TRY(get_values(f, io_at, head.link->n, mem, &out->fresh, err));
 out:
     return st;
+}
+
+enum status event_read(struct foreign *f, size_t *io_at, struct arena *mem, struct event *out,
+                       struct err *err)
+{
+    enum status st = event_read_as_noted(f, io_at, mem, out, err);
+
+    return st == ST_OK && out->link->outdated != NULL ? event_renew(f, mem, out, err) : st;
 }

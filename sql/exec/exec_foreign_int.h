@@ -25,13 +25,15 @@ struct link {
     const struct link_triggers *triggers; /* NULL until an action needs them */
     bool noted;                           /* there are checks of children to make */
     bool defers_children, defers_parents; /* which sides have deferred events */
+    const struct catalog *outdated;       /* its own, once a trigger has replaced that; or NULL */
     struct link *next;
 };
 
 enum event_kind {
     EVENT_CHILD,  /* a row has a parent to look for */
     EVENT_PARENT, /* a key has gone */
-    EVENT_KEY     /* a row has a key that no other may have */
+    EVENT_KEY,    /* a row has a key that no other may have */
+    EVENT_VOID    /* a trigger has dropped its constraint */
 };
 
 struct event {
@@ -42,6 +44,9 @@ struct event {
     struct datum *fresh; /* PARENT: the key that took its place; NULL: the row was deleted */
     struct bytes parent_key, row_key; /* CHILD */
     bool mixed; /* CHILD: some of its columns are NULL, which MATCH FULL does not allow */
+    /* PARENT, if a trigger has changed the schema since it was noted: */
+    const struct link *was;
+    bool is_detached; /* the child has left the partitioned table that the action is for */
 };
 
 /* What is needed to write rows of a child. */
@@ -75,6 +80,11 @@ struct foreign {
     struct arena event_mem; /* of those that are being settled */
     struct arena found_mem; /* of the children of one key */
     struct buf key;         /* scratch */
+    /* exec_foreign_follow.c */
+    bool has_followed;
+    struct sides *outdated_sides; /* the rest of `sides` */
+    struct pending_table *pending;
+    size_t n_surveyed; /* the events before this position are in `pending` */
 };
 
 /* Are keys of the two types the same bytes? */
@@ -105,6 +115,11 @@ enum status defer_event(struct foreign *f, const struct event *e, struct err *er
  * below that. NULL stands for the former. Each link is made once. */
 const struct link *link_of(struct foreign *f, const struct table *child, const struct constraint *k,
                            const struct table *parent);
+/* Makes link_of() know the parent of another queue's link, which f's catalog may not have yet. */
+void link_adopt(struct foreign *f, const struct link *other);
+/* The table on which the constraint was declared: the child, or a partitioned table above it. */
+const struct table *declaring_table(const struct catalog *c, const struct link *l);
+const struct constraint *declaring_constraint(const struct catalog *c, const struct link *l);
 /* Returns the link to the partition that holds this key, which has the parent's types. If none can
  * hold it, the link is to a partitioned table, which has no rows. */
 const struct link *link_for_key(struct foreign *f, const struct link *l, const struct datum *key);
@@ -116,6 +131,23 @@ enum status event_add(struct foreign *f, const struct event *e,
 /* The one that begins at *io_at, which moves on to the next. It is good until mem is reset. */
 enum status event_read(struct foreign *f, size_t *io_at, struct arena *mem, struct event *out,
                        struct err *err) MRD_CHECKED;
+
+/* As event_read(), but even an outdated link stays as it was noted. */
+enum status event_read_as_noted(struct foreign *f, size_t *io_at, struct arena *mem,
+                                struct event *out, struct err *err) MRD_CHECKED;
+
+/* exec_foreign_follow.c: schema changes by the AFTER triggers that fire between events (G3). */
+/* Calls fn for each table whose changed rows have events that are not settled yet. */
+enum status foreign_each_pending(struct foreign *f, void (*fn)(void *arg, const struct object *o),
+                                 void *arg, struct err *err) MRD_CHECKED;
+/* The remaining events are settled under this catalog, in which those tables are the same. */
+void foreign_follow(struct foreign *f, const struct catalog *now);
+/* Gives an event with an outdated link the current one. Its new key is in mem. */
+enum status event_renew(struct foreign *f, struct arena *mem, struct event *io,
+                        struct err *err) MRD_CHECKED;
+/* Settles a renewed parent event for the partitions of its child that have been added since. */
+enum status settle_new_partitions(struct foreign *f, const struct event *e,
+                                  struct err *err) MRD_CHECKED;
 
 /* exec_late_key.c: deferrable keys. */
 const struct link *link_of_key(struct foreign *f, const struct table *t, const struct index *ix);

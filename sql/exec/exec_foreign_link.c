@@ -39,6 +39,7 @@ static struct link *new_link(struct foreign *f, const struct table *child,
                        .named = l,
                        .key = table_key_of(parent, parent_ids, fk->n),
                        .n = fk->n,
+                       .noted = f->has_followed, /* an outdated link may have checks */
                        .next = f->links};
     ASSERT(l->key != NULL);
     l->columns = arena_alloc(f->e.mem, 2 * fk->n * sizeof *l->columns);
@@ -68,6 +69,41 @@ const struct link *link_of(struct foreign *f, const struct table *child, const s
                  partition_column_ids(named->parent, fk->parent_columns, fk->n, parent, f->e.mem));
     l->named = named;
     return l;
+}
+
+void link_adopt(struct foreign *f, const struct link *other)
+{
+    const struct link *l = other->named;
+
+    if (find_link(f, l->constraint, l->foreign->parent) == NULL)
+        (void)new_link(f, l->child, l->constraint, l->parent, l->foreign->parent_columns);
+}
+
+static const struct constraint *climb(const struct catalog *c, const struct link *l,
+                                      const struct table **out_table)
+{
+    const struct constraint *k = l->constraint;
+
+    for (*out_table = l->child; k->parent_id != 0;) {
+        *out_table = partition_parent(c, *out_table);
+        k = table_constraint_by_id(*out_table, k->parent_id);
+    }
+    return k;
+}
+
+const struct table *declaring_table(const struct catalog *c, const struct link *l)
+{
+    const struct table *t;
+
+    (void)climb(c, l, &t);
+    return t;
+}
+
+const struct constraint *declaring_constraint(const struct catalog *c, const struct link *l)
+{
+    const struct table *t;
+
+    return climb(c, l, &t);
 }
 
 /* PT2: the referenced key has all columns of the partition key. */

@@ -1,6 +1,6 @@
 #include "sql/exec/exec_trigger.h"
 
-#include "sql/exec/exec_foreign.h"
+#include "sql/exec/exec_foreign_int.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_write.h"
@@ -130,7 +130,9 @@ static enum status to_record(const struct trigger_target *t, const struct datum 
 
         if (c->hidden)
             continue;
-        fields[n] = (struct record_field){bytes_str(c->name), c->typmod, .value = row[i]};
+        fields[n] = (struct record_field){
+            bytes_str(c->name), c->typmod, row[i],
+            .decl = {c->domain, c->collation, .domain_items = c->domain_items}};
         fields[n++].value.type = c->type;
     }
     return record_make(fields, n, t->run->o.env, t->mem, out, err);
@@ -563,26 +565,32 @@ out:
     return st;
 }
 
-enum status triggers_settle_callers(const struct run *caller, struct err *err)
+bool triggers_are_firing(const struct run *r)
 {
-    enum status st = ST_OK;
+    return r->triggers != NULL && r->triggers->is_firing;
+}
 
-    for (; st == ST_OK && caller != NULL; caller = caller->caller) {
-        struct run *r = (struct run *)(uintptr_t)caller; /* it is suspended in fire_queued() */
+bool triggers_precede_events(const struct run *r)
+{
+    return triggers_are_firing(r) && r->foreign != NULL && r->foreign->at < r->foreign->events.n;
+}
 
-        if (r->triggers == NULL || !r->triggers->is_firing || r->settled)
-            continue;
-        r->triggers->is_firing =
-            false; /* the BEFORE triggers of its actions must not return here */
-        st = settle_all(r, err);
-        r->triggers->is_firing = true;
-    }
-    return st;
+enum status triggers_each_pending_table(const struct run *r,
+                                        void (*fn)(void *arg, const struct object *table),
+                                        void *arg, struct err *err)
+{
+    return triggers_precede_events(r) ? foreign_each_pending(r->foreign, fn, arg, err) : ST_OK;
+}
+
+void triggers_follow_schema(struct run *r, const struct catalog *now)
+{
+    r->o.catalog = now;
+    foreign_follow(r->foreign, now);
 }
 
 bool run_has_written(const struct run *r)
 {
-    return r->settled || (r->triggers != NULL && r->triggers->is_firing && r->foreign == NULL);
+    return r->settled || (triggers_are_firing(r) && !triggers_precede_events(r));
 }
 
 void run_each_triggered(const struct run *r, void (*fn)(void *arg, const struct object *relation),

@@ -63,9 +63,16 @@ enum status triggers_end_row(struct run *r, uint32_t table, struct err *err) MRD
 bool triggers_are_queued(const struct run *r);
 /* Fires or defers what the run has queued, and settles its foreign keys in between (G3). */
 enum status triggers_finish(struct run *r, struct err *err) MRD_CHECKED;
-/* Before a schema change: settles all foreign keys of the runs that wait for an AFTER trigger,
- * because their events rely on the old definitions. `caller` is the innermost run, or NULL. */
-enum status triggers_settle_callers(const struct run *caller, struct err *err) MRD_CHECKED;
+/* Returns whether the run has written its rows, and waits for one of its AFTER triggers. */
+bool triggers_are_firing(const struct run *r);
+/* Returns whether such a run has foreign key events whose turn comes after that trigger. */
+bool triggers_precede_events(const struct run *r);
+/* Then calls fn for the tables whose rows have caused those events. They must not change. */
+enum status triggers_each_pending_table(const struct run *r,
+                                        void (*fn)(void *arg, const struct object *table),
+                                        void *arg, struct err *err) MRD_CHECKED;
+/* Makes such a run go on under the schema that the trigger has left. `now` must outlive it. */
+void triggers_follow_schema(struct run *r, const struct catalog *now);
 void triggers_close(struct run *r);
 
 /* exec_trigger_tsvector.c: runs a built-in trigger function on the new row. */

@@ -26,6 +26,23 @@ static enum status make_row_or_null(FUNC_ARGS)
     return ST_OK;
 }
 
+static enum status declare_fields(FUNC_ARGS)
+{
+    struct record_field *fields, declared;
+    struct record_iter it;
+
+    *out = args[0];
+    if (args[0].null)
+        return ST_OK;
+    fields = record_fields(&args[0], mem, &n);
+    record_open(&args[1], &it);
+    if (it.n != n) /* the type has changed since the value was made */
+        return ST_OK;
+    for (size_t i = 0; record_next(&it, mem, &declared); i++)
+        fields[i].decl = declared.decl;
+    return composite_make(args[0].type, fields, n, env, mem, out, err);
+}
+
 static enum status other_row(struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
@@ -39,6 +56,15 @@ static enum status outdated_row(struct err *err)
     return err_hint(err, "Assign the variable again after the schema change.");
 }
 
+static enum status lacks_domain(const struct record_field *f, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                  "field \"%.*s\" does not have the domain that the query expects",
+                  (int)f->name.len, (const char *)f->name.ptr);
+    return err_hint(err, "Give the field the same type in all branches of the UNION.");
+}
+
+/* A fifth argument is the domain that the field must have. */
 static enum status field(FUNC_ARGS)
 {
     struct record_iter it;
@@ -54,7 +80,7 @@ static enum status field(FUNC_ARGS)
     if (record_next(&it, mem, &f) && f.value.type == args[3].type &&
         (!type_is_composite(args[0].type) || bytes_eq(f.name, args[2].s))) {
         *out = f.value;
-        return ST_OK;
+        return n > 4 && f.decl.domain != args[4].i ? lacks_domain(&f, err) : ST_OK;
     }
     return type_is_composite(args[0].type) ? outdated_row(err) : other_row(err);
 }
@@ -235,5 +261,6 @@ const struct func func_row = OWN("row", TYPE_RECORD, make_row);
 const struct func func_row_or_null = OWN("row", TYPE_RECORD, make_row_or_null);
 const struct func func_field = OWN("field", FUNC_ANY, field);
 const struct func func_set_field = OWN("set_field", FUNC_ANY, set_field);
+const struct func func_declare_fields = OWN("declare_fields", FUNC_ANY, declare_fields);
 const struct func func_record_is_null = OWN("IS NULL", TYPE_BOOL, is_null);
 const struct func func_record_is_not_null = OWN("IS NOT NULL", TYPE_BOOL, is_not_null);

@@ -17,6 +17,8 @@ enum { ROW_FIRST_VALUE = 2 };
 extern const struct func func_field;
 /* SET c.a.b = v: a composite value, v, and the numbers of the fields a and b. */
 extern const struct func func_set_field;
+/* A composite value, and a blank record whose fields have the declarations that it is to get. */
+extern const struct func func_declare_fields;
 /* r IS NULL: all fields are; r IS NOT NULL: none is. */
 extern const struct func func_record_is_null, func_record_is_not_null;
 

@@ -24,7 +24,6 @@ static void entry_free(struct pl_cache *cache, struct pl_cached *entry)
          sql = sql->next) {
         cache->host.release(sql->plan);
         ARRAY_FINI(&sql->uses);
-        ARRAY_FINI(&sql->fields);
     }
     arena_fini(&entry->mem);
     free(entry);

@@ -20,9 +20,6 @@ struct pl_slot {
     /* Differs whenever plans that read the variable must differ: by its type, and for a record
      * without a row type by the fields of its value. */
     uint64_t signature;
-    /* Of such a record, if a field has a domain or a collation. */
-    const struct type_decl *fields; /* in values_mem; or NULL */
-    size_t n_fields;
 };
 
 enum pl_flow { FLOW_NEXT, FLOW_EXIT, FLOW_CONTINUE, FLOW_RETURN };
@@ -99,8 +96,6 @@ enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *v
                         struct err *err) MRD_CHECKED;
 enum status frame_assign(struct pl_frame *f, struct pl_target target, struct datum value,
                          struct err *err) MRD_CHECKED;
-/* Gives a record that has just been assigned the expression's value the domains of its fields. */
-void frame_declare_fields(struct pl_frame *f, unsigned slot, const struct pl_sql *sql);
 /* Assigns a row to one record or to a list of targets. values NULL: all are NULL. */
 enum status frame_assign_row(struct pl_frame *f, const struct pl_targets *into,
                              const struct record_field *columns, const struct datum *values,

@@ -10,7 +10,6 @@
 #include "base/array.h"
 #include "sql/bind/variables.h"
 #include "sql/catalog/names.h"
-#include "sql/types/type_decl.h"
 
 enum { PL_VARIABLES_MAX = 10000 };
 
@@ -48,9 +47,6 @@ struct pl_sql {
             uint64_t signature;
         })
     } uses; /* the variables that the plan reads, and their types when it was made */
-    struct {
-        ARRAY_OF(struct type_decl)
-    } fields; /* of the anonymous row that the plan returns: see bind_variables.report_fields */
 };
 
 struct pl_sql_list {

@@ -18,40 +18,20 @@ struct statement {
 
 /* Variables */
 
-static void describe_variable(void *arg, unsigned slot, struct bind_variable *out)
-{
-    const struct pl_frame *f = ((const struct statement *)arg)->frame;
-    const struct pl_type *type = &f->slots[slot].type;
-
-    *out = (struct bind_variable){slot,
-                                  type->base.type,
-                                  type->base.typmod,
-                                  type->rows_of,
-                                  &f->values[slot],
-                                  decl_of_type(&type->base),
-                                  f->slots[slot].fields};
-}
-
-static void keep_fields(void *arg, const struct type_decl *fields, size_t n)
-{
-    struct pl_sql *sql = ((const struct statement *)arg)->sql;
-
-    sql->fields.n = 0;
-    for (size_t i = 0; i < n; i++)
-        *ARRAY_PUSH(&sql->fields) = fields[i];
-}
-
 static int find_variable(void *arg, const char *const *names, int n, struct bind_variable *out)
 {
     const struct statement *s = arg;
     const struct pl_frame *f = s->frame;
     const struct pl_name *name = pl_find(s->sql->scope, names[0]), *labelled = NULL;
+    const struct pl_type *type;
 
     if (n > 1 && (name == NULL || !type_is_row(f->values[name->slot].type)))
         name = labelled = pl_find_labelled(s->sql->scope, names[0], names[1]);
     if (name == NULL)
         return 0;
-    describe_variable(arg, name->slot, out);
+    type = &f->slots[name->slot].type;
+    *out = (struct bind_variable){name->slot,    type->base.type,        type->base.typmod,
+                                  type->rows_of, &f->values[name->slot], decl_of_type(&type->base)};
     return labelled != NULL ? 2 : 1;
 }
 
@@ -143,8 +123,6 @@ static enum status prepare_static(struct statement *s, struct pl_sql *sql, struc
         sql->uses.n = 0;
     }
     s->variables.find = find_variable;
-    s->variables.describe = describe_variable;
-    s->variables.report_fields = keep_fields;
     s->request.stmt = sql->stmt;
     s->request.values = f->values;
     s->request.n_values = f->program->n_variables;

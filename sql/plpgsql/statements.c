@@ -10,11 +10,7 @@ enum status exec_assign(struct pl_frame *f, const struct pl_stmt *s, struct err 
     struct datum value;
     enum status st = frame_eval(f, s->expr, &value, err);
 
-    if (st == ST_OK)
-        st = frame_assign(f, s->into.items[0], value, err);
-    if (s->expr->fields.n > 0 && st == ST_OK && s->into.items[0].field == NULL)
-        frame_declare_fields(f, s->into.items[0].slot, s->expr);
-    return st;
+    return st == ST_OK ? frame_assign(f, s->into.items[0], value, err) : st;
 }
 
 enum status exec_perform(struct pl_frame *f, const struct pl_stmt *s, struct err *err)

@@ -1,7 +1,6 @@
 /* The variables of a running call: their types, conversions and storage. */
 #include <xxhash.h>
 
-#include "base/arena_array.h"
 #include "base/memory_guard.h"
 #include "sql/bind/declared.h"
 #include "sql/catalog/row_type.h"
@@ -26,6 +25,9 @@ static uint64_t hash_field(uint64_t hash, const struct record_field *field, stru
     uint64_t detail = type_is_record(field->value.type) ? hash_fields(&field->value, mem)
                                                         : (uint32_t)field->typmod;
 
+    detail +=
+        (uint64_t)(field->decl.domain * 1009 + field->decl.collation * 2 + field->decl.domain_items)
+        << 32;
     return XXH3_64bits_withSeed(field->name.ptr, field->name.len,
                                 (hash * 31 + detail) * 31 + field->value.type);
 }
@@ -103,8 +105,6 @@ enum status frame_declare(struct pl_frame *f, unsigned slot, struct err *err)
     else if (type.base.domain == 0)
         return ST_OK;
     TRY(frame_assign(f, (struct pl_target){slot, NULL}, value, err));
-    if (v->initial != NULL && v->initial->fields.n > 0)
-        frame_declare_fields(f, slot, v->initial);
 out:
     return st;
 }
@@ -154,12 +154,45 @@ out:
     return st;
 }
 
+/* Gives n fields the declarations of a relation's columns. Returns whether any has one. */
+static bool declare_fields(struct pl_frame *f, uint32_t relation, struct record_field *fields,
+                           size_t n)
+{
+    size_t n_columns = 0, i = 0;
+    const struct column *c = frame_columns(f, relation, &n_columns);
+    bool any = false;
+
+    for (; n_columns > 0 && i < n; n_columns--, c++) {
+        if (c->hidden)
+            continue;
+        if (c->type == fields[i].value.type) { /* else it has changed since the value was made */
+            fields[i].decl = decl_of_column(c);
+            any |= c->domain != 0 || c->collation != COLLATION_NONE;
+        }
+        i++;
+    }
+    return any;
+}
+
+/* A composite value that loses its type must take along what that says about its fields. */
+static enum status make_anonymous(struct pl_frame *f, struct datum *io, struct err *err)
+{
+    size_t n;
+    struct record_field *fields = record_fields(io, f->scratch, &n);
+
+    if (!declare_fields(f, type_user_id(io->type), fields, n))
+        return ST_OK;
+    return record_make(fields, n, f->host->env, f->scratch, io, err);
+}
+
 enum status frame_convert(struct pl_frame *f, const struct named_type *to, struct datum *io,
                           struct err *err)
 {
     struct conversion c = {f->host->env, f->scratch, to, io, err};
     enum status st = ST_OK;
 
+    if (to->type == TYPE_RECORD && !io->null && type_is_composite(io->type))
+        TRY(make_anonymous(f, io, err));
     if (io->null)
         io->type = to->type;
     else if (io->type != to->type || to->typmod >= 0)
@@ -215,6 +248,8 @@ static enum status fields_of_type(struct pl_frame *f, unsigned slot, struct reco
                        "the row type of variable \"%s\" has been dropped",
                        f->program->variables[slot]->name);
     *out = row_type_fields(relation, f->scratch, out_n);
+    if (f->slots[slot].type.base.type == TYPE_RECORD)
+        (void)declare_fields(f, relation->id, *out, *out_n);
     return ST_OK;
 }
 
@@ -283,67 +318,6 @@ static enum status check_query_row(struct pl_frame *f, unsigned slot,
     return st;
 }
 
-/* Makes a variable of the type record keep the domains and collations of a query's columns. */
-static void declare_fields(struct pl_frame *f, struct pl_slot *slot,
-                           const struct record_field *from, size_t n)
-{
-    struct type_decl *decls = NULL;
-
-    for (size_t i = 0; i < n; i++) {
-        if (from[i].decl.domain == 0 && from[i].decl.collation == COLLATION_NONE)
-            continue;
-        if (decls == NULL)
-            decls = arena_zalloc(f->values_mem, n * sizeof *decls);
-        decls[i] = from[i].decl;
-    }
-    slot->fields = decls;
-    slot->n_fields = n;
-}
-
-static uint64_t hash_declarations(const struct pl_slot *slot)
-{
-    uint64_t hash = 0;
-
-    for (size_t i = 0; slot->fields != NULL && i < slot->n_fields; i++)
-        hash = (hash * 1000003 + slot->fields[i].domain) * 1000003 + slot->fields[i].collation;
-    return hash << 1;
-}
-
-void frame_declare_fields(struct pl_frame *f, unsigned slot, const struct pl_sql *sql)
-{
-    struct pl_slot *s = &f->slots[slot];
-    struct record_iter it;
-
-    if (!has_loose_fields(s) || f->values[slot].null || s->fields != NULL)
-        return;
-    record_open(&f->values[slot], &it);
-    if (it.n != sql->fields.n) /* a recursive call has planned the expression anew */
-        return;
-    s->fields = ARENA_COPY(f->values_mem, sql->fields.items, it.n, 0);
-    s->n_fields = it.n;
-    s->signature ^= hash_declarations(s);
-}
-
-/* Like declare_fields(), for a record that has been assigned a value of a row type. */
-static void declare_as_row(struct pl_frame *f, struct pl_slot *slot, enum sql_type type)
-{
-    size_t n_columns = 0, n = 0;
-    const struct column *columns = frame_columns(f, type_user_id(type), &n_columns);
-    struct record_field *fields = arena_zalloc(f->scratch, (n_columns + 1) * sizeof *fields);
-
-    for (size_t i = 0; i < n_columns; i++) {
-        if (!columns[i].hidden)
-            fields[n++].decl = decl_of_column(&columns[i]);
-    }
-    if (f->values[slot - f->slots].null)
-        return;
-    (void)record_fields(&f->values[slot - f->slots], f->scratch, &n_columns); /* only how many */
-    if (n != n_columns) /* the type has changed since the value was made */
-        return;
-    declare_fields(f, slot, fields, n);
-    slot->signature ^= hash_declarations(slot);
-}
-
 /* Checks the target's field, or else all that are not NULL, against the domains of the row
  * type. A NULL in a whole row may come from an outer join, which no domain forbids. */
 static enum status check_fields(struct pl_frame *f, struct pl_target target,
@@ -373,8 +347,6 @@ static enum status assign_field(struct pl_frame *f, struct pl_target target, str
 {
     const char *name = f->program->variables[target.slot]->name;
     struct datum record = f->values[target.slot];
-    struct pl_slot *slot = &f->slots[target.slot];
-    const struct type_decl *fields;
     struct record_place place;
     enum status st = ST_OK;
 
@@ -390,15 +362,12 @@ static enum status assign_field(struct pl_frame *f, struct pl_target target, str
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                        "record \"%s\" has no field \"%s\"", name, target.field);
     TRY(set_field(f, &place.field, value, err));
-    if (slot->fields != NULL && slot->fields[place.number].domain != 0 &&
-        !domain_is_unvalidated(f->host->catalog(f->host->arg), slot->fields[place.number].domain))
-        TRY(frame_check_field(f, slot->fields[place.number], &place.field.value, err));
+    if (place.field.decl.domain != 0 && has_loose_fields(&f->slots[target.slot]) &&
+        !domain_is_unvalidated(f->host->catalog(f->host->arg), place.field.decl.domain))
+        TRY(frame_check_field(f, place.field.decl, &place.field.value, err));
     TRY(record_replace_field(&record, &place, f->host->env, f->scratch, &record, err));
     TRY(check_fields(f, target, &record, err));
-    fields = slot->fields;
     TRY(frame_store(f, target.slot, &record, err));
-    slot->fields = fields;
-    slot->signature ^= hash_declarations(slot);
 out:
     return st;
 }
@@ -430,10 +399,8 @@ enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *v
 {
     enum status st = store_value(f, slot, value, err);
 
-    if (st == ST_OK && has_loose_fields(&f->slots[slot])) {
+    if (st == ST_OK && has_loose_fields(&f->slots[slot]))
         f->slots[slot].signature = hash_fields(&f->values[slot], f->scratch);
-        f->slots[slot].fields = NULL;
-    }
     return st;
 }
 
@@ -442,7 +409,6 @@ enum status frame_assign(struct pl_frame *f, struct pl_target target, struct dat
 {
     const struct pl_variable *v = f->program->variables[target.slot];
     const struct pl_type *type = &f->slots[target.slot].type;
-    enum sql_type given = value.type;
     enum status st = ST_OK;
 
     if (target.field != NULL)
@@ -469,8 +435,6 @@ enum status frame_assign(struct pl_frame *f, struct pl_target target, struct dat
         TRY(check_fields(f, target, &value, err));
     }
     TRY(frame_store(f, target.slot, &value, err));
-    if (type_is_composite(given) && has_loose_fields(&f->slots[target.slot]))
-        declare_as_row(f, &f->slots[target.slot], given);
 out:
     return st;
 }
@@ -499,9 +463,8 @@ static enum status assign_record(struct pl_frame *f, unsigned slot,
     }
     TRY(record_make(fields, n, f->host->env, f->scratch, &record, err));
     TRY(store_value(f, slot, &record, err));
-    declare_fields(f, &f->slots[slot], columns, n);
     /* As hash_fields() has it, without decoding the record. */
-    f->slots[slot].signature = (hash | 1) ^ hash_declarations(&f->slots[slot]);
+    f->slots[slot].signature = hash | 1;
 out:
     return st;
 }
@@ -531,11 +494,8 @@ void frame_compact(struct pl_frame *f)
         return;
     }
     fresh = run_pool_take(f->host->pool);
-    for (size_t i = 0; i < f->program->n_variables; i++) {
+    for (size_t i = 0; i < f->program->n_variables; i++)
         f->values[i] = datum_copy(&f->values[i], fresh);
-        if (f->slots[i].fields != NULL)
-            f->slots[i].fields = ARENA_COPY(fresh, f->slots[i].fields, f->slots[i].n_fields, 0);
-    }
     run_pool_give(f->host->pool, f->values_mem);
     f->values_mem = f->offsets.mem = fresh;
     f->offsets.n = 0;

@@ -6,6 +6,7 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/func/func.h"
+#include "sql/session/resend_protocol.h"
 #include "sql/session/session_int.h"
 
 #define PARAMETER  "meridian_hidden_writes"
@@ -148,7 +149,7 @@ void hidden_writes_report(struct session *s, const struct sql_sink *sink)
     }
 }
 
-void hidden_writes_announce(struct session *s)
+enum status hidden_writes_announce(struct session *s, const struct stmt *stmt, struct err *err)
 {
     const struct hidden_writes *h = &s->state_report.hidden_writes;
     const struct sql_sink *sink = s->sink;
@@ -156,9 +157,17 @@ void hidden_writes_announce(struct session *s)
     if (s->state != SESSION_IDLE || s->routines.frame != NULL || h->is_behind || h->may_have_more ||
         h->catalog == s->who.by->from || sink == NULL || sink->parameter == NULL ||
         sink->flush == NULL)
-        return;
-    if (send_current(s, s->who.by, sink))
+        return ST_OK;
+    if (!send_current(s, s->who.by, sink))
+        return ST_OK;
+    /* In the other cases the text shows the driver that it may commit. */
+    if (!h->client_resends || stmt->kind != STMT_SELECT || s->batch.kept) {
         sink->flush(sink->arg);
+        return ST_OK;
+    }
+    (void)err_set(err, ST_REJECT, RESEND_SQLSTATE,
+                  "the objects through which a query can write have changed");
+    return err_hint(err, "Send the statement again.");
 }
 
 void hidden_writes_note_change(struct session *s, const struct stmt *schema_change)

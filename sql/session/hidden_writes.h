@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/status.h"
 
 struct session;
 struct sql_sink;
@@ -25,8 +26,9 @@ struct stmt;
 struct hidden_writes {
     int64_t catalog; /* catalog.from of what `sent` describes */
     struct buf sent;
-    bool is_behind;     /* the session's catalog may lack its own last schema change */
-    bool may_have_more; /* and such a change may have added a name */
+    bool is_behind;      /* the session's catalog may lack its own last schema change */
+    bool may_have_more;  /* and such a change may have added a name */
+    bool client_resends; /* see resend_protocol.h */
 };
 
 /* Call it before the first ReadyForQuery, when the session has no catalog yet. */
@@ -34,8 +36,10 @@ void hidden_writes_greet(struct session *s, const struct sql_sink *sink);
 /* Call it before ReadyForQuery outside a transaction, if the catalog is not the one described. */
 void hidden_writes_report(struct session *s, const struct sql_sink *sink);
 /* Call it before a statement runs that calls a function which may write. If another session has
- * added names since the last report, they are sent at once. */
-void hidden_writes_announce(struct session *s);
+ * added names since the last report, they are sent at once, and a query is refused if its client
+ * will send it again. */
+enum status hidden_writes_announce(struct session *s, const struct stmt *stmt,
+                                   struct err *err) MRD_CHECKED;
 void hidden_writes_note_change(struct session *s, const struct stmt *schema_change);
 
 #endif

@@ -1,7 +1,6 @@
 /* Refuses a routine's schema changes that would break a statement that is calling it (L3). */
 #include "sql/bind/bind_access.h"
 #include "sql/catalog/compatible.h"
-#include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/parse/stmt_kinds.h"
@@ -152,13 +151,14 @@ static void note_changes(const struct run *r, struct table_change *change)
     const struct bound *b = run_options_of(r)->bound;
     const struct dml *d = b->dml;
     bool only_inserts = !b->with_writes && (d == NULL || dml_only_inserts(d));
+    bool has_finished = run_is_settled(r) || triggers_are_firing(r);
 
     change->then = run_options_of(r)->catalog;
-    change->ignores_references = only_inserts || run_is_settled(r);
+    change->ignores_references = only_inserts || has_finished;
     bind_each_access(b, note_with_partitions, change);
     bind_each_temp_table(b, note_lost_rows, change);
     run_each_triggered(r, note_version, change);
-    if (run_is_settled(r) || (!b->with_writes && (d == NULL || !d->foreign)))
+    if (has_finished || (!b->with_writes && (d == NULL || !d->foreign)))
         return;
     if (only_inserts) {
         note_referenced(change, catalog_object_by_id(change->then, d->table->id));
@@ -177,41 +177,37 @@ static bool has_linked_temp_table(const struct catalog *c)
     return false;
 }
 
-/* Returns whether the statement leaves every table with foreign keys as it is. */
-static bool spares_linked_tables(const struct session *s, const struct stmt *stmt)
+enum status session_follow_trigger(struct session *s, struct run *caller, struct err *err)
 {
-    struct stmt_subjects subjects = stmt_subjects(stmt);
-
-    if (stmt->kind == STMT_CREATE_TABLE_AS || stmt->kind == STMT_CREATE_VIEW ||
-        stmt->kind == STMT_COMMENT)
-        return true;
-    if (stmt->kind != STMT_TRUNCATE &&
-        (stmt->kind != STMT_DROP || stmt->drop->drop != DROP_TABLE || stmt->drop->cascade))
-        return false;
-    for (size_t i = 0; i < subjects.n; i++) {
-        const struct object *o = names_find(s->catalog, s->env.path, &subjects.names[i]);
-        const struct table *t = o != NULL ? o->table : NULL;
-
-        if (t != NULL && (is_linked(t) || t->partitioning != NULL || t->partition_of != 0))
-            return false;
-    }
-    return true;
+    /* What only other sessions have changed is left to the end of the statement. */
+    if (s->committed == NULL || !triggers_precede_events(caller))
+        return ST_OK;
+    if (!s->shared_change && !has_linked_temp_table(s->catalog) &&
+        !has_linked_temp_table(run_options_of(caller)->catalog))
+        return ST_OK;
+    if (s->catch_up.pending) /* rows that the statement has written do not fit the catalog yet */
+        return err_set(
+            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: the schema has changed since the statement began");
+    s->run_from = s->catalog->from; /* deferred checks may keep its descriptors */
+    triggers_follow_schema(caller, s->catalog);
+    return ST_OK;
 }
 
-enum status session_settle_callers(struct session *s, const struct stmt *stmt, struct err *err)
+static enum status check_pending_events(struct session *s, const struct stmt *by, struct err *err)
 {
-    const struct run *caller = session_routine_caller(s);
-    bool is_temp;
+    struct table_change change = {.now = s->catalog, .ignores_references = true};
     enum status st = ST_OK;
 
-    if (caller == NULL)
+    for (const struct run *r = session_routine_caller(s); r != NULL; r = run_caller(r))
+        TRY(triggers_each_pending_table(r, note_version, &change, err));
+    if (change.changed == NULL)
         return ST_OK;
-    TRY(session_catalog(s, err));
-    if (spares_linked_tables(s, stmt))
-        return ST_OK;
-    TRY(session_is_temp(s, stmt, &is_temp, err));
-    if (!is_temp || has_linked_temp_table(s->catalog))
-        TRY(triggers_settle_callers(caller, err));
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                  "cannot %s \"%s\" because it has pending trigger events",
+                  by->kind == STMT_TRUNCATE ? "TRUNCATE" : stmt_tag(by), change.changed->name);
+    st = err_hint(err, "Foreign key checks or actions for its rows have yet to run. Use a "
+                       "separate statement.");
 out:
     return st;
 }
@@ -223,7 +219,7 @@ enum status session_check_callers(struct session *s, const struct stmt *by, stru
     for (const struct run *r = session_routine_caller(s); r != NULL; r = run_caller(r))
         note_changes(r, &change);
     if (change.changed == NULL)
-        return ST_OK;
+        return check_pending_events(s, by, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
                   "cannot %s \"%s\" because it is being used by active queries in this session",
                   by->kind == STMT_TRUNCATE ? "TRUNCATE" : stmt_tag(by), change.changed->name);

@@ -55,9 +55,9 @@ void session_undo_attempt(struct session *s);
 
 /* Returns the statement that has called the innermost running routine, or NULL. */
 const struct run *session_routine_caller(const struct session *s);
-/* Before a schema change that may concern them, runs the foreign key checks and actions of the
- * statements that wait for an AFTER trigger. Otherwise those keep their turns (G3). */
-enum status session_settle_callers(struct session *s, const struct stmt *stmt,
+/* After a trigger that has replaced the catalog: the foreign key checks and actions of its
+ * statement go on under the new one (G3). */
+enum status session_follow_trigger(struct session *s, struct run *caller,
                                    struct err *err) MRD_CHECKED;
 /* 55006 if a schema change has altered a table that a calling statement uses (L3). */
 enum status session_check_callers(struct session *s, const struct stmt *by,

@@ -7,11 +7,13 @@
 #include "base/clock.h"
 #include "base/err_text.h"
 #include "base/rng.h"
+#include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/replication/command.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/func/func_ctid.h"
+#include "sql/session/resend_protocol.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -214,6 +216,7 @@ void session_close(struct session *s)
     s->db->hooks->close(s);
     session_state_report_fini(&s->state_report);
     txn_local_free(s->local);
+    temp_fields_free(s->temp_fields);
     wants_clear(&s->wants);
     free(s->on_commit);
     free(s->used);
@@ -425,6 +428,7 @@ static enum status run_all(struct session *s, const struct stmt_list *list,
             sink->complete(sink->arg, tag);
     }
     if (list->n == 0) {
+        s->state_report.hidden_writes.client_resends |= strcmp(s->text, RESEND_OFFER) == 0;
         TRY(session_end_batch(s, err));
         if (sink->empty != NULL)
             sink->empty(sink->arg);

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "sql/bind/kept.h"
+#include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/pending_changes.h"
 #include "sql/ddl/ddl_busy.h"
@@ -310,7 +311,9 @@ enum status session_own_catalog(struct session *s, struct err *err)
     else
         shared = catalog_ref(s->catalog);
     if (s->local != NULL) {
-        st = catalog_with_temp(shared, s->local, -++s->n_own_catalogs, &own, err);
+        st = catalog_with_checked_temp(shared, s->local,
+                                       (struct temp_check){.known = s->temp_fields},
+                                       -++s->n_own_catalogs, &own, err);
         catalog_unref(shared);
         TRY(st);
         shared = own;
@@ -533,7 +536,6 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     env.busy_table = &busy_table;
     arena_init(&rows.mem, s->pool.budget);
     session_thin_catalogs(s);
-    TRY(session_settle_callers(s, stmt, err));
     TRY(session_catalog(s, err)); /* says who runs it */
     TRY(check_writable(s, stmt, err));
     TRY(session_check_building(s, stmt, err));

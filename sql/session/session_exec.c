@@ -259,7 +259,7 @@ static inline enum status plan_and_lock(struct session *s, struct prepared *p, t
     if (s->mode != TXN_READ_WRITE)
         return ST_OK;
     if (p->bound.calls_write)
-        hidden_writes_announce(s);
+        TRY(hidden_writes_announce(s, p->stmt, err));
     TRY(session_use_tables(s, p, out_stale, err));
 out:
     return st;

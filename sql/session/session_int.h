@@ -267,7 +267,8 @@ struct session {
 
     /* Temporary objects and their rows; NULL: there never was one. */
     struct txn_local *local;
-    enum text_rules temp_rules; /* under which the rows in `local` are stored */
+    enum text_rules temp_rules;      /* under which the rows in `local` are stored */
+    struct temp_fields *temp_fields; /* made with the first `local` */
     uint32_t next_temp_id;
     bool temp_changed;       /* since the catalog that holds outside transactions was made */
     bool shared_change;      /* the open transaction has changed the schema of the cluster */

@@ -222,7 +222,9 @@ out:
 static enum status show_temp(struct session *s, struct err *err)
 {
     struct catalog *own;
-    enum status st = catalog_with_temp(s->catalog, s->local, -++s->n_own_catalogs, &own, err);
+    enum status st = catalog_with_checked_temp(s->catalog, s->local,
+                                               (struct temp_check){.known = s->temp_fields},
+                                               -++s->n_own_catalogs, &own, err);
 
     if (st != ST_OK)
         return st;
@@ -244,8 +246,10 @@ static enum status open_store(struct session *s, struct err *err)
     buf_fini(&key);
     s->local = txn_local_new(first, s->pool.budget / BUDGET_SHARE);
     s->temp_rules = text_rules_now();
-    if (s->next_temp_id == 0)
+    if (s->next_temp_id == 0) {
         s->next_temp_id = CATALOG_TEMP + 1;
+        s->temp_fields = temp_fields_new();
+    }
     txn_use_local(s->txn, s->local);
     return show_temp(s, err);
 }

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/err_text.h"
 #include "sql/bind/stored_values.h"
+#include "sql/catalog/lost_temp.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_text_rules.h"
@@ -86,10 +87,11 @@ static enum status check_temp_tables(struct session *s, const struct catalog *ne
 enum status session_add_temp(struct session *s, struct catalog *newer, struct catalog **out,
                              struct err *err)
 {
+    const struct temp_check check = {s->temp_fields, .is_clean = s->txn == NULL || !s->touched};
     struct catalog *both = NULL;
     enum status st;
 
-    TRY(catalog_with_temp(newer, s->local, -++s->n_own_catalogs, &both, err));
+    TRY(catalog_with_checked_temp(newer, s->local, check, -++s->n_own_catalogs, &both, err));
     TRY(check_temp_tables(s, both, err));
     *out = catalog_ref(both);
 out:

@@ -30,6 +30,7 @@ enum status session_fire_trigger(void *session, const struct trigger_call *call,
     struct session *s = session;
     const struct object *function =
         catalog_object_by_id(call->catalog, call->trigger->trigger->function);
+    const struct catalog *before = s->catalog;
     struct routine_frame frame, as_role = {0};
     struct arena *mem;
     enum status st;
@@ -49,6 +50,8 @@ enum status session_fire_trigger(void *session, const struct trigger_call *call,
         st = pl_call_trigger(routine_cache(s), function, call, err);
     routine_leave(s, st);
     s->env.trigger_depth--;
+    if (st == ST_OK && s->catalog != before && call->caller != NULL)
+        st = session_follow_trigger(s, call->caller, err);
     if (as_role.changed_role)
         routine_resume_role(s, &as_role);
     if (mem != NULL)

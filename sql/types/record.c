@@ -16,7 +16,7 @@ enum {
     DEPTH_AT = 1,
     SMALL_RECORD_BYTES = 1024, /* such a record is encoded on the stack */
     /* Exceeds the four varints of a field, a fixed-size value and what buf_reserve() asks for. */
-    FIELD_OVERHEAD_MAX = 48
+    FIELD_OVERHEAD_MAX = 58
 };
 
 /* How many records and arrays lie inside each other in this value. */
@@ -69,6 +69,24 @@ static enum status check_size(size_t len, unsigned depth, const struct func_env 
     return st == ST_OK && env != NULL ? limit_length(env, (uint64_t)len << depth, err) : st;
 }
 
+/* The declaration is in the upper halves of the two numbers, which are 0 in a stored value. */
+static inline void put_type(struct buf *out, const struct record_field *f)
+{
+    uint64_t flags = (uint64_t)f->decl.collation << 1 | f->decl.domain_items;
+
+    buf_put_varint(out, (uint64_t)f->decl.domain << 32 | type_oid(f->value.type));
+    buf_put_varint(out, flags << 32 | ((uint32_t)f->typmod + 1));
+}
+
+static inline void take_type(uint64_t type, uint64_t typmod, struct record_field *out)
+{
+    out->value = (struct datum){.type = type_by_oid((uint32_t)type)};
+    out->typmod = (int32_t)((uint32_t)typmod - 1);
+    out->decl = (struct type_decl){.domain = (uint32_t)(type >> 32),
+                                   .collation = (uint32_t)(typmod >> 33),
+                                   .domain_items = (typmod >> 32 & 1) != 0};
+}
+
 enum status record_make(const struct record_field *fields, size_t n, const struct func_env *env,
                         struct arena *mem, struct datum *out, struct err *err)
 {
@@ -94,8 +112,7 @@ enum status record_make(const struct record_field *fields, size_t n, const struc
     buf_put_varint(&made, n);
     for (size_t i = 0; i < n; i++) {
         buf_put_bytes(&made, fields[i].name);
-        buf_put_varint(&made, type_oid(fields[i].value.type));
-        buf_put_varint(&made, (uint32_t)fields[i].typmod + 1);
+        put_type(&made, &fields[i]);
         array_put(&made, &fields[i].value);
         if (env != NULL && made.ptr != small)
             TRY(limit_value(env, mem, made.len, err));
@@ -118,14 +135,15 @@ void record_open(const struct datum *record, struct record_iter *out)
 
 bool record_next(struct record_iter *it, struct arena *mem, struct record_field *out)
 {
+    uint64_t type;
     bool good;
 
     if (it->at == it->n)
         return false;
     it->at++;
     out->name = rd_bytes(&it->rest);
-    out->value = (struct datum){.type = type_by_oid((uint32_t)rd_varint(&it->rest))};
-    out->typmod = (int32_t)((uint32_t)rd_varint(&it->rest) - 1);
+    type = rd_varint(&it->rest);
+    take_type(type, rd_varint(&it->rest), out);
     good = array_take(&it->rest, mem, &out->value);
     ASSERT(good);
     return true;
@@ -163,17 +181,19 @@ bool record_find_field(const struct datum *record, struct bytes name, struct rec
 
     for (record_open(record, &it); it.at < it.n; it.at++) {
         struct bytes own = rd_bytes(&it.rest);
-        uint32_t oid = (uint32_t)rd_varint(&it.rest), typmod = (uint32_t)rd_varint(&it.rest);
+        uint64_t type = rd_varint(&it.rest), typmod = rd_varint(&it.rest);
         const uint8_t *value = it.rest.ptr;
 
         skip_value(&it);
         if (!bytes_eq(own, name))
             continue;
-        *out = (struct record_place){
-            .field = {own, (int32_t)(typmod - 1), datum_null(type_by_oid(oid))},
-            .number = it.at,
-            .before = bytes_of(record->s.ptr, (size_t)(value - record->s.ptr)),
-            .after = bytes_of(it.rest.ptr, rd_left(&it.rest))};
+        *out = (struct record_place){.field.name = own,
+                                     .number = it.at,
+                                     .before =
+                                         bytes_of(record->s.ptr, (size_t)(value - record->s.ptr)),
+                                     .after = bytes_of(it.rest.ptr, rd_left(&it.rest))};
+        take_type(type, typmod, &out->field);
+        out->field.value.null = true;
         return true;
     }
     return false;

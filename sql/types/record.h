@@ -2,7 +2,8 @@
  * record.h - a row as one value: ROW(a, b), a relation's name in an expression, the result of a function with several columns.
  *
  * A record describes itself: its bytes are a format, how deeply it is nested, and each field with its name, type and value. Only
- * values of composite types (composite.h) are stored. Pure functions; no threads.
+ * values of composite types (composite.h) are stored. An anonymous record also has the domain and
+ * the collation of each field, which a composite value leaves to its type. Pure functions; no threads.
  */
 #ifndef MRD_SQL_RECORD_H
 #define MRD_SQL_RECORD_H
@@ -18,7 +19,7 @@ struct record_field {
     struct bytes name;
     int32_t typmod;
     struct datum value;    /* has its type even if it is NULL */
-    struct type_decl decl; /* of a query's column; a record does not keep it */
+    struct type_decl decl; /* a record keeps its domain and its collation */
 };
 
 struct record_iter {
@@ -49,7 +50,7 @@ bool record_find_field(const struct datum *record, struct bytes name, struct rec
 enum status record_replace_field(const struct datum *record, const struct record_place *place,
                                  const struct func_env *env, struct arena *mem, struct datum *out,
                                  struct err *err) MRD_CHECKED;
-/* Returns whether two records have fields of the same names, types and typmods. */
+/* Returns whether two records have fields of the same names, types, typmods and declarations. */
 bool record_same_shape(const struct datum *a, const struct datum *b);
 /* All fields at once, in mem. */
 struct record_field *record_fields(const struct datum *record, struct arena *mem, size_t *out_n);

@@ -81,6 +81,7 @@ struct mrd_conn {
     bool has_left_txn; /* a COMMIT, or a statement outside a transaction, since this was cleared */
     bool result_changed; /* the last 0A000 was about a prepared statement's result type */
     bool deallocated;    /* the session has dropped all prepared statements */
+    bool has_offered;    /* to send queries again: see conn_guard_query() */
     bool ended;          /* the server has said that it ends the connection */
     int64_t after_ns;    /* mrd_read_after; 0 none */
     int64_t settled_ns;  /* timestamp of the last commit that had to be asked for; 0 none */
@@ -177,6 +178,11 @@ MRD_HIDDEN PGresult *conn_await_answer(struct mrd_conn *c, bool *io_is_frozen);
 
 /* lost_answer.c */
 MRD_HIDDEN bool conn_may_commit(const struct mrd_conn *c, const char *sql);
+/* Call it before the text is sent. If it looks like a query that cannot commit, makes sure that the
+ * server refuses it rather than write through a name that it has not reported yet. */
+MRD_HIDDEN enum mrd_status conn_guard_query(struct mrd_conn *c, const char *sql);
+/* Returns whether the last error is that refusal. */
+MRD_HIDDEN bool conn_must_resend(const struct mrd_conn *c);
 /* Turns the last error into MRD_UNKNOWN (08007). */
 MRD_HIDDEN enum mrd_status conn_in_doubt(struct mrd_conn *c);
 /* The text was sent, and ended with st. Returns MRD_UNKNOWN for MRD_LOST if it may have committed. */

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "connect_failure.h"
+#include "sql/session/resend_protocol.h"
 
 #define QUOTE(x)   #x
 #define TEXT_OF(x) QUOTE(x)
@@ -39,7 +40,7 @@ void error_from_result(struct mrd_error *e, const PGresult *res)
 
 static enum mrd_status classify(const char *sqlstate)
 {
-    static const char *const again[] = {"40001", "40P01", "57P03"};
+    static const char *const again[] = {"40001", "40P01", "57P03", RESEND_SQLSTATE};
     static const char *const unknown[] = {"40003", "08007"};
     static const char *const lost[] = {"57P01", "57P02"}; /* the node stops */
 
@@ -239,7 +240,7 @@ static PGconn *dial(const struct mrd_conn *c)
 static enum mrd_status attach(struct mrd_conn *c)
 {
     c->generation++;
-    c->was_in_txn = c->ended = false;
+    c->was_in_txn = c->ended = c->has_offered = false;
     c->pipeline = (struct pipeline){0};
     if (c->pg == NULL || PQstatus(c->pg) != CONNECTION_OK) {
         c->error = (struct mrd_error){.status = MRD_LOST};

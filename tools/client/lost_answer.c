@@ -3,11 +3,13 @@
  *
  * Inside a transaction, it takes a statement that ends the transaction. Outside one, every
  * statement counts, except a query that calls no function of a user's and has none of the names
- * through which the server says that a query can write (sql/session/hidden_writes.h).
+ * through which the server says that a query can write (sql/session/hidden_writes.h). It
+ * refuses one that would write through another name (sql/session/resend_protocol.h).
  */
 #include <stdio.h>
 
 #include "client_int.h"
+#include "sql/session/resend_protocol.h"
 #include "sql_words.h"
 
 static const char *skip_quoted(const char *p, bool has_escapes)
@@ -103,7 +105,8 @@ static bool may_write(const char *token, const char *writers)
            (is_name && *next_token(token) == '(' && !is_one_of(token, harmless));
 }
 
-bool conn_may_commit(const struct mrd_conn *c, const char *sql)
+/* If it may not, sets *out_has_query when that rests on the server's list of names. */
+static bool may_commit(const struct mrd_conn *c, const char *sql, bool *out_has_query)
 {
     static const char *const commits[] = {"commit", "end", NULL}, *const to[] = {"to", NULL};
     static const char *const begins[] = {"begin", "start", NULL};
@@ -111,7 +114,9 @@ bool conn_may_commit(const struct mrd_conn *c, const char *sql)
     static const char *const queries[] = {"select", "with", "table", "values", NULL};
     static const char *const local[] = {"set", "reset", "show", "deallocate", NULL};
     const char *writers = PQparameterStatus(c->pg, "meridian_hidden_writes");
+    static const char *const lasting[] = {"rollback", "abort", "deallocate", NULL};
     bool has_written = false, in_txn = c->was_in_txn;
+    bool is_repeatable = true; /* otherwise the server does not refuse the text */
 
     for (const char *p = skip_blanks_and_comments(sql); *p != '\0';) {
         const char *first = p;
@@ -123,14 +128,40 @@ bool conn_may_commit(const struct mrd_conn *c, const char *sql)
         }
         if (is_one_of(first, commits))
             return true;
-        if (is_one_of(first, begins) || is_one_of(first, undoes))
+        if (is_one_of(first, begins) || is_one_of(first, undoes)) {
             in_txn = is_one_of(first, begins) || (in_txn && has_to);
-        else if (!in_txn && p > first && !is_one_of(first, local))
-            has_written |= writes;
+        } else if (!in_txn && p > first && !is_one_of(first, local)) {
+            has_written |= writes || !is_repeatable;
+            *out_has_query = true;
+        }
+        is_repeatable &= !is_one_of(first, lasting);
         if (*p == ';')
             p = next_token(p);
     }
     return has_written;
+}
+
+bool conn_may_commit(const struct mrd_conn *c, const char *sql)
+{
+    return may_commit(c, sql, &(bool){false});
+}
+
+enum mrd_status conn_guard_query(struct mrd_conn *c, const char *sql)
+{
+    bool has_query = false;
+    enum mrd_status st;
+
+    if (c->has_offered || c->was_in_txn || !c->session.reported || may_commit(c, sql, &has_query) ||
+        !has_query)
+        return MRD_OK;
+    st = PQsendQuery(c->pg, RESEND_OFFER) == 1 ? rows_drain(c, NULL) : conn_failed(c, NULL);
+    c->has_offered = st == MRD_OK;
+    return st;
+}
+
+bool conn_must_resend(const struct mrd_conn *c)
+{
+    return strcmp(c->error.sqlstate, RESEND_SQLSTATE) == 0;
 }
 
 enum mrd_status conn_in_doubt(struct mrd_conn *c)

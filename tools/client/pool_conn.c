@@ -145,7 +145,8 @@ static bool has_changed_session(const struct mrd_conn *c, const struct mrd_rows 
 
 bool pool_conn_is_outdated(const struct pool_conn *pc)
 {
-    return strcmp(pc->conn->error.sqlstate, "0A000") == 0 && pc->conn->result_changed;
+    return (strcmp(pc->conn->error.sqlstate, "0A000") == 0 && pc->conn->result_changed) ||
+           conn_must_resend(pc->conn);
 }
 
 bool pool_conn_is_cut_off(const struct pool_conn *pc)

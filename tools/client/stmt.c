@@ -10,9 +10,16 @@ static enum mrd_status sent(struct mrd_conn *c, int ok)
     return ok == 1 ? MRD_OK : conn_failed(c, NULL);
 }
 
-static enum mrd_status send_text(struct mrd_conn *c, const char *sql)
+static enum mrd_status get_ready(struct mrd_conn *c, const char *sql)
 {
     enum mrd_status st = conn_ready(c);
+
+    return st == MRD_OK ? conn_guard_query(c, sql) : st;
+}
+
+static enum mrd_status send_text(struct mrd_conn *c, const char *sql)
+{
+    enum mrd_status st = get_ready(c, sql);
 
     if (st != MRD_OK)
         return st;
@@ -24,7 +31,7 @@ static enum mrd_status send_values(struct mrd_conn *c, const char *sql,
                                    const struct mrd_value *values, size_t n)
 {
     struct params p;
-    enum mrd_status st = conn_ready(c);
+    enum mrd_status st = get_ready(c, sql);
 
     if (st == MRD_OK)
         st = params_init(&p, c, values, n);
@@ -52,7 +59,7 @@ static enum mrd_status send_stmt(struct mrd_stmt *s, const struct mrd_value *val
 {
     struct mrd_conn *c = s->conn;
     struct params p;
-    enum mrd_status st = conn_ready(c);
+    enum mrd_status st = get_ready(c, s->sql);
 
     if (st == MRD_OK && s->generation != c->generation)
         st = tell(s);
@@ -88,6 +95,14 @@ static enum mrd_status send_order(const struct order *o)
     return o->plain ? send_text(o->c, o->sql) : send_values(o->c, o->sql, o->values, o->n);
 }
 
+static bool is_sent_again(const struct mrd_conn *c, enum mrd_status st, int n_tried)
+{
+    enum { RESENDS_MAX = 10 }; /* each needs another schema change */
+
+    return conn_was_refused(c, st, n_tried) ||
+           (st == MRD_RETRY && !c->was_in_txn && conn_must_resend(c) && n_tried < RESENDS_MAX);
+}
+
 static enum mrd_status run(const struct order *o, int64_t *affected)
 {
     enum mrd_status st;
@@ -97,7 +112,7 @@ static enum mrd_status run(const struct order *o, int64_t *affected)
         st = send_order(o);
         if (st == MRD_OK)
             st = conn_judge_loss(o->c, rows_drain(o->c, affected), text_of(o));
-    } while (conn_was_refused(o->c, st, n++));
+    } while (is_sent_again(o->c, st, n++));
     return st;
 }
 
@@ -110,7 +125,7 @@ static enum mrd_status query(const struct order *o, enum fetch how, struct mrd_r
         st = send_order(o);
         if (st == MRD_OK)
             st = conn_judge_loss(o->c, rows_open(o->c, how, out), text_of(o));
-    } while (conn_was_refused(o->c, st, n++));
+    } while (is_sent_again(o->c, st, n++));
     o->c->rest_may_commit = st == MRD_OK &&
                             (how == FETCH_STREAM || (o->plain && strchr(o->sql, ';') != NULL)) &&
                             conn_may_commit(o->c, text_of(o));

@@ -110,3 +110,82 @@ delete from p;
 select what from log order by n;
 drop table c, p, scratch, log cascade;
 drop function work;
+
+-- They also keep them if it changes the tables at the other end, and then follow the new schema.
+create table log (n serial, what text);
+create table p (id int primary key);
+create table c (p int references p on delete cascade) partition by list (p);
+create function run() returns trigger language plpgsql as $$
+begin
+    execute format(tg_argv[0], coalesce(new.id, old.id));
+    insert into log (what) select coalesce(array_agg(p order by p)::text, 'none') from c;
+    return null;
+end $$;
+create trigger t after insert on p for each row
+    execute function run('create table c%1$s partition of c for values in (%1$s); insert into c values (%1$s)');
+insert into p select generate_series(1, 9);
+drop trigger t on p;
+create trigger t after delete on p for each row
+    execute function run('alter table c detach partition c%1$s; drop table c%1$s; create table d%1$s (p int references p)');
+delete from p where id < 4;
+create or replace trigger t after delete on p for each row
+    execute function run('alter table c add x%1$s int default 1; create index on c (x%1$s)');
+delete from p where id < 6;
+select p from c where x4 = 1 order by p;
+-- The action of key 7 finds the row in a new partition.
+create or replace trigger t after delete on p for each row when (old.id = 6)
+    execute function run('drop table c7; insert into p values (7); create table c77 partition of c for values in (7); insert into c values (7)');
+delete from p where id < 8;
+select p from c order by p;
+-- The action of key 9 has pending events of its own.
+alter table c add unique (p);
+create table g (p int references c (p) on delete cascade);
+create or replace trigger t after delete on p for each row execute function run('truncate c, g');
+delete from p where id = 9;
+drop trigger t on p;
+-- A check finds a parent in a partition that an earlier trigger has made.
+create table e (id int references c (p));
+create trigger "A" after insert on e for each row
+    execute function run('insert into p values (%1$s); create table c%1$s partition of c for values in (%1$s); insert into c values (%1$s)');
+insert into e values (20), (21);
+select what from log order by n;
+drop table e, g, c, d1, d2, d3, p, log;
+drop function run;
+
+-- Changes of the constraint and of the child's rows, one that is undone, and deferred checks.
+create table p (id int primary key);
+create table c (id int primary key, p int references p on update cascade on delete set null);
+create table d (p int references p deferrable initially deferred);
+insert into p select generate_series(1, 8);
+insert into c select id, id from p;
+create function run() returns trigger language plpgsql as $$
+begin
+    execute tg_argv[0];
+    assert tg_nargs = 1;
+    return null;
+exception when assert_failure then
+    return null;
+end $$;
+create trigger t after update on p for each row when (old.id = 1)
+    execute function run('alter table c alter id type bigint using id + 100');
+update p set id = id + 10 where id < 3;
+create or replace trigger t after delete on p for each row execute function run('drop table c', 'undone');
+delete from p where id in (3, 4);
+create or replace trigger t after delete on p for each row when (old.id = 5)
+    execute function run('alter table c add n int default 7 check (n > 0)');
+begin;
+insert into d values (6);
+delete from p where id in (5, 6);
+create table later (id int primary key);
+create table later_child (id int references later deferrable initially deferred);
+insert into later_child values (1);
+insert into later values (1);
+insert into p values (6);
+commit;
+select * from c order by id;
+create or replace trigger t after delete on p for each row when (old.id = 7)
+    execute function run('truncate c');
+delete from p where id in (7, 8);
+select count(*) from c;
+drop table later_child, later, d, c, p;
+drop function run;
