@@ -56,6 +56,7 @@ struct change {
     bool cascading;                /* a drop is removing parts whose dependents it has found */
     bool defers_foreign_keys;      /* ATTACH PARTITION checks the inherited ones at its end */
     bool changed;
+    bool places;    /* it has written a placement policy */
     bool truncates; /* no row is written under the ids that it takes */
     uint64_t job;   /* that does the rest; 0: nothing is left to be done */
 };
@@ -236,6 +237,8 @@ enum status ddl_keep_history(struct change *c, const struct table *t, const char
 /* 53000: tablets with the keys of that place cannot come to be as the policy wants them. */
 enum status ddl_check_reachable(struct change *c, const struct place *p,
                                 const struct policy *policy, struct err *err) MRD_CHECKED;
+/* Returns 53400 if policies would need more than ddl_env.tablets_max tablets after the run. */
+enum status ddl_check_tablets(struct change *c, struct err *err) MRD_CHECKED;
 enum status ddl_set_placement(const struct ddl_env *env, const struct placement_stmt *s,
                               tstamp *out_ts, struct err *err) MRD_CHECKED;
 
