@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/reject.h"
 
 static void add_node(void *arg, const struct bx *e, unsigned level)
@@ -67,6 +68,33 @@ static const struct routine *callee_with_statements(struct binder *b, const stru
     return NULL;
 }
 
+static void add_calls_of(struct called *all, struct bx *e)
+{
+    (void)add_called(all, &e); /* it never stops the walk */
+}
+
+bool rules_run_statements(const struct table_rules *rules)
+{
+    struct called all = {0};
+
+    for (size_t i = 0; i < rules->n_domains; i++) {
+        for (size_t k = 0; k < rules->domains[i].domain->n; k++)
+            add_calls_of(&all, rules->domains[i].domain->items[k].cond);
+    }
+    for (size_t i = 0; i < rules->n_checks; i++)
+        add_calls_of(&all, rules->checks[i].cond);
+    for (size_t i = 0; i < rules->n_generated; i++)
+        add_calls_of(&all, rules->generated[i].value);
+    for (size_t i = 0; i < rules->n_computed; i++)
+        add_calls_of(&all, rules->computed[i].value);
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.items[i]->value == NULL)
+            return true;
+        add_calls_of(&all, all.items[i]->value);
+    }
+    return false;
+}
+
 /* The session that defines the object would compute other values than the object will have. */
 static enum status check_meaning(struct binder *b, const struct expr *e,
                                  const struct routine_use *use, const struct routine *r,
@@ -88,6 +116,15 @@ static enum status check_meaning(struct binder *b, const struct expr *e,
                          "schema and in public. Add schemas to the names in its body.");
 }
 
+/* RESTORE SCHEMA gives the schema its name last, and until then a body cannot find what it names
+ * there. The restore copies generated values, and routes no rows by their partition keys. */
+static bool awaits_schema_name(const struct binder *b, const struct routine *r)
+{
+    return r->failure != NULL &&
+           strcmp(r->failure->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
+           is_staging_name(catalog_schema_name(b->opts->catalog, r->object->schema));
+}
+
 /* An index is filled, and a generated column computed, also where no statement runs. */
 enum status check_stored_call(struct binder *b, const struct block *k, const struct expr *e,
                               const struct routine_use *use, const struct routine *r,
@@ -95,7 +132,7 @@ enum status check_stored_call(struct binder *b, const struct block *k, const str
 {
     const struct routine *callee;
 
-    if (r->func.volatility != FUNC_IMMUTABLE)
+    if (r->func.volatility != FUNC_IMMUTABLE || awaits_schema_name(b, r))
         return ST_OK;
     if (r->failure != NULL && err != NULL)
         *err = *r->failure;

@@ -22,6 +22,9 @@ struct routine_step {
 bool bind_index_runs_statements(const struct bind_options *opts, const struct table *t,
                                 const struct index *ix);
 
+/* bind_stored_call.c: returns whether any of the bound rules comes to call such a function. */
+bool rules_run_statements(const struct table_rules *rules);
+
 /* Raises shared->calls to the routine's volatility, or to that of what its body calls. */
 void routine_note_call(const struct routine *r, struct bind_shared *shared);
 

@@ -18,6 +18,7 @@
 #include "sql/services/locks/advisory.h"
 #include "sql/services/sequence_peers.h"
 #include "sql/services/session_analyze.h"
+#include "sql/session/guest_session.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -48,6 +49,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->job_env = (struct ddl_env){.space = opts->space,
                                    .cache = db->cache,
                                    .jobs = opts->jobs,
+                                   .guests = guest_sessions(db, 0),
                                    .memory = db->opts.statement_memory,
                                    .history_ns = opts->history_ns,
                                    .holds = slots_hold_source(db)};

@@ -14,6 +14,7 @@
 
 #include "sql/bind/bind.h"
 #include "sql/exec/exec_foreign.h"
+#include "sql/exec/exec_guest.h"
 #include "sql/parse/stmt_kinds.h"
 #include "sql/types/column_desc.h"
 #include "txn/admin/history_holds.h"
@@ -45,6 +46,7 @@ struct ddl_env {
     struct pending_builds *pending_builds;
     struct jobs *jobs; /* NULL: no index can be made on a table that is there */
     const struct func_env *env;
+    struct guest_factory guests;
     size_t memory;            /* budget */
     int64_t history_ns;       /* how long dropped rows may still be read AS OF */
     struct hold_source holds; /* of jobs: what else keeps dropped rows */

@@ -1,5 +1,6 @@
 #include "sql/ddl/ddl_ask.h"
 
+#include "sql/bind/routine.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
@@ -50,9 +51,48 @@ static const struct table *find_changed_table(const void *change, uint32_t id)
     return ddl_latest(c, catalog_table_by_id(c->catalog, id));
 }
 
+struct rules_source ask_source(const struct ask *a)
+{
+    return (struct rules_source){a->o.catalog, a->o.txn,
+                                 a->o.lock == TXN_LOCK_NONE ? TXN_READ_ONLY : TXN_READ_WRITE,
+                                 a->guest};
+}
+
+static enum status bind_as_owner(struct ask *a, struct err *err)
+{
+    struct bind_options opts = {.catalog = a->o.catalog, .env = &a->as_owner.env, .mem = &a->mem};
+    enum status st;
+
+    owner_env_enter(&a->as_owner);
+    st = bind_rules(&opts, &a->table, &a->rules, err);
+    owner_env_leave(&a->as_owner);
+    return st;
+}
+
+/* A job has no session, without which the body of a function may not even bind. */
+static enum status bind_with_guest(struct ask *a, struct err *err)
+{
+    struct func_env *env = &a->as_owner.env;
+    const struct guest_request request = {a->o.catalog, &a->table,
+                                          a->o.txn,     ask_source(a).mode,
+                                          env,          {env->deadline_mono_ns, env->cancel}};
+    bool has_session = env->catalog != NULL;
+    enum status bound = bind_as_owner(a, err), st = ST_OK;
+
+    if (bound == ST_OK ? !rules_run_statements(&a->rules) : has_session)
+        return bound;
+    TRY(guest_open(a->o.guests, &request, &a->guest, err));
+    if (a->guest == NULL)
+        return bound;
+    guest_serve(a->guest, env);
+    if (!has_session)
+        TRY(bind_as_owner(a, err));
+out:
+    return st;
+}
+
 enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err)
 {
-    struct bind_options opts = {.catalog = o->catalog, .env = &a->as_owner.env, .mem = &a->mem};
     const struct table *t = o->table;
     struct constraint *asked;
     bool foreign = false;
@@ -64,7 +104,7 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
     arena_init(&a->row_mem, o->memory);
     asked = arena_alloc(&a->mem, (t->n_constraints + 1) * sizeof *asked);
     a->table.constraints = asked;
-    a->table.partition_of = 0;
+    a->table.partition_of = o->partition_too ? t->partition_of : 0;
     a->table.n_constraints = a->table.n_references = 0;
     for (size_t i = 0; i < t->n_constraints; i++) {
         if (t->constraints[i].not_valid)
@@ -89,9 +129,7 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
                                   .only_foreign = true,
                                   .arg = o->arg});
     owner_env_init(&a->as_owner, o->catalog, t, o->env);
-    owner_env_enter(&a->as_owner);
-    st = bind_rules(&opts, &a->table, &a->rules, err);
-    owner_env_leave(&a->as_owner);
+    st = bind_with_guest(a, err);
     for (size_t i = 0; st == ST_OK && i < a->rules.n_domains; i++)
         leave_out_not_valid((struct domain_rules *)(uintptr_t)a->rules.domains[i].domain);
     return st;
@@ -99,6 +137,7 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
 
 void ask_fini(struct ask *a)
 {
+    guest_close(a->guest);
     foreign_free(a->foreign);
     buf_fini(&a->pool.key);
     buf_fini(&a->pool.value);
@@ -182,6 +221,11 @@ static enum status ask_rules(struct ask *a, const struct datum *row, struct err 
         if (!holds)
             TRY(breaks_check(a, a->rules.checks[i].constraint, row, err));
     }
+    if (a->rules.partition == NULL)
+        return ST_OK;
+    TRY(rules_fit_partition(&e, row, &holds, err));
+    if (!holds)
+        TRY(tell_broken(a, &(struct constraint){.name = "partition constraint"}, row, err));
 out:
     return st;
 }

@@ -15,11 +15,13 @@ struct change;
 struct ask_options {
     const struct catalog *catalog;
     const struct func_env *env;
+    const struct guest_factory *guests; /* NULL: functions must be single expressions */
     struct txn *txn;
     enum txn_lock lock;
     size_t memory; /* budget */
     /* NOT VALID constraints are left out. */
     const struct table *table;
+    bool partition_too;          /* rows must fit the table's partition bounds; it needs `broken` */
     const struct table *altered; /* as in foreign_env */
     const struct change *change; /* parents are as it has left them; or NULL */
     /* What is done with a row that breaks one; NULL: it is an error, as ALTER TABLE has it. row_key: of its primary key. */
@@ -46,6 +48,7 @@ struct ask {
     struct table table; /* with those constraints alone that are asked for */
     struct table_rules rules;
     struct owner_env as_owner;
+    struct guest *guest;     /* NULL if the rules need none */
     struct run_pool pool;    /* its buffers alone */
     struct foreign *foreign; /* NULL: there are none */
     struct arena mem, note_mem, row_mem;
@@ -53,6 +56,8 @@ struct ask {
 };
 
 enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err) MRD_CHECKED;
+/* Returns what rules_apply_alone() needs for a->rules. */
+struct rules_source ask_source(const struct ask *a);
 enum status ask_row(struct ask *a, const struct datum *row, struct err *err) MRD_CHECKED;
 enum status ask_end(struct ask *a, struct err *err) MRD_CHECKED;
 void ask_fini(struct ask *a); /* after ask_init(), whatever it said */

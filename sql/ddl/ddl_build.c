@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
+#include "sql/bind/routine.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/placement.h"
@@ -244,10 +245,13 @@ struct chunk {
     struct func_env env;       /* for messages, and computed columns */
     struct func_user owner;    /* as whom */
     struct table_rules rules;  /* these alone */
-    struct arena *mem;         /* of a batch */
-    struct run_pool pool;      /* its buffers alone */
-    bool *want;                /* columns of the entry */
-    struct row *rows;          /* a batch: up to batch_max */
+    const struct guest_factory *guests;
+    struct guest *guest;        /* NULL if the rules need none */
+    struct txn_patience limits; /* of the work on rows */
+    struct arena *mem;          /* of a batch */
+    struct run_pool pool;       /* its buffers alone */
+    bool *want;                 /* columns of the entry */
+    struct row *rows;           /* a batch: up to batch_max */
     size_t n_batch, batch_max;
     size_t n_rows;    /* dealt with */
     size_t n_bytes;   /* of the rows that were read */
@@ -347,8 +351,8 @@ static enum status take_row(struct chunk *k, struct bytes key, struct bytes valu
     TRY(row_decode(k->table, &k->table->indexes[0], arena_copy(k->mem, key),
                    arena_copy(k->mem, value), k->want, r->values, k->mem, err));
     TRY(rules_apply_alone(rules_compute, &rules,
-                          (struct rules_source){k->catalog, k->txn, TXN_READ_WRITE}, r->values,
-                          err));
+                          (struct rules_source){k->catalog, k->txn, TXN_READ_WRITE, k->guest},
+                          r->values, err));
     if (index_takes(k->index, r->values)) {
         buf_reset(&k->pool.key);
         TRY(row_key(&k->pool.key, k->table, k->index, r->values, err));
@@ -454,12 +458,34 @@ out:
     return st;
 }
 
+/* Without a session, the body of a function may not even bind. */
+static enum status bind_chunk(struct chunk *k, struct arena *mem, struct err *err)
+{
+    const struct bind_options opts = {.catalog = k->catalog, .env = &k->env, .mem = mem};
+    const struct guest_request request = {k->catalog,     k->table, k->txn,
+                                          TXN_READ_WRITE, &k->env,  k->limits};
+    struct table_rules *rules = &k->rules;
+    enum status bound =
+        bind_computed(&opts, k->table, 0, &rules->computed, &rules->n_computed, err);
+    enum status st = ST_OK;
+
+    if (bound == ST_OK && !rules_run_statements(rules))
+        return ST_OK;
+    TRY(guest_open(k->guests, &request, &k->guest, err));
+    if (k->guest == NULL)
+        return bound;
+    guest_serve(k->guest, &k->env);
+    TRY(bind_computed(&opts, k->table, 0, &rules->computed, &rules->n_computed, err));
+out:
+    return st;
+}
+
 static enum status chunk_init(struct chunk *k, const struct catalog *c, const struct table *t,
                               const struct index *ix, const struct zone *zone, struct arena *mem,
                               struct err *err)
 {
-    struct bind_options opts = {.catalog = c, .env = &k->env, .mem = mem};
     bool computed = table_has_computed(t);
+    enum status st;
 
     (void)catalog_use_text_rules(c);
     k->owner = roles_owner_of(c, t, NULL);
@@ -474,12 +500,15 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
     k->want = arena_zalloc(mem, t->n_columns);
     for (uint16_t i = 0; i < t->n_columns; i++)
         k->want[i] = computed || row_index_covers(t, ix, i);
-    return computed ? bind_computed(&opts, t, 0, &k->rules.computed, &k->rules.n_computed, err)
-                    : ST_OK;
+    st = computed ? bind_chunk(k, mem, err) : ST_OK;
+    k->env.cancel = k->limits.cancel;
+    k->env.deadline_mono_ns = k->limits.deadline_mono_ns;
+    return st;
 }
 
 static void chunk_fini(struct chunk *k)
 {
+    guest_close(k->guest);
     buf_fini(&k->next);
     buf_fini(&k->pool.key);
     buf_fini(&k->pool.value);
@@ -514,15 +543,16 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
 {
     struct buf start = {0}, end = {0};
     struct arena row_mem;
-    struct chunk k = {.mem = &row_mem, .txn = c->txn};
+    struct chunk k = {.mem = &row_mem,
+                      .txn = c->txn,
+                      .guests = &c->env->guests,
+                      .limits = {c->env->deadline_mono_ns, c->env->cancel}};
     bool whole, large = false;
     enum status st = ST_OK;
 
     arena_init(&row_mem, 0);
     TRY(chunk_init(&k, c->catalog, t, ix, c->env->env != NULL ? c->env->env->zone : NULL, c->mem,
                    err));
-    k.env.cancel = c->env->cancel;
-    k.env.deadline_mono_ns = c->env->deadline_mono_ns;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
     whole = n_max == SIZE_MAX || catalog_is_temp(t->id) || ddl_rows_are_own(c, t) ||
             may_be_refused(t, ix);
@@ -606,7 +636,7 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     const struct table *table;
     const struct index *ix;
     struct arena row_mem;
-    struct chunk k = {.mem = &row_mem};
+    struct chunk k = {.mem = &row_mem, .guests = &b->env->guests, .limits = how};
     struct chunk_schema schema;
 
     arena_init(&row_mem, 0);
@@ -628,8 +658,6 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     if (s->deadline_mono_ns == 0)
         txn_on_schema(k.txn, renew_schema, &schema);
     txn_in_background(k.txn);
-    k.env.cancel = s->stop;
-    k.env.deadline_mono_ns = s->deadline_mono_ns;
     st = ddl_retry_if_interrupted(fill_from(&k, s, err), err);
     place_hide_values(catalog, b->table_id, st, err);
     TRY(st);
@@ -641,9 +669,9 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     TRY(txn_commit_wait(k.txn, NULL, err));
     *out_bytes = k.n_bytes;
 out:
+    chunk_fini(&k);
     txn_free(k.txn);
     catalog_unref(catalog);
-    chunk_fini(&k);
     arena_fini(&row_mem);
     return st;
 }

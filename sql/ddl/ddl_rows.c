@@ -140,6 +140,7 @@ static enum status walk_init(struct row_walk *w, struct alter *a, struct err *er
     return ask_init(&w->ask,
                     &(struct ask_options){.catalog = c->catalog,
                                           .env = c->env->env,
+                                          .guests = &c->env->guests,
                                           .txn = c->txn,
                                           .lock = TXN_LOCK_SHARED,
                                           .memory = c->env->memory,
@@ -175,9 +176,7 @@ static enum status new_row(struct row_walk *w, struct datum *old, struct datum *
     }
     if (!w->a->rewrite)
         return ST_OK;
-    return rules_apply_alone(rules_complete, &rules,
-                             (struct rules_source){w->ask.o.catalog, w->ask.o.txn, TXN_READ_WRITE},
-                             out, err);
+    return rules_apply_alone(rules_complete, &rules, ask_source(&w->ask), out, err);
 }
 
 static enum status write_anew(struct row_walk *w, const struct datum *row, struct err *err)

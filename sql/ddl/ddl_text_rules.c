@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/bind/routine.h"
 #include "sql/bind/stored_values.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/placement.h"
@@ -41,6 +42,7 @@ struct correction {
 struct edition {
     enum text_rules id;
     struct table_rules rules;
+    struct guest *guest; /* NULL if the rules need none */
     struct datum *row;
     struct buf entries; /* of `row` in all indexes; the primary key comes first */
     size_t key_len;
@@ -96,7 +98,7 @@ static enum status compute_row(struct rebuild *r, struct edition *e, struct stor
                                struct err *err)
 {
     const struct rules_env rules = {r->t, &e->rules, &r->env, &r->row_mem};
-    const struct rules_source source = {r->c->catalog, r->c->txn, TXN_READ_WRITE};
+    const struct rules_source source = {r->c->catalog, r->c->txn, TXN_READ_WRITE, e->guest};
     enum status st;
 
     (void)text_rules_use(e->id);
@@ -276,10 +278,17 @@ static enum status check_no_job(const struct change *c, const struct table *t, s
 static enum status bind_edition(struct rebuild *r, struct edition *e, struct err *err)
 {
     const struct bind_options opts = {.catalog = r->c->catalog, .env = &r->env, .mem = &r->mem};
+    const struct guest_request request = {
+        r->c->catalog,  r->t,    r->c->txn,
+        TXN_READ_WRITE, &r->env, {r->c->env->deadline_mono_ns, r->c->env->cancel}};
+    enum status st;
 
     (void)text_rules_use(e->id);
     e->row = arena_alloc(&r->mem, r->t->n_columns * sizeof *e->row);
-    return bind_stored_values(&opts, r->t, &e->rules, err);
+    st = bind_stored_values(&opts, r->t, &e->rules, err);
+    if (st == ST_OK && rules_run_statements(&e->rules))
+        st = guest_open(&r->c->env->guests, &request, &e->guest, err);
+    return st;
 }
 
 /* The catalog has encoded the bounds under the original rules. The depth of the rule is bounded. */
@@ -345,6 +354,8 @@ out:
     place_hide_values(c->catalog, t->id, st, err);
     if (st == ST_REJECT)
         (void)err_context(err, "rebuilding table \"%s.%s\"", t->schema_name, t->name);
+    guest_close(r.was.guest);
+    guest_close(r.is.guest);
     ARRAY_FINI(&r.differing);
     buf_fini(&r.was.entries);
     buf_fini(&r.is.entries);

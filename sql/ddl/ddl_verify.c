@@ -372,15 +372,17 @@ static enum status ask_slice(const struct verify *v, struct err *err)
     owner = roles_owner_of(catalog, t, NULL);
     env.user = &owner;
     asked = asked_table(v, t);
-    TRY(ask_init(&a,
-                 &(struct ask_options){.catalog = catalog,
-                                       .env = &env,
-                                       .txn = txn,
-                                       .lock = TXN_LOCK_NONE,
-                                       .memory = v->env->memory,
-                                       .table = &asked},
-                 err));
     env.cancel = s->stop;
+    st = ask_init(&a,
+                  &(struct ask_options){.catalog = catalog,
+                                        .env = &env,
+                                        .guests = &v->env->guests,
+                                        .txn = txn,
+                                        .lock = TXN_LOCK_NONE,
+                                        .memory = v->env->memory,
+                                        .table = &asked},
+                  err);
+    TRY(ddl_retry_if_interrupted(st, err));
     env.deadline_mono_ns = s->deadline_mono_ns;
     st = validate_paced(v, &a, err);
     place_hide_values(catalog, v->table_id, st, err);

@@ -70,9 +70,7 @@ static enum status decode_row(struct checker *c, struct bytes key, struct bytes 
     enum status st = ST_OK;
 
     TRY(row_decode(c->t, &c->t->indexes[0], key, value, c->all, c->row, c->mem, err));
-    TRY(rules_apply_alone(rules_compute, &rules,
-                          (struct rules_source){c->ask.o.catalog, c->txn, TXN_READ_ONLY}, c->row,
-                          err));
+    TRY(rules_apply_alone(rules_compute, &rules, ask_source(&c->ask), c->row, err));
 out:
     return st;
 }
@@ -467,7 +465,11 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     struct catalog *all = NULL, *catalog = NULL;
     struct arena mem, row_mem;
     struct checker c = {.o = opts, .mem = &row_mem};
-    struct ask_options ask = {.env = &c.env, .broken = report_broken, .arg = &c};
+    struct ask_options ask = {.env = &c.env,
+                              .guests = &opts->guests,
+                              .partition_too = true,
+                              .broken = report_broken,
+                              .arg = &c};
     enum status st = ST_OK;
 
     arena_init(&mem, 0);

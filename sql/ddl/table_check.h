@@ -11,6 +11,7 @@
 #define MRD_SQL_TABLE_CHECK_H
 
 #include "sql/catalog/catalog.h"
+#include "sql/exec/exec_guest.h"
 #include "sql/func/func.h"
 
 struct table_check_options {
@@ -20,6 +21,7 @@ struct table_check_options {
     const bool *cancel;
     int64_t deadline_mono_ns; /* 0: none */
     const struct func_env *env;
+    struct guest_factory guests;
     /* One row of TABLE_CHECK_COLUMNS texts for each fault; false: stop. */
     bool (*row)(void *arg, const struct datum *values, size_t n);
     void *arg;

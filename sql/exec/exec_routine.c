@@ -248,6 +248,11 @@ enum status rules_apply_alone(enum status (*apply)(const struct rules_env *, str
     struct run caller;
     enum status st;
 
+    if (source.guest != NULL) {
+        env = *e->env;
+        guest_serve(source.guest, &env);
+        return apply(&(struct rules_env){e->table, e->rules, &env, e->mem}, row, err);
+    }
     if (e->rules->n_computed + e->rules->n_generated == 0 ||
         (e->env->runs != NULL && e->env->runs->running != NULL))
         return apply(e, row, err);

@@ -8,6 +8,7 @@
 
 #include "sql/bind/bind.h"
 #include "sql/bind/partition_key.h"
+#include "sql/exec/exec_guest.h"
 
 /* Where the expressions of rules are evaluated. */
 struct rules_env {
@@ -15,13 +16,6 @@ struct rules_env {
     const struct table_rules *rules;
     const struct func_env *env;
     struct arena *mem; /* of the row */
-};
-
-/* What the statements of functions read. */
-struct rules_source {
-    const struct catalog *catalog;
-    struct txn *txn;
-    enum txn_mode mode;
 };
 
 /* A condition over the row alone. */

@@ -6,6 +6,7 @@
 #include "sql/ddl/ddl_ask.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
+#include "sql/session/guest_session.h"
 #include "sql/session/routine_frame.h"
 #include "txn/gateway/prefetch.h"
 
@@ -49,6 +50,7 @@ struct table_work {
     struct session *s;
     const struct table *was, *is;
     struct table checked; /* `is` with the constraints that the rows must be checked for */
+    struct guest_factory guests;
     struct ask ask;
     struct table referenced;  /* `is` with only the new foreign keys that refer to it */
     struct foreign *removals; /* of keys that those refer to; NULL if there are none */
@@ -83,9 +85,7 @@ static enum status decode(struct table_work *j, struct bytes key, struct bytes v
 
     *out = arena_zalloc(&j->row_mem, j->is->n_columns * sizeof **out);
     TRY(row_decode(j->is, &j->is->indexes[0], key, value, j->stored, *out, &j->row_mem, err));
-    TRY(rules_apply_alone(rules_compute, &rules,
-                          (struct rules_source){j->ask.o.catalog, j->s->txn, TXN_READ_WRITE}, *out,
-                          err));
+    TRY(rules_apply_alone(rules_compute, &rules, ask_source(&j->ask), *out, err));
 out:
     return st;
 }
@@ -449,9 +449,11 @@ static enum status update_table(struct session *s, struct outdated_table outdate
         .txn = s->txn, .pool = &s->pool, .mem = &j.row_mem, .table = j.is, .env = &s->env};
     choose_checks(&j);
     watch_removals(&j, now);
+    j.guests = guest_sessions(s->db, s->database);
     st = ask_init(&j.ask,
                   &(struct ask_options){.catalog = now,
                                         .env = &s->env,
+                                        .guests = &j.guests,
                                         .txn = s->txn,
                                         .lock = TXN_LOCK_SHARED,
                                         .memory = s->pool.budget,

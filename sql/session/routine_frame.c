@@ -127,7 +127,8 @@ void routine_leave(struct session *s, enum status st)
         return;
     txn_view_use(s->txn, run_view(frame->running));
     txn_snapshot_use(s->txn, frame->snapshot);
-    session_limit_waits(s);
+    if (!s->routines.is_guest)
+        session_limit_waits(s);
 }
 
 const struct run *session_routine_caller(const struct session *s)

@@ -95,6 +95,12 @@ static struct prepared *take_statement(struct session *s, const struct pl_reques
     return p;
 }
 
+static enum status refuse_in_guest(const char *tag, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                   "a function cannot execute %s while existing rows are indexed or checked", tag);
+}
+
 static enum status check_plan(struct session *s, const struct prepared *p, bool *out_stale,
                               struct err *err)
 {
@@ -109,6 +115,8 @@ static enum status check_plan(struct session *s, const struct prepared *p, bool 
     if (s->routines.frame->read_only && (b->dml != NULL || b->with_writes || b->locks))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "%s is not allowed in a non-volatile function", prepared_write_tag(p));
+    if (s->routines.is_guest && (b->dml != NULL || b->with_writes || b->locks))
+        return refuse_in_guest(prepared_write_tag(p), err);
     TRY(session_check_caught_up(s, b, err));
     TRY(session_check_plan(s, p, err));
     *out_stale = false;
@@ -375,6 +383,8 @@ static enum status check_utility(const struct session *s, const struct pl_reques
     if (s->routines.frame->read_only)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "%s is not allowed in a non-volatile function", stmt_tag(stmt));
+    if (s->routines.is_guest && stmt->kind != STMT_CALL)
+        return refuse_in_guest(stmt_tag(stmt), err);
     if (s->env.user->on_behalf != NULL && stmt->kind != STMT_CALL)
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "cannot execute %s while acting as the owner of a table", stmt_tag(stmt));

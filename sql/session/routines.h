@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "sql/types/datum.h"
+#include "txn/txn.h"
 
 struct session;
 struct prepared;
@@ -31,6 +32,9 @@ struct session_routines {
     uint64_t n_unnamed;           /* cursors that were given a generated name */
 
     struct restriction *restriction; /* the innermost restricted operation; or NULL */
+
+    bool is_guest;           /* see guest_session.h */
+    enum txn_mode host_mode; /* of a guest's transaction */
 
     bool no_triggers; /* the session restores rows as they were */
     bool may_retry;   /* the statement may run again, as the client has seen nothing of it */

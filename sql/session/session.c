@@ -12,6 +12,7 @@
 #include "sql/changes/replication/command.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/func/func_ctid.h"
+#include "sql/session/guest_session.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -125,30 +126,18 @@ static void open_env(struct session *s, const struct session_options *opts)
     s->env.clock_read = &s->clock_read;
 }
 
-enum status session_open(struct sql_database *db, const struct session_options *opts,
-                         struct session **out, struct err *err)
+static enum status open_admitted(struct sql_database *db, const struct session_options *opts,
+                                 uint32_t database, const struct tenancy *tenancy_take,
+                                 struct session **out, struct err *err)
 {
-    struct session *s;
-    struct tenancy tenancy = {0};
-    uint32_t database;
-    bool missing = false;
-    enum status st = find_database(db, opts, &database, &missing, err);
+    struct session *s = xcalloc(1, sizeof *s);
+    enum status st;
 
-    if (st == ST_OK && database == CATALOG_THE_DATABASE)
-        st = check_first_database(opts->login, err);
-    if (st == ST_OK)
-        st = check_alias(db, opts, err);
-    if (st == ST_OK)
-        st = admit_client(db, opts->login, database, &tenancy, err);
-    if (st != ST_OK)
-        return st;
-    s = xcalloc(1, sizeof *s);
     s->db = db;
     s->database = database;
-    s->tenancy = tenancy;
+    s->tenancy = *tenancy_take;
     s->open_outbox = opts->open_outbox;
     s->outbox_arg = opts->outbox_arg;
-    s->database_missing = missing;
     s->database_name = xstrdup(database == CATALOG_THE_DATABASE ? DATABASE : opts->database);
     s->state = SESSION_IDLE;
     s->batch.first_made = 1;
@@ -188,6 +177,33 @@ enum status session_open(struct sql_database *db, const struct session_options *
     else
         session_close(s);
     return st;
+}
+
+enum status session_open(struct sql_database *db, const struct session_options *opts,
+                         struct session **out, struct err *err)
+{
+    struct tenancy tenancy = {0};
+    uint32_t database;
+    bool missing = false;
+    enum status st = find_database(db, opts, &database, &missing, err);
+
+    if (st == ST_OK && database == CATALOG_THE_DATABASE)
+        st = check_first_database(opts->login, err);
+    if (st == ST_OK)
+        st = check_alias(db, opts, err);
+    if (st == ST_OK)
+        st = admit_client(db, opts->login, database, &tenancy, err);
+    if (st == ST_OK)
+        st = open_admitted(db, opts, database, &tenancy, out, err);
+    if (st == ST_OK)
+        (*out)->database_missing = missing;
+    return st;
+}
+
+enum status session_open_inside(struct sql_database *db, const struct session_options *opts,
+                                uint32_t database, struct session **out, struct err *err)
+{
+    return open_admitted(db, opts, database, &(struct tenancy){0}, out, err);
 }
 
 void session_close(struct session *s)

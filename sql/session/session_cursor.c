@@ -133,7 +133,8 @@ void portal_enter(struct session *s, struct portal *p)
             p->snapshot = txn_snapshot_ts(s->txn);
         else
             txn_snapshot_use(s->txn, p->snapshot);
-        session_limit_waits(s);
+        if (!s->routines.is_guest)
+            session_limit_waits(s);
     }
     if (p->run != NULL) {
         run_set_deadline(p->run, session_deadline(s));

@@ -16,6 +16,7 @@
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
+#include "sql/session/guest_session.h"
 #include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_hooks.h"
@@ -492,6 +493,7 @@ static struct ddl_env statement_env(struct session *s, bool in_block, bool *chan
                             .pending_builds = &s->pending_builds,
                             .jobs = s->db->opts.jobs,
                             .env = &s->env,
+                            .guests = guest_sessions(s->db, s->database),
                             .memory = s->pool.budget,
                             .cancel = &s->cancel,
                             .leave = &s->left,

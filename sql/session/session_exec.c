@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "sql/session/guest_session.h"
 #include "sql/session/linked_loan.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
@@ -342,6 +343,21 @@ static enum status check_covered(struct session *s, struct prepared *p, struct e
                    "schema change is modifying");
 }
 
+static enum status open_in_routine(struct session *s, struct run_options *opts, struct run **out,
+                                   struct err *err)
+{
+    enum status st;
+
+    if (s->routines.is_guest)
+        guest_adjust_run(s, opts);
+    else
+        session_limit_waits(s);
+    st = run_open(opts, out, err);
+    if (st == ST_OK)
+        run_set_caller(*out, session_routine_caller(s));
+    return st;
+}
+
 enum status session_open_run(struct session *s, struct prepared *p, const struct datum *params,
                              const struct stats_room *stats, struct run **out, struct err *err)
 {
@@ -365,18 +381,16 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
                                .trigger_mode = session_trigger_mode(s),
                                .read_only = is_read_only(s),
                                .in_block = s->state == SESSION_IN_TXN || s->routines.frame != NULL};
-    enum status st;
 
     s->run_from = p->catalog->from;
     if (p->audited != NULL)
         session_audit(s, p->audited);
     if (stats != NULL && stats->cap >= p->plan.n_nodes)
         opts.stats = stats->items;
+    if (s->routines.frame != NULL)
+        return open_in_routine(s, &opts, out, err);
     session_limit_waits(s);
-    st = run_open(&opts, out, err);
-    if (st == ST_OK && s->routines.frame != NULL)
-        run_set_caller(*out, session_routine_caller(s));
-    return st;
+    return run_open(&opts, out, err);
 }
 
 uint64_t session_count_writes(struct session *s, const struct prepared *p, const struct run *run)

@@ -417,10 +417,14 @@ out:
 
 static const char *schema_by_oid(const struct session *s, int64_t oid)
 {
+    const char *name = catalog_schema_name(s->catalog, pg_id(oid));
+
     return oid == PG_OID_CATALOG ? "pg_catalog"
            : oid == PG_OID_INFO  ? "information_schema"
-           : pg_id(oid) == 0     ? NULL
-                                 : catalog_schema_name(s->catalog, pg_id(oid));
+           : pg_id(oid) != 0 &&
+                   (catalog_schema(s->catalog, name) == pg_id(oid) || catalog_is_temp(pg_id(oid)))
+               ? name
+               : NULL;
 }
 
 static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct arena *mem,

@@ -92,6 +92,8 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
                             .catalog_from = s->catalog->from,
                             .first = !s->touched && s->mode == TXN_READ_WRITE};
     s->own_sequences.has_savepoint = true;
+    if (s->routines.is_guest) /* it has no writes to undo, and must not undo its host's */
+        return ST_OK;
     n = txn_savepoint(s->txn);
     ASSERT(n == s->n_savepoints);
     return ST_OK;
@@ -183,7 +185,8 @@ void session_release_subtxn(struct session *s)
     size_t n = s->n_savepoints;
     size_t outer = n > 1 ? s->savepoints[n - 2].settings : 0;
 
-    txn_release(s->txn, n);
+    if (!s->routines.is_guest)
+        txn_release(s->txn, n);
     forget_after(s, n - 1);
     if (s->routines.marked && s->routines.settings_mark > outer)
         outer = s->routines.settings_mark;
@@ -197,6 +200,11 @@ enum status session_rollback_subtxn(struct session *s, struct err *err)
     enum status st;
 
     session_end_portals(s, p->n_made_portals);
+    if (s->routines.is_guest) {
+        settings_go_back(s->settings, p->settings);
+        session_release_subtxn(s);
+        return ST_OK;
+    }
     st = txn_rollback_to(s->txn, n, err);
     /* A new catalog would invalidate every plan. */
     if (st == ST_OK)

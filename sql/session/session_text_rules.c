@@ -6,6 +6,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_text_rules.h"
+#include "sql/session/guest_session.h"
 #include "txn/admin/version.h"
 
 /* A finalization makes writers wait only as long as it takes to read so many rows. */
@@ -103,6 +104,7 @@ static struct ddl_env reindex_env(struct session *s)
                             .history_ns = s->db->opts.history_ns,
                             .cache = s->db->cache,
                             .jobs = s->db->opts.jobs,
+                            .guests = guest_sessions(s->db, 0),
                             .memory = s->pool.budget,
                             .cancel = &s->cancel,
                             .deadline_mono_ns = session_deadline(s),

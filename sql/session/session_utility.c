@@ -13,6 +13,7 @@
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
+#include "sql/session/guest_session.h"
 #include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_explain.h"
@@ -391,9 +392,10 @@ static enum status check_tables(struct session *s, const struct maintenance_stmt
                                     .cancel = &s->cancel,
                                     .deadline_mono_ns = session_deadline(s),
                                     .env = &s->env,
+                                    .guests = guest_sessions(s->db, s->database),
                                     .row = out->row,
                                     .arg = out->arg};
-    enum status st = ST_OK;
+    enum status st = session_catalog(s, err); /* literals in functions look up names in it */
 
     for (size_t i = 0; st == ST_OK && i < t->tables.n; i++) {
         st = table_check(&o, s->env.path, &t->tables.items[i], err);

@@ -242,7 +242,8 @@ static enum status make_row(struct loader *l, struct txn *t, size_t i, struct da
         row[row_id] = write_row_id(t, i, &l->rows_mem);
     TRY(l->has_other_rules
             ? rules_apply_alone(rules_redo, &rules,
-                                (struct rules_source){l->catalog, t, TXN_READ_WRITE}, row, err)
+                                (struct rules_source){l->catalog, t, TXN_READ_WRITE, NULL}, row,
+                                err)
             : rules_compute(&rules, row, err));
     *out = row;
 out:

@@ -1,0 +1,82 @@
+#include "sql/session/guest_session.h"
+
+#include "sql/catalog/roles.h"
+#include "sql/session/session_int.h"
+
+void guest_adjust_run(const struct session *s, struct run_options *io)
+{
+    io->mode = s->routines.host_mode;
+    io->cancel = s->env.cancel;
+    io->row_seq = NULL; /* without it, not even temporary tables can be written */
+}
+
+static void close_guest(void *session)
+{
+    struct session *s = session;
+
+    session_free_portals(s); /* their scans and views are the transaction's */
+    s->txn = NULL;
+    session_close(s);
+}
+
+static void enter_transaction(struct session *s, const struct guest_request *request)
+{
+    s->routines.is_guest = true;
+    s->routines.host_mode = request->mode;
+    s->txn = request->txn;
+    s->mode = TXN_READ_ONLY;
+    s->state = SESSION_IN_TXN;
+    s->no_writes = s->never_writes = true;
+    s->lease = (struct txn_schema_lease){.from = s->catalog->from, .until = TSTAMP_MAX};
+    s->deadline_mono_ns = s->env.deadline_mono_ns = request->limits.deadline_mono_ns;
+    if (request->limits.cancel != NULL)
+        s->env.cancel = request->limits.cancel;
+    s->env.txn_us = request->env->txn_us;
+    s->env.stmt_us = request->env->stmt_us;
+}
+
+/* It logs in as the role that the host acts as, so its functions can become no other one. */
+static enum status open_guest(const struct guest_factory *f, const struct guest_request *request,
+                              struct run_options *out, struct err *err)
+{
+    struct catalog *c = (struct catalog *)(uintptr_t)request->catalog; /* to count a reference */
+    const struct func_user *user = request->env->user;
+    const struct object *table = catalog_object_by_id(c, request->table->id);
+    uint32_t id = f->database != 0 ? f->database : catalog_home(c, table);
+    const struct object *database = catalog_object_by_id(c, id);
+    uint32_t role = user != NULL ? user->role : roles_owner_of(c, request->table, NULL).role;
+    const struct session_options opts = {.user = roles_name(c, NULL, role),
+                                         .database = database != NULL ? database->name : "",
+                                         .application_name = "stored expressions"};
+    enum text_rules hosts = text_rules_use(TEXT_RULES_NONE);
+    struct session *s = NULL;
+    enum status st;
+
+    TRY(session_open_inside(f->db, &opts, id, &s, err));
+    s->who.login = role;
+    catalog_unref(s->catalog);
+    session_use_catalog(s, f->database != 0 ? catalog_ref(c) : catalog_of_database(c, id));
+    TRY(settings_set(s->settings, "role", "none", false, false, err));
+    session_know_roles(s);
+    enter_transaction(s, request);
+    *out = (struct run_options){.catalog = s->catalog,
+                                .txn = s->txn,
+                                .space = s->db->opts.space,
+                                .statistics = s->db->stats,
+                                .env = &s->env,
+                                .pool = &s->pool,
+                                .spill_dir = s->db->opts.spill_dir,
+                                .deadline_mono_ns = s->deadline_mono_ns,
+                                .read_only = true};
+    guest_adjust_run(s, out);
+out:
+    if (st != ST_OK)
+        session_close(s);
+    (void)text_rules_use(hosts);
+    return st;
+}
+
+struct guest_factory guest_sessions(struct sql_database *db, uint32_t database)
+{
+    return (struct guest_factory){open_guest, close_guest, db, database};
+}
