@@ -1,6 +1,7 @@
 /* CREATE DOMAIN, ALTER DOMAIN. */
 #include "base/arena_array.h"
 #include "sql/bind/kept.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_alter.h"
@@ -148,7 +149,7 @@ enum status ddl_create_domain(struct change *c, const struct type_stmt *s, struc
     d.over = base.domain;
     d.collation = base.collation;
     TRY(ddl_collate(d.base, def->collation, &d.collation, err));
-    d.default_sql = over == NULL ? NULL : over->default_sql;
+    d.default_sql = over == NULL || base.domain_items ? NULL : over->default_sql;
     work_init(&w, c, s->name.name, &d, def->n_constraints);
     for (size_t i = 0; i < def->n_constraints; i++) {
         const struct column_constraint *k = &def->constraints[i];
@@ -256,6 +257,16 @@ static bool has_field_over(const struct change *c, enum sql_type type, uint32_t 
     return false;
 }
 
+/* A restore completes its domains before it loads any rows. */
+static bool is_being_restored(const struct change *c, uint32_t domain)
+{
+    const char *database = c->env->env != NULL ? c->env->env->database : NULL;
+    uint32_t schema = catalog_object_by_id(c->catalog, domain)->schema;
+
+    return is_staging_name(catalog_schema_name(c->catalog, schema)) ||
+           (database != NULL && is_staging_name(database));
+}
+
 static enum status ask_tables(struct change *c, uint32_t id, const struct domain_check *check,
                               struct err *err)
 {
@@ -267,6 +278,8 @@ static enum status ask_tables(struct change *c, uint32_t id, const struct domain
             enum status st = ST_OK;
 
             if (!is_inside && !lies_over(c, t->columns[k].domain, id))
+                continue;
+            if ((is_inside || t->columns[k].domain_items) && is_being_restored(c, id))
                 continue;
             if (is_inside || t->columns[k].domain_items)
                 st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

@@ -10,6 +10,7 @@
 #define MRD_SQL_TABLE_RESTORE_H
 
 #include "sql/recovery/dump/dump.h"
+#include "sql/recovery/restore/later_positions.h"
 #include "sql/recovery/restore/source.h"
 #include "sql/recovery/restore/spec.h"
 #include "sql/recovery/session_backup.h"
@@ -47,8 +48,9 @@ struct restore_run {
     struct arena mem;
     struct restore_spec request;
     struct restore_source *source;
-    struct catalog *then;    /* the source's catalog of the request's database; a reference */
-    struct catalog *named;   /* `then` with the staged names; a reference, or NULL */
+    struct catalog *then;  /* the source's catalog of the request's database; a reference */
+    struct catalog *named; /* `then` with the staged names; a reference, or NULL */
+    struct later_positions later;
     struct session *session; /* of the first superuser, in the database that is written */
 
     /* The checkpoint. */
@@ -59,12 +61,17 @@ struct restore_run {
     struct bytes warnings; /* for the client, one a line */
 };
 
+/* table_restore_job.c: sets `run->later`, and warns of sequences that may repeat values. */
+enum status restore_find_later_positions(struct restore_run *run, struct err *err) MRD_CHECKED;
+
 /* table_restore_session.c: the job's session */
 enum status restore_open_session(struct restore_run *run, struct err *err) MRD_CHECKED;
 void restore_close_session(struct restore_run *run);
 enum status restore_sql(struct restore_run *run, const char *sql, struct err *err) MRD_CHECKED;
 /* Adds a line to the warnings. */
 void restore_warn(struct restore_run *run, const char *fmt, ...) MRD_PRINTF(2, 3);
+/* Warns that some OIDs in the rows of this table of the source could not be translated. */
+void restore_warn_of_oids(struct restore_run *run, const struct table *t);
 /* Finds the staged object that was made from the source's object with this id. It is valid until
  * the session's next statement. */
 enum status restore_find_staged(struct restore_run *run, uint32_t id, const struct object **out,

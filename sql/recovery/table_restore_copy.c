@@ -9,6 +9,7 @@
 #include "sql/catalog/trigger.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/check.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore.h"
 
@@ -91,17 +92,26 @@ out:
     return st;
 }
 
-/* The original is found by its id, because anybody may have taken its name since. */
+/* The original is found by its id. Without it, the table of its name may be the original after a
+ * restore, or anybody's. So that table restricts the copy too, but does not give it an owner. */
 static enum status follow_original(const struct copy *c, struct err *err)
 {
     struct restore_run *run = c->run;
     struct catalog *now = catalog_ref(run->session->catalog);
     const struct object *original =
         run->request.same_cluster ? catalog_object_by_id(now, c->was->id) : NULL;
+    const struct object *successor = original != NULL ? original
+                                     : run->request.same_cluster
+                                         ? restore_namesake(run->then, c->was, now, &run->mem)
+                                         : NULL;
     enum status st = ST_OK;
 
-    if (original != NULL && original->table->row_security)
-        TRY(hide_rows(c, original->table->force_row_security, err));
+    if (successor != NULL && successor->table->row_security)
+        TRY(hide_rows(c, successor->table->force_row_security, err));
+    if (original == NULL && successor != NULL && successor->owner != c->was->owner) {
+        TRY(alter(c, "OWNER TO CURRENT_USER", err));
+        warn(c, "belongs to a superuser, because today's table of that name has another owner");
+    }
     if (original != NULL && original->owner != c->was->owner) {
         const char *owner = dump_ident(roles_name(now, NULL, original->owner), &run->mem);
 

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "recovery/backup/backups.h"
+#include "sql/catalog/names.h"
 #include "sql/recovery/restore/regions.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore.h"
@@ -17,21 +18,44 @@ static const char *protection_owner(uint64_t job, char out[static OWNER_MAX])
     return out;
 }
 
-enum status table_restore_open_source(struct sql_database *db, const struct restore_spec *r,
-                                      const struct txn_patience *how, struct restore_source **out,
-                                      struct err *err)
+static enum status open_as_it_was(struct sql_database *db, const struct restore_spec *r,
+                                  const struct txn_patience *how, struct restore_source **out,
+                                  struct err *err)
 {
     struct backup_folder folder = {.cluster_id = r->cluster_id, .cancel = how->cancel};
     enum status st;
 
     if (r->destination[0] == '\0')
-        return restore_source_history(db->opts.space, r->ts, how, out, err);
+        return restore_source_consistent(db->opts.space, r->ts, how, out, err);
     TRY(destinations_find(backups_destinations(db->opts.backups), r->destination,
                           &folder.destination, err));
     st = r->latest ? restore_source_latest(&folder, r->partial ? SALVAGED_ALL : SALVAGED_CONSISTENT,
                                            out, err)
                    : restore_source_backup(&folder, r->ts, out, err);
 out:
+    return st;
+}
+
+enum status table_restore_open_source(struct sql_database *db, const struct restore_spec *r,
+                                      const struct txn_patience *how, struct restore_source **out,
+                                      struct err *err)
+{
+    struct restore_source *source = NULL;
+    struct txn_schema_lease lease;
+    struct catalog *now = NULL;
+    enum status st;
+
+    TRY(open_as_it_was(db, r, how, &source, err));
+    if (r->same_cluster) {
+        TRY(txn_schema_latest(db->opts.space, how, &lease, err));
+        TRY(catalog_cache_current(db->cache, how, &lease, &now, err));
+        TRY(staging_follow_renames(&source->all, r, now, err));
+    }
+    *out = source;
+    source = NULL;
+out:
+    restore_source_close(source);
+    catalog_unref(now);
     return st;
 }
 
@@ -79,6 +103,47 @@ enum status table_restore_create_job(struct sql_database *db, struct txn *t,
             err);
 out:
     buf_fini(&args);
+    return st;
+}
+
+/* A later backup that cannot be read must not keep an earlier one from being restored. */
+static void look_at_newest_backup(struct restore_run *run, const struct txn_patience *how)
+{
+    struct restore_spec newest = run->request;
+    struct restore_source *source = NULL;
+    struct err why;
+
+    newest.ts = BACKUP_NEWEST;
+    if (open_as_it_was(run->db, &newest, how, &source, &why) == ST_OK &&
+        source->ts > run->request.ts)
+        (void)!later_positions_from(&run->later, source, &why); /* see above */
+    restore_source_close(source);
+}
+
+enum status restore_find_later_positions(struct restore_run *run, struct err *err)
+{
+    const struct txn_patience how = {.cancel = job_task_stop_flag(run->task)};
+    const struct restore_spec *r = &run->request;
+    const struct object *unsure = NULL;
+    size_t n_unsure = 0;
+    enum status st = ST_OK;
+
+    run->later = later_positions_of(r, run->source->all, run->then, &run->mem);
+    if (r->same_cluster)
+        TRY(later_positions_from_history(&run->later, r, run->db->opts.space, &how, err));
+    for (size_t i = 0; i < run->later.n; i++) {
+        if (!run->later.items[i].is_complete && n_unsure++ == 0)
+            unsure = run->later.items[i].sequence;
+    }
+    if (unsure != NULL && r->destination[0] != '\0' && !r->latest)
+        look_at_newest_backup(run, &how);
+    if (unsure != NULL && r->same_cluster && !r->inert)
+        restore_warn(run,
+                     "sequence %s%s may repeat values, because the history does not reach the "
+                     "time of the drop; use setval() to skip those that clients may hold",
+                     names_show_full(run->then, unsure, &run->mem),
+                     n_unsure > 1 ? arena_printf(&run->mem, " and %zu more", n_unsure - 1) : "");
+out:
     return st;
 }
 

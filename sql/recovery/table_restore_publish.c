@@ -173,19 +173,40 @@ out:
     return st;
 }
 
+/* The part is printed for the name that its table has today. */
+static enum status print_part(struct restore_run *run, struct dependent d, const char **out,
+                              struct err *err)
+{
+    struct dump_options o = restore_dump_options(run);
+    struct catalog *c = NULL;
+    struct session_names saved;
+    enum status st = ST_OK;
+
+    if (d.renamed.schema != NULL) {
+        TRY(staging_renamed_catalog(run->source->all, &run->request, d.object->id, &d.renamed, &c,
+                                    err));
+        d.object = catalog_object_by_id(c, d.object->id);
+        d.item = d.item != NULL ? catalog_object_by_id(c, d.item->id) : NULL;
+    } else {
+        c = catalog_ref(run->then);
+    }
+    o.catalog = c;
+    session_enter_catalog(run->session, c, &saved);
+    *out = dependent_sql(&d, &o);
+    session_leave_catalog(run->session, &saved);
+out:
+    catalog_unref(c);
+    return st;
+}
+
 /* A part that no longer holds must not keep the rows from coming back. The warning has no detail,
  * since that may show values. */
 static enum status add_part(struct restore_run *run, const struct dependent *d, struct err *err)
 {
-    struct dump_options o = restore_dump_options(run);
-    struct session_names saved;
-    const char *sql;
+    const char *sql = NULL;
     enum status st;
 
-    o.catalog = run->then;
-    session_enter_catalog(run->session, run->then, &saved);
-    sql = dependent_sql(d, &o);
-    session_leave_catalog(run->session, &saved);
+    TRY(print_part(run, *d, &sql, err));
     if (sql == NULL || sql[0] == '\0')
         return ST_OK;
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
@@ -220,6 +241,32 @@ bool restore_retries_indexes(const struct restore_run *run)
     return r->schema != 0 && strcmp(r->new_schema, catalog_schema_name(run->then, r->schema)) == 0;
 }
 
+/* It goes into the restored schema if that has a new name, or if its own place is not free. */
+static enum status move_outside_partition(struct restore_run *run, const struct table *t,
+                                          struct err *err)
+{
+    struct move m = {run,
+                     t,
+                     staging_schema(run->job, t->schema, &run->mem),
+                     {.schema = t->schema_name, .name = t->name}};
+    enum status st;
+
+    TRY(session_catalog(run->session, err));
+    if (!restore_retries_indexes(run) || catalog_schema(run->session->catalog, m.to.schema) == 0 ||
+        is_taken(&m, m.to.schema, m.to.name)) {
+        m.to.schema = run->request.new_schema;
+        for (unsigned i = 1;
+             is_taken(&m, m.to.schema, m.to.name) || (i > 1 && is_taken(&m, m.staging, m.to.name));
+             i++)
+            m.to.name = names_with_suffix(t->name, arena_printf(&run->mem, "_%u", i), &run->mem);
+        restore_warn(run, "partition %s.%s is restored as %s.%s", t->schema_name, t->name,
+                     m.to.schema, m.to.name);
+    }
+    TRY(move_table(&m, err));
+out:
+    return st;
+}
+
 /* The index of a partitioned table creates those of its partitions. */
 static enum status add_missing_indexes(struct restore_run *run, const struct object *was,
                                        struct err *err)
@@ -242,6 +289,41 @@ out:
     return st;
 }
 
+static bool keeps_names(const struct restore_run *run)
+{
+    const struct restore_spec *r = &run->request;
+
+    return r->schema != 0 ? restore_retries_indexes(run) : r->new_name[0] == '\0';
+}
+
+/* Expiry keeps a row that is referenced, so it must not begin before the foreign keys are back. */
+static enum status delay_expiry(struct restore_run *run, const struct object *was, struct err *err)
+{
+    const struct object *is;
+    const char *name;
+    enum status st;
+
+    if (was->table->ttl_column == 0 || was->table->n_references == 0)
+        return ST_OK;
+    TRY(session_catalog(run->session, err));
+    is = restore_namesake(run->then, was, run->session->catalog, &run->mem);
+    if (is == NULL || is->table->n_references >= was->table->n_references)
+        return ST_OK;
+    name = names_show_full(run->then, was, &run->mem);
+    restore_warn(run,
+                 "the rows of table %s do not expire until the foreign keys that referred to it "
+                 "are back; to end that, use ALTER TABLE ... RESET (" OPTION_TTL_AWAITS_REFERENCES
+                 ")",
+                 name);
+    st = restore_sql(run,
+                     arena_printf(&run->mem,
+                                  "ALTER TABLE %s SET (" OPTION_TTL_AWAITS_REFERENCES " = %zu)",
+                                  name, was->table->n_references),
+                     err);
+out:
+    return st;
+}
+
 enum status restore_publish_tables(struct restore_run *run, struct err *err)
 {
     const struct restore_spec *r = &run->request;
@@ -257,11 +339,17 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
         const struct move m = {run, t, staging_schema(run->job, t->schema, &run->mem),
                                restore_new_name(r, t)};
 
-        if (t->schema != r->schema)
+        if (t->schema != r->schema && !restore_is_outside_partition(r, t))
             TRY(move_table(&m, err));
     }
     if (r->schema != 0)
         TRY(rename_schema(run, err));
+    for (size_t i = 0; i < r->n_tables; i++) {
+        const struct table *t = catalog_table_by_id(run->then, r->tables[i].source);
+
+        if (restore_is_outside_partition(r, t))
+            TRY(move_outside_partition(run, t, err));
+    }
     for (size_t i = r->schema != 0; i < n; i++)
         TRY(restore_sql(run,
                         arena_printf(&run->mem, "DROP SCHEMA %s",
@@ -270,7 +358,9 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
     for (size_t i = 0; restore_retries_indexes(run) && i < r->n_tables; i++)
         TRY(add_missing_indexes(run, catalog_object_by_id(run->then, r->tables[i].source), err));
     if (r->dependents)
-        st = add_dependents(run, err);
+        TRY(add_dependents(run, err));
+    for (size_t i = 0; keeps_names(run) && i < r->n_tables; i++)
+        TRY(delay_expiry(run, catalog_object_by_id(run->then, r->tables[i].source), err));
 out:
     return st;
 }

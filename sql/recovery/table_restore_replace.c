@@ -133,6 +133,8 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     s->feed = NULL;
     if (st == ST_OK)
         st = compare_rows(run, &tables, err);
+    if (st == ST_OK && r.mapping.oids.has_missed)
+        restore_warn_of_oids(run, from);
     if (st != ST_OK)
         session_name_types(s, err);
     if (st == ST_REJECT && place_has_residency(catalog, to->table) &&
@@ -155,6 +157,7 @@ static enum status advance_sequence(struct restore_run *run, const struct object
     enum status st;
 
     TRY(restore_sequence_position(run->source, run->then, was, &then, err));
+    later_positions_apply(&run->later, was->id, &then);
     TRY(sequence_get(run->session->txn, is->id, TXN_LOCK_EXCLUSIVE, &now, err));
     if (!restore_sequence_is_ahead(s, &then, &now) || then.last < s->min || then.last > s->max)
         then = now;
@@ -247,6 +250,8 @@ enum status restore_replace(struct restore_run *run, struct err *err)
 {
     enum status st = restore_open_session(run, err);
 
+    if (st == ST_OK)
+        st = restore_find_later_positions(run, err);
     if (st == ST_OK)
         st = restore_in_transaction(run, replace_all, NULL, err);
     if (st == ST_REJECT && strncmp(err->sqlstate, "23", 2) == 0)

@@ -110,6 +110,14 @@ void restore_warn(struct restore_run *run, const char *fmt, ...)
     run->warnings = bytes_str(all);
 }
 
+void restore_warn_of_oids(struct restore_run *run, const struct table *t)
+{
+    restore_warn(run,
+                 "table %s has values of regclass or a similar type whose objects do not exist "
+                 "here; they keep their numbers, which may name something else",
+                 names_show_full(run->then, catalog_object_by_id(run->then, t->id), &run->mem));
+}
+
 enum status restore_find_in_catalog(struct restore_run *run, uint32_t id, const struct object **out,
                                     struct err *err)
 {

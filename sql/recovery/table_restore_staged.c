@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/exec/exec_write.h"
 #include "sql/recovery/restore/load.h"
@@ -16,6 +17,7 @@
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
+#include "sql/session/guest_session.h"
 
 enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250 };
 
@@ -116,24 +118,6 @@ static void add_schema_statement(void *arg, const struct dump_statement *stateme
     add_statement(arg, &(struct dump_statement){.sql = statement->sql, .part = DUMP_DATABASE});
 }
 
-static enum status print_schema(struct staged *g, struct dump_options o, struct err *err)
-{
-    struct restore_run *run = g->run;
-    struct session_names saved;
-    struct catalog *c;
-    enum status st = staging_schema_catalog(run->source->all, &run->request, run->job, &c, err);
-
-    if (st != ST_OK)
-        return st;
-    o.catalog = c;
-    o.emit = add_schema_statement;
-    session_enter_catalog(run->session, c, &saved);
-    dump_schema_properties(&o, catalog_object_by_id(c, run->request.schema));
-    session_leave_catalog(run->session, &saved);
-    catalog_unref(c);
-    return ST_OK;
-}
-
 static enum status print_script(struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
@@ -161,9 +145,10 @@ static enum status print_script(struct staged *g, struct err *err)
         print_database(g, &o);
     else
         dump_objects(&o, objects, n);
-    session_leave_catalog(run->session, &saved);
+    o.emit = add_schema_statement;
     if (r->schema != 0)
-        st = print_schema(g, o, err);
+        dump_schema_properties(&o, catalog_object_by_id(run->named, r->schema));
+    session_leave_catalog(run->session, &saved);
 out:
     return st;
 }
@@ -185,19 +170,23 @@ static bool is_omitted(const void *arg, const struct dump_statement *statement)
     return g->omitted[at] || (g->omitted_indexes[at] & index_bit(statement)) != 0;
 }
 
-/* An index whose function needs a session, or which the table's owner may not execute, cannot be
- * built. That must not keep the rows from coming back. Nor can one be built yet whose function's
- * body names the schema that is being restored. Returns false for any other error. */
+/* An index cannot be built if the table's owner may not execute its function, or if that runs
+ * statements which fail today. That must not keep the rows from coming back. Nor can one be built
+ * yet whose function's body names the schema that is being restored. Returns false for any other
+ * error, such as one of the node's resources (classes 5x and XX). */
 static bool omit_index(const struct staged *g, const struct dump_statement *statement,
                        const struct err *why)
 {
     bool is_retried = restore_retries_indexes(g->run);
     bool lacks_name = strncmp(why->sqlstate, "42", 2) == 0 ||
                       strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
+    bool statements_fail = statement->part == DUMP_LATE_INDEX &&
+                           strchr("5X", why->sqlstate[0]) == NULL &&
+                           strcmp(why->sqlstate, SQLSTATE_READ_ONLY_SQL_TRANSACTION) != 0;
 
     if (statement->index == NULL || strncmp(statement->sql, "CREATE", strlen("CREATE")) != 0 ||
         (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
-         strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
+         strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 && !statements_fail &&
          !(lacks_name && g->run->request.schema != 0)))
         return false;
     g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
@@ -237,6 +226,31 @@ out:
     return st;
 }
 
+/* A policy of a copy may not bind, as when it passes the row to a function. One that admits no row
+ * takes its place, because leaving out a restrictive one would show more rows. */
+static bool close_policy(const struct staged *g, const struct dump_statement *failed,
+                         const struct err *why)
+{
+    struct restore_run *run = g->run;
+    struct dump_statement *statement = &g->script.items[failed - g->script.items];
+    const struct object *policy = statement->policy;
+
+    if (policy == NULL || run->request.kind != RESTORE_TABLES ||
+        strncmp(why->sqlstate, "42", 2) != 0)
+        return false;
+    restore_warn(
+        run, "policy %s of table %s admits no rows, because its condition fails with %s",
+        row_policy_name(policy),
+        names_show_full(run->then, catalog_object_by_id(run->then, failed->of->id), &run->mem),
+        why->sqlstate);
+    statement->sql = arena_printf(&run->mem, "CREATE POLICY %s ON %s%s USING (false)",
+                                  dump_ident(row_policy_name(policy), &run->mem),
+                                  names_show_full(run->named, failed->of, &run->mem),
+                                  policy->policy->restrictive ? " AS RESTRICTIVE" : "");
+    statement->policy = NULL;
+    return true;
+}
+
 /* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
  * must not keep the rows from coming back. Returns false if the error is of another kind. */
 static bool omit_failed(struct script_part *part, const struct err *why)
@@ -245,7 +259,7 @@ static bool omit_failed(struct script_part *part, const struct err *why)
     struct restore_run *run = g->run;
     const struct object *o = part->failed != NULL ? part->failed->of : NULL;
 
-    if (o != NULL && omit_index(g, part->failed, why)) {
+    if (o != NULL && (omit_index(g, part->failed, why) || close_policy(g, part->failed, why))) {
         part->failed = NULL;
         return true;
     }
@@ -330,12 +344,15 @@ static enum status create_objects(const struct staged *g, struct err *err)
         while (st == ST_REJECT && omit_failed(&part, err));
         TRY(st);
     }
+    if (!run->request.trial)
+        TRY(restore_find_later_positions(run, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         struct position p = {.g = g, .sequence = o->id};
 
         if (o->sequence == NULL || run->request.trial || !restore_includes(&run->request, then, o))
             continue;
         TRY(restore_sequence_position(run->source, then, o, &p.state, err));
+        later_positions_apply(&run->later, o->id, &p.state);
         TRY(restore_in_transaction(run, set_position, &p, err));
     }
     TRY(job_task_transact(run->task, begin_loading, run, err));
@@ -400,6 +417,7 @@ static enum status load_table(const struct staged *g, const struct object *from,
     struct restore_load_options o = {.space = run->db->opts.space,
                                      .cache = run->db->cache,
                                      .faults = run->db->opts.faults,
+                                     .guests = guest_sessions(run->db, run->request.database),
                                      .stop = job_task_stop_flag(run->task),
                                      .request = &run->request,
                                      .source = run->source,
@@ -408,14 +426,16 @@ static enum status load_table(const struct staged *g, const struct object *from,
                                          from->id == run->table ? run->after : (struct bytes){0},
                                      .save = save_position,
                                      .arg = &load};
-    uint64_t n_rows;
+    struct restore_loaded loaded;
     enum status st;
 
     ASSERT(from->id >= run->table); /* the checkpoint never goes back */
     run->table = from->id;
     TRY(await_residency(g, from->id, &o.to, err));
-    TRY(restore_load(&o, &n_rows, err));
-    stats_cache_wrote(run->db->stats, o.to, n_rows);
+    TRY(restore_load(&o, &loaded, err));
+    stats_cache_wrote(run->db->stats, o.to, loaded.n_rows);
+    if (loaded.has_stale_oids)
+        restore_warn_of_oids(run, from->table);
 out:
     return st;
 }

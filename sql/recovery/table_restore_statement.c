@@ -417,12 +417,19 @@ static enum status find_schema(struct planning *p, struct err *err)
 /* The job adds the parts of other objects. */
 static void add_dependent_objects(struct planning *p)
 {
-    const struct dependents all = restore_find_dependents(&p->request, p->then, p->now, &p->mem);
+    struct restore_spec *r = &p->request;
+    size_t n_tables;
 
-    for (size_t i = 0; i < all.n; i++) {
-        if (all.items[i].kind == DEPENDENT_OBJECT)
-            restore_spec_add(&p->request, all.items[i].object);
-    }
+    do { /* a table brings its partitions, which may have dependents of their own */
+        const struct dependents all = restore_find_dependents(r, p->then, p->now, &p->mem);
+
+        for (size_t i = 0; i < all.n; i++) {
+            if (all.items[i].kind == DEPENDENT_OBJECT)
+                restore_spec_add(r, all.items[i].object);
+        }
+        n_tables = r->n_tables;
+        restore_spec_add_partitions(r, p->then);
+    } while (r->n_tables > n_tables);
 }
 
 static enum status find_tables(struct planning *p, struct err *err)
@@ -439,6 +446,8 @@ static enum status find_tables(struct planning *p, struct err *err)
         TRY(check_references(p, catalog_table_by_id(p->now, r->tables[i].current), err));
     if (p->t->schema.name != NULL)
         TRY(find_schema(p, err));
+    if (r->schema != 0 || r->dependents)
+        restore_spec_add_partitions(r, p->then);
     if (r->dependents)
         add_dependent_objects(p);
 out:
@@ -524,6 +533,8 @@ static enum status check_request(struct planning *p, struct err *err)
     session_enter_catalog(p->s, p->then, &saved);
     st = restore_check(&check, err);
     session_leave_catalog(p->s, &saved);
+    if (st == ST_OK && check.keeps_names)
+        st = restore_warn_of_later_dependents(&check, &p->how, err);
 out:
     return st;
 }

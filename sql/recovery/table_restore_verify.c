@@ -1,9 +1,12 @@
 /* Checks staged objects against their source before they are published (RT9). */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/text.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
+#include "sql/parse/index_options.h"
 #include "sql/recovery/restore/compare.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/digest.h"
@@ -18,16 +21,60 @@ enum { SHOWN_BYTES = 400 };
 struct side {
     struct restore_run *run;
     struct definitions texts;
+    struct definitions calls; /* which object calls which function */
+    const struct dump_options *printing;
+    const struct object *caller;
     restore_omitted_fn is_omitted; /* NULL: nothing is */
     const void *arg;
 };
 
+/* An index is printed with a time zone whenever the body of its function does not bind. That may be
+ * so on one side only while a schema lacks its name. */
+static const char *without_zone(const char *sql, struct arena *mem)
+{
+    const char *option = strstr(sql, " WITH (" OPTION_TIME_ZONE " = '");
+    const char *end = option != NULL ? strstr(option, "')") : NULL;
+
+    return end == NULL ? sql
+                       : arena_printf(mem, "%.*s%s", (int)(option - sql), sql, end + strlen("')"));
+}
+
+static void add_call(void *arg, const struct object *needed)
+{
+    static const struct search_path none;
+    struct side *side = arg;
+    const struct catalog *c = side->printing->catalog;
+    struct arena *mem = &side->run->mem;
+
+    if (needed->function != NULL)
+        *ARRAY_PUSH(&side->calls) =
+            arena_printf(mem, "a call of %s(%s) in %s", names_show_full(c, needed, mem),
+                         function_types_text(c, &none, needed->function, ", ", mem),
+                         names_show_full(c, side->caller, mem));
+}
+
 static void add_statement(void *arg, const struct dump_statement *statement)
 {
+    static const char replaces[] = "CREATE OR REPLACE ";
     struct side *side = arg;
+    struct dump_statement compared = *statement;
 
+    /* Which function of a cycle needs a stand-in depends on the order of their ids. */
+    if (statement->is_stand_in)
+        return;
+    if (strncmp(statement->sql, replaces, strlen(replaces)) == 0)
+        compared.sql =
+            arena_printf(&side->run->mem, "CREATE %s", statement->sql + strlen(replaces));
+    if (statement->of != NULL && statement->of != side->caller &&
+        statement->of->extension == NULL && statement->of->kind != OBJECT_SCHEMA &&
+        strncmp(statement->sql, "CREATE", strlen("CREATE")) == 0) {
+        side->caller = statement->of;
+        dump_each_need(side->printing, side->caller, add_call, side);
+    }
+    if (side->run->request.schema != 0 && statement->index != NULL)
+        compared.sql = without_zone(statement->sql, &side->run->mem);
     if (side->is_omitted == NULL || !side->is_omitted(side->arg, statement))
-        definitions_add(&side->texts, statement, &side->run->mem);
+        definitions_add(&side->texts, &compared, &side->run->mem);
 }
 
 /* Placement is left out, because a policy of the cluster may rightly become the table's own. */
@@ -43,6 +90,7 @@ static void print_side(struct side *side, struct catalog *c, const struct object
     o.arg = side;
     o.omit_placement = true;
     o.rows_follow = false;
+    side->printing = &o;
     o.skipped = run->request.skipped;
     o.n_skipped = c == run->named ? run->request.n_skipped : 0;
     session_enter_catalog(run->session, c, &saved);
@@ -50,6 +98,7 @@ static void print_side(struct side *side, struct catalog *c, const struct object
         dump_database_contents(&o);
     else
         dump_objects(&o, objects, n);
+    side->printing = NULL;
     session_leave_catalog(run->session, &saved);
 }
 
@@ -74,6 +123,31 @@ static void warn_of_difference(void *arg, const char *text, bool is_restored)
                  *at != '\0' ? " ..." : "");
 }
 
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Equal texts bind to another function if an overload was added later. A call that only the source
+ * has belongs to something that was left out, with a warning of its own. */
+static void warn_of_new_calls(struct restore_run *run, struct definitions *source,
+                              struct definitions *restored)
+{
+    if (source->n > 0)
+        qsort(source->items, source->n, sizeof *source->items, by_text);
+    if (restored->n > 0)
+        qsort(restored->items, restored->n, sizeof *restored->items, by_text);
+    for (size_t i = 0, k = 0; i < restored->n; i++) {
+        const char *call = restored->items[i];
+
+        while (k < source->n && strcmp(source->items[k], call) < 0)
+            k++;
+        if ((k == source->n || strcmp(source->items[k], call) != 0) &&
+            (i == 0 || strcmp(restored->items[i - 1], call) != 0))
+            warn_of_difference(run, call, true);
+    }
+}
+
 enum status restore_verify_definitions(struct restore_run *run, restore_omitted_fn is_omitted,
                                        const void *arg, struct err *err)
 {
@@ -95,7 +169,10 @@ enum status restore_verify_definitions(struct restore_run *run, restore_omitted_
     }
     print_side(&restored, run->session->catalog, objects, n_staged);
     definitions_compare(&source.texts, &restored.texts, warn_of_difference, run);
+    warn_of_new_calls(run, &source.calls, &restored.calls);
 out:
+    ARRAY_FINI(&source.calls);
+    ARRAY_FINI(&restored.calls);
     ARRAY_FINI(&source.texts);
     ARRAY_FINI(&restored.texts);
     return st;

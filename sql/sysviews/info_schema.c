@@ -1,5 +1,6 @@
 /* information_schema: what the standard has programs ask, as far as they do. */
 #include "sql/bind/declared.h"
+#include "sql/catalog/domain_base.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
@@ -734,7 +735,7 @@ static void domains(const struct sink *s, const struct object *o)
     row = ROW(s, domains);
     put_object(s, row, o);
     put_type(s, &row[pg_info_domains_data_type], &row[pg_info_domains_udt_catalog],
-             d->over != 0 ? type_user(TYPE_ENUM, d->over) : d->base);
+             domain_declared_base(s->text.catalog, d));
     if (d->over == 0 && type_is_array(d->base)) /* PostgreSQL does not say ARRAY here */
         pg_put_text(&row[pg_info_domains_data_type],
                     type_user_id(d->base) != 0 ? "USER-DEFINED"

@@ -1,4 +1,5 @@
 /* pg_type, pg_enum and pg_range: the types that there always are, and those of users. */
+#include "sql/catalog/domain_base.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func_poly.h"
@@ -168,8 +169,7 @@ static void put_domain(const struct virtual_source *from, struct virtual_rows *o
     row[pg_type_typispreferred].b = false;
     row[pg_type_typarray].i = type_is_array(d->base) ? 0 : type_oid(type_array_of(type));
     row[pg_type_typnotnull].b = d->not_null;
-    row[pg_type_typbasetype].i =
-        over == NULL ? type_oid(d->base) : type_oid(type_user(TYPE_ENUM, d->over));
+    row[pg_type_typbasetype].i = type_oid(domain_declared_base(from->catalog, d));
     row[pg_type_typtypmod].i = over == NULL ? d->typmod : -1;
     if (d->collation != 0)
         row[pg_type_typcollation].i = d->collation;

@@ -5,6 +5,7 @@
 #include "placement/upgrade/upgrade.h"
 #include "recovery/format/database_folder.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
+#include "sql/recovery/restore/backup_catalog.h"
 
 struct command {
     struct cluster_restore *r;
@@ -141,6 +142,7 @@ static enum status choose_backup(struct command *cmd, const struct restore_reque
         TRY(database_folder_refuse(folder.destination, err));
     TRY(backup_reader_open(&folder, request->as_of, &reader, err));
     TRY(check_name(r, reader, err));
+    TRY(backup_check_consistent(reader, err));
     TRY(restore_check_version(r, reader, cmd->how, err));
     if (request->rejoin)
         TRY(rejoin_find_fence(r, reader, cmd->how, &cmd->wanted.own_fence, err));
@@ -375,6 +377,7 @@ static enum status check_covered(struct command *cmd, struct err *err)
     view.state.round = (struct restore_round){.method = ROUND_COMPARE, .to = cmd->promotion.as_of};
     TRY(round_reader_open(&backups, cmd->r, &view.state, cmd->how->cancel, err));
     TRY(restore_check_version(cmd->r, backups.reader, cmd->how, err));
+    TRY(backup_check_consistent(backups.reader, err));
 out:
     round_reader_close(&backups);
     return st;

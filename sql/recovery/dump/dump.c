@@ -191,6 +191,7 @@ struct pending {
 struct walk {
     const struct dumper *d;
     struct pending *top;
+    struct pending *stand_ins; /* functions and views that have yet to get their queries */
 };
 
 static void push(struct walk *w, const struct object *o)
@@ -254,6 +255,78 @@ void dump_named_indexes(const struct dumper *d, const struct object *of, struct 
     }
 }
 
+/* Later changes can form a cycle: a function's body calls that function, or a table gets a column
+ * of the row type of a view on it. A stand-in for a function or view breaks it. */
+static bool can_stand_in(const struct object *o)
+{
+    return o->view != NULL || (o->function != NULL && o->function->form != BODY_STRING);
+}
+
+static bool query_must_wait(const struct dumper *d, const struct object *o)
+{
+    const struct refs all = refs_of(d->catalog, o);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+        const struct object *needed =
+            o->function != NULL && r->id == o->id ? o : needed_by(d->catalog, o, r);
+        enum dump_state state = needed != NULL ? d->states[dump_index_of(d, needed)] : DUMP_OUTSIDE;
+
+        if (r->part == PART_QUERY && (state == DUMP_VISITING || state == DUMP_WAITING))
+            return true;
+    }
+    return false;
+}
+
+static void create_stand_in(struct walk *w, const struct object *o)
+{
+    struct pending *p = arena_alloc(w->d->mem, sizeof *p);
+
+    *p = (struct pending){o, w->stand_ins};
+    w->stand_ins = p;
+    dump_create_stand_in(w->d, o);
+    w->d->states[dump_index_of(w->d, o)] = DUMP_CREATED;
+}
+
+/* The walk may have entered the cycle at the view. */
+static void create_awaited_views(struct walk *w, const struct object *o)
+{
+    const struct dumper *d = w->d;
+    const struct refs all = refs_of(d->catalog, o);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *needed =
+            is_early(&all.items[i]) ? needed_by(d->catalog, o, &all.items[i]) : NULL;
+
+        if (needed != NULL && needed != o && needed->view != NULL &&
+            d->states[dump_index_of(d, needed)] == DUMP_VISITING)
+            create_stand_in(w, needed);
+    }
+}
+
+static void create(struct walk *w, const struct object *o)
+{
+    const struct dumper *d = w->d;
+
+    *d->current = o;
+    if (can_stand_in(o) && query_must_wait(d, o)) {
+        create_stand_in(w, o);
+    } else {
+        create_awaited_views(w, o);
+        dump_create_object(d, o);
+        d->states[dump_index_of(d, o)] = DUMP_CREATED;
+    }
+    for (struct pending **at = &w->stand_ins; *at != NULL;) {
+        if (query_must_wait(d, (*at)->object)) {
+            at = &(*at)->below;
+            continue;
+        }
+        *d->current = (*at)->object;
+        dump_replace_stand_in(d, (*at)->object);
+        *at = (*at)->below;
+    }
+}
+
 static void create_with_needs(const struct dumper *d, const struct object *first)
 {
     struct walk w = {.d = d};
@@ -272,9 +345,7 @@ static void create_with_needs(const struct dumper *d, const struct object *first
         if (*state == DUMP_CREATED)
             continue;
         dump_named_indexes(d, o, refs_of(d->catalog, o), true);
-        *d->current = o;
-        dump_create_object(d, o);
-        *state = DUMP_CREATED;
+        create(&w, o);
     }
 }
 
@@ -383,7 +454,10 @@ static void put_row_security(const struct dumper *d, const struct object *o)
     for (size_t i = 0; i < all.n; i++) {
         const char *text = dump_comment(d, all.items[i]->id, "");
 
-        dump_emit(d, DUMP_DEFINITION, "%s", pg_policy_text(&d->text, all.items[i]));
+        d->o->emit(d->o->arg,
+                   &(struct dump_statement){.sql = pg_policy_text(&d->text, all.items[i]),
+                                            .of = o,
+                                            .policy = all.items[i]});
         if (text != NULL)
             dump_emit(d, DUMP_DEFINITION, "COMMENT ON POLICY %s ON %s IS %s",
                       dump_ident(row_policy_name(all.items[i]), d->mem), dump_name(d, o), text);

@@ -27,7 +27,9 @@ struct dump_statement {
     const struct table *table; /* set with one of the next two */
     const struct constraint *constraint;
     const struct index *index;
-    const struct object *of; /* what it creates or completes; may be NULL for other parts */
+    const struct object *of;     /* what it creates or completes; may be NULL for other parts */
+    const struct object *policy; /* the one that it creates; or NULL */
+    bool is_stand_in; /* a later CREATE OR REPLACE gives the function or view its query */
 };
 
 struct dump_options {
@@ -76,6 +78,8 @@ void dump_each_need(const struct dump_options *o, const struct object *of, dump_
                     void *arg);
 /* Reports the roles that own the object, or that its privileges or policies name. */
 void dump_each_role(const struct catalog *c, const struct object *of, dump_need_fn fn, void *arg);
+void dump_each_role_but_grantees(const struct catalog *c, const struct object *of, dump_need_fn fn,
+                                 void *arg);
 
 /* Return an identifier, quoted where it must be, and a string literal. */
 const char *dump_ident(const char *name, struct arena *mem);

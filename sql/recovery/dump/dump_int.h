@@ -65,6 +65,9 @@ bool dump_is_attached(const struct dumper *d, const struct table *t);
 
 /* dump_object.c */
 void dump_create_object(const struct dumper *d, const struct object *o);
+/* Creates a function or view with a query that needs nothing; and later gives it its own. */
+void dump_create_stand_in(const struct dumper *d, const struct object *o);
+void dump_replace_stand_in(const struct dumper *d, const struct object *o);
 void dump_complete_object(const struct dumper *d, const struct object *o); /* not of a table */
 /* Appends the options that differ from those of a new sequence of type `implied`. */
 void dump_sequence_options(struct buf *out, const struct sequence *s, enum sql_type implied);

@@ -1,7 +1,11 @@
 /* Schemas, extensions, sequences, types, functions and views. */
 #include <inttypes.h>
 
+#include "base/text.h"
+#include "sql/catalog/domain_base.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/function.h"
+#include "sql/catalog/names.h"
 #include "sql/catalog/sequence.h"
 #include "sql/recovery/dump/dump_int.h"
 
@@ -71,6 +75,7 @@ static void put_domain(const struct dumper *d, struct buf *out, const struct obj
     const struct column base = {.type = domain->base,
                                 .typmod = domain->typmod,
                                 .domain = domain->over,
+                                .domain_items = domain_is_over_items(d->catalog, domain),
                                 .collation = domain->collation};
     bool *postponed = arena_zalloc(d->mem, (domain->n_checks + 1) * sizeof *postponed);
 
@@ -112,6 +117,58 @@ static void create_function(const struct dumper *d, const struct object *o)
 
     text += strlen("CREATE OR REPLACE ");
     dump_emit(d, DUMP_DEFINITION, "CREATE %.*s", (int)(strlen(text) - strlen("\n")), text);
+}
+
+/* A string body may call its own function, and then has the right result type whatever that is. */
+static const char *function_stand_in(const struct dumper *d, const struct object *o)
+{
+    const char *text = pg_function_text(&d->text, FACT_FUNCTION, pg_oid(o->id));
+    size_t body_len = strlen(pg_function_text(&d->text, FACT_BODY, pg_oid(o->id))) + strlen("\n");
+    const struct function_arg *a;
+    struct buf call = {0};
+
+    text += strlen("CREATE OR REPLACE ");
+    buf_printf(&call, "SELECT %s(", names_show_full(d->catalog, o, d->mem));
+    for (size_t i = 0; (a = function_input(o->function, i)) != NULL; i++)
+        buf_printf(&call, "%s%s$%zu", i > 0 ? ", " : "",
+                   a->mode == MODE_VARIADIC ? "VARIADIC " : "", i + 1);
+    buf_printf(&call, ")");
+    return arena_printf(d->mem, "CREATE %.*sAS %s", (int)(strlen(text) - body_len), text,
+                        dump_literal(buf_finish(&call, d->mem), d->mem));
+}
+
+static const char *view_stand_in(const struct dumper *d, const struct object *o)
+{
+    const struct view_def *v = o->view;
+    struct buf sql = {0};
+
+    buf_printf(&sql, "CREATE VIEW %s AS SELECT", dump_name(d, o));
+    for (size_t i = 0; i < v->n_columns; i++)
+        buf_printf(&sql, "%s NULL::%s AS %s", i > 0 ? "," : "", dump_type(d, &v->columns[i]),
+                   dump_ident(v->columns[i].name, d->mem));
+    return buf_finish(&sql, d->mem);
+}
+
+void dump_create_stand_in(const struct dumper *d, const struct object *o)
+{
+    const char *sql = o->view != NULL ? view_stand_in(d, o) : function_stand_in(d, o);
+
+    d->o->emit(d->o->arg, &(struct dump_statement){.sql = sql, .of = o, .is_stand_in = true});
+}
+
+void dump_replace_stand_in(const struct dumper *d, const struct object *o)
+{
+    struct buf sql = {0};
+
+    if (o->view != NULL) {
+        buf_printf(&sql, "CREATE OR REPLACE VIEW %s", dump_name(d, o));
+        put_view(d, &sql, o);
+    } else {
+        const char *text = pg_function_text(&d->text, FACT_FUNCTION, pg_oid(o->id));
+
+        buf_put(&sql, text, strlen(text) - strlen("\n"));
+    }
+    dump_emit_buf(d, &sql);
 }
 
 static void create_schema(const struct dumper *d, const struct object *o)
@@ -162,7 +219,10 @@ static void complete_sequence(const struct dumper *d, const struct object *o)
 static void complete_domain(const struct dumper *d, const struct object *o)
 {
     const bool *postponed = d->postponed[dump_index_of(d, o)];
+    const struct domain *base = domain_of(d->catalog, o->domain->over); /* its default is copied */
 
+    if (o->domain->default_sql == NULL && base != NULL && base->default_sql != NULL)
+        dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s DROP DEFAULT", dump_name(d, o));
     if (postponed[0])
         dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s SET DEFAULT %s", dump_name(d, o),
                   pg_domain_default_text(&d->text, o->domain));

@@ -202,10 +202,9 @@ static void report_acl(const struct catalog *c, const struct object *o, dump_nee
     }
 }
 
-void dump_each_role(const struct catalog *c, const struct object *of, dump_need_fn fn, void *arg)
+void dump_each_role_but_grantees(const struct catalog *c, const struct object *of, dump_need_fn fn,
+                                 void *arg)
 {
-    size_t n;
-    const struct column *columns = object_columns(of, &n);
     struct row_policies policies = row_policies_of(c, of->id);
 
     for (size_t i = 0; i < policies.n; i++) {
@@ -213,6 +212,14 @@ void dump_each_role(const struct catalog *c, const struct object *of, dump_need_
             report_role(c, policies.items[i]->policy->roles[k], fn, arg);
     }
     report_role(c, of->owner, fn, arg);
+}
+
+void dump_each_role(const struct catalog *c, const struct object *of, dump_need_fn fn, void *arg)
+{
+    size_t n;
+    const struct column *columns = object_columns(of, &n);
+
+    dump_each_role_but_grantees(c, of, fn, arg);
     report_acl(c, of, fn, arg);
     for (size_t i = 0; i < n; i++)
         report_acl(c, rights_column(c, of, columns[i].id), fn, arg);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/hex.h"
 #include "recovery/format/database_folder.h"
+#include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/role_setting.h"
 #include "sql/catalog/snapshot.h"
@@ -42,17 +43,32 @@ static bool belongs_to(const struct catalog *all, const struct object *o, uint32
     return o->schema == database || catalog_home(all, o) == database;
 }
 
+/* Its rows may then name any role. */
+static bool has_role_column(const struct object *o)
+{
+    size_t n;
+    const struct column *columns = object_columns(o, &n);
+
+    for (size_t i = 0; o->view == NULL && i < n; i++) {
+        if (columns[i].type == TYPE_REGROLE || columns[i].type == type_array_of(TYPE_REGROLE))
+            return true;
+    }
+    return false;
+}
+
 const char *backup_catalog_encode(struct catalog *all, uint32_t database, struct arena *mem)
 {
     static const struct role only_a_name = {.connections = -1};
     struct selection s = {all, arena_zalloc(mem, (all->n_objects + 1) * sizeof *s.roles)};
     struct buf out = {0}, row = {0};
+    bool needs_all_roles = false;
     const char *text;
 
     for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
         if (!belongs_to(all, o, database))
             continue;
         dump_each_role(all, o, select_role, &s);
+        needs_all_roles |= has_role_column(o);
         if (o->kind == OBJECT_SETTING && o->schema != database)
             select_role(&s, &(struct object){.id = o->schema});
     }
@@ -61,7 +77,7 @@ const char *backup_catalog_encode(struct catalog *all, uint32_t database, struct
     for (size_t i = 0; i < all->n_objects; i++) {
         struct object o = all->objects[i];
 
-        if (!s.roles[i] && !belongs_to(all, &o, database))
+        if (!s.roles[i] && !(needs_all_roles && o.role != NULL) && !belongs_to(all, &o, database))
             continue;
         if (o.role != NULL)
             o.role = &only_a_name;
@@ -123,7 +139,8 @@ static enum status edit_of(const struct backup_record *record, size_t prefix_len
     return ST_OK;
 }
 
-static enum status read_text_rules(struct backup_reader *r, enum text_rules *out, struct err *err)
+/* The row is empty if the backup has none. */
+static enum status read_version_row(struct backup_reader *r, struct buf *out, struct err *err)
 {
     struct buf start = {0}, end = {0};
     struct backup_record record;
@@ -136,11 +153,46 @@ static enum status read_text_rules(struct backup_reader *r, enum text_rules *out
     scan = backup_scan_open(r, (struct key_span){buf_bytes(&start), buf_bytes(&end)},
                             BACKUP_SCAN_LIVE);
     st = backup_scan_next(scan, &record, err);
-    *out = st == ST_OK ? version_row_text_rules(record.value) : TEXT_RULES_NONE;
+    if (st == ST_OK)
+        buf_assign(out, record.value);
     backup_scan_close(scan);
     buf_fini(&start);
     buf_fini(&end);
     return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status read_text_rules(struct backup_reader *r, enum text_rules *out, struct err *err)
+{
+    struct buf row = {0};
+    enum status st = read_version_row(r, &row, err);
+
+    *out = version_row_text_rules(buf_bytes(&row));
+    buf_fini(&row);
+    return st;
+}
+
+enum status backup_check_consistent(struct backup_reader *r, struct err *err)
+{
+    size_t n;
+    const struct backup_manifest *all = backup_reader_manifests(r, &n);
+    char time[BACKUP_TIME_TEXT];
+    struct buf row = {0};
+    enum status st;
+
+    if (n == 0 || backup_reader_time(r) >= all[n - 1].to)
+        return ST_OK;
+    TRY(read_version_row(r, &row, err));
+    if (!cluster_mode_is_loading(
+            catalog_mark_mode(&(struct catalog_mark){.row = buf_bytes(&row)}).kind))
+        goto out;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                  "at %s the source was being restored or was a standby",
+                  backup_time_text(backup_reader_time(r), time));
+    st = err_hint(err, "Use the backups of the cluster that was the primary then, with the option "
+                       "cluster.");
+out:
+    buf_fini(&row);
+    return st;
 }
 
 static enum status load_rows(struct backup_reader *r, struct catalog **out, struct err *err)

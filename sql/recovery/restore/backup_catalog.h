@@ -19,5 +19,8 @@ const char *backup_catalog_encode(struct catalog *all, uint32_t database, struct
 /* Returns a reference to a catalog that has only those objects. */
 enum status backup_catalog_decode(const char *property, struct catalog **out,
                                   struct err *err) MRD_CHECKED;
+/* 22023 if the reader's time lies within a backup, and the source was loading rows then: its newest
+ * versions were no consistent state. */
+enum status backup_check_consistent(struct backup_reader *r, struct err *err) MRD_CHECKED;
 
 #endif

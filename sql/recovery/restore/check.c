@@ -54,7 +54,10 @@ static enum status check_roles(const struct restore_check *c, const struct objec
 {
     struct subject s = {c, o, ST_OK, err};
 
-    dump_each_role(c->then->catalog, o, require_role, &s);
+    if (c->request->inert && c->request->kind == RESTORE_TABLES) /* it gets no privileges */
+        dump_each_role_but_grantees(c->then->catalog, o, require_role, &s);
+    else
+        dump_each_role(c->then->catalog, o, require_role, &s);
     return s.st;
 }
 
@@ -251,6 +254,8 @@ static enum status check_name(const struct restore_check *c, const struct object
 
     if (o->schema == c->request->schema || o->extension != NULL)
         return ST_OK; /* the schema is new */
+    if (o->table != NULL && restore_is_outside_partition(c->request, o->table))
+        return ST_OK; /* it moves there if it must */
     if (schema == 0 || schema == CATALOG_TEMP) {
         (void)reject_no_schema(name.schema, 0, err);
         return err_hint(err, "Create the schema first, or restore the table AS schema.name.");
@@ -388,8 +393,9 @@ static enum status check_partitions(const struct restore_check *c, size_t i, str
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "partitioned table \"%s\" cannot be restored without its partition %s",
                       t->name, check_shown(c, catalog_object_by_id(c->then->catalog, id)));
-        return err_hint(err, "List all its partitions in the same statement, or restore the whole "
-                             "database under another name.");
+        return err_hint(err,
+                        "Add WITH (dependents), list all its partitions in the same statement, "
+                        "or restore its schema under another name.");
     }
     return ST_OK;
 }

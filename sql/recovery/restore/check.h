@@ -28,6 +28,12 @@ struct restore_check {
  * parents exist; that no residency is lost; and that the source still has the rows. */
 enum status restore_check(const struct restore_check *c, struct err *err) MRD_CHECKED;
 
+/* Warns of what came to depend on the restored tables after the source's time, and was dropped with
+ * them. Only the history knows that. */
+enum status restore_warn_of_later_dependents(const struct restore_check *c,
+                                             const struct txn_patience *how,
+                                             struct err *err) MRD_CHECKED;
+
 /* The schema and the name that a restored table gets. `t` is the source's. */
 struct qual_name restore_new_name(const struct restore_spec *r, const struct table *t);
 

@@ -10,6 +10,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_cascade.h"
+#include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/virtual_pg.h"
 
 struct search {
@@ -50,7 +51,7 @@ const struct object *restore_namesake(const struct catalog *then, const struct o
 static void add(struct search *s, struct dependent d)
 {
     for (const struct dependent *k = s->found.items; k < s->found.items + s->found.n; k++) {
-        if (k->kind == d.kind && k->object == d.object && k->item == d.item && k->at == d.at)
+        if (k->object == d.object && k->item == d.item && strcmp(k->shown, d.shown) == 0)
             return;
     }
     *ARRAY_PUSH(&s->found) = d;
@@ -66,73 +67,250 @@ static const char *rule_name(const struct object *rule)
     return rule->policy != NULL ? row_policy_name(rule) : trigger_name(rule);
 }
 
-static void add_rule(struct search *s, const struct object *rule, struct dependent d)
+static const struct column *column_by_id(const struct object *o, uint32_t id)
 {
-    if (catalog_object(s->now, d.now->id, rule->name) != NULL ||
-        (rule->trigger != NULL && rule->trigger->inherited))
+    size_t n = 0;
+    const struct column *all = o != NULL ? object_columns(o, &n) : NULL;
+
+    for (size_t i = 0; i < n; i++) {
+        if (all[i].id == id && !all[i].hidden)
+            return &all[i];
+    }
+    return NULL;
+}
+
+static bool is_renamed_column(const struct search *s, uint32_t table, uint32_t column)
+{
+    const struct column *was = column_by_id(catalog_object_by_id(s->then, table), column);
+    const struct column *is = column_by_id(catalog_object_by_id(s->now, table), column);
+
+    return s->r->same_cluster && !restore_spec_has(s->r, table) && was != NULL && is != NULL &&
+           strcmp(was->name, is->name) != 0;
+}
+
+/* Its text would then name a missing column, or another one. */
+static bool uses_renamed_column(const struct search *s, const struct ref_link *l)
+{
+    const struct refs all = refs_of(s->then, l->from);
+    bool is_part = l->from->table != NULL && l->ref->part != PART_QUERY;
+    const struct refs some = is_part ? refs_of_part(all, l->ref->part, l->ref->at) : all;
+
+    for (size_t i = 0; i < some.n; i++) {
+        if (is_renamed_column(s, some.items[i].id, some.items[i].column))
+            return true;
+    }
+    return is_part && l->ref->part == PART_DEFAULT &&
+           is_renamed_column(s, l->from->id, l->from->table->columns[l->ref->at].id);
+}
+
+/* What is found today under the name of a dependent. */
+enum namesake { NAMESAKE_NONE, NAMESAKE_SAME, NAMESAKE_OTHER };
+
+static enum namesake compare_ids(uint32_t was, uint32_t is)
+{
+    return was == is ? NAMESAKE_SAME : NAMESAKE_OTHER;
+}
+
+/* Ids say nothing in another cluster, or of the parts of a table that was created anew. */
+static void add_missing(struct search *s, const struct ref_link *l, struct dependent d,
+                        enum namesake found)
+{
+    bool has_same_ids = s->r->same_cluster && (d.now == NULL || d.now->id == d.object->id);
+
+    if (found == NAMESAKE_SAME || (found == NAMESAKE_OTHER && !has_same_ids))
+        return;
+    if (found == NAMESAKE_OTHER)
+        d.why_lost = "another one has taken its place";
+    else if (d.kind != DEPENDENT_LOST && uses_renamed_column(s, l))
+        d.why_lost = "a column that it uses was renamed";
+    if (d.why_lost != NULL)
+        d.kind = DEPENDENT_LOST;
+    add(s, d);
+}
+
+static void add_rule(struct search *s, const struct ref_link *l, struct dependent d)
+{
+    const struct object *rule = l->from, *is = catalog_object(s->now, d.now->id, rule->name);
+
+    if (rule->trigger != NULL && rule->trigger->inherited)
         return;
     d.kind = DEPENDENT_RULE;
     d.item = rule;
     d.shown = arena_printf(s->mem, "%s %s of %s", rule->policy != NULL ? "policy" : "trigger",
                            rule_name(rule), shown(s, d.object));
+    add_missing(s, l, d, is != NULL ? compare_ids(rule->id, is->id) : NAMESAKE_NONE);
+}
+
+/* Names what has the reference, which is missing and cannot be restored. */
+static void add_lost(struct search *s, const struct ref_link *l, const char *why)
+{
+    const struct object *from = l->from;
+    bool is_rule = from->policy != NULL || from->trigger != NULL;
+    const struct object *o = is_rule ? catalog_object_by_id(s->then, from->schema) : from;
+    struct dependent d = {
+        .kind = DEPENDENT_LOST, .object = o, .why_lost = why, .shown = shown(s, o)};
+
+    if (is_rule)
+        d.shown = arena_printf(s->mem, "%s %s of %s", from->policy != NULL ? "policy" : "trigger",
+                               rule_name(from), d.shown);
+    else if (o->table != NULL && (l->ref->part == PART_CONSTRAINT || l->ref->part == PART_INDEX))
+        d.shown =
+            arena_printf(s->mem, "%s %s of %s", l->ref->part == PART_INDEX ? "index" : "constraint",
+                         ddl_part_name(o, l->ref), d.shown);
+    else if (object_query(o) == NULL && o->function == NULL)
+        return;
     add(s, d);
 }
 
-/* What a partition has inherited comes back with the part of its parent. */
-static void add_part(struct search *s, const struct ref *r, struct dependent d)
+/* All of that was dropped with the column. */
+static void add_users_of_column(struct search *s, const struct table *t, const struct column *c)
 {
+    const char *why =
+        arena_printf(s->mem, "it needs column %s of table %s.%s", c->name, t->schema_name, t->name);
+
+    for (const struct ref_link *l = refs_to(s->then, t->id); l != NULL; l = l->next) {
+        if (l->ref->column == c->id && !restore_spec_has(s->r, l->from->id))
+            add_lost(s, l, why);
+    }
+}
+
+/* An attribute of a composite type, or a default of a view. */
+static void add_field(struct search *s, const struct ref_link *l, struct dependent d)
+{
+    size_t n, n_now;
+    const struct column *was = &object_columns(d.object, &n)[l->ref->at];
+    const struct column *is = object_columns(d.now, &n_now);
+    bool is_default = l->ref->part == PART_DEFAULT;
+
+    for (size_t i = 0; i < n_now; i++) {
+        if (!is[i].hidden && strcmp(is[i].name, was->name) == 0 &&
+            (!is_default || is[i].default_sql != NULL))
+            return;
+    }
+    d.kind = DEPENDENT_LOST;
+    d.shown =
+        arena_printf(s->mem, "%s %s of %s", is_default ? "the default of column" : "attribute",
+                     was->name, shown(s, d.object));
+    if (is_default || d.object->composite != NULL)
+        add(s, d);
+}
+
+/* What a partition has inherited comes back with the part of its parent. */
+static void add_part(struct search *s, const struct ref_link *l, struct dependent d)
+{
+    const struct ref *r = l->ref;
     const struct table *was = d.object->table, *is = d.now->table;
     const char *name = ddl_part_name(d.object, r), *noun;
     int column = table_column(is, name);
+    enum namesake found = NAMESAKE_NONE;
 
     if (r->part == PART_INDEX) {
-        if (table_index(is, name) != NULL || was->indexes[r->at].parent_link != 0)
+        if (was->indexes[r->at].parent_link != 0)
             return;
+        if (table_index(is, name) != NULL)
+            found = compare_ids(was->indexes[r->at].id, table_index(is, name)->id);
         d.kind = DEPENDENT_INDEX;
         noun = "index";
     } else if (r->part == PART_CONSTRAINT) {
-        if (table_constraint(is, name) != NULL || was->constraints[r->at].parent_id != 0)
+        if (was->constraints[r->at].parent_id != 0)
             return;
+        if (table_constraint(is, name) != NULL)
+            found = compare_ids(was->constraints[r->at].id, table_constraint(is, name)->id);
         d.kind = DEPENDENT_CONSTRAINT;
         noun = was->constraints[r->at].foreign != NULL ? "foreign key" : "constraint";
     } else if (r->part == PART_DEFAULT) {
-        if (column < 0 || is->columns[column].default_sql != NULL)
+        if (column < 0 && !is_renamed_column(s, was->id, was->columns[r->at].id))
             return;
+        if (column >= 0 && is->columns[column].default_sql != NULL)
+            found = same_text(is->columns[column].default_sql, was->columns[r->at].default_sql)
+                        ? NAMESAKE_SAME
+                        : NAMESAKE_OTHER;
         d.kind = DEPENDENT_DEFAULT;
         noun = "the default of column";
     } else {
         if (column >= 0)
             return;
-        d.kind = DEPENDENT_COLUMN;
+        add_users_of_column(s, was, &was->columns[r->at]);
+        d.kind = DEPENDENT_LOST;
         noun = "column";
     }
     d.at = r->at;
     d.shown = arena_printf(s->mem, "%s %s of %s", noun, name, shown(s, d.object));
-    add(s, d);
+    add_missing(s, l, d, found);
+}
+
+/* Finds the object itself under any name, or else the one that has its name. */
+static struct dependent dependent_in(const struct search *s, const struct object *o)
+{
+    struct dependent d = {.object = o};
+    const char *schema;
+
+    d.now = s->r->same_cluster ? catalog_object_by_id(s->now, o->id) : NULL;
+    if (d.now == NULL) {
+        d.now = restore_namesake(s->then, o, s->now, s->mem);
+        return d;
+    }
+    schema = catalog_schema_name(s->now, d.now->schema);
+    if (strcmp(d.now->name, o->name) != 0 ||
+        strcmp(schema, catalog_schema_name(s->then, o->schema)) != 0)
+        d.renamed = (struct qual_name){.schema = arena_strdup(s->mem, schema),
+                                       .name = arena_strdup(s->mem, d.now->name)};
+    return d;
+}
+
+/* Then the whole table is dropped with what the reference names. */
+static bool is_in_partition_key(const struct search *s, const struct ref_link *l)
+{
+    const struct table *t = l->from->table;
+
+    return l->ref->part == PART_KEY ||
+           (t != NULL && l->ref->part == PART_COLUMN &&
+            refs_include(refs_of_part(refs_of(s->then, l->from), PART_KEY, 0), t->id,
+                         t->columns[l->ref->at].id));
 }
 
 static void add_referrer(struct search *s, const struct ref_link *l)
 {
     bool is_rule = l->from->policy != NULL || l->from->trigger != NULL;
     const struct object *o = is_rule ? catalog_object_by_id(s->then, l->from->schema) : l->from;
-    struct dependent d = {.object = o};
+    bool is_part = !is_rule && l->ref->part >= PART_COLUMN && l->ref->part <= PART_INDEX;
+    struct dependent d;
 
-    if (l->ref->strength != REF_NORMAL || restore_spec_has(s->r, o->id) ||
-        !dump_is_content(s->then, o))
+    /* A constraint trigger is dropped with the table that its FROM names. */
+    if ((l->ref->strength != REF_NORMAL && l->from->trigger == NULL) ||
+        restore_spec_has(s->r, o->id) || !dump_is_content(s->then, o))
         return;
-    d.now = restore_namesake(s->then, o, s->now, s->mem);
-    if (d.now == NULL) {
-        bool was_renamed = s->r->same_cluster && catalog_object_by_id(s->now, o->id) != NULL;
-
-        d.shown = shown(s, o);
-        if (!is_rule && !was_renamed &&
-            (object_query(o) != NULL || o->function != NULL || o->domain != NULL))
-            add(s, d);
-    } else if (is_rule) {
-        add_rule(s, l->from, d);
-    } else if (o->table != NULL && l->ref->part >= PART_COLUMN && l->ref->part <= PART_INDEX) {
-        add_part(s, l->ref, d);
+    d = dependent_in(s, o);
+    if (is_rule && d.now != NULL) {
+        add_rule(s, l, d);
+    } else if (is_part && d.now != NULL && o->table != NULL) {
+        add_part(s, l, d);
+    } else if (is_part && d.now != NULL && o->domain == NULL) {
+        add_field(s, l, d);
+    } else if (d.now == NULL && o->table != NULL && o->table->query == NULL &&
+               (is_rule || l->ref->part == PART_CONSTRAINT)) {
+        add_lost(s, l, "its table does not exist");
+    } else if (!is_rule && (object_query(o) != NULL || o->function != NULL || o->domain != NULL ||
+                            (d.now == NULL && is_in_partition_key(s, l)))) {
+        add_missing(s, l, (struct dependent){.object = o, .shown = shown(s, o)},
+                    d.now != NULL ? compare_ids(o->id, d.now->id) : NAMESAKE_NONE);
     }
+}
+
+static void add_attachment(struct search *s, const struct object *partition)
+{
+    const struct object *parent = catalog_object_by_id(s->then, partition->table->partition_of);
+    struct dependent d;
+
+    if (parent == NULL || restore_spec_has(s->r, parent->id))
+        return;
+    d = dependent_in(s, parent);
+    d.kind = DEPENDENT_ATTACHMENT;
+    d.item = partition;
+    d.shown = arena_printf(s->mem, "the attachment of partition %s to %s",
+                           names_show_full(s->then, partition, s->mem), shown(s, parent));
+    if (d.now != NULL)
+        add(s, d);
 }
 
 static void add_referrers(struct search *s, uint32_t id)
@@ -150,12 +328,15 @@ static void add_memberships(struct search *s, const struct object *member)
 
     for (size_t i = 0; i < n; i++) {
         for (size_t k = 0; publication_lists(all[i]->publication, member->id) && k < n_now; k++) {
-            if (strcmp(all[i]->name, now[k]->name) != 0)
+            if (s->r->same_cluster && catalog_object_by_id(s->now, all[i]->id) != NULL
+                    ? now[k]->id != all[i]->id
+                    : strcmp(all[i]->name, now[k]->name) != 0)
                 continue;
             add(s, (struct dependent){.kind = DEPENDENT_MEMBERSHIP,
                                       .object = all[i],
                                       .now = now[k],
                                       .item = member,
+                                      .renamed.name = arena_strdup(s->mem, now[k]->name),
                                       .shown = arena_printf(
                                           s->mem, "the membership of %s in publication %s",
                                           member->table != NULL ? shown(s, member) : "the schema",
@@ -174,13 +355,17 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         if (!restore_creates(r, then, o))
             continue;
+        if (o->table != NULL)
+            add_attachment(&s, o);
         add_referrers(&s, o->id);
         if (o->table != NULL)
             add_memberships(&s, o);
     }
     for (size_t i = 0; i < s.found.n; i++) {
-        if (s.found.items[i].kind == DEPENDENT_OBJECT)
-            add_referrers(&s, s.found.items[i].object->id);
+        const struct dependent *d = &s.found.items[i];
+
+        if (d->now == NULL && (d->kind == DEPENDENT_OBJECT || d->object->table == NULL))
+            add_referrers(&s, d->object->id);
     }
     *schema = (struct object){.id = r->schema, .name = catalog_schema_name(then, r->schema)};
     if (r->schema != 0)
@@ -226,14 +411,19 @@ const char *dependent_sql(const struct dependent *d, const struct dump_options *
 
     switch (d->kind) {
     case DEPENDENT_OBJECT:
-    case DEPENDENT_COLUMN:
+    case DEPENDENT_LOST:
         return NULL;
     case DEPENDENT_MEMBERSHIP:
         return arena_printf(o->mem, "ALTER PUBLICATION %s ADD %s %s",
-                            dump_ident(d->object->name, o->mem),
+                            dump_ident(d->renamed.name, o->mem),
                             d->item->table != NULL ? "TABLE" : "TABLES IN SCHEMA",
                             d->item->table != NULL ? names_show_full(o->catalog, d->item, o->mem)
                                                    : dump_ident(d->item->name, o->mem));
+    case DEPENDENT_ATTACHMENT:
+        return arena_printf(o->mem, "ALTER TABLE %s ATTACH PARTITION %s %s",
+                            names_show_full(o->catalog, d->object, o->mem),
+                            names_show_full(o->catalog, d->item, o->mem),
+                            pg_partition_bound_text(&text, d->item->table));
     case DEPENDENT_DEFAULT:
         return arena_printf(o->mem, "ALTER TABLE ONLY %s ALTER COLUMN %s SET DEFAULT %s",
                             names_show_full(o->catalog, d->object, o->mem),

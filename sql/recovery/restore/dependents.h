@@ -6,6 +6,7 @@
 #ifndef MRD_SQL_RECOVERY_RESTORE_DEPENDENTS_H
 #define MRD_SQL_RECOVERY_RESTORE_DEPENDENTS_H
 
+#include "sql/parse/ast.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/spec.h"
 
@@ -16,18 +17,23 @@ enum dependent_kind {
     DEPENDENT_CONSTRAINT,
     DEPENDENT_INDEX,
     DEPENDENT_MEMBERSHIP, /* in a publication */
-    DEPENDENT_COLUMN      /* it cannot be restored, since its rows have changed */
+    DEPENDENT_ATTACHMENT, /* of a restored partition to a table in use */
+    DEPENDENT_LOST        /* it cannot be restored, such as a column, whose rows have changed */
 };
 
 /* The objects are the source's. */
 struct dependent {
     enum dependent_kind kind;
     const struct object
-        *object;               /* the dependent, or the object or publication that it is part of */
-    const struct object *now;  /* today's counterpart of that; NULL for DEPENDENT_OBJECT */
-    const struct object *item; /* the rule, or the member of the publication; else NULL */
-    size_t at;                 /* the position of a column, constraint or index */
-    const char *shown;         /* "policy p of table public.t" */
+        *object;              /* the dependent, or the object or publication that it is part of */
+    const struct object *now; /* today's counterpart of that; NULL for DEPENDENT_OBJECT */
+    const struct object
+        *item;            /* the rule, the member of the publication, or the partition; else NULL */
+    size_t at;            /* the position of a column, constraint or index */
+    const char *shown;    /* "policy p of table public.t" */
+    const char *why_lost; /* may be NULL */
+    struct qual_name
+        renamed; /* today's name of `object` if that differs; of a publication, always */
 };
 
 struct dependents {
@@ -39,7 +45,7 @@ struct dependents {
 struct dependents restore_find_dependents(const struct restore_spec *r, const struct catalog *then,
                                           const struct catalog *now, struct arena *mem);
 /* Returns the statements that add a dependent to its object again, in o->mem. `o` has the source's
- * catalog. NULL for DEPENDENT_OBJECT and DEPENDENT_COLUMN. */
+ * catalog. NULL for DEPENDENT_OBJECT and DEPENDENT_LOST. */
 const char *dependent_sql(const struct dependent *d, const struct dump_options *o);
 
 /* Returns today's object with the name and kind of one at the source, or NULL. A function must also

@@ -6,6 +6,7 @@
 #include "base/fault.h"
 #include "sql/bind/stored_values.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/rules_in_force.h"
@@ -38,7 +39,7 @@ struct loader {
     struct arena rows_mem;  /* of one attempt at the batch */
     struct run_pool pool;   /* only its buffers */
     uint64_t n_rows;        /* before the batch */
-    bool at_end;
+    bool at_end, has_stale_oids;
 
     /* These follow the catalog. */
     struct catalog *catalog; /* a reference, or NULL */
@@ -115,7 +116,11 @@ static bool has_stricter_domain(const struct loader *l, size_t column)
     uint32_t is = l->to->columns[column].domain;
     uint32_t was = source < 0 ? 0 : l->o->from->columns[source].domain;
 
-    for (const struct domain *d = domain_of(now, is); d != NULL; d = domain_of(now, d->over)) {
+    for (uint32_t id = is; domain_of(now, id) != NULL; id = domain_of(now, id)->over) {
+        const struct domain *d = domain_of(now, id);
+
+        if (is_staging_name(catalog_schema_name(now, catalog_object_by_id(now, id)->schema)))
+            continue; /* it is restored too */
         for (size_t i = 0; i < d->n_checks; i++) {
             if (!d->checks[i].not_valid && !source_has_check(then, was, d->checks[i].sql))
                 return true;
@@ -296,6 +301,7 @@ static enum status check_rows(struct loader *l, struct txn *t, struct datum *con
 {
     const struct ask_options o = {.catalog = l->catalog,
                                   .env = &l->env,
+                                  .guests = &l->o->guests,
                                   .txn = t,
                                   .lock = TXN_LOCK_SHARED,
                                   .table = &l->checked};
@@ -328,6 +334,7 @@ static enum status insert_batch(struct txn *t, void *arg, struct err *err)
     l->env.txn_us = l->env.stmt_us = txn_id_of(t).start / NS_PER_US;
     for (size_t i = 0; i < l->batch.n; i++)
         TRY(make_row(l, t, i, &rows[i], err));
+    l->has_stale_oids |= l->mapping.oids.has_missed;
     TRY(insert_rows(l, t, rows, err));
     if (l->checks_rows)
         TRY(check_rows(l, t, rows, err));
@@ -360,7 +367,7 @@ static void stall_if_armed(struct loader *l)
     l->stop = NULL;
 }
 
-enum status restore_load(const struct restore_load_options *o, uint64_t *out_n_rows,
+enum status restore_load(const struct restore_load_options *o, struct restore_loaded *out,
                          struct err *err)
 {
     struct loader l = {.o = o, .stop = o->stop};
@@ -376,7 +383,7 @@ enum status restore_load(const struct restore_load_options *o, uint64_t *out_n_r
         if (l.batch.n > 0)
             TRY(write_batch(&l, err));
     }
-    *out_n_rows = l.n_rows;
+    *out = (struct restore_loaded){l.n_rows, l.has_stale_oids};
 out:
     catalog_unref(l.catalog);
     ARRAY_FINI(&l.batch);

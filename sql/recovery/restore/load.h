@@ -9,6 +9,7 @@
 #ifndef MRD_SQL_RECOVERY_RESTORE_LOAD_H
 #define MRD_SQL_RECOVERY_RESTORE_LOAD_H
 
+#include "sql/exec/exec_guest.h"
 #include "sql/recovery/restore/source.h"
 #include "sql/recovery/restore/spec.h"
 
@@ -16,6 +17,7 @@ struct restore_load_options {
     struct txn_space *space;
     struct catalog_cache *cache;
     struct faults *faults; /* may be NULL */
+    struct guest_factory guests;
     const bool *stop;
     const struct restore_spec *request;
     struct restore_source *source;
@@ -29,8 +31,13 @@ struct restore_load_options {
     void *arg;
 };
 
+struct restore_loaded {
+    uint64_t n_rows;
+    bool has_stale_oids; /* see oid_mapping.has_missed */
+};
+
 /* After an error, the last position that was committed tells where to continue. */
-enum status restore_load(const struct restore_load_options *o, uint64_t *out_n_rows,
+enum status restore_load(const struct restore_load_options *o, struct restore_loaded *out,
                          struct err *err) MRD_CHECKED;
 
 /* Can the rows that a foreign key refers to differ from those at the source? `c` is the source's

@@ -37,17 +37,19 @@ static const struct object *find_in(const struct oid_mapping *m, const char *sch
     return o != NULL && o->kind == was->kind ? o : NULL;
 }
 
+/* The name of a staging schema ends with the id of the source's schema. */
+static const char *staging_schema_of(const struct oid_mapping *m, uint32_t id, struct arena *mem)
+{
+    return arena_printf(mem, "%.*s_%u", (int)(strrchr(m->schema, '_') - m->schema), m->schema, id);
+}
+
 static const struct object *counterpart(const struct oid_mapping *m, uint32_t id, struct arena *mem)
 {
     const struct object *was = catalog_object_by_id(m->from, id);
     const struct object *o = NULL;
 
-    if (was != NULL &&
-        is_staging_name(m->schema)) { /* its name ends with the id of the source's schema */
-        int prefix = (int)(strrchr(m->schema, '_') - m->schema);
-
-        o = find_in(m, arena_printf(mem, "%.*s_%u", prefix, m->schema, was->schema), was, mem);
-    }
+    if (was != NULL && is_staging_name(m->schema))
+        o = find_in(m, staging_schema_of(m, was->schema, mem), was, mem);
     if (o == NULL && m->same_cluster)
         o = catalog_object_by_id(m->to, id);
     if (o == NULL && was != NULL)
@@ -77,12 +79,16 @@ static uint32_t map_type(const struct oid_mapping *m, int64_t oid, struct arena 
     return type_oid(type_is_array(was) ? type_array_of(object_type(o)) : object_type(o));
 }
 
-static uint32_t map_schema(const struct oid_mapping *m, uint32_t id)
+static uint32_t map_schema(const struct oid_mapping *m, uint32_t id, struct arena *mem)
 {
     const struct object *was = catalog_object_by_id(m->from, id);
     const struct object *same = m->same_cluster ? catalog_object_by_id(m->to, id) : NULL;
 
-    if ((same != NULL && same->name[0] != '\0') || (was == NULL && id != CATALOG_PUBLIC))
+    if (id != 0 && id == m->restored_schema && is_staging_name(m->schema))
+        return pg_oid(catalog_schema(m->to, staging_schema_of(m, id, mem)));
+    if (same != NULL && same->name[0] != '\0')
+        return pg_oid(id);
+    if (was == NULL && id != CATALOG_PUBLIC)
         return 0;
     return pg_oid(catalog_schema(m->to, catalog_schema_name(m->from, id)));
 }
@@ -91,14 +97,22 @@ static uint32_t map_role(const struct oid_mapping *m, uint32_t id)
 {
     const struct object *was = roles_by_id(m->from, id), *o;
 
-    if (was == NULL || (m->same_cluster && roles_by_id(m->to, id) != NULL))
-        return 0;
-    o = roles_find(m->to, NULL, was->name);
+    o = m->same_cluster ? roles_by_id(m->to, id) : NULL;
+    if (o == NULL && was != NULL)
+        o = roles_find(m->to, NULL, was->name);
     return o != NULL ? pg_role_oid(o->id) : 0;
 }
 
-int64_t oid_mapping_apply(const struct oid_mapping *m, enum sql_type reg, int64_t oid,
-                          struct arena *mem)
+/* Built-in objects have the same OID everywhere, and so have all operators and collations. */
+static bool is_users(enum sql_type reg, int64_t oid)
+{
+    if (reg == TYPE_REGTYPE)
+        return type_user_id(type_by_oid((uint32_t)oid)) != 0;
+    return oid >= PG_OID_FIRST_OBJECT && reg != TYPE_REGOPER && reg != TYPE_REGOPERATOR &&
+           reg != TYPE_REGCOLLATION;
+}
+
+int64_t oid_mapping_apply(struct oid_mapping *m, enum sql_type reg, int64_t oid, struct arena *mem)
 {
     const struct object *o;
     uint32_t mapped = 0;
@@ -106,7 +120,7 @@ int64_t oid_mapping_apply(const struct oid_mapping *m, enum sql_type reg, int64_
     if (reg == TYPE_REGTYPE) {
         mapped = map_type(m, oid, mem);
     } else if (reg == TYPE_REGNAMESPACE) {
-        mapped = map_schema(m, pg_id(oid));
+        mapped = map_schema(m, pg_id(oid), mem);
     } else if (reg == TYPE_REGROLE) {
         mapped = map_role(m, pg_id(oid));
     } else if (reg == TYPE_REGCLASS && oid >= PG_OID_FIRST_PART) {
@@ -115,6 +129,7 @@ int64_t oid_mapping_apply(const struct oid_mapping *m, enum sql_type reg, int64_
         o = oid >= PG_OID_FIRST_OBJECT ? counterpart(m, pg_id(oid), mem) : NULL;
         mapped = o != NULL ? pg_oid(o->id) : 0;
     }
+    m->has_missed |= mapped == 0 && is_users(reg, oid);
     return mapped != 0 ? mapped : oid;
 }
 

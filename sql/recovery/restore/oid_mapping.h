@@ -15,12 +15,13 @@ struct oid_mapping {
     const struct catalog *from, *to;
     const char *schema; /* of the table that receives the rows; it may be a staging schema */
     bool same_cluster;
+    uint32_t restored_schema; /* of RESTORE SCHEMA, the source's id; or 0 */
+    bool has_missed;          /* a value has lost its object, or may name another one now */
 };
 
 /* Returns the OID that a value of type `reg` has after the restore. Without an object for it, that
  * is the same number. */
-int64_t oid_mapping_apply(const struct oid_mapping *m, enum sql_type reg, int64_t oid,
-                          struct arena *mem);
+int64_t oid_mapping_apply(struct oid_mapping *m, enum sql_type reg, int64_t oid, struct arena *mem);
 
 /* Returns whether a column of the source must keep its numbers, because a partition, a constraint
  * or a generated column would not hold with others. */

@@ -125,6 +125,10 @@ static void require_object(struct applicant *a, const struct object *o)
 
     require_owner(a, o);
     require_owner(a, catalog_object_by_id(c->now, o->id));
+    if (o->table != NULL && catalog_object_by_id(c->now, o->id) == NULL)
+        require_owner(a, check_counterpart(c, o)); /* it may be the same table, restored */
+    if (o->schema != c->request->schema)
+        require_on_schema(a, catalog_schema_name(c->then->catalog, o->schema), RIGHT_USAGE);
     if (c->request->kind == RESTORE_REPLACE)
         return;
     if (o->schema != c->request->schema && o->sequence == NULL)
@@ -162,7 +166,7 @@ static void require_dependents(struct applicant *a)
         restore_find_dependents(c->request, c->then->catalog, c->now, c->then->mem);
 
     for (const struct dependent *d = all.items; d < all.items + all.n; d++) {
-        if (d->kind == DEPENDENT_COLUMN)
+        if (d->kind == DEPENDENT_LOST)
             continue;
         require_owner(a, d->object);
         require_owner(a, d->now);

@@ -87,7 +87,8 @@ void row_mapping_init(struct row_mapping *m, const struct mapping_options *o, st
         .to = o->to,
         .same_ids = o->request->same_cluster,
         .from_env = {.enums = &o->from_catalog->enums, .catalog = &m->new_oids},
-        .oids = {o->from_catalog, o->to_catalog, o->to->schema_name, o->request->same_cluster},
+        .oids = {o->from_catalog, o->to_catalog, o->to->schema_name, o->request->same_cluster,
+                 o->request->schema, false},
         .new_oids = {.name_of = print_new_oid, .arg = &m->oids},
         .has_oids = arena_alloc(mem, o->to->n_columns * sizeof(bool)),
         .to_env = {.enums = &o->to_catalog->enums},
@@ -134,6 +135,19 @@ static enum status convert(const struct row_mapping *m, const struct datum *in, 
     return convert_text(m, in, type, mem, out, err);
 }
 
+/* An assignment to a shorter varchar would silently cut trailing blanks off. */
+static enum status fit_length(const struct column *to, struct arena *mem, struct datum *io,
+                              struct err *err)
+{
+    size_t len = to->type == TYPE_VARCHAR ? io->s.len : 0;
+    enum status st = typmod_apply(to->type, to->typmod, CAST_ASSIGNMENT, mem, io, err);
+
+    if (st != ST_OK || to->type != TYPE_VARCHAR || io->s.len == len)
+        return st;
+    return err_set(err, ST_REJECT, SQLSTATE_STRING_DATA_RIGHT_TRUNCATION,
+                   "value too long for today's type of column \"%s\"", to->name);
+}
+
 enum status row_mapping_value(const struct row_mapping *m, size_t column, struct arena *mem,
                               struct datum *out, struct err *err)
 {
@@ -154,7 +168,7 @@ enum status row_mapping_value(const struct row_mapping *m, size_t column, struct
     else
         TRY(convert(m, &m->decoded[source], to->type, mem, out, err));
     if (from->type != to->type || from->typmod != to->typmod)
-        TRY(typmod_apply(to->type, to->typmod, CAST_ASSIGNMENT, mem, out, err));
+        TRY(fit_length(to, mem, out, err));
 out:
     return st;
 }

@@ -35,6 +35,12 @@ enum status restore_source_history(struct txn_space *space, tstamp ts,
                                    const struct txn_patience *how, struct restore_source **out,
                                    struct err *err) MRD_CHECKED;
 
+/* The same, as AS OF SYSTEM TIME reads it (R5): on a standby, the last complete state before ts,
+ * and 72000 while the cluster was being restored. */
+enum status restore_source_consistent(struct txn_space *space, tstamp ts,
+                                      const struct txn_patience *how, struct restore_source **out,
+                                      struct err *err) MRD_CHECKED;
+
 /* Finds the newest timestamp of the retained history whose catalog `matches`, looking only at the
  * moments just before schema changes. ST_NOTFOUND, with no error set, if there is none. */
 enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,

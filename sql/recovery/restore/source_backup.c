@@ -75,6 +75,8 @@ static enum status finish_open(struct backups_source *b_take, enum status st,
                                struct restore_source **out, struct err *err)
 {
     if (st == ST_OK)
+        st = backup_check_consistent(b_take->reader, err);
+    if (st == ST_OK)
         st = backup_catalog_load(b_take->reader, &b_take->source.all, err);
     if (st != ST_OK) {
         backups_close(&b_take->source);

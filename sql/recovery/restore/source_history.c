@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/change.h"
+#include "sql/catalog/cluster_mode.h"
 #include "sql/recovery/restore/source.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "txn/core/conflict.h"
@@ -93,6 +94,29 @@ enum status restore_source_history(struct txn_space *space, tstamp ts,
 out:
     history_close(&h->source);
     return st;
+}
+
+enum status restore_source_consistent(struct txn_space *space, tstamp ts,
+                                      const struct txn_patience *how, struct restore_source **out,
+                                      struct err *err)
+{
+    struct restore_source *s = NULL;
+    struct cluster_mode mode;
+    enum status st = restore_source_history(space, ts, how, &s, err);
+
+    if (st != ST_OK)
+        return st;
+    mode = catalog_mode(s->all);
+    if (!cluster_mode_is_loading(mode.kind)) {
+        *out = s;
+        return ST_OK;
+    }
+    restore_source_close(s);
+    if (mode.kind == CLUSTER_MODE_STANDBY)
+        return restore_source_history(space, mode.read_ts, how, out, err);
+    (void)err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
+                  "cannot restore from a time at which the cluster was being restored");
+    return err_hint(err, "Choose a time before or after that restore.");
 }
 
 /* Replaces *io with the catalog at ts; 0 is the present. */

@@ -1,6 +1,7 @@
 #include "sql/recovery/restore/spec.h"
 
 #include "base/text.h"
+#include "sql/catalog/partition.h"
 #include "sql/recovery/dump/dump.h"
 
 enum { REQUEST_FORMAT = 1 };
@@ -149,4 +150,16 @@ void restore_spec_add(struct restore_spec *r, const struct object *o)
         r->tables[r->n_tables++] = (struct restore_table){.source = o->id};
     else if (o->sequence == NULL || o->sequence->owner == 0)
         r->objects[r->n_objects++] = o->id;
+}
+
+void restore_spec_add_partitions(struct restore_spec *r, const struct catalog *c)
+{
+    for (size_t i = 0; i < r->n_tables; i++) {
+        const struct partitioning *p = catalog_table_by_id(c, r->tables[i].source)->partitioning;
+
+        for (size_t k = 0; p != NULL && k < p->n; k++) {
+            if (!restore_spec_has(r, p->items[k].table))
+                restore_spec_add(r, catalog_object_by_id(c, p->items[k].table));
+        }
+    }
 }

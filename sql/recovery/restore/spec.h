@@ -62,5 +62,12 @@ bool restore_includes(const struct restore_spec *r, const struct catalog *c,
 bool restore_creates(const struct restore_spec *r, const struct catalog *c, const struct object *o);
 /* Adds an object of the source to `tables` or `objects`, which must have room. */
 void restore_spec_add(struct restore_spec *r, const struct object *o);
+/* Adds the partitions of its tables, at all levels and from any schema. */
+void restore_spec_add_partitions(struct restore_spec *r, const struct catalog *c);
+/* Is the source's table a partition in another schema than the one that is restored? */
+static inline bool restore_is_outside_partition(const struct restore_spec *r, const struct table *t)
+{
+    return r->schema != 0 && t->schema != r->schema && t->partition_of != 0;
+}
 
 #endif

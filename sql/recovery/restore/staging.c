@@ -1,6 +1,7 @@
 #include "sql/recovery/restore/staging.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/array.h"
 #include "sql/catalog/change.h"
@@ -83,10 +84,45 @@ static enum status apply_edits(struct catalog *source_all, const struct restore_
     return st;
 }
 
+static uint32_t first_unused_id(const struct catalog *all)
+{
+    return CATALOG_FIRST_ID + (all->n_objects > 0 ? all->objects[all->n_objects - 1].id : 0);
+}
+
+static void add_schema(struct edits *edits, const struct restore_spec *r, uint32_t id,
+                       const char *name, struct arena *mem)
+{
+    const struct object schema = {
+        .kind = OBJECT_SCHEMA,
+        .id = id,
+        .version = 1,
+        .schema = r->source_database == CATALOG_THE_DATABASE ? 0 : r->source_database,
+        .name = name};
+
+    add_edit(edits, &schema, mem);
+}
+
+static void rename_restored_schema(struct edits *edits, const struct catalog *source_all,
+                                   const struct restore_spec *r, uint64_t job, struct arena *mem)
+{
+    struct object schema = rights_schema(source_all, r->schema);
+
+    schema.name = staging_schema(job, r->schema, mem);
+    schema.version++;
+    add_edit(edits, &schema, mem);
+}
+
+static int by_id(const void *a, const void *b)
+{
+    uint32_t x = ((const struct catalog_edit *)a)->id, y = ((const struct catalog_edit *)b)->id;
+
+    return (x > y) - (x < y);
+}
+
 enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
                             struct catalog **out, struct err *err)
 {
-    uint32_t first_id = CATALOG_FIRST_ID;
+    uint32_t first_id = first_unused_id(source_all);
     const uint32_t *schemas;
     struct edits edits = {0};
     struct arena mem;
@@ -95,14 +131,16 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
 
     arena_init(&mem, 0);
     schemas = staging_schemas(source_all, r, &mem, &n);
-    if (source_all->n_objects > 0)
-        first_id += source_all->objects[source_all->n_objects - 1].id;
     for (size_t i = 0; i < source_all->n_objects; i++) {
         struct object o = source_all->objects[i];
         struct installation moved;
         uint32_t schema;
 
-        if (!restore_creates(r, source_all, &o))
+        /* The restored schema itself gets the staging name, so that literals name it. Its old
+         * name goes to a new one, for an extension that stays. */
+        if (r->schema != 0 && schema_of(&o) == r->schema
+                ? o.extension == NULL || restore_creates(r, source_all, &o)
+                : !restore_creates(r, source_all, &o))
             continue;
         schema = first_id + (uint32_t)position_of(schemas, n, schema_of(&o));
         if (o.extension != NULL) {
@@ -113,34 +151,80 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
         }
         add_edit(&edits, &o, &mem);
     }
-    for (size_t i = 0; i < n; i++) {
-        const struct object schema = {
-            .kind = OBJECT_SCHEMA,
-            .id = first_id + (uint32_t)i,
-            .version = 1,
-            .schema = r->source_database == CATALOG_THE_DATABASE ? 0 : r->source_database,
-            .name = staging_schema(job, schemas[i], &mem)};
-
-        add_edit(&edits, &schema, &mem);
-    }
+    for (size_t i = 0; i < n; i++)
+        add_schema(&edits, r, first_id + (uint32_t)i,
+                   schemas[i] == r->schema ? catalog_schema_name(source_all, r->schema)
+                                           : staging_schema(job, schemas[i], &mem),
+                   &mem);
+    if (r->schema != 0)
+        rename_restored_schema(&edits, source_all, r, job, &mem);
+    qsort(edits.items, edits.n, sizeof *edits.items, by_id);
     st = apply_edits(source_all, r, &edits, out, err);
     arena_fini(&mem);
     return st;
 }
 
-enum status staging_schema_catalog(struct catalog *source_all, const struct restore_spec *r,
-                                   uint64_t job, struct catalog **out, struct err *err)
+enum status staging_renamed_catalog(struct catalog *source_all, const struct restore_spec *r,
+                                    uint32_t id, const struct qual_name *name, struct catalog **out,
+                                    struct err *err)
 {
-    struct object schema = rights_schema(source_all, r->schema);
+    struct catalog *then = catalog_of_database(source_all, r->source_database);
+    struct object o = *catalog_object_by_id(source_all, id);
+    uint32_t schema = catalog_schema(then, name->schema);
     struct edits edits = {0};
     struct arena mem;
     enum status st;
 
+    catalog_unref(then);
     arena_init(&mem, 0);
-    schema.name = staging_schema(job, r->schema, &mem);
-    schema.version++;
-    add_edit(&edits, &schema, &mem);
+    o.name = name->name;
+    o.schema = schema != 0 ? schema : first_unused_id(source_all);
+    add_edit(&edits, &o, &mem);
+    if (schema == 0)
+        add_schema(&edits, r, o.schema, name->schema, &mem);
     st = apply_edits(source_all, r, &edits, out, err);
+    arena_fini(&mem);
+    return st;
+}
+
+/* An enum that was renamed or moved is not the one that the script names. */
+static bool is_same_enum(const struct catalog *then, const struct object *was,
+                         const struct catalog *now, const struct object *is)
+{
+    return strcmp(is->name, was->name) == 0 && strcmp(catalog_schema_name(now, is->schema),
+                                                      catalog_schema_name(then, was->schema)) == 0;
+}
+
+enum status staging_follow_renames(struct catalog **io_source_all, const struct restore_spec *r,
+                                   const struct catalog *now_all, struct err *err)
+{
+    struct catalog *then = *io_source_all;
+    struct edits edits = {0};
+    struct arena mem;
+    enum status st = ST_OK;
+
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < then->n_objects; i++) {
+        struct object o = then->objects[i];
+        const struct object *is = catalog_object_by_id(now_all, o.id);
+
+        if (is == NULL)
+            continue;
+        if (o.role != NULL && strcmp(o.name, is->name) != 0)
+            o.name = is->name;
+        else if (o.labels != NULL && r->kind == RESTORE_TABLES && r->n_tables + r->n_objects > 0 &&
+                 !restore_spec_has(r, o.id) && is_same_enum(then, &o, now_all, is))
+            o.labels = is->labels;
+        else
+            continue;
+        add_edit(&edits, &o, &mem);
+    }
+    if (edits.n > 0) {
+        TRY(catalog_edited(then, edits.items, edits.n, NULL, io_source_all, err));
+        catalog_unref(then);
+    }
+out:
+    ARRAY_FINI(&edits);
     arena_fini(&mem);
     return st;
 }

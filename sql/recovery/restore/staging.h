@@ -20,9 +20,15 @@ const char *staging_schema(uint64_t job, uint32_t schema, struct arena *mem);
  * objects have moved to the staging schemas. */
 enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
                             struct catalog **out, struct err *err) MRD_CHECKED;
-/* The same for the catalog in which the restored schema itself has its staging name. */
-enum status staging_schema_catalog(struct catalog *source_all, const struct restore_spec *r,
-                                   uint64_t job, struct catalog **out, struct err *err) MRD_CHECKED;
+/* The same for the catalog in which one relation has another name and schema. */
+enum status staging_renamed_catalog(struct catalog *source_all, const struct restore_spec *r,
+                                    uint32_t id, const struct qual_name *name, struct catalog **out,
+                                    struct err *err) MRD_CHECKED;
+/* Replaces this cluster's earlier catalog by one in which roles have today's names, so that owners
+ * and privileges stay with the same roles. The enums that the request's tables will use get today's
+ * labels: a renamed label keeps its code, so constants then mean what the rows do. */
+enum status staging_follow_renames(struct catalog **io_source_all, const struct restore_spec *r,
+                                   const struct catalog *now_all, struct err *err) MRD_CHECKED;
 /* Returns the ids of the source's schemas that have a staging schema, in mem. */
 const uint32_t *staging_schemas(const struct catalog *source, const struct restore_spec *r,
                                 struct arena *mem, size_t *out_n);

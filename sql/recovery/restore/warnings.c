@@ -15,9 +15,66 @@ static void warn_of_dependents(const struct restore_check *c)
         restore_find_dependents(c->request, c->then->catalog, c->now, c->then->mem);
 
     for (const struct dependent *d = all.items; d < all.items + all.n; d++) {
-        if (!c->request->dependents || d->kind == DEPENDENT_COLUMN)
-            c->warn(c->arg, arena_printf(c->then->mem, "%s is not restored", d->shown));
+        if (!c->request->dependents || d->kind == DEPENDENT_LOST)
+            c->warn(c->arg, arena_printf(c->then->mem, "%s is not restored%s%s", d->shown,
+                                         d->why_lost != NULL ? ": " : "",
+                                         d->why_lost != NULL ? d->why_lost : ""));
     }
+}
+
+struct drop_search {
+    const struct restore_check *c;
+    uint32_t id;
+    struct catalog *before; /* the database just before the drop; a reference, or NULL */
+};
+
+static bool is_before_drop(void *arg, struct catalog *all)
+{
+    struct drop_search *s = arg;
+
+    if (all->version <= s->c->request->ts)
+        return true; /* nothing was added between the source's time and the drop */
+    if (catalog_object_by_id(all, s->id) == NULL)
+        return false;
+    s->before = catalog_of_database(all, s->c->request->source_database);
+    return true;
+}
+
+static bool is_listed(struct dependents all, const struct dependent *d)
+{
+    for (size_t i = 0; i < all.n; i++) {
+        if (strcmp(all.items[i].shown, d->shown) == 0)
+            return true;
+    }
+    return false;
+}
+
+enum status restore_warn_of_later_dependents(const struct restore_check *c,
+                                             const struct txn_patience *how, struct err *err)
+{
+    const struct restore_spec *r = c->request;
+    struct drop_search s = {.c = c};
+    struct dependents then, later;
+    tstamp ts;
+    enum status st;
+
+    if (r->kind != RESTORE_TABLES || !r->same_cluster || r->n_tables == 0 ||
+        catalog_object_by_id(c->now, r->tables[0].source) != NULL)
+        return ST_OK;
+    s.id = r->tables[0].source;
+    st = restore_search_history(c->space, how, is_before_drop, &s, &ts, err);
+    if (s.before == NULL)
+        return st == ST_NOTFOUND ? ST_OK : st;
+    then = restore_find_dependents(r, c->then->catalog, c->now, c->then->mem);
+    later = restore_find_dependents(r, s.before, c->now, c->then->mem);
+    for (const struct dependent *d = later.items; d < later.items + later.n; d++) {
+        if (!is_listed(then, d))
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "%s is not restored: it is newer than the restored time",
+                                         d->shown));
+    }
+    catalog_unref(s.before);
+    return ST_OK;
 }
 
 /* The script leaves them out: see is_finished(). */
@@ -79,6 +136,35 @@ static void warn_of_oids(const struct restore_check *c, const struct object *o)
                                          "column \"%s\" of table %s keeps its old OIDs, because a "
                                          "key, a check or a generated column depends on them",
                                          column->name, check_shown(c, o)));
+    }
+}
+
+/* Returns a column whose values may name a relation, or NULL. */
+static const struct column *regclass_column(const struct table *t)
+{
+    for (const struct column *k = t->columns; k < t->columns + t->n_columns; k++) {
+        if (!k->hidden && (k->type == TYPE_REGCLASS || k->type == type_array_of(TYPE_REGCLASS)))
+            return k;
+    }
+    return NULL;
+}
+
+/* The rows of tables in use are not looked at. */
+static void warn_of_outside_oids(const struct restore_check *c)
+{
+    const struct catalog *then = c->then->catalog;
+
+    for (size_t i = 0; c->request->same_cluster && i < c->now->n_tables; i++) {
+        const struct table *t = c->now->tables[i];
+
+        if (regclass_column(t) == NULL || t->partition_of != 0 ||
+            catalog_table_by_id(then, t->id) == NULL || restore_spec_has(c->request, t->id))
+            continue;
+        c->warn(c->arg, arena_printf(c->then->mem,
+                                     "restored tables get new OIDs; regclass values in tables that "
+                                     "stay, such as column \"%s\" of %s.%s, keep the old ones",
+                                     regclass_column(t)->name, t->schema_name, t->name));
+        return;
     }
 }
 
@@ -178,6 +264,8 @@ void check_warn(const struct restore_check *c)
             warn_of_columns(c, &m);
         }
     }
-    if (r->kind == RESTORE_TABLES && c->keeps_names)
+    if (r->kind == RESTORE_TABLES && c->keeps_names) {
         warn_of_dependents(c);
+        warn_of_outside_oids(c);
+    }
 }

@@ -1,0 +1,147 @@
+#include "sql/recovery/restore/later_positions.h"
+
+#include "sql/recovery/restore/sequences.h"
+
+enum { SCHEMA_CHANGES_MAX = 1000 }; /* that are looked at; each takes a read of the catalog */
+
+struct later_positions later_positions_of(const struct restore_spec *r, const struct catalog *all,
+                                          const struct catalog *then, struct arena *mem)
+{
+    struct later_positions p = {all, arena_zalloc(mem, (then->n_objects + 1) * sizeof *p.items), 0};
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->sequence != NULL && restore_includes(r, then, o))
+            p.items[p.n++].sequence = o;
+    }
+    return p;
+}
+
+static bool is_schema_of(const struct catalog *c, const struct object *o, uint32_t database,
+                         const char *name)
+{
+    return o->kind == OBJECT_SCHEMA && catalog_home(c, o) == database && strcmp(o->name, name) == 0;
+}
+
+/* A database that was restored has another id, so it is found by its name. */
+static uint32_t schema_in(const struct catalog *later, const struct catalog *then,
+                          const struct object *was)
+{
+    const char *name = catalog_schema_name(then, was->schema);
+    uint32_t database = catalog_home(then, was);
+
+    if (database == CATALOG_THE_DATABASE)
+        return catalog_schema(later, name);
+    if (catalog_object_by_id(later, database) == NULL)
+        database = catalog_database(later, catalog_object_by_id(then, database)->name);
+    for (size_t i = 0; database != 0 && i < later->n_objects; i++) {
+        if (is_schema_of(later, &later->objects[i], database, name))
+            return later->objects[i].id;
+    }
+    return 0;
+}
+
+/* Returns the other sequence that has the name, or NULL. Another role's is not to be read. */
+static const struct object *successor_in(const struct catalog *later, const struct catalog *then,
+                                         const struct object *was)
+{
+    uint32_t schema = schema_in(later, then, was);
+    const struct object *o = schema != 0 ? catalog_object(later, schema, was->name) : NULL;
+
+    return o != NULL && o->sequence != NULL && o->id != was->id && o->owner == was->owner &&
+                   o->sequence->reversed == was->sequence->reversed
+               ? o
+               : NULL;
+}
+
+static enum status note(struct later_position *p, struct restore_source *at, const struct object *o,
+                        struct err *err)
+{
+    const struct sequence *s = p->sequence->sequence;
+    struct sequence_state state;
+    enum status st = restore_sequence_read(at, o, &state, err);
+
+    if (st != ST_OK || !state.called || state.last < s->min || state.last > s->max ||
+        (o->sequence->increment > 0) != (s->increment > 0))
+        return st;
+    if (!p->is_known || restore_sequence_is_ahead(s, &state, &p->furthest))
+        p->furthest = state;
+    p->is_known = true;
+    return ST_OK;
+}
+
+/* `next` is the catalog after the schema change that follows `at`. With it, only what that change
+ * has dropped is read, since the rest was seen later. */
+static enum status note_all(struct later_positions *all, struct restore_source *at,
+                            const struct catalog *next, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (struct later_position *p = all->items; p < all->items + all->n; p++) {
+        const struct object *found[] = {catalog_object_by_id(at->all, p->sequence->id),
+                                        successor_in(at->all, all->all, p->sequence)};
+
+        for (size_t i = 0; i < sizeof found / sizeof found[0]; i++) {
+            if (found[i] != NULL &&
+                (next == NULL || catalog_object_by_id(next, found[i]->id) == NULL))
+                TRY(note(p, at, found[i], err));
+        }
+    }
+out:
+    return st;
+}
+
+/* Returns whether any sequence has yet to be seen. */
+static bool mark_complete(struct later_positions *all, const struct catalog *c)
+{
+    bool is_missing = false;
+
+    for (struct later_position *p = all->items; p < all->items + all->n; p++) {
+        p->is_complete |= catalog_object_by_id(c, p->sequence->id) != NULL;
+        is_missing |= !p->is_complete;
+    }
+    return is_missing;
+}
+
+/* WITH (replace) may undo TRUNCATE ... RESTART IDENTITY, so it looks before every schema change. */
+enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
+                                         struct txn_space *space, const struct txn_patience *how,
+                                         struct err *err)
+{
+    bool may_restart = r->kind == RESTORE_REPLACE;
+    struct restore_source *at = NULL;
+    struct catalog *next = NULL;
+    tstamp ts = 0; /* the present */
+    enum status st = ST_OK;
+
+    for (int i = 0; p->n > 0 && i <= SCHEMA_CHANGES_MAX; i++) {
+        TRY(restore_source_history(space, ts, how, &at, err));
+        TRY(note_all(p, at, may_restart ? NULL : next, err));
+        if ((!mark_complete(p, at->all) && !may_restart) || at->all->version <= r->ts)
+            break;
+        ts = at->all->version - 1;
+        catalog_unref(next);
+        next = catalog_ref(at->all);
+        restore_source_close(at);
+        at = NULL;
+    }
+out:
+    restore_source_close(at);
+    catalog_unref(next);
+    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0 ? ST_OK : st;
+}
+
+enum status later_positions_from(struct later_positions *p, struct restore_source *later,
+                                 struct err *err)
+{
+    return note_all(p, later, NULL, err);
+}
+
+void later_positions_apply(const struct later_positions *p, uint32_t sequence,
+                           struct sequence_state *io)
+{
+    for (const struct later_position *k = p->items; k < p->items + p->n; k++) {
+        if (k->sequence->id == sequence && k->is_known &&
+            restore_sequence_is_ahead(k->sequence->sequence, &k->furthest, io))
+            *io = k->furthest;
+    }
+}

@@ -1,0 +1,42 @@
+/*
+ * later_positions.h - how far the restored sequences have advanced after the time of the restore.
+ *
+ * Clients may hold those values, so a restored sequence continues behind them (RT6). Thread: any;
+ * the calls block.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_LATER_POSITIONS_H
+#define MRD_SQL_RECOVERY_RESTORE_LATER_POSITIONS_H
+
+#include "sql/catalog/sequence.h"
+#include "sql/recovery/restore/source.h"
+#include "sql/recovery/restore/spec.h"
+
+struct later_position {
+    const struct object *sequence; /* of the source */
+    struct sequence_state furthest;
+    bool is_known;    /* `furthest` is set */
+    bool is_complete; /* the sequence was seen today, or just before it was dropped */
+};
+
+struct later_positions {
+    const struct catalog *all; /* the source's catalog of all databases */
+    struct later_position *items;
+    size_t n;
+};
+
+/* Lists the sequences that the request restores, in mem. `then` is the catalog of its database. */
+struct later_positions later_positions_of(const struct restore_spec *r, const struct catalog *all,
+                                          const struct catalog *then, struct arena *mem);
+/* Adds what the retained history knows of them, and of the sequences that have taken their names,
+ * as after an earlier restore. The source must be this cluster. */
+enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
+                                         struct txn_space *space, const struct txn_patience *how,
+                                         struct err *err) MRD_CHECKED;
+/* Adds their positions in a later state of the source's cluster. */
+enum status later_positions_from(struct later_positions *p, struct restore_source *later,
+                                 struct err *err) MRD_CHECKED;
+/* Moves the position of a listed sequence forward to the furthest one that is known. */
+void later_positions_apply(const struct later_positions *p, uint32_t sequence,
+                           struct sequence_state *io);
+
+#endif
