@@ -25,6 +25,15 @@ enum status ddl_start_build(struct change *c, const struct table *t, const struc
     return ST_OK;
 }
 
+bool pending_builds_has_new(const struct pending_builds *p, uint32_t table_id, uint32_t index_id)
+{
+    for (size_t i = 0; i < p->n; i++) {
+        if (p->items[i].table_id == table_id && p->items[i].index_id == index_id)
+            return p->items[i].replaced_id == 0;
+    }
+    return false;
+}
+
 static const struct pending_build *find_pending(const struct change *c, const struct table *t,
                                                 const struct index *ix)
 {

@@ -26,6 +26,8 @@ struct pending_builds {
     size_t n;
 };
 void pending_builds_clear(struct pending_builds *p);
+/* Returns whether the list has the index, other than as the replacement of a REINDEX. */
+bool pending_builds_has_new(const struct pending_builds *p, uint32_t table_id, uint32_t index_id);
 
 /* Creates, in env->txn, a job for each index that is still write-only in the catalog.
  * 54000 if a row would make that job fail. */

@@ -510,6 +510,13 @@ static enum status set(void *arg, const char *name, const char *value, bool loca
     return session_set_config(s, name, value, local, err);
 }
 
+static bool builds_at_commit(void *arg, uint32_t table, uint32_t index)
+{
+    const struct session *s = arg;
+
+    return pending_builds_has_new(&s->pending_builds, table, index);
+}
+
 static void act_as(void *arg, const struct func_user *user)
 {
     struct session *s = arg;
@@ -559,6 +566,7 @@ void session_open_facts(struct session *s)
                                      .stop = session_stop_other,
                                      .warn = warn,
                                      .act_as = act_as,
+                                     .builds_at_commit = builds_at_commit,
                                      .audit_statistics = session_audit_statistics,
                                      .reset_statements = session_reset_statements,
                                      .reset_usage = session_reset_usage,

@@ -444,6 +444,24 @@ static const char *key_expressions(const struct pg_text_source *from, const stru
     return all;
 }
 
+/* Like partition_index_is_valid(), but the block that has created an index sees it finished. */
+static bool is_valid(const struct pg_text_source *from, const struct table *t,
+                     const struct index *ix)
+{
+    const struct func_catalog *session = from->env->catalog;
+
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct table *member =
+            catalog_table_by_id(from->catalog, t->partitioning->items[i].table);
+        const struct index *own = partition_index(member, ix);
+
+        if (own == NULL || !is_valid(from, member, own))
+            return false;
+    }
+    return ix->state == INDEX_PUBLIC ||
+           (session != NULL && session->builds_at_commit(session->arg, t->id, ix->id));
+}
+
 static void put_index(const struct pg_text_source *from, struct virtual_rows *out,
                       const struct table *t, const struct index *ix)
 {
@@ -471,7 +489,7 @@ static void put_index(const struct pg_text_source *from, struct virtual_rows *ou
     row[pg_index_indisprimary].b = ix == table_primary_key(t);
     row[pg_index_indimmediate].b = !ix->deferrable;
     row[pg_index_indisreplident].b = ix->replica_identity;
-    row[pg_index_indisvalid].b = partition_index_is_valid(from->catalog, t, ix);
+    row[pg_index_indisvalid].b = is_valid(from, t, ix);
     row[pg_index_indisready].b = row[pg_index_indislive].b = true;
     pg_put_numbers(&row[pg_index_indkey], columns, n, out->mem);
     pg_put_numbers(&row[pg_index_indcollation], collations, ix->n_parts, out->mem);

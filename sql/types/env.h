@@ -254,6 +254,8 @@ struct func_catalog {
     void (*warn)(void *arg, const char *text); /* the client hears of it */
     /* The session's func_env.user from now on; borrowed until another one is. */
     void (*act_as)(void *arg, const struct func_user *user);
+    /* Has the open block created this index, and left its backfill to its COMMIT? */
+    bool (*builds_at_commit)(void *arg, uint32_t table, uint32_t index);
     /* For the audit log: pg_stats is about to show values of this column, by ids. */
     void (*audit_statistics)(void *arg, uint32_t table, uint32_t column);
     /* Measures stored bytes. Returns ST_NOTFOUND if no object has the oid. */

@@ -4,6 +4,7 @@
 #include "recovery/format/fence.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "sql/recovery/cluster_restore/row_source.h"
+#include "sql/recovery/dump/dump.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "txn/jobs/job_import.h"
 
@@ -11,7 +12,15 @@
 static const unsigned schema_tables[] = {CATALOG_TABLE_OBJECTS, CATALOG_TABLE_META,
                                          CATALOG_TABLE_INDEX_IDS};
 
-static const char start_anew[] = "Start a new cluster on empty stores, and make that the standby.";
+/* Adds the way that always works to an error that was just raised. */
+static enum status hint_new_standby(const struct restore_state *state, struct arena *mem,
+                                    struct err *err)
+{
+    return err_hint(err,
+                    "Stop all nodes of this cluster, start them on empty stores, and run RESTORE "
+                    "CLUSTER FROM %s WITH (standby, cluster = '%s').",
+                    dump_ident(state->destination, mem), state->source);
+}
 
 static enum status own_folder(struct cluster_restore *r, const char *destination,
                               const struct txn_patience *how, struct arena *mem,
@@ -94,8 +103,9 @@ out:
     return st;
 }
 
-static enum status check_schema(struct txn *t, const struct backup_folder *own, tstamp takeover,
-                                struct arena *mem, struct err *err)
+static enum status check_schema(struct txn *t, const struct restore_state *state,
+                                const struct backup_folder *own, tstamp takeover, struct arena *mem,
+                                struct err *err)
 {
     struct mvcc_digest then = {0}, now = {0};
     struct backup_reader *reader = NULL;
@@ -103,7 +113,7 @@ static enum status check_schema(struct txn *t, const struct backup_folder *own, 
     enum status st = backup_reader_open(own, takeover, &reader, err);
 
     if (st != ST_OK) {
-        (void)err_hint(err, "%s", start_anew);
+        (void)hint_new_standby(state, mem, err);
         return st;
     }
     for (size_t i = 0; i < sizeof schema_tables / sizeof *schema_tables; i++) {
@@ -118,20 +128,30 @@ static enum status check_schema(struct txn *t, const struct backup_folder *own, 
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "cannot rejoin: the schema has changed since %s, where the successor began",
                   backup_time_text(takeover, time));
-    st = err_hint(err, "%s", start_anew);
+    (void)err_detail(err, "The stores cannot take back what this cluster has dropped, and the "
+                          "successor issues its later ids again.");
+    st = hint_new_standby(state, mem, err);
 out:
     backup_reader_close(reader);
     return st;
 }
 
+struct own_work {
+    const struct cluster_restore *r;
+    const struct restore_state *state;
+    struct arena *mem;
+};
+
 /* Such a job would continue after a later promotion, on tables that have long changed. */
-static enum status refuse_job(void *jobs, struct bytes key, struct bytes value, struct err *err)
+static enum status refuse_job(void *arg, struct bytes key, struct bytes value, struct err *err)
 {
-    if (!job_is_unfinished_change(jobs, key, value))
+    const struct own_work *w = arg;
+
+    if (!job_is_unfinished_change(w->r->o.jobs, key, value))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "cannot rejoin: a schema change or a restore has not finished");
-    return err_hint(err, "%s", start_anew);
+    return hint_new_standby(w->state, w->mem, err);
 }
 
 /* A subscriber would receive the work of the restore as if clients had written it. */
@@ -146,17 +166,14 @@ static enum status refuse_slot(void *arg, struct bytes key, struct bytes value, 
 /* It takes no locks, since running jobs rewrite their rows all the time. */
 static enum status check_own_work(struct txn *t, void *arg, struct err *err)
 {
-    const struct cluster_restore *r = arg;
-    struct arena mem;
+    struct own_work *w = arg;
     enum status st;
 
-    arena_init(&mem, 0);
-    TRY(prefix_each(t, table_span(TABLE_JOBS, &mem).start, TXN_LOCK_NONE,
-                    (struct row_visitor){refuse_job, r->o.jobs}, err));
-    TRY(prefix_each(t, table_span(TABLE_REPLICATION_SLOTS, &mem).start, TXN_LOCK_NONE,
+    TRY(prefix_each(t, table_span(TABLE_JOBS, w->mem).start, TXN_LOCK_NONE,
+                    (struct row_visitor){refuse_job, w}, err));
+    TRY(prefix_each(t, table_span(TABLE_REPLICATION_SLOTS, w->mem).start, TXN_LOCK_NONE,
                     (struct row_visitor){refuse_slot, NULL}, err));
 out:
-    arena_fini(&mem);
     return st;
 }
 
@@ -172,8 +189,9 @@ enum status rejoin_check(struct cluster_restore *r, struct txn *t,
     arena_init(&mem, 0);
     TRY(own_folder(r, state->own_fence, how, &mem, &folder, err));
     TRY(backup_fence_read(&folder, &mem, &fence, err));
-    TRY(check_schema(t, &folder, fence.restored_to, &mem, err));
-    TRY(restore_transact(r, TXN_READ_ONLY, check_own_work, r, how, err));
+    TRY(check_schema(t, state, &folder, fence.restored_to, &mem, err));
+    TRY(restore_transact(r, TXN_READ_ONLY, check_own_work, &(struct own_work){r, state, &mem}, how,
+                         err));
 out:
     arena_fini(&mem);
     return st == ST_NOTFOUND ? (err->st = ST_REJECT) : st;
