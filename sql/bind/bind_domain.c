@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/domain_base.h"
 #include "sql/catalog/names.h"
 #include "sql/parse/parse.h"
 
@@ -85,6 +86,10 @@ enum status bind_domain(const struct bind_options *opts, uint32_t id, bool of_it
     for (int i = 0; d != NULL && i < DOMAIN_DEPTH_MAX; i++, d = domain_of(opts->catalog, d->over)) {
         r->not_null |= d->not_null;
         TRY(add_rules(opts, d, r, err));
+        if (domain_is_over_items(opts->catalog, d)) {
+            TRY(bind_domain(opts, d->over, true, &r->inner, err));
+            break;
+        }
     }
     *out = r;
 out:

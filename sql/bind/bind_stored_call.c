@@ -78,8 +78,10 @@ bool rules_run_statements(const struct table_rules *rules)
     struct called all = {0};
 
     for (size_t i = 0; i < rules->n_domains; i++) {
-        for (size_t k = 0; k < rules->domains[i].domain->n; k++)
-            add_calls_of(&all, rules->domains[i].domain->items[k].cond);
+        for (const struct domain_rules *d = rules->domains[i].domain; d != NULL; d = d->inner) {
+            for (size_t k = 0; k < d->n; k++)
+                add_calls_of(&all, d->items[k].cond);
+        }
     }
     for (size_t i = 0; i < rules->n_checks; i++)
         add_calls_of(&all, rules->checks[i].cond);

@@ -17,6 +17,8 @@ static void leave_out_not_valid(struct domain_rules *d)
             d->items[n++] = d->items[i];
     }
     d->n = n;
+    if (d->inner != NULL)
+        leave_out_not_valid((struct domain_rules *)(uintptr_t)d->inner);
 }
 
 void owner_env_init(struct owner_env *o, const struct catalog *c, const struct table *t,

@@ -279,9 +279,11 @@ static enum status ask_tables(struct change *c, uint32_t id, const struct domain
 
             if (!is_inside && !lies_over(c, t->columns[k].domain, id))
                 continue;
-            if ((is_inside || t->columns[k].domain_items) && is_being_restored(c, id))
+            is_inside |= type_is_array(t->columns[k].type) &&
+                         !type_is_array(domain_of(c->catalog, id)->base);
+            if (is_inside && is_being_restored(c, id))
                 continue;
-            if (is_inside || t->columns[k].domain_items)
+            if (is_inside)
                 st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "cannot alter type \"%s\" because column \"%s.%s\" uses it",
                              catalog_object_by_id(c->catalog, id)->name, t->name,

@@ -404,7 +404,10 @@ enum status domain_check(const struct domain_rules *d, const struct datum *value
 {
     struct array_iter it;
     struct datum item;
+    enum status inner = d->inner != NULL ? domain_check(d->inner, value, env, mem, err) : ST_OK;
 
+    if (inner != ST_OK)
+        return inner;
     if (!d->of_items)
         return check_one(d, value, env, mem, err);
     if (value->null)

@@ -98,6 +98,8 @@ struct domain_rules {
         struct bx *cond;
     } * items;
     size_t n;
+    /* If its base is an array of a domain, the rules of the elements; else NULL. */
+    const struct domain_rules *inner;
 };
 
 /* Where a frame begins or ends. */

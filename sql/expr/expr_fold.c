@@ -46,9 +46,11 @@ static bool has_inert_checks(const struct bx *e)
 {
     const struct domain_rules *d = e->kind == BX_TYPMOD ? e->typmodded.domain : NULL;
 
-    for (size_t i = 0; d != NULL && i < d->n; i++) {
-        if (!is_inert(d->items[i].cond, BX_EFFECTS | BX_MUTABLE))
-            return false;
+    for (; d != NULL; d = d->inner) {
+        for (size_t i = 0; i < d->n; i++) {
+            if (!is_inert(d->items[i].cond, BX_EFFECTS | BX_MUTABLE))
+                return false;
+        }
     }
     return true;
 }

@@ -1,0 +1,18 @@
+CREATE DOMAIN positive AS int NOT NULL DEFAULT 1 CHECK (VALUE > 0);
+CREATE DOMAIN positives AS positive[] CHECK (cardinality(VALUE) < 3);
+CREATE DOMAIN more_positives AS positives;
+SELECT '{1,2}'::positives, NULL::positives, '{3}'::more_positives;
+SELECT '{1,0}'::positives;
+SELECT '{NULL}'::positives;
+SELECT '{1,2,3}'::positives;
+SELECT '{0}'::more_positives;
+CREATE TABLE lists (id int, l positives);
+INSERT INTO lists VALUES (1, '{4,5}');
+INSERT INTO lists VALUES (2, '{-1}');
+INSERT INTO lists (id) VALUES (3);
+SELECT id, l[2] FROM lists ORDER BY id;
+SELECT format_type(typbasetype, typtypmod) FROM pg_type WHERE typname = 'positives';
+ALTER DOMAIN positive ADD CHECK (VALUE < 9);
+ALTER DOMAIN positives ADD CHECK (VALUE[1] < 4);
+DROP TABLE lists;
+DROP DOMAIN positive CASCADE;
