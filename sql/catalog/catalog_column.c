@@ -36,7 +36,7 @@ void column_encode(struct buf *out, const struct column *c)
     encode_after_id(out, c);
 }
 
-/* Every release reads the id as the lower half of its number, so this needs no gate. */
+/* `since` is 0 before cluster version 3. */
 void attribute_encode(struct buf *out, const struct column *c)
 {
     buf_put_varint(out, (uint64_t)c->since << 32 | c->id);

@@ -9,6 +9,7 @@
 #include "sql/ddl/ddl_restate.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
+#include "txn/admin/version.h"
 
 /* Values may nest RECORD_DEPTH_MAX levels, and an array counts as one. */
 enum { COMPOSITE_DEPTH_MAX = 6 };
@@ -172,7 +173,8 @@ enum status ddl_alter_composite(struct change *c, const struct type_stmt *s, str
                        s->name.name);
     TRY(ddl_list_known_fields(c, old, err));
     all = attributes_of(c, old->name, old->composite, s->n_attributes);
-    all.since = old->version + 1;
+    if (version_allows(txn_cluster_version(c->env->space), FEATURE_ATTRIBUTE_VERSIONS))
+        all.since = old->version + 1;
     for (size_t i = 0; i < s->n_attributes; i++)
         TRY(apply(&all, &s->attributes[i], err));
     TRY(put_attributes(&all, old, err));
