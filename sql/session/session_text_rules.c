@@ -3,9 +3,11 @@
 #include "base/clock.h"
 #include "base/err_text.h"
 #include "sql/bind/stored_values.h"
+#include "sql/catalog/lost_temp.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_text_rules.h"
+#include "sql/session/guest_session.h"
 #include "txn/admin/version.h"
 
 /* A finalization makes writers wait only as long as it takes to read so many rows. */
@@ -86,10 +88,11 @@ static enum status check_temp_tables(struct session *s, const struct catalog *ne
 enum status session_add_temp(struct session *s, struct catalog *newer, struct catalog **out,
                              struct err *err)
 {
+    const struct temp_check check = {s->temp_fields, .is_clean = s->txn == NULL || !s->touched};
     struct catalog *both = NULL;
     enum status st;
 
-    TRY(catalog_with_temp(newer, s->local, -++s->n_own_catalogs, &both, err));
+    TRY(catalog_with_checked_temp(newer, s->local, check, -++s->n_own_catalogs, &both, err));
     TRY(check_temp_tables(s, both, err));
     *out = catalog_ref(both);
 out:
@@ -103,6 +106,7 @@ static struct ddl_env reindex_env(struct session *s)
                             .history_ns = s->db->opts.history_ns,
                             .cache = s->db->cache,
                             .jobs = s->db->opts.jobs,
+                            .guests = guest_sessions(s->db, 0),
                             .memory = s->pool.budget,
                             .cancel = &s->cancel,
                             .deadline_mono_ns = session_deadline(s),
