@@ -1,4 +1,5 @@
 /* The bounds of partitions: their values, their conflicts, and the rows that they must fit. */
+#include "sql/bind/routine.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_partition.h"
@@ -54,7 +55,8 @@ static enum status evaluate(const struct joining *j, struct expr *e, size_t part
     TRY(bind_value(&opts, e, key->type, key->typmod, &bound, err));
     TRY(bx_eval(bound, &ev, &out->value, err));
     out->value.type = key->type;
-    if (key->domain != 0) {
+    /* A restored bound may be older than a NOT VALID check of its domain. */
+    if (key->domain != 0 && routine_bodies_are_checked(opts.env)) {
         TRY(bind_domain(&opts, key->domain, key->domain_items, &domain, err));
         TRY(domain_check(domain, &out->value, opts.env, opts.mem, err));
     }

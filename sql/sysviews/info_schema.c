@@ -733,11 +733,10 @@ PG_TABLE(info_domains, INFO_DOMAINS);
 static void domains(const struct sink *s, const struct object *o)
 {
     const struct domain *d = o->domain;
-    struct datum *row;
+    struct datum *row = d != NULL ? ROW(s, domains) : NULL;
 
-    if (d == NULL)
+    if (row == NULL)
         return;
-    row = ROW(s, domains);
     put_object(s, row, o);
     put_type(s, &row[pg_info_domains_data_type], &row[pg_info_domains_udt_catalog],
              domain_declared_base(s->text.catalog, d));

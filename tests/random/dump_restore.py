@@ -25,7 +25,9 @@ EXPECTED_WARNINGS = re.compile("keeps its old OIDs|NOT VALID")
 
 # Cases that cannot be restored whole, by their own doing. Their definitions must still not differ.
 UNRESTORABLE = {
+    "call_order.sql": "its check calls a function that needs the search path",
     "check_large_session.sql": "its check depends on the session",
+    "domain_of_expression.sql": "an outer join stores NULL in a NOT NULL domain",
     "function_writes.sql": "its check calls a function that needs the search path",
     "migration_statements.sql": "it stores rows while foreign keys are off",
     "new_field_captures.sql": "its materialized view calls a function that needs the search path",
