@@ -19,6 +19,7 @@
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_job_share.h"
 #include "sql/ddl/ddl_pace.h"
 #include "sql/ddl/ddl_writers.h"
 #include "sql/exec/exec_rewrite.h"
@@ -553,6 +554,8 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     arena_init(&row_mem, 0);
     TRY(chunk_init(&k, c->catalog, t, ix, c->env->env != NULL ? c->env->env->zone : NULL, c->mem,
                    err));
+    if (c->env->env != NULL)
+        k.env.database = c->env->env->database;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
     whole = n_max == SIZE_MAX || catalog_is_temp(t->id) || ddl_rows_are_own(c, t) ||
             may_be_refused(t, ix);
@@ -653,6 +656,7 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
         s->age = LOCK_AGE_OF_JOB;
     TRY(job_begin(s, &k.txn, err));
     TRY(chunk_init(&k, catalog, table, ix, NULL, s->mem, err));
+    k.env.database = table_job_database(catalog, table);
     txn_set_schema(k.txn, &lease);
     schema = (struct chunk_schema){b, catalog, k.txn};
     if (s->deadline_mono_ns == 0)
@@ -721,13 +725,19 @@ static enum status step_build(void *arg, struct job_slice *s, struct err *err)
                             : ddl_fill_slice(b.env, s, b.table_id, b.index_id, err);
 }
 
+static enum status step_in_share(void *env, struct job_slice *s, struct err *err)
+{
+    return job_share_step(env, step_build, s, err);
+}
+
 void ddl_register_build(struct ddl_env *env)
 {
     struct job_kind kind = {.name = build_kind,
                             .changes_data = true,
                             .restored = true,
                             .arg = env,
-                            .step = step_build,
+                            .tasks_max = JOB_SHARE_ALL_TASKS,
+                            .step = step_in_share,
                             .undo = undo_build,
                             .wanted = wanted,
                             .wanted_what = "remove incomplete indexes"};

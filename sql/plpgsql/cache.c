@@ -24,7 +24,6 @@ static void entry_free(struct pl_cache *cache, struct pl_cached *entry)
          sql = sql->next) {
         cache->host.release(sql->plan);
         ARRAY_FINI(&sql->uses);
-        ARRAY_FINI(&sql->fields);
     }
     arena_fini(&entry->mem);
     free(entry);
@@ -87,7 +86,7 @@ static enum status compile(struct pl_cache *cache, const struct object *o, struc
     arena_init_shared(&entry->mem, cache->host.pool->budget, cache->host.cached_bytes);
     entry->id = o->id;
     entry->definition = arena_copy(&entry->mem, definition);
-    st = pl_compile(o->name, o->function, &entry->mem, &entry->program, err);
+    st = pl_compile(o->name, o->function, cache->host.env, &entry->mem, &entry->program, err);
     if (st == ST_OK)
         *out = entry;
     else

@@ -10,7 +10,6 @@
 #include "base/array.h"
 #include "sql/bind/variables.h"
 #include "sql/catalog/names.h"
-#include "sql/types/type_decl.h"
 
 enum { PL_VARIABLES_MAX = 10000 };
 
@@ -48,9 +47,6 @@ struct pl_sql {
             uint64_t signature;
         })
     } uses; /* the variables that the plan reads, and their types when it was made */
-    struct {
-        ARRAY_OF(struct type_decl)
-    } fields; /* of the anonymous row that the plan returns: see bind_variables.report_fields */
 };
 
 struct pl_sql_list {
@@ -226,8 +222,8 @@ struct pl_program {
 };
 
 /* Compiles into mem, and keeps no pointer into f. */
-enum status pl_compile(const char *name, const struct function_def *f, struct arena *mem,
-                       struct pl_program **out, struct err *err) MRD_CHECKED;
+enum status pl_compile(const char *name, const struct function_def *f, const struct func_env *env,
+                       struct arena *mem, struct pl_program **out, struct err *err) MRD_CHECKED;
 
 /* Return the variable of that name, or that of the block with that label; NULL if there is none. */
 const struct pl_name *pl_find(const struct pl_name *scope, const char *name);

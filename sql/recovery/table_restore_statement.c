@@ -14,6 +14,7 @@
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 #include "sql/reject.h"
+#include "sql/session/session_audit.h"
 #include "sql/session/session_mode.h"
 #include "txn/admin/version.h"
 #include "txn/run.h"
@@ -524,6 +525,7 @@ static enum status check_request(struct planning *p, struct err *err)
     if (p->limited) {
         TRY(restore_check_rights(&check, p->s->env.user->role, err));
         TRY(check_quotas(p, err));
+        TRY(table_restore_check_tablets(p->s, p->then, &p->request, err));
     }
     if (p->skip != NULL)
         TRY(restore_choose_skipped(&check, p->skip, &p->request, err));
@@ -567,6 +569,8 @@ static size_t list_tables(struct planning *p)
             continue;
         if (p->request.latest)
             note_salvaged(p, o->table);
+        if (!p->request.trial)
+            session_audit_restored(p->s, p->then, o);
         n++;
     }
     return n;
@@ -602,7 +606,11 @@ struct creation {
 static enum status write_job(struct txn *t, void *arg, struct err *err)
 {
     const struct creation *c = arg;
+    enum status st =
+        c->plan->limited ? table_restore_check_share(t, &c->plan->request, err) : ST_OK;
 
+    if (st != ST_OK)
+        return st;
     return table_restore_create_job(c->plan->s->db, t, &c->plan->request, c->description,
                                     c->out_job, err);
 }

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "sql/bind/kept.h"
+#include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/pending_changes.h"
 #include "sql/ddl/ddl_busy.h"
@@ -311,7 +312,9 @@ enum status session_own_catalog(struct session *s, struct err *err)
     else
         shared = catalog_ref(s->catalog);
     if (s->local != NULL) {
-        st = catalog_with_temp(shared, s->local, -++s->n_own_catalogs, &own, err);
+        st = catalog_with_checked_temp(shared, s->local,
+                                       (struct temp_check){.known = s->temp_fields},
+                                       -++s->n_own_catalogs, &own, err);
         catalog_unref(shared);
         TRY(st);
         shared = own;
@@ -505,6 +508,7 @@ static struct ddl_env statement_env(struct session *s, bool in_block, bool *chan
                             .deadline_mono_ns = session_deadline(s),
                             .lock_timeout_ns = session_lock_timeout(s),
                             .tablets = s->db->opts.tablets,
+                            .tablets_max = s->db->opts.tablets_max,
                             .notice = session_pass_notice,
                             .notice_arg = s,
                             .show_txn = s->txn == NULL ? show_txn : NULL,
@@ -535,7 +539,6 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     env.busy_table = &busy_table;
     arena_init(&rows.mem, s->pool.budget);
     session_thin_catalogs(s);
-    TRY(session_settle_callers(s, stmt, err));
     TRY(session_catalog(s, err)); /* says who runs it */
     TRY(check_writable(s, stmt, err));
     TRY(session_check_building(s, stmt, err));
