@@ -1,9 +1,12 @@
 #include "sql/recovery/session_take_backup.h"
 
+#include <string.h>
+
 #include "base/clock.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backups.h"
 #include "recovery/format/database_folder.h"
+#include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/table_restore.h"
 #include "txn/jobs/job_task.h"
@@ -158,6 +161,27 @@ out:
     return st;
 }
 
+/* While a cluster loads rows, its newest versions are no state that ever existed. */
+static enum status check_not_loading(struct session *s, tstamp at, const struct txn_patience *how,
+                                     struct err *err)
+{
+    struct catalog *then = NULL;
+    enum status st = at == 0 ? ST_OK : catalog_cache_as_of(s->db->cache, at, how, &then, err);
+    bool was_loading;
+
+    if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0)
+        return ST_OK; /* the backup says better why it cannot begin there */
+    if (then == NULL)
+        return st;
+    was_loading = cluster_mode_is_loading(catalog_mode(then).kind);
+    catalog_unref(then);
+    if (!was_loading)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
+                  "cannot back up a time at which the cluster was being restored or was a standby");
+    return err_hint(err, "Choose a time after the end of the restore, or after the promotion.");
+}
+
 enum status session_take_backup(struct session *s, const struct backup_stmt *t,
                                 const struct row_out *out, struct err *err)
 {
@@ -178,6 +202,7 @@ enum status session_take_backup(struct session *s, const struct backup_stmt *t,
     if (t->database.name != NULL)
         TRY(find_database(s, t, &order.database, err));
     TRY(backup_stmt_as_of(s, t, &order.as_of, err));
+    TRY(check_not_loading(s, order.as_of, &how, err));
     TRY(backup_start(b, &order, &how, &job.id, err));
     if (detached) {
         send_detached(out, job.id, take_backup_columns);
