@@ -1,5 +1,4 @@
 /* The bounds of partitions: their values, their conflicts, and the rows that they must fit. */
-#include "sql/bind/routine.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/row.h"
@@ -86,9 +85,7 @@ static enum status evaluate(const struct joining *j, struct expr *e, size_t part
     TRY(bind_value(&opts, e, key->type, key->typmod, &bound, err));
     TRY(bx_eval(bound, &ev, &out->value, err));
     out->value.type = key->type;
-    /* A restored bound may be older than a NOT VALID check of its domain. */
-    if (routine_bodies_are_checked(opts.env))
-        TRY(check_domain(j, key, &out->value, err));
+    TRY(check_domain(j, key, &out->value, err));
     if (is_range && out->value.null)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot specify NULL in range bound");
