@@ -107,15 +107,10 @@ static void comments_go_with_what_they_are_about(void **state)
     sqltest_close(&t);
 }
 
-/* Each view looks at the one before twice, so the last one is thousands of queries; whatever shows it binds them all. */
+/* Each view looks at the one before twice, so the last one is thousands of queries. Only running it binds them all. */
 static void nested_views_end_with_the_statement(void **state)
 {
-    static const char *const statements[] = {"SELECT * FROM v12",
-                                             "UPDATE v12 SET a = 1",
-                                             "SELECT pg_get_viewdef('v12') IS NULL",
-                                             "SELECT count(*) FROM pg_views",
-                                             "SELECT count(*) FROM information_schema.views",
-                                             "SHOW VIEWS"};
+    static const char *const statements[] = {"SELECT * FROM v12", "UPDATE v12 SET a = 1"};
     struct sqltest t;
     char sql[128];
 
@@ -127,6 +122,9 @@ static void nested_views_end_with_the_statement(void **state)
                        i);
         expect(&t, sql, "CREATE VIEW");
     }
+    expect(&t, "SELECT pg_get_viewdef('v12') LIKE '%v11 y%'", "t\nSELECT 1");
+    expect(&t, "SELECT count(definition) FROM pg_views", "13\nSELECT 1");
+    expect(&t, "SELECT count(view_definition) FROM information_schema.views", "13\nSELECT 1");
     expect(&t, "SET statement_timeout = 2", "SET");
     for (size_t i = 0; i < sizeof statements / sizeof statements[0]; i++)
         expect(&t, statements[i], "ERROR 57014 canceling statement due to statement timeout");
