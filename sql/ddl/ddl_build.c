@@ -459,7 +459,8 @@ out:
     return st;
 }
 
-/* Without a session, the body of a function may not even bind. */
+/* Without a session, the body of a function may not even bind. Any other expression has to, because
+ * a restore computes it without one. */
 static enum status bind_chunk(struct chunk *k, struct arena *mem, struct err *err)
 {
     const struct bind_options opts = {.catalog = k->catalog, .env = &k->env, .mem = mem};
@@ -477,6 +478,8 @@ static enum status bind_chunk(struct chunk *k, struct arena *mem, struct err *er
         return bound;
     guest_serve(k->guest, &k->env);
     TRY(bind_computed(&opts, k->table, 0, &rules->computed, &rules->n_computed, err));
+    if (!rules_run_statements(rules))
+        st = bound;
 out:
     return st;
 }
