@@ -475,6 +475,8 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
         if (func->shaped && type_is_composite((*out)->type))
             TRY(bind_row_domains(
                 b, catalog_object_by_id(b->opts->catalog, type_user_id((*out)->type)), out, err));
+        else if (func->shaped && func->routine == NULL && (k->from_call != e || k->from_shape < 0))
+            TRY(bind_shape_domains(b, out, err));
     }
 out:
     return st;

@@ -392,6 +392,23 @@ enum status bind_row_domains(struct binder *b, const struct object *relation, st
     return bind_field_domains(b, types, io, err);
 }
 
+enum status bind_shape_domains(struct binder *b, struct bx **io, struct err *err)
+{
+    const struct shape *shape = shape_of(b, *io);
+    struct named_type *types;
+
+    if (shape == NULL)
+        return ST_OK;
+    types = arena_alloc(b->mem, (shape->n + 1) * sizeof *types);
+    for (size_t i = 0; i < shape->n; i++) {
+        const struct record_field *f = &shape->fields[i];
+
+        types[i] = (struct named_type){f->value.type, f->typmod, f->decl.domain,
+                                       f->decl.domain_items, f->decl.collation};
+    }
+    return bind_field_domains(b, types, io, err);
+}
+
 enum status bind_inner_domains(struct binder *b, struct bx **io, struct err *err)
 {
     struct bx *value = *io, *row;

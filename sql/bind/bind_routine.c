@@ -266,6 +266,9 @@ static enum status bind_result(struct binder *b, const struct routine *r, const 
         if (q->n_visible == 1 && columns[0]->type == TYPE_RECORD && type_is_composite(type))
             TRY(bind_row_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(type)), out,
                                  err));
+        else if (q->n_visible == 1 && columns[0]->type == TYPE_RECORD && f->result.rows_of != 0)
+            TRY(bind_row_domains(b, catalog_object_by_id(b->opts->catalog, f->result.rows_of), out,
+                                 err));
         return ST_OK;
     }
     if (q->n_visible != 1)

@@ -15,6 +15,8 @@ enum status bind_field_domains(struct binder *b, const struct named_type *types,
 /* The same for a row of `relation`, which may be NULL. */
 enum status bind_row_domains(struct binder *b, const struct object *relation, struct bx **io,
                              struct err *err) MRD_CHECKED;
+/* The same for a record whose shape declares the domains, as that of a temporary table does. */
+enum status bind_shape_domains(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
 /* The same for a value of a named row type, or an array of one. */
 enum status bind_inner_domains(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
 
