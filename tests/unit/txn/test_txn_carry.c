@@ -513,11 +513,38 @@ static void probes_follow_a_wait_into_the_new_tablet(void **state)
     txn_free(t);
 }
 
-/* T2: a weak transaction that has long waited elsewhere yields to an older one, also in a tablet
- * that its gateway does not know of. */
+/* T2: a weak transaction that waits in one tablet may block an older one in another. */
+static void long_wait_is_no_deadlock(void **state)
+{
+    struct txn *holder = begin_weak(0), *older = begin_weak(0), *t;
+    pthread_t waiter;
+    struct err err;
+    void *locked;
+
+    (void)state;
+    split("m");
+    t = begin_weak(1);
+    lock(holder, "z");
+    lock(t, "a");
+    assert_int_equal(pthread_create(&waiter, NULL, lock_z, t), 0);
+    txn_set_lock_timeout(older, 4 * (int64_t)LEADER_LONG_MS * NS_PER_MS);
+    assert_int_equal(txn_lock_key(older, bytes_str("a"), TXN_LOCK_EXCLUSIVE, &err), ST_REJECT);
+    assert_string_equal(err.sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE);
+    txn_free(holder);
+    assert_int_equal(pthread_join(waiter, &locked), 0);
+    assert_non_null(locked);
+    txn_free(t);
+    txn_free(older);
+}
+
+/* T40: a backfill that has long waited elsewhere yields to a client, also in a tablet that its
+ * gateway does not know of. */
 static void report_of_a_wait_reaches_carried_locks(void **state)
 {
     const char *const keys[WORLD_NODES] = {"h", "f", "d"};
+    const struct txn_options as_job = {
+        .mode = TXN_READ_WRITE, .isolation = TXN_READ_COMMITTED, .age = LOCK_AGE_OF_JOB};
+    struct err err;
 
     (void)state;
     split("m");
@@ -526,8 +553,7 @@ static void report_of_a_wait_reaches_carried_locks(void **state)
         pthread_t waiter;
         void *locked;
 
-        pause_s(0.1);
-        t = begin_weak(node);
+        must(txn_begin(world_space(&w, node), &as_job, &t, &err), &err);
         lock(holder, "z");
         lock(t, keys[node]);
         split(keys[node]);
@@ -560,6 +586,7 @@ int main(void)
         WORLD_TEST(retry_can_lock_where_a_participant_without_locks_was_aborted),
         WORLD_TEST(transfer_waits_for_a_participant_that_may_be_retried),
         WORLD_TEST(probes_follow_a_wait_into_the_new_tablet),
+        WORLD_TEST(long_wait_is_no_deadlock),
         WORLD_TEST(report_of_a_wait_reaches_carried_locks),
     };
 
