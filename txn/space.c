@@ -603,6 +603,7 @@ void txn_space_close(struct txn_space *s)
     barriers_fini(&s->tables);
     for (size_t i = 0; i < SPACE_OPEN_LISTS; i++) {
         ASSERT(s->open[i].first == NULL);
+        probe_marks_fini(&s->open[i].marks);
         pthread_mutex_destroy(&s->open[i].mu);
     }
     pthread_cond_destroy(&s->wake);

@@ -12,6 +12,7 @@
 #include "storage/group_scan.h"
 #include "storage/store.h"
 #include "txn/core/lock_budget.h"
+#include "txn/core/probe_marks.h"
 #include "txn/core/readset.h"
 #include "txn/gateway/local.h"
 #include "txn/gateway/start_notice.h"
@@ -47,7 +48,8 @@ struct space_open {
     struct txn_part *first;
     struct txn *table_holders; /* linked by txn.tables */
     struct txn *waiters;       /* for a lock at a leader: probe.h */
-    char apart[64];            /* from the next one, for the processor's cache */
+    struct probe_marks marks;
+    char apart[64]; /* from the next one, for the processor's cache */
 };
 
 /* Who has replicas of a group that this node has none of (nearest.c). */
@@ -179,6 +181,9 @@ struct txn {
     struct txn *next_waiter;
     group_id waits_in;
     node_id waits_at;
+    bool waits_unbounded;  /* the wait is that of a commit in one tablet */
+    uint32_t n_searches;   /* deadlock searches that it has begun */
+    int64_t searched_mono; /* when it began the last one */
     bool in_circle;        /* wound is about this wait alone */
     struct err *over;      /* owned: why it can only be rolled back; NULL: it is fine */
     struct mvcc_read seen; /* newest version met */

@@ -320,7 +320,7 @@ bool lock_has_older_waiter(struct lock_table *t, const struct lock_owner *o, str
     return false;
 }
 
-static void meet(struct lock_table *t, struct lock_owner *o, size_t from)
+static void meet(struct lock_table *t, struct lock_owner *o, size_t from, bool holds)
 {
     if (o->met == t->n_searches)
         return;
@@ -329,7 +329,7 @@ static void meet(struct lock_table *t, struct lock_owner *o, size_t from)
         t->cap_met = t->cap_met == 0 ? 32 : t->cap_met * 2;
         t->met = xrealloc(t->met, t->cap_met * sizeof *t->met);
     }
-    t->met[t->n_met++] = (struct lock_met){o, from};
+    t->met[t->n_met++] = (struct lock_met){o, from, holds};
 }
 
 /* Those in the way of what is waited for. True: `whom` is among them. */
@@ -338,21 +338,22 @@ static bool meet_blockers(struct lock_table *t, size_t from, const struct lock_o
     const struct lock *want = t->met[from].owner->waiting;
     bool found = false;
 
-    if (want == NULL)
+    /* Following every member of a long queue would take quadratic time. */
+    if (want == NULL || (from >= LOOK_MAX && !t->met[from].holds))
         return false;
     find(t, &t->held, want);
     for (size_t i = 0; i < t->found.n; i++) {
         if (!lock_conflicts(t->found.at[i], want))
             continue;
         found |= t->found.at[i]->owner == whom;
-        meet(t, t->found.at[i]->owner, from);
+        meet(t, t->found.at[i]->owner, from, true);
     }
     find(t, &t->waiting, want);
     for (size_t i = 0; i < t->found.n; i++) {
         if (!lock_stands_behind(t, want, t->found.at[i]))
             continue;
         found |= t->found.at[i]->owner == whom;
-        meet(t, t->found.at[i]->owner, from);
+        meet(t, t->found.at[i]->owner, from, false);
     }
     return found;
 }
@@ -373,9 +374,9 @@ static struct lock_owner *victim_of(struct lock_table *t, struct lock_owner *o, 
 {
     t->n_searches++;
     t->n_met = 0;
-    meet(t, o, 0);
+    meet(t, o, 0, false);
     *out_doubt = false;
-    for (size_t i = 0; i < t->n_met && i < LOOK_MAX; i++) {
+    for (size_t i = 0; i < t->n_met; i++) {
         *out_doubt |= t->met[i].owner->elsewhere;
         if (meet_blockers(t, i, o))
             return youngest_on_way(t, i);
@@ -390,8 +391,8 @@ size_t lock_ways(struct lock_table *t, struct lock_owner *o, struct txn_id origi
 
     t->n_searches++;
     t->n_met = 0;
-    meet(t, o, 0);
-    for (size_t i = 0; i < t->n_met && i < LOOK_MAX && n < n_max; i++) {
+    meet(t, o, 0, false);
+    for (size_t i = 0; i < t->n_met && n < n_max; i++) {
         const struct lock_owner *m = t->met[i].owner;
 
         if (i > 0 && (m->waiting == NULL || txn_id_eq(m->id, origin)))

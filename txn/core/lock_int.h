@@ -59,6 +59,7 @@ struct lock_table {
     struct lock_met { /* scratch of a search: who waits for whom */
         struct lock_owner *owner;
         size_t from; /* the first in whose way it was found */
+        bool holds;  /* it blocks that one by a held lock, not by its place in a queue */
     } * met;
     size_t n_met, cap_met;
     struct lock_stats stats;

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/mutant.h"
 #include "txn/admin/version.h"
@@ -10,8 +11,10 @@
 #include "txn/space_int.h"
 
 enum {
-    HOPS_MAX = 8, /* circles are short; and a probe may get into one that it is no part of */
-    QUEUE_MAX = 64
+    PLAIN_HOPS_MAX = 8, /* a plain probe may enter a cycle that its origin is no part of */
+    PLAIN_WAYS_MAX = 4,
+    SEARCH_WAYS_MAX = 4096, /* further blockers are followed once some of these have ended */
+    SEARCH_PAUSE_MAX_S = 8
 };
 
 enum probe_to {
@@ -26,6 +29,13 @@ struct probe {
     enum probe_to to;
     uint8_t hops;
     group_id group;
+    uint32_t search; /* its number at the origin; 0 for a plain probe */
+};
+
+/* The probes that this node has yet to handle. */
+struct probes {
+    struct probe *items;
+    size_t n, cap;
 };
 
 static void put(struct buf *b, const struct probe *p)
@@ -41,6 +51,8 @@ static void put(struct buf *b, const struct probe *p)
     buf_put_u8(b, p->of.weak);
     wire_put_id(b, p->of.lost.by);
     buf_put_bytes(b, bytes_of(p->of.lost.key, p->of.lost.len));
+    if (p->search != 0)
+        buf_put_u32(b, p->search);
 }
 
 static bool get(struct bytes in, struct probe *out)
@@ -60,6 +72,7 @@ static bool get(struct bytes in, struct probe *out)
     out->of.weak = rd_u8(&rd) != 0;
     by = wire_get_id(&rd);
     conflict_set(&out->of.lost, by, rd_bytes(&rd));
+    out->search = rd_left(&rd) > 0 ? rd_u32(&rd) : 0;
     return !rd.bad && out->to <= PROBE_ORIGIN;
 }
 
@@ -145,7 +158,7 @@ static bool end_wait(struct txn_space *s, const struct leader_probe *p)
         ends_cycle = p->age == LOCK_AGE_OF_JOB || (t->waits != &t->op && t->tables.n > 0);
     if (t != NULL && t->wound == NULL && t->waits != &t->op) {
         t->wound = xmalloc(sizeof *t->wound);
-        (void)leader_say_circle(p->weak, &p->lost, t->wound);
+        (void)leader_say_circle(t->ref.weak, &p->lost, t->wound);
         t->in_circle = true;
         metric_add(s->m_circles, 1);
         op_interrupt(t->waits);
@@ -154,45 +167,94 @@ static bool end_wait(struct txn_space *s, const struct leader_probe *p)
     return ends_cycle;
 }
 
+/* A distributed commit stops waiting at its bound (T32), but one in a single tablet does not. */
+static bool is_unbounded_commit(struct txn_space *s, struct txn_id id)
+{
+    struct space_open *list = list_of(s, id);
+    const struct txn *t;
+    bool is_unbounded;
+
+    pthread_mutex_lock(&list->mu);
+    t = find_waiter_locked(list, id);
+    is_unbounded = t != NULL && t->waits == &t->op && t->waits_unbounded;
+    pthread_mutex_unlock(&list->mu);
+    return is_unbounded && !MUTATED(deadlocked_commit_waits);
+}
+
+static void end_cycle(struct txn_space *s, struct probe p, struct probes *queue)
+{
+    if (end_wait(s, &p.of) || !version_allows(txn_cluster_version(s), FEATURE_TABLE_LOCKS))
+        return;
+    /* The cycle has outlasted the plain probes, so the origin gives up even a wait for a row. */
+    if (p.search != 0 && is_unbounded_commit(s, p.of.victim)) {
+        p.of.victim = p.of.origin;
+        p.of.lost = (struct conflict){0};
+        p.search = 0;
+    } else {
+        p.to = PROBE_ORIGIN;
+    }
+    *ARRAY_PUSH(queue) = p;
+}
+
+/* Returns whether the probe may pass through its transaction, which waits at this gateway. */
+static bool may_pass(struct txn_space *s, const struct probe *p)
+{
+    struct space_open *list = list_of(s, p->of.whom);
+    bool is_first;
+
+    if (p->search == 0)
+        return true;
+    pthread_mutex_lock(&list->mu);
+    is_first = probe_marks_add(&list->marks, p->of.origin, p->search, p->of.whom, space_mono(s));
+    pthread_mutex_unlock(&list->mu);
+    return is_first;
+}
+
+static void pass_to_blocker(struct probe p, struct probes *queue)
+{
+    if (p.search == 0 && p.hops++ >= PLAIN_HOPS_MAX)
+        return;
+    p.to = txn_id_eq(p.of.whom, p.of.origin) ? PROBE_VICTIM : PROBE_GATEWAY;
+    *ARRAY_PUSH(queue) = p;
+}
+
 /* Passes the probe on if its transaction waits for a table. */
-static bool follow_table_wait(struct txn_space *s, struct probe p, struct probe *queue,
-                              size_t *io_n)
+static bool follow_table_wait(struct txn_space *s, struct probe p, struct probes *queue)
 {
     struct table_waiter w;
 
     if (!table_wait_find(s, p.of.whom, &w))
         return false;
+    if (!may_pass(s, &p))
+        return true;
     if (lock_is_older(&(struct lock_owner){.age = p.of.age, .id = p.of.victim},
                       &(struct lock_owner){.age = w.age, .id = p.of.whom})) {
         p.of.victim = p.of.whom;
         p.of.age = w.age;
     }
-    p.hops++;
-    for (size_t i = 0; i < w.blockers.n && *io_n < QUEUE_MAX && p.hops <= HOPS_MAX; i++) {
+    for (size_t i = 0; i < w.blockers.n; i++) {
         p.of.whom = w.blockers.ids[i];
-        p.to = txn_id_eq(p.of.whom, p.of.origin) ? PROBE_VICTIM : PROBE_GATEWAY;
-        queue[(*io_n)++] = p;
+        pass_to_blocker(p, queue);
     }
     return true;
 }
 
 /* Its leader is this node, as the sender knows it. */
-static void ask_leader(struct txn_space *s, struct probe p, struct probe *queue, size_t *io_n)
+static void ask_leader(struct txn_space *s, struct probe p, struct probes *queue)
 {
     struct group *g = store_group(s->o.store, p.group);
-    struct leader_probe way[LEADER_PROBE_WAYS];
-    size_t n = g == NULL ? 0 : leader_probe(space_leader(g), &p.of, way);
+    size_t n = 0, n_max = p.search != 0 ? SEARCH_WAYS_MAX : PLAIN_WAYS_MAX;
+    struct leader_probe *ways = g == NULL ? NULL : leader_probe(space_leader(g), &p.of, n_max, &n);
 
-    p.hops++;
-    for (size_t i = 0; i < n && *io_n < QUEUE_MAX; i++) {
-        p.of = way[i];
-        p.to = txn_id_eq(p.of.whom, p.of.origin) ? PROBE_VICTIM : PROBE_GATEWAY;
-        queue[(*io_n)++] = p;
+    for (size_t i = 0; i < n; i++) {
+        p.of = ways[i];
+        pass_to_blocker(p, queue);
     }
+    free(ways);
 }
 
 /* One step on this node, or a message to the next one; what goes on here is added to the queue. */
-static void step(struct txn_space *s, struct probe p, struct probe *queue, size_t *io_n)
+static void step(struct txn_space *s, struct probe p, struct probes *queue)
 {
     node_id at = s->o.node;
 
@@ -203,37 +265,35 @@ static void step(struct txn_space *s, struct probe p, struct probe *queue, size_
     if (p.to == PROBE_ORIGIN)
         at = p.of.origin.gateway;
     if (p.to == PROBE_GATEWAY && at == s->o.node) {
-        if (follow_table_wait(s, p, queue, io_n))
+        if (follow_table_wait(s, p, queue))
             return;
         at = find_wait(s, p.of.whom, &p.group);
         if (at == 0 && find_side_wait(s, &p.of.whom))
             at = find_wait(s, p.of.whom, &p.group);
+        if (at != 0 && !may_pass(s, &p))
+            return;
         p.to = PROBE_LEADER;
     }
-    if (at == 0 || p.hops > HOPS_MAX)
+    if (at == 0)
         return;
-    if (at != s->o.node) {
+    if (at != s->o.node)
         send(s, at, &p);
-    } else if (p.to == PROBE_LEADER) {
-        ask_leader(s, p, queue, io_n);
-    } else if (p.to == PROBE_ORIGIN) {
+    else if (p.to == PROBE_LEADER)
+        ask_leader(s, p, queue);
+    else if (p.to == PROBE_ORIGIN)
         table_wait_abort(s, p.of.origin, p.of.age);
-    } else if (!end_wait(s, &p.of) && version_allows(txn_cluster_version(s), FEATURE_TABLE_LOCKS)) {
-        p.to = PROBE_ORIGIN;
-        queue[(*io_n)++] = p; /* in the place that it has just left */
-    }
+    else
+        end_cycle(s, p, queue);
 }
 
 static void run(struct txn_space *s, const struct probe *p)
 {
-    struct probe queue[QUEUE_MAX] = {*p};
-    size_t n = 1;
+    struct probes queue = {0};
 
-    while (n > 0) {
-        struct probe next = queue[--n];
-
-        step(s, next, queue, &n);
-    }
+    step(s, *p, &queue);
+    while (queue.n > 0)
+        step(s, queue.items[--queue.n], &queue);
+    ARRAY_FINI(&queue);
 }
 
 void space_take_probe(struct txn_space *s, struct bytes in)
@@ -288,16 +348,31 @@ enum status probe_commit_waits(void *txn, struct op *op, struct err *err)
         list->waiters = t;
     }
     t->waits = &t->op;
+    t->waits_unbounded = op == &t->op;
     t->waits_in = op->rq.group;
     t->waits_at = op->at;
     pthread_mutex_unlock(&list->mu);
     return ST_OK;
 }
 
+/* Returns the number of a new search if one is due, and otherwise 0. */
+static uint32_t next_search(struct txn *t, int64_t since_mono)
+{
+    int64_t now = space_mono(t->s), waited = now - since_mono, pause = now - t->searched_mono;
+
+    if (waited < LEADER_LONG_MS * (int64_t)NS_PER_MS || MUTATED(deadlock_search_not_begun) ||
+        (pause < waited / 3 && pause < SEARCH_PAUSE_MAX_S * (int64_t)NS_PER_S) ||
+        !version_allows(txn_cluster_version(t->s), FEATURE_DEADLOCK_SEARCHES))
+        return 0;
+    t->searched_mono = now;
+    return ++t->n_searches;
+}
+
 void probe_begin(struct txn *t, const struct op *op)
 {
     const struct probe p = {.of = {t->ref.id, t->ref.id, t->ref.id, t->ref.age, t->ref.weak},
-                            .group = op->rq.group};
+                            .group = op->rq.group,
+                            .search = next_search(t, op->waits_since)};
 
     if (op->at == t->s->o.node)
         run(t->s, &p);
@@ -305,8 +380,9 @@ void probe_begin(struct txn *t, const struct op *op)
         send(t->s, op->at, &p);
 }
 
-void probe_begin_at_table(struct txn *t)
+void probe_begin_at_table(struct txn *t, int64_t since_mono)
 {
     run(t->s, &(struct probe){.of = {t->ref.id, t->ref.id, t->ref.id, t->ref.age, t->ref.weak},
-                              .to = PROBE_GATEWAY});
+                              .to = PROBE_GATEWAY,
+                              .search = next_search(t, since_mono)});
 }

@@ -1,11 +1,15 @@
 /*
- * probe.h - circles of waiting over several groups are found by edge chasing (Chandy, Misra and Haas, "Distributed deadlock
- * detection", 1983).
+ * probe.h - finds deadlocks across tablets and table locks by edge chasing (T2; Chandy, Misra and
+ * Haas, "Distributed deadlock detection", 1983).
  *
- * Who waits for a lock, and has others in other groups, sends a probe to the leader where it waits, after 10 ms and then ever more seldom. The leader passes it on
- * to the gateways of those in the way, and each gateway to the leader where that one waits itself. If it comes back to where it began there is a
- * circle, and the youngest on the way is told to give up: the same one, whoever notices first. A probe that is lost is followed by the next one; what none finds the
- * leaders' ticks end (T2).
+ * A waiter sends a probe to the leader where it waits, after 10 ms and then at growing intervals.
+ * The leader passes it to the gateways of the blockers, and each gateway to the leader where its
+ * transaction waits in turn. A probe that returns to its origin has found a cycle, and aborts the
+ * youngest transaction on its path, so all members choose the same victim.
+ *
+ * A plain probe leaves no state behind, so it is limited to a few hops and blockers. After a second
+ * of waiting, some probes are numbered as searches. A search marks each waiter and passes it only
+ * once, so it needs no limit on hops. A lost probe is replaced by the next one.
  *
  * Threads: any. No lock is held by the caller.
  */
@@ -25,6 +29,6 @@ void probe_begin(struct txn *t, const struct op *op);
  * locks. probe_waits() with NULL ends the wait, once no operation of the commit runs. */
 enum status probe_commit_waits(void *txn, struct op *op, struct err *err);
 /* As probe_begin(), for a transaction that waits for a table (T38). */
-void probe_begin_at_table(struct txn *t);
+void probe_begin_at_table(struct txn *t, int64_t since_mono);
 
 #endif

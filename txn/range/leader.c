@@ -15,13 +15,6 @@
 #include "txn/range/leader_rows.h"
 #include "txn/txn.h"
 
-enum { PROBES_TRUSTED_S = 30 }; /* a longer wait may be in a cycle that no probe can follow (T2) */
-
-static bool is_waiting_elsewhere(const struct ltxn *x, int64_t mono_ns)
-{
-    return x->stuck_mono != 0 && mono_ns - x->stuck_mono < LEADER_STUCK_MS * (int64_t)NS_PER_MS;
-}
-
 void leader_lock_mu(struct leader *l)
 {
     pthread_mutex_lock(&l->mu);
@@ -646,8 +639,6 @@ enum status leader_waits_elsewhere(struct leader *l, struct txn_id id, struct er
     if (n != NULL) {
         struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
 
-        if (!is_waiting_elsewhere(x, leader_mono(l)))
-            x->stuck_since_mono = leader_mono(l);
         x->stuck_mono = leader_mono(l);
         if (x->owner.state == LOCK_OWNER_WOUNDED)
             st = wounded(x, err);
@@ -830,9 +821,10 @@ static void end_hindrance(void *arg, struct idnode *n)
     struct lock_events ev;
     bool stuck;
 
-    x->owner.elsewhere = is_waiting_elsewhere(x, s->mono_ns) &&
+    x->owner.elsewhere = x->stuck_mono != 0 &&
+                         s->mono_ns - x->stuck_mono < LEADER_STUCK_MS * (int64_t)NS_PER_MS &&
                          (x->owner.age == LOCK_AGE_OF_JOB || MUTATED(long_wait_taken_for_cycle) ||
-                          s->mono_ns - x->stuck_since_mono >= PROBES_TRUSTED_S * (int64_t)NS_PER_S);
+                          !version_allows(s->l->o.version, FEATURE_DEADLOCK_SEARCHES));
     if (x->owner.state != LOCK_OWNER_ACTIVE || MUTATED(circles_not_looked_for))
         return;
     /* A distributed commit may wait in another tablet. Recovery ends that wait, and T32 retries. */

@@ -365,10 +365,10 @@ struct leader_probe {
     bool weak;            /* victim's leader_ref.weak */
     struct conflict lost; /* which of its locks an older one waits for */
 };
-/* `whom` waits here: where the probe goes from there. One whose `whom` is its origin has found a circle. */
-enum { LEADER_PROBE_WAYS = 4 };
-size_t leader_probe(struct leader *l, const struct leader_probe *p,
-                    struct leader_probe out[LEADER_PROBE_WAYS]);
+/* If `whom` waits here, returns up to n_max continuations of the probe, which the caller frees.
+ * One whose `whom` is its origin has found a cycle. */
+struct leader_probe *leader_probe(struct leader *l, const struct leader_probe *p, size_t n_max,
+                                  size_t *out_n);
 /* What the victim is told. */
 enum status leader_say_circle(bool weak, const struct conflict *lost, struct err *err);
 /* Signs of life of a remote gateway's transactions. */

@@ -54,7 +54,6 @@ struct ltxn {
     tstamp firm_until;        /* it has voted; 0: it has not */
     struct leader_wait *wait; /* parked on a lock */
     int64_t stuck_mono;       /* when its gateway said that it waits elsewhere; 0: it did not */
-    int64_t stuck_since_mono; /* the first of those reports without a gap */
     bool weak;                /* leader_ref.weak */
     uint32_t ahead;       /* number of the last part that went ahead of its commit; 0: none has */
     bool hinders;         /* somebody older waited for it at the last tick */

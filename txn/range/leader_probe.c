@@ -1,4 +1,7 @@
 /* Circles of waiting through several groups, as far as one leader sees them: txn/gateway/probe.h. */
+#include <stdlib.h>
+
+#include "base/check.h"
 #include "txn/range/leader_int.h"
 
 /* From `first` on the probe has come by this way. */
@@ -17,22 +20,30 @@ static void take_way(struct leader *l, const struct lock_owner *first, const str
         (void)lock_has_older_waiter(l->locks, y, &p->lost);
 }
 
-size_t leader_probe(struct leader *l, const struct leader_probe *p,
-                    struct leader_probe out[LEADER_PROBE_WAYS])
+struct leader_probe *leader_probe(struct leader *l, const struct leader_probe *p, size_t n_max,
+                                  size_t *out_n)
 {
-    struct lock_way way[LEADER_PROBE_WAYS];
-    struct idnode *n;
-    size_t n_ways = 0;
+    struct leader_probe *next = NULL;
+    struct lock_owner *waiter;
+    struct lock_way *ways = NULL;
+    struct idnode *node;
+    size_t n = 0;
 
     leader_lock_mu(l);
-    n = atomic_load(&l->term) == 0 ? NULL : idmap_get(&l->txns, p->whom);
-    if (n != NULL && KEYTREE_OWNER(n, struct ltxn, node)->owner.waiting != NULL)
-        n_ways = lock_ways(l->locks, &KEYTREE_OWNER(n, struct ltxn, node)->owner, p->origin, way,
-                           LEADER_PROBE_WAYS);
-    for (size_t i = 0; i < n_ways; i++) {
-        out[i] = *p;
-        take_way(l, &KEYTREE_OWNER(n, struct ltxn, node)->owner, &way[i], &out[i]);
+    node = atomic_load(&l->term) == 0 ? NULL : idmap_get(&l->txns, p->whom);
+    waiter = node == NULL ? NULL : &KEYTREE_OWNER(node, struct ltxn, node)->owner;
+    if (waiter != NULL && waiter->waiting != NULL) {
+        ways = xmalloc(n_max * sizeof *ways);
+        n = lock_ways(l->locks, waiter, p->origin, ways, n_max);
+    }
+    if (n > 0)
+        next = xmalloc(n * sizeof *next);
+    for (size_t i = 0; i < n; i++) {
+        next[i] = *p;
+        take_way(l, waiter, &ways[i], &next[i]);
     }
     leader_unlock_mu(l);
-    return n_ways;
+    free(ways);
+    *out_n = n;
+    return next;
 }

@@ -119,7 +119,7 @@ enum status table_wait_sleep(struct table_wait *w, int64_t until_mono, struct er
     if (is_blocked && now >= w->probe_mono) {
         w->probe_mono = now + earlier(now - w->blocked_mono, LAST_PROBE_MS * (int64_t)NS_PER_MS);
         if (!MUTATED(table_deadlocks_not_looked_for))
-            probe_begin_at_table(w->txn);
+            probe_begin_at_table(w->txn, w->blocked_mono);
     }
     if (is_blocked)
         until_mono = earlier(next_look(w, until_mono), w->probe_mono);

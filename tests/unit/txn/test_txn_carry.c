@@ -96,12 +96,7 @@ static void assert_row(const char *key, const char *want)
 
 static struct txn *begin_weak(size_t node)
 {
-    struct txn_options opts = {.mode = TXN_READ_WRITE, .isolation = TXN_READ_COMMITTED};
-    struct txn *t;
-    struct err err;
-
-    must(txn_begin(world_space(&w, node), &opts, &t, &err), &err);
-    return t;
+    return begin_read_committed(world_space(&w, node));
 }
 
 static void lock(struct txn *t, const char *key)

@@ -314,6 +314,16 @@ static inline struct txn *begin_rw(struct txn_space *s)
     return t;
 }
 
+static inline struct txn *begin_read_committed(struct txn_space *s)
+{
+    struct txn_options opts = {.mode = TXN_READ_WRITE, .isolation = TXN_READ_COMMITTED};
+    struct txn *t;
+    struct err err;
+
+    must(txn_begin(s, &opts, &t, &err), &err);
+    return t;
+}
+
 static inline struct txn *begin_ro(struct txn_space *s, tstamp t_read)
 {
     struct txn *t;
