@@ -116,7 +116,9 @@ static enum status explain_lapse(const char *name, enum status st, struct err *e
 static enum status try_lock(struct session *s, const char *name, bool wait, struct held_slot **out,
                             struct err *err)
 {
-    const struct advisory_wait how = {session_patience(s), session_lock_timeout(s), !wait};
+    const struct advisory_wait how = {.patience = session_patience(s),
+                                      .lock_timeout_ns = session_lock_timeout(s),
+                                      .never = !wait};
     struct func_lock lock = slot_lock(name);
     struct held_slot *h = xcalloc(1, sizeof *h);
     bool got = false;

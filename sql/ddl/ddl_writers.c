@@ -23,8 +23,7 @@ struct affected {
     struct table_lock_list locks;
     bool reads_rows; /* the run is about to */
     bool lets_pass;  /* it has to wait for open writers, but need not stop new ones meanwhile */
-    struct table_lock_list
-        online; /* weak ones, for the tables that a block alters beside writers */
+    struct table_lock_list online; /* weak ones, for the tables that are altered beside writers */
 };
 
 static bool in_block(const struct change *c)
@@ -187,6 +186,21 @@ static bool is_parent_in_restore(const struct change *c, uint32_t id)
     return t != NULL && table_awaited_children(c->catalog, t) > 0;
 }
 
+/* The owner of a strong lock may be about to replace the table by a copy, which would lack the
+ * change. Jobs and changes of privileges must not be held up by that. */
+static void add_online(struct affected *a, uint32_t table)
+{
+    const struct change *c = a->change;
+    const struct stmt *stmt = c->job == 0 ? c->env->stmt : NULL;
+
+    if (!has_writers(c, table) ||
+        txn_has_table_lock(c->txn, (struct table_lock){table, TABLE_SHARE}))
+        return;
+    if (in_block(c) ||
+        (stmt != NULL && stmt->kind == STMT_ALTER_TABLE && !MUTATED(table_online_change_passes)))
+        table_locks_add(&a->online, (struct table_lock){table, TABLE_ROW_EXCLUSIVE});
+}
+
 static void add_table(struct affected *a, const struct object *was, const struct object *is)
 {
     const struct table *t = was->table;
@@ -194,9 +208,8 @@ static void add_table(struct affected *a, const struct object *was, const struct
     if (!is_online(a, was, is) || loses_default(a->change, t, is->table) ||
         loses_linked_table(a->change, t) || is_parent_in_restore(a->change, was->id))
         add(a, was->id, TABLE_EXCLUSIVE);
-    else if (in_block(a->change) && has_writers(a->change, was->id) &&
-             !txn_has_table_lock(a->change->txn, (struct table_lock){was->id, TABLE_SHARE}))
-        table_locks_add(&a->online, (struct table_lock){was->id, TABLE_ROW_EXCLUSIVE});
+    else
+        add_online(a, was->id);
     if (is != NULL) {
         add_unchecked(a, t, is->table);
         add_altered_writes(a, t, is->table);

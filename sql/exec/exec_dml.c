@@ -868,6 +868,8 @@ static void gather_proposed(struct node *n, struct proposed *p)
             p->lines[p->rows.n] = n->run->o.feed->line;
         store_add(&p->rows, p->mem, copy_row(row, dml_of(n)->table->n_columns, p->mem));
     }
+    if (p->end == ST_ABORT) /* a statement that has written nothing can start again */
+        p->rows.n = 0;
     if (p->lines != NULL && p->end == ST_REJECT)
         n->run->o.feed->blame(n->run->o.feed->arg, 0, &p->why);
     p->rows_end = arena_mark(p->mem);

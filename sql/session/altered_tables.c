@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/session/session_lock_table.h"
+#include "txn/gateway/isolation.h"
 #include "txn/tables/table_locks.h"
 
 struct altered_reads {
@@ -34,6 +35,15 @@ void altered_note(struct session *s, const struct stmt *stmt)
         session_note_used(s, (struct used){.id = o->id, .is_altered = true});
 }
 
+/* Looks at the first n uses only. */
+static bool is_noted(const struct session *s, uint32_t id, size_t n)
+{
+    for (size_t i = 0; i < n && i < s->n_used; i++)
+        if (s->used[i].is_altered && s->used[i].id == id)
+            return true;
+    return false;
+}
+
 /* Returns whether the block has changed more than the privileges of the table, or has tried to. */
 static bool is_redefined(const struct session *s, uint32_t id)
 {
@@ -41,10 +51,8 @@ static bool is_redefined(const struct session *s, uint32_t id)
     struct object own = *catalog_object_by_id(s->catalog, id);
     struct table table = *own.table;
 
-    for (size_t i = 0; i < s->n_used; i++)
-        if (s->used[i].is_altered && s->used[i].id == id)
-            return true;
-    if (shared == NULL || !policies_are_unchanged(shared_catalog(s), s->catalog, id))
+    if (is_noted(s, id, s->n_used) || shared == NULL ||
+        !policies_are_unchanged(shared_catalog(s), s->catalog, id))
         return true;
     if (shared->table->version == table.version)
         return false;
@@ -94,6 +102,28 @@ static void lock_all_altered(struct altered_reads *a, table_filter *counts)
         if (c->tables[i]->partitioning == NULL && (counts == NULL || counts(a->s, c->tables[i])))
             (void)lock_if_altered(a, c->tables[i]); /* a->st has the outcome */
     catalog_unref(c);
+}
+
+enum status altered_lock_for_snapshot(struct session *s, struct err *err)
+{
+    struct altered_reads a = {s, ST_OK, err};
+
+    if (txn_isolation_of(s->txn) == TXN_REPEATABLE_READ && !MUTATED(altered_snapshot_unlocked))
+        lock_all_altered(&a, NULL);
+    return a.st;
+}
+
+bool altered_is_locked_since(const struct session *s, struct used_mark mark)
+{
+    for (size_t at = mark.table_locks; at < txn_table_mark(s->txn); at++) {
+        struct table_lock lock = txn_table_lock_at(s->txn, at);
+        const struct table *t = catalog_table_by_id(s->catalog, lock.table);
+
+        for (; t != NULL && lock.mode > TABLE_ROW_EXCLUSIVE; t = partition_parent(s->catalog, t))
+            if (is_noted(s, t->id, mark.n_used))
+                return !MUTATED(altered_lock_rolled_back);
+    }
+    return false;
 }
 
 static bool lock_all_scanned(struct altered_reads *a, const struct statement_plan *plan,

@@ -14,6 +14,14 @@
 /* Call after a schema change in a block, even if it has changed nothing. Sets has_altered. */
 void altered_note(struct session *s, const struct stmt *stmt);
 
+/* Under REPEATABLE READ a later lock would not show the block what was written before it, so this
+ * locks them at once. */
+enum status altered_lock_for_snapshot(struct session *s, struct err *err) MRD_CHECKED;
+
+/* Returns whether one that was altered before the mark has been locked after it. That lock belongs
+ * to the change, so a rollback to the mark must keep it. */
+bool altered_is_locked_since(const struct session *s, struct used_mark mark);
+
 /* Locks the ones that p reads. Sets *io_stale if that takes a new lock, so that p needs a new
  * snapshot. */
 enum status altered_lock_read(struct session *s, const struct prepared *p, bool *io_stale,

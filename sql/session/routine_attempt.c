@@ -1,6 +1,7 @@
 /*
  * What routines leave behind in an attempt that is retried (L4). Notices are held back for a short
- * while, so that the client sees only those of the last attempt. Settings and cursors are undone.
+ * while, so that the client sees only those of the last attempt. Settings, cursors and
+ * session-level advisory locks are undone.
  */
 #include "base/clock.h"
 #include "sql/session/routine_frame.h"
@@ -73,6 +74,7 @@ out:
 void session_keep_attempt(struct session *s)
 {
     s->routines.marked = s->routines.may_retry = false;
+    session_settle_locks(s, false);
     send_held(s);
 }
 
@@ -80,6 +82,9 @@ void session_undo_attempt(struct session *s)
 {
     struct session_routines *r = &s->routines;
 
+    if (r->frame != NULL) /* only a statement inside the routine is repeated */
+        return;
+    session_settle_locks(s, true);
     if (!r->marked)
         return;
     r->marked = false;

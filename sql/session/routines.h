@@ -38,6 +38,7 @@ struct session_routines {
 
     bool no_triggers; /* the session restores rows as they were */
     bool may_retry;   /* the statement may run again, as the client has seen nothing of it */
+    bool has_locked;  /* this attempt has taken a session-level advisory lock */
     /* The state before this attempt called its first routine (L4). */
     bool marked;
     size_t settings_mark;
@@ -54,8 +55,10 @@ void session_close_routines(struct session *s);
 bool session_hold_notice(struct session *s, const struct err *note, const char *severity);
 /* Ends an attempt whose result the client will see: sends the notices that were held. */
 void session_keep_attempt(struct session *s);
-/* Ends an attempt that will be retried: discards its notices, settings and cursors. */
+/* Ends an attempt that will be retried: discards its notices, settings, cursors and locks. */
 void session_undo_attempt(struct session *s);
+/* session_lock.c: keeps or releases the session-level advisory locks that the attempt has taken. */
+void session_settle_locks(struct session *s, bool undo);
 
 /* Returns the statement that has called the innermost running routine, or NULL. */
 const struct run *session_routine_caller(const struct session *s);

@@ -384,6 +384,7 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
         TRY(pending_check_types(s->txn, s->committed, s->catalog, err));
     }
     altered_note(s, stmt);
+    TRY(altered_lock_for_snapshot(s, err));
 out:
     return st;
 }

@@ -181,8 +181,7 @@ out:
 static bool needs_read_write(const struct session *s, const struct bound *b)
 {
     return b->locks || b->calls_write ||
-           (b->calls_interpreted && b->calls == FUNC_VOLATILE &&
-            session_isolation(s) <= ISOLATION_READ_COMMITTED);
+           (b->calls == FUNC_VOLATILE && session_isolation(s) <= ISOLATION_READ_COMMITTED);
 }
 
 static enum status begin_own(struct session *s, struct prepared *p, tstamp age, struct err *err)
@@ -463,7 +462,7 @@ static void end_retries(struct session *s)
     if (s->routines.frame != NULL)
         return;
     s->routines.may_retry = false;
-    if (s->routines.marked)
+    if (s->routines.marked || s->routines.has_locked)
         session_keep_attempt(s);
 }
 
@@ -647,8 +646,8 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
         if (st != ST_ABORT ||
             !((s->replans && session_can_replan(s)) ||
               (first ? session_block_may_retry(s, err) : alone && a.own)) ||
-            a.delivered || i + 1 >= AUTOCOMMIT_TRIES ||
-            __atomic_load_n(&s->cancel, __ATOMIC_RELAXED) ||
+            a.delivered || (s->routines.frame == NULL && !s->routines.may_retry) ||
+            i + 1 >= AUTOCOMMIT_TRIES || __atomic_load_n(&s->cancel, __ATOMIC_RELAXED) ||
             (s->feed != NULL && !s->feed->again(s->feed->arg)))
             break;
         if (s->db->retries != NULL)

@@ -11,6 +11,7 @@
 #include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
+#include "sql/services/activity/wait_graph.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/pg_partition.h"
@@ -268,30 +269,37 @@ static struct func_partitions partitions(void *arg, int64_t oid, bool below, str
                               : pg_partitions(s->catalog, oid, below, mem);
 }
 
+struct pid_list {
+    struct buf *items;
+    size_t n;
+};
+
 /* A transaction that belongs to no session is 0, as a prepared one is in PostgreSQL. */
+static void add_pid(void *arg, const struct activity_session *by)
+{
+    struct pid_list *list = arg;
+
+    array_put(list->items, &(struct datum){.type = TYPE_INT4, .i = by == NULL ? 0 : by->id});
+    list->n++;
+}
+
 static size_t blockers(void *arg, int64_t pid, struct buf *out)
 {
     const struct session *s = arg;
     struct activity_question q = {.what = ACTIVITY_SESSIONS | ACTIVITY_LOCKS};
     struct activity_view v = {0};
+    const struct activity_session *waiter;
+    struct pid_list list = {.items = out};
     struct arena mem;
-    size_t n = 0;
 
     arena_init(&mem, 0);
     if (s->env.activities != NULL)
         activities_ask(s->env.activities, 0, &q, &mem, &v);
-    for (size_t i = 0; i < v.n_locks; i++) {
-        const struct txn_shown_lock *l = &v.locks[i];
-        const struct activity_session *waiter = l->waits ? activity_of_txn(&v, l->by) : NULL;
-
-        for (size_t k = 0; waiter != NULL && waiter->id == pid && k < l->n_blockers; k++, n++) {
-            const struct activity_session *by = activity_of_txn(&v, l->blockers[k]);
-
-            array_put(out, &(struct datum){.type = TYPE_INT4, .i = by == NULL ? 0 : by->id});
-        }
-    }
+    waiter = activity_of_id(&v, (uint32_t)pid);
+    if (waiter != NULL)
+        wait_graph_each_blocker(&v, waiter, add_pid, &list);
     arena_fini(&mem);
-    return n;
+    return list.n;
 }
 
 static enum status identify(void *arg, const struct func_address *at, struct arena *mem,

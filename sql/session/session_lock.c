@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/services/activity/wait_graph.h"
 #include "sql/services/locks/advisory.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
@@ -16,10 +17,13 @@ struct session_locks {
     struct held_lock {
         struct func_lock lock;
         bool for_txn;
-        size_t n; /* taken so often */
+        size_t n;           /* taken so often */
+        size_t n_tentative; /* of those, by an attempt that may yet be retried (L4) */
     } * items;
     size_t n, cap, n_for_txn;
     struct txn *beside; /* has those of a transaction that only reads; or NULL */
+    struct activity_advisory shown;
+    struct deadlock_watch watch; /* of the current wait */
 };
 
 static bool is_lock(const struct func_lock *a, const struct func_lock *b)
@@ -44,7 +48,7 @@ static void add(struct session_locks *l, const struct func_lock *lock, bool for_
         h->n++;
         return;
     }
-    *ARRAY_PUSH(l) = (struct held_lock){*lock, for_txn, 1};
+    *ARRAY_PUSH(l) = (struct held_lock){*lock, for_txn, 1, 0};
     l->n_for_txn += for_txn;
 }
 
@@ -65,8 +69,11 @@ static enum status locking_txn(struct session *s, struct txn **out, struct err *
         return ST_OK;
     if (s->locks->beside == NULL)
         st = txn_begin(s->db->opts.space, &opts, &s->locks->beside, err);
-    if (s->locks->beside != NULL)
+    if (s->locks->beside != NULL) {
         txn_set_deadline(s->locks->beside, session_deadline(s));
+        s->locks->shown.beside = txn_id_of(s->locks->beside);
+        activity_set_advisory(s->activity, &s->locks->shown);
+    }
     *out = s->locks->beside;
     return st;
 }
@@ -127,6 +134,8 @@ static enum status take_for_session(struct session *s, const struct func_lock *l
     }
     if (st == ST_OK && *out_got) {
         add(l, lock, false);
+        find(l, lock, false)->n_tentative += s->routines.may_retry;
+        s->routines.has_locked |= s->routines.may_retry;
         if (s->routines.restriction != NULL)
             *ARRAY_PUSH(&s->routines.restriction->locks) = *lock;
         s->batch.kept |= s->mode == TXN_READ_WRITE; /* or it would be taken twice */
@@ -135,14 +144,52 @@ out:
     return st;
 }
 
+static void show_request(void *arg, struct txn_id requester)
+{
+    struct session *s = arg;
+
+    s->locks->shown.requester = requester;
+    activity_set_advisory(s->activity, &s->locks->shown);
+}
+
+static void show_holder(struct session *s, uint32_t holder)
+{
+    s->locks->shown.holder = holder;
+    activity_set_advisory(s->activity, &s->locks->shown);
+}
+
+/* The error is no ST_ABORT, because a retry would keep the session's locks, and so the cycle. */
+static enum status check_deadlock(void *arg, uint32_t holder, struct err *err)
+{
+    struct session *s = arg;
+
+    show_holder(s, holder);
+    if (!wait_graph_is_victim(s->db->activities, &s->locks->watch, (uint32_t)s->env.pid, holder))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DEADLOCK_DETECTED, "deadlock detected");
+    if (err == NULL)
+        return ST_REJECT;
+    return err_detail(err, "Session %u holds the advisory lock and waits for this session.",
+                      holder);
+}
+
 static enum status take(void *arg, const struct func_lock *lock, bool for_txn, bool wait,
                         bool *out_got, struct err *err)
 {
     struct session *s = arg;
-    struct advisory_wait how = {session_patience(s), session_lock_timeout(s), !wait};
+    struct advisory_wait how = {.patience = session_patience(s),
+                                .lock_timeout_ns = session_lock_timeout(s),
+                                .never = !wait,
+                                .on_request = show_request,
+                                .on_held = wait ? check_deadlock : NULL,
+                                .arg = s};
+    enum status st;
 
-    return for_txn ? take_for_txn(s, lock, &how, out_got, err)
-                   : take_for_session(s, lock, &how, out_got, err);
+    s->locks->watch = (struct deadlock_watch){0};
+    st = for_txn ? take_for_txn(s, lock, &how, out_got, err)
+                 : take_for_session(s, lock, &how, out_got, err);
+    show_holder(s, 0);
+    return st;
 }
 
 /* Also where nobody can be reached: the node tells them later. */
@@ -154,6 +201,40 @@ static void let_go(struct session *s, struct held_lock *h, const struct txn_pati
     advisory_let_go(s->db->advisory, &lock, &s->locks->me, how);
     if (s->locks->n == s->locks->n_for_txn)
         advisory_leave(s->db->advisory, &s->locks->me);
+}
+
+/* Releases the lock n times. Once a lock from before the statement is gone, a retry would do the
+ * statement's work without it, so there must be none. */
+static void release_times(struct session *s, struct held_lock *h, size_t n,
+                          const struct txn_patience *how)
+{
+    if (n > h->n_tentative) {
+        s->routines.may_retry = false;
+        h->n_tentative = 0;
+        s->batch.kept |= s->txn != NULL && s->mode == TXN_READ_WRITE;
+    } else {
+        h->n_tentative -= n;
+    }
+    h->n -= n;
+    if (h->n == 0)
+        let_go(s, h, how);
+}
+
+void session_settle_locks(struct session *s, bool undo)
+{
+    if (!s->routines.has_locked)
+        return;
+    s->routines.has_locked = false;
+    for (size_t i = s->locks->n; i-- > 0;) {
+        struct held_lock *h = &s->locks->items[i];
+        struct txn_patience how = session_patience(s);
+
+        if (undo)
+            h->n -= h->n_tentative;
+        h->n_tentative = 0;
+        if (h->n == 0)
+            let_go(s, h, &how);
+    }
 }
 
 /* A restricted operation can release only what it has taken. */
@@ -180,8 +261,8 @@ static enum status release(void *arg, const struct func_lock *lock, bool *out_he
     if (h == NULL)
         session_notice(s, SQLSTATE_WARNING, "WARNING", "you don't own a lock of type %s",
                        lock->shared ? "ShareLock" : "ExclusiveLock");
-    else if (--h->n == 0)
-        let_go(s, h, &how);
+    else
+        release_times(s, h, 1, &how);
     return ST_OK;
 }
 
@@ -189,7 +270,7 @@ static void let_all_go(struct session *s, const struct txn_patience *how)
 {
     for (size_t i = s->locks->n; i-- > 0;) {
         if (!s->locks->items[i].for_txn)
-            let_go(s, &s->locks->items[i], how);
+            release_times(s, &s->locks->items[i], s->locks->items[i].n, how);
     }
 }
 
@@ -201,8 +282,8 @@ void session_unlock_restricted(struct session *s)
     while (r->locks.n > 0) {
         struct held_lock *h = find(s->locks, &r->locks.items[--r->locks.n], false);
 
-        if (h != NULL && --h->n == 0)
-            let_go(s, h, &how);
+        if (h != NULL)
+            release_times(s, h, 1, &how);
     }
 }
 

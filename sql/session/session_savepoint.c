@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/mutant.h"
+#include "sql/session/altered_tables.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "txn/gateway/row_locks.h"
@@ -43,7 +44,9 @@ static bool has_locking_cursor(const struct session *s, const struct savepoint *
 static bool unlock_rows_since(struct session *s, size_t n)
 {
     return s->own_sequences.n_locks == 0 && s->own_sequences.n_states == 0 &&
-           !has_locking_cursor(s, &s->savepoints[n - 1]) && txn_unlock_since(s->txn, n);
+           !has_locking_cursor(s, &s->savepoints[n - 1]) &&
+           !(s->has_altered && altered_is_locked_since(s, s->savepoints[n - 1].used)) &&
+           txn_unlock_since(s->txn, n);
 }
 
 bool session_keep_savepoints(struct session *s, enum status st)

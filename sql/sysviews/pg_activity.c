@@ -78,7 +78,10 @@ static bool anybody_waits(const struct activity_view *v)
 static void put_doing(const struct activity_view *v, const struct activity_session *s,
                       struct datum *row, struct arena *mem)
 {
-    bool rests = s->state != ACTIVITY_ACTIVE, locked = !rests && waits_for_lock(v, s->txn);
+    bool rests = s->state != ACTIVITY_ACTIVE;
+    bool advisory = s->advisory.holder != 0 || waits_for_lock(v, s->advisory.requester) ||
+                    waits_for_lock(v, s->advisory.beside);
+    bool locked = !rests && (advisory || waits_for_lock(v, s->txn));
 
     put_client(row, s->client, mem);
     put_time(&row[pg_stat_activity_backend_start], s->began_us);
@@ -86,9 +89,10 @@ static void put_doing(const struct activity_view *v, const struct activity_sessi
     put_time(&row[pg_stat_activity_query_start], s->statement_us);
     put_time(&row[pg_stat_activity_state_change], s->state_us);
     pg_put_text(&row[pg_stat_activity_wait_event_type], rests ? "Client" : locked ? "Lock" : NULL);
-    pg_put_text(&row[pg_stat_activity_wait_event], rests    ? "ClientRead"
-                                                   : locked ? lock_event(v, s->txn)
-                                                            : NULL);
+    pg_put_text(&row[pg_stat_activity_wait_event], rests      ? "ClientRead"
+                                                   : advisory ? "advisory"
+                                                   : locked   ? lock_event(v, s->txn)
+                                                              : NULL);
     pg_put_text(&row[pg_stat_activity_state], activity_state_name(s->state));
     pg_put_text(&row[pg_stat_activity_query], s->statement);
     pg_put_text(&row[pg_stat_activity_backend_type], "client backend");

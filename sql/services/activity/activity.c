@@ -150,6 +150,13 @@ void activity_end_txn(struct activity *a)
     pthread_mutex_unlock(&a->mu);
 }
 
+void activity_set_advisory(struct activity *a, const struct activity_advisory *now)
+{
+    pthread_mutex_lock(&a->mu);
+    a->advisory = *now;
+    pthread_mutex_unlock(&a->mu);
+}
+
 static bool is_wanted(const struct activity *a, const struct activity_question *q)
 {
     return (q->id == 0 || q->id == a->o.id) &&
@@ -185,7 +192,8 @@ static void show(struct activity *a, struct arena *mem, struct activity_session 
                                      .txn_us = a->txn_us,
                                      .txn = a->txn,
                                      .txn_reads = a->txn_reads,
-                                     .n_writes = a->n_writes};
+                                     .n_writes = a->n_writes,
+                                     .advisory = a->advisory};
 }
 
 void activities_show(struct activities *as, const struct activity_question *q, struct arena *mem,

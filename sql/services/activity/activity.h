@@ -4,7 +4,7 @@
  * Each session says here what it does: the statement that runs, the transaction that is open. A node shows its own sessions, and the
  * locks at its leaders, to whoever asks on any node. How nodes ask one another is the server's: struct activity_peers.
  *
- * Threads: activity_work() to activity_end_txn() are the session's; everything else comes from any thread.
+ * Threads: activity_work() to activity_set_advisory() are the session's; everything else comes from any thread.
  */
 #ifndef MRD_SQL_ACTIVITY_H
 #define MRD_SQL_ACTIVITY_H
@@ -82,6 +82,14 @@ void activity_rest(struct activity *a, const struct activity_rest *now);
 void activity_begin_txn(struct activity *a, struct txn_id id, bool reads, int64_t start_us);
 void activity_end_txn(struct activity *a);
 
+/* A session's part in waits for advisory locks. A field that does not apply is zero. */
+struct activity_advisory {
+    uint32_t holder;         /* a session for whose session-level lock it waits */
+    struct txn_id requester; /* the transaction that is requesting a lock for it */
+    struct txn_id beside;    /* the one that has the locks of its read-only transaction */
+};
+void activity_set_advisory(struct activity *a, const struct activity_advisory *now);
+
 /* What is seen */
 
 struct activity_session {
@@ -96,6 +104,7 @@ struct activity_session {
     struct txn_id txn; /* start 0: none */
     bool txn_reads;    /* it takes no locks */
     uint64_t n_writes;
+    struct activity_advisory advisory;
 };
 
 /* Several of them, or one question that is answered with yes or no. */
@@ -134,5 +143,7 @@ void activities_ask_of(struct activities *as, const struct activity_question *q,
                        struct activity_view *out);
 /* Whose transaction it is; NULL: none of a session. */
 const struct activity_session *activity_of_txn(const struct activity_view *v, struct txn_id id);
+/* Returns NULL if the view has no such session. */
+const struct activity_session *activity_of_id(const struct activity_view *v, uint32_t id);
 
 #endif

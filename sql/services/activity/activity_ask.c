@@ -6,6 +6,7 @@
 #include "base/rpc.h"
 #include "base/text.h"
 #include "sql/services/activity/activity_int.h"
+#include "txn/admin/version.h"
 
 enum { FORMAT = 1 };
 
@@ -182,7 +183,7 @@ static void get_lock(struct rd *rd, struct arena *mem, struct txn_shown_lock *ou
         out->blockers[i] = get_id(rd);
 }
 
-static void put_view(struct buf *b, const struct activity_view *v)
+static void put_view(struct buf *b, const struct activity_view *v, bool with_advisory)
 {
     buf_put_u8(b, FORMAT);
     buf_put_u8(b, v->cut);
@@ -199,6 +200,11 @@ static void put_view(struct buf *b, const struct activity_view *v)
     /* These come last, because releases before 0.3.0 ignore what follows the locks. */
     for (size_t i = 0; i < v->n_sessions; i++)
         buf_put_u32(b, v->sessions[i].database);
+    for (size_t i = 0; with_advisory && i < v->n_sessions; i++) {
+        buf_put_u32(b, v->sessions[i].advisory.holder);
+        put_id(b, v->sessions[i].advisory.requester);
+        put_id(b, v->sessions[i].advisory.beside);
+    }
 }
 
 /* Behind what is there. False: it is malformed, and the view is as it was, but for items that nobody counts. */
@@ -226,6 +232,11 @@ static bool get_view(struct bytes in, struct arena *mem, struct activity_view *i
     }
     for (size_t i = io->n_sessions; i < v.n_sessions && !rd.bad && rd_left(&rd) > 0; i++)
         v.sessions[i].database = rd_u32(&rd);
+    for (size_t i = io->n_sessions; i < v.n_sessions && !rd.bad && rd_left(&rd) > 0; i++) {
+        v.sessions[i].advisory.holder = rd_u32(&rd);
+        v.sessions[i].advisory.requester = get_id(&rd);
+        v.sessions[i].advisory.beside = get_id(&rd);
+    }
     if (!rd.bad)
         *io = v;
     return !rd.bad;
@@ -241,7 +252,7 @@ void activities_answer(struct activities *as, struct bytes question, struct buf 
         return; /* of another version: it gets an empty answer, and counts this node as silent */
     arena_init(&mem, 0);
     show_here(as, &q, &mem, &v);
-    put_view(out, &v);
+    put_view(out, &v, version_allows(txn_cluster_version(as->space), FEATURE_DEADLOCK_SEARCHES));
     arena_fini(&mem);
 }
 
@@ -305,6 +316,15 @@ void activities_ask_of(struct activities *as, const struct activity_question *q,
                        struct activity_view *out)
 {
     ask(as, 0, q->id, q, mem, out);
+}
+
+const struct activity_session *activity_of_id(const struct activity_view *v, uint32_t id)
+{
+    const struct activity_session wanted = {.id = id};
+
+    if (id == 0 || v->n_sessions == 0)
+        return NULL;
+    return bsearch(&wanted, v->sessions, v->n_sessions, sizeof wanted, by_id);
 }
 
 const struct activity_session *activity_of_txn(const struct activity_view *v, struct txn_id id)

@@ -23,6 +23,7 @@ struct activity {
     struct txn_id txn;
     bool txn_reads;
     uint64_t n_writes;
+    struct activity_advisory advisory;
     char application[ACTIVITY_NAME_MAX + 1];
     char statement[ACTIVITY_STATEMENT_MAX + 1];
 };

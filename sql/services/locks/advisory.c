@@ -364,6 +364,7 @@ enum status advisory_lease(struct advisory *a, const struct advisory_holder *me,
 
 struct others {
     bool held;          /* by a session, in a mode that conflicts */
+    uint32_t session;   /* one of those; 0: not known */
     struct txn_id dead; /* the lease of one that holds it has lapsed; start 0: none */
     tstamp dead_until;
 };
@@ -383,6 +384,7 @@ static enum status weigh(struct txn *t, const struct holder_row *h, struct other
         io->dead_until = lease.until;
     }
     io->held = true;
+    io->session = h->session;
     return ST_OK;
 }
 
@@ -498,6 +500,8 @@ static enum status look(struct advisory *a, const struct func_lock *lock,
 
     *out_got = true;
     TRY(begin(a, &how->patience, &t, err));
+    if (!has_point && how->on_request != NULL)
+        how->on_request(how->arg, txn_id_of(t));
     if (!has_point)
         TRY(lock_point(a, t, lock, me, how, out_got, err));
     if (!*out_got)
@@ -527,6 +531,8 @@ out:
         st = bury(a, others.dead, others.dead_until, &how->patience, err);
         return st == ST_OK ? ST_ABORT : st;
     }
+    if (st == ST_OK && others.session != 0 && how->on_held != NULL)
+        return how->on_held(how->arg, others.session, err);
     return st;
 }
 
