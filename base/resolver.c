@@ -1,5 +1,6 @@
 #include "base/resolver.h"
 
+#include <dlfcn.h>
 #include <netdb.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -33,6 +34,27 @@ static bool contains(const struct addresses *set, const char *address)
         if (strcmp(set->text[i], address) == 0)
             return true;
     return false;
+}
+
+/* Takes the place of the C library's function. nng looks up even a numeric address with
+ * AI_ADDRCONFIG, and accepts neither a socket nor a resolved address instead. That flag ignores
+ * loopback, so ::1 would be refused on a host without another IPv6 address, and 127.0.0.1 likewise.
+ * The symbol is weak so that a test can supply its own name servers. */
+__attribute__((weak)) int getaddrinfo(const char *restrict name, const char *restrict service,
+                                      const struct addrinfo *restrict req,
+                                      struct addrinfo **restrict pai)
+{
+    int (*real)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
+
+    *(void **)&real = dlsym(RTLD_NEXT, "getaddrinfo");
+    if (name != NULL && req != NULL && (req->ai_flags & AI_ADDRCONFIG) != 0) {
+        struct addrinfo numeric = *req;
+
+        numeric.ai_flags = (req->ai_flags & ~AI_ADDRCONFIG) | AI_NUMERICHOST;
+        if (real(name, service, &numeric, pai) == 0)
+            return 0;
+    }
+    return real(name, service, req, pai);
 }
 
 /* Returns 0 or an error of getaddrinfo. */
