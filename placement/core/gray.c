@@ -197,11 +197,15 @@ static bool is_loaded(const struct gray *g)
     return g->rows[0].heard_mono < g->loaded_until_mono;
 }
 
+static bool is_busy(const struct gray *g)
+{
+    return is_loaded(g) || g->rows[0].heard_mono < g->busy_until_mono;
+}
+
 static enum state compare(const struct gray *g, enum gray_part part, int64_t takes_ns,
                           int64_t usual_ns)
 {
-    bool is_busy = is_loaded(g) || g->rows[0].heard_mono < g->busy_until_mono;
-    int64_t least = part != GRAY_DISK ? 0 : is_busy ? GRAY_LOADED_SYNC_NS : GRAY_SYNC_NS;
+    int64_t least = part != GRAY_DISK ? 0 : is_busy(g) ? GRAY_LOADED_SYNC_NS : GRAY_SYNC_NS;
 
     if (takes_ns >= GRAY_TIMES * usual_ns && takes_ns - usual_ns >= least)
         return SLOW;
@@ -283,10 +287,11 @@ static void on_slow(struct gray *g, int64_t mono,
                     const struct gray_verdict parts[static GRAY_PARTS],
                     const struct gray_verdict *worst)
 {
-    int64_t sure_ms = is_cluster_busy(g, mono, worst) ? GRAY_SURE_BUSY_MS : GRAY_SURE_MS;
+    bool is_shared = is_cluster_busy(g, mono, worst);
+    int64_t sure_ms = is_shared ? GRAY_SURE_BUSY_MS : GRAY_SURE_MS;
     int64_t slow_ms = GRAY_SURE_MS;
 
-    if (worst->part == GRAY_DISK && is_loaded(g)) {
+    if ((worst->part == GRAY_DISK && is_loaded(g)) || (is_shared && is_busy(g))) {
         sure_ms = GRAY_SURE_LOADED_MS;
         slow_ms = GRAY_SURE_LOADED_MS * 3 / 4;
     }

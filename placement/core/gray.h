@@ -16,6 +16,9 @@
  * allowance for GRAY_LOADED_S at most. On a node that is busy with reads the time of a sync includes
  * waits for a CPU, so GRAY_LOADED_SYNC_NS applies there too.
  *
+ * A node that works hard in a busy cluster shares an overload, under which the turns get longer.
+ * Whichever part is slow, it must then be so for GRAY_SURE_LOADED_MS.
+ *
  * Distance is no fault: a round trip is compared with the shortest one to the same node since this one has started, and with GRAY_RTT_NS where that was shorter still.
  *
  * Pure and stepped. Not for two threads at once.

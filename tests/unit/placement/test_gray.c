@@ -288,6 +288,32 @@ static void under_load_a_disk_that_stays_slow_or_stalls_is_found(void **state)
     close_world(&w);
 }
 
+/* Nodes on one machine get its CPUs and its disk in turns of several seconds. */
+static void shared_overload_makes_only_lasting_slowness_count(void **state)
+{
+    struct world w;
+
+    (void)state;
+    for (enum gray_part part = GRAY_PROCESSOR; part <= GRAY_DISK; part++) {
+        open_world(&w, 3);
+        for (size_t i = 0; i < w.n; i++)
+            w.nodes[i].cpu_per_step_ns = 100 * MS;
+        for (size_t turn = 0; turn <= 30; turn++) {
+            struct node *n = &w.nodes[turn % w.n];
+            int64_t *takes_ns = part == GRAY_DISK ? &n->sync_ns : &n->work_ns;
+
+            *takes_ns *= 100;
+            run_for(&w, turn < w.n ? 1000 : 6000);
+            assert_int_equal(slow_one(&w), 0);
+            if (turn < 30)
+                *takes_ns /= 100;
+        }
+        run_for(&w, GRAY_SURE_LOADED_MS);
+        assert_int_equal(slow_one(&w), 1);
+        close_world(&w);
+    }
+}
+
 /* The leader's sessions keep its log writer waiting for a CPU. */
 static void reads_alone_make_no_disk_slow(void **state)
 {
@@ -552,6 +578,7 @@ int main(void)
         cmocka_unit_test(in_a_busy_cluster_what_lasts_is_slow_within_four_seconds),
         cmocka_unit_test(load_alone_makes_no_disk_slow),
         cmocka_unit_test(under_load_a_disk_that_stays_slow_or_stalls_is_found),
+        cmocka_unit_test(shared_overload_makes_only_lasting_slowness_count),
         cmocka_unit_test(reads_alone_make_no_disk_slow),
         cmocka_unit_test(busy_node_allows_for_its_own_share_of_round_trips),
         cmocka_unit_test(successor_needs_a_much_faster_disk),
