@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/queue.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -24,18 +25,30 @@ enum {
     OWN_PARTS = 256         /* and of so many of the whole */
 };
 
+/* The pages of a run count against its budget. They shrink with it, so that the parts of a hash
+ * join do not evict each other. */
+enum {
+    CACHE_PARTS = 16,      /* they take at most one of so many parts of the budget */
+    CACHE_PAGES_MIN = 128, /* which holds at least so many of them */
+    PAGE_BITS_MIN = 8
+};
+
 struct spill_file {
     int fd;
     uint64_t n_blocks; /* its length */
     uint64_t *free;    /* blocks that nobody uses */
     size_t n_free, cap_free;
     struct memory_charge cached; /* the pages that its spills have in memory */
+    TAILQ_HEAD(, page) pages;    /* those pages, in the order in which they were loaded */
+    struct buf row;              /* scratch */
 };
 
 struct page {
     uint8_t *bytes;  /* NULL: this place of the cache is empty */
     uint64_t offset; /* in the spill */
     bool dirty;
+    struct spill *spill;
+    TAILQ_ENTRY(page) link;
 };
 
 struct spill {
@@ -50,7 +63,6 @@ struct spill {
     struct page *pages; /* a direct-mapped cache that writes back */
     size_t n_pages;
     unsigned page_bits;
-    struct buf row; /* scratch */
 };
 
 bool memory_is_short(const struct arena *mem, size_t more)
@@ -105,6 +117,7 @@ static enum status open_file(const char *dir, struct spill_file **out, struct er
         return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR,
                        "could not create a temporary file in \"%s\": %s", dir, strerror(errno));
     }
+    TAILQ_INIT(&f->pages);
     *out = f;
     return ST_OK;
 }
@@ -114,6 +127,7 @@ void spill_file_close(struct spill_file *f)
     if (f == NULL)
         return;
     (void)close(f->fd); /* it has no name: its content goes */
+    buf_fini(&f->row);
     free(f->free);
     free(f);
 }
@@ -160,6 +174,18 @@ static void add_block(uint64_t **blocks, size_t *n, size_t *cap, uint64_t block)
 
 /* A spill */
 
+static size_t cache_limit(const struct run *r)
+{
+    return r == NULL || r->o.pool->budget == 0 ? SIZE_MAX : r->o.pool->budget / CACHE_PARTS;
+}
+
+static unsigned fitting_page_bits(const struct run *r, unsigned bits)
+{
+    while (bits > PAGE_BITS_MIN && cache_limit(r) >> bits < CACHE_PAGES_MIN)
+        bits--;
+    return bits;
+}
+
 static struct spill *spill_in(struct spill_file *f, struct run *r, size_t width)
 {
     struct spill *s = xcalloc(1, sizeof *s);
@@ -168,7 +194,7 @@ static struct spill *spill_in(struct spill_file *f, struct run *r, size_t width)
     s->file = f;
     s->width = width;
     s->n_pages = 1;
-    s->page_bits = BLOCK_BITS;
+    s->page_bits = fitting_page_bits(r, BLOCK_BITS);
     s->pages = xcalloc(1, sizeof *s->pages);
     return s;
 }
@@ -197,7 +223,7 @@ void spill_expect_seeks(struct spill *s)
     ASSERT(s->size == 0);
     free(s->pages);
     s->n_pages = SEEK_PAGES;
-    s->page_bits = SEEK_PAGE_BITS;
+    s->page_bits = fitting_page_bits(s->run, SEEK_PAGE_BITS);
     s->pages = xcalloc(SEEK_PAGES, sizeof *s->pages);
 }
 
@@ -206,10 +232,19 @@ static size_t page_size(const struct spill *s)
     return (size_t)1 << s->page_bits;
 }
 
+static void set_cached(struct spill *s, size_t bytes)
+{
+    if (s->run != NULL)
+        s->run->o.pool->held = s->run->o.pool->held - s->file->cached.bytes + bytes;
+    memory_charge_set(&s->file->cached, bytes);
+}
+
 static void drop_page(struct spill *s, struct page *p)
 {
-    if (p->bytes != NULL)
-        memory_charge_set(&s->file->cached, s->file->cached.bytes - page_size(s));
+    if (p->bytes == NULL)
+        return;
+    TAILQ_REMOVE(&s->file->pages, p, link);
+    set_cached(s, s->file->cached.bytes - page_size(s));
     free(p->bytes);
     p->bytes = NULL;
 }
@@ -224,7 +259,6 @@ void spill_free(struct spill *s)
         drop_page(s, &s->pages[i]);
     if (s->run == NULL)
         spill_file_close(s->file);
-    buf_fini(&s->row);
     free(s->blocks);
     free(s->pages);
     free(s);
@@ -306,6 +340,27 @@ static enum status read_page(const struct spill *s, struct page *p, struct err *
     return ST_OK;
 }
 
+/* Evicts the file's oldest pages until s may have another one. The cache does not grow into the end
+ * of the budget, where it would fail a statement that can do without it. */
+static enum status make_room(struct spill *s, struct err *err)
+{
+    struct spill_file *f = s->file;
+    size_t limit = cache_limit(s->run);
+    enum status st = ST_OK;
+
+    if (limit != SIZE_MAX && s->run->o.pool->held + limit / 2 > s->run->o.pool->budget)
+        limit = f->cached.bytes;
+    while (!TAILQ_EMPTY(&f->pages) && f->cached.bytes + page_size(s) > limit) {
+        struct page *oldest = TAILQ_FIRST(&f->pages);
+
+        if (oldest->dirty)
+            TRY(write_page(oldest->spill, oldest, err));
+        drop_page(oldest->spill, oldest);
+    }
+out:
+    return st;
+}
+
 /* The page at that offset takes the place of p. */
 static enum status replace_page(struct spill *s, struct page *p, uint64_t offset, struct err *err)
 {
@@ -316,9 +371,14 @@ static enum status replace_page(struct spill *s, struct page *p, uint64_t offset
     if (p->dirty)
         TRY(write_page(s, p, err));
     if (p->bytes == NULL) {
+        TRY(make_room(s, err));
         p->bytes = xcalloc(1, page_size(s));
-        memory_charge_set(&s->file->cached, s->file->cached.bytes + page_size(s));
+        p->spill = s;
+        set_cached(s, s->file->cached.bytes + page_size(s));
+    } else {
+        TAILQ_REMOVE(&s->file->pages, p, link);
     }
+    TAILQ_INSERT_TAIL(&s->file->pages, p, link);
     p->offset = offset;
     if (offset < s->size)
         st = read_page(s, p, err);
@@ -393,7 +453,7 @@ enum status spill_flush(struct spill *s, struct err *err)
             TRY(write_page(s, &s->pages[i], err));
         drop_page(s, &s->pages[i]);
     }
-    buf_fini(&s->row);
+    buf_fini(&s->file->row);
 out:
     return st;
 }
@@ -420,20 +480,21 @@ static void put_datum(struct buf *out, const struct datum *v)
 
 enum status spill_put(struct spill *s, const struct datum *row, struct err *err)
 {
+    struct buf *packed = &s->file->row;
     uint64_t len;
     enum status st = ST_OK;
 
     TRY(limit_row(row, s->width, err));
-    buf_reset(&s->row);
+    buf_reset(packed);
     for (size_t i = 0; i < s->width; i++)
-        put_datum(&s->row, &row[i]);
-    len = s->row.len;
+        put_datum(packed, &row[i]);
+    len = packed->len;
     s->n_rows++;
     TRY(spill_write(s, s->size, &len, sizeof len, err));
-    TRY(spill_write(s, s->size, s->row.ptr, len, err));
+    TRY(spill_write(s, s->size, packed->ptr, len, err));
 out:
-    if (s->row.cap > BLOCK) /* each of many partitions would keep room for its widest row */
-        buf_fini(&s->row);
+    if (packed->cap > BLOCK) /* no budget counts it */
+        buf_fini(packed);
     return st;
 }
 

@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "base/metrics.h"
 #include "tests/unit/sql/sqltest.h"
 
 enum { SMALL = 400000 };
@@ -298,6 +299,38 @@ static void distinct_aggregates_leave_room_for_each_other(void **state)
     sql_database_close(m.db);
 }
 
+/* The cursor stops while all of its joins have their parts open. */
+static void buffers_of_many_joins_stay_within_the_budget(void **state)
+{
+    enum { BUDGET = 2 << 20, JOINS = 24 };
+    struct small m = *(struct small *)*state;
+    struct sql_database_options opts = {
+        .space = m.t->space, .statement_memory = BUDGET, .spill_dir = "."};
+    struct metrics *metrics = metrics_new();
+    struct memory_pool pool = {1 << 30, BUDGET, metrics_gauge(metrics, "used", "Bytes."), NULL};
+    struct buf sql = {0};
+    int64_t used;
+
+    buf_printf(&sql, "BEGIN; DECLARE c CURSOR FOR SELECT a0.i = a%d.i FROM ", JOINS);
+    buf_printf(&sql, "generate_series(1, 2000) a0(i)");
+    for (int i = 1; i <= JOINS; i++)
+        buf_printf(&sql, " FULL JOIN generate_series(1, 2000) a%d(i) ON a%d.i = a0.i", i, i);
+    buf_put_u8(&sql, 0);
+    assert_int_equal(sql_database_open(&opts, &m.db, NULL), ST_OK);
+    assert_int_equal(session_open(m.db, &(struct session_options){.user = "u"}, &m.s, NULL), ST_OK);
+    expect_in(m.t, m.s, (const char *)sql.ptr, "");
+    memory_pool_attach(&pool);
+    expect_in(m.t, m.s, "FETCH 1 FROM c", "t");
+    memory_pool_attach(NULL);
+    used = metric_get(pool.used);
+    session_close(m.s);
+    sql_database_close(m.db);
+    metrics_free(metrics);
+    buf_fini(&sql);
+    /* The node is also charged for the free space in the blocks of the joins' arenas. */
+    assert_in_range(used, 1, 4 * BUDGET);
+}
+
 static void union_that_has_ended_leaves_its_room(void **state)
 {
     expect_same(*state,
@@ -569,6 +602,7 @@ int main(void)
         cmocka_unit_test(cursors_keep_rows_on_disk),
         cmocka_unit_test(sorts_go_on_on_disk),
         cmocka_unit_test(groups_have_their_turns),
+        cmocka_unit_test(buffers_of_many_joins_stay_within_the_budget),
         cmocka_unit_test(union_that_has_ended_leaves_its_room),
         cmocka_unit_test(distinct_aggregates_leave_room_for_each_other),
         cmocka_unit_test(set_operations_have_their_turns),
