@@ -4,6 +4,8 @@
  * which may not have the note, or a horizon that moves, and deletes the note of the range when they are done. Rows that had a residency keep it until every
  * replica has erased them, which the job sees to first.
  */
+#include "sql/ddl/ddl_delete.h"
+
 #include <stdio.h>
 #include <time.h>
 
@@ -15,18 +17,22 @@
 #include "sql/ddl/ddl_int.h"
 #include "txn/admin/erase.h"
 #include "txn/admin/protection.h"
+#include "txn/jobs/job_replace.h"
+#include "txn/run.h"
 
 enum {
     NOTES_LOOK = 10000, /* at a time */
     NOTES_MAX = 500,    /* deleted in a slice */
     OLD_MAX = 100,
     DROP_S = 5,
-    ERASE_S = 2, /* for all replicas of a tablet to answer */
+    SINCE_PURGED = -1, /* in a note in memory: its history has been given up */
+    ERASE_S = 2,       /* for all replicas of a tablet to answer */
     ERASE_AGAIN_S = 1,
     LOOK_S = 60 /* a table with a shorter history may have been dropped since */
 };
 
 static const char delete_kind[] = "delete range";
+static const char delete_what[] = "dropped tables and indexes";
 
 enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_id, struct err *err)
 {
@@ -46,6 +52,8 @@ out:
 
 static int64_t history_of(const struct ddl_env *env, const struct txn_note *note)
 {
+    if (note->since == SINCE_PURGED)
+        return 0;
     return note->history_ns != 0 ? note->history_ns : env->history_ns;
 }
 
@@ -137,6 +145,30 @@ static enum status check_unprotected(const struct keepers *k, const struct txn_e
     return ST_OK;
 }
 
+/* Marks the notes that a purge has made due. Its time is in job.args, which earlier releases
+ * ignore. A backup or a slot that has yet to learn of a drop still needs the note. */
+static enum status read_notes(struct job_slice *s, struct txn *t, const struct keepers *keepers,
+                              struct txn_note **out, size_t *out_n, struct err *err)
+{
+    struct rd args = rd_of(s->job.args);
+    struct txn_erasure *spans;
+    tstamp purged;
+    size_t n;
+    enum status st;
+
+    TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, out, out_n, err));
+    if (s->job.args.len == 0)
+        return ST_OK;
+    purged = (tstamp)rd_u64(&args);
+    TRY(txn_dropped_spans(t, s->mem, &spans, &n, err));
+    ASSERT(n >= *out_n); /* both list the same rows of one snapshot */
+    for (size_t i = 0; i < *out_n; i++)
+        if (spans[i].died <= purged && check_unprotected(keepers, &spans[i], NULL) == ST_OK)
+            (*out)[i].since = SINCE_PURGED;
+out:
+    return st;
+}
+
 /* ST_RETRY also where the transaction that dropped it took so long that reads may still ask for it. */
 static enum status vacate(const struct ddl_env *env, struct job_slice *s, struct txn *t,
                           const struct keepers *keepers, const struct txn_note *note,
@@ -174,8 +206,8 @@ static enum status vacate_due(const struct ddl_env *env, struct job_slice *s, st
     enum status st;
 
     TRY(txn_begin(env->space, &opts, &t, err));
-    TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, &notes, &n, err));
     TRY(read_keepers(env, s, t, &keepers, err));
+    TRY(read_notes(s, t, &keepers, &notes, &n, err));
     for (size_t i = 0; i < n && n_due < NOTES_MAX && mono_now() < s->deadline_mono_ns; i++) {
         if (due_at(env, &notes[i]) > s->now)
             continue;
@@ -209,7 +241,7 @@ static enum status delete_due(const struct ddl_env *env, struct job_slice *s, st
         TRY(delete_notes(env, s, t, gone, &next, err));
         if (next == 0)
             s->job.state = JOB_DONE;
-        else if (next > s->now) {
+        else if (next > s->now && gone->n == 0) { /* otherwise more may have been purged */
             s->job.not_before = next - s->now < LOOK_S * (int64_t)NS_PER_S
                                     ? next
                                     : s->now + LOOK_S * (int64_t)NS_PER_S;
@@ -238,8 +270,8 @@ static enum status find_erasure(const struct ddl_env *env, struct job_slice *s,
     enum status st;
 
     TRY(txn_begin(env->space, &opts, &t, err));
-    TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, &notes, &n, err));
     TRY(read_keepers(env, s, t, &keepers, err));
+    TRY(read_notes(s, t, &keepers, &notes, &n, err));
     st = ST_NOTFOUND;
     for (size_t i = 0; st == ST_NOTFOUND && i < n && n_due < NOTES_MAX; i++) {
         if (due_at(env, &notes[i]) > s->now)
@@ -336,13 +368,40 @@ static enum status wanted(void *arg, struct txn *t, bool *out, struct err *err)
     return st;
 }
 
+struct purge {
+    struct jobs *jobs;
+    struct buf args;
+};
+
+static enum status replace_job(struct txn *t, void *arg, struct err *err)
+{
+    const struct purge *p = arg;
+    const struct job_order order = {delete_kind, delete_what, .args = buf_bytes(&p->args)};
+
+    txn_frees_room(t);
+    return job_replace(p->jobs, t, &order, err);
+}
+
+enum status ddl_note_purge(struct txn_space *space, struct jobs *jobs, tstamp purged,
+                           const struct txn_patience *how, struct err *err)
+{
+    struct purge p = {.jobs = jobs};
+    enum status st;
+
+    buf_put_u64(&p.args, (uint64_t)purged);
+    st = txn_run(space, (struct txn_work){replace_job, &p, .idempotent = true}, how, err);
+    buf_fini(&p.args);
+    jobs_kick(jobs);
+    return st;
+}
+
 void ddl_register_delete(const struct ddl_env *env)
 {
     struct job_kind kind = {.name = delete_kind,
                             .arg = (void *)(uintptr_t)env, /* only looked at */
                             .step = step_delete,
                             .wanted = wanted,
-                            .wanted_what = "dropped tables and indexes"};
+                            .wanted_what = delete_what};
 
     jobs_register(env->jobs, &kind);
 }

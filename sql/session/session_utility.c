@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/ddl/ddl.h"
+#include "sql/ddl/ddl_delete.h"
 #include "sql/ddl/table_check.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
@@ -483,6 +484,19 @@ static void tell_client(void *session, const char *text)
         s->sink->flush(s->sink->arg);
 }
 
+/* A standby or a fenced primary may still need its records of what was dropped. */
+static void end_cleanup(struct session *s, tstamp purged)
+{
+    const struct sql_database_options *o = &s->db->opts;
+    const struct txn_patience how = session_patience(s);
+    struct err why;
+
+    if (o->jobs != NULL && session_cluster_is_writable(s) &&
+        ddl_note_purge(o->space, o->jobs, purged, &how, &why) != ST_OK)
+        session_notice(s, SQLSTATE_WARNING, "WARNING",
+                       "the rows are purged, but their cleanup job goes on: %s", why.msg);
+}
+
 static enum status do_alter_cluster(struct session *s, const struct alter_cluster_stmt *t,
                                     struct err *err)
 {
@@ -492,6 +506,7 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
                                          .leave = &s->left,
                                          .say = tell_client,
                                          .say_arg = s};
+    tstamp began = txn_now(o->space);
     enum status st;
 
     if (o->cluster_change == NULL)
@@ -506,6 +521,8 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
         st = o->cluster_change(o->cluster_info_arg, t, &how, err);
     if (st == ST_RETRY) /* by the user, who has had enough, not by us */
         st = err->st = ST_REJECT;
+    if (st == ST_OK && t->change == CLUSTER_PURGE)
+        end_cleanup(s, began);
     if (st == ST_OK && t->change == CLUSTER_SET_VERSION)
         session_try_reindex_cluster(s);
     return st;

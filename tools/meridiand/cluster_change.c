@@ -43,8 +43,7 @@ static enum status purge_dropped(struct txn_space *space, const struct cluster_p
 
     if (down != 0) {
         (void)snprintf(text, sizeof text,
-                       "node %u is down and keeps its dropped rows until their history expires",
-                       down);
+                       "node %u is down and keeps its dropped rows until it is back", down);
         how->say(how->say_arg, text);
     }
     return st;

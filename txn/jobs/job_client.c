@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "txn/admin/distance.h"
+#include "txn/jobs/job_replace.h"
 #include "txn/jobs/jobs_int.h"
 #include "txn/run.h"
 
@@ -39,6 +40,35 @@ enum status job_create(struct jobs *j, struct txn *t, const struct job_order *or
     TRY(job_write(t, &job, err));
     *out_id = job.id;
 out:
+    return st;
+}
+
+enum status job_replace(struct jobs *j, struct txn *t, const struct job_order *order,
+                        struct err *err)
+{
+    struct arena mem;
+    struct job *all;
+    uint64_t id;
+    size_t n;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(jobs_list(t, TXN_LOCK_SHARED, &mem, &all, &n, err));
+    for (size_t i = 0; i < n; i++) {
+        struct job *job = &all[i];
+
+        if (job_ended(job) || strcmp(job->kind, order->kind) != 0)
+            continue;
+        if (job->state != JOB_RUNNING)
+            goto out;
+        job->state = JOB_DONE;
+        job->waits_for = "";
+        TRY(jobs_sign(j, job, err));
+        TRY(job_write(t, job, err));
+    }
+    st = job_create(j, t, order, &id, err);
+out:
+    arena_fini(&mem);
     return st;
 }
 
