@@ -31,6 +31,11 @@ add_executable(cache_client cache_client.c)
 target_compile_options(cache_client PRIVATE ${MRD_WARNINGS})
 target_link_libraries(cache_client PRIVATE mrd_base meridian_static)
 
+# Cancels the misses of a client cache.
+add_executable(cache_cancel cache_cancel.c)
+target_compile_options(cache_cancel PRIVATE ${MRD_WARNINGS})
+target_link_libraries(cache_cancel PRIVATE mrd_base meridian_static)
+
 # Calls the driver's pool for tests/cluster/clients/pool.test.
 add_executable(pool_client pool_client.c)
 target_compile_options(pool_client PRIVATE ${MRD_WARNINGS})

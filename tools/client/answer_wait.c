@@ -15,19 +15,24 @@
 enum {
     QUIET_MS = 2000, /* before each probe */
     PROBE_MS = 5000,
+    CANCEL_MS = 50,        /* between two checks for a cancellation */
     GSS_REQUEST = 80877104 /* the server declines it at once, without a login */
 };
 
-/* Like poll(), but goes on after a signal. */
-static int poll_until(struct pollfd *fds, nfds_t n, int64_t until_ms)
+/* Like poll(), but goes on after a signal. Returns -1 when it is cancelled. */
+static int poll_until(struct pollfd *fds, nfds_t n, int64_t until_ms, struct cancel_token cancel)
 {
-    for (;;) {
+    while (!is_cancelled(cancel)) {
         int64_t left_ms = until_ms - monotonic_ms();
-        int n_ready = poll(fds, n, left_ms > 0 ? (int)left_ms : 0);
+        int n_ready = poll(fds, n,
+                           left_ms > CANCEL_MS ? CANCEL_MS
+                           : left_ms > 0       ? (int)left_ms
+                                               : 0);
 
-        if (n_ready >= 0 || errno != EINTR)
+        if (n_ready < 0 ? errno != EINTR : n_ready > 0 || left_ms <= CANCEL_MS)
             return n_ready;
     }
+    return -1;
 }
 
 /* Returns a socket that is connecting to the same server as fd, or -1. */
@@ -48,7 +53,7 @@ static int open_probe(int fd)
 
 /* Only silence on both connections counts. A node that refuses the probe may be finishing its
  * statements before it stops. */
-static bool is_frozen(int fd)
+static bool is_frozen(int fd, struct cancel_token cancel)
 {
     const uint32_t request[2] = {htonl(sizeof request), htonl(GSS_REQUEST)};
     struct pollfd fds[] = {{fd, POLLIN, 0}, {open_probe(fd), POLLOUT, 0}};
@@ -57,37 +62,37 @@ static bool is_frozen(int fd)
 
     if (fds[1].fd < 0)
         return false;
-    n_ready = poll_until(fds, 2, until_ms);
+    n_ready = poll_until(fds, 2, until_ms, cancel);
     if (n_ready > 0 && fds[1].revents == POLLOUT &&
         send(fds[1].fd, request, sizeof request, MSG_NOSIGNAL) > 0) {
         fds[1].events = POLLIN;
-        n_ready = poll_until(fds, 2, until_ms);
+        n_ready = poll_until(fds, 2, until_ms, cancel);
     }
     close(fds[1].fd);
     return n_ready == 0;
 }
 
 /* Returns when PQgetResult() will not block. */
-static void await_result(PGconn *pg, bool *io_is_frozen)
+static void await_result(PGconn *pg, struct cancel_token cancel, bool *io_is_frozen)
 {
     /* The TLS library may hold the rest of a record, which the socket does not show. */
     bool may_hold_more = false;
 
     while (PQsocket(pg) >= 0 && PQisBusy(pg)) {
         struct pollfd input = {PQsocket(pg), POLLIN, 0};
-        int n_ready = poll_until(&input, 1, may_hold_more ? 0 : monotonic_ms() + QUIET_MS);
+        int n_ready = poll_until(&input, 1, may_hold_more ? 0 : monotonic_ms() + QUIET_MS, cancel);
 
-        if (n_ready == 0 && !may_hold_more && is_frozen(input.fd)) {
+        if (n_ready == 0 && !may_hold_more && is_frozen(input.fd, cancel))
             *io_is_frozen = true;
+        if (*io_is_frozen || is_cancelled(cancel))
             (void)shutdown(input.fd, SHUT_RDWR); /* libpq then reports a lost connection */
-        }
         if (PQconsumeInput(pg) == 0)
             return;
         may_hold_more = PQsslInUse(pg) && (n_ready > 0 || !may_hold_more);
     }
 }
 
-PGresult *conn_await_answer(struct mrd_conn *c, bool *io_is_frozen)
+PGresult *conn_await_answer(struct mrd_conn *c, struct cancel_token cancel, bool *io_is_frozen)
 {
     PGresult *last = NULL;
 
@@ -95,7 +100,7 @@ PGresult *conn_await_answer(struct mrd_conn *c, bool *io_is_frozen)
         ExecStatusType status;
         PGresult *res;
 
-        await_result(c->pg, io_is_frozen);
+        await_result(c->pg, cancel, io_is_frozen);
         res = PQgetResult(c->pg);
         if (res == NULL)
             return last;

@@ -213,11 +213,30 @@ static size_t write_key(const struct cache_query *q, unsigned char *out)
 
 /* Misses. */
 
+void mrd_cache_cancel(struct mrd_cache *cache)
+{
+    if (!*cache->in_own_process)
+        return;
+    pthread_mutex_lock(&cache->mu);
+    cache->n_cancels++;
+    pthread_cond_broadcast(&cache->conn_returned);
+    pthread_mutex_unlock(&cache->mu);
+}
+
+enum mrd_status cache_cancelled(struct mrd_error *err)
+{
+    *err = (struct mrd_error){.status = MRD_ERROR,
+                              .sqlstate = "57014",
+                              .message = "canceling statement due to user request"};
+    return err->status;
+}
+
 struct miss {
     struct mrd_cache *cache;
     struct cache_query query;
     struct cache_key key;
     bool wants_lease;
+    struct cancel_token cancel;
     /* The result, in one of two forms. */
     struct stored_rows *stored;
     PGresult *res;
@@ -300,9 +319,9 @@ static enum mrd_status run_miss(struct miss *m, struct mrd_error *err)
     for (int i = 0; i < TRIES && tries_again; i++) {
         struct cache_conn *c;
 
-        st = cache_conn_take(m->cache, &c, err);
+        st = cache_conn_take(m->cache, m->cancel, &c, err);
         if (st != MRD_OK)
-            return st;
+            break;
         st = run_on(m, c);
         tries_again = st == MRD_LOST;
         if (c->is_frozen)                        /* also after the query itself has succeeded */
@@ -315,14 +334,15 @@ static enum mrd_status run_miss(struct miss *m, struct mrd_error *err)
         if (st == MRD_LOST) /* the other connections probably go to the same node */
             cache_conn_close_idle(m->cache);
     }
-    return st;
+    return st == MRD_LOST && is_cancelled(m->cancel) ? cache_cancelled(err) : st;
 }
 
 enum mrd_status mrd_cache_query(struct mrd_cache *cache, const char *sql,
                                 const struct mrd_value *values, size_t n, struct mrd_rows **out,
                                 struct mrd_error *err)
 {
-    struct miss m = {.cache = cache, .query = {sql, values, n}};
+    struct miss m = {
+        .cache = cache, .query = {sql, values, n}, .cancel = {&cache->n_cancels, cache->n_cancels}};
     unsigned char on_stack[KEY_STACK_BYTES], *key = on_stack;
     struct mrd_error ignored;
     struct mrd_rows *rows;

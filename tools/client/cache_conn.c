@@ -66,7 +66,7 @@ bool cache_leave_node(struct mrd_cache *cache, const struct cache_conn *c)
 /* Takes what one of the PQsend functions has returned. */
 static PGresult *answer(struct cache_conn *c, int is_sent)
 {
-    return is_sent ? conn_await_answer(c->conn, &c->is_frozen) : NULL;
+    return is_sent ? conn_await_answer(c->conn, c->cancel, &c->is_frozen) : NULL;
 }
 
 static enum mrd_status take_error(struct cache_conn *c, const PGresult *res)
@@ -89,14 +89,15 @@ static enum mrd_status make_read_only(struct cache_conn *c)
     return st;
 }
 
-static enum mrd_status open_conn(struct mrd_cache *cache, struct cache_conn **out,
-                                 struct mrd_error *err)
+static enum mrd_status open_conn(struct mrd_cache *cache, struct cancel_token cancel,
+                                 struct cache_conn **out, struct mrd_error *err)
 {
     struct cache_conn *c = calloc(1, sizeof *c);
     enum mrd_status st;
 
     if (c == NULL)
         return error_misuse(err, "out of memory");
+    c->cancel = cancel;
     st = cache_connect(cache, &c->conn, &c->n_moves, err);
     if (st == MRD_OK) {
         c->conn->session.is_shared = true;
@@ -124,23 +125,29 @@ static void forget_conns(struct mrd_cache *cache, int64_t n)
     pthread_mutex_unlock(&cache->mu);
 }
 
-enum mrd_status cache_conn_take(struct mrd_cache *cache, struct cache_conn **out,
-                                struct mrd_error *err)
+enum mrd_status cache_conn_take(struct mrd_cache *cache, struct cancel_token cancel,
+                                struct cache_conn **out, struct mrd_error *err)
 {
     enum mrd_status st;
 
     pthread_mutex_lock(&cache->mu);
-    while (cache->idle == NULL && cache->n_conns >= cache->conns_max)
+    while (cache->idle == NULL && cache->n_conns >= cache->conns_max && !is_cancelled(cancel))
         pthread_cond_wait(&cache->conn_returned, &cache->mu);
+    if (is_cancelled(cancel)) {
+        pthread_mutex_unlock(&cache->mu);
+        return cache_cancelled(err);
+    }
     *out = cache->idle;
     if (*out != NULL)
         cache->idle = (*out)->next;
     else
         cache->n_conns++;
     pthread_mutex_unlock(&cache->mu);
-    if (*out != NULL)
+    if (*out != NULL) {
+        (*out)->cancel = cancel;
         return MRD_OK;
-    st = open_conn(cache, out, err);
+    }
+    st = open_conn(cache, cancel, out, err);
     if (st != MRD_OK)
         forget_conns(cache, 1);
     return st;

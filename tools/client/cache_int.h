@@ -26,6 +26,7 @@ struct mrd_cache {
     uint64_t gateway; /* the node at which the cache listens; 0: none, so nothing is leased */
     int64_t wakes_at; /* the listener's thread sleeps until then */
     bool closing;
+    _Atomic uint64_t n_cancels; /* is also read without the mutex */
     pthread_cond_t conn_returned;
     struct cache_conn *idle; /* owned */
     int64_t n_conns, conns_max;
@@ -35,6 +36,9 @@ struct mrd_cache {
 
 /* cache.c: returns the time for the table. */
 MRD_HIDDEN int64_t cache_now_locked(struct mrd_cache *cache);
+
+/* Fills in the error of a cancelled miss, and returns its status. */
+MRD_HIDDEN enum mrd_status cache_cancelled(struct mrd_error *err);
 
 /* cache_listener.c: the thread that renews leases and acknowledges revocations. */
 MRD_HIDDEN enum mrd_status cache_listener_start(struct mrd_cache *cache, struct mrd_error *err);
@@ -62,9 +66,10 @@ struct cache_conn {
     uint64_t gateway;       /* as the session was last told; 0: it is not attached */
     struct cache_fill fill; /* has the lease ids that the session may still use */
     struct cache_statement statements[CACHE_STATEMENTS];
-    bool spoiled;     /* it is closed when it is returned */
-    bool is_frozen;   /* it was ended because its node had stopped answering */
-    uint64_t n_moves; /* of the cache, when it was opened */
+    struct cancel_token cancel; /* of the miss that has taken it */
+    bool spoiled;               /* it is closed when it is returned */
+    bool is_frozen;             /* it was ended because its node had stopped answering */
+    uint64_t n_moves;           /* of the cache, when it was opened */
 };
 
 /* Connects to a node other than the one that the cache has left, if that is possible. Sets
@@ -77,8 +82,8 @@ MRD_HIDDEN bool cache_conn_is_cut_off(const struct cache_conn *c);
 /* Moves all connections of the cache away from the node of `c`. False if there is no other node. */
 MRD_HIDDEN bool cache_leave_node(struct mrd_cache *cache, const struct cache_conn *c);
 /* Waits for an idle connection, or opens one. */
-MRD_HIDDEN enum mrd_status cache_conn_take(struct mrd_cache *cache, struct cache_conn **out,
-                                           struct mrd_error *err);
+MRD_HIDDEN enum mrd_status cache_conn_take(struct mrd_cache *cache, struct cancel_token cancel,
+                                           struct cache_conn **out, struct mrd_error *err);
 MRD_HIDDEN void cache_conn_return(struct mrd_cache *cache, struct cache_conn *c);
 MRD_HIDDEN void cache_conn_close_idle(struct mrd_cache *cache);
 /* Makes the session ready to request leases. Returns false if that is not possible now. */

@@ -172,9 +172,22 @@ MRD_HIDDEN PGresult *conn_next_result(struct mrd_conn *c);
  * can be sent to another node. */
 MRD_HIDDEN bool conn_was_refused(const struct mrd_conn *c, enum mrd_status st, int n_tried);
 
+/* A call is cancelled once another thread has raised the counter. */
+struct cancel_token {
+    const _Atomic uint64_t *n_cancels;
+    uint64_t n_at_start;
+};
+
+static inline bool is_cancelled(struct cancel_token token)
+{
+    return *token.n_cancels != token.n_at_start;
+}
+
 /* answer_wait.c: returns the result of the statement that was sent, as PQexec() would. If the node
- * is frozen, it sets *io_is_frozen and ends the connection. */
-MRD_HIDDEN PGresult *conn_await_answer(struct mrd_conn *c, bool *io_is_frozen);
+ * is frozen, it sets *io_is_frozen and ends the connection. A cancellation ends it too, which needs
+ * no answer from the node and makes it stop the statement. */
+MRD_HIDDEN PGresult *conn_await_answer(struct mrd_conn *c, struct cancel_token cancel,
+                                       bool *io_is_frozen);
 
 /* lost_answer.c */
 MRD_HIDDEN bool conn_may_commit(const struct mrd_conn *c, const char *sql);

@@ -353,6 +353,10 @@ enum mrd_status mrd_cache_query(struct mrd_cache *cache, const char *sql,
                                 const struct mrd_value *values, size_t n, struct mrd_rows **out,
                                 struct mrd_error *err);
 
+/* Makes the misses that other threads have begun fail with 57014. One that is opening a connection
+ * ends after that. It does not wait for them, and must not be called from a signal handler. */
+void mrd_cache_cancel(struct mrd_cache *cache);
+
 /* Later releases add to these two enums. */
 enum mrd_cache_option {
     MRD_CACHE_MAX_BYTES = 1,        /* memory for entries; default 64 MiB; 0 keeps nothing */
