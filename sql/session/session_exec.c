@@ -156,7 +156,7 @@ static enum status check_mode(const struct session *s, const struct prepared *p,
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s in a read-only transaction", what);
-    if (s->batch.stream && err != NULL)
+    if (s->batch.stream && s->mode == TXN_READ_ONLY && err != NULL)
         (void)err_hint(err,
                        "To write while a result is partially fetched, begin a transaction block.");
     return cluster_mode_explain(session_mode(s), err);
@@ -189,7 +189,9 @@ static enum status begin_own(struct session *s, struct prepared *p, tstamp age, 
 {
     const struct expr *as_of = p->stmt->kind == STMT_SELECT ? p->stmt->select->as_of : NULL;
     const struct batch *b = &s->batch;
-    enum txn_mode mode = b->apart || b->stream || b->reads ? own_mode(p) : TXN_READ_WRITE;
+    /* A serializable transaction that may write would lock what a long query reads. */
+    bool streams = b->stream && session_isolation(s) == ISOLATION_SERIALIZABLE;
+    enum txn_mode mode = b->apart || streams || b->reads ? own_mode(p) : TXN_READ_WRITE;
     tstamp at = b->read_ts;
     enum status st = ST_OK;
 

@@ -787,10 +787,9 @@ static enum status do_begin(struct session *s, const struct txn_modes *m, struct
         return ST_OK;
     }
     s->batch.kept = true;
-    if (s->batch.stream) {
+    if (s->batch.stream && s->mode == TXN_READ_ONLY)
         session_rollback_own(s); /* a snapshot, which nothing can be written to */
-        s->batch.stream = false;
-    }
+    s->batch.stream = false;
     if (modes.access == ACCESS_UNSET && settings_read_only(s->settings))
         modes.access = ACCESS_READ_ONLY;
     if (s->txn != NULL) {

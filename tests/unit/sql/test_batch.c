@@ -510,6 +510,36 @@ static void portal_read_in_portions_alone_locks_nothing(void **state)
 
 #define CASE(fn) cmocka_unit_test_setup_teardown(fn, set_up, tear_down)
 
+static void write_may_follow_a_partly_fetched_portal(void **state)
+{
+    static const char *const levels[] = {"read committed", "repeatable read"};
+    struct sqltest *t = *state;
+    char sql[80];
+
+    for (size_t i = 0; i < sizeof levels / sizeof *levels; i++) {
+        (void)snprintf(sql, sizeof sql, "SET default_transaction_isolation = '%s'", levels[i]);
+        expect(t, sql, "SET");
+        (void)bind(t, "a", "SELECT v FROM kv ORDER BY k");
+        assert_string_equal(execute(t, "a", 1, SESSION_NEXT_WAITS), "1\n...\n");
+        assert_string_equal(run(t, "UPDATE kv SET v = 0", SESSION_NEXT_WAITS), "UPDATE 9\n");
+        assert_string_equal(execute(t, "a", 1, SESSION_NEXT_WAITS), "2\n...\n");
+        sync_now(t);
+        expect(t, "UPDATE kv SET v = k WHERE v = 0", "UPDATE 9");
+    }
+}
+
+static void begin_keeps_the_writes_of_a_partly_fetched_portal(void **state)
+{
+    struct sqltest *t = *state;
+
+    (void)bind(t, "", "DELETE FROM kv WHERE k < 3 RETURNING k");
+    assert_string_equal(execute(t, "", 1, SESSION_NEXT_WAITS), "1\n...\n");
+    assert_string_equal(run(t, "BEGIN", SESSION_NEXT_MORE), "BEGIN\n");
+    assert_string_equal(run(t, "COMMIT", SESSION_NEXT_SYNC), "COMMIT\n");
+    sync_now(t);
+    expect_rows(t, "SELECT count(*) FROM kv", "7");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -529,6 +559,8 @@ int main(void)
         CASE(portals_end_in_any_order),
         CASE(portal_ends_with_its_transaction),
         CASE(portal_executed_again),
+        CASE(write_may_follow_a_partly_fetched_portal),
+        CASE(begin_keeps_the_writes_of_a_partly_fetched_portal),
         CASE(portal_read_in_portions_alone_locks_nothing),
     };
 
