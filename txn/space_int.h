@@ -144,6 +144,7 @@ struct txn {
     tstamp read_ts;          /* READ_ONLY, and READ_WRITE while it is lockless */
     bool lockless;           /* plain reads are at read_ts */
     bool records_reads;      /* txn_record_reads: `reads` has everything that it has read */
+    bool widens_reads;       /* txn_widen_reads was called */
     bool repeats;            /* txn_preclaim was called */
     struct wants *wants;     /* the caller's, or NULL */
     struct readset reads;    /* SERIALIZABLE and lockless: what it has read so */

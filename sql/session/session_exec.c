@@ -12,6 +12,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_trigger.h"
+#include "txn/gateway/isolation.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/run.h"
 
@@ -156,9 +157,6 @@ static enum status check_mode(const struct session *s, const struct prepared *p,
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s in a read-only transaction", what);
-    if (s->batch.stream && s->mode == TXN_READ_ONLY && err != NULL)
-        (void)err_hint(err,
-                       "To write while a result is partially fetched, begin a transaction block.");
     return cluster_mode_explain(session_mode(s), err);
 }
 
@@ -189,9 +187,7 @@ static enum status begin_own(struct session *s, struct prepared *p, tstamp age, 
 {
     const struct expr *as_of = p->stmt->kind == STMT_SELECT ? p->stmt->select->as_of : NULL;
     const struct batch *b = &s->batch;
-    /* A serializable transaction that may write would lock what a long query reads. */
-    bool streams = b->stream && session_isolation(s) == ISOLATION_SERIALIZABLE;
-    enum txn_mode mode = b->apart || streams || b->reads ? own_mode(p) : TXN_READ_WRITE;
+    enum txn_mode mode = b->apart || b->reads ? own_mode(p) : TXN_READ_WRITE;
     tstamp at = b->read_ts;
     enum status st = ST_OK;
 
@@ -202,6 +198,8 @@ static enum status begin_own(struct session *s, struct prepared *p, tstamp age, 
     /* Statements that share a snapshot cannot begin again when one of them meets a schema change. */
     s->uses.all |= mode == TXN_READ_ONLY && !b->apart;
     TRY(session_begin(s, mode, at, age != 0 ? age : s->age, err));
+    if (b->stream && s->mode == TXN_READ_WRITE)
+        txn_widen_reads(s->txn);
 out:
     if (st != ST_OK && as_of != NULL)
         session_name_past(s, p->stmt->select, err);

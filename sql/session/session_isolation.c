@@ -56,9 +56,18 @@ void session_change_isolation(struct session *s, enum isolation level)
     txn_set_isolation(s->txn, session_txn_isolation(s, s->aged ? s->last_age : 0));
 }
 
+/* The routines of such a query follow no schema change, since that would lock what it has read. */
+static bool streams_a_snapshot(const struct session *s)
+{
+    return s->batch.stream && s->running != NULL && s->running->run != NULL &&
+           !s->running->prepared->bound.locks && !s->running->prepared->bound.calls_write &&
+           s->routines.frame != NULL && s->txn != NULL &&
+           txn_isolation_of(s->txn) == TXN_SERIALIZABLE && txn_snapshot_ts(s->txn) != 0;
+}
+
 bool session_keeps_catalog(const struct session *s)
 {
-    return s->mode == TXN_READ_ONLY ||
+    return s->mode == TXN_READ_ONLY || streams_a_snapshot(s) ||
            (s->never_writes && s->txn != NULL && txn_isolation_of(s->txn) == TXN_REPEATABLE_READ &&
             txn_snapshot_ts(s->txn) != 0);
 }

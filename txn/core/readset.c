@@ -3,6 +3,9 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/keycodec.h"
+
+enum { WIDENED_KEY_MAX = 64 }; /* bytes */
 
 void readset_init(struct readset *r)
 {
@@ -64,4 +67,40 @@ void readset_unite(struct readset *r)
             r->spans[kept++] = next;
     }
     r->n = kept;
+}
+
+/* The spans are copied, so that the memory of those that were joined is freed. */
+static void widen_to(struct readset *r, size_t len)
+{
+    struct readset wide;
+    struct buf end = {0};
+
+    readset_init(&wide);
+    for (size_t i = 0; i < r->n; i++) {
+        struct key_span span = r->spans[i];
+
+        if (span.start.len > len)
+            span.start.len = len;
+        if (span.end.len > len) {
+            buf_assign(&end, bytes_of(span.end.ptr, len));
+            if (key_prefix_end(&end))
+                span.end = buf_bytes(&end);
+        }
+        push(&wide, key_span_copy(&wide.mem, span));
+    }
+    buf_fini(&end);
+    readset_unite(&wide);
+    readset_fini(r);
+    *r = wide;
+}
+
+void readset_widen(struct readset *r)
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < r->n; i++)
+        len = r->spans[i].start.len > len ? r->spans[i].start.len : len;
+    len = len < WIDENED_KEY_MAX ? len : WIDENED_KEY_MAX;
+    for (; len > 0 && r->n > READSET_MAX / 2; len--)
+        widen_to(r, len);
 }

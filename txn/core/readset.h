@@ -26,5 +26,7 @@ void readset_add(struct readset *r, struct key_span span);
 void readset_add_key(struct readset *r, struct bytes key);
 /* In order of key, and one of those that overlap or touch. */
 void readset_unite(struct readset *r);
+/* Widens the spans to ever shorter prefixes of their keys, until at most READSET_MAX / 2 remain. */
+void readset_widen(struct readset *r);
 
 #endif

@@ -6,5 +6,8 @@
 
 /* For a transaction that has not read or written yet. It keeps its id and its age. */
 void txn_set_isolation(struct txn *t, enum txn_isolation level);
+/* For a SERIALIZABLE transaction that will probably only read. When its read set is full, it
+ * remembers wider spans instead of starting to lock. A later write may then conflict with more. */
+void txn_widen_reads(struct txn *t);
 
 #endif

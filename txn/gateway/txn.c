@@ -50,7 +50,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->prefetch = NULL;
     t->mode = opts->mode;
     t->isolation = opts->isolation;
-    t->lockless = t->repeats = t->records_reads = false;
+    t->lockless = t->repeats = t->records_reads = t->widens_reads = false;
     t->wants = opts->wants;
     if (t->wants != NULL)
         wants_begin(t->wants);

@@ -65,6 +65,11 @@ void txn_set_isolation(struct txn *t, enum txn_isolation level)
     t->ref.weak = level != TXN_SERIALIZABLE;
 }
 
+void txn_widen_reads(struct txn *t)
+{
+    t->widens_reads = true;
+}
+
 tstamp txn_moment(const struct txn *t)
 {
     return t->read_ts;
@@ -221,6 +226,8 @@ static bool notes_reads(struct txn *t)
 
 static enum status limit_reads(struct txn *t, struct err *err)
 {
+    if (t->reads.n >= READSET_MAX && t->widens_reads)
+        readset_widen(&t->reads);
     if (t->reads.n < READSET_MAX)
         return ST_OK;
     t->records_reads = false;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/gateway/isolation.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/near.h"
 #include "txn/gateway/prefetch.h"
@@ -90,4 +91,9 @@ bool txn_wrote_after(const struct txn *t, uint64_t mark)
 enum status txn_row_leaves(struct txn *t, struct bytes key, struct bytes to, struct err *err)
 {
     return ST_OK;
+}
+
+void txn_widen_reads(struct txn *t)
+{
+    (void)t;
 }

@@ -495,7 +495,7 @@ static void portal_read_in_portions_alone_locks_nothing(void **state)
     expect_in(t, other, "DELETE FROM kv WHERE k > 2", "DELETE 7");
     assert_string_equal(execute(t, "", 2, SESSION_NEXT_WAITS), "2\n3\n...\n");
     assert_string_equal(bind(t, "b", "DELETE FROM kv"), "");
-    assert_non_null(strstr(execute(t, "b", 0, SESSION_NEXT_SYNC), "ERROR 25006"));
+    assert_non_null(strstr(execute(t, "b", 0, SESSION_NEXT_SYNC), "ERROR 40001"));
     session_failed(t->s);
     (void)bind(t, "", "SELECT k FROM kv ORDER BY k");
     assert_string_equal(execute(t, "", 1, SESSION_NEXT_WAITS), "1\n...\n");
@@ -512,7 +512,7 @@ static void portal_read_in_portions_alone_locks_nothing(void **state)
 
 static void write_may_follow_a_partly_fetched_portal(void **state)
 {
-    static const char *const levels[] = {"read committed", "repeatable read"};
+    static const char *const levels[] = {"read committed", "repeatable read", "serializable"};
     struct sqltest *t = *state;
     char sql[80];
 
