@@ -138,14 +138,30 @@ static bool lock_all_scanned(struct altered_reads *a, const struct statement_pla
     return ok;
 }
 
+static bool scans_target(void *id, const struct plan *scan)
+{
+    return scan->scan.rte->table->id == *(const uint32_t *)id;
+}
+
+/* Returns whether p fills one table from another. Updating a tool's table of versions does not. */
+static bool copies_rows(const struct prepared *p)
+{
+    const struct dml *d = p->bound.dml;
+    uint32_t target = d != NULL && d->table != NULL ? d->table->id : 0;
+
+    return (d != NULL || p->bound.with_writes) &&
+           !plan_each_scan(&p->plan, &p->bound, scans_target, &target);
+}
+
 enum status altered_lock_read(struct session *s, const struct prepared *p, bool *io_stale,
                               struct err *err)
 {
     struct altered_reads a = {s, ST_OK, err};
     size_t mark = txn_table_mark(s->txn);
 
-    /* PL/pgSQL may read any table, and with the snapshot of its caller. */
-    if (lock_all_scanned(&a, &p->plan, &p->bound) && p->bound.calls_interpreted)
+    /* PL/pgSQL may read any table, and with the snapshot of its caller. The source of a copy may
+     * be a table that the writers of an altered one keep in step with it. */
+    if (lock_all_scanned(&a, &p->plan, &p->bound) && (p->bound.calls_interpreted || copies_rows(p)))
         lock_all_altered(&a, NULL);
     *io_stale |= txn_table_mark(s->txn) > mark;
     return a.st;

@@ -17,6 +17,7 @@ struct session_locks {
     struct held_lock {
         struct func_lock lock;
         bool for_txn;
+        bool is_covered;    /* for_txn, but held only through a lock of the session */
         size_t n;           /* taken so often */
         size_t n_tentative; /* of those, by an attempt that may yet be retried (L4) */
     } * items;
@@ -26,9 +27,14 @@ struct session_locks {
     struct deadlock_watch watch; /* of the current wait */
 };
 
+static bool has_same_key(const struct func_lock *a, const struct func_lock *b)
+{
+    return a->key == b->key && a->pair == b->pair;
+}
+
 static bool is_lock(const struct func_lock *a, const struct func_lock *b)
 {
-    return a->key == b->key && a->pair == b->pair && a->shared == b->shared;
+    return has_same_key(a, b) && a->shared == b->shared;
 }
 
 static struct held_lock *find(struct session_locks *l, const struct func_lock *lock, bool for_txn)
@@ -40,16 +46,17 @@ static struct held_lock *find(struct session_locks *l, const struct func_lock *l
     return NULL;
 }
 
-static void add(struct session_locks *l, const struct func_lock *lock, bool for_txn)
+static struct held_lock *add(struct session_locks *l, const struct func_lock *lock, bool for_txn)
 {
     struct held_lock *h = find(l, lock, for_txn);
 
     if (h != NULL) {
         h->n++;
-        return;
+        return h;
     }
-    *ARRAY_PUSH(l) = (struct held_lock){*lock, for_txn, 1, 0};
+    *ARRAY_PUSH(l) = (struct held_lock){.lock = *lock, .for_txn = for_txn, .n = 1};
     l->n_for_txn += for_txn;
+    return &l->items[l->n - 1];
 }
 
 static void drop(struct session_locks *l, struct held_lock *h)
@@ -80,10 +87,21 @@ static enum status locking_txn(struct session *s, struct txn **out, struct err *
 
 static bool txn_has_point(struct session_locks *l, const struct func_lock *lock)
 {
-    struct func_lock other = *lock;
+    for (size_t i = 0; i < l->n; i++)
+        if (l->items[i].for_txn && !l->items[i].is_covered && has_same_key(&l->items[i].lock, lock))
+            return true;
+    return false;
+}
 
-    other.shared = !lock->shared;
-    return find(l, lock, true) != NULL || find(l, &other, true) != NULL;
+/* Returns whether a lock of the session already excludes all that this one would. The point must
+ * not be requested then, because a waiter for the session's lock may have it. */
+static bool is_covered(struct session *s, const struct func_lock *lock)
+{
+    struct func_lock exclusive = *lock;
+
+    exclusive.shared = false;
+    return s->routines.restriction == NULL && /* that releases locks where nothing may fail */
+           (find(s->locks, lock, false) != NULL || find(s->locks, &exclusive, false) != NULL);
 }
 
 static enum status take_for_txn(struct session *s, const struct func_lock *lock,
@@ -96,7 +114,7 @@ static enum status take_for_txn(struct session *s, const struct func_lock *lock,
     TRY(advisory_take_point(s->db->advisory, t, lock, &s->locks->me, txn_has_point(s->locks, lock),
                             how, out_got, err));
     if (*out_got)
-        add(s->locks, lock, true);
+        add(s->locks, lock, true)->is_covered = false;
 out:
     return st;
 }
@@ -125,7 +143,8 @@ static enum status take_for_session(struct session *s, const struct func_lock *l
         TRY(share_point(s, lock, how, &has_point, out_got, err));
         if (!*out_got)
             return ST_OK;
-        TRY(advisory_hold(s->db->advisory, lock, &l->me, has_point, how, out_got, err));
+        TRY(advisory_hold(s->db->advisory, lock, &l->me, has_point || is_covered(s, lock), how,
+                          out_got, err));
         if (*out_got && has_point) {
             st = take_for_txn(s, lock, how, out_got, err); /* was it there all the time? */
             if (st != ST_OK)
@@ -133,8 +152,7 @@ static enum status take_for_session(struct session *s, const struct func_lock *l
         }
     }
     if (st == ST_OK && *out_got) {
-        add(l, lock, false);
-        find(l, lock, false)->n_tentative += s->routines.may_retry;
+        add(l, lock, false)->n_tentative += s->routines.may_retry;
         s->routines.has_locked |= s->routines.may_retry;
         if (s->routines.restriction != NULL)
             *ARRAY_PUSH(&s->routines.restriction->locks) = *lock;
@@ -173,10 +191,9 @@ static enum status check_deadlock(void *arg, uint32_t holder, struct err *err)
                       holder);
 }
 
-static enum status take(void *arg, const struct func_lock *lock, bool for_txn, bool wait,
-                        bool *out_got, struct err *err)
+static enum status acquire(struct session *s, const struct func_lock *lock, bool for_txn, bool wait,
+                           bool *out_got, struct err *err)
 {
-    struct session *s = arg;
     struct advisory_wait how = {.patience = session_patience(s),
                                 .lock_timeout_ns = session_lock_timeout(s),
                                 .never = !wait,
@@ -189,6 +206,34 @@ static enum status take(void *arg, const struct func_lock *lock, bool for_txn, b
     st = for_txn ? take_for_txn(s, lock, &how, out_got, err)
                  : take_for_session(s, lock, &how, out_got, err);
     show_holder(s, 0);
+    return st;
+}
+
+static enum status take(void *arg, const struct func_lock *lock, bool for_txn, bool wait,
+                        bool *out_got, struct err *err)
+{
+    struct session *s = arg;
+
+    if (!for_txn || !is_covered(s, lock) || txn_has_point(s->locks, lock))
+        return acquire(s, lock, for_txn, wait, out_got, err);
+    add(s->locks, lock, true)->is_covered = true;
+    *out_got = true;
+    return ST_OK;
+}
+
+/* Before the session releases a lock, or with NULL all of them, the transaction takes the points of
+ * those that it has only through the session. */
+static enum status uncover(struct session *s, const struct func_lock *released, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->locks->n && st == ST_OK; i++) {
+        struct held_lock h = s->locks->items[i];
+        bool got;
+
+        if (h.is_covered && (released == NULL || has_same_key(&h.lock, released)))
+            st = acquire(s, &h.lock, true, true, &got, err);
+    }
     return st;
 }
 
@@ -255,8 +300,11 @@ static enum status release(void *arg, const struct func_lock *lock, bool *out_he
     struct txn_patience how = session_patience(s);
     struct held_lock *h =
         may_release(s->routines.restriction, lock) ? find(s->locks, lock, false) : NULL;
+    /* This adds no item, so h stays valid. */
+    enum status st = h != NULL && h->n == 1 ? uncover(s, lock, err) : ST_OK;
 
-    (void)err;
+    if (st != ST_OK)
+        return st;
     *out_held = h != NULL;
     if (h == NULL)
         session_notice(s, SQLSTATE_WARNING, "WARNING", "you don't own a lock of type %s",
@@ -291,8 +339,10 @@ static enum status release_all(void *arg, struct err *err)
 {
     struct session *s = arg;
     struct txn_patience how = session_patience(s);
+    enum status st = s->routines.restriction == NULL ? uncover(s, NULL, err) : ST_OK;
 
-    (void)err;
+    if (st != ST_OK)
+        return st;
     if (s->routines.restriction != NULL)
         session_unlock_restricted(s);
     else

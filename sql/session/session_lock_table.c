@@ -116,15 +116,18 @@ out:
     return st;
 }
 
-static bool may_write(const struct session *s)
+/* A read-only transaction with one snapshot needs no lock to keep its tables. */
+static bool sees_later_changes(const struct session *s)
 {
     return session_cluster_is_writable(s) &&
-           (s->txn != NULL ? s->mode == TXN_READ_WRITE && !s->never_writes
-                           : !settings_read_only(s->settings));
+           (s->txn != NULL
+                ? s->mode == TXN_READ_WRITE &&
+                      (!s->never_writes || session_isolation(s) <= ISOLATION_READ_COMMITTED)
+                : !settings_read_only(s->settings));
 }
 
 /* Makes sure that the session has a transaction that can hold locks. */
-static enum status enter_transaction(struct session *s, struct err *err)
+static enum status enter_transaction(struct session *s, enum table_lock_mode mode, struct err *err)
 {
     enum status st = ST_OK;
 
@@ -132,7 +135,8 @@ static enum status enter_transaction(struct session *s, struct err *err)
         TRY(session_begin(s, TXN_READ_WRITE, 0, s->age, err));
         s->batch.shared = true;
     }
-    if (s->mode == TXN_READ_ONLY || s->never_writes || !session_cluster_is_writable(s))
+    if (s->mode == TXN_READ_ONLY || (s->never_writes && mode != LOCK_ACCESS_SHARE) ||
+        !session_cluster_is_writable(s))
         return err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                        "cannot execute LOCK TABLE in a read-only transaction");
     s->touched = true; /* a silent restart would lose the locks */
@@ -210,14 +214,14 @@ out:
 enum status session_lock_tables(struct session *s, const struct maintenance_stmt *lock,
                                 struct err *err)
 {
-    bool takes_locks = lock->mode != LOCK_ACCESS_SHARE || may_write(s);
+    bool takes_locks = lock->mode != LOCK_ACCESS_SHARE || sees_later_changes(s);
     enum status st = ST_OK;
 
     if (!session_in_block(s) && s->routines.frame == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_NO_ACTIVE_SQL_TRANSACTION,
                        "LOCK TABLE can only be used in transaction blocks");
     if (takes_locks)
-        TRY(enter_transaction(s, err));
+        TRY(enter_transaction(s, lock->mode, err));
     TRY(session_catalog(s, err));
     if (takes_locks && lock->nowait)
         txn_set_lock_timeout(s->txn, 1);
