@@ -154,6 +154,7 @@ struct txn {
     bool name_guarded;       /* ... however old it gets (T34) */
     struct leader_ref ref;   /* READ_WRITE; but for what each part has of its own */
     struct txn_part part;    /* the first group; group 0: none yet */
+    group_id stale_group;    /* a tablet whose route has proved outdated (T18), or 0 */
     bool lost_locks;         /* a leader took it for a new one, where it had some */
     bool past;               /* it reads what was before, as STALE_NS has it */
     struct txn_meter meter;

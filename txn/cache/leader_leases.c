@@ -131,20 +131,29 @@ bool leader_batch_awaits_leases_locked(struct leader *l, struct ltxn *x,
     return park_writer_locked(l, x, until, true, w);
 }
 
-bool leader_awaits_catalog_leases(struct leader *l, struct leader_wait *w)
+void leader_await_leases_on(struct leader *l, const struct mvcc_item *items, size_t n,
+                            struct leader_wait *w)
 {
     int64_t until = 0;
 
     leader_lock_mu(l);
-    if (l->leases != NULL && !MUTATED(cache_schema_does_not_wait)) {
-        leases_revoke(l->leases, leader_schema_key(), leader_schema_key(), leader_lease_clock(l),
-                      &until);
+    if (l->leases != NULL) {
+        struct lease_clock clock = leader_lease_clock(l);
+
+        for (size_t i = 0; i < n; i++)
+            leases_revoke(l->leases, items[i].key, items[i].key, clock, &until);
         notify_caches_locked(l);
     }
     if (until != 0)
         leader_park_event_locked(l, w, until);
     leader_unlock_mu(l);
-    return until != 0;
+}
+
+bool leader_awaits_catalog_leases(struct leader *l, struct leader_wait *w)
+{
+    if (!MUTATED(cache_schema_does_not_wait))
+        leader_await_leases_on(l, &(struct mvcc_item){.key = leader_schema_key()}, 1, w);
+    return w->parked;
 }
 
 /* Changes of ownership. */

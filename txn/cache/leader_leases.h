@@ -34,6 +34,11 @@ static inline bool leader_awaits_leases_locked(struct leader *l, struct ltxn *x,
 bool leader_batch_awaits_leases_locked(struct leader *l, struct ltxn *x,
                                        const struct leader_commit *batch, struct leader_wait *w);
 
+/* Revokes the leases on keys that the caller has locked, and parks it if some are left. Takes
+ * l->mu. */
+void leader_await_leases_on(struct leader *l, const struct mvcc_item *items, size_t n,
+                            struct leader_wait *w);
+
 /* RL7: revokes the leases on the catalog version, before a schema change stops any gateway. Returns
  * true if the caller is parked. Takes l->mu. */
 bool leader_awaits_catalog_leases(struct leader *l, struct leader_wait *w);

@@ -68,6 +68,48 @@ static bool has_pending_write(struct leader *l, const struct key_span *s)
                : readmark_blocked_range(l->marks, s->start, s->end, TSTAMP_MAX, NULL);
 }
 
+struct overlap {
+    struct leader *l;
+    const struct grant *g;
+    bool found;
+};
+
+static void compare_batch(void *arg, struct bytes first, struct bytes last)
+{
+    struct overlap *o = arg;
+
+    for (size_t i = 0; i < o->g->n_spans && !o->found; i++)
+        o->found =
+            bytes_cmp(o->g->spans[i].start, last) <= 0 && key_before_end(first, o->g->spans[i].end);
+}
+
+static void compare_intents(void *arg, struct idnode *n)
+{
+    const struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
+    struct overlap *o = arg;
+
+    if (x->ahead != 0)
+        tablet_intents_spans(group_tablet(o->l->o.group),
+                             leader_ahead_id(&(struct leader_ref){.hold = x->hold}, x->ahead),
+                             compare_batch, o);
+}
+
+/* RL4: a PREPARE with intents must find no lease to wait for, because it is not retried. The span
+ * of a batch is known only once that is applied. */
+static bool may_overlap_intents_locked(struct leader *l, const struct grant *g)
+{
+    struct overlap o = {l, g, false};
+
+    if (is_catalog(g) || MUTATED(cache_grant_among_intents))
+        return false;
+    for (const struct lcommit *c = l->commits; c != NULL; c = c->next)
+        if (c->kind == RECORD_INTENTS && !c->ended)
+            return true;
+    if (tablet_has_intents(group_tablet(l->o.group)))
+        idmap_each(&l->txns, compare_intents, &o);
+    return o.found;
+}
+
 static bool may_grant_locked(struct leader *l, const struct grant *g)
 {
     if (leader_mono(l) < l->no_grants_mono ||
@@ -79,7 +121,7 @@ static bool may_grant_locked(struct leader *l, const struct grant *g)
     for (size_t i = 0; i < g->n_spans; i++)
         if (has_writer_locked(l, &g->spans[i]) || has_pending_write(l, &g->spans[i]))
             return false;
-    return true;
+    return !may_overlap_intents_locked(l, g);
 }
 
 static void enter_locked(struct leader *l, struct grant *g)

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/commit/commit_retry.h"
+#include "txn/commit/txn_name.h"
 #include "txn/gateway/probe.h"
 #include "txn/space_int.h"
 
@@ -33,6 +34,7 @@ struct leg {
     size_t n_writes;
     struct record_ahead ahead; /* in place of these: they have gone before */
     struct bytes anchor;       /* a key that it writes; none: it was only read */
+    struct bytes neighbor;     /* the anchor of a writer without locks in the next tablet, if any */
     bool ended;                /* COMMIT, PREPARE: what it locked ends by the part's own name */
     bool runs;                 /* in this phase */
     enum status st;            /* of this phase */
@@ -168,7 +170,8 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
                                        .s = m->s_end,
                                        .haste = t != NULL ? PART_SENT : m->haste};
     if (m->phase <= PREPARE) {
-        op->rq.group = g->group;
+        op->addressed = op->rq.group = g->group;
+        op->rq.ref.keeps_id = m->phase == COMMIT && txn_must_keep_id(t);
         op->rq.start = g->anchor;
         op->rq.ref.term = g->term;
         op->rq.ref.hold = g->hold;
@@ -197,6 +200,8 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
     }
     if (m->phase == REVOKE)
         op->rq.commit.firm_until = BOUND_IN_THE_PAST;
+    if (m->phase == VOTE)
+        op->rq.end = g->neighbor;
     if (m->phase == VOTE && m->revoked)
         limit_vote(m, op);
     if (t != NULL && t->proof != NULL && m->phase >= VOTE && m->phase <= PREPARE)
@@ -288,6 +293,29 @@ static void plan_writers(struct many *m)
     }
 }
 
+/* T18: a voter may have merged with the tablet after it. Pinned locks would then keep the
+ * transaction from writing there until they expire. */
+static void plan_neighbors(struct many *m)
+{
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < m->n_writers; i++) {
+        const struct leg *g = m->legs[i];
+        struct bytes start;
+        group_id before;
+
+        if (g->term != 0)
+            continue;
+        start = routes_find(&m->s->routes, g->anchor, false, &mem).range.start;
+        before = start.len == 0 ? 0 : routes_find(&m->s->routes, start, true, NULL).group;
+        for (size_t k = m->n_writers; k < m->n_legs; k++)
+            if (m->legs[k]->group == before)
+                m->legs[k]->neighbor = g->anchor;
+    }
+    arena_fini(&mem);
+}
+
 static void plan(struct many *m)
 {
     for (size_t i = 0; i < m->n_legs; i++)
@@ -320,6 +348,8 @@ static void plan(struct many *m)
     }
     for (size_t i = 1; i < m->n_writers; i++) /* participants are numbered in key order */
         ASSERT(bytes_cmp(m->legs[i - 1]->anchor, m->legs[i]->anchor) <= 0);
+    if (m->n_legs > m->n_writers)
+        plan_neighbors(m);
     buf_reset(&m->anchors);
     if (m->n_writers > 0) {
         struct bytes *keys = xcalloc(m->n_writers, sizeof *keys);

@@ -14,6 +14,7 @@
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/probe.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/gateway/row_moves.h"
 #include "txn/gateway/staging.h"
 #include "txn/rpc/op_time.h"
@@ -152,6 +153,7 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     c->blind = t->op.at == 0;
     if (t->has_writes && t->n_ahead == 0)
         c->writes = wbuf_writes(&t->writes, &c->n_writes);
+    t->op.rq.ref.keeps_id = c->n_writes > 0 && txn_must_keep_id(t);
 out:
     return st;
 }
@@ -227,13 +229,25 @@ static void on_finished(struct op *op, enum status st, struct err *err)
     done.fn(done.arg, st, st == ST_OK ? ts : 0, st == ST_OK ? NULL : &why);
 }
 
+static bool writes_beyond_catalog(struct txn *t)
+{
+    size_t n;
+    const struct record_write *writes = wbuf_writes(&t->writes, &n);
+
+    return n > 0 &&
+           routes_find(&t->s->routes, writes[n - 1].key, false, NULL).group != TXN_CATALOG_GROUP;
+}
+
 /* The commit of a schema change has no bound, and under weak isolation no tick wounds it. So it
- * must not wait for a lock where deadlock detection cannot see it. Intents take their own locks. */
+ * must not wait for a lock where deadlock detection cannot see it. Intents take their own locks.
+ * Nor can it be retried once the catalog is prepared, so it waits for caches here (RL4). */
 static enum status lock_before_schema_change(struct txn *t, struct err *err)
 {
-    if (!t->schema || !t->ref.weak || writes_nothing(t) || txn_is_large(t) || t->state != TXN_OPEN)
+    if (!t->schema || writes_nothing(t) || txn_is_large(t) || t->state != TXN_OPEN)
         return ST_OK;
-    return commit_lock_writes(t, err);
+    t->ref.awaits_caches =
+        txn_has_lock_terms(t) && writes_beyond_catalog(t) && !MUTATED(cache_outwaits_change);
+    return t->ref.weak || t->ref.awaits_caches ? commit_lock_writes(t, err) : ST_OK;
 }
 
 static inline enum status complete_writes(struct txn *t, struct err *err)
@@ -423,10 +437,17 @@ static enum status refresh_route(struct txn *t, struct bytes key, int64_t deadli
     return st;
 }
 
-/* T18: a tablet that is frozen on this node may have been merged already. Two participants in one
- * tablet would then wait for each other's locks until their bound. Returns whether a route may have
- * changed. */
-static bool refresh_frozen_routes(struct txn *t)
+static bool has_doubtful_route(struct txn *t, struct bytes key)
+{
+    struct route route = routes_find(&t->s->routes, key, false, NULL);
+
+    return route.range.frozen != 0 || (route.group != 0 && route.group == t->stale_group);
+}
+
+/* T18: a tablet that is frozen on this node, or for which another has answered, may have been
+ * merged already. Two participants in one tablet would then abort the attempt. Returns whether a
+ * route may have changed. */
+static bool refresh_routes(struct txn *t)
 {
     const struct record_write *writes = NULL;
     struct txn_tablet tablet = {0};
@@ -438,8 +459,7 @@ static bool refresh_frozen_routes(struct txn *t)
         writes = wbuf_writes(&t->writes, &n);
     arena_init(&mem, 0);
     for (size_t i = 0; i < n; i++) {
-        if (bytes_cmp(writes[i].key, tablet.end) < 0 ||
-            routes_find(&t->s->routes, writes[i].key, false, NULL).range.frozen == 0)
+        if (bytes_cmp(writes[i].key, tablet.end) < 0 || !has_doubtful_route(t, writes[i].key))
             continue;
         if (deadline == 0)
             deadline = space_mono(t->s) + MERGE_WAIT_MS * (int64_t)NS_PER_MS +
@@ -449,6 +469,7 @@ static bool refresh_frozen_routes(struct txn *t)
             break;
     }
     arena_fini(&mem);
+    t->stale_group = 0;
     return deadline != 0;
 }
 
@@ -490,6 +511,8 @@ static enum status attempt_single(struct txn *t, tstamp *out_ts, struct err *err
         return conclude(t, st);
     txn_unbound(t, st, 0, t->op.may_arrive);
     commit_count_wait(t, &t->op);
+    if (err_is_abort(err, REASON_BOUNDARY_CHANGED))
+        t->stale_group = t->op.rq.group;
     op_fini(&t->op);
     return st;
 }
@@ -504,7 +527,7 @@ static enum status run_commit(struct txn *t, tstamp *out_ts, struct err *err)
     for (;;) {
         if (t->state != TXN_COMMITTING)
             TRY(prepare_anew(t, &several, &why));
-        if (several && refresh_frozen_routes(t))
+        if (several && refresh_routes(t))
             TRY(prepare_anew(t, &several, &why));
         t->state = TXN_COMMITTING;
         st = several ? txn_commit_join(t, start_with(many_commit, t), out_ts, &why)
@@ -512,6 +535,8 @@ static enum status run_commit(struct txn *t, tstamp *out_ts, struct err *err)
         if (t->state == TXN_ENDED)
             break;
         TRY(commit_prepare_retry(t, &why));
+        if (t->stale_group != 0)
+            (void)refresh_routes(t); /* the next attempt is not planned yet */
     }
 out:
     if (st != ST_OK && err != NULL)

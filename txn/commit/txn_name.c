@@ -1,6 +1,8 @@
 #include "txn/commit/txn_name.h"
 
 #include "base/check.h"
+#include "base/mutant.h"
+#include "txn/gateway/row_locks.h"
 
 /* An id that the gateway made itself is renewed if it is older. */
 #define ID_FRESH_NS (TXN_NAME_S * (int64_t)NS_PER_S)
@@ -14,6 +16,11 @@ static bool is_known_to_leader(const struct txn *t, group_id group)
         if (p->at != 0 && p->term != 0 && (group == 0 || p->group == group))
             return true;
     return false;
+}
+
+struct txn_id txn_id_of(const struct txn *t)
+{
+    return t->id;
 }
 
 enum status txn_name(struct txn *t, struct txn_id *out, struct err *err)
@@ -32,10 +39,32 @@ enum status txn_name(struct txn *t, struct txn_id *out, struct err *err)
     if (is_new)
         t->name_guarded =
             leader_is_name_of(t->id, t->ref.id) && txn_may_pipeline(t) && is_known_to_leader(t, 0);
+    t->ref.name_start = !t->name_guarded && !t->own_id && leader_is_name_of(t->id, t->ref.id) &&
+                                txn_has_lock_terms(t)
+                            ? t->id.start
+                            : 0;
     t->named = true;
     *out = t->id;
 out:
     return st;
+}
+
+void txn_note_name_checked(struct txn *t, const struct op *op)
+{
+    struct tt_interval now = tt_now(t->s->o.tt);
+
+    if (op->rq.ref.name_start != t->id.start || !request_is_bound(&op->rq) ||
+        request_kind_has(op->rq.kind, KIND_WRITES) || tt_is_void(now) ||
+        MUTATED(early_id_unguarded))
+        return;
+    t->name_guarded |= now.latest - t->id.start < RETAINED_NS || MUTATED(forgotten_id_guarded);
+    t->ref.name_start = 0;
+}
+
+bool txn_must_keep_id(const struct txn *t)
+{
+    return t->named && !t->own_id && t->n_retries_left > 0 && t->n_ahead == 0 &&
+           txn_has_lock_terms(t) && !MUTATED(split_aborts_known_id);
 }
 
 void txn_refresh_id(struct txn *t, tstamp now)

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/mutant.h"
 #include "txn/changes/tracked.h"
+#include "txn/commit/txn_name.h"
 #include "txn/gateway/carried.h"
 #include "txn/gateway/long_waits.h"
 #include "txn/gateway/prefetch_cache.h"
@@ -46,7 +47,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t = xmalloc(sizeof *t);
     t->s = s;
     t->meter = (struct txn_meter){0};
-    t->n_calls = 0;
+    t->n_calls = t->stale_group = 0;
     t->prefetch = NULL;
     t->mode = opts->mode;
     t->isolation = opts->isolation;
@@ -117,11 +118,6 @@ enum status txn_clear_local(struct txn *t, struct bytes start, struct bytes end,
     enum status st = txn_usable(t, err);
 
     return st == ST_OK ? local_clear(t->local, start, end, err) : st;
-}
-
-struct txn_id txn_id_of(const struct txn *t)
-{
-    return t->id;
 }
 
 tstamp txn_read_ts(struct txn *t)
@@ -319,7 +315,7 @@ void txn_address(struct txn *t, struct op *op)
     bool below;
 
     key = request_key(&op->rq, &below);
-    op->rq.group = routes_find(&t->s->routes, key, below, NULL).group;
+    op->addressed = op->rq.group = routes_find(&t->s->routes, key, below, NULL).group;
     for (p = &t->part; p != NULL && p->group != op->rq.group; p = p->more)
         ;
     op->rq.ref.term = p == NULL || op->rq.group == 0 ? 0 : p->term;
@@ -332,6 +328,8 @@ void txn_take_part(struct txn *t, const struct op *op)
 {
     struct txn_part *p;
 
+    if (op->addressed != 0 && op->rq.group != op->addressed && !MUTATED(stale_route_kept))
+        t->stale_group = op->addressed;
     if (op->at == 0 && op->left.n == 0)
         return;
     p = part_in(t, op->in_doubt ? op->locked_in : op->rq.group);
@@ -376,6 +374,8 @@ void txn_note_stood(struct txn *t, const struct op *op, tstamp asked)
         p = p->more;
     if (p == NULL)
         return;
+    if (t->ref.name_start != 0)
+        txn_note_name_checked(t, op);
     if (op->a.seen.newest > asked)
         asked = op->a.seen.newest;
     if (asked > p->stood)

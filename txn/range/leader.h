@@ -151,6 +151,11 @@ struct leader_ref {
     /* Not sent: the first lock epoch of the transaction at a leader where this request began it. */
     uint64_t created_hold;
     struct lock_terms terms; /* of the locks that this request takes; the claim is not sent */
+    /* The remaining fields are set only under FEATURE_ROW_LOCK_TERMS. */
+    tstamp name_start;  /* of the id that the client knows, while that needs a guard (T34), or 0 */
+    uint32_t waited_ms; /* since any leader first made this request wait */
+    bool keeps_id;      /* a commit that a split divides is refused without an abort record (T32) */
+    bool awaits_caches; /* a request for keys also waits for the read leases on them (RL4) */
 };
 
 /* All return ST_RETRY 57P03 where this node does not lead (and nothing is held), ST_ABORT 40001 where the
@@ -344,6 +349,8 @@ struct leader_batch {
  * ST_REJECT 55000: the generation was discarded. */
 enum status leader_stage(struct leader *l, struct leader_ref *ref, const struct leader_batch *b,
                          struct leader_wait *w, size_t *out_n, struct err *err) MRD_CHECKED;
+/* Returns the error of a commit attempt that was planned without knowing of a split. */
+enum status leader_say_split(struct err *err);
 /* Tells whether txn_name() may have derived `name` from the id of a transaction's locks (T34). */
 bool leader_is_name_of(struct txn_id name, struct txn_id id);
 

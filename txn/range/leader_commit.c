@@ -316,6 +316,11 @@ out:
 
 /* Commits. */
 
+enum status leader_say_split(struct err *err)
+{
+    return err_abort_for(err, REASON_BOUNDARY_CHANGED, "a tablet was split during the transaction");
+}
+
 /* Tells whether an earlier outcome of the id may have been forgotten. A commit that is not blind
  * needs its locks, which an earlier commit would have released (T34). */
 static bool is_too_old(const struct leader *l, const struct leader_commit *c)
@@ -381,8 +386,7 @@ enum status leader_take_locks(struct leader *l, struct leader_ref *ref, struct l
         if (st == ST_OK && x->owner.state == LOCK_OWNER_PROTECTED && x->commit == NULL) {
             if (!(c->schema && l->has_catalog) &&
                 c->n_writes > 0) /* it was asked for its vote as if it only read here */
-                st = err_abort_for(err, REASON_BOUNDARY_CHANGED,
-                                   "a tablet was split during the transaction");
+                st = leader_say_split(err);
             c->n_locked = c->n_writes; /* a schema change, frozen meanwhile, has all its locks */
         }
         for (int i = 0;
@@ -646,6 +650,10 @@ enum status leader_commit(struct leader *l, struct leader_ref *ref, struct leade
     }
     if (st == ST_RETRY && w->moved &&
         (c->n_writes == 0 || range_holds(leader_range(l), c->writes[0].key))) {
+        if (ref->keeps_id) { /* T7: its gateway asks for the outcome if it has sent other copies */
+            w->moved = false;
+            return leader_say_split(err);
+        }
         /* Some of its keys are another tablet's now. It is never divided: a copy of the message that comes later must find it buried, and does so where
          * its first key is. */
         c->fresh = false;

@@ -73,6 +73,7 @@ struct ltxn {
         uint64_t key; /* key_hash() of where it begins */
         enum lock_mode mode;
         int64_t since_mono, left_mono;
+        bool is_first;         /* of the transaction at this leader */
         struct conflict cause; /* as it went; len 0: it has not, or has come back */
     } waited;
     uint32_t savepoint;     /* the highest that one of its requests has named (T37) */
@@ -419,6 +420,12 @@ bool leader_is_draining_locked(const struct leader *l);
 
 /* leader_shown.c: it waits for the lock at `start`. */
 void leader_note_wait(struct ltxn *x, struct bytes start, enum lock_mode mode);
+/* Dates a transaction's first wait at this leader back to when its request began to wait. */
+void leader_resume_wait(struct leader *l, const struct leader_wait *w, uint32_t waited_ms);
+
+/* leader_outcome.c: fails if the id with ref->name_start has an abort record (T34). */
+enum status leader_check_name(struct leader *l, const struct leader_ref *ref,
+                              struct err *err) MRD_CHECKED;
 
 /* leader_read.c: an empty end lies above all keys, but no lock can. */
 struct bytes leader_end_of(struct bytes end);

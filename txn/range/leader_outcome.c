@@ -77,6 +77,23 @@ bool leader_is_name_of(struct txn_id name, struct txn_id id)
            (name.start - id.start) % NS_PER_S == 0;
 }
 
+static enum status say_aborted(struct err *err)
+{
+    return err_abort_for(err, REASON_ID_ABORTED, "the transaction was aborted before it committed");
+}
+
+/* The transaction has its locks by now, so a later report of an abort wounds it. */
+enum status leader_check_name(struct leader *l, const struct leader_ref *ref, struct err *err)
+{
+    struct txn_id name = {ref->name_start, ref->id.gateway, ref->id.counter};
+    tstamp s;
+
+    if (tablet_outcome(group_tablet(l->o.group), name, &s) != ST_OK || s != 0 ||
+        MUTATED(aborted_id_guarded))
+        return ST_OK;
+    return say_aborted(err);
+}
+
 struct resolved {
     struct leader *l;
     struct txn_id name, asker;
@@ -127,8 +144,7 @@ static enum status outcome_locked(struct leader *l, struct txn_id id, bool look,
         return st == ST_OK ? ST_NOTFOUND : st;
     }
     if (s == 0)
-        return err_abort_for(err, REASON_ID_ABORTED,
-                             "the transaction was aborted before it committed");
+        return say_aborted(err);
     /* The answer acknowledges the commit: a majority of clocks must have passed s, whoever led
      * then. */
     st = leader_passed_locked(l, s, &passed, err);

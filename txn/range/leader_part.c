@@ -238,6 +238,20 @@ static bool locks_outlast_the_lease(const struct ltxn *x, const struct leader_co
     return o.all;
 }
 
+/* T32: in a merged tablet, another participant may just have been prepared with this one's locks.
+ * If no read depends on them, that ends only the attempt. */
+static enum status find_participant_locked(struct leader *l, struct leader_ref *ref,
+                                           const struct leader_commit *c, struct ltxn **out,
+                                           struct err *err)
+{
+    enum status st = leader_find_locked(l, ref, out, err);
+
+    if (st == ST_ABORT && c->blind && ref->term == leader_term(l) &&
+        idmap_get(&l->txns, ref->id) == NULL)
+        return err_abort_for(err, REASON_ATTEMPT_ABORTED, "the transaction was aborted");
+    return st;
+}
+
 static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
                                        const struct leader_part *p, struct leader_commit *c,
                                        struct lcommit *lc, tstamp at_least, struct leader_wait *w,
@@ -259,7 +273,7 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
     tstamp s;
     enum status st;
 
-    TRY(leader_find_locked(l, ref, &x, err));
+    TRY(find_participant_locked(l, ref, c, &x, err));
     if (x->commit != NULL || x->owner.waiting != NULL || find_part(l, p, RECORD_PREPARE) != NULL ||
         find_part(l, p, RECORD_DECIDE) != NULL) {
         st = err_set(
@@ -278,8 +292,7 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
     }
     if (leader_check_writes_locked(l, c, w, err) != ST_OK) {
         w->moved = false;
-        st = err_abort_for(err, REASON_BOUNDARY_CHANGED,
-                           "a tablet was split during the transaction");
+        st = leader_say_split(err);
         goto out;
     }
     TRY(leader_check_ahead_locked(l, ref, x, c, err));
@@ -370,20 +383,22 @@ static void note_waiting(struct leader *l, const struct leader_ref *ref,
 }
 
 /* T32: a merge may bring a participant that held no locks into the tablet of another one. They
- * cannot share a lock epoch, so the attempt is aborted before it costs the transaction its locks. */
+ * cannot share a lock epoch, so the attempt is aborted before it costs the transaction its locks.
+ * Nor can one take locks while another is prepared under the transaction's id. */
 static bool meets_own_participant(struct leader *l, const struct leader_ref *ref,
                                   const struct leader_part *p, const struct leader_commit *c)
 {
     struct idnode *n;
     bool meets;
 
-    if (!c->blind || !ref->weak || !leader_retains_locks(l))
+    if (!c->blind || !leader_retains_locks(l) || (!ref->weak && MUTATED(participant_awaits_own)))
         return false;
     leader_lock_mu(l);
     n = idmap_get(&l->txns, ref->id);
     meets = n != NULL && !KEYTREE_OWNER(n, struct ltxn, node)->blind;
     for (struct lcommit *lc = l->parts.n == 0 ? NULL : l->commits; lc != NULL; lc = lc->next)
-        meets |= lc->txn != NULL && lc->part != p->part && txn_id_eq(lc->txn->node.id, ref->id);
+        meets |= lc->txn != NULL && lc->part != p->part && txn_id_eq(lc->txn->node.id, ref->id) &&
+                 (ref->weak || !lc->txn->blind || lc->has_id);
     leader_unlock_mu(l);
     return meets;
 }
@@ -690,6 +705,8 @@ static void recover_part(void *arg, const struct xact *a)
     x->node.id = x->owner.id = a->id;
     x->owner.age = a->id.start;
     x->owner.asked_mono = c->asked_mono;
+    if (l->lease_start > a->ts && !MUTATED(silence_starts_again))
+        c->asked_mono -= l->lease_start - a->ts; /* T15: the failover counts as silence */
     x->gateway = l->o.node;
     if ((rec.flags & RECORD_SCHEMA) != 0) {
         c->schema = true;

@@ -9,11 +9,27 @@ void leader_note_wait(struct ltxn *x, struct bytes start, enum lock_mode mode)
     int64_t now = x->owner.asked_mono;
     uint64_t key = key_hash(start);
 
+    x->waited.is_first = x->waited.since_mono == 0;
     if (x->waited.key != key || now - x->waited.left_mono > AWAY_MAX_MS * (int64_t)NS_PER_MS)
         x->waited.since_mono = now;
     x->waited.key = key;
     x->waited.mode = mode;
     lock_date(&x->owner, x->waited.since_mono);
+}
+
+void leader_resume_wait(struct leader *l, const struct leader_wait *w, uint32_t waited_ms)
+{
+    struct idnode *n;
+    struct ltxn *x;
+
+    leader_lock_mu(l);
+    n = w->kind == LEADER_WAIT_LOCK ? idmap_get(&l->txns, w->id) : NULL;
+    x = n == NULL ? NULL : KEYTREE_OWNER(n, struct ltxn, node);
+    if (x != NULL && x->waited.is_first) {
+        x->waited.since_mono = leader_mono(l) - waited_ms * (int64_t)NS_PER_MS;
+        lock_date(&x->owner, x->waited.since_mono);
+    }
+    leader_unlock_mu(l);
 }
 
 static bool is_away(const struct ltxn *x, int64_t now)

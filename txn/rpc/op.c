@@ -202,7 +202,10 @@ static void moved(struct op *op)
         /* Its locks are of no use any more: whoever has its first key now says that it is over. */
         if (op->at != 0)
             abandoned_add(&op->left, op->at, op->s, op->rq.ref.id);
-        ask_outcome(op);
+        if (op->rq.ref.keeps_id)
+            end(op, leader_say_split(&op->err));
+        else
+            ask_outcome(op);
     } else if (request_is_bound(&op->rq)) {
         op->moved = true;
         end(op, ST_RETRY);
@@ -260,8 +263,7 @@ static void try_here(struct op *op)
         op->phase = OP_PARKED;
         heard(op);
         op->due = space_mono(op->s) + (int64_t)WAIT_MS * NS_PER_MS;
-        if (op->waits_since == 0) /* it may have been woken in vain */
-            op->waits_since = op->alone_since;
+        op_note_wait(op);
     } else if (op->wait.moved) {
         if (request_locks(op->rq.kind) && !bound)
             leader_forget(op->leader, &op->rq.ref);
@@ -440,6 +442,7 @@ static void try_op(struct op *op)
         end(op, ST_OK);
         return;
     }
+    op_report_wait(op);
     op->leader = op->rq.kind == REQUEST_WHERE ? NULL : find_here(op);
     if (op->leader != NULL) {
         try_here(op);
@@ -491,6 +494,8 @@ static void on_call_failed(struct op *op, enum status st)
 {
     node_id leader = leader_now(op);
 
+    if (leader == 0 && request_is_bound(&op->rq) && !MUTATED(known_leader_not_asked))
+        leader = routes_leader_of(&op->s->routes, op->rq.group); /* the request may name no key */
     if (request_locks(op->rq.kind) && !request_is_bound(&op->rq))
         abandon_call(op);
     if (asks_again(op, st))
@@ -573,6 +578,7 @@ static void take_message(struct op *op, const struct op_reply *r)
         settle(op, ST_UNKNOWN);
     } else if (what == WIRE_WAITS) {
         heard(op);
+        op_note_wait(op);
         op->due = 0;
         op->phase = OP_PAUSED; /* asks again at once, unless it is to end */
     } else {
@@ -867,13 +873,14 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->rq.ref.gateway = s->o.node;
     op->rq.ref.schema_from = -1;
     op->a = (struct answer){.mem = mem};
+    op->addressed = 0;
     op->node = op->at = 0;
     op->left.n = 0;
     op->may_arrive = false;
     op->once = false;
     op->n_calls = 0;
     op->deadline_mono_ns = op->lock_timeout_ns = 0;
-    op->waits_since = op->waited_ns = op->alone_since = op->long_at = 0;
+    op->waits_since = op->first_wait = op->waited_ns = op->alone_since = op->long_at = 0;
     op->waits_long = NULL;
     atomic_store_explicit(&op->interrupted, false, memory_order_relaxed);
     op->cancel = NULL;
@@ -890,13 +897,6 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->wait = (struct leader_wait){.wake = on_woken, .arg = op};
     op->reply = NULL;
     op->err.st = ST_OK;
-}
-
-int64_t op_lock_timeout_left(const struct op *op)
-{
-    int64_t left = op->lock_timeout_ns - op->waited_ns;
-
-    return op->waited_ns == 0 || left > (int64_t)NS_PER_MS ? left : (int64_t)NS_PER_MS;
 }
 
 void op_again(struct op *op)

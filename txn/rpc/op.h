@@ -28,8 +28,9 @@ struct op {
     struct txn_space *s;
     struct request rq;
     struct answer a;
-    node_id node; /* ask this one; 0: the leader */
-    bool once;    /* ... and end with ST_RETRY if it cannot answer */
+    group_id addressed; /* the tablet that its transaction expects to answer; 0: any */
+    node_id node;       /* ask this one; 0: the leader */
+    bool once;          /* ... and end with ST_RETRY if it cannot answer */
     node_id
         at; /* where locks of the transaction are; 0: nowhere yet. Rises with the first request */
     int64_t deadline_mono_ns; /* 0: none */
@@ -59,6 +60,7 @@ struct op {
     node_id better;           /* whoever was asked last says that this one leads; 0: not that */
     int64_t alone_since;      /* no leader has answered since */
     int64_t waits_since;      /* a leader keeps it waiting since then; 0: none does */
+    int64_t first_wait;       /* when any leader first kept it waiting; 0: none has */
     int64_t waited_ns;        /* in earlier waits; counted only under a lock timeout */
     int64_t long_at;          /* when waits_long is due; 0: it does not wait */
     _Atomic bool interrupted; /* ... at once */
@@ -96,6 +98,10 @@ bool op_leave(struct op *op);
 void op_interrupt(struct op *op);
 /* op_conflict.c: an error that ends a wait says what was waited for, and for how long. Returns err->st. */
 enum status op_say_cause(const struct op *op, int64_t now, struct err *err);
+/* Notes that a leader keeps the operation waiting. */
+void op_note_wait(struct op *op);
+/* Puts the time since the first wait into the request, for a leader that has not seen it. */
+void op_report_wait(struct op *op);
 void op_start(struct op *op);
 /* The same, but its first steps are the caller's, who holds no lock: as far as it gets without waiting. `finished` may run before it returns. What it proposes
  * is quiet: store_rouse comes after the last one. */

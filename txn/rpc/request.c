@@ -5,8 +5,10 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
+#include "base/reason.h"
 #include "storage/group/group_erase.h"
 #include "txn/admin/admin.h"
+#include "txn/cache/leader_leases.h"
 #include "txn/cache/lease_request.h"
 #include "txn/changes/change_request.h"
 #include "txn/gateway/collector.h"
@@ -423,6 +425,18 @@ static enum status run_validate(struct leader *l, struct request *rq, struct ans
                            &a->resume, err);
 }
 
+/* T18: `end`, if any, is a key that the transaction writes and takes for another tablet's. Earlier
+ * releases ignore it. */
+static enum status run_vote(struct leader *l, struct request *rq, struct answer *a,
+                            struct leader_wait *w, struct err *err)
+{
+    if (rq->end.len > 0 && leader_term(l) != 0 && range_holds(leader_range(l), rq->end) &&
+        !MUTATED(merged_writer_votes))
+        return err_abort_for(err, REASON_BOUNDARY_CHANGED,
+                             "a tablet was split or merged during the transaction");
+    return leader_vote(l, &rq->ref, w, rq->proof, &a->ts, err);
+}
+
 static enum status run_on_locks(struct leader *l, struct request *rq, struct err *err)
 {
     return rq->kind == REQUEST_UNLOCK ? leader_unlock_since(l, &rq->ref, rq->number, err)
@@ -603,7 +617,7 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_CHOSEN:
         return leader_chosen(l, &rq->ref, w, err);
     case REQUEST_VOTE:
-        return leader_vote(l, &rq->ref, w, rq->proof, &a->ts, err);
+        return run_vote(l, rq, a, w, err);
     case REQUEST_PREPARE:
         return leader_prepare(l, &rq->ref, &rq->part, begin_commit(rq), w, err);
     case REQUEST_FATE:
@@ -645,17 +659,25 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
 enum status request_run(struct leader *l, struct request *rq, struct answer *a,
                         struct leader_wait *w, struct err *err)
 {
+    bool writes = request_kind_has(rq->kind, KIND_WRITES);
     enum status st;
 
     leader_begin(w);
     rq->group = group_number(leader_group(l));
-    if (rq->background)
-        return run(l, rq, a, w, err);
     /* A staged batch is run again at every event while it waits, and is no reason to split. */
-    if (request_kind_has(rq->kind, KIND_WRITES) && rq->kind != REQUEST_STAGE)
+    if (writes && rq->kind != REQUEST_STAGE && !rq->background)
         note_writes(l, &rq->commit);
     st = run(l, rq, a, w, err);
-    if (!w->parked && (st == ST_OK || st == ST_NOTFOUND))
+    if (w->parked && rq->ref.waited_ms != 0 && !MUTATED(wait_starts_again))
+        leader_resume_wait(l, w, rq->ref.waited_ms);
+    if (w->parked || writes || (st != ST_OK && st != ST_NOTFOUND))
+        return st;
+    if (!rq->background)
         note_reads(l, rq, a);
+    if (rq->ref.name_start != 0 && request_locks(rq->kind) &&
+        leader_check_name(l, &rq->ref, err) != ST_OK)
+        return ST_ABORT;
+    if (rq->ref.awaits_caches && rq->kind == REQUEST_GETS)
+        leader_await_leases_on(l, rq->items, a->n_got, w);
     return st;
 }

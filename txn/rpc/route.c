@@ -97,6 +97,21 @@ struct route routes_find(struct routes *r, struct bytes key, bool below, struct 
     return out;
 }
 
+node_id routes_leader_of(struct routes *r, group_id group)
+{
+    struct group *g = store_group(r->store, group);
+    node_id leader = 0;
+
+    if (g != NULL && group_is_member(g))
+        return group_leader(g);
+    pthread_mutex_lock(&r->mu);
+    for (size_t i = 0; i < r->n && leader == 0; i++)
+        if (r->known[i]->group == group && r->known[i]->leader != r->self)
+            leader = r->known[i]->leader;
+    pthread_mutex_unlock(&r->mu);
+    return leader;
+}
+
 static struct route *copy_of(const struct route *hint)
 {
     struct route *own = xmalloc(sizeof *own + hint->range.start.len + hint->range.end.len);

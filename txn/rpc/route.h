@@ -44,6 +44,8 @@ bool route_covers(const struct tablet_range *r, struct bytes key, bool below);
  * is NULL. */
 struct route routes_find(struct routes *r, struct bytes key, bool below, struct arena *mem);
 struct route routes_of(struct group *g); /* as its replica here knows it, which has the bytes */
+/* Returns the leader of a group, or 0 if it is unknown. Without a replica it takes linear time. */
+node_id routes_leader_of(struct routes *r, group_id group);
 void routes_learn(struct routes *r, const struct route *hint);
 /* The group has answered for the key, there: what was known otherwise is history. */
 void routes_confirm(struct routes *r, struct bytes key, bool below, group_id group, node_id leader);

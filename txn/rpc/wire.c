@@ -29,6 +29,7 @@ enum {
         128 /* with LOCK_EXCLUSIVE: ROW_AND_KEY; VISIBLE, LOCK_SHARED: KEY_SHARED. Older leaders lock the row alone */
 };
 enum { WRITE_TOMBSTONE = 1, WRITE_MOVED = 2, WRITE_TRACKED = 4 };
+enum { REF_KEEPS_ID = 1, REF_AWAITS_CACHES = 2 };
 
 /* Values. */
 
@@ -388,19 +389,40 @@ static bool may_have_terms(enum request_kind kind)
 /* They end the request. A gateway sets none before FEATURE_ROW_LOCK_TERMS is in force. */
 static void put_terms(struct buf *b, const struct request *rq)
 {
-    if (rq->ref.terms.savepoint == 0 && rq->ref.terms.promises == 0)
-        return;
-    ASSERT(may_have_terms(rq->kind));
-    buf_put_u32(b, rq->ref.terms.savepoint);
-    buf_put_u8(b, rq->ref.terms.promises);
+    const struct leader_ref *ref = &rq->ref;
+    int flags = (ref->keeps_id ? REF_KEEPS_ID : 0) | (ref->awaits_caches ? REF_AWAITS_CACHES : 0);
+    bool has_terms = ref->terms.savepoint != 0 || ref->terms.promises != 0;
+    bool has_more =
+        (flags != 0 || ref->waited_ms != 0 || ref->name_start != 0) && request_locks(rq->kind);
+
+    ASSERT(!has_terms || may_have_terms(rq->kind));
+    if ((has_terms || has_more) && may_have_terms(rq->kind)) {
+        buf_put_u32(b, ref->terms.savepoint);
+        buf_put_u8(b, ref->terms.promises);
+    }
+    if (has_more) {
+        buf_put_u8(b, (uint8_t)flags);
+        buf_put_u32(b, ref->waited_ms);
+        buf_put_u64(b, (uint64_t)ref->name_start);
+    }
 }
 
 static void get_terms(struct rd *rd, struct request *rq)
 {
-    if (!may_have_terms(rq->kind) || rd_left(rd) == 0)
+    uint8_t flags;
+
+    if (rd_left(rd) > 0 && may_have_terms(rq->kind)) {
+        rq->ref.terms.savepoint = rd_u32(rd);
+        rq->ref.terms.promises = rd_u8(rd);
+    }
+    if (rd_left(rd) == 0 || !request_locks(rq->kind))
         return;
-    rq->ref.terms.savepoint = rd_u32(rd);
-    rq->ref.terms.promises = rd_u8(rd);
+    flags = rd_u8(rd);
+    rq->ref.keeps_id = (flags & REF_KEEPS_ID) != 0;
+    rq->ref.awaits_caches = (flags & REF_AWAITS_CACHES) != 0;
+    rq->ref.waited_ms = rd_u32(rd);
+    rq->ref.name_start = (tstamp)rd_u64(rd);
+    rd->bad |= flags > (REF_KEEPS_ID | REF_AWAITS_CACHES) || rq->ref.name_start < 0;
 }
 
 static bool has_number(enum request_kind kind)

@@ -1,6 +1,7 @@
 /* Locks outlast splits (T31) and aborted commit attempts (T32), from every gateway. */
 #include "storage/group/members.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/shown.h"
 #include "txn/range/leader.h"
 #include "txn/space_int.h"
 #include "txn_fixture.h"
@@ -11,6 +12,10 @@ enum { MERGED_GROUP = 99 };
 static _Thread_local int stale_routes;
 /* On this thread, until it learns a route, "x" is in a frozen tablet that has been merged. */
 static _Thread_local bool frozen_route;
+/* The same, but the gateway does not even know of the freeze. */
+static _Thread_local bool lagging_route;
+/* On this thread, the next look-up of "x" names the first tablet. */
+static _Thread_local bool unsplit_route;
 /* Participants that claimed to hold locks, but named no lock epoch. */
 static atomic_int n_false_claims;
 
@@ -25,9 +30,14 @@ struct route __wrap_routes_find(struct routes *r, struct bytes key, bool below, 
         stale_routes--;
         route.group = MERGED_GROUP;
     }
-    if (frozen_route && bytes_eq(key, bytes_str("x"))) {
+    if (unsplit_route && bytes_eq(key, bytes_str("x"))) {
+        unsplit_route = false;
+        route.group = TXN_CATALOG_GROUP;
+    }
+    if ((frozen_route || lagging_route) && bytes_eq(key, bytes_str("x"))) {
         route.group = MERGED_GROUP;
-        route.range.frozen = 1;
+        route.range.start = bytes_str("w");
+        route.range.frozen = frozen_route;
     }
     return route;
 }
@@ -36,7 +46,7 @@ __typeof__(routes_learn) __real_routes_learn, __wrap_routes_learn;
 
 void __wrap_routes_learn(struct routes *r, const struct route *hint)
 {
-    frozen_route = false;
+    frozen_route = lagging_route = false;
     __real_routes_learn(r, hint);
 }
 
@@ -568,6 +578,169 @@ static void report_of_a_wait_reaches_carried_locks(void **state)
     }
 }
 
+/* T18: the merged tablet has answered for "x", so the commit needs no second attempt. */
+static void commit_asks_for_a_route_that_proved_stale(void **state)
+{
+    (void)state;
+    for (size_t node = 0; node < WORLD_NODES; node++) {
+        struct txn *t = begin_weak(node);
+
+        world_wait(knows_the_first_tablet, t->s, "a route");
+        lagging_route = true;
+        lock(t, "x");
+        assert_int_equal(put_str(t, "x", "1"), ST_OK);
+        must_commit(t);
+        assert_int_equal(metric_get(world_space(&w, node)->m_commit_retries), 0);
+    }
+}
+
+/* T32: only the commit itself meets the merge. */
+static void participant_does_not_wait_for_its_own_transaction(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 2 * WORLD_NODES; i++) {
+        struct txn *t = begin_rw(world_space(&w, i % WORLD_NODES));
+
+        world_wait(knows_the_first_tablet, t->s, "a route");
+        if (i < WORLD_NODES)
+            lock(t, "a");
+        assert_int_equal(put_str(t, "a", "1"), ST_OK);
+        assert_int_equal(put_str(t, "x", "1"), ST_OK);
+        txn_set_deadline(t, mono_now() + 400 * (int64_t)NS_PER_MS); /* of virtual time */
+        lagging_route = true;
+        must_commit(t);
+        lagging_route = false;
+    }
+}
+
+/* T18: with pinned locks, the retry would have to wait for 500 ms of virtual time. */
+static void merged_tablet_refuses_the_vote_of_its_writer(void **state)
+{
+    (void)state;
+    for (size_t node = 0; node < WORLD_NODES; node++) {
+        struct txn *t = begin_weak(node);
+
+        world_wait(knows_the_first_tablet, t->s, "a route");
+        lock(t, "a");
+        assert_int_equal(put_str(t, "x", "1"), ST_OK);
+        txn_set_deadline(t, mono_now() + 400 * (int64_t)NS_PER_MS);
+        lagging_route = true;
+        must_commit(t);
+    }
+}
+
+static void assert_commits_as(struct txn *t, struct txn_id id)
+{
+    tstamp ts, reported;
+    struct err err;
+
+    must(commit(t, &ts, &err), &err);
+    must(txn_outcome(world_space(&w, 0), id, NULL, &reported, &err), &err);
+    assert_int_equal(reported, ts);
+}
+
+static void known_id_outlasts_a_split_of_its_writes(void **state)
+{
+    enum { DIVIDED, DIVIDED_WITHOUT_LOCKS, ALL_MOVED, N };
+
+    (void)state;
+    split("m");
+    for (size_t i = 0; i < N * WORLD_NODES; i++) {
+        struct txn *t = begin_weak(i / N);
+        struct txn_id id;
+        struct err err;
+
+        world_wait(knows_the_first_tablet, t->s, "a route");
+        if (i % N != DIVIDED_WITHOUT_LOCKS)
+            lock(t, "a");
+        if (i % N != ALL_MOVED)
+            assert_int_equal(put_str(t, "a", "1"), ST_OK);
+        assert_int_equal(put_str(t, "x", left[i % N]), ST_OK);
+        must(txn_name(t, &id, &err), &err);
+        unsplit_route = true;
+        assert_commits_as(t, id);
+        assert_row("x", left[i % N]);
+        assert_free("a");
+    }
+}
+
+/* T34 */
+static void first_lock_guards_an_earlier_id(void **state)
+{
+    enum { OPEN, ABORTED_BEFORE, ABORTED_AFTER, ABORTED_LONG_BEFORE, N };
+    struct txn_id ids[N * WORLD_NODES];
+    struct txn *t[N * WORLD_NODES];
+    char keys[N * WORLD_NODES][2] = {0};
+    struct err err;
+    tstamp ts;
+
+    (void)state;
+    for (size_t i = 0; i < N * WORLD_NODES; i++) {
+        keys[i][0] = (char)('a' + i);
+        t[i] = begin_weak(i / N);
+        must(txn_name(t[i], &ids[i], &err), &err);
+        assert_int_equal(put_str(t[i], keys[i], "1"), ST_OK);
+        if (i % N == OPEN || i % N == ABORTED_AFTER)
+            lock(t[i], keys[i]);
+        if (i % N != OPEN)
+            assert_int_equal(txn_outcome(t[i]->s, ids[i], NULL, &ts, &err), ST_ABORT);
+        if (i % N == ABORTED_BEFORE)
+            assert_int_equal(txn_lock_key(t[i], bytes_str(keys[i]), TXN_LOCK_EXCLUSIVE, &err),
+                             ST_ABORT);
+    }
+    pause_s(TABLET_OUTCOME_RETENTION_S + 2 * TABLET_OUTCOME_SLACK_S);
+    (void)put_surely(world_space(&w, 0), "z", "the log's time advances");
+    assert_row("z", "the log's time advances");
+    for (size_t i = 0; i < N * WORLD_NODES; i++) {
+        if (i % N == ABORTED_LONG_BEFORE) /* the leader may remember that it has ended */
+            (void)get_str(t[i], keys[i], TXN_LOCK_EXCLUSIVE, (char[8]){0}, 8);
+        if (i % N == OPEN)
+            assert_commits_as(t[i], ids[i]);
+        else
+            assert_int_equal(commit(t[i], NULL, &err), ST_ABORT);
+    }
+}
+
+/* Sets *arg to the duration of the only lock wait. */
+static bool shows_a_wait(void *arg)
+{
+    struct txn_shown_lock *locks;
+    bool found = false;
+    struct arena mem;
+    size_t n;
+
+    arena_init(&mem, 0);
+    (void)txn_show_locks(world_space(&w, world_leader(&w)), 8, &mem, &locks, &n);
+    for (size_t i = 0; i < n && !found; i++) {
+        found = locks[i].waits;
+        *(int64_t *)arg = locks[i].for_ns;
+    }
+    arena_fini(&mem);
+    return found;
+}
+
+static void duration_of_a_wait_outlasts_the_leader(void **state)
+{
+    struct txn *holder = begin_weak(0), *t = begin_weak(1);
+    int64_t before_ns, after_ns;
+    pthread_t waiter;
+
+    (void)state;
+    lock(holder, "z");
+    assert_int_equal(pthread_create(&waiter, NULL, lock_z, t), 0);
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        pause_s(3);
+        world_wait(shows_a_wait, &before_ns, "the old leader shows the wait");
+        move_leader("z");
+        pause_s(1);
+        world_wait(shows_a_wait, &after_ns, "the new leader shows the wait");
+        assert_true(after_ns > before_ns);
+    }
+    txn_free(holder);
+    assert_int_equal(pthread_join(waiter, NULL), 0);
+    txn_free(t);
+}
+
 int main(void)
 {
 #define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, calm_world_up, world_down)
@@ -588,6 +761,12 @@ int main(void)
         WORLD_TEST(probes_follow_a_wait_into_the_new_tablet),
         WORLD_TEST(long_wait_is_no_deadlock),
         WORLD_TEST(report_of_a_wait_reaches_carried_locks),
+        WORLD_TEST(commit_asks_for_a_route_that_proved_stale),
+        WORLD_TEST(participant_does_not_wait_for_its_own_transaction),
+        WORLD_TEST(known_id_outlasts_a_split_of_its_writes),
+        WORLD_TEST(first_lock_guards_an_earlier_id),
+        WORLD_TEST(duration_of_a_wait_outlasts_the_leader),
+        WORLD_TEST(merged_tablet_refuses_the_vote_of_its_writer),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include "storage/group/members.h"
 #include "storage/tablet/tablet.h"
 #include "txn/cache/cache_gateway.h"
+#include "txn/commit/commit_hook.h"
 #include "txn_fixture.h"
 
 #define MS(n) ((n) * (int64_t)NS_PER_MS)
@@ -252,6 +253,45 @@ static void large_transaction_suspends_grants_while_it_waits(void **state)
     assert_int_not_equal(lease("z"), 0);
 }
 
+/* Runs between the last batch of intents and the PREPARE. */
+static enum status lease_beside_intents(void *arg, struct err *err)
+{
+    (void)arg;
+    (void)err;
+    (void)lease("b0001");
+    assert_int_not_equal(lease("a"), 0);
+    return ST_OK;
+}
+
+static void large_commit_outlasts_a_frozen_cache(void **state)
+{
+    struct txn *t;
+    struct err err;
+
+    (void)state;
+    must(txn_split(world_space(&w, 0), bytes_str("b0500"), true, NULL, &err), &err);
+    t = writing_much();
+    txn_before_commit(t, lease_beside_intents);
+    must(commit(t, NULL, &err), &err);
+}
+
+static void schema_change_outlasts_a_frozen_cache(void **state)
+{
+    struct err err;
+
+    (void)state;
+    must(txn_split(world_space(&w, 0), bytes_str("c"), true, NULL, &err), &err);
+    for (size_t node = 0; node < WORLD_NODES; node++) {
+        struct txn *t = begin_rw(world_space(&w, node));
+
+        world_wait(is_leased, (char[]){"k"}, "the key is leased");
+        must(txn_schema_change(t, NULL, &err), &err);
+        assert_int_equal(put_str(t, "a", "1"), ST_OK);
+        assert_int_equal(put_str(t, "k", "1"), ST_OK);
+        must(commit(t, NULL, &err), &err);
+    }
+}
+
 static void many_revocations_end_the_holder(void **state)
 {
     uint64_t holder;
@@ -365,6 +405,8 @@ int main(void)
         WORLD_TEST(stopping_leader_holds_back_its_successor),
         WORLD_TEST(transfer_waits_for_the_leases),
         WORLD_TEST(one_cache_leaves_room_for_others),
+        WORLD_TEST(large_commit_outlasts_a_frozen_cache),
+        WORLD_TEST(schema_change_outlasts_a_frozen_cache),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* Commits over several tablets, and votes, that meet a split or a merge: the two texts that say how each is done alone (README T12 to T18) have a
  * scenario for each place where they touch. */
+#include "storage/group/members.h"
 #include "txn/admin/admin.h"
 #include "txn/range/leader_int.h"
 #include "txn_fixture.h"
@@ -489,6 +490,74 @@ static void commit_that_missed_a_split_is_over_for_good(void **state)
     assert_row("x", "-");
 }
 
+/* Returns a transaction that may not take the second of virtual time which these tests are about. */
+static struct txn *in_a_hurry(struct txn *t)
+{
+    txn_set_deadline(t, mono_now() + 700 * (int64_t)NS_PER_MS);
+    return t;
+}
+
+/* T15: the gateway is gone too, and no older transaction waits. */
+static void recovery_follows_a_failover_at_once(void **state)
+{
+    size_t old = world_leader(&w);
+    struct halves h;
+    struct txn *t;
+
+    (void)state;
+    halves_begin(&h, old, 1);
+    must_say(&h, REQUEST_PREPARE, 0, XACT_PREPARED);
+    must_say(&h, REQUEST_PREPARE, 1, XACT_PREPARED);
+    world_crash(&w, old);
+    t = in_a_hurry(begin_rw(world_space(&w, world_leader(&w))));
+    assert_reads(t, "k", TXN_LOCK_EXCLUSIVE, "half");
+    txn_free(t);
+    buf_fini(&h.anchors);
+}
+
+static bool has_left(void *group)
+{
+    return !group_is_member(group);
+}
+
+static bool has_second_tablet(void *store)
+{
+    struct group *g = store_group_at(store, bytes_str("x"));
+
+    return g != NULL && group_number(g) != TXN_CATALOG_GROUP;
+}
+
+/* A vote, like the check before a retry, names no key by which it could be routed. */
+static void gateway_without_a_replica_asks_the_leader_that_it_knows(void **state)
+{
+    const struct members_wait how = {.deadline_mono_ns =
+                                         mono_now() + 3 * WORLD_WAIT_S * (int64_t)NS_PER_S};
+    size_t gateway = world_leader(&w), old = (gateway + 1) % WORLD_NODES,
+           next = (old + 1) % WORLD_NODES;
+    struct txn_space *s = world_space(&w, gateway);
+    struct txn *t = begin_rw(s);
+    struct group *g, *own;
+    struct route route;
+    struct err err;
+
+    (void)state;
+    must_split("m");
+    for (size_t i = 0; i < WORLD_NODES; i++)
+        world_wait(has_second_tablet, w.node[i].store, "the split is applied");
+    g = store_group_at(w.node[next].store, bytes_str("x"));
+    own = store_group(s->o.store, group_number(g));
+    must(members_lead(g, w.node[old].id, &how, &err), &err);
+    must(members_remove(g, s->o.node, &how, &err), &err);
+    world_wait(has_left, own, "the gateway has no replica");
+    assert_reads(t, "x", TXN_LOCK_SHARED, "-");
+    must(members_remove(g, w.node[old].id, &how, &err), &err);
+    world_crash(&w, old);
+    route = routes_of(g);
+    routes_learn(&s->routes, &route);
+    assert_int_equal(put_str(t, "a", "1"), ST_OK);
+    must(commit(in_a_hurry(t), NULL, &err), &err);
+}
+
 int main(void)
 {
 #define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, calm_world_up, world_down)
@@ -506,6 +575,8 @@ int main(void)
         WORLD_TEST(stopping_leader_keeps_what_was_voted),
         WORLD_TEST(merge_keeps_what_was_voted),
         WORLD_TEST(commit_that_missed_a_split_is_over_for_good),
+        WORLD_TEST(recovery_follows_a_failover_at_once),
+        WORLD_TEST(gateway_without_a_replica_asks_the_leader_that_it_knows),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
