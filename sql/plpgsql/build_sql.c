@@ -157,6 +157,7 @@ static void wrap_in_set_item(struct compiler *c, struct pl_sql *value, struct sp
     call->func = (struct expr_func){
         .name = token_at(c, target.first)->text, .args = {args, 2}, .form = FUNC_SET_ITEM};
     select->targets.items[0].expr = call;
+    value->sets_item = true;
 }
 
 struct pl_stmt *build_assign(struct compiler *c, struct span s)

@@ -63,9 +63,9 @@ static enum status pass_arguments(struct pl_frame *f, struct err *err)
             type.base.collation = collation;
         frame_set_type(f, i, type);
         /* A row gets the field names of its declared type. */
-        TRY(a->type.rows_of != 0
-                ? frame_assign(f, (struct pl_target){i, NULL}, f->call->args[at], err)
-                : frame_store(f, i, &f->call->args[at], err));
+        TRY(a->type.rows_of != 0 ? frame_assign(f, (struct pl_target){i, NULL}, f->call->args[at],
+                                                (struct type_decl){0}, err)
+                                 : frame_store(f, i, &f->call->args[at], err));
         n_in++;
         n_out += function_arg_goes_out(a);
     }

@@ -155,6 +155,15 @@ enum status pl_compile(const char *name, const struct function_def *f, const str
     return c.st;
 }
 
+bool pl_extra_error_is_on(const struct func_env *env, const char *check)
+{
+    const struct func_catalog *session = env->catalog;
+    const char *list =
+        session != NULL ? session->setting(session->arg, "plpgsql.extra_errors") : NULL;
+
+    return list != NULL && (strcasecmp(list, "all") == 0 || strcasestr(list, check) != NULL);
+}
+
 enum status pl_check(const struct catalog *c, const struct func_env *env,
                      const struct object *routine, struct arena *mem, struct err *err)
 {
@@ -163,6 +172,9 @@ enum status pl_check(const struct catalog *c, const struct func_env *env,
     enum status st = ST_OK;
 
     TRY(pl_compile(routine->name, routine->function, env, mem, &p, err));
+    if (p->shadowing != NULL && pl_extra_error_is_on(env, "shadowed_variables"))
+        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_ALIAS,
+                       "variable \"%s\" shadows a previously defined variable", p->shadowing);
     for (size_t i = 0; i < routine->function->n_settings; i++) {
         if (strcmp(routine->function->settings[i].name, "search_path") == 0)
             return ST_OK; /* its types are looked up on another path */

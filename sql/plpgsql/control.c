@@ -112,7 +112,8 @@ static enum status exec_conditional(struct pl_frame *f, const struct pl_stmt *s,
 
     if (s->expr != NULL) {
         TRY(frame_eval(f, s->expr, &operand, err));
-        TRY(frame_assign(f, (struct pl_target){s->slot, NULL}, operand, err));
+        TRY(frame_assign(f, (struct pl_target){s->slot, NULL}, operand, (struct type_decl){0},
+                         err));
     }
     for (const struct pl_branch *b = s->branches.first; b != NULL; b = b->next) {
         bool taken = true;

@@ -45,7 +45,8 @@ enum status frame_open_cursor(struct pl_frame *f, const struct pl_stmt *s, struc
                        "variable \"%s\" is declared CONSTANT", v->name);
     for (unsigned i = 0; i < s->args.n; i++) {
         TRY(frame_eval(f, s->args.items[i], &value, err));
-        TRY(frame_assign(f, (struct pl_target){s->slot + 1 + i, NULL}, value, err));
+        TRY(frame_assign(f, (struct pl_target){s->slot + 1 + i, NULL}, value, (struct type_decl){0},
+                         err));
     }
     TRY(frame_open_query(f, &query, &options, mem, out, err));
     value = (struct datum){.type = TYPE_REFCURSOR, .s = bytes_str(out->name)};

@@ -244,7 +244,7 @@ enum status exec_diagnostics(struct pl_frame *f, const struct pl_stmt *s, struct
                                    .s = bytes_str(use->item == ITEM_CONTEXT
                                                       ? call_stack(f)
                                                       : error_field(f->handling, use->item))};
-        TRY(frame_assign(f, use->target, value, err));
+        TRY(frame_assign(f, use->target, value, (struct type_decl){0}, err));
     }
 out:
     return st;

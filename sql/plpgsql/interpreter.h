@@ -73,16 +73,23 @@ void cache_release(struct pl_cache *cache, struct pl_cached *entry);
 /* values.c */
 /* Gives a variable its type, and the value NULL. */
 void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type);
-/* Stored rows may violate a domain that has a NOT VALID check, and must still be assignable. */
-bool domain_is_unvalidated(const struct catalog *c, uint32_t domain);
 /* Returns the columns of a row type with their domains. NULL, without *out_n, if it is gone. */
 const struct column *frame_columns(struct pl_frame *f, uint32_t relation, size_t *out_n);
-/* Checks the value of a row's field against its domain. */
-enum status frame_check_field(struct pl_frame *f, struct type_decl decl, const struct datum *value,
-                              struct err *err) MRD_CHECKED;
+/* A value that has its domain already is not checked again, as in PostgreSQL. It may be older than
+ * a NOT VALID check, or the NULL of an outer join. */
+bool field_gains_domain(const struct record_field *from, const struct record_field *to);
+/* Checks the domains that `to` has gained, at any depth, by its conversion from `from`. rows_of is
+ * the row type of an anonymous record, or 0. It may run statements, so a sink must not call it. */
+enum status frame_check(struct pl_frame *f, const struct record_field *from,
+                        const struct record_field *to, uint32_t rows_of,
+                        struct err *err) MRD_CHECKED;
+/* Calls frame_check() for n fields, by position. */
+enum status frame_check_fields(struct pl_frame *f, const struct record_field *from, size_t n_from,
+                               const struct record_field *to, size_t n,
+                               struct err *err) MRD_CHECKED;
 /* Resolves the declared type, and sets the variable to its initial value. */
 enum status frame_declare(struct pl_frame *f, unsigned slot, struct err *err) MRD_CHECKED;
-/* Converts as an assignment does: by an assignment cast, or else through text. */
+/* Converts by an assignment cast, or else through text. It checks no domain. */
 enum status frame_convert(struct pl_frame *f, const struct named_type *to, struct datum *io,
                           struct err *err) MRD_CHECKED;
 /* Makes a record with these fields from n values, by position. Missing values become NULL. */
@@ -94,8 +101,11 @@ struct datum *frame_row_values(struct pl_frame *f, const struct datum *record, s
 /* Stores a value that has the variable's type already. */
 enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *value,
                         struct err *err) MRD_CHECKED;
+/* `decl` names the domain that the value has already. */
 enum status frame_assign(struct pl_frame *f, struct pl_target target, struct datum value,
-                         struct err *err) MRD_CHECKED;
+                         struct type_decl decl, struct err *err) MRD_CHECKED;
+enum status frame_assign_expr(struct pl_frame *f, struct pl_target target, struct pl_sql *sql,
+                              struct err *err) MRD_CHECKED;
 /* Assigns a row to one record or to a list of targets. values NULL: all are NULL. */
 enum status frame_assign_row(struct pl_frame *f, const struct pl_targets *into,
                              const struct record_field *columns, const struct datum *values,
@@ -131,6 +141,9 @@ enum status frame_eval_text(struct pl_frame *f, struct pl_sql *sql, const char *
 /* Callbacks of the sink that are NULL do nothing. */
 enum status frame_run_query(struct pl_frame *f, const struct pl_query *q, struct pl_sink *sink,
                             struct err *err) MRD_CHECKED;
+/* Checks the value by a query that casts it to its domain. */
+enum status frame_cast_to_domain(struct pl_frame *f, const struct record_field *v,
+                                 struct err *err) MRD_CHECKED;
 /* The cursor's column descriptions go to mem. */
 enum status frame_open_query(struct pl_frame *f, const struct pl_query *q,
                              const struct pl_cursor_options *options, struct arena *mem,

@@ -161,14 +161,18 @@ static enum status next_slice(struct pl_frame *f, int n_dims, struct array_iter 
 }
 
 /* Several targets take the fields of an element that is a row. */
-static enum status assign_element(struct pl_frame *f, const struct pl_targets *into,
-                                  struct datum element, struct err *err)
+static enum status assign_element(struct pl_frame *f, const struct pl_stmt *s,
+                                  struct type_decl array, struct datum element, struct err *err)
 {
+    const struct pl_targets *into = &s->into;
     const struct datum *values = NULL;
     size_t n = 0;
 
     if (into->n == 1)
-        return frame_assign(f, into->items[0], element, err);
+        return frame_assign(f, into->items[0], element,
+                            (struct type_decl){.domain = array.domain_items ? array.domain : 0,
+                                               .domain_items = s->slice > 0},
+                            err);
     if (!type_is_row(element.type))
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "cannot assign non-composite value to a row variable");
@@ -181,19 +185,21 @@ enum status exec_foreach(struct pl_frame *f, const struct pl_stmt *s, struct err
 {
     struct arena *mem = run_pool_take(f->host->pool);
     struct datum array, element;
+    struct type_decl decl;
     struct array_iter it = {0};
     bool again = true;
     enum status st = ST_OK;
 
     TRY(frame_eval(f, s->expr, &array, err));
     array = datum_copy(&array, mem);
+    decl = s->expr->decl;
     TRY(check_array(f, s, &array, &it, err));
     while (again && it.at < it.n) {
         if (s->slice > 0)
             TRY(next_slice(f, s->slice, &it, &element, err));
         else
             (void)array_next(&it, f->scratch, &element); /* there is one */
-        TRY(assign_element(f, &s->into, element, err));
+        TRY(assign_element(f, s, decl, element, err));
         TRY(iterate(f, s, &again, err));
     }
     frame_set_found(f, it.n > 0);

@@ -39,7 +39,9 @@ struct pl_sql {
     const struct err *unsupported; /* instead of stmt: raised if it is reached */
     const struct pl_name *scope;
     struct pl_sql *next; /* in the program */
+    bool sets_item; /* it gives an array with one element replaced, which has not been checked */
 
+    struct type_decl decl; /* of an expression's value, as of its last evaluation */
     struct prepared *plan; /* a reference; or NULL */
     struct {
         ARRAY_OF(struct pl_use {
@@ -211,7 +213,8 @@ struct pl_stmt {
 };
 
 struct pl_program {
-    const char *name; /* of the routine, without its schema */
+    const char *shadowing; /* a declared name that hides another one; or NULL */
+    const char *name;      /* of the routine, without its schema */
     enum function_language language;
     struct pl_list body;
     struct pl_variable **variables; /* by slot; the parameters come first */
@@ -243,5 +246,8 @@ static inline bool pl_type_needs_catalog(const struct pl_variable *v)
 enum status pl_resolve_type(const struct catalog *c, const struct search_path *path,
                             const struct pl_variable *v, struct pl_type *out,
                             struct err *err) MRD_CHECKED;
+
+/* Returns whether plpgsql.extra_errors has this check. */
+bool pl_extra_error_is_on(const struct func_env *env, const char *check);
 
 #endif

@@ -154,8 +154,7 @@ out:
     return st;
 }
 
-static enum status prepare(struct pl_frame *f, const struct pl_query *q, struct statement *out,
-                           struct err *err)
+static void statement_init(struct pl_frame *f, struct statement *out)
 {
     *out = (struct statement){.frame = f};
     out->variables = (struct bind_variables){
@@ -164,6 +163,12 @@ static enum status prepare(struct pl_frame *f, const struct pl_query *q, struct 
         out->variables.trigger = f->call->trigger->trigger;
     out->request =
         (struct pl_request){.variables = &out->variables, .is_used = is_used, .mem = f->scratch};
+}
+
+static enum status prepare(struct pl_frame *f, const struct pl_query *q, struct statement *out,
+                           struct err *err)
+{
+    statement_init(f, out);
     return q->dynamic ? prepare_dynamic(out, q, err) : prepare_static(out, q->sql, err);
 }
 
@@ -211,6 +216,25 @@ enum status frame_run_query(struct pl_frame *f, const struct pl_query *q, struct
     }
 out:
     return blame(f, s.sql, st, err);
+}
+
+enum status frame_cast_to_domain(struct pl_frame *f, const struct record_field *v, struct err *err)
+{
+    struct pl_sink discard = {.columns = ignore_columns, .row = ignore_row};
+    struct statement s;
+    enum status st;
+
+    statement_init(f, &s);
+    s.variables.find = find_argument;
+    s.request.text = arena_printf(f->scratch, "SELECT $1::" TYPE_BY_ID "\"%u\"%s", v->decl.domain,
+                                  v->decl.domain_items ? "[]" : "");
+    s.request.values = &v->value;
+    s.request.n_values = 1;
+    TRY(sql_parse_kept(s.request.text, f->scratch, &s.list, err));
+    s.request.stmt = s.list.items[0];
+    TRY(f->host->execute(f->host->arg, &s.request, &discard, err));
+out:
+    return blame(f, NULL, st, err);
 }
 
 enum status frame_open_query(struct pl_frame *f, const struct pl_query *q,
@@ -285,6 +309,8 @@ static enum status eval_as_query(struct pl_frame *f, struct pl_sql *sql, struct 
         return err_set(err, ST_REJECT, SQLSTATE_CARDINALITY_VIOLATION,
                        "query returned more than one row");
     *out = first.values != NULL ? first.values[0] : first.columns[0].value;
+    if (!sql->sets_item)
+        sql->decl = first.columns[0].decl;
     return ST_OK;
 }
 

@@ -2,8 +2,8 @@
 #include "sql/bind/declared.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
-#include "sql/catalog/row_type.h"
 #include "sql/exec/exec_buffer.h"
+#include "sql/limits.h"
 #include "sql/plpgsql/interpreter.h"
 
 static const struct named_type *result_type(const struct pl_frame *f)
@@ -54,38 +54,6 @@ static const struct type_decl *output_decls(struct pl_frame *f, size_t n)
     for (; def->result.rows_of == 0 && i < n; i++)
         decls[i] = decl_of_output(&opts, def, i);
     return decls;
-}
-
-/* The catalog does not keep the domains of a view. */
-static bool result_may_have_domains(const struct pl_frame *f)
-{
-    const struct catalog *c = f->host->catalog(f->host->arg);
-    uint32_t rows_of = f->object != NULL ? f->object->function->result.rows_of : 0;
-    const struct object *o = rows_of != 0 ? catalog_object_by_id(c, rows_of) : NULL;
-
-    return (o != NULL && o->view != NULL) || row_type_has_domain(c, result_type(f)->type);
-}
-
-/* Checks a result's fields against their domains. `from` are the columns of the query that it came
- * from. Without them, a NULL or a value that is older than a check may have the domain already. */
-static enum status check_outputs(struct pl_frame *f, const struct record_field *from,
-                                 const struct datum *row, struct err *err)
-{
-    const struct catalog *c = f->host->catalog(f->host->arg);
-    size_t n;
-    const struct datum *values = frame_row_values(f, row, &n);
-    const struct type_decl *decls = output_decls(f, n);
-    enum status st = ST_OK;
-
-    for (size_t i = 0; st == ST_OK && i < n; i++) {
-        struct type_decl to = decls[i];
-
-        if (to.domain != 0 &&
-            (from != NULL ? from[i].decl.domain != to.domain
-                          : !values[i].null && !domain_is_unvalidated(c, to.domain)))
-            st = frame_check_field(f, to, &values[i], err);
-    }
-    return st;
 }
 
 /* A literal in ROW(...) is text by now, so text may become any type. */
@@ -144,25 +112,33 @@ out:
     return st;
 }
 
+static enum status emit_value(struct pl_frame *f, const struct pl_stmt *s, struct err *err)
+{
+    struct record_field from = {0}, to = {.decl = decl_of_type(result_type(f))};
+    enum status st;
+
+    TRY(frame_eval(f, s->expr, &from.value, err));
+    from.decl = s->expr->decl;
+    to.value = from.value;
+    if (type_is_row(result_type(f)->type) && !to.value.null)
+        TRY(conform_record(f, s, &to.value, err));
+    TRY(frame_convert(f, result_type(f), &to.value, err));
+    TRY(frame_check(f, &from, &to, f->slots[f->program->result].type.rows_of, err));
+    if (to.value.null && s->kind == PL_RETURN_NEXT && type_is_row(to.value.type)) {
+        to.value = f->call->routine->blank; /* a set has rows of NULLs instead */
+        TRY(frame_convert(f, result_type(f), &to.value, err));
+    }
+    TRY(buffer_add(f->call->results, &to.value, err));
+out:
+    return st;
+}
+
 enum status exec_return(struct pl_frame *f, const struct pl_stmt *s, struct err *err)
 {
-    struct datum value;
     enum status st = ST_OK;
 
     if (s->expr != NULL) {
-        TRY(frame_eval(f, s->expr, &value, err));
-        if (value.null && s->kind == PL_RETURN_NEXT && type_is_row(result_type(f)->type) &&
-            !f->call->routine->blank.null)
-            value = f->call->routine->blank; /* a set has rows of NULLs instead */
-        if (type_is_row(result_type(f)->type) && !value.null) {
-            bool is_cast = value.type != result_type(f)->type && result_may_have_domains(f);
-
-            TRY(conform_record(f, s, &value, err));
-            if (is_cast)
-                TRY(check_outputs(f, NULL, &value, err));
-        }
-        TRY(frame_convert(f, result_type(f), &value, err));
-        TRY(buffer_add(f->call->results, &value, err));
+        TRY(emit_value(f, s, err));
     } else if (s->kind == PL_RETURN_NEXT) {
         TRY(emit_outputs(f, err));
     }
@@ -196,7 +172,8 @@ struct query_result {
     bool as_record; /* the columns are the fields of the result; else there is one */
     struct record_field *fields;
     size_t n;
-    const struct record_field *unchecked; /* its columns, if one lacks its field's domain */
+    const struct record_field *unchecked; /* its columns, if one may lack a domain of the result */
+    struct record_field *declared;        /* what the result makes of the columns */
 };
 
 /* PL/pgSQL requires the declared types. An SQL-language body may need assignment casts. */
@@ -225,14 +202,14 @@ static enum status check_columns(struct pl_sink *sink, struct record_field *colu
     if (n != r->n)
         return wrong_count(message, n, r->n, err);
     decls = r->as_record ? output_decls(f, n) : NULL;
+    r->declared = arena_zalloc(f->scratch, (n + 1) * sizeof *r->declared);
     for (size_t i = 0; i < n; i++) {
         enum sql_type from = columns[i].value.type, to = expected[i].value.type;
-        uint32_t domain;
 
         if (from != to && (exact || cast_find(from, to, CAST_ASSIGNMENT) == NULL))
             return wrong_type(message, from, to, i, err);
-        domain = decls != NULL ? decls[i].domain : 0;
-        if (domain != 0 && domain != columns[i].decl.domain)
+        r->declared[i].decl = decls != NULL ? decls[i] : decl_of_type(result_type(f));
+        if (field_gains_domain(&columns[i], &r->declared[i]) || (from != to && type_is_record(to)))
             r->unchecked = columns;
     }
     return ST_OK;
@@ -251,8 +228,6 @@ static enum status emit_row(struct pl_sink *sink, const struct datum *values, st
     if (r->as_record) {
         TRY(frame_make_row(f, r->fields, r->n, values, r->n, &value, err));
         value.type = result_type(f)->type;
-        if (r->unchecked != NULL)
-            TRY(check_outputs(f, r->unchecked, &value, err));
     } else {
         value = values[0];
     }
@@ -263,10 +238,31 @@ out:
     return st;
 }
 
+/* Checks row i of the call's result. A check may run statements, so the query must have ended. */
+static enum status check_result(struct query_result *r, size_t i, struct err *err)
+{
+    struct pl_frame *f = r->frame;
+    struct arena_mark mark = arena_mark(f->scratch);
+    const struct datum *values;
+    enum status st;
+
+    TRY(buffer_read(f->call->results, i, f->scratch, &values, err));
+    if (r->as_record)
+        values = frame_row_values(f, values, &(size_t){0});
+    for (size_t c = 0; c < r->n; c++)
+        r->declared[c].value = values[c];
+    TRY(frame_check_fields(f, r->unchecked, r->n, r->declared, r->n, err));
+    TRY(limit_time(f->host->env, err));
+out:
+    arena_cut(f->scratch, &mark);
+    return st;
+}
+
 enum status exec_return_query(struct pl_frame *f, const struct pl_stmt *s, struct err *err)
 {
     const struct stmt *stmt = s->query.dynamic ? NULL : s->query.sql->stmt;
     struct query_result r = {.sink = {.columns = check_columns, .row = emit_row}, .frame = f};
+    size_t first = f->call->results->n;
     enum status st;
 
     r.sink.limit = f->object->function->gives_rows ? 0 : 1;
@@ -274,6 +270,8 @@ enum status exec_return_query(struct pl_frame *f, const struct pl_stmt *s, struc
     st = stmt != NULL && stmt->kind == STMT_CREATE_TABLE_AS
              ? ST_OK
              : frame_run_query(f, &s->query, &r.sink, err);
+    for (size_t i = first; st == ST_OK && r.unchecked != NULL && i < f->call->results->n; i++)
+        st = check_result(&r, i, err);
     if (st != ST_OK)
         return st;
     if (!r.has_columns)

@@ -103,6 +103,8 @@ static const char *new_name(struct compiler *c, int token)
         if (has_name(entry, name))
             pl_fail(c, SQLSTATE_SYNTAX_ERROR, "duplicate declaration at or near \"%s\"", name);
     }
+    if (c->st == ST_OK && c->program->shadowing == NULL && pl_find(c->scope, name) != NULL)
+        c->program->shadowing = name;
     return name;
 }
 

@@ -7,10 +7,7 @@
 
 enum status exec_assign(struct pl_frame *f, const struct pl_stmt *s, struct err *err)
 {
-    struct datum value;
-    enum status st = frame_eval(f, s->expr, &value, err);
-
-    return st == ST_OK ? frame_assign(f, s->into.items[0], value, err) : st;
+    return frame_assign_expr(f, s->into.items[0], s->expr, err);
 }
 
 enum status exec_perform(struct pl_frame *f, const struct pl_stmt *s, struct err *err)
@@ -91,7 +88,8 @@ static enum status exec_call(struct pl_frame *f, const struct pl_stmt *s, struct
     outputs.first.sink.procedure = find_outputs;
     st = frame_run_query(f, &s->query, &outputs.first.sink, err);
     for (size_t i = 0; st == ST_OK && outputs.first.values != NULL && i < outputs.targets.n; i++)
-        st = frame_assign(f, outputs.targets.items[i], outputs.first.values[i], err);
+        st = frame_assign(f, outputs.targets.items[i], outputs.first.values[i],
+                          (struct type_decl){0}, err);
     return st;
 }
 
@@ -111,17 +109,22 @@ static bool is_dml(const struct stmt *stmt)
     return stmt != NULL && stmt_has(stmt, STMT_CHANGES_ROWS);
 }
 
+static bool takes_one_row(const struct pl_frame *f, const struct pl_stmt *s)
+{
+    return s->into.strict ||
+           (!s->query.dynamic && pl_extra_error_is_on(f->host->env, "too_many_rows"));
+}
+
 static enum status take_into(struct pl_frame *f, const struct pl_stmt *s,
                              const struct first_row *first, struct err *err)
 {
-    bool at_most_one = s->into.strict || (!s->query.dynamic && is_dml(s->query.sql->stmt));
-
     if (first->columns == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                        "INTO used with a command that cannot return data");
     if (first->values == NULL && s->into.strict)
         return err_set(err, ST_REJECT, SQLSTATE_NO_DATA_FOUND, "query returned no rows");
-    if (first->sink.count > 1 && at_most_one) {
+    if (first->sink.count > 1 &&
+        (takes_one_row(f, s) || (!s->query.dynamic && is_dml(s->query.sql->stmt)))) {
         (void)err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_ROWS, "query returned more than one row");
         return err_hint(err, "Make the query return a single row, or add LIMIT 1.");
     }
@@ -131,8 +134,10 @@ static enum status take_into(struct pl_frame *f, const struct pl_stmt *s,
 enum status exec_sql(struct pl_frame *f, const struct pl_stmt *s, struct err *err)
 {
     const struct stmt *stmt = s->query.dynamic ? NULL : s->query.sql->stmt;
-    /* EXECUTE always runs its statement to the end. */
-    struct first_row first = first_row_of(f, stmt == NULL ? 0 : s->into.strict ? 2 : 1);
+    /* EXECUTE always runs its statement to the end. A second row is read only to refuse it. */
+    struct first_row first = first_row_of(f, stmt == NULL || s->into.n == 0 ? 0
+                                             : takes_one_row(f, s)          ? 2
+                                                                            : 1);
     enum status st = ST_OK;
 
     if (stmt != NULL && stmt->kind == STMT_CALL && s->into.n == 0)

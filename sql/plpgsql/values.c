@@ -8,6 +8,7 @@
 #include "sql/limits.h"
 #include "sql/parse/collation.h"
 #include "sql/plpgsql/interpreter.h"
+#include "sql/types/array.h"
 
 enum { COMPACT_SLACK = 16 * 1024 };
 
@@ -56,6 +57,7 @@ void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type)
     detail = type.rows_of != 0 ? type.rows_of : (uint32_t)type.base.typmod;
     f->slots[slot] = (struct pl_slot){type, .signature = (uint64_t)type.base.type << 32 | detail};
     f->slots[slot].signature ^= (uint64_t)type.base.collation << 48;
+    f->slots[slot].signature ^= type.base.domain * UINT64_C(0x9e3779b97f4a7c15);
     if (has_loose_fields(&f->slots[slot]))
         f->slots[slot].signature = 0;
     datum_set_null(&f->values[slot], type.base.type);
@@ -101,10 +103,10 @@ enum status frame_declare(struct pl_frame *f, unsigned slot, struct err *err)
     if (v->query != NULL)
         value = (struct datum){.type = TYPE_REFCURSOR, .s = bytes_str(v->name)};
     else if (v->initial != NULL)
-        TRY(frame_eval(f, v->initial, &value, err));
+        return frame_assign_expr(f, (struct pl_target){slot, NULL}, v->initial, err);
     else if (type.base.domain == 0)
         return ST_OK;
-    TRY(frame_assign(f, (struct pl_target){slot, NULL}, value, err));
+    TRY(frame_assign(f, (struct pl_target){slot, NULL}, value, (struct type_decl){0}, err));
 out:
     return st;
 }
@@ -133,23 +135,6 @@ static enum status cast_value(void *arg)
                                c->mem, c->value, c->err));
     if (!type_is_record(to) && typmod_matters(to, c->to->typmod))
         TRY(typmod_apply(to, c->to->typmod, CAST_ASSIGNMENT, c->mem, c->value, c->err));
-out:
-    return st;
-}
-
-static enum status check_domain(struct pl_frame *f, const struct named_type *t,
-                                const struct datum *value, struct err *err)
-{
-    struct bind_options opts = {
-        .catalog = f->host->catalog(f->host->arg), .env = f->host->env, .mem = f->scratch};
-    const struct domain_rules *rules;
-    enum status st = ST_OK;
-
-    if (domain_of(opts.catalog, t->domain) == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                       "the domain of a variable has been dropped");
-    TRY(bind_domain(&opts, t->domain, t->domain_items, &rules, err));
-    TRY(domain_check(rules, value, f->host->env, f->scratch, err));
 out:
     return st;
 }
@@ -197,8 +182,6 @@ enum status frame_convert(struct pl_frame *f, const struct named_type *to, struc
         io->type = to->type;
     else if (io->type != to->type || to->typmod >= 0)
         TRY(memory_guard_run(f->scratch, cast_value, &c, err));
-    if (to->domain != 0)
-        TRY(check_domain(f, to, io, err));
 out:
     return st;
 }
@@ -253,6 +236,16 @@ static enum status fields_of_type(struct pl_frame *f, unsigned slot, struct reco
     return ST_OK;
 }
 
+static enum status check_count(const struct pl_frame *f, size_t n_values, size_t n_targets,
+                               struct err *err)
+{
+    if (n_values == n_targets || !pl_extra_error_is_on(f->host->env, "strict_multi_assignment"))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                  "number of source and target fields in assignment does not match");
+    return err_detail(err, "strict_multi_assignment check of extra_errors is active.");
+}
+
 static enum status make_typed_row(struct pl_frame *f, unsigned slot, const struct datum *values,
                                   size_t n, struct datum *out, struct err *err)
 {
@@ -260,34 +253,9 @@ static enum status make_typed_row(struct pl_frame *f, unsigned slot, const struc
     size_t n_fields = 0;
     enum status st = fields_of_type(f, slot, &fields, &n_fields, err);
 
+    if (st == ST_OK && values != NULL)
+        st = check_count(f, n, n_fields, err);
     return st == ST_OK ? frame_make_row(f, fields, n_fields, values, n, out, err) : st;
-}
-
-bool domain_is_unvalidated(const struct catalog *c, uint32_t domain)
-{
-    for (const struct domain *d = domain_of(c, domain); d != NULL; d = domain_of(c, d->over)) {
-        for (size_t i = 0; i < d->n_checks; i++) {
-            if (d->checks[i].not_valid)
-                return true;
-        }
-    }
-    return false;
-}
-
-enum status frame_check_field(struct pl_frame *f, struct type_decl decl, const struct datum *value,
-                              struct err *err)
-{
-    const struct named_type type = {value->type, -1, decl.domain, decl.domain_items,
-                                    decl.collation};
-    struct err why;
-    enum status st = check_domain(f, &type, value, &why);
-
-    /* A check that calls PL/pgSQL cannot run here. It does when the row is stored. */
-    if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
-        return ST_OK;
-    if (err != NULL)
-        *err = why;
-    return st;
 }
 
 const struct column *frame_columns(struct pl_frame *f, uint32_t relation, size_t *out_n)
@@ -299,55 +267,119 @@ const struct column *frame_columns(struct pl_frame *f, uint32_t relation, size_t
     return o != NULL ? declared_columns(&opts, o, out_n) : NULL;
 }
 
-/* Checks the row of a query whose columns are `from`. A value that has its field's domain already
- * is not checked, so it may be older than a NOT VALID check, or the NULL of an outer join. */
-static enum status check_query_row(struct pl_frame *f, unsigned slot,
-                                   const struct record_field *from, size_t n_from,
-                                   const struct datum *row, struct err *err)
+/* Domains */
+
+/* Returns a row's fields with their declarations. `relation` declares them, unless it is 0. */
+static struct record_field *declared_fields(struct pl_frame *f, uint32_t relation,
+                                            const struct datum *row, size_t *out_n)
 {
-    size_t n = 0, i = 0;
-    const struct column *c = frame_columns(f, f->slots[slot].type.rows_of, &n);
+    struct record_field *fields = record_fields(row, f->scratch, out_n);
+
+    (void)declare_fields(f, relation, fields, *out_n);
+    return fields;
+}
+
+static enum status check_domain(struct pl_frame *f, const struct record_field *v, struct err *err)
+{
+    struct bind_options opts = {
+        .catalog = f->host->catalog(f->host->arg), .env = f->host->env, .mem = f->scratch};
+    const struct domain_rules *rules;
     enum status st = ST_OK;
 
-    for (; st == ST_OK && n > 0; n--, i += !c->hidden, c++) {
-        if (!c->hidden && c->domain != 0 &&
-            (from == NULL || i >= n_from || from[i].decl.domain != c->domain))
-            st = frame_check_field(f, decl_of_column(c),
-                                   &record_fields(row, f->scratch, &(size_t){0})[i].value, err);
-    }
+    if (domain_of(opts.catalog, v->decl.domain) == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                       "the domain of a variable has been dropped");
+    TRY(bind_domain(&opts, v->decl.domain, v->decl.domain_items, &rules, err));
+    st = domain_check(rules, &v->value, f->host->env, f->scratch, err);
+    /* Only a statement can call a function that has statements itself. */
+    if (st != ST_OK && strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
+        st = frame_cast_to_domain(f, v, err);
+out:
     return st;
 }
 
-/* Checks the target's field, or else all that are not NULL, against the domains of the row
- * type. A NULL in a whole row may come from an outer join, which no domain forbids. */
-static enum status check_fields(struct pl_frame *f, struct pl_target target,
-                                const struct datum *row, struct err *err)
+enum status frame_check_fields(struct pl_frame *f, const struct record_field *from, size_t n_from,
+                               const struct record_field *to, size_t n, struct err *err)
 {
+    const struct record_field missing = {.value = datum_null(TYPE_TEXT)};
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < n; i++)
+        st = frame_check(f, i < n_from ? &from[i] : &missing, &to[i], 0, err);
+    return st;
+}
+
+/* Checks the fields of a row, or of the rows in an array. */
+static enum status check_rows(struct pl_frame *f, const struct datum *from, const struct datum *to,
+                              uint32_t relation, struct err *err)
+{
+    const struct record_field *sources = NULL, *fields;
+    size_t n_sources = 0, n;
+    struct array_iter it;
+    struct datum item;
+    enum status st = ST_OK;
+
+    if (to->null)
+        return ST_OK;
+    if (type_is_array(to->type)) {
+        array_open(to, &it);
+        while (st == ST_OK && array_next(&it, f->scratch, &item))
+            st = check_rows(f, from, &item, relation, err);
+        return st;
+    }
+    if (!from->null && type_is_row(from->type))
+        sources = declared_fields(f, type_user_id(from->type), from, &n_sources);
+    fields = declared_fields(f, relation, to, &n);
+    return frame_check_fields(f, sources, n_sources, fields, n, err);
+}
+
+/* The catalog does not keep the domains of a view. */
+static bool may_have_domains(const struct pl_frame *f, uint32_t relation)
+{
+    const struct object *o =
+        relation != 0 ? catalog_object_by_id(f->host->catalog(f->host->arg), relation) : NULL;
     size_t n = 0;
-    const struct column *c = frame_columns(f, f->slots[target.slot].type.rows_of, &n);
-    struct record_place place;
+
+    for (const struct column *c = o != NULL ? object_columns(o, &n) : NULL; n > 0; n--, c++) {
+        if (o->view != NULL || c->domain != 0 || type_is_record(c->type))
+            return true;
+    }
+    return false;
+}
+
+bool field_gains_domain(const struct record_field *from, const struct record_field *to)
+{
+    return to->decl.domain != 0 && (to->decl.domain != from->decl.domain ||
+                                    to->decl.domain_items != from->decl.domain_items);
+}
+
+enum status frame_check(struct pl_frame *f, const struct record_field *from,
+                        const struct record_field *to, uint32_t rows_of, struct err *err)
+{
+    enum sql_type type = to->value.type;
     enum status st = ST_OK;
 
-    for (; st == ST_OK && n > 0; n--, c++) {
-        if (c->domain == 0 || c->hidden ||
-            (target.field != NULL && strcmp(target.field, c->name) != 0) ||
-            !record_find_field(row, bytes_str(c->name), &place))
-            continue;
-        place.field = record_fields(row, f->scratch, &(size_t){0})[place.number];
-        if ((target.field != NULL || !place.field.value.null) &&
-            c->type == place.field.value.type &&
-            !domain_is_unvalidated(f->host->catalog(f->host->arg), c->domain))
-            st = frame_check_field(f, decl_of_column(c), &place.field.value, err);
+    if (type_is_record(type) && (type != from->value.type || type == TYPE_RECORD)) {
+        uint32_t relation = rows_of != 0 ? rows_of : type_user_id(type);
+
+        if (may_have_domains(f, relation))
+            TRY(check_rows(f, &from->value, &to->value, relation, err));
     }
+    if (field_gains_domain(from, to))
+        TRY(check_domain(f, to, err));
+out:
     return st;
 }
 
-static enum status assign_field(struct pl_frame *f, struct pl_target target, struct datum value,
-                                struct err *err)
+/* Assignment */
+
+static enum status assign_field(struct pl_frame *f, struct pl_target target,
+                                const struct record_field *from, struct err *err)
 {
     const char *name = f->program->variables[target.slot]->name;
     struct datum record = f->values[target.slot];
     struct record_place place;
+    size_t n = 0;
     enum status st = ST_OK;
 
     if (!type_is_row(record.type))
@@ -361,18 +393,19 @@ static enum status assign_field(struct pl_frame *f, struct pl_target target, str
     if (!record_find_field(&record, bytes_str(target.field), &place))
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                        "record \"%s\" has no field \"%s\"", name, target.field);
-    TRY(set_field(f, &place.field, value, err));
-    if (place.field.decl.domain != 0 && has_loose_fields(&f->slots[target.slot]) &&
-        !domain_is_unvalidated(f->host->catalog(f->host->arg), place.field.decl.domain))
-        TRY(frame_check_field(f, place.field.decl, &place.field.value, err));
+    TRY(set_field(f, &place.field, from->value, err));
     TRY(record_replace_field(&record, &place, f->host->env, f->scratch, &record, err));
-    TRY(check_fields(f, target, &record, err));
+    for (const struct column *c = frame_columns(f, f->slots[target.slot].type.rows_of, &n); n > 0;
+         n--, c++) {
+        if (c->domain != 0 && !c->hidden && c->type == place.field.value.type &&
+            strcmp(c->name, target.field) == 0)
+            place.field.decl = decl_of_column(c);
+    }
+    TRY(frame_check(f, from, &place.field, 0, err));
     TRY(frame_store(f, target.slot, &record, err));
 out:
     return st;
 }
-
-/* Assignment */
 
 /* Leaves the slot's signature to the caller. */
 static inline enum status store_value(struct pl_frame *f, unsigned slot, const struct datum *value,
@@ -405,14 +438,15 @@ enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *v
 }
 
 enum status frame_assign(struct pl_frame *f, struct pl_target target, struct datum value,
-                         struct err *err)
+                         struct type_decl decl, struct err *err)
 {
+    const struct record_field from = {.value = value, .decl = decl};
     const struct pl_variable *v = f->program->variables[target.slot];
     const struct pl_type *type = &f->slots[target.slot].type;
     enum status st = ST_OK;
 
     if (target.field != NULL)
-        return assign_field(f, target, value, err);
+        return assign_field(f, target, &from, err);
     if (v->source == TYPE_OF_VALUE)
         frame_set_type(f, target.slot, (struct pl_type){.base = {value.type, .typmod = -1}});
     if (value.null && v->not_null)
@@ -432,11 +466,23 @@ enum status frame_assign(struct pl_frame *f, struct pl_target target, struct dat
         const struct datum *values = frame_row_values(f, &value, &n);
 
         TRY(make_typed_row(f, target.slot, values, n, &value, err));
-        TRY(check_fields(f, target, &value, err));
     }
+    if (type->base.domain != 0 || type_is_record(value.type))
+        TRY(frame_check(f, &from,
+                        &(struct record_field){.value = value, .decl = decl_of_type(&type->base)},
+                        type->rows_of, err));
     TRY(frame_store(f, target.slot, &value, err));
 out:
     return st;
+}
+
+enum status frame_assign_expr(struct pl_frame *f, struct pl_target target, struct pl_sql *sql,
+                              struct err *err)
+{
+    struct datum value;
+    enum status st = frame_eval(f, sql, &value, err);
+
+    return st == ST_OK ? frame_assign(f, target, value, sql->decl, err) : st;
 }
 
 static enum status assign_record(struct pl_frame *f, unsigned slot,
@@ -449,9 +495,14 @@ static enum status assign_record(struct pl_frame *f, unsigned slot,
     enum status st = ST_OK;
 
     if (!has_loose_fields(&f->slots[slot])) {
+        uint32_t relation = f->slots[slot].type.rows_of;
+        size_t n_fields;
+
         TRY(make_typed_row(f, slot, values, values != NULL ? n : 0, &record, err));
-        if (values != NULL)
-            TRY(check_query_row(f, slot, columns, n, &record, err));
+        if (values != NULL && may_have_domains(f, relation)) {
+            fields = declared_fields(f, relation, &record, &n_fields);
+            TRY(frame_check_fields(f, columns, n, fields, n_fields, err));
+        }
         return frame_store(f, slot, &record, err);
     }
     fields = arena_alloc(f->scratch, (n + 1) * sizeof *fields);
@@ -478,9 +529,14 @@ enum status frame_assign_row(struct pl_frame *f, const struct pl_targets *into,
 
     if (into->n == 1 && first->field == NULL && type_is_row(f->values[first->slot].type))
         return assign_record(f, first->slot, columns, values, n, err);
-    for (size_t i = 0; st == ST_OK && i < into->n; i++)
-        st = frame_assign(f, into->items[i],
-                          values != NULL && i < n ? values[i] : datum_null(TYPE_TEXT), err);
+    if (values != NULL)
+        st = check_count(f, n, into->n, err);
+    for (size_t i = 0; st == ST_OK && i < into->n; i++) {
+        bool given = values != NULL && i < n;
+
+        st = frame_assign(f, into->items[i], given ? values[i] : datum_null(TYPE_TEXT),
+                          given && columns != NULL ? columns[i].decl : (struct type_decl){0}, err);
+    }
     return st;
 }
 

@@ -16,8 +16,7 @@ static const struct {
      {"C.", "POSIX", "en_US", "en_GB", "en_AU", "en_CA", "en_IE", "en_IN", "en_NZ",
       "English_United", "ja_", "ko_", "zh_", "th_", "he_", "es_MX"}},
     {"lc_time", "TM in a date format fails", {"C.", "POSIX", "en_", "English_"}},
-    {"plpgsql.extra_errors", "PL/pgSQL makes no extra checks", {"none"}},
-    {"plpgsql.extra_warnings", "PL/pgSQL makes no extra checks", {"none"}},
+    {"plpgsql.extra_warnings", "use plpgsql.extra_errors", {"none"}},
     {"plpgsql.variable_conflict", "write #variable_conflict in the routine", {"error"}},
 };
 

@@ -12,7 +12,7 @@ SELECT to_char(1234.5, '9G999D9');
 SELECT to_number('1', 'L9');
 RESET ALL;
 SET lc_time = 'C';
-SELECT set_config('plpgsql.extra_errors', 'all', true);
+SELECT set_config('plpgsql.extra_warnings', 'all', true);
 CREATE ROLE unheeded;
 ALTER ROLE unheeded SET lc_time = 'de_DE';
 DROP ROLE unheeded;

@@ -1,0 +1,14 @@
+create type pair as (a int, b int);
+set plpgsql.extra_errors = 'too_many_rows';
+do $$declare x int; begin select generate_series(1, 2) into x; end$$;
+do $$declare x int; begin execute 'select generate_series(1, 2)' into x; select 1, 2 into x; end$$;
+set plpgsql.extra_errors = strict_multi_assignment, shadowed_variables;
+do $$declare x int; begin select 1, 2 into x; end$$;
+do $$declare x pair; begin select 1 into x; end$$;
+do $$declare x pair; begin select 1 into x where false; select 1, 2 into x; end$$;
+set plpgsql.extra_errors = 'all';
+create function shadow(x int) returns int language plpgsql as $$declare x int; begin return 1; end$$;
+do $$declare x int; begin declare x int; begin end; end$$;
+reset plpgsql.extra_errors;
+do $$declare x int; begin select generate_series(1, 2), 2 into x; end$$;
+drop type pair;
