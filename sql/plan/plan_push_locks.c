@@ -132,16 +132,38 @@ out:
     return st;
 }
 
-/* Adds copies of the conditions to the AND. Returns false if one cannot be tested twice. */
-static bool add_guards(struct planner *p, struct bx *const *conds, size_t n, struct bx *guard)
+/* A condition that cannot be tested twice moves into the guard. */
+static bool moves_to_guard(struct bx *e)
+{
+    return e->kind == BX_SUBQUERY || !all_movable(&e, 1);
+}
+
+/* Adds the conditions to the AND. */
+static void add_guards(struct planner *p, struct bx *const *conds, size_t n, struct bx *guard)
 {
     guard->list.items = ARENA_COPY(p->mem, guard->list.items, guard->list.n, n + 1);
-    for (size_t i = 0; i < n; i++) {
-        if (bx_contains(conds[i], BX_VOLATILE | BX_RUNS))
-            return false;
-        guard->list.items[guard->list.n++] = plan_copy(p, conds[i], same_leaf, NULL);
+    for (size_t i = 0; i < n; i++)
+        guard->list.items[guard->list.n++] =
+            moves_to_guard(conds[i]) ? conds[i] : plan_copy(p, conds[i], same_leaf, NULL);
+}
+
+static void remove_moved(struct bx **conds, size_t *io_n)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < *io_n; i++) {
+        if (!moves_to_guard(conds[i]))
+            conds[n++] = conds[i];
     }
-    return true;
+    *io_n = n;
+}
+
+static void remove_moved_from_joins(struct jtree *j)
+{
+    for (size_t i = 0; i < (j->kind == JTREE_LEFT ? 1 : j->n_parts); i++)
+        remove_moved_from_joins(j->parts[i]);
+    if (j->kind != JTREE_LEFT)
+        remove_moved(j->conds, &j->n_conds);
 }
 
 /* The nullable side of an outer join is complete before a condition of WHERE sees it. */
@@ -153,10 +175,11 @@ static bool add_join_guards(struct planner *p, const struct jtree *j, struct bx 
         return add_join_guards(p, j->parts[0], guard);
     for (size_t i = 0; good && i < j->n_parts; i++)
         good = add_join_guards(p, j->parts[i], guard);
-    return good && add_guards(p, j->conds, j->n_conds, guard);
+    add_guards(p, j->conds, j->n_conds, guard);
+    return good;
 }
 
-void plan_copy_into_locks(struct planner *p, const struct query *q, const struct bx *e)
+bool plan_copy_into_locks(struct planner *p, const struct query *q, const struct bx *e)
 {
     struct push d = {.p = p, .from = locker_of(q, e)};
     const struct object *view = d.from != NULL ? d.from->object : NULL;
@@ -164,16 +187,16 @@ void plan_copy_into_locks(struct planner *p, const struct query *q, const struct
     struct bx_when *when;
     struct bx *guarded;
 
-    if (view == NULL || view->view == NULL || view->view->barrier || bx_contains(e, BX_VOLATILE))
-        return;
+    if (view == NULL || view->view == NULL || view->view->barrier)
+        return false;
     into = d.from->query;
     when = arena_alloc(p->mem, sizeof *when);
     when->then = plan_copy(p, e, inner_leaf, &d);
     when->when = arena_alloc(p->mem, sizeof *when->when);
     *when->when = (struct bx){.kind = BX_AND, .type = TYPE_BOOL, .typmod = -1, .pos = e->pos};
-    if (when->then == NULL || !add_join_guards(p, into->from, when->when) ||
-        !add_guards(p, into->where, into->n_where, when->when))
-        return;
+    if (when->then == NULL || !add_join_guards(p, into->from, when->when))
+        return false;
+    add_guards(p, into->where, into->n_where, when->when);
     guarded = arena_alloc(p->mem, sizeof *guarded);
     *guarded = (struct bx){.kind = BX_CASE, .type = TYPE_BOOL, .typmod = -1, .pos = e->pos};
     guarded->kase.whens = when;
@@ -181,7 +204,10 @@ void plan_copy_into_locks(struct planner *p, const struct query *q, const struct
     /* A relation that it does not use could still hide all rows, by being empty. */
     if (when->when->list.n == 0 ||
         (jtree_mask(into->from) & ~nullable_mask(into->from) & ~plan_mask(into, guarded)) != 0)
-        return;
+        return false;
+    remove_moved_from_joins(into->from);
+    remove_moved(into->where, &into->n_where);
     plan_add_where(p, into, guarded);
     into->correlated |= d.correlated;
+    return bx_contains(e, BX_VOLATILE);
 }

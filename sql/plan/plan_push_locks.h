@@ -6,7 +6,8 @@
 
 #include "sql/plan/plan_int.h"
 
-/* For a condition of q's WHERE that stays there, after views have been inlined. */
-void plan_copy_into_locks(struct planner *p, const struct query *q, const struct bx *e);
+/* For a condition of q's WHERE that is left after views have been inlined. Returns true if q must
+ * not test it again, because it is volatile. */
+bool plan_copy_into_locks(struct planner *p, const struct query *q, const struct bx *e);
 
 #endif

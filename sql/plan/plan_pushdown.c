@@ -415,10 +415,7 @@ static bool push_where(struct planner *p, const struct query *q, struct bx *e)
 
     if (r == NULL || plan_derived_of(r) == NULL || (plan_mask(q, e) & nullable_mask(q->from)) != 0)
         return false;
-    if (push_into(p, r, plan_derived_of(r), e, 0))
-        return true;
-    plan_copy_into_locks(p, q, e);
-    return false;
+    return push_into(p, r, plan_derived_of(r), e, 0) || plan_copy_into_locks(p, q, e);
 }
 
 enum status plan_pushdown(struct planner *p, struct query *q)
