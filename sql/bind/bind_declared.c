@@ -444,7 +444,7 @@ struct known_views {
 static const struct column *bind_columns(const struct bind_options *opts, const struct view_def *v,
                                          struct known_views *known)
 {
-    struct column *columns = ARENA_COPY(known->mem, v->columns, v->n_columns, 1);
+    struct column *columns = NULL;
     const struct select_stmt *s;
     struct stmt stmt = {.kind = STMT_SELECT};
     struct arena mem;
@@ -461,10 +461,24 @@ static const struct column *bind_columns(const struct bind_options *opts, const 
         stmt.select = (struct select_stmt *)(uintptr_t)s;
         if (bind_stmt(&own, &stmt, &bound, &why) == ST_OK &&
             bound.query->n_visible == v->n_columns) {
+            columns = ARENA_COPY(known->mem, v->columns, v->n_columns, 1);
             for (size_t i = 0; i < v->n_columns; i++)
                 column_declare(&columns[i], bound.query->out_vars[i]->decl);
         }
     }
+    arena_fini(&mem);
+    return columns;
+}
+
+const struct column *view_bound_columns(const struct bind_options *opts, const struct view_def *v)
+{
+    const struct column *columns;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    columns = bind_columns(opts, v, &(struct known_views){.mem = &mem});
+    if (columns != NULL)
+        columns = ARENA_COPY(opts->mem, columns, v->n_columns, 1);
     arena_fini(&mem);
     return columns;
 }
@@ -474,24 +488,20 @@ const struct column *view_declared_columns(const struct bind_options *opts,
 {
     struct known_views *known = opts->known_views;
     const struct column *columns;
-    struct arena mem;
 
     if (known != NULL) {
         for (size_t i = 0; i < known->n; i++)
             if (known->items[i].id == view->id)
                 return known->items[i].columns;
         columns = bind_columns(opts, view->view, known);
+        columns = columns != NULL ? columns : view->view->columns;
         ARENA_EXTEND(known->mem, known->items, known->n);
         known->items[known->n++] = (struct known_view){view->id, columns};
         return columns;
     }
-    if (!may_have_declarations(opts->catalog, view))
-        return view->view->columns;
-    arena_init(&mem, 0);
-    columns = bind_columns(opts, view->view, &(struct known_views){.mem = &mem});
-    columns = ARENA_COPY(opts->mem, columns, view->view->n_columns, 1);
-    arena_fini(&mem);
-    return columns;
+    columns =
+        may_have_declarations(opts->catalog, view) ? view_bound_columns(opts, view->view) : NULL;
+    return columns != NULL ? columns : view->view->columns;
 }
 
 const struct column *declared_columns(const struct bind_options *opts,

@@ -61,6 +61,8 @@ void column_declare(struct column *io, struct type_decl decl);
  * If its query cannot be bound, they have none. */
 const struct column *view_declared_columns(const struct bind_options *opts,
                                            const struct object *view);
+/* Does the same for a query that need not be in the catalog. NULL if it cannot be bound. */
+const struct column *view_bound_columns(const struct bind_options *opts, const struct view_def *v);
 /* Like object_columns(), but a view's are those. */
 const struct column *declared_columns(const struct bind_options *opts,
                                       const struct object *relation, size_t *out_n);

@@ -1,5 +1,7 @@
 /* CREATE VIEW, and new names for objects that are no tables. */
+#include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
@@ -53,6 +55,31 @@ static enum status check_columns(struct change *c, const struct view_def *old,
     return ST_OK;
 }
 
+/* The readers of a view were bound with its domains and collations. Release 0.2.0 kept no COLLATE,
+ * so a column may gain one. The placeholder views of a dump may lack their domains. */
+static enum status check_declarations(struct change *c, const struct object *old,
+                                      const struct view_def *fresh, struct err *err)
+{
+    const struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    const struct column *was = view_bound_columns(&opts, old->view);
+    const struct column *is = view_bound_columns(&opts, fresh);
+
+    if (was == NULL || is == NULL || !routine_bodies_are_checked(opts.env))
+        return ST_OK;
+    for (size_t i = 0; i < old->view->n_columns; i++, was++, is++) {
+        if (was->domain != is->domain || was->domain_items != is->domain_items)
+            return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                           "cannot change data type of view column \"%s\" from %s to %s", was->name,
+                           type_called(column_declared_type(was)).s,
+                           type_called(column_declared_type(is)).s);
+        if (was->collation != COLLATION_NONE && is->collation != was->collation &&
+            is->type != TYPE_NAME)
+            return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                           "cannot change collation of view column \"%s\"", was->name);
+    }
+    return ST_OK;
+}
+
 /* Is the object among those that the view looks at, through others too? */
 static bool needs(const struct catalog *c, const struct view_def *v, uint32_t id)
 {
@@ -88,6 +115,7 @@ static enum status replace(struct change *c, const struct object *old, struct vi
     if (needs(c->catalog, v, old->id))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "infinite recursion detected in rules for relation \"%s\"", old->name);
+    TRY(check_declarations(c, old, v, err));
     for (size_t i = 0; i < old->view->n_columns; i++)
         columns[i].default_sql = old->view->columns[i].default_sql;
     TRY(ddl_put_view(c, old, v, err));

@@ -104,9 +104,20 @@ static enum status check_name(struct session *s, const struct create_as_stmt *t,
     return ST_OK;
 }
 
+/* Old values may violate a domain that has been altered since. */
+static bool domain_has_changed(const struct catalog *then, const struct catalog *now, uint32_t id)
+{
+    for (; id != 0; id = domain_of(now, id)->over) {
+        if (domain_of(then, id) == NULL || domain_of(now, id) == NULL ||
+            catalog_object_by_id(then, id)->version != catalog_object_by_id(now, id)->version)
+            return true;
+    }
+    return false;
+}
+
 /* The query p has ended with st: takes its columns, or reports why its rows were not all taken. */
-static enum status end_gathering(const struct prepared *p, bool is_past, enum status st,
-                                 struct gathered *g, struct err *err)
+static enum status end_gathering(const struct prepared *p, const struct catalog *now,
+                                 enum status st, struct gathered *g, struct err *err)
 {
     struct column_desc *columns;
 
@@ -119,7 +130,7 @@ static enum status end_gathering(const struct prepared *p, bool is_past, enum st
     for (size_t i = 0; i < p->n_cols; i++) {
         columns[i] = p->cols[i];
         columns[i].name = arena_strdup(&g->mem, p->cols[i].name);
-        if (is_past) /* the checks of a domain may have changed since */
+        if (domain_has_changed(p->catalog, now, columns[i].decl.domain))
             columns[i].decl = (struct type_decl){.collation = columns[i].decl.collation};
     }
     g->rows.columns = columns;
@@ -146,7 +157,7 @@ static enum status gather_from_past(struct session *s, const struct create_as_st
             st = past_query_next(q, &row, err);
         while (st == ST_OK && gather_row(g, row, plan->n_cols));
     }
-    st = end_gathering(plan, true, st == ST_NOTFOUND ? ST_OK : st, g, err);
+    st = end_gathering(plan, s->catalog, st == ST_NOTFOUND ? ST_OK : st, g, err);
 out:
     past_query_free(q);
     return session_check_timeout(s, st, err);
@@ -170,7 +181,7 @@ static enum status gather_from(struct session *s, const struct create_as_stmt *t
         TRY(keep_writes(s, err));
     if (!t->no_data && !g->skip)
         st = session_run_planned(s, p, params, &out, NULL, &count, err);
-    TRY(end_gathering(p, false, st, g, err));
+    TRY(end_gathering(p, p->catalog, st, g, err));
 out:
     return st;
 }
