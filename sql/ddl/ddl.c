@@ -544,7 +544,7 @@ enum status delete_table(struct change *c, const struct table *t, struct err *er
     enum status st = ST_OK;
 
     TRY(check_scope(c, t->id, t->name, err));
-    TRY(ddl_check_unused(c, t, "DROP TABLE", err));
+    TRY(ddl_check_no_events(c, t, "DROP TABLE", err));
     c->changed = true;
     TRY(ddl_record_table_event(c, t, NULL, err));
     TRY(catalog_delete(c->txn, t->id, err));
@@ -664,7 +664,7 @@ static enum status truncate(struct change *c, const struct table *t, struct err 
     uint32_t id;
     enum status st = ST_OK;
 
-    TRY(ddl_check_unused(c, t, "TRUNCATE", err));
+    TRY(ddl_check_no_events(c, t, "TRUNCATE", err));
     TRY(ddl_absorb_builds(c, copy, err));
     for (size_t k = 0; k < t->n_indexes; k++)
         TRY(ddl_forget(c, t, t->indexes[k].id, err));

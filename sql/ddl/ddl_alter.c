@@ -661,7 +661,6 @@ static enum status alter(struct change *c, struct alter a, struct err *err)
         a.rows_left = NULL;
     }
     TRY(ask_rows(&a, err));
-    TRY(ddl_check_deferred_can_read(c, t, a.b.t, err));
     TRY(ddl_put_sequences(c, err));
     TRY(forget_indexes(&a, err));
     TRY(ddl_tell_parents(c, t, a.b.t, err));

@@ -126,6 +126,14 @@ static bool keeps_key_for_restore(const struct alter *a, const struct index *ix)
             a->old->has_inner);
 }
 
+static enum status check_parent_has_no_events(struct change *c, const struct foreign_key *k,
+                                              struct err *err)
+{
+    const struct table *parent = catalog_table_by_id(c->catalog, k->parent);
+
+    return parent != NULL ? ddl_check_no_events(c, parent, "ALTER TABLE", err) : ST_OK;
+}
+
 enum status alter_drop_constraint(struct alter *a, const struct alter_action *x, struct err *err)
 {
     struct table *t = a->b.t;
@@ -140,6 +148,8 @@ enum status alter_drop_constraint(struct alter *a, const struct alter_action *x,
                        "table \"%s\" is interleaved and cannot be detached from its parent",
                        t->name);
     if (k != NULL && !interleaves) {
+        if (k->foreign != NULL)
+            TRY(check_parent_has_no_events(a->b.c, k->foreign, err));
         drop_constraint_at(a, (size_t)(k - t->constraints));
     } else if (interleaves || keeps_key_for_restore(a, ix)) {
         ddl_notice(a->b.c->env, SQLSTATE_OK, "NOTICE",

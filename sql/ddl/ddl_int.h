@@ -100,15 +100,12 @@ enum status ddl_change_in_job(const struct ddl_env *env, const struct job_slice 
                               uint32_t table_id, change_fn fn, const void *arg,
                               struct err *err) MRD_CHECKED;
 
-/* 55006 if rows of the block wait for a check that knows the table as it is. */
+/* 55006 if writes to this table have queued deferred checks or triggers. */
 enum status ddl_check_unused(const struct change *c, const struct table *t, const char *what,
                              struct err *err) MRD_CHECKED;
-/* The same, but only for checks and triggers that writes to this table have queued. */
+/* The same, but it ignores the checks of deferrable keys. */
 enum status ddl_check_no_events(const struct change *c, const struct table *t, const char *what,
                                 struct err *err) MRD_CHECKED;
-/* 55006 if a check that waits could not read the altered table with its old definition. */
-enum status ddl_check_deferred_can_read(const struct change *c, const struct table *was,
-                                        const struct table *is, struct err *err) MRD_CHECKED;
 /* For a row that is written into a table without a primary key: no other of this transaction has it. */
 struct datum ddl_row_id(struct change *c, struct arena *mem);
 void ddl_notice(const struct ddl_env *env, const char *sqlstate, const char *severity,

@@ -25,6 +25,14 @@ void buffer_clear(struct row_buffer *b)
     *b = (struct row_buffer){.run = b->run, .dir = b->dir, .mem = b->mem, .width = b->width};
 }
 
+void buffer_truncate(struct row_buffer *b, size_t n)
+{
+    ASSERT(n <= b->n);
+    b->n = n;
+    if (b->first.n > n)
+        b->first.n = n;
+}
+
 static enum status open_spill(const struct row_buffer *b, struct spill **out, struct err *err)
 {
     enum status st = b->run != NULL ? spill_new(b->run, b->width, out, err)
@@ -35,10 +43,11 @@ static enum status open_spill(const struct row_buffer *b, struct spill **out, st
     return st;
 }
 
-static enum status write_row(struct row_buffer *b, const struct datum *row, struct err *err)
+static enum status write_row(struct row_buffer *b, size_t i, const struct datum *row,
+                             struct err *err)
 {
     uint64_t offset = spill_size(b->rest);
-    enum status st = spill_write(b->offsets, spill_size(b->offsets), &offset, sizeof offset, err);
+    enum status st = spill_write(b->offsets, i * sizeof offset, &offset, sizeof offset, err);
 
     return st == ST_OK ? spill_put(b->rest, row, err) : st;
 }
@@ -52,7 +61,7 @@ static enum status go_to_disk(struct row_buffer *b, struct err *err)
     if (b->pinned)
         return ST_OK;
     for (size_t i = 0; i < b->first.n; i++)
-        TRY(write_row(b, b->first.rows[i], err));
+        TRY(write_row(b, i, b->first.rows[i], err));
     b->first = (struct row_store){0};
     arena_reset(b->mem);
 out:
@@ -75,7 +84,7 @@ enum status buffer_add(struct row_buffer *b, const struct datum *row, struct err
     if (b->rest == NULL && is_full(b))
         TRY(go_to_disk(b, err));
     if (b->rest != NULL)
-        TRY(write_row(b, row, err));
+        TRY(write_row(b, b->n - b->first.n, row, err));
     else
         store_add(&b->first, b->mem, copy_row(row, b->width, b->mem));
     b->n++;

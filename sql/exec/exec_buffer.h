@@ -35,6 +35,8 @@ void buffer_init(struct row_buffer *b, struct run *r, struct arena *mem, size_t 
 void buffer_init_apart(struct row_buffer *b, const char *dir, struct arena *mem, size_t width);
 /* It is empty again, and holds neither memory nor disk. Zeroed memory is fine. */
 void buffer_clear(struct row_buffer *b);
+/* Keeps the first n rows. The space of the others is not freed. */
+void buffer_truncate(struct row_buffer *b, size_t n);
 
 /* Copies the row. 53100, 53200, 58030 */
 enum status buffer_add(struct row_buffer *b, const struct datum *row, struct err *err) MRD_CHECKED;

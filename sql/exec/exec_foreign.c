@@ -220,7 +220,7 @@ static const struct sides *sides_of(struct foreign *f, const struct table *t)
     return f->sides = s;
 }
 
-static bool is_deferred(const struct deferred_checks *d, const struct link *l)
+bool link_is_deferred(const struct deferred_checks *d, const struct link *l)
 {
     bool wait = l->deferred;
 
@@ -242,7 +242,8 @@ static bool moves_from_check(const struct foreign *f, const struct link *l, cons
 
     /* A check may also wait in a statement whose trigger has run this one. */
     if (!l->noted && f->e.pool->trigger == NULL &&
-        (f->e.deferred == NULL || f->e.deferred->foreign == NULL || !is_deferred(f->e.deferred, l)))
+        (f->e.deferred == NULL || f->e.deferred->foreign == NULL ||
+         !link_is_deferred(f->e.deferred, l)))
         return false;
     for (size_t i = 0; i < pk->n_parts; i++) {
         if (columns_differ(old, fresh, &pk->parts[i].column, 1))
@@ -558,7 +559,7 @@ out:
 /* What an action does is done at once, whatever was declared. */
 bool event_may_wait(const struct foreign *f, const struct event *e)
 {
-    return f->e.deferred != NULL && is_deferred(f->e.deferred, e->link) &&
+    return f->e.deferred != NULL && link_is_deferred(f->e.deferred, e->link) &&
            (e->kind != EVENT_PARENT || event_action(e) == FK_NO_ACTION);
 }
 
@@ -614,7 +615,7 @@ static enum status settle_next(struct foreign *f, struct err *err)
         return ST_OK;
     }
     if (event_may_wait(f, &e)) {
-        TRY(f->at < f->e.deferred->n_kept ? ST_OK : defer_event(f, &e, err));
+        TRY(defer_event(f, &e, err));
     } else if (e.kind == EVENT_CHILD) {
         TRY(settle_batch(f, &e, &next, err));
     } else {

@@ -23,21 +23,23 @@ struct deferred_checks {
     size_t n_set; /* ROLLBACK TO takes the later ones back */
     struct foreign *foreign;
     struct deferred_triggers *triggers; /* exec_trigger.h; NULL: there are none */
-    size_t n_kept; /* so many of those that are settled now have been noted again */
     bool all_wait; /* even those that are not deferrable: RESTORE ... WITH (replace) */
 };
 /* SET CONSTRAINTS; NULL: ALL. What must not wait any longer is for deferred_settle(). */
 void deferred_set(struct deferred_checks *d, const struct reference *one, bool wait);
-/* All, or those that must not wait any longer. keep: they are looked at once more at the end, as ROLLBACK TO may take back what has
- * satisfied them. 23503. */
-enum status deferred_settle(struct deferred_checks *d, bool all, bool keep,
-                            struct err *err) MRD_CHECKED;
-/* Must precede that. The parent of a check may have arrived in a partition that did not exist when
- * the child was written. The checks keep the catalog, as they do those of their statements. */
-enum status deferred_route(struct deferred_checks *d, const struct catalog *now,
-                           struct err *err) MRD_CHECKED;
+/* Runs all checks, or those that must not wait any longer, under the catalog `now`. It must live as
+ * long as the checks, like the catalogs of their statements. keep: a mark is in use. 23503. */
+enum status deferred_settle(struct deferred_checks *d, const struct catalog *now, bool all,
+                            bool keep, struct err *err) MRD_CHECKED;
+
+struct deferred_mark {
+    size_t n_set, position, n_settled;
+};
+struct deferred_mark deferred_mark(const struct deferred_checks *d);
+/* ROLLBACK TO: discards the checks queued since the mark, and revives those that have run (G4). */
+void deferred_go_back(struct deferred_checks *d, struct deferred_mark mark);
 void deferred_forget(struct deferred_checks *d); /* the transaction is over */
-/* Does a check that waits look at the table? It knows it as it was when the row was written. */
+/* As deferred_has_events(), but the checks of its deferrable keys count too. */
 bool deferred_looks_at(const struct deferred_checks *d, uint32_t table);
 /* Tells whether a foreign key's check or a trigger waits because of a write to this table. */
 bool deferred_has_events(const struct deferred_checks *d, uint32_t table);

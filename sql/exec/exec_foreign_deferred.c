@@ -1,9 +1,22 @@
-/* The checks of foreign and deferrable keys that wait for the end of the transaction. */
+/*
+ * The checks of foreign and deferrable keys that wait for the end of the transaction.
+ *
+ * Events stay in the queue as they were noted, since ROLLBACK TO may bring back their schema, or
+ * undo what has satisfied them (G4). event_renew() adapts them whenever they are read.
+ */
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "sql/exec/exec_foreign_int.h"
 #include "sql/exec/exec_trigger.h"
+
+/* Stands for the events of one kind and constraint, which become due together. */
+struct deferred_link {
+    struct link link; /* is always outdated, and only names the constraint */
+    enum event_kind kind;
+    size_t first; /* the position of its first event */
+    struct deferred_link *next;
+};
 
 static struct foreign *new_deferred(struct foreign_env env)
 {
@@ -16,42 +29,51 @@ static struct foreign *new_deferred(struct foreign_env env)
     return foreign_new(&env);
 }
 
-static enum status add_deferred(struct foreign *to, const struct event *e, struct err *err)
-{
-    struct link *l = (struct link *)(uintptr_t)e->link; /* It belongs to `to`. */
-
-    l->defers_children |= e->kind == EVENT_CHILD;
-    l->defers_parents |= e->kind == EVENT_PARENT;
-    return event_add(to, e, err);
-}
-
-static enum status copy_event(struct foreign *to, const struct event *e, struct err *err)
+static const struct link *waiting_link(struct foreign *queue, const struct catalog *catalog,
+                                       const struct event *e)
 {
     const struct link *l = e->link;
-    struct event copy = *e;
+    struct deferred_link *w;
 
-    copy.link = e->kind == EVENT_KEY ? link_of_key(to, l->child, l->key)
-                                     : link_of(to, l->child, l->constraint, l->parent);
-    return add_deferred(to, &copy, err);
+    for (w = queue->waiting; w != NULL; w = w->next) {
+        if (w->kind == e->kind && w->link.id == l->id && w->link.child == l->child &&
+            w->link.parent == l->parent && w->link.outdated == catalog)
+            return &w->link;
+    }
+    w = arena_alloc(queue->e.mem, sizeof *w);
+    *w = (struct deferred_link){.link = {.id = l->id,
+                                         .deferrable = l->deferrable,
+                                         .deferred = l->deferred,
+                                         .constraint = l->constraint,
+                                         .child = l->child,
+                                         .parent = l->parent,
+                                         .n = l->n,
+                                         .outdated = catalog},
+                                .kind = e->kind,
+                                .first = queue->events.n,
+                                .next = queue->waiting};
+    queue->waiting = w;
+    return &w->link;
 }
 
 /* Whatever comes of the row in the meantime: it is looked at again when its turn comes. */
 enum status defer_event(struct foreign *f, const struct event *e, struct err *err)
 {
     struct deferred_checks *d = f->e.deferred;
+    struct event copy = *e;
 
     if (d->foreign == NULL)
         d->foreign = new_deferred(f->e);
-    if (e->kind != EVENT_KEY)
-        link_adopt(d->foreign, e->link);
-    return copy_event(d->foreign, e, err);
+    copy.link = waiting_link(d->foreign, f->e.catalog, e);
+    return event_add(d->foreign, &copy, err);
 }
 
-static void free_deferred(struct foreign *f)
+static void free_deferred(struct deferred_checks *d)
 {
-    struct foreign_env e = f->e;
+    struct foreign_env e = d->foreign->e;
 
-    foreign_free(f);
+    foreign_free(d->foreign);
+    d->foreign = NULL;
     run_pool_give(e.pool, e.row_mem);
     run_pool_give(e.pool, e.note_mem);
     run_pool_give(e.pool, e.mem); /* the last one holds it */
@@ -65,120 +87,94 @@ void deferred_set(struct deferred_checks *d, const struct reference *one, bool w
     d->set[d->n_set++] = one != NULL ? *one : (struct reference){0};
 }
 
-static enum status defer_all(struct foreign *f, struct err *err)
+static void move_link(struct deferred_link **from, struct deferred_link **to)
 {
-    struct event e;
-    enum status st = ST_OK;
+    struct deferred_link *w = *from;
 
-    while (f->e.deferred->n_kept < f->events.n) {
-        arena_reset(&f->event_mem);
-        TRY(event_read(f, &f->e.deferred->n_kept, &f->event_mem, &e, err));
-        TRY(defer_event(f, &e, err));
-    }
-out:
-    return st;
+    *from = w->next;
+    w->next = *to;
+    *to = w;
 }
 
-/* What may wait on goes into a new list. */
-enum status deferred_settle(struct deferred_checks *d, bool all, bool keep, struct err *err)
+enum status deferred_settle(struct deferred_checks *d, const struct catalog *now, bool all,
+                            bool keep, struct err *err)
 {
     struct foreign *f = d->foreign;
     enum status st;
 
-    if (f == NULL)
-        return ST_OK;
-    d->foreign = NULL;
-    f->e.deferred = all ? NULL : d;
-    st = !all && keep ? defer_all(f, err) : ST_OK;
-    if (st != ST_OK) { /* the old list stays, for ROLLBACK TO */
-        if (d->foreign != NULL)
-            free_deferred(d->foreign);
-        d->foreign = f;
-        d->n_kept = 0;
-        return st;
+    TRY(events_check_whole(f, err));
+    if (f->e.catalog != now)
+        foreign_follow(f, now);
+    f->at = f->events.n;
+    for (struct deferred_link *w = f->waiting; w != NULL; w = w->next) {
+        w->link.is_skipped = !all && link_is_deferred(d, &w->link);
+        if (!w->link.is_skipped && w->first < f->at)
+            f->at = w->first;
     }
-    st = foreign_settle(f, err);
-    d->n_kept = 0;
-    free_deferred(f);
-    return st;
-}
-
-/* Returns whether a check refers to a partitioned table. The result is false if ROLLBACK TO has
- * taken away a table or key that one of them refers to. */
-static bool can_route(const struct foreign *f, const struct catalog *now)
-{
-    bool has_partitions = false;
-
-    for (const struct link *l = f->links; l != NULL; l = l->next) {
-        const struct foreign_key *k = l->foreign;
-        const struct table *parent = k != NULL ? catalog_table_by_id(now, k->parent) : NULL;
-
-        if (k != NULL && (parent == NULL || table_key_of(parent, k->parent_columns, k->n) == NULL))
-            return false;
-        has_partitions |= parent != NULL && parent->partitioning != NULL;
+    TRY(foreign_settle_before(f, f->events.n, err));
+    for (struct deferred_link **w = &f->waiting; *w != NULL;) {
+        if ((*w)->link.is_skipped) {
+            w = &(*w)->next;
+            continue;
+        }
+        (*w)->link.is_skipped = true;
+        move_link(w, &f->settled);
+        f->n_settled++;
     }
-    return has_partitions;
-}
-
-static enum status route_event(struct foreign *to, struct event *e, struct err *err)
-{
-    const struct link *l = e->link;
-    struct datum *child;
-    enum status st;
-
-    if (e->kind != EVENT_CHILD || e->mixed || l->named->parent->partitioning == NULL)
-        return copy_event(to, e, err);
-    arena_reset(to->e.row_mem);
-    child = arena_zalloc(to->e.row_mem, l->child->n_columns * sizeof *child);
-    for (size_t i = 0; i < l->n; i++)
-        child[l->columns[i]] = e->values[i];
-    e->link = link_of(to, l->child, l->constraint, NULL);
-    TRY(set_parent_key(to, child, e, err));
-    TRY(add_deferred(to, e, err));
+    if (all || (f->waiting == NULL && !keep))
+        free_deferred(d);
 out:
     return st;
 }
 
-enum status deferred_route(struct deferred_checks *d, const struct catalog *now, struct err *err)
+struct deferred_mark deferred_mark(const struct deferred_checks *d)
 {
-    struct foreign *f = d->foreign, *routed;
-    struct foreign_env env = f->e;
-    struct event e;
-    enum status st = ST_OK;
+    const struct foreign *f = d->foreign;
 
-    if (env.catalog == now || !can_route(f, now))
-        return ST_OK;
-    env.catalog = now;
-    routed = new_deferred(env);
-    for (size_t at = 0; at < f->events.n;) {
-        arena_reset(&f->event_mem);
-        TRY(event_read(f, &at, &f->event_mem, &e, err));
-        TRY(route_event(routed, &e, err));
+    return f == NULL ? (struct deferred_mark){.n_set = d->n_set}
+                     : (struct deferred_mark){d->n_set, f->events.n, f->n_settled};
+}
+
+void deferred_go_back(struct deferred_checks *d, struct deferred_mark mark)
+{
+    struct foreign *f = d->foreign;
+
+    if (d->n_set > mark.n_set)
+        d->n_set = mark.n_set;
+    if (f == NULL || f->torn)
+        return;
+    for (; f->n_settled > mark.n_settled; f->n_settled--)
+        move_link(&f->settled, &f->waiting);
+    for (struct deferred_link **w = &f->waiting; *w != NULL;) {
+        if ((*w)->first >= mark.position)
+            *w = (*w)->next;
+        else
+            w = &(*w)->next;
     }
-    d->foreign = routed;
-out:
-    free_deferred(st == ST_OK ? f : routed);
-    return st;
+    if (mark.position == 0)
+        free_deferred(d);
+    else
+        buffer_truncate(&f->events, mark.position);
+}
+
+static bool has_waiting(const struct deferred_checks *d, enum event_kind kind, uint32_t table)
+{
+    for (const struct deferred_link *w = d->foreign == NULL ? NULL : d->foreign->waiting; w != NULL;
+         w = w->next)
+        if (w->kind == kind && (kind == EVENT_PARENT ? w->link.parent : w->link.child)->id == table)
+            return true;
+    return false;
 }
 
 bool deferred_looks_at(const struct deferred_checks *d, uint32_t table)
 {
-    /* The list of deferred checks has links for these alone. */
-    for (const struct link *l = d->foreign == NULL ? NULL : d->foreign->links; l != NULL;
-         l = l->next)
-        if (l->child->id == table || l->parent->id == table)
-            return true;
-    return deferred_triggers_pending(d, table);
+    return has_waiting(d, EVENT_KEY, table) || deferred_has_events(d, table);
 }
 
 bool deferred_has_events(const struct deferred_checks *d, uint32_t table)
 {
-    for (const struct link *l = d->foreign == NULL ? NULL : d->foreign->links; l != NULL;
-         l = l->next)
-        if ((l->defers_children && l->child->id == table) ||
-            (l->defers_parents && l->parent->id == table))
-            return true;
-    return deferred_triggers_pending(d, table);
+    return has_waiting(d, EVENT_CHILD, table) || has_waiting(d, EVENT_PARENT, table) ||
+           deferred_triggers_pending(d, table);
 }
 
 void deferred_forget(struct deferred_checks *d)
@@ -186,7 +182,7 @@ void deferred_forget(struct deferred_checks *d)
     if (d->triggers != NULL)
         deferred_triggers_free(d);
     if (d->foreign != NULL)
-        free_deferred(d->foreign);
+        free_deferred(d);
     if (d->set != NULL) { /* free(NULL) takes the allocator's slow path, at every statement */
         free(d->set);
         free(d->set_wait);

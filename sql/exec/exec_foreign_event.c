@@ -42,7 +42,7 @@ out:
 }
 
 /* Checks that are deferred outlive a statement that fails, and none of them must be skipped. */
-static enum status check_whole(const struct foreign *f, struct err *err)
+enum status events_check_whole(const struct foreign *f, struct err *err)
 {
     if (!f->torn)
         return ST_OK;
@@ -53,7 +53,7 @@ static enum status check_whole(const struct foreign *f, struct err *err)
 
 enum status event_add(struct foreign *f, const struct event *e, struct err *err)
 {
-    enum status st = check_whole(f, err);
+    enum status st = events_check_whole(f, err);
 
     if (st == ST_OK)
         st = put_event(f, e, err);
@@ -83,7 +83,7 @@ enum status event_read_as_noted(struct foreign *f, size_t *io_at, struct arena *
     struct datum *fixed;
     enum status st = ST_OK;
 
-    TRY(check_whole(f, err));
+    TRY(events_check_whole(f, err));
     TRY(get_values(f, io_at, 3, mem, &fixed, err));
     memcpy(&head, fixed[0].s.ptr, sizeof head);
     *out = (struct event){.link = head.link,

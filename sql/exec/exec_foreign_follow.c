@@ -1,9 +1,11 @@
 /*
- * Foreign key events keep their turns when an AFTER trigger changes the schema (G3).
+ * Foreign key events keep their turns when the schema changes, in an AFTER trigger or while they
+ * are deferred (G3).
  *
  * As in PostgreSQL, the tables whose rows have caused pending events cannot change, but those at
  * the other end of their constraints can. So an event looks its constraint up when it is read.
  */
+#include "sql/catalog/compatible.h"
 #include "sql/exec/exec_foreign_int.h"
 
 struct pending_table {
@@ -59,7 +61,7 @@ void foreign_follow(struct foreign *f, const struct catalog *now)
     f->outdated_sides = f->sides;
     f->e.catalog = now;
     f->has_followed = true;
-    f->fired = true; /* a batch does not list the children in new partitions */
+    f->fired |= f->e.run != NULL; /* its batch does not list the children in new partitions */
 }
 
 /* Returns NULL if the constraint has been dropped. */
@@ -88,36 +90,67 @@ out:
     return st;
 }
 
+/* An index that was rebuilt has another id, and its keys were checked then. */
+static const struct link *current_key(struct foreign *f, const struct link *was)
+{
+    const struct table *t = catalog_table_by_id(f->e.catalog, was->child->id);
+    const struct index *ix = t != NULL ? table_index_by_id(t, was->id) : NULL;
+
+    return ix != NULL ? link_of_key(f, t, ix) : NULL;
+}
+
+static const struct link *current_parent(struct foreign *f, const struct event *e)
+{
+    const struct link *was = e->link, *named;
+    const struct table *parent = catalog_table_by_id(f->e.catalog, was->parent->id);
+    struct reference r = {.child = was->child->id, .constraint = was->id};
+
+    if (parent != NULL && table_has_reference(parent, &r))
+        return current_link(f, r.child, r.constraint, parent);
+    /* The partition was detached. If the key's type has changed since, that checked all rows. */
+    named = current_link(f, r.child, r.constraint, NULL);
+    for (size_t i = 0; named != NULL && i < named->n; i++) {
+        if (!same_key_code(e->values[i].type,
+                           named->parent->columns[named->parent_columns[i]].type))
+            return NULL;
+    }
+    return named != NULL ? link_for_key(f, named, e->values) : NULL;
+}
+
+static const struct link *renewed_link(struct foreign *f, const struct event *e)
+{
+    const struct link *was = e->link;
+
+    if (was->is_skipped)
+        return NULL;
+    if (e->kind == EVENT_KEY)
+        return current_key(f, was);
+    if (e->kind == EVENT_PARENT)
+        return current_parent(f, e);
+    return current_link(f, was->child->id, was->id,
+                        was->outdated == f->e.catalog ? was->parent : NULL);
+}
+
 enum status event_renew(struct foreign *f, struct arena *mem, struct event *io, struct err *err)
 {
-    const struct link *was = io->link, *is;
+    const struct link *was = io->link, *is = renewed_link(f, io);
 
-    if (io->kind == EVENT_KEY) /* it concerns only its own table */
-        return ST_OK;
-    is = current_link(f, was->child->id, was->id,
-                      io->kind == EVENT_PARENT ? catalog_table_by_id(f->e.catalog, was->parent->id)
-                                               : NULL);
     if (is == NULL) {
         io->kind = EVENT_VOID;
         return ST_OK;
     }
     io->link = is;
+    if (io->kind == EVENT_KEY || was->outdated == f->e.catalog)
+        return ST_OK;
     if (io->kind == EVENT_CHILD)
-        return io->mixed ? ST_OK : renew_parent_key(f, mem, io, err);
+        return io->mixed || (is->parent == was->parent && is->parent->partitioning == NULL)
+                   ? ST_OK
+                   : renew_parent_key(f, mem, io, err);
     io->was = was;
     io->is_detached =
         event_action(io) != FK_NO_ACTION && was->constraint->parent_id != 0 &&
         declaring_table(was->outdated, was)->id != declaring_table(f->e.catalog, is)->id;
     return ST_OK;
-}
-
-static bool has_reference(const struct table *t, const struct reference *r)
-{
-    for (size_t i = 0; i < t->n_references; i++) {
-        if (t->references[i].child == r->child && t->references[i].constraint == r->constraint)
-            return true;
-    }
-    return false;
 }
 
 enum status settle_new_partitions(struct foreign *f, const struct event *e, struct err *err)
@@ -131,7 +164,7 @@ enum status settle_new_partitions(struct foreign *f, const struct event *e, stru
         const struct reference *r = &parent->references[i];
         struct event added = *e;
 
-        if (has_reference(e->was->parent, r))
+        if (table_has_reference(e->was->parent, r))
             continue;
         added.link = current_link(f, r->child, r->constraint, parent);
         if (declaring_constraint(f->e.catalog, added.link) == e->link->constraint)

@@ -24,8 +24,8 @@ struct link {
     size_t n;                             /* columns */
     const struct link_triggers *triggers; /* NULL until an action needs them */
     bool noted;                           /* there are checks of children to make */
-    bool defers_children, defers_parents; /* which sides have deferred events */
-    const struct catalog *outdated;       /* its own, once a trigger has replaced that; or NULL */
+    bool is_skipped;                      /* its deferred events are settled, or not due */
+    const struct catalog *outdated; /* its own, if its events must look it up again; or NULL */
     struct link *next;
 };
 
@@ -33,7 +33,7 @@ enum event_kind {
     EVENT_CHILD,  /* a row has a parent to look for */
     EVENT_PARENT, /* a key has gone */
     EVENT_KEY,    /* a row has a key that no other may have */
-    EVENT_VOID    /* a trigger has dropped its constraint */
+    EVENT_VOID    /* its constraint was dropped, or its link is skipped */
 };
 
 struct event {
@@ -44,7 +44,7 @@ struct event {
     struct datum *fresh; /* PARENT: the key that took its place; NULL: the row was deleted */
     struct bytes parent_key, row_key; /* CHILD */
     bool mixed; /* CHILD: some of its columns are NULL, which MATCH FULL does not allow */
-    /* PARENT, if a trigger has changed the schema since it was noted: */
+    /* PARENT, if the schema has changed since it was noted: */
     const struct link *was;
     bool is_detached; /* the child has left the partitioned table that the action is for */
 };
@@ -85,6 +85,9 @@ struct foreign {
     struct sides *outdated_sides; /* the rest of `sides` */
     struct pending_table *pending;
     size_t n_surveyed; /* the events before this position are in `pending` */
+    /* exec_foreign_deferred.c; both lists have the latest first */
+    struct deferred_link *waiting, *settled;
+    size_t n_settled;
 };
 
 /* Are keys of the two types the same bytes? */
@@ -102,6 +105,7 @@ bool columns_differ(const struct datum *a, const struct datum *b, const uint16_t
  * unique key. */
 enum status keep_parents(struct foreign *f, struct event *const *events, size_t n,
                          struct err *err) MRD_CHECKED;
+bool link_is_deferred(const struct deferred_checks *d, const struct link *l);
 /* Returns whether the event is deferred to the end of the transaction. */
 bool event_may_wait(const struct foreign *f, const struct event *e);
 enum status set_parent_key(struct foreign *f, const struct datum *child, struct event *io,
@@ -115,8 +119,6 @@ enum status defer_event(struct foreign *f, const struct event *e, struct err *er
  * below that. NULL stands for the former. Each link is made once. */
 const struct link *link_of(struct foreign *f, const struct table *child, const struct constraint *k,
                            const struct table *parent);
-/* Makes link_of() know the parent of another queue's link, which f's catalog may not have yet. */
-void link_adopt(struct foreign *f, const struct link *other);
 /* The table on which the constraint was declared: the child, or a partitioned table above it. */
 const struct table *declaring_table(const struct catalog *c, const struct link *l);
 const struct constraint *declaring_constraint(const struct catalog *c, const struct link *l);
@@ -126,6 +128,8 @@ const struct link *link_for_key(struct foreign *f, const struct link *l, const s
 
 /* exec_foreign_event.c */
 enum fk_action event_action(const struct event *e); /* of an EVENT_PARENT */
+/* 55000 if an event could not be added. */
+enum status events_check_whole(const struct foreign *f, struct err *err) MRD_CHECKED;
 enum status event_add(struct foreign *f, const struct event *e,
                       struct err *err) MRD_CHECKED; /* copies it */
 /* The one that begins at *io_at, which moves on to the next. It is good until mem is reset. */
@@ -136,7 +140,7 @@ enum status event_read(struct foreign *f, size_t *io_at, struct arena *mem, stru
 enum status event_read_as_noted(struct foreign *f, size_t *io_at, struct arena *mem,
                                 struct event *out, struct err *err) MRD_CHECKED;
 
-/* exec_foreign_follow.c: schema changes by the AFTER triggers that fire between events (G3). */
+/* exec_foreign_follow.c: schema changes while events wait (G3). */
 /* Calls fn for each table whose changed rows have events that are not settled yet. */
 enum status foreign_each_pending(struct foreign *f, void (*fn)(void *arg, const struct object *o),
                                  void *arg, struct err *err) MRD_CHECKED;

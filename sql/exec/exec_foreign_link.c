@@ -71,14 +71,6 @@ const struct link *link_of(struct foreign *f, const struct table *child, const s
     return l;
 }
 
-void link_adopt(struct foreign *f, const struct link *other)
-{
-    const struct link *l = other->named;
-
-    if (find_link(f, l->constraint, l->foreign->parent) == NULL)
-        (void)new_link(f, l->child, l->constraint, l->parent, l->foreign->parent_columns);
-}
-
 static const struct constraint *climb(const struct catalog *c, const struct link *l,
                                       const struct table **out_table)
 {

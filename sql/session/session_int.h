@@ -163,9 +163,9 @@ struct portal {
 
 struct savepoint {
     char *name;
-    uint64_t n_made_portals;  /* those made later end with it */
-    size_t settings;          /* settings_mark() */
-    size_t n_set_constraints; /* deferred_checks.n_set */
+    uint64_t n_made_portals; /* those made later end with it */
+    size_t settings;         /* settings_mark() */
+    struct deferred_mark checks;
     struct trigger_mark triggers;
     size_t n_moved; /* moved_rows.n */
     struct used_mark used;

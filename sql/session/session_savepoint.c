@@ -82,7 +82,7 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
     *p = (struct savepoint){.name = xstrdup(name),
                             .n_made_portals = s->n_made_portals,
                             .settings = settings_mark(s->settings),
-                            .n_set_constraints = s->deferred.n_set,
+                            .checks = deferred_mark(&s->deferred),
                             .triggers = deferred_triggers_mark(&s->deferred),
                             .n_moved = s->moved.n,
                             .used = session_mark_used(s),
@@ -148,8 +148,7 @@ static enum status restore(struct session *s, size_t n, bool schema_too, struct 
     session_limit_waits(s);
     TRY(own_sequences_restore(&s->own_sequences, s->txn, err));
     settings_go_back(s->settings, p->settings);
-    if (s->deferred.n_set > p->n_set_constraints)
-        s->deferred.n_set = p->n_set_constraints;
+    deferred_go_back(&s->deferred, p->checks);
     deferred_triggers_go_back(&s->deferred, p->triggers);
     session_undo_actions(s, p->n_notifies);
     moved_go_back(&s->moved, p->n_moved);

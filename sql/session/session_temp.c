@@ -441,7 +441,7 @@ static enum status check_nothing_deferred(const struct session *s, struct err *e
     for (size_t i = c->n_objects; i-- > 0 && catalog_is_temp(c->objects[i].id);) {
         const struct object *o = &c->objects[i];
 
-        if (o->table != NULL && deferred_looks_at(&s->deferred, o->id))
+        if (o->table != NULL && deferred_has_events(&s->deferred, o->id))
             return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
                            "cannot DROP TABLE \"%s\" because it has pending trigger events",
                            o->name);

@@ -410,10 +410,12 @@ enum status session_settle_deferred(struct session *s, bool all, struct err *err
     if (s->deferred.foreign == NULL)
         return ST_OK;
     session_limit_waits(s);
+    /* The checks may read an index that another session has added since the rows were written.
+     * A nested statement has caught up when it began. */
+    st = session_routine_caller(s) == NULL ? session_catch_up(s, err) : ST_OK;
     s->run_from = s->catalog->from;
-    st = deferred_route(&s->deferred, s->catalog, err);
     if (st == ST_OK)
-        st = deferred_settle(&s->deferred, all, s->n_savepoints > 0, err);
+        st = deferred_settle(&s->deferred, s->catalog, all, s->n_savepoints > 0, err);
     return session_answer_error(s, session_check_timeout(s, st, err), err);
 }
 

@@ -465,6 +465,11 @@ static void foreign_keys_are_checked_from_disk(void **state)
     expect_in(m->t, m->s, "BEGIN; SET CONSTRAINTS ALL DEFERRED; UPDATE child SET p = 1 + id / 6000",
               "");
     assert_non_null(strstr(sqltest_run(m->t, m->s, "COMMIT"), "Key (p)=(2) is not present"));
+    expect_in(m->t, m->s,
+              "BEGIN; SET CONSTRAINTS ALL DEFERRED; UPDATE child SET p = 1; SAVEPOINT s; "
+              "UPDATE child SET p = 3; ROLLBACK TO s; UPDATE child SET p = 4 WHERE id = 9",
+              "");
+    assert_non_null(strstr(sqltest_run(m->t, m->s, "COMMIT"), "Key (p)=(4) is not present"));
     expect(m->t, "DROP TABLE child, parent", "");
 }
 
