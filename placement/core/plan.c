@@ -551,6 +551,8 @@ static bool share_bytes(struct planner *pl, size_t tablet)
     struct plan_tablet *tb = &pl->tablets[tablet];
     bool any = false;
 
+    if (tb->defers_balance)
+        return false;
     for (size_t i = 0; i < tb->is.now.n && tb->bytes > 0 && tb->back == NULL && !tb->stays; i++) {
         size_t from = tb->is.now.at[i].node;
         struct layout to;

@@ -20,6 +20,7 @@ struct plan_tablet {
     size_t leader, preferred;
     const struct layout *back; /* it is to be there again, and the policy does not count; NULL */
     bool stays;                /* it is not moved for balance alone */
+    bool defers_balance;       /* the same, but its other moves are planned step by step */
     bool
         by_default; /* nobody has asked for the policy: it is no fault if there is no room for it */
     int64_t bytes;

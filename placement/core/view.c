@@ -62,9 +62,14 @@ static bool is_drained(const struct view *v, node_id node)
     return false;
 }
 
+static bool is_manual(const struct view *v, const struct topology_replica *r)
+{
+    return r->asked && v->t.unsettled && !is_drained(v, r->node);
+}
+
 static void add_replica(struct view *v, const struct topology_replica *r, node_id drains)
 {
-    bool is_asked = r->asked && v->t.unsettled && !is_drained(v, r->node);
+    bool is_asked = is_manual(v, r);
     struct plan_tablet *tb = view_tablet(v, r->group);
     size_t node = topology_find(&v->t, r->node);
     struct layout *l;
@@ -454,11 +459,43 @@ static void leave_to_others(struct view *v, node_id drains)
     v->n_begun = n;
 }
 
+static bool has_policy_that_allows(const struct view *v, const struct plan_tablet *tb, node_id node)
+{
+    for (size_t i = 0; i < v->n_wanted; i++)
+        if (v->wanted[i].policy == tb->policy)
+            return wanted_allows(&v->t, &v->wanted[i], node);
+    return false;
+}
+
+/* A policy would remove what a manual change has begun as a surplus read replica, and balancing
+ * would refill the node that the change empties. Only a residency takes precedence (J5). */
+static void spare_manual_changes(struct view *v)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < v->t.n_replicas; i++) {
+        const struct topology_replica *r = &v->t.replicas[i];
+        struct plan_tablet *tb = is_manual(v, r) ? view_tablet(v, r->group) : NULL;
+        struct layout *l;
+
+        any |= tb != NULL;
+        if (tb == NULL || !has_policy_that_allows(v, tb, r->node))
+            continue;
+        l = &tb->is.now;
+        for (size_t k = l->n_votes; k < l->n; k++)
+            if (v->t.nodes[l->at[k].node].node == r->node)
+                l->at[k] = l->at[--l->n];
+    }
+    for (size_t i = 0; i < v->n; i++)
+        v->tablets[i].defers_balance = any;
+}
+
 void view_plan(struct view *v, node_id drains)
 {
     find_tablets(v, drains);
     leave_to_others(v, drains);
     place_all(v, drains);
+    spare_manual_changes(v);
     plan_make(&v->t, v->tablets, v->n, &v->plan);
 }
 

@@ -240,6 +240,33 @@ static void replica_that_people_began_is_left_over_once_they_are_done(void **sta
     }
 }
 
+static void policy_leaves_a_manual_change_alone_inside_its_residency(void **state)
+{
+    struct policy p;
+    struct wanted_range wanted = {bytes_str(""), bytes_str(""), &p, "all"};
+    struct moves moves;
+    struct view v;
+
+    (void)state;
+    assert_int_equal(policy_parse(bytes_str("voters (eu 3), residency (eu)"), &p, NULL), ST_OK);
+    for (int outside = 0; outside <= 1; outside++) {
+        see_plain(&v, VOTERS);
+        v.t.n_tablets--;
+        v.t.replicas[v.t.n_replicas - 1] = (struct topology_replica){
+            .group = 2, .node = 4, .kind = REPLICA_READ, .comes = true, .asked = true};
+        if (outside)
+            memcpy(v.t.nodes[3].at.region, "us", sizeof "us");
+        v.t.unsettled = true;
+        v.wanted = &wanted;
+        v.n_wanted = 1;
+        view_plan(&v, 0);
+        moves_make(&v, &moves);
+        assert_int_equal(moves.n, outside);
+        moves_fini(&moves);
+        view_fini(&v);
+    }
+}
+
 /* Tablet 1 has voters on nodes 1 to 3, and a manual change has begun a replica on node 4. */
 static void plan_drain_beside_unfinished(struct view *v, node_id drains, struct moves *out)
 {
@@ -315,6 +342,7 @@ int main(void)
         cmocka_unit_test(voter_that_would_have_to_become_a_witness_is_the_reason),
         cmocka_unit_test(policy_that_tablets_of_its_keys_cannot_reach_is_refused),
         cmocka_unit_test(replica_that_people_began_is_left_over_once_they_are_done),
+        cmocka_unit_test(policy_leaves_a_manual_change_alone_inside_its_residency),
         cmocka_unit_test(drain_uses_or_drops_an_unfinished_replica),
         cmocka_unit_test(node_that_a_promise_rests_on_is_needed_while_it_is_up),
         cmocka_unit_test(second_drain_needs_room_for_both),
