@@ -3,6 +3,7 @@
 
 #include "sql/expr/expr.h"
 #include "sql/func/func_array.h"
+#include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 
 static void put_str(const struct bx_text *out, const char *s)
@@ -51,6 +52,12 @@ static void print_func(const struct bx *e, const struct bx_text *out)
 
     if (f == &func_array_of || f == &func_array_item || f == &func_array_slice) {
         print_array_func(e, out);
+        return;
+    }
+    if (func_makes_row(f)) {
+        put_str(out, "ROW(");
+        print_list(e->func.args + ROW_FIRST_VALUE, e->func.n - ROW_FIRST_VALUE, ", ", out);
+        put_str(out, ")");
         return;
     }
     if (!is_sign(name)) {

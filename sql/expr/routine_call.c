@@ -19,8 +19,7 @@ enum status routine_check_call(const struct routine *r, const struct func_env *e
                  "function %s cannot be called here because its body is not a single expression",
                  r->func.name);
     if (err != NULL)
-        (void)err_hint(err, "Write it in SQL, as one expression. Otherwise create an index while "
-                            "the table is empty, and add a check NOT VALID.");
+        (void)err_hint(err, "Write it in SQL, as one expression.");
 out:
     return st;
 }

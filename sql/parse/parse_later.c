@@ -20,8 +20,8 @@ static const char *const things[] = {
 
 /* Other statements, by their first words. */
 static const char *const statements[] = {
-    "alter index", "alter table",         "cluster", "comment", "import",
-    "load",        "prepare transaction", "reindex", "revoke",  "security",
+    "alter index",         "alter table",    "cluster", "comment", "import",   "load",
+    "prepare transaction", "reindex system", "reindex", "revoke",  "security",
 };
 
 /* Clauses: the statement's first words, and the word at which the grammar stopped. */

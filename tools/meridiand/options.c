@@ -413,8 +413,8 @@ static const struct option_def defs[] = {
     {.help = "Security"},
     {"auth", "MODE",
      "Which clients need a password: password (all), trust (none) or auto (default). With auto, "
-     "remote clients need TLS and a password, and local clients need a password once a superuser "
-     "has one.",
+     "remote clients need TLS and a password. Local clients need one once a superuser has one, "
+     "unless --listen-pg is on loopback.",
      .set = set_auth},
     {"tls-cert", "FILE",
      "Certificate of the SQL port in PEM format, followed by any intermediate certificates "

@@ -109,6 +109,7 @@ static void what_is_no_sql_is_an_error_at_its_place(void **state)
     } cases[] = {
         {"selec 1", "42601", "syntax error at or near \"selec\"", 1},
         {"create or replace rule v as select 1", "0A000", "CREATE RULE is not supported yet", 19},
+        {"reindex system s", "0A000", "REINDEX SYSTEM is not supported yet", 9},
         {"select 1; cluster s", "0A000", "CLUSTER is not supported yet", 11},
         {"grant usage on language l to r", "0A000",
          "GRANT on this kind of object is not supported yet", 16},

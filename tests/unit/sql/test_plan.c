@@ -78,6 +78,12 @@ static void leading_parts_and_order_come_from_the_index(void **state)
                 "46|f146\n42|f142");
 }
 
+static void row_is_shown_by_its_values(void **state)
+{
+    explain(*state, "SELECT * FROM files WHERE row_to_json(ROW(ns, id)) IS NULL",
+            "Seq Scan on files\n  Filter: (row_to_json(ROW(ns, id)) IS NULL)");
+}
+
 static void range_on_the_next_part(void **state)
 {
     struct sqltest *t = *state;
@@ -684,6 +690,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(whole_key_is_a_point_get),
         CASE(leading_parts_and_order_come_from_the_index),
+        CASE(row_is_shown_by_its_values),
         CASE(range_on_the_next_part),
         CASE(descending_index_serves_both_directions_and_nulls),
         CASE(lists_become_several_points),
