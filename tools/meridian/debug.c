@@ -323,13 +323,14 @@ static void add_logs(struct bundle *b)
     buf_fini(&text);
 }
 
-/* Settings hold no secrets, only the names of files that do. Comments might, and are dropped. */
+/* Comments might hold secrets, and are dropped. */
 static enum status put_setting(void *arg, const struct config_line *line, struct err *err)
 {
     if (strstr(line->text, "-----BEGIN") != NULL || strstr(line->name, "secret") != NULL)
         return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
                        "this is a key or credentials, not the configuration of a node");
-    buf_printf(arg, "%s\n", line->text);
+    redact_setting(line->text, arg);
+    buf_put_u8(arg, '\n');
     return ST_OK;
 }
 

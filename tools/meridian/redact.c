@@ -42,6 +42,21 @@ void redact_value(const char *column, const char *value, struct buf *out)
         put_cut(value, strlen(value), out);
 }
 
+/* A node refuses credentials in a URL or an option, but that may be why the bundle is made. They
+ * can contain any character, so their extent cannot be told. */
+void redact_setting(const char *line, struct buf *out)
+{
+    static const char *const signs[] = {
+        "@", "?", "password=", "secret=", "token=", "_key=", "-key="};
+    size_t name_len = strcspn(line, "= \t:@?");
+    bool may_show = true;
+
+    name_len += strspn(line + name_len, "= \t");
+    for (size_t i = 0; i < N_OF(signs); i++)
+        may_show &= strcasestr(line + name_len, signs[i]) == NULL;
+    put_cut(line, may_show ? strlen(line) : name_len, out);
+}
+
 static bool starts_with_any(const char *text, const char *const *prefixes, size_t n)
 {
     for (size_t i = 0; i < n; i++)

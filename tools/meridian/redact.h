@@ -14,5 +14,7 @@ void redact_value(const char *column, const char *value, struct buf *out);
 /* Appends what may be shown of a log event: its fields or its whole line, as text or JSON. `event`
  * is its name, or the line. */
 void redact_event(const char *event, const char *line, struct buf *out);
+/* Appends a line of a configuration file, without its value if that may hold credentials. */
+void redact_setting(const char *line, struct buf *out);
 
 #endif
