@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "sql/catalog/rights.h"
 #include "sql/types/env.h"
 
 size_t table_awaited_references(const struct catalog *c, const struct table *t)
@@ -30,6 +31,12 @@ size_t table_awaited_children(const struct catalog *c, const struct table *t)
         n += is_awaited_interleaving(table_constraint_by_id(child, t->references[i].constraint));
     }
     return n;
+}
+
+bool schema_is_staged(const struct catalog *c, uint32_t schema)
+{
+    return is_staging_name(catalog_schema_name(c, schema)) ||
+           is_staging_name(rights_database(c).name);
 }
 
 bool dump_is_reading(const struct func_env *env)

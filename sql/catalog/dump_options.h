@@ -54,6 +54,8 @@ static inline bool is_staging_name(const char *name)
 {
     return strncmp(name, RESTORE_STAGING_PREFIX, strlen(RESTORE_STAGING_PREFIX)) == 0;
 }
+/* Is a restore building this schema, or the whole database of the catalog? */
+bool schema_is_staged(const struct catalog *c, uint32_t schema);
 
 /* Is the session making a dump? pg_dump empties search_path, as hardly another client does. */
 bool dump_is_reading(const struct func_env *env);

@@ -257,16 +257,6 @@ static bool has_field_over(const struct change *c, enum sql_type type, uint32_t 
     return false;
 }
 
-/* A restore completes its domains before it loads any rows. */
-static bool is_being_restored(const struct change *c, uint32_t domain)
-{
-    const char *database = c->env->env != NULL ? c->env->env->database : NULL;
-    uint32_t schema = catalog_object_by_id(c->catalog, domain)->schema;
-
-    return is_staging_name(catalog_schema_name(c->catalog, schema)) ||
-           (database != NULL && is_staging_name(database));
-}
-
 static enum status ask_tables(struct change *c, uint32_t id, const struct domain_check *check,
                               struct err *err)
 {
@@ -281,7 +271,9 @@ static enum status ask_tables(struct change *c, uint32_t id, const struct domain
                 continue;
             is_inside |= type_is_array(t->columns[k].type) &&
                          !type_is_array(domain_of(c->catalog, id)->base);
-            if (is_inside && is_being_restored(c, id))
+            /* A restore completes its domains before it loads any rows. */
+            if (is_inside &&
+                schema_is_staged(c->catalog, catalog_object_by_id(c->catalog, id)->schema))
                 continue;
             if (is_inside)
                 st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

@@ -1,6 +1,6 @@
 /* The bounds of partitions: their values, their conflicts, and the rows that they must fit. */
 #include "sql/catalog/dump_options.h"
-#include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_partition.h"
@@ -32,14 +32,6 @@ static enum bound_kind kind_of(const struct expr *e)
                                            : BOUND_VALUE;
 }
 
-static bool is_being_restored(const struct joining *j)
-{
-    const struct catalog *c = j->c->catalog;
-
-    return is_staging_name(catalog_schema_name(c, j->table->schema)) ||
-           is_staging_name(rights_database(c).name);
-}
-
 /* The checks are not part of the statement, so they run as the table's owner. A restore skips them,
  * because a bound stays valid whatever becomes of its domain. */
 static enum status check_domain(const struct joining *j, const struct column *key,
@@ -51,7 +43,7 @@ static enum status check_domain(const struct joining *j, const struct column *ke
     const struct domain_rules *domain;
     enum status st;
 
-    if (key->domain == 0 || is_being_restored(j))
+    if (key->domain == 0 || schema_is_staged(c->catalog, j->table->schema))
         return ST_OK;
     owner_env_init(&as_owner, c->catalog, j->parent, c->env->env);
     owner_env_enter(&as_owner);

@@ -103,17 +103,13 @@ static void take_as_of(struct words *w, struct backup_stmt *s)
 
 static void take_option(struct words *w, struct backup_stmt *s)
 {
-    enum { OPTIONS_MAX = 1000 }; /* each is compared with all others */
     struct ident name = words_name(w);
     struct backup_option option = {.name = name.name, .pos = name.pos};
 
     if (words_accept(w, "="))
         option.value = words_option_value(w);
-    if (s->n_options == OPTIONS_MAX) {
-        parser_fail(w->p, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, option.pos,
-                    "a list can have at most %d options", OPTIONS_MAX);
+    if (!option_fits(w->p, s->n_options, option.pos))
         return;
-    }
     for (size_t i = 0; i < s->n_options; i++) {
         if (strcmp(s->options[i].name, option.name) == 0)
             parser_fail(w->p, SQLSTATE_SYNTAX_ERROR, option.pos,

@@ -345,6 +345,9 @@ void schema_add(struct parser *p, struct schema_stmt *s, struct stmt *element);
 /* 22023 for an option that no index of PostgreSQL has, or no B-tree if `method` is NULL. */
 void check_index_options(struct parser *p, const char *method, struct table_options options);
 bool is_created_with_table(struct table_options index_options);
+enum { OPTIONS_MAX = 1000 }; /* of a list, in which each is compared with all others */
+/* Fails the parse and returns false if the list is full. */
+bool option_fits(struct parser *p, size_t n_before, int pos);
 struct table_options option_add(struct parser *p, struct table_options l, struct table_option o);
 struct sequence_options sequence_add(struct parser *p, struct sequence_options l,
                                      struct sequence_option o);

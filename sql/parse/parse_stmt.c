@@ -639,15 +639,18 @@ struct table_constraint *constraint_attributes(struct parser *p, struct table_co
     return c;
 }
 
+bool option_fits(struct parser *p, size_t n_before, int pos)
+{
+    if (n_before >= OPTIONS_MAX)
+        parser_fail(p, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, pos, "a list can have at most %d options",
+                    OPTIONS_MAX);
+    return n_before < OPTIONS_MAX;
+}
+
 struct table_options option_add(struct parser *p, struct table_options l, struct table_option o)
 {
-    enum { OPTIONS_MAX = 1000 }; /* each is compared with all others */
-
-    if (l.n == OPTIONS_MAX) {
-        parser_fail(p, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, o.name.pos,
-                    "a list can have at most %d options", OPTIONS_MAX);
+    if (!option_fits(p, l.n, o.name.pos))
         return l;
-    }
     for (size_t i = 0; i < l.n; i++) {
         if (o.name.name[0] != 0 && strcmp(l.items[i].name.name, o.name.name) == 0)
             parser_fail(p, SQLSTATE_INVALID_PARAMETER_VALUE, o.name.pos,
