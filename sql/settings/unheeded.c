@@ -19,6 +19,9 @@ static const struct {
     {"plpgsql.extra_errors", "PL/pgSQL makes no extra checks", {"none"}},
     {"plpgsql.extra_warnings", "PL/pgSQL makes no extra checks", {"none"}},
     {"plpgsql.variable_conflict", "write #variable_conflict in the routine", {"error"}},
+    {"quote_all_identifiers",
+     "the server quotes only the names that need it",
+     {"of", "f", "n", "0"}},
 };
 
 const char *setting_unheeded(const char *name, const char *value)
