@@ -121,15 +121,18 @@ enum status backup_run_plan(struct backups *b, const struct backup_folder *folde
                             struct backup_base base, struct arena *mem,
                             struct backup_listing *out_listing, tstamp *out_from, struct err *err)
 {
+    tstamp oldest_base = 0;
     enum status st;
 
     if (b->catalog.admit != NULL)
-        TRY(b->catalog.admit(b->catalog.arg, folder, err));
+        TRY(b->catalog.admit(b->catalog.arg, folder, &oldest_base, err));
     TRY(backup_list(folder, mem, out_listing, err));
     *out_from = 0;
     for (size_t i = 0; i < out_listing->n_intervals; i++) {
         const struct backup_interval *interval = &out_listing->intervals[i];
 
+        if (interval->to < oldest_base)
+            continue;
         if (interval->from <= base.preferred && base.preferred <= interval->to) {
             *out_from = base.preferred;
             break;

@@ -71,8 +71,11 @@ struct backup_catalog_source {
     void *arg;
     enum status (*read)(void *arg, const struct backup_catalog_query *query, struct arena *mem,
                         struct backup_catalog *out, struct err *err);
-    /* Is called before each backup. It may refuse it, and it looks for a fence. May be NULL. */
-    enum status (*admit)(void *arg, const struct backup_folder *folder, struct err *err);
+    /* Is called before each backup. It may refuse it, and it looks for a fence. May be NULL.
+     * It raises *io_oldest_base above the times at which the cluster was a standby: an incremental
+     * backup across them would list them as restorable. */
+    enum status (*admit)(void *arg, const struct backup_folder *folder, tstamp *io_oldest_base,
+                         struct err *err);
 };
 
 /* Before jobs_run(). Without a source, no keys have a residency. */

@@ -129,11 +129,14 @@ out:
     return st;
 }
 
-static enum status admit(void *arg, const struct backup_folder *folder, struct err *err)
+static enum status admit(void *arg, const struct backup_folder *folder, tstamp *io_oldest_base,
+                         struct err *err)
 {
     const struct sql_database *db = arg;
 
-    return db->restore != NULL ? cluster_restore_admit_backup(db->restore, folder, err) : ST_OK;
+    return db->restore != NULL
+               ? cluster_restore_admit_backup(db->restore, folder, io_oldest_base, err)
+               : ST_OK;
 }
 
 void session_serve_backups(struct sql_database *db)

@@ -79,10 +79,11 @@ enum status cluster_set_read_write(struct cluster_restore *r, const struct txn_p
                                    struct err *out_warning, struct err *err) MRD_CHECKED;
 
 /* To be called before each backup of this cluster. Refuses (55000) while the cluster is being
- * restored or is a standby. Makes the cluster read-only if its folder holds a fence. */
+ * restored or is a standby. Makes the cluster read-only if its folder holds a fence. Returns the
+ * time of its last promotion, or 0. */
 enum status cluster_restore_admit_backup(struct cluster_restore *r,
                                          const struct backup_folder *folder,
-                                         struct err *err) MRD_CHECKED;
+                                         tstamp *out_promoted_at, struct err *err) MRD_CHECKED;
 
 /* Texts are "" and timestamps 0 where they do not apply. */
 struct restore_status {

@@ -194,6 +194,7 @@ static enum status promote(void *arg, struct txn *t, struct err *err)
                        "another promotion was requested for a different time");
     p->state.promotion = PROMOTION_DONE;
     p->state.warning = p->warning;
+    p->state.promoted_at = txn_id_of(t).start;
     TRY(open_for_writes(p, err));
 out:
     return st;

@@ -137,8 +137,22 @@ void fence_check_after_start(struct cluster_restore *r)
                             : INT64_MAX;
 }
 
+static enum status read_promotion_time(struct txn *t, void *out, struct err *err)
+{
+    struct restore_state state;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    st = restore_state_get(t, TXN_LOCK_NONE, &mem, &state, err);
+    *(tstamp *)out = st == ST_OK ? state.promoted_at : 0;
+    arena_fini(&mem);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 enum status cluster_restore_admit_backup(struct cluster_restore *r,
-                                         const struct backup_folder *folder, struct err *err)
+                                         const struct backup_folder *folder,
+                                         tstamp *out_promoted_at, struct err *err)
 {
     const struct txn_patience how = {.cancel = folder->cancel};
     struct cluster_mode mode;
@@ -150,6 +164,7 @@ enum status cluster_restore_admit_backup(struct cluster_restore *r,
                       "cannot back up a cluster whose mode is %s", cluster_mode_name(mode.kind));
         return cluster_mode_explain(mode.kind, err);
     }
+    TRY(restore_transact(r, TXN_READ_ONLY, read_promotion_time, out_promoted_at, &how, err));
     /* The backup itself reports a destination that cannot be read. */
     if (mode.kind != CLUSTER_MODE_FENCED && fence_probe(r, *folder, err) == ST_OK)
         TRY(switch_mode(r, CLUSTER_MODE_FENCED, &how, err));

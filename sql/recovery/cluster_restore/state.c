@@ -131,6 +131,7 @@ enum status restore_state_put(struct txn *t, const struct restore_state *state, 
     buf_put_u64(&value, (uint64_t)state->dropped_to);
     buf_put_u64(&value, (uint64_t)state->promote_to);
     buf_put_bytes(&value, bytes_str(state->own_fence));
+    buf_put_u64(&value, (uint64_t)state->promoted_at);
     return put_row(t, &key, &value, err);
 }
 
@@ -162,6 +163,7 @@ static enum status decode_state(struct bytes value, struct arena *mem, struct re
     out->dropped_to = is_short ? out->applied : (tstamp)rd_u64(&r);
     out->promote_to = is_short ? 0 : (tstamp)rd_u64(&r);
     out->own_fence = is_short ? "" : rd_text(&r, mem);
+    out->promoted_at = rd_left(&r) == 0 ? 0 : (tstamp)rd_u64(&r);
     return check_decoded(&r, format, err);
 }
 

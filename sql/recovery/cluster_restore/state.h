@@ -63,6 +63,7 @@ struct restore_state {
     /* Of a requested promotion: why it must do without the destination. Of one that is done: why it
      * may have lost data or left no fence. Otherwise "". */
     const char *warning;
+    tstamp promoted_at; /* by the clock of this cluster; 0 before that, or if it is not known */
 };
 
 /* Reads the state into mem. ST_NOTFOUND: no restore was ever started in this cluster. */
