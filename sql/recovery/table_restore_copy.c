@@ -9,8 +9,8 @@
 #include "sql/catalog/trigger.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/check.h"
-#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/staging.h"
+#include "sql/recovery/restore/successors.h"
 #include "sql/recovery/table_restore.h"
 
 struct copy {
@@ -92,25 +92,31 @@ out:
     return st;
 }
 
-/* The original is found by its id. Without it, the table of its name may be the original after a
- * restore, or anybody's. So that table restricts the copy too, but does not give it an owner. */
+/* The original is found by its id. Without it, a successor may be the original after a restore, or
+ * anybody's. So those restrict the copy too, but do not give it an owner. */
 static enum status follow_original(const struct copy *c, struct err *err)
 {
     struct restore_run *run = c->run;
     struct catalog *now = catalog_ref(run->session->catalog);
     const struct object *original =
         run->request.same_cluster ? catalog_object_by_id(now, c->was->id) : NULL;
-    const struct object *successor = original != NULL ? original
-                                     : run->request.same_cluster
-                                         ? restore_namesake(run->then, c->was, now, &run->mem)
-                                         : NULL;
+    bool hides = original != NULL && original->table->row_security;
+    bool hides_from_owner = hides && original->table->force_row_security, has_other_owner = false;
+    const struct object *successor;
+    size_t at = 0;
     enum status st = ST_OK;
 
-    if (successor != NULL && successor->table->row_security)
-        TRY(hide_rows(c, successor->table->force_row_security, err));
-    if (original == NULL && successor != NULL && successor->owner != c->was->owner) {
+    while (run->request.same_cluster &&
+           (successor = restore_next_successor(run->then, c->was, now, &at)) != NULL) {
+        hides |= successor->table->row_security;
+        hides_from_owner |= successor->table->row_security && successor->table->force_row_security;
+        has_other_owner |= successor->owner != c->was->owner;
+    }
+    if (hides)
+        TRY(hide_rows(c, hides_from_owner, err));
+    if (has_other_owner) {
         TRY(alter(c, "OWNER TO CURRENT_USER", err));
-        warn(c, "belongs to a superuser, because today's table of that name has another owner");
+        warn(c, "belongs to a superuser, because the table in its place has another owner");
     }
     if (original != NULL && original->owner != c->was->owner) {
         const char *owner = dump_ident(roles_name(now, NULL, original->owner), &run->mem);

@@ -107,17 +107,23 @@ out:
 }
 
 /* A later backup that cannot be read must not keep an earlier one from being restored. */
-static void look_at_newest_backup(struct restore_run *run, const struct txn_patience *how)
+static enum status look_at_newest_backup(struct restore_run *run, const struct txn_patience *how,
+                                         struct err *err)
 {
     struct restore_spec newest = run->request;
     struct restore_source *source = NULL;
-    struct err why;
+    enum status st;
 
     newest.ts = BACKUP_NEWEST;
-    if (open_as_it_was(run->db, &newest, how, &source, &why) == ST_OK &&
-        source->ts > run->request.ts)
-        (void)!later_positions_from(&run->later, source, &why); /* see above */
+    st = open_as_it_was(run->db, &newest, how, &source, err);
+    if (st == ST_OK && source->ts > run->request.ts)
+        st = later_positions_from(&run->later, source, err);
     restore_source_close(source);
+    if (st == ST_OK)
+        return ST_OK;
+    restore_warn(run, "sequences may repeat values, because the newest backup cannot be read: %s",
+                 err->msg);
+    return job_task_check(run->task, err);
 }
 
 enum status restore_find_later_positions(struct restore_run *run, struct err *err)
@@ -126,17 +132,19 @@ enum status restore_find_later_positions(struct restore_run *run, struct err *er
     const struct restore_spec *r = &run->request;
     const struct object *unsure = NULL;
     size_t n_unsure = 0;
+    bool is_complete = true;
     enum status st = ST_OK;
 
     run->later = later_positions_of(r, run->source->all, run->then, &run->mem);
     if (r->same_cluster)
         TRY(later_positions_from_history(&run->later, r, run->db->opts.space, &how, err));
     for (size_t i = 0; i < run->later.n; i++) {
-        if (!run->later.items[i].is_complete && n_unsure++ == 0)
+        is_complete &= run->later.items[i].is_complete;
+        if (!run->later.items[i].is_seen && n_unsure++ == 0)
             unsure = run->later.items[i].sequence;
     }
-    if (unsure != NULL && r->destination[0] != '\0' && !r->latest)
-        look_at_newest_backup(run, &how);
+    if (!is_complete && r->destination[0] != '\0' && !r->latest)
+        TRY(look_at_newest_backup(run, &how, err));
     if (unsure != NULL && r->same_cluster && !r->inert)
         restore_warn(run,
                      "sequence %s%s may repeat values, because the history does not reach the "

@@ -199,6 +199,20 @@ out:
     return st;
 }
 
+static enum status complete_partitions(struct restore_run *run, const struct dependent *d,
+                                       struct err *err)
+{
+    const char *sql;
+    enum status st;
+
+    TRY(session_catalog(run->session, err));
+    sql = dependent_partitions_sql(d, &run->request, run->then, run->session->catalog, &run->mem);
+    if (sql[0] != '\0')
+        st = restore_sql(run, sql, err);
+out:
+    return st;
+}
+
 /* A part that no longer holds must not keep the rows from coming back. The warning has no detail,
  * since that may show values. */
 static enum status add_part(struct restore_run *run, const struct dependent *d, struct err *err)
@@ -211,6 +225,8 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
         return ST_OK;
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
     st = restore_sql(run, sql, err);
+    if (st == ST_OK)
+        st = complete_partitions(run, d, err);
     if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
         restore_warn(run, "%s is not restored: %s", d->shown, err->msg);
         st = restore_sql(run, "ROLLBACK TO dependent", err);

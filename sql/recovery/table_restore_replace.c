@@ -253,6 +253,9 @@ enum status restore_replace(struct restore_run *run, struct err *err)
 {
     enum status st = restore_open_session(run, err);
 
+    /* Checks and defaults mean what they would in the client's own COPY. */
+    if (st == ST_OK && run->request.time_zone[0] != '\0')
+        st = session_set(run->session, "TimeZone", run->request.time_zone, err);
     if (st == ST_OK)
         st = restore_find_later_positions(run, err);
     if (st == ST_OK)

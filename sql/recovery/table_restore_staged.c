@@ -323,9 +323,28 @@ out:
     return st;
 }
 
+static struct ddl_env change_env(const struct restore_run *run)
+{
+    struct ddl_env env = {.space = run->db->opts.space,
+                          .cache = run->db->cache,
+                          .jobs = run->db->opts.jobs,
+                          .memory = run->db->opts.statement_memory,
+                          .history_ns = run->db->opts.history_ns};
+
+    env.cancel = job_task_stop_flag(run->task);
+    return env;
+}
+
 static enum status begin_loading(void *arg, struct txn *t, struct err *err)
 {
-    return restore_save(arg, t, PHASE_LOAD, err);
+    struct restore_run *run = arg;
+    const struct restore_spec *r = &run->request;
+    const struct ddl_env env = change_env(run);
+    enum status st = restore_save(run, t, PHASE_LOAD, err);
+
+    if (st != ST_OK || !r->same_cluster || r->inert || r->trial)
+        return st;
+    return staging_record_origins(&env, t, run->named, r, run->session->database, err);
 }
 
 static enum status create_objects(const struct staged *g, struct err *err)
@@ -578,18 +597,6 @@ static enum status publish_tables(struct restore_run *run, void *part, struct er
     TRY(restore_save(run, run->session->txn, PHASE_DONE, err));
 out:
     return st;
-}
-
-static struct ddl_env change_env(const struct restore_run *run)
-{
-    struct ddl_env env = {.space = run->db->opts.space,
-                          .cache = run->db->cache,
-                          .jobs = run->db->opts.jobs,
-                          .memory = run->db->opts.statement_memory,
-                          .history_ns = run->db->opts.history_ns};
-
-    env.cancel = job_task_stop_flag(run->task);
-    return env;
 }
 
 static enum status publish_database(void *arg, struct txn *t, struct err *err)

@@ -131,6 +131,7 @@ static enum status read_options(struct planning *p, struct err *err)
     r->destination = t->from_history ? "" : t->destination.name;
     r->database = p->s->database;
     r->regions = "";
+    r->time_zone = arena_strdup(&p->mem, settings_get(p->s->settings, "TimeZone", NULL));
     r->new_schema = t->new_name.schema != NULL ? t->new_name.schema : "";
     r->new_name = t->new_name.name != NULL      ? t->new_name.name
                   : r->kind == RESTORE_DATABASE ? t->database.name

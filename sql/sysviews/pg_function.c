@@ -1,4 +1,6 @@
 /* Functions that are written in SQL, as pg_catalog shows them: rows of pg_proc, and the texts that \df and pg_dump ask for. */
+#include "sql/sysviews/pg_function.h"
+
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/func/func_poly.h"
@@ -141,8 +143,7 @@ static void put_settings(const struct function_def *f, struct buf *out)
     }
 }
 
-static void put_definition(const struct pg_text_source *from, const struct object *o,
-                           struct buf *out)
+void pg_put_definition(const struct pg_text_source *from, const struct object *o, struct buf *out)
 {
     const struct function_def *f = o->function;
     const char *quote = f->procedure ? "$procedure" : "$function";
@@ -223,7 +224,7 @@ const char *pg_function_text(const struct pg_text_source *from, enum func_fact f
     else if (fact == FACT_FUNCTION && o->function->aggregate != NULL)
         put_aggregate(from, o, &out);
     else if (fact == FACT_FUNCTION)
-        put_definition(from, o, &out);
+        pg_put_definition(from, o, &out);
     else if (fact == FACT_RESULT)
         put_result(from, o->function, &out);
     else

@@ -1,4 +1,4 @@
-/* The order of a script: objects after what they need, then the parts that can form cycles. */
+/* A script: the objects, and then passes for their other parts. */
 #include "sql/recovery/dump/dump.h"
 #include "sql/parse/collation.h"
 
@@ -128,243 +128,9 @@ static struct dumper dumper_of(const struct dump_options *o)
                            .states = arena_zalloc(o->mem, n * sizeof(enum dump_state)),
                            .current = arena_zalloc(o->mem, sizeof(struct object *)),
                            .postponed = arena_zalloc(o->mem, n * sizeof(bool *)),
+                           .awaited = arena_zalloc(o->mem, n * sizeof(bool *)),
+                           .late_indexes = arena_zalloc(o->mem, n * sizeof(uint64_t)),
                            .indexes = arena_zalloc(o->mem, n * sizeof(uint64_t))};
-}
-
-/* What statements name */
-
-/* Returns the type, function or relation that the reference needs, or NULL. */
-static const struct object *needed_by(const struct catalog *c, const struct object *of,
-                                      const struct ref *r)
-{
-    const struct object *o = ref_target(c, of, r);
-    bool foreign_key = r->part == PART_CONSTRAINT && of->table != NULL &&
-                       of->table->constraints[r->at].foreign != NULL;
-
-    if (o == NULL || o->kind == OBJECT_SCHEMA || o->extension != NULL || foreign_key ||
-        r->part == PART_CONVERSION || (r->strength == REF_OWNER && of->trigger == NULL))
-        return NULL;
-    return o;
-}
-
-void dump_each_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,
-                    void *arg)
-{
-    const struct refs all = refs_of(o->catalog, of);
-    const struct trigger_list triggers = triggers_of(o->catalog, of->id);
-    const struct row_policies policies = row_policies_of(o->catalog, of->id);
-
-    for (size_t i = 0; i < policies.n; i++)
-        dump_each_need(o, policies.items[i], fn, arg);
-    for (size_t i = 0; i < triggers.n; i++)
-        dump_each_need(o, triggers.items[i], fn, arg);
-    for (size_t i = 0; i < all.n; i++) {
-        const struct object *needed = needed_by(o->catalog, of, &all.items[i]);
-
-        if (needed != NULL)
-            fn(arg, needed);
-    }
-}
-
-bool dump_is_ready(const struct dumper *d, const struct object *of, enum ref_part part, size_t at)
-{
-    const struct refs some = refs_of_part(refs_of(d->catalog, of), part, at);
-
-    for (size_t i = 0; i < some.n; i++) {
-        const struct object *o = needed_by(d->catalog, of, &some.items[i]);
-        enum dump_state state = o != NULL ? d->states[dump_index_of(d, o)] : DUMP_OUTSIDE;
-
-        if (state != DUMP_OUTSIDE &&
-            (state != DUMP_CREATED || some.items[i].form == REF_INDEX_NAME))
-            return false;
-    }
-    return true;
-}
-
-/* Creation, depth first. The stack is explicit because views can be nested to any depth. */
-
-struct pending {
-    const struct object *object;
-    struct pending *below;
-};
-
-struct walk {
-    const struct dumper *d;
-    struct pending *top;
-    struct pending *stand_ins; /* functions and views that have yet to get their queries */
-};
-
-static void push(struct walk *w, const struct object *o)
-{
-    struct pending *p;
-
-    if (o->sequence != NULL && o->sequence->identity) /* its table creates it */
-        o = catalog_object_by_id(w->d->catalog, o->sequence->owner);
-    if (w->d->states[dump_index_of(w->d, o)] != DUMP_WAITING)
-        return;
-    p = arena_alloc(w->d->mem, sizeof *p);
-    *p = (struct pending){o, w->top};
-    w->top = p;
-}
-
-/* Is the part in the object's CREATE statement, whatever is postponed? */
-static bool is_early(const struct ref *r)
-{
-    return r->part != PART_DEFAULT && r->part != PART_CONSTRAINT && r->part != PART_INDEX;
-}
-
-/* An index that a literal names is created early too, so what it needs comes first. */
-static void push_index_needs(struct walk *w, const struct object *table, const struct index *ix)
-{
-    const struct catalog *c = w->d->catalog;
-    const struct refs some =
-        refs_of_part(refs_of(c, table), PART_INDEX, (size_t)(ix - table->table->indexes));
-
-    for (size_t i = 0; i < some.n; i++) {
-        if (needed_by(c, table, &some.items[i]) != NULL)
-            push(w, needed_by(c, table, &some.items[i]));
-    }
-}
-
-static void push_needs(struct walk *w, const struct object *o)
-{
-    const struct catalog *c = w->d->catalog;
-    const struct refs all = refs_of(c, o);
-
-    for (size_t i = 0; i < all.n; i++) {
-        const struct ref *r = &all.items[i];
-        const struct object *needed = is_early(r) ? needed_by(c, o, r) : NULL;
-
-        if (needed != NULL)
-            push(w, needed);
-        if (needed != NULL && ref_index(c, o, r) != NULL)
-            push_index_needs(w, needed, ref_index(c, o, r));
-    }
-    if (o->table != NULL && o->table->n_levels > 0)
-        push(w, catalog_object_by_id(c, o->table->levels[o->table->n_levels - 1].table));
-}
-
-void dump_named_indexes(const struct dumper *d, const struct object *of, struct refs refs,
-                        bool only_early)
-{
-    for (size_t i = 0; i < refs.n; i++) {
-        const struct index *ix = ref_index(d->catalog, of, &refs.items[i]);
-
-        if (ix != NULL && (is_early(&refs.items[i]) || !only_early))
-            dump_create_index(d, ref_target(d->catalog, of, &refs.items[i]), ix);
-    }
-}
-
-/* Later changes can form a cycle: a function's body calls that function, or a table gets a column
- * of the row type of a view on it. A stand-in for a function or view breaks it. */
-static bool can_stand_in(const struct object *o)
-{
-    return o->view != NULL || (o->function != NULL && o->function->form != BODY_STRING);
-}
-
-static bool query_must_wait(const struct dumper *d, const struct object *o)
-{
-    const struct refs all = refs_of(d->catalog, o);
-
-    for (size_t i = 0; i < all.n; i++) {
-        const struct ref *r = &all.items[i];
-        const struct object *needed =
-            o->function != NULL && r->id == o->id ? o : needed_by(d->catalog, o, r);
-        enum dump_state state = needed != NULL ? d->states[dump_index_of(d, needed)] : DUMP_OUTSIDE;
-
-        if (r->part == PART_QUERY && (state == DUMP_VISITING || state == DUMP_WAITING))
-            return true;
-    }
-    return false;
-}
-
-static void create_stand_in(struct walk *w, const struct object *o)
-{
-    struct pending *p = arena_alloc(w->d->mem, sizeof *p);
-
-    *p = (struct pending){o, w->stand_ins};
-    w->stand_ins = p;
-    dump_create_stand_in(w->d, o);
-    w->d->states[dump_index_of(w->d, o)] = DUMP_CREATED;
-}
-
-/* The walk may have entered the cycle at the view. */
-static void create_awaited_views(struct walk *w, const struct object *o)
-{
-    const struct dumper *d = w->d;
-    const struct refs all = refs_of(d->catalog, o);
-
-    for (size_t i = 0; i < all.n; i++) {
-        const struct object *needed =
-            is_early(&all.items[i]) ? needed_by(d->catalog, o, &all.items[i]) : NULL;
-
-        if (needed != NULL && needed != o && needed->view != NULL &&
-            d->states[dump_index_of(d, needed)] == DUMP_VISITING)
-            create_stand_in(w, needed);
-    }
-}
-
-static void create(struct walk *w, const struct object *o)
-{
-    const struct dumper *d = w->d;
-
-    *d->current = o;
-    if (can_stand_in(o) && query_must_wait(d, o)) {
-        create_stand_in(w, o);
-    } else {
-        create_awaited_views(w, o);
-        dump_create_object(d, o);
-        d->states[dump_index_of(d, o)] = DUMP_CREATED;
-    }
-    for (struct pending **at = &w->stand_ins; *at != NULL;) {
-        if (query_must_wait(d, (*at)->object)) {
-            at = &(*at)->below;
-            continue;
-        }
-        *d->current = (*at)->object;
-        dump_replace_stand_in(d, (*at)->object);
-        *at = (*at)->below;
-    }
-}
-
-static void create_with_needs(const struct dumper *d, const struct object *first)
-{
-    struct walk w = {.d = d};
-
-    push(&w, first);
-    while (w.top != NULL) {
-        const struct object *o = w.top->object;
-        enum dump_state *state = &d->states[dump_index_of(d, o)];
-
-        if (*state == DUMP_WAITING) {
-            *state = DUMP_VISITING;
-            push_needs(&w, o);
-            continue;
-        }
-        w.top = w.top->below;
-        if (*state == DUMP_CREATED)
-            continue;
-        dump_named_indexes(d, o, refs_of(d->catalog, o), true);
-        create(&w, o);
-    }
-}
-
-static void create_all(const struct dumper *d)
-{
-    static const enum object_kind order[] = {
-#define OBJECT_KIND(kind, ...) kind,
-#include "sql/catalog/object_kinds.def"
-    };
-
-    for (size_t k = 0; k < sizeof order / sizeof order[0]; k++) {
-        for (size_t i = 0; i < d->catalog->n_objects; i++) {
-            const struct object *o = &d->catalog->objects[i];
-
-            if (o->kind == order[k] && d->states[i] == DUMP_WAITING &&
-                (o->sequence == NULL || !o->sequence->identity))
-                create_with_needs(d, o);
-        }
-    }
 }
 
 static void complete(const struct dumper *d, const struct object *o)
@@ -419,12 +185,23 @@ static void put_triggers(const struct dumper *d, const struct object *o)
     }
 }
 
+const char *dump_trigger_state(const struct catalog *c, const struct object *table,
+                               const struct object *trigger, struct arena *mem)
+{
+    static const char *const states[] = {[TRIGGER_ON_ORIGIN] = "ENABLE",
+                                         [TRIGGER_DISABLED] = "DISABLE",
+                                         [TRIGGER_ON_REPLICA] = "ENABLE REPLICA",
+                                         [TRIGGER_ALWAYS] = "ENABLE ALWAYS"};
+
+    return arena_printf(mem, "ALTER TABLE %s%s %s TRIGGER %s",
+                        table->table != NULL && table->table->partitioning != NULL ? "ONLY " : "",
+                        names_show_full(c, table, mem), states[trigger->trigger->state],
+                        dump_ident(trigger_name(trigger), mem));
+}
+
 /* A later pass, because a partition gets its triggers when its parent does. */
 static void complete_triggers(const struct dumper *d, const struct object *o)
 {
-    static const char *const states[] = {[TRIGGER_DISABLED] = "DISABLE",
-                                         [TRIGGER_ON_REPLICA] = "ENABLE REPLICA",
-                                         [TRIGGER_ALWAYS] = "ENABLE ALWAYS"};
     struct trigger_list all = triggers_of(d->catalog, o->id);
 
     for (size_t i = 0; i < all.n; i++) {
@@ -434,9 +211,7 @@ static void complete_triggers(const struct dumper *d, const struct object *o)
         if (is_left_with_parent(d, o, t))
             continue;
         if (t->trigger->state != TRIGGER_ON_ORIGIN)
-            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s%s %s TRIGGER %s",
-                      o->table != NULL && o->table->partitioning != NULL ? "ONLY " : "",
-                      dump_name(d, o), states[t->trigger->state], name);
+            dump_emit(d, DUMP_DEFINITION, "%s", dump_trigger_state(d->catalog, o, t, d->mem));
         if (text != NULL)
             dump_emit(d, DUMP_DEFINITION, "COMMENT ON TRIGGER %s ON %s IS %s", name,
                       dump_name(d, o), text);
@@ -477,7 +252,7 @@ static void print_selected(const struct dumper *d)
         if (s != NULL && s->owner != 0 && dump_is_printed(d, s->owner))
             d->states[i] = DUMP_WAITING;
     }
-    create_all(d);
+    dump_create_all(d);
     for (size_t k = 0; k < sizeof passes / sizeof passes[0]; k++) {
         for (size_t i = 0; i < c->n_objects; i++) {
             *d->current = &c->objects[i];

@@ -81,6 +81,10 @@ void dump_each_role(const struct catalog *c, const struct object *of, dump_need_
 void dump_each_role_but_grantees(const struct catalog *c, const struct object *of, dump_need_fn fn,
                                  void *arg);
 
+/* Returns the ALTER TABLE that gives the trigger of this name on `table` the state of `trigger`. */
+const char *dump_trigger_state(const struct catalog *c, const struct object *table,
+                               const struct object *trigger, struct arena *mem);
+
 /* Return an identifier, quoted where it must be, and a string literal. */
 const char *dump_ident(const char *name, struct arena *mem);
 const char *dump_literal(const char *text, struct arena *mem);

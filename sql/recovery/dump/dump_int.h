@@ -26,12 +26,28 @@ struct dumper {
     /* For a table or domain: its defaults, then its checks. True for those that need an object
      * which is created later, and so take a statement of their own. */
     bool **postponed;
-    uint64_t *indexes; /* bit i: index i of the table has been printed */
+    /* True for the columns of a table or composite type whose types cannot be created before it.
+     * NULL if it never had any. */
+    bool **awaited;
+    uint64_t *indexes;      /* bit i: index i of the table has been printed */
+    uint64_t *late_indexes; /* those of them that are DUMP_LATE_INDEX */
 };
 
 static inline size_t dump_index_of(const struct dumper *d, const struct object *o)
 {
     return (size_t)(o - d->catalog->objects);
+}
+
+static inline bool dump_awaits_type(const struct dumper *d, const struct object *o, size_t column)
+{
+    return d->awaited[dump_index_of(d, o)] != NULL && d->awaited[dump_index_of(d, o)][column];
+}
+
+/* An awaited column keeps its place as one of type text. Where its type could not be changed, it is
+ * added later instead, and so are the columns after it. */
+static inline bool dump_appends_columns(const struct object *o)
+{
+    return o->table == NULL || o->table->n_levels > 0 || o->table->has_inner;
 }
 
 /* dump.c */
@@ -46,6 +62,9 @@ const char *dump_keyword(const struct object *o);
 const char *dump_type(const struct dumper *d, const struct column *c);
 /* The comment that is stored in object `id` under `key`, as a literal; NULL if there is none. */
 const char *dump_comment(const struct dumper *d, uint32_t id, const char *key);
+
+/* dump_order.c */
+void dump_create_all(const struct dumper *d);
 /* Does everything exist by now that a default or a check of the table or domain names? */
 bool dump_is_ready(const struct dumper *d, const struct object *of, enum ref_part part, size_t at);
 /* Creates the indexes that the references name; `only_early`: those of a CREATE statement. */
@@ -54,6 +73,7 @@ void dump_named_indexes(const struct dumper *d, const struct object *of, struct 
 
 /* dump_table.c, in the order of the script */
 void dump_create_table(const struct dumper *d, const struct object *o);
+void dump_awaited_column(const struct dumper *d, const struct object *o, size_t i);
 /* Does nothing if the index exists by now, or its table does not. */
 void dump_create_index(const struct dumper *d, const struct object *table, const struct index *ix);
 void dump_complete_table(const struct dumper *d, const struct object *o);
@@ -66,8 +86,10 @@ bool dump_is_attached(const struct dumper *d, const struct table *t);
 /* dump_object.c */
 void dump_create_object(const struct dumper *d, const struct object *o);
 /* Creates a function or view with a query that needs nothing; and later gives it its own. */
-void dump_create_stand_in(const struct dumper *d, const struct object *o);
+void dump_create_stand_in(const struct dumper *d, const struct object *o, bool keeps_defaults);
 void dump_replace_stand_in(const struct dumper *d, const struct object *o);
+/* Adds those of the postponed default and checks whose needs exist by now. */
+void dump_ready_domain_parts(const struct dumper *d, const struct object *o);
 void dump_complete_object(const struct dumper *d, const struct object *o); /* not of a table */
 /* Appends the options that differ from those of a new sequence of type `implied`. */
 void dump_sequence_options(struct buf *out, const struct sequence *s, enum sql_type implied);

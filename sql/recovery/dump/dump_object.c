@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/sequence.h"
 #include "sql/recovery/dump/dump_int.h"
+#include "sql/sysviews/pg_function.h"
 
 void dump_sequence_options(struct buf *out, const struct sequence *s, enum sql_type implied)
 {
@@ -57,7 +58,7 @@ static void put_attributes(const struct dumper *d, struct buf *out, const struct
     const struct composite *t = o->composite;
 
     buf_printf(out, " AS (");
-    for (size_t i = 0; i < t->n_columns; i++)
+    for (size_t i = 0; i < t->n_columns && !dump_awaits_type(d, o, i); i++)
         buf_printf(out, "%s%s %s", i > 0 ? ", " : "", dump_ident(t->columns[i].name, d->mem),
                    dump_type(d, &t->columns[i]));
     buf_printf(out, ")");
@@ -111,30 +112,52 @@ static void put_view(const struct dumper *d, struct buf *out, const struct objec
     buf_printf(out, " AS\n%.*s", (int)(strlen(query) - strlen(";")), query);
 }
 
+static const char *without_replace(const char *definition, struct arena *mem)
+{
+    definition += strlen("CREATE OR REPLACE ");
+    return arena_printf(mem, "CREATE %.*s", (int)(strlen(definition) - strlen("\n")), definition);
+}
+
 static void create_function(const struct dumper *d, const struct object *o)
 {
-    const char *text = pg_function_text(&d->text, FACT_FUNCTION, pg_oid(o->id));
-
-    text += strlen("CREATE OR REPLACE ");
-    dump_emit(d, DUMP_DEFINITION, "CREATE %.*s", (int)(strlen(text) - strlen("\n")), text);
+    dump_emit(d, DUMP_DEFINITION, "%s",
+              without_replace(pg_function_text(&d->text, FACT_FUNCTION, pg_oid(o->id)), d->mem));
 }
 
 /* A string body may call its own function, and then has the right result type whatever that is. */
-static const char *function_stand_in(const struct dumper *d, const struct object *o)
+static const char *call_of_itself(const struct dumper *d, const struct object *o)
 {
-    const char *text = pg_function_text(&d->text, FACT_FUNCTION, pg_oid(o->id));
-    size_t body_len = strlen(pg_function_text(&d->text, FACT_BODY, pg_oid(o->id))) + strlen("\n");
     const struct function_arg *a;
     struct buf call = {0};
 
-    text += strlen("CREATE OR REPLACE ");
     buf_printf(&call, "SELECT %s(", names_show_full(d->catalog, o, d->mem));
     for (size_t i = 0; (a = function_input(o->function, i)) != NULL; i++)
         buf_printf(&call, "%s%s$%zu", i > 0 ? ", " : "",
                    a->mode == MODE_VARIADIC ? "VARIADIC " : "", i + 1);
     buf_printf(&call, ")");
-    return arena_printf(d->mem, "CREATE %.*sAS %s", (int)(strlen(text) - body_len), text,
-                        dump_literal(buf_finish(&call, d->mem), d->mem));
+    return buf_finish(&call, d->mem);
+}
+
+static const char *function_stand_in(const struct dumper *d, const struct object *o,
+                                     bool keeps_defaults)
+{
+    struct function_def f = *o->function;
+    struct function_arg *args = arena_alloc(d->mem, (f.n_args + 1) * sizeof *args);
+    struct object stand_in = *o;
+    struct buf sql = {0};
+
+    for (size_t i = 0; i < f.n_args; i++) {
+        args[i] = f.args[i];
+        if (args[i].default_sql != NULL && !keeps_defaults)
+            args[i].default_sql = "NULL";
+    }
+    f.args = args;
+    if (f.form != BODY_STRING)
+        f.body.sql = call_of_itself(d, o);
+    f.form = BODY_STRING;
+    stand_in.function = &f;
+    pg_put_definition(&d->text, &stand_in, &sql);
+    return without_replace(buf_finish(&sql, d->mem), d->mem);
 }
 
 static const char *view_stand_in(const struct dumper *d, const struct object *o)
@@ -149,9 +172,10 @@ static const char *view_stand_in(const struct dumper *d, const struct object *o)
     return buf_finish(&sql, d->mem);
 }
 
-void dump_create_stand_in(const struct dumper *d, const struct object *o)
+void dump_create_stand_in(const struct dumper *d, const struct object *o, bool keeps_defaults)
 {
-    const char *sql = o->view != NULL ? view_stand_in(d, o) : function_stand_in(d, o);
+    const char *sql =
+        o->view != NULL ? view_stand_in(d, o) : function_stand_in(d, o, keeps_defaults);
 
     d->o->emit(d->o->arg, &(struct dump_statement){.sql = sql, .of = o, .is_stand_in = true});
 }
@@ -216,21 +240,38 @@ static void complete_sequence(const struct dumper *d, const struct object *o)
     }
 }
 
+/* Part 0 is the default, and the checks follow. */
+static void add_domain_part(const struct dumper *d, const struct object *o, size_t part)
+{
+    bool *postponed = &d->postponed[dump_index_of(d, o)][part];
+
+    if (*postponed && part == 0)
+        dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s SET DEFAULT %s", dump_name(d, o),
+                  pg_domain_default_text(&d->text, o->domain));
+    else if (*postponed)
+        dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s ADD %s", dump_name(d, o),
+                  domain_check_text(d, o->domain, part - 1));
+    *postponed = false;
+}
+
+void dump_ready_domain_parts(const struct dumper *d, const struct object *o)
+{
+    if (dump_is_ready(d, o, PART_DEFAULT, 0))
+        add_domain_part(d, o, 0);
+    for (size_t i = 0; i < o->domain->n_checks; i++) {
+        if (dump_is_ready(d, o, PART_CONSTRAINT, i))
+            add_domain_part(d, o, i + 1);
+    }
+}
+
 static void complete_domain(const struct dumper *d, const struct object *o)
 {
-    const bool *postponed = d->postponed[dump_index_of(d, o)];
     const struct domain *base = domain_of(d->catalog, o->domain->over); /* its default is copied */
 
     if (o->domain->default_sql == NULL && base != NULL && base->default_sql != NULL)
         dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s DROP DEFAULT", dump_name(d, o));
-    if (postponed[0])
-        dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s SET DEFAULT %s", dump_name(d, o),
-                  pg_domain_default_text(&d->text, o->domain));
-    for (size_t i = 0; i < o->domain->n_checks; i++) {
-        if (postponed[i + 1])
-            dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s ADD %s", dump_name(d, o),
-                      domain_check_text(d, o->domain, i));
-    }
+    for (size_t part = 0; part <= o->domain->n_checks; part++)
+        add_domain_part(d, o, part);
 }
 
 static void complete_view(const struct dumper *d, const struct object *o)

@@ -97,7 +97,7 @@ static void put_column(const struct dumper *d, struct buf *out, const struct obj
     bool *postponed = &d->postponed[dump_index_of(d, o)][i];
 
     deparse_ident(out, c->name);
-    buf_printf(out, " %s", dump_type(d, c));
+    buf_printf(out, " %s", dump_awaits_type(d, o, i) ? "text" : dump_type(d, c));
     if (c->identity != IDENTITY_NONE) {
         put_identity(d, out, t, c);
         return;
@@ -118,6 +118,20 @@ static void begin_element(struct buf *out)
     buf_printf(out, "%s\n    ", out->ptr[out->len - 1] == '(' ? "" : ",");
 }
 
+static bool is_appended_later(const struct dumper *d, const struct object *o, size_t column)
+{
+    return dump_appends_columns(o) && dump_awaits_type(d, o, column);
+}
+
+static size_t last_column_of(const struct index *ix)
+{
+    size_t last = 0;
+
+    for (size_t i = 0; i < ix->n_parts + ix->n_included; i++)
+        last = index_column(ix, i) > last ? index_column(ix, i) : last;
+    return last;
+}
+
 static void put_constraints(const struct dumper *d, struct buf *out, const struct object *o)
 {
     const struct table *t = o->table;
@@ -126,7 +140,7 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
     for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
         const struct index *ix = &t->indexes[i];
 
-        if (!is_finished(d, t, ix) || !is_key(t, ix))
+        if (!is_finished(d, t, ix) || !is_key(t, ix) || is_appended_later(d, o, last_column_of(ix)))
             continue;
         begin_element(out);
         buf_printf(out, "CONSTRAINT %s %s", dump_ident(ix->name, d->mem),
@@ -238,7 +252,7 @@ void dump_create_table(const struct dumper *d, const struct object *o)
     }
     buf_printf(&sql, "CREATE %sTABLE %s (", t->unlogged ? "UNLOGGED " : "", dump_name(d, o));
     for (size_t i = 0; i < t->n_columns; i++) {
-        if (t->columns[i].hidden)
+        if (t->columns[i].hidden || is_appended_later(d, o, i))
             continue;
         begin_element(&sql);
         put_column(d, &sql, o, i);
@@ -252,6 +266,27 @@ void dump_create_table(const struct dumper *d, const struct object *o)
 }
 
 /* What follows CREATE TABLE */
+
+void dump_awaited_column(const struct dumper *d, const struct object *o, size_t i)
+{
+    const struct table *t = o->table;
+    struct buf sql = {0};
+
+    if (!dump_appends_columns(o)) {
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ALTER COLUMN %s TYPE %s USING NULL",
+                  dump_name(d, o), dump_ident(t->columns[i].name, d->mem),
+                  dump_type(d, &t->columns[i]));
+        return;
+    }
+    buf_printf(&sql, "ALTER TABLE %s ADD COLUMN ", dump_name(d, o));
+    put_column(d, &sql, o, i);
+    dump_emit_buf(d, &sql);
+    for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
+        if (is_finished(d, t, ix) && is_key(t, ix) && last_column_of(ix) == i)
+            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
+                      dump_ident(ix->name, d->mem), pg_key_text(&d->text, t, ix));
+    }
+}
 
 static void put_constraint_comment(const struct dumper *d, const struct object *o, uint32_t id,
                                    const char *name, struct dump_statement statement)
@@ -274,18 +309,28 @@ static void add_constraint(const struct dumper *d, const struct object *o,
     d->o->emit(d->o->arg, &statement);
 }
 
-/* A restore computes most indexes while it loads rows, but a statement in a function must see all
- * tables complete. */
 static bool is_late(const struct dumper *d, const struct object *o, const struct index *ix)
+{
+    return (d->late_indexes[dump_index_of(d, o)] >> (ix - o->table->indexes) & 1) != 0;
+}
+
+/* A restore computes most indexes while it loads rows, but a statement in a function must see all
+ * tables complete. Only beside such an index can another one look up names, so one that may do
+ * that follows it. */
+static bool must_be_late(const struct dumper *d, const struct object *o, const struct index *ix)
 {
     struct arena mem;
     const struct bind_options opts = {.catalog = d->catalog, .env = d->o->env, .mem = &mem};
     size_t at = (size_t)(ix - o->table->indexes);
+    const struct refs some = refs_of_part(refs_of(d->catalog, o), PART_INDEX, at);
     bool late;
 
+    for (size_t i = 0; d->late_indexes[dump_index_of(d, o)] != 0 && i < some.n; i++) {
+        if (some.items[i].form == REF_INDEX_NAME || some.items[i].form == REF_CALL)
+            return true;
+    }
     arena_init(&mem, memory_statement_limit());
-    late = d->o->rows_follow &&
-           refs_run_code(d->catalog, refs_of_part(refs_of(d->catalog, o), PART_INDEX, at)) &&
+    late = d->o->rows_follow && refs_run_code(d->catalog, some) &&
            bind_index_runs_statements(&opts, o->table, ix);
     arena_fini(&mem);
     return late;
@@ -331,6 +376,7 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
         return;
     *printed |= UINT64_C(1) << at;
     dump_named_indexes(d, table, refs_of_part(refs_of(d->catalog, table), PART_INDEX, at), false);
+    d->late_indexes[dump_index_of(d, table)] |= (uint64_t)must_be_late(d, table, ix) << at;
     buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
                dump_ident(ix->name, d->mem), dump_name(d, table),
                index_is_inverted(ix) ? arena_printf(d->mem, "USING %s ", index_method_name(ix))

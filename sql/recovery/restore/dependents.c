@@ -6,6 +6,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/trigger.h"
@@ -245,7 +246,8 @@ static struct dependent dependent_in(const struct search *s, const struct object
     struct dependent d = {.object = o};
     const char *schema;
 
-    d.now = s->r->same_cluster ? catalog_object_by_id(s->now, o->id) : NULL;
+    if (s->r->same_cluster && !restore_spec_has(s->r, o->id))
+        d.now = catalog_object_by_id(s->now, o->id);
     if (d.now == NULL) {
         d.now = restore_namesake(s->then, o, s->now, s->mem);
         return d;
@@ -451,4 +453,80 @@ const char *dependent_sql(const struct dependent *d, const struct dump_options *
     picking.arg = &p;
     dump_objects(&picking, &d->object, 1);
     return buf_finish(&p.sql, o->mem);
+}
+
+/* Partitions */
+
+/* Covers `was` and the partitions below it. `root` is the trigger that they inherit. */
+static void put_trigger_states(const struct search *s, const struct object *was,
+                               const struct object *root, struct buf *out)
+{
+    const struct object *is = dependent_in(s, was).now;
+    const struct object *then = catalog_object(s->then, was->id, root->name);
+    const struct object *now = is != NULL ? catalog_object(s->now, is->id, root->name) : NULL;
+    const struct table *t = was->table;
+
+    if (then == NULL || now == NULL || t == NULL)
+        return;
+    if (then->trigger->inherited && now->trigger->inherited &&
+        then->trigger->state != now->trigger->state)
+        buf_printf(out, "%s;", dump_trigger_state(s->now, is, then, s->mem));
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++)
+        put_trigger_states(s, catalog_object_by_id(s->then, t->partitioning->items[i].table), root,
+                           out);
+}
+
+struct table_index {
+    const struct table *table;
+    const struct index *index; /* may be NULL */
+};
+
+static void put_index_names(const struct search *s, struct table_index was, struct table_index is,
+                            struct buf *out)
+{
+    const struct index *taken;
+
+    if (was.index == NULL || is.index == NULL)
+        return;
+    if (catalog_object(s->now, is.table->schema, was.index->name) == NULL &&
+        catalog_index(s->now, is.table->schema, was.index->name, &taken) == NULL)
+        buf_printf(out, "ALTER INDEX %s RENAME TO %s;",
+                   names_show_index(is.table, is.index, s->mem),
+                   dump_ident(was.index->name, s->mem));
+    for (size_t i = 0; was.table->partitioning != NULL && i < was.table->partitioning->n; i++) {
+        const struct object *then =
+            catalog_object_by_id(s->then, was.table->partitioning->items[i].table);
+        const struct object *now = dependent_in(s, then).now;
+
+        if (now != NULL && now->table->partition_of == is.table->id)
+            put_index_names(
+                s, (struct table_index){then->table, partition_index(then->table, was.index)},
+                (struct table_index){now->table, partition_index(now->table, is.index)}, out);
+    }
+}
+
+const char *dependent_partitions_sql(const struct dependent *d, const struct restore_spec *r,
+                                     const struct catalog *then, const struct catalog *now,
+                                     struct arena *mem)
+{
+    const struct search s = {r, then, now, mem, {0}};
+    struct buf sql = {0};
+
+    if (d->kind == DEPENDENT_ATTACHMENT) {
+        const struct trigger_list all = triggers_of(then, d->object->id);
+
+        for (size_t i = 0; i < all.n; i++)
+            put_trigger_states(&s, d->item, all.items[i], &sql);
+    } else if (d->kind == DEPENDENT_RULE && d->item->trigger != NULL) {
+        put_trigger_states(&s, d->object, d->item, &sql);
+    } else if (d->kind == DEPENDENT_INDEX) {
+        const struct index *ix = &d->object->table->indexes[d->at];
+        const struct object *is = dependent_in(&s, d->object).now;
+
+        if (is != NULL)
+            put_index_names(&s, (struct table_index){d->object->table, ix},
+                            (struct table_index){is->table, table_index(is->table, ix->name)},
+                            &sql);
+    }
+    return buf_finish(&sql, mem);
 }

@@ -47,6 +47,11 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
 /* Returns the statements that add a dependent to its object again, in o->mem. `o` has the source's
  * catalog. NULL for DEPENDENT_OBJECT and DEPENDENT_LOST. */
 const char *dependent_sql(const struct dependent *d, const struct dump_options *o);
+/* Once those have run, partitions have inherited triggers and indexes anew. Returns the statements
+ * that give these their own states and names again, in mem. */
+const char *dependent_partitions_sql(const struct dependent *d, const struct restore_spec *r,
+                                     const struct catalog *then, const struct catalog *now,
+                                     struct arena *mem);
 
 /* Returns today's object with the name and kind of one at the source, or NULL. A function must also
  * have the same arguments. */

@@ -69,8 +69,15 @@ static enum status note(struct later_position *p, struct restore_source *at, con
     return ST_OK;
 }
 
+static bool is_unchanged(const struct object *o, const struct catalog *in)
+{
+    const struct object *other = catalog_object_by_id(in, o->id);
+
+    return other != NULL && other->version == o->version;
+}
+
 /* `next` is the catalog after the schema change that follows `at`. With it, only what that change
- * has dropped is read, since the rest was seen later. */
+ * has dropped or altered is read, since the rest was seen later. */
 static enum status note_all(struct later_positions *all, struct restore_source *at,
                             const struct catalog *next, struct err *err)
 {
@@ -81,8 +88,7 @@ static enum status note_all(struct later_positions *all, struct restore_source *
                                         successor_in(at->all, all->all, p->sequence)};
 
         for (size_t i = 0; i < sizeof found / sizeof found[0]; i++) {
-            if (found[i] != NULL &&
-                (next == NULL || catalog_object_by_id(next, found[i]->id) == NULL))
+            if (found[i] != NULL && (next == NULL || !is_unchanged(found[i], next)))
                 TRY(note(p, at, found[i], err));
         }
     }
@@ -90,19 +96,20 @@ out:
     return st;
 }
 
-/* Returns whether any sequence has yet to be seen. */
+/* Returns whether any sequence has yet to be seen as it was. Any change may have restarted it. */
 static bool mark_complete(struct later_positions *all, const struct catalog *c)
 {
     bool is_missing = false;
 
     for (struct later_position *p = all->items; p < all->items + all->n; p++) {
-        p->is_complete |= catalog_object_by_id(c, p->sequence->id) != NULL;
+        p->is_seen |= catalog_object_by_id(c, p->sequence->id) != NULL;
+        p->is_complete |= is_unchanged(p->sequence, c);
         is_missing |= !p->is_complete;
     }
     return is_missing;
 }
 
-/* WITH (replace) may undo TRUNCATE ... RESTART IDENTITY, so it looks before every schema change. */
+/* WITH (replace) may undo a TRUNCATE and a setval(), so it looks before every schema change. */
 enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
                                          struct txn_space *space, const struct txn_patience *how,
                                          struct err *err)

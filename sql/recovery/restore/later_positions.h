@@ -15,7 +15,8 @@ struct later_position {
     const struct object *sequence; /* of the source */
     struct sequence_state furthest;
     bool is_known;    /* `furthest` is set */
-    bool is_complete; /* the sequence was seen today, or just before it was dropped */
+    bool is_seen;     /* today, or just before it was dropped */
+    bool is_complete; /* it was also seen before each later change of it */
 };
 
 struct later_positions {

@@ -6,6 +6,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/successors.h"
 #include "sql/settings/settings.h"
 
 struct applicant {
@@ -122,11 +123,13 @@ static void require_plain_function(struct applicant *a, const struct object *o)
 static void require_object(struct applicant *a, const struct object *o)
 {
     const struct restore_check *c = a->c;
+    const struct object *successor;
 
     require_owner(a, o);
     require_owner(a, catalog_object_by_id(c->now, o->id));
-    if (o->table != NULL && catalog_object_by_id(c->now, o->id) == NULL)
-        require_owner(a, check_counterpart(c, o)); /* it may be the same table, restored */
+    for (size_t at = 0;
+         (successor = restore_next_successor(c->then->catalog, o, c->now, &at)) != NULL;)
+        require_owner(a, successor);
     if (o->schema != c->request->schema)
         require_on_schema(a, catalog_schema_name(c->then->catalog, o->schema), RIGHT_USAGE);
     if (c->request->kind == RESTORE_REPLACE)

@@ -9,8 +9,11 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/snapshot.h"
+#include "sql/ddl/ddl_int.h"
 #include "sql/parse/parse.h"
 #include "sql/recovery/dump/dump.h"
+#include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/successors.h"
 
 const char *staging_database(uint64_t job, struct arena *mem)
 {
@@ -338,6 +341,49 @@ enum status staging_create(const struct ddl_env *env, struct txn *t, struct cata
         put_database(&s, source_all, r, job);
     else
         put_schemas(&s, source_all, r, job);
+    return script_finish(&s, st, err);
+}
+
+struct origins {
+    const struct catalog *named;
+    const struct restore_spec *request;
+};
+
+static enum status put_origins(struct change *c, const void *arg, struct err *err)
+{
+    const struct origins *all = arg;
+    const struct catalog *named = all->named;
+    enum status st = ST_OK;
+
+    for (const struct object *o = named->objects; o < named->objects + named->n_objects; o++) {
+        const struct object *staged = o->table != NULL && restore_includes(all->request, named, o)
+                                          ? restore_namesake(named, o, c->catalog, c->mem)
+                                          : NULL;
+
+        if (staged != NULL)
+            TRY(ddl_put_text(c, OBJECT_COMMENT, staged->id, ORIGIN_OBJECT,
+                             arena_printf(c->mem, "%u", restore_origin(named, o->id)), err));
+    }
+out:
+    return st;
+}
+
+enum status staging_record_origins(const struct ddl_env *env, struct txn *t,
+                                   const struct catalog *named, const struct restore_spec *r,
+                                   uint32_t database, struct err *err)
+{
+    const struct txn_patience how = {.cancel = env->cancel};
+    struct change_script s;
+    bool changed = false;
+    tstamp ts;
+    enum status st;
+
+    script_init(&s, env, t, r);
+    s.env.database = database;
+    s.env.changed = &changed;
+    st = ddl_change(&s.env, put_origins, &(struct origins){named, r}, NULL, &ts, err);
+    if (st == ST_OK && changed)
+        st = catalog_seal(env->cache, env->space, t, &how, err);
     return script_finish(&s, st, err);
 }
 

@@ -39,7 +39,12 @@ const uint32_t *staging_schemas(const struct catalog *source, const struct resto
 /* Drops what an earlier attempt has left, and creates the empty staging schemas or database. */
 enum status staging_create(const struct ddl_env *env, struct txn *t, struct catalog *source_all,
                            const struct restore_spec *r, uint64_t job, struct err *err) MRD_CHECKED;
-/* Drops them with their contents. Does nothing if there are none. */
+/* Records the origins of the staged tables (successors.h). `named` is the source's catalog with
+ * the staged names, and `database` is the one that has them. */
+enum status staging_record_origins(const struct ddl_env *env, struct txn *t,
+                                   const struct catalog *named, const struct restore_spec *r,
+                                   uint32_t database, struct err *err) MRD_CHECKED;
+/* Drops the staging schemas or database with their contents. Does nothing if there are none. */
 enum status staging_drop(const struct ddl_env *env, struct txn *t, const struct restore_spec *r,
                          uint64_t job, struct err *err) MRD_CHECKED;
 /* Gives the staged database its name. */

@@ -1,0 +1,456 @@
+/*
+ * Creates objects after what they need.
+ *
+ * Later changes can form cycles: a function's body or default calls that function, or a table gets
+ * a column of the row type of something that needs the table. So some references can wait. Their
+ * object is created as a stand-in, and is completed as soon as their targets exist.
+ */
+#include <stdlib.h>
+
+#include "base/array.h"
+#include "base/check.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/policy.h"
+#include "sql/catalog/trigger.h"
+#include "sql/recovery/dump/dump_int.h"
+
+/* What statements name */
+
+/* Returns the type, function or relation that the reference needs, or NULL. */
+static const struct object *needed_by(const struct catalog *c, const struct object *of,
+                                      const struct ref *r)
+{
+    const struct object *o = ref_target(c, of, r);
+    bool foreign_key = r->part == PART_CONSTRAINT && of->table != NULL &&
+                       of->table->constraints[r->at].foreign != NULL;
+
+    if (o == NULL || o->kind == OBJECT_SCHEMA || o->extension != NULL || foreign_key ||
+        r->part == PART_CONVERSION || (r->strength == REF_OWNER && of->trigger == NULL))
+        return NULL;
+    return o;
+}
+
+void dump_each_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,
+                    void *arg)
+{
+    const struct refs all = refs_of(o->catalog, of);
+    const struct trigger_list triggers = triggers_of(o->catalog, of->id);
+    const struct row_policies policies = row_policies_of(o->catalog, of->id);
+
+    for (size_t i = 0; i < policies.n; i++)
+        dump_each_need(o, policies.items[i], fn, arg);
+    for (size_t i = 0; i < triggers.n; i++)
+        dump_each_need(o, triggers.items[i], fn, arg);
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *needed = needed_by(o->catalog, of, &all.items[i]);
+
+        if (needed != NULL)
+            fn(arg, needed);
+    }
+}
+
+/* The sequence of an identity column is created by its table. */
+static const struct object *creator_of(const struct catalog *c, const struct object *o)
+{
+    return o != NULL && o->sequence != NULL && o->sequence->identity
+               ? catalog_object_by_id(c, o->sequence->owner)
+               : o;
+}
+
+static bool is_missing(const struct dumper *d, const struct object *o)
+{
+    enum dump_state state = o != NULL ? d->states[dump_index_of(d, o)] : DUMP_OUTSIDE;
+
+    return state == DUMP_WAITING || state == DUMP_VISITING;
+}
+
+/* Do the values of `of` contain values of the target? */
+static bool contains(const struct object *of, const struct ref *r)
+{
+    return r->part == PART_COLUMN || (of->domain != NULL && r->part == PART_OBJECT);
+}
+
+static const struct object *type_of(const struct catalog *c, const struct column *column)
+{
+    return catalog_object_by_id(c,
+                                column->domain != 0 ? column->domain : type_user_id(column->type));
+}
+
+/* Returns an object that must be created before the reference can be made, or NULL. A column
+ * cannot get its type once it, or its whole row, is in use. */
+static const struct object *missing_for(const struct dumper *d, const struct object *of,
+                                        const struct ref *r)
+{
+    const struct object *o = creator_of(d->catalog, needed_by(d->catalog, of, r));
+    const struct column *columns;
+    size_t n;
+
+    if (o == NULL || is_missing(d, o))
+        return o;
+    if (d->awaited[dump_index_of(d, o)] == NULL)
+        return NULL;
+    columns = object_columns(o, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (dump_awaits_type(d, o, i) && is_missing(d, type_of(d->catalog, &columns[i])) &&
+            (r->column == columns[i].id ||
+             (dump_appends_columns(o) && r->column > columns[i].id &&
+              r->column <= columns[n - 1].id) ||
+             r->form == REF_CAST || contains(of, r)))
+            return type_of(d->catalog, &columns[i]);
+    }
+    return NULL;
+}
+
+bool dump_is_ready(const struct dumper *d, const struct object *of, enum ref_part part, size_t at)
+{
+    const struct refs some = refs_of_part(refs_of(d->catalog, of), part, at);
+
+    if (d->awaited[dump_index_of(d, of)] != NULL)
+        return false;
+    for (size_t i = 0; i < some.n; i++) {
+        const struct object *o = needed_by(d->catalog, of, &some.items[i]);
+        enum dump_state state = o != NULL ? d->states[dump_index_of(d, o)] : DUMP_OUTSIDE;
+
+        if (state != DUMP_OUTSIDE &&
+            (state != DUMP_CREATED || some.items[i].form == REF_INDEX_NAME ||
+             missing_for(d, of, &some.items[i]) != NULL))
+            return false;
+    }
+    return true;
+}
+
+/* Creation, depth first. The stack is explicit because views can be nested to any depth. */
+
+struct pending {
+    const struct object *object;
+    struct pending *below;
+    size_t n_blocked; /* how many of those directly below cannot be created without it */
+};
+
+struct walk {
+    const struct dumper *d;
+    struct pending *top;
+    struct pending *stand_ins; /* functions and views that have yet to get their definitions */
+    struct pending *untyped;   /* tables and composite types with columns that await their types */
+};
+
+static void add_pending(const struct dumper *d, struct pending **list, const struct object *o)
+{
+    struct pending *p = arena_alloc(d->mem, sizeof *p);
+
+    *p = (struct pending){.object = o, .below = *list};
+    *list = p;
+}
+
+static void push(struct walk *w, const struct object *o)
+{
+    o = creator_of(w->d->catalog, o);
+    if (o != NULL && w->d->states[dump_index_of(w->d, o)] == DUMP_WAITING)
+        add_pending(w->d, &w->top, o);
+}
+
+static const struct object *parent_of(const struct catalog *c, const struct object *o)
+{
+    const struct table *t = o->table;
+
+    return t != NULL && t->n_levels > 0 ? catalog_object_by_id(c, t->levels[t->n_levels - 1].table)
+                                        : NULL;
+}
+
+/* Is the part in the object's CREATE statement, whatever is postponed? */
+static bool is_early(const struct ref *r)
+{
+    return r->part != PART_DEFAULT && r->part != PART_CONSTRAINT && r->part != PART_INDEX;
+}
+
+/* An index that a literal names is created early too, so what it needs comes first. */
+static void push_index_needs(struct walk *w, const struct object *table, const struct index *ix)
+{
+    const struct catalog *c = w->d->catalog;
+    const struct refs some =
+        refs_of_part(refs_of(c, table), PART_INDEX, (size_t)(ix - table->table->indexes));
+
+    for (size_t i = 0; i < some.n; i++) {
+        if (needed_by(c, table, &some.items[i]) != NULL)
+            push(w, needed_by(c, table, &some.items[i]));
+    }
+}
+
+static void push_needs(struct walk *w, const struct object *o)
+{
+    const struct catalog *c = w->d->catalog;
+    const struct refs all = refs_of(c, o);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+        const struct object *needed = is_early(r) ? needed_by(c, o, r) : NULL;
+
+        if (needed != NULL)
+            push(w, needed);
+        if (needed != NULL && ref_index(c, o, r) != NULL)
+            push_index_needs(w, needed, ref_index(c, o, r));
+    }
+    push(w, parent_of(c, o));
+}
+
+void dump_named_indexes(const struct dumper *d, const struct object *of, struct refs refs,
+                        bool only_early)
+{
+    for (size_t i = 0; i < refs.n; i++) {
+        const struct index *ix = ref_index(d->catalog, of, &refs.items[i]);
+
+        if (ix != NULL && (is_early(&refs.items[i]) || !only_early))
+            dump_create_index(d, ref_target(d->catalog, of, &refs.items[i]), ix);
+    }
+}
+
+/* Overloads */
+
+static bool has_optional_arguments(const struct function_def *f)
+{
+    for (size_t i = 0; i < f->n_args; i++) {
+        if (f->args[i].default_sql != NULL || f->args[i].mode == MODE_VARIADIC)
+            return true;
+    }
+    return false;
+}
+
+/* Visits the domains with a call that may become ambiguous once `o` exists. */
+static void each_earlier_domain(struct walk *w, const struct object *o,
+                                void (*visit)(struct walk *w, const struct object *domain))
+{
+    const struct catalog *c = w->d->catalog;
+    size_t n = 0;
+    const struct object *const *all =
+        o->function != NULL ? catalog_functions(c, o->schema, o->name, &n) : NULL;
+
+    for (size_t i = 0; i < n; i++) {
+        if (all[i]->id >= o->id ||
+            !(has_optional_arguments(o->function) || has_optional_arguments(all[i]->function)))
+            continue;
+        for (const struct ref_link *l = refs_to(c, all[i]->id); l != NULL; l = l->next) {
+            if (l->from->domain != NULL && dump_is_printed(w->d, l->from->id))
+                visit(w, catalog_object_by_id(c, l->from->id));
+        }
+    }
+}
+
+static void push_need(void *walk, const struct object *needed)
+{
+    push(walk, needed);
+}
+
+static void push_domain(struct walk *w, const struct object *domain)
+{
+    push(w, domain);
+    dump_each_need(w->d->o, domain, push_need, w);
+}
+
+static void complete_domain(struct walk *w, const struct object *domain)
+{
+    *w->d->current = domain;
+    if (!is_missing(w->d, domain))
+        dump_ready_domain_parts(w->d, domain);
+}
+
+/* Cycles */
+
+/* Is the reference in a view's query, or in a function's body or defaults? */
+static bool is_replaceable(const struct object *o, const struct ref *r)
+{
+    if (o->function != NULL && o->function->aggregate == NULL)
+        return r->part == PART_QUERY || r->form != REF_TYPE;
+    return o->view != NULL && r->part == PART_QUERY;
+}
+
+static bool part_must_wait(const struct dumper *d, const struct object *o, enum ref_part part)
+{
+    const struct refs all = refs_of(d->catalog, o);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+
+        if (r->part == part && is_replaceable(o, r) &&
+            (o->function != NULL && r->id == o->id ? is_missing(d, o)
+                                                   : missing_for(d, o, r) != NULL))
+            return true;
+    }
+    return false;
+}
+
+static bool must_wait(const struct dumper *d, const struct object *o)
+{
+    return part_must_wait(d, o, PART_QUERY) || part_must_wait(d, o, PART_OBJECT);
+}
+
+/* Does even a stand-in for `type` need `o`, other than as the type of a field? That is the one
+ * place in a cycle where a column can still change. */
+static bool is_built_on(const struct catalog *c, const struct object *type, const struct object *o)
+{
+    bool *seen = xcalloc(c->n_objects, sizeof *seen), found = false;
+    struct {
+        ARRAY_OF(const struct object *)
+    } stack = {0};
+
+    *ARRAY_PUSH(&stack) = type;
+    while (stack.n > 0 && !found) {
+        const struct object *from = stack.items[--stack.n];
+        struct refs all;
+
+        if (from == NULL || from == o || seen[from - c->objects])
+            continue;
+        seen[from - c->objects] = true;
+        found = parent_of(c, from) == o;
+        *ARRAY_PUSH(&stack) = parent_of(c, from);
+        all = refs_of(c, from);
+        for (size_t i = 0; i < all.n; i++) {
+            const struct ref *r = &all.items[i];
+            const struct object *needed = creator_of(c, needed_by(c, from, r));
+
+            if (!is_early(r) || is_replaceable(from, r))
+                continue;
+            found |= needed == o && !contains(from, r);
+            *ARRAY_PUSH(&stack) = needed;
+        }
+    }
+    ARRAY_FINI(&stack);
+    free(seen);
+    return found;
+}
+
+static void choose_awaited_columns(const struct dumper *d, const struct object *o)
+{
+    bool **awaited = &d->awaited[dump_index_of(d, o)];
+    size_t n;
+    const struct column *columns = object_columns(o, &n);
+
+    for (size_t i = 0; object_query(o) == NULL && i < n; i++) {
+        const struct object *type = type_of(d->catalog, &columns[i]);
+
+        if ((!dump_appends_columns(o) || *awaited == NULL) &&
+            (columns[i].hidden || !type_is_record(columns[i].type) || !is_missing(d, type) ||
+             !is_built_on(d->catalog, type, o)))
+            continue;
+        if (*awaited == NULL)
+            *awaited = arena_zalloc(d->mem, n * sizeof **awaited);
+        (*awaited)[i] = true;
+    }
+}
+
+/* Returns an object without which not even a stand-in for `o` can be created, or NULL. */
+static const struct object *blocker_of(const struct dumper *d, const struct object *o)
+{
+    const struct refs all = refs_of(d->catalog, o);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+        const struct object *missing = missing_for(d, o, r);
+
+        if (missing != NULL && missing != o && is_early(r) && !is_replaceable(o, r) &&
+            !(r->part == PART_COLUMN && dump_awaits_type(d, o, r->at)))
+            return missing;
+    }
+    return is_missing(d, parent_of(d->catalog, o)) ? parent_of(d->catalog, o) : NULL;
+}
+
+static void give_types(const struct dumper *d, const struct object *o)
+{
+    size_t n;
+    const struct column *columns = object_columns(o, &n);
+
+    *d->current = o;
+    for (size_t i = 0; i < n; i++) {
+        if (!dump_awaits_type(d, o, i) || is_missing(d, type_of(d->catalog, &columns[i])) ||
+            (dump_appends_columns(o) && i > 0 && dump_awaits_type(d, o, i - 1)))
+            continue;
+        d->awaited[dump_index_of(d, o)][i] = false;
+        if (o->composite != NULL)
+            dump_emit(d, DUMP_DEFINITION, "ALTER TYPE %s ADD ATTRIBUTE %s %s", dump_name(d, o),
+                      dump_ident(columns[i].name, d->mem), dump_type(d, &columns[i]));
+        else if (!columns[i].hidden)
+            dump_awaited_column(d, o, i);
+    }
+}
+
+static void complete_stand_ins(struct walk *w)
+{
+    const struct dumper *d = w->d;
+
+    for (const struct pending *p = w->untyped; p != NULL; p = p->below)
+        give_types(d, p->object);
+    for (struct pending **at = &w->stand_ins; *at != NULL;) {
+        if (must_wait(d, (*at)->object)) {
+            at = &(*at)->below;
+            continue;
+        }
+        *d->current = (*at)->object;
+        dump_named_indexes(d, (*at)->object, refs_of(d->catalog, (*at)->object), true);
+        dump_replace_stand_in(d, (*at)->object);
+        *at = (*at)->below;
+    }
+}
+
+static void create(struct walk *w, const struct object *o)
+{
+    const struct dumper *d = w->d;
+
+    each_earlier_domain(w, o, complete_domain);
+    dump_named_indexes(d, o, refs_of(d->catalog, o), true);
+    *d->current = o;
+    if (must_wait(d, o)) {
+        add_pending(d, &w->stand_ins, o);
+        dump_create_stand_in(d, o, !part_must_wait(d, o, PART_OBJECT));
+    } else {
+        dump_create_object(d, o);
+    }
+    if (d->awaited[dump_index_of(d, o)] != NULL)
+        add_pending(d, &w->untyped, o);
+    d->states[dump_index_of(d, o)] = DUMP_CREATED;
+    complete_stand_ins(w);
+}
+
+static void create_with_needs(const struct dumper *d, const struct object *first)
+{
+    struct walk w = {.d = d};
+
+    push(&w, first);
+    while (w.top != NULL) {
+        const struct object *o = w.top->object, *blocker;
+        enum dump_state *state = &d->states[dump_index_of(d, o)];
+
+        if (*state == DUMP_WAITING) {
+            *state = DUMP_VISITING;
+            choose_awaited_columns(d, o);
+            push_needs(&w, o);
+            each_earlier_domain(&w, o, push_domain);
+        } else if (*state == DUMP_CREATED) {
+            w.top = w.top->below;
+        } else if ((blocker = blocker_of(d, o)) != NULL &&
+                   w.top->n_blocked < d->catalog->n_objects) {
+            /* The walk goes round a cycle until it meets an object that can stand in. The bound
+             * ends it if there is none. */
+            add_pending(d, &w.top, blocker);
+            w.top->n_blocked = w.top->below->n_blocked + 1;
+        } else {
+            create(&w, o);
+        }
+    }
+}
+
+void dump_create_all(const struct dumper *d)
+{
+    static const enum object_kind order[] = {
+#define OBJECT_KIND(kind, ...) kind,
+#include "sql/catalog/object_kinds.def"
+    };
+
+    for (size_t k = 0; k < sizeof order / sizeof order[0]; k++) {
+        for (size_t i = 0; i < d->catalog->n_objects; i++) {
+            const struct object *o = &d->catalog->objects[i];
+
+            if (o->kind == order[k] && d->states[i] == DUMP_WAITING &&
+                (o->sequence == NULL || !o->sequence->identity))
+                create_with_needs(d, o);
+        }
+    }
+}
