@@ -18,6 +18,9 @@ static const struct {
     {"lc_time", "TM in a date format fails", {"C.", "POSIX", "en_", "English_"}},
     {"plpgsql.extra_warnings", "use plpgsql.extra_errors", {"none"}},
     {"plpgsql.variable_conflict", "write #variable_conflict in the routine", {"error"}},
+    {"quote_all_identifiers",
+     "the server quotes only the names that need it",
+     {"of", "f", "n", "0"}},
 };
 
 const char *setting_unheeded(const char *name, const char *value)
