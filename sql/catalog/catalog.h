@@ -228,6 +228,9 @@ struct table {
     bool row_security;       /* its policies apply: see sql/catalog/policy.h */
     bool force_row_security; /* ... to its owner, too */
     bool foreign_keys_off;   /* DISABLE TRIGGER ALL: its writes start no checks or actions */
+    /* The keys from and to it that existed at that time. If none is recorded, all are off. */
+    const struct reference *disabled_keys;
+    size_t n_disabled_keys;
     struct table_rewrite rewrite;
     const struct view_def *query;            /* it is a materialized view of this query; or NULL */
     bool unpopulated;                        /* such a view cannot be read before it is refreshed */

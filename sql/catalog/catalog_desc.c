@@ -42,6 +42,7 @@ enum section {
     SECTION_PARTITION_LINKS = 36, /* after the constraints */
     SECTION_INHERITED_REFERENCE = 37,
     SECTION_FOREIGN_KEYS_OFF = 38, /* empty */
+    SECTION_DISABLED_KEY = 39,
     SECTION_ROW_SECURITY = 44,
     SECTION_INVERTED = 50,      /* an index, and the class of each part */
     SECTION_CLASSED_PARTS = 51, /* an index, and its classed_parts */
@@ -387,6 +388,11 @@ static void encode_references(struct buf *out, const struct table *t)
         put_section(out,
                     t->references[i].inherited ? SECTION_INHERITED_REFERENCE : SECTION_REFERENCE,
                     &content);
+    }
+    for (size_t i = 0; i < t->n_disabled_keys; i++) {
+        buf_put_varint(&content, t->disabled_keys[i].child);
+        buf_put_varint(&content, t->disabled_keys[i].constraint);
+        put_section(out, SECTION_DISABLED_KEY, &content);
     }
     buf_fini(&content);
 }
@@ -807,13 +813,16 @@ static void decode_matview(struct rd *r, struct arena *mem, struct table *t)
     t->query = query;
 }
 
-static void decode_reference(struct rd *r, bool inherited, struct table *t)
+static void decode_reference(struct rd *r, uint64_t tag, struct table *t)
 {
-    struct reference *out = (struct reference *)(uintptr_t)&t->references[t->n_references++];
+    const struct reference *next = tag == SECTION_DISABLED_KEY
+                                       ? &t->disabled_keys[t->n_disabled_keys++]
+                                       : &t->references[t->n_references++];
+    struct reference *out = (struct reference *)(uintptr_t)next;
 
     out->child = (uint32_t)rd_varint(r);
     out->constraint = (uint32_t)rd_varint(r);
-    out->inherited = inherited;
+    out->inherited = tag == SECTION_INHERITED_REFERENCE;
 }
 
 static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
@@ -827,6 +836,7 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
     }
     t->constraints = arena_zalloc(mem, (n + 1) * sizeof *t->constraints);
     t->references = arena_alloc(mem, (n + 1) * sizeof *t->references);
+    t->disabled_keys = arena_alloc(mem, (n + 1) * sizeof *t->disabled_keys);
     while (!r->bad && rd_left(r) > 0) {
         uint64_t tag = rd_varint(r);
         struct rd content = rd_of(rd_bytes(r));
@@ -843,8 +853,9 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_computed(&content, mem, t);
         else if (tag == SECTION_INDEX)
             decode_index_more(&content, mem, t);
-        else if (tag == SECTION_REFERENCE || tag == SECTION_INHERITED_REFERENCE)
-            decode_reference(&content, tag == SECTION_INHERITED_REFERENCE, t);
+        else if (tag == SECTION_REFERENCE || tag == SECTION_INHERITED_REFERENCE ||
+                 tag == SECTION_DISABLED_KEY)
+            decode_reference(&content, tag, t);
         else if (tag == SECTION_HISTORY)
             t->history_ns = (int64_t)rd_varint(&content);
         else if (tag == SECTION_MATVIEW)

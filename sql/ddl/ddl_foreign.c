@@ -190,12 +190,12 @@ out:
     return st;
 }
 
-/* In PostgreSQL, DISABLE TRIGGER ALL does not reach a key that is added afterwards. */
+/* A DISABLE TRIGGER ALL from before FEATURE_DISABLED_KEYS also reaches keys that are added later. */
 static void warn_if_off(const struct making *m)
 {
     const struct table *off = m->b->t->foreign_keys_off ? m->b->t : m->parent;
 
-    if (off->foreign_keys_off)
+    if (off->foreign_keys_off && off->n_disabled_keys == 0)
         ddl_notice(m->b->c->env, SQLSTATE_WARNING, "WARNING",
                    "foreign key \"%s\" is not enforced on \"%s\" until ENABLE TRIGGER ALL",
                    m->c.name, off->name);

@@ -7,6 +7,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/reject.h"
+#include "txn/admin/version.h"
 
 static enum status check_right(const struct change *c, const struct object *o, unsigned right,
                                struct err *err)
@@ -463,6 +464,21 @@ static bool has_foreign_keys(const struct table *t)
     return any;
 }
 
+static void record_disabled_keys(struct change *c, struct table *t)
+{
+    struct reference *keys =
+        arena_alloc(c->mem, (t->n_references + t->n_constraints) * sizeof *keys);
+
+    t->disabled_keys = keys;
+    for (size_t i = 0; i < t->n_references; i++)
+        keys[t->n_disabled_keys++] = t->references[i];
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY)
+            keys[t->n_disabled_keys++] =
+                (struct reference){.child = t->id, .constraint = t->constraints[i].id};
+    }
+}
+
 /* In PostgreSQL, ALL includes the triggers that implement foreign keys. The caller writes `t`. */
 static enum status switch_foreign_keys(struct change *c, struct table *t, bool off, bool only,
                                        struct err *err)
@@ -475,6 +491,10 @@ static enum status switch_foreign_keys(struct change *c, struct table *t, bool o
                        "must be superuser to enable or disable the foreign keys of table \"%s\"",
                        t->name);
     t->foreign_keys_off = off && has_foreign_keys(t);
+    t->n_disabled_keys = 0;
+    if (t->foreign_keys_off &&
+        version_allows(txn_cluster_version(c->env->space), FEATURE_DISABLED_KEYS))
+        record_disabled_keys(c, t);
     if (t->foreign_keys_off && !catalog_is_temp(t->id))
         TRY(cluster_require(c->env->space, FEATURE_TRIGGERS, &how, err));
     for (size_t i = 0; !only && t->partitioning != NULL && i < t->partitioning->n; i++) {

@@ -172,11 +172,21 @@ static enum status note_parent(struct foreign *f, const struct link *l, const st
     return event_add(f, &e, err);
 }
 
+static bool is_disabled(const struct table *t, uint32_t child, uint32_t constraint)
+{
+    for (size_t i = 0; i < t->n_disabled_keys; i++) {
+        if (t->disabled_keys[i].child == child && t->disabled_keys[i].constraint == constraint)
+            return true;
+    }
+    return t->foreign_keys_off && t->n_disabled_keys == 0;
+}
+
 /* For writes to `t`. Only statements skip foreign keys; validations do not. An interleaved row
  * cannot be stored without its parent. */
-static bool is_enforced(const struct foreign *f, const struct table *t, const struct constraint *k)
+static bool is_enforced(const struct foreign *f, const struct table *t, uint32_t child,
+                        const struct constraint *k)
 {
-    bool off = f->e.replica || (t->foreign_keys_off && f->e.run != NULL);
+    bool off = f->e.replica || (is_disabled(t, child, k->id) && f->e.run != NULL);
 
     return !off || k->foreign->interleaved;
 }
@@ -204,12 +214,13 @@ static const struct sides *sides_of(struct foreign *f, const struct table *t)
         const struct table *child = catalog_table_by_id(f->e.catalog, t->references[i].child);
         const struct constraint *k = table_constraint_by_id(child, t->references[i].constraint);
 
-        if (is_enforced(f, t, k))
+        if (is_enforced(f, t, child->id, k))
             s->children[s->n_children++] = link_of(f, child, k, t);
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
         if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY &&
-            is_enforced(f, t, &t->constraints[i]) && !is_checked_later(f, &t->constraints[i]))
+            is_enforced(f, t, t->id, &t->constraints[i]) &&
+            !is_checked_later(f, &t->constraints[i]))
             s->parents[s->n_parents++] = link_of(f, t, &t->constraints[i], NULL);
     }
     s->keys = arena_alloc(f->e.mem, (t->n_indexes + 1) * sizeof *s->keys);

@@ -1,0 +1,24 @@
+-- DISABLE TRIGGER ALL does not reach a foreign key that is added afterwards.
+create table p (id int primary key);
+create table c (a int references p, b int);
+create table d (a int references p, b int) partition by list (a);
+create table d1 partition of d default;
+insert into p values (1), (2), (3);
+alter table c disable trigger all;
+alter table d1 disable trigger all;
+alter table p disable trigger all;
+truncate c;
+alter table c add foreign key (b) references p on delete cascade;
+alter table d add foreign key (b) references p;
+insert into c values (9, 1), (2, 3);
+insert into c values (1, 9);
+insert into d values (9, 3), (2, 3);
+insert into d values (1, 9);
+delete from p where id < 3;
+delete from p;
+table c;
+alter table c disable trigger all;
+insert into c values (9, 9);
+alter table c enable trigger all;
+insert into c values (9, 3);
+drop table c, d, p;
