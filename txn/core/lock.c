@@ -9,7 +9,6 @@
 #include "txn/core/lock_int.h"
 
 enum {
-    LOOK_MAX = 1000,     /* lock_has_older_waiter */
     LOOKED_MAX = 1000000 /* lock_each: locks that are looked at to say who waits for whom */
 };
 
@@ -78,7 +77,7 @@ void lock_overlapping(struct keynode *n, struct bytes start, struct bytes end,
     }
 }
 
-static void find(struct lock_table *t, const struct keytree *in, const struct lock *l)
+void lock_find(struct lock_table *t, const struct keytree *in, const struct lock *l)
 {
     size_t n = 0;
 
@@ -138,7 +137,7 @@ static void note_candidates(struct lock_table *t, const struct lock *gone)
 {
     if (t->waiting.n == 0 || MUTATED(waiter_forgotten))
         return;
-    find(t, &t->waiting, gone);
+    lock_find(t, &t->waiting, gone);
     for (size_t i = 0; i < t->found.n; i++) {
         struct lock *w = t->found.at[i];
 
@@ -273,7 +272,7 @@ static struct holders holders_of(struct lock_table *t, const struct lock *want)
     struct holders h = {0};
     bool guarded = false;
 
-    find(t, &t->held, want);
+    lock_find(t, &t->held, want);
     for (size_t i = 0; i < t->found.n; i++) {
         h.covers |= lock_covers(t->found.at[i], want);
         h.upgrades |= t->found.at[i]->owner == want->owner;
@@ -294,122 +293,11 @@ static bool blocked(struct lock_table *t, const struct lock *want, struct holder
 {
     if (h.conflicts)
         return true;
-    find(t, &t->waiting, want);
+    lock_find(t, &t->waiting, want);
     for (size_t i = 0; i < t->found.n; i++)
         if (lock_stands_behind(t, want, t->found.at[i]))
             return true;
     return false;
-}
-
-bool lock_has_older_waiter(struct lock_table *t, const struct lock_owner *o, struct conflict *out)
-{
-    int left = LOOK_MAX;
-
-    for (const struct lock *l = o->held; l != NULL && t->waiting.n > 0 && left-- > 0; l = l->next) {
-        find(t, &t->waiting, l);
-        for (size_t i = 0; i < t->found.n; i++) {
-            const struct lock *w = t->found.at[i];
-
-            if (!lock_conflicts(w, l) || !lock_is_older(w->owner, o))
-                continue;
-            if (out != NULL)
-                conflict_set(out, w->owner->id, lock_common_key(t, w, l));
-            return true;
-        }
-    }
-    return false;
-}
-
-static void meet(struct lock_table *t, struct lock_owner *o, size_t from, bool holds)
-{
-    if (o->met == t->n_searches)
-        return;
-    o->met = t->n_searches;
-    if (t->n_met == t->cap_met) {
-        t->cap_met = t->cap_met == 0 ? 32 : t->cap_met * 2;
-        t->met = xrealloc(t->met, t->cap_met * sizeof *t->met);
-    }
-    t->met[t->n_met++] = (struct lock_met){o, from, holds};
-}
-
-/* Those in the way of what is waited for. True: `whom` is among them. */
-static bool meet_blockers(struct lock_table *t, size_t from, const struct lock_owner *whom)
-{
-    const struct lock *want = t->met[from].owner->waiting;
-    bool found = false;
-
-    /* Following every member of a long queue would take quadratic time. */
-    if (want == NULL || (from >= LOOK_MAX && !t->met[from].holds))
-        return false;
-    find(t, &t->held, want);
-    for (size_t i = 0; i < t->found.n; i++) {
-        if (!lock_conflicts(t->found.at[i], want))
-            continue;
-        found |= t->found.at[i]->owner == whom;
-        meet(t, t->found.at[i]->owner, from, true);
-    }
-    find(t, &t->waiting, want);
-    for (size_t i = 0; i < t->found.n; i++) {
-        if (!lock_stands_behind(t, want, t->found.at[i]))
-            continue;
-        found |= t->found.at[i]->owner == whom;
-        meet(t, t->found.at[i]->owner, from, false);
-    }
-    return found;
-}
-
-/* From the first one that was met to the i-th. */
-static struct lock_owner *youngest_on_way(const struct lock_table *t, size_t i)
-{
-    struct lock_owner *youngest = t->met[0].owner;
-
-    for (; i != 0; i = t->met[i].from)
-        if (lock_is_older(youngest, t->met[i].owner))
-            youngest = t->met[i].owner;
-    return youngest;
-}
-
-/* In a circle of waiting through o: its youngest; NULL: there is none. */
-static struct lock_owner *victim_of(struct lock_table *t, struct lock_owner *o, bool *out_doubt)
-{
-    t->n_searches++;
-    t->n_met = 0;
-    meet(t, o, 0, false);
-    *out_doubt = false;
-    for (size_t i = 0; i < t->n_met; i++) {
-        *out_doubt |= t->met[i].owner->elsewhere;
-        if (meet_blockers(t, i, o))
-            return youngest_on_way(t, i);
-    }
-    return NULL;
-}
-
-size_t lock_ways(struct lock_table *t, struct lock_owner *o, struct txn_id origin,
-                 struct lock_way *out, size_t n_max)
-{
-    size_t n = 0;
-
-    t->n_searches++;
-    t->n_met = 0;
-    meet(t, o, 0, false);
-    for (size_t i = 0; i < t->n_met && n < n_max; i++) {
-        const struct lock_owner *m = t->met[i].owner;
-
-        if (i > 0 && (m->waiting == NULL || txn_id_eq(m->id, origin)))
-            out[n++] = (struct lock_way){m, youngest_on_way(t, i)};
-        else
-            (void)meet_blockers(t, i, NULL);
-    }
-    return n;
-}
-
-bool lock_is_stuck(struct lock_table *t, struct lock_owner *o)
-{
-    bool doubt;
-
-    if ((o->waiting == NULL && !o->elsewhere) || !lock_has_older_waiter(t, o, NULL))
-        return false;
-    return o->elsewhere || victim_of(t, o, &doubt) != NULL || doubt;
 }
 
 static size_t counted_bytes(const struct lock *l)
@@ -436,7 +324,7 @@ static void grant_waiting(struct lock_table *t, struct lock *w, struct holders h
         hold(t, w);
         return;
     }
-    find(t, &t->held, w);
+    lock_find(t, &t->held, w);
     rely_on_found(t, w);
     w->owner->key_bytes -= counted_bytes(w);
     free(w);
@@ -514,7 +402,7 @@ static void end_circles(struct lock_table *t, struct lock_owner *o, struct lock_
     bool doubt;
 
     while (o->waiting != NULL && (o->n_held > 0 || lock_is_job(o)) &&
-           (victim = victim_of(t, o, &doubt)) != NULL) {
+           (victim = lock_victim_of(t, o, &doubt)) != NULL) {
         t->found.n = 0;
         push(&t->found, victim->waiting);
         wound_found(t, out);
@@ -695,13 +583,13 @@ static size_t in_the_way(struct lock_table *t, const struct lock *w, const struc
 {
     size_t n = 0;
 
-    find(t, &t->held, w);
+    lock_find(t, &t->held, w);
     for (size_t i = 0; i < t->found.n && n < n_max; i++)
         if (lock_conflicts(t->found.at[i], w))
             out[n++] = t->found.at[i];
     if (n > 0) /* of a hot key many wait */
         return n;
-    find(t, &t->waiting, w);
+    lock_find(t, &t->waiting, w);
     for (size_t i = 0; i < t->found.n && n < n_max; i++)
         if (lock_stands_behind(t, w, t->found.at[i]))
             out[n++] = t->found.at[i];
@@ -769,12 +657,12 @@ static void check_waiter(struct lock_table *t, const struct lock *w)
     bool reason = false;
 
     ASSERT(w->owner->state == LOCK_OWNER_ACTIVE && w->owner->waiting == w); /* T1 */
-    find(t, &t->held, w);
+    lock_find(t, &t->held, w);
     for (size_t i = 0; i < t->found.n; i++) {
         if (lock_conflicts(t->found.at[i], w))
             reason = true;
     }
-    find(t, &t->waiting, w);
+    lock_find(t, &t->waiting, w);
     for (size_t i = 0; i < t->found.n; i++) {
         if (lock_stands_behind(t, w, t->found.at[i]))
             reason = true;
@@ -788,7 +676,7 @@ void lock_check(struct lock_table *t)
 
     for (n = keytree_at_least(&t->held, bytes_str("")); n != NULL;
          n = keytree_after(&t->held, n->key, n->rank)) {
-        find(t, &t->held, lock_of(n));
+        lock_find(t, &t->held, lock_of(n));
         for (size_t i = 0; i < t->found.n; i++)
             ASSERT(!lock_conflicts(t->found.at[i], lock_of(n)) || t->found.at[i]->coarse ||
                    lock_of(n)->coarse || lock_has_lost_promise(t->found.at[i], lock_of(n)) ||

@@ -130,6 +130,8 @@ void lock_unlink(struct lock_table *t, struct lock *l);
 /* lock.c: appends the locks of a tree that are about a key in [start, end). */
 void lock_overlapping(struct keynode *n, struct bytes start, struct bytes end,
                       struct lock_list *out);
+/* lock.c: sets t->found to the locks of a tree that share a key with l. */
+void lock_find(struct lock_table *t, const struct keytree *in, const struct lock *l);
 /* lock.c: returns whether a request has to let an overlapping one that waits go first. */
 bool lock_stands_behind(struct lock_table *t, const struct lock *want, const struct lock *w);
 /* lock.c: releases and frees one held lock. lock_serve() must follow. */
@@ -150,6 +152,10 @@ static inline void lock_tighten(struct lock *held, const struct lock *other)
     else
         held->terms.promises &= other->terms.promises;
 }
+
+/* lock_cycles.c: returns the youngest member of a cycle through o, or NULL. Sets *out_doubt if the
+ * search has met an owner that waits in another table. */
+struct lock_owner *lock_victim_of(struct lock_table *t, struct lock_owner *o, bool *out_doubt);
 
 /* lock_sets.c */
 

@@ -184,32 +184,6 @@ static void ways_lead_out_of_the_table(void **state)
     end(&f);
 }
 
-static void long_queue_hides_no_way(void **state)
-{
-    enum { QUEUE = 1100 };
-    static struct lock_owner queue[QUEUE];
-    struct lock_way way;
-    struct fixture f;
-
-    (void)state;
-    begin(&f);
-    assert_int_equal(point(&f, 0, "a", LOCK_EXCLUSIVE), LOCK_GRANTED);
-    assert_int_equal(point(&f, 1, "b", LOCK_EXCLUSIVE), LOCK_GRANTED);
-    assert_int_equal(point(&f, 2, "c", LOCK_EXCLUSIVE), LOCK_GRANTED);
-    assert_int_equal(point(&f, 1, "a", LOCK_EXCLUSIVE), LOCK_WAITS);
-    assert_int_equal(point(&f, 2, "b", LOCK_EXCLUSIVE), LOCK_WAITS);
-    for (int i = 0; i < QUEUE; i++) {
-        queue[i] = owner(100 + i);
-        assert_int_equal(lock_acquire(f.t, &queue[i], K("c"), POINT, LOCK_EXCLUSIVE, &f.ev),
-                         LOCK_WAITS);
-    }
-    assert_int_equal(lock_ways(f.t, &queue[QUEUE - 1], f.o[5].id, &way, 1), 1);
-    assert_ptr_equal(way.to, &f.o[0]);
-    for (int i = QUEUE - 1; i >= 0; i--)
-        lock_release(f.t, &queue[i], &f.ev);
-    end(&f);
-}
-
 /* NOWAIT and SKIP LOCKED: whoever gives up at once ends no circle at the cost of others. */
 static void who_does_not_wait_wounds_nobody(void **state)
 {
@@ -799,7 +773,6 @@ int main(void)
         cmocka_unit_test(youngest_of_a_circle_is_wounded),
         cmocka_unit_test(who_is_waited_for_overtakes),
         cmocka_unit_test(ways_lead_out_of_the_table),
-        cmocka_unit_test(long_queue_hides_no_way),
         cmocka_unit_test(who_does_not_wait_wounds_nobody),
         cmocka_unit_test(job_is_served_first_and_loses_every_deadlock),
         cmocka_unit_test(who_closes_a_circle_may_be_its_victim),

@@ -120,6 +120,40 @@ static void cycle_through_the_youngest_commit_ends(void **state)
     assert_int_equal(all[2].st, ST_OK);
 }
 
+static void request(struct lock_table *t, struct lock_owner *o, const char *key,
+                    enum lock_answer expected)
+{
+    struct lock_events ev;
+
+    assert_int_equal(lock_acquire(t, o, bytes_str(key), bytes_of(NULL, 0), LOCK_EXCLUSIVE, &ev),
+                     expected);
+}
+
+/* The queue waits at the end of a chain of three holders. */
+static void long_queue_hides_no_blocker(void **state)
+{
+    enum { CHAIN = 3, OWNERS = 1100 };
+    static const char *const keys[CHAIN] = {"a", "b", "c"};
+    static struct lock_owner all[OWNERS];
+    struct lock_table *t = lock_table_new(OWNERS, OWNERS);
+    struct lock_events ev;
+    struct lock_way way;
+
+    (void)state;
+    for (int i = 0; i < OWNERS; i++) {
+        all[i] = (struct lock_owner){.age = i + 1, .id = {i + 1, 1, 1}};
+        if (i < CHAIN)
+            request(t, &all[i], keys[i], LOCK_GRANTED);
+        if (i > 0)
+            request(t, &all[i], keys[i < CHAIN ? i - 1 : CHAIN - 1], LOCK_WAITS);
+    }
+    assert_int_equal(lock_ways(t, &all[OWNERS - 1], all[OWNERS - 1].id, &way, 1), 1);
+    assert_ptr_equal(way.to, &all[0]);
+    for (int i = OWNERS - 1; i >= 0; i--)
+        lock_release(t, &all[i], &ev);
+    lock_table_free(t);
+}
+
 static void search_passes_each_waiter_once(void **state)
 {
     const struct txn_id a = {1, 1, 1}, b = {2, 1, 2}, c = {3, 1, 3};
@@ -145,6 +179,7 @@ int main(void)
         WORLD_TEST(long_cycle_has_one_victim),
         WORLD_TEST(cycle_is_found_among_idle_holders),
         WORLD_TEST(cycle_through_the_youngest_commit_ends),
+        cmocka_unit_test(long_queue_hides_no_blocker),
         cmocka_unit_test(search_passes_each_waiter_once),
     };
 
