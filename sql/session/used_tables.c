@@ -289,15 +289,28 @@ bool session_can_replan(const struct session *s)
            !txn_wrote_after(s->txn, frame->write_mark);
 }
 
+/* A plan for a table with a trigger on any partition is ready for triggers on all of them. */
+static bool expects_triggers(const struct run_options *run, const struct table *partition)
+{
+    const struct dml *d = run->bound->dml;
+
+    if (d == NULL || !d->partition_triggers || run->bound->with_writes)
+        return false;
+    while (partition != NULL && partition->id != d->table->id)
+        partition = partition_parent(run->catalog, partition);
+    return partition != NULL;
+}
+
 /* A run binds a partition for new rows when the first one arrives, so it can use a newer
  * descriptor than its own catalog has. The rows must still belong there, and fit. */
-static bool takes_routed_rows(const struct catalog *was, const struct catalog *is, uint32_t id)
+static bool takes_routed_rows(const struct run_options *run, const struct catalog *is, uint32_t id)
 {
+    const struct catalog *was = run->catalog;
     const struct table *old = catalog_table_by_id(was, id), *now = catalog_table_by_id(is, id);
 
     if (now == NULL || now->partition_of != old->partition_of || now->partitioning != NULL ||
         now->n_references > 0 || now->n_columns != old->n_columns ||
-        !triggers_are_unchanged(was, is, id))
+        !(expects_triggers(run, old) || triggers_are_unchanged(was, is, id)))
         return false;
     for (size_t i = 0; i < now->n_columns; i++)
         if (now->columns[i].id != old->columns[i].id ||
@@ -327,7 +340,7 @@ enum status session_use_partition(void *session, const struct run_options *run, 
         (run->catalog == s->catalog || plans_still_fit(run->catalog, s->catalog, partition)))
         return ST_OK;
     if (scan == TXN_LOCK_NONE && (s->feed != NULL || !session_can_replan(s)) &&
-        takes_routed_rows(run->catalog, s->catalog, partition)) {
+        takes_routed_rows(run, s->catalog, partition)) {
         *out_catalog = s->catalog;
         s->run_from = s->catalog->from; /* deferred checks may keep the descriptor */
         return session_catch_up_unwritten(s, partition, err);
