@@ -26,9 +26,8 @@ static enum status lacks_function(struct err *err)
     return err_hint(err, "Drop the trigger.");
 }
 
-enum status session_fire_trigger(void *session, const struct trigger_call *call, struct err *err)
+static enum status fire(struct session *s, const struct trigger_call *call, struct err *err)
 {
-    struct session *s = session;
     const struct object *function =
         catalog_object_by_id(call->catalog, call->trigger->trigger->function);
     const struct catalog *before = s->catalog;
@@ -58,6 +57,38 @@ enum status session_fire_trigger(void *session, const struct trigger_call *call,
     if (mem != NULL)
         run_pool_give(&s->pool, mem);
     return st;
+}
+
+static bool has_trigger(const struct catalog *c, const struct object *trigger)
+{
+    const struct object *o = catalog_object_by_id(c, trigger->id);
+
+    return o != NULL && o->version == trigger->version;
+}
+
+/* A statement that has waited for a partition may fire a trigger, and so call a function, that is
+ * newer than its plan. */
+static __attribute__((noinline)) enum status
+fire_newer(struct session *s, const struct trigger_call *call, struct err *err)
+{
+    struct catalog *now = catalog_ref(s->catalog);
+    struct trigger_call renewed = *call;
+    enum status st;
+
+    renewed.catalog = now;
+    st = fire(s, &renewed, err);
+    catalog_unref(now);
+    return st;
+}
+
+enum status session_fire_trigger(void *session, const struct trigger_call *call, struct err *err)
+{
+    struct session *s = session;
+
+    if (call->catalog != s->catalog && !has_trigger(call->catalog, call->trigger) &&
+        has_trigger(s->catalog, call->trigger))
+        return fire_newer(s, call, err);
+    return fire(s, call, err);
 }
 
 enum status session_fire_deferred(struct session *s, bool all, struct err *err)
