@@ -8,7 +8,6 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/session/session_lock_table.h"
-#include "txn/gateway/isolation.h"
 #include "txn/tables/table_locks.h"
 
 struct altered_reads {
@@ -104,12 +103,11 @@ static void lock_all_altered(struct altered_reads *a, table_filter *counts)
     catalog_unref(c);
 }
 
-enum status altered_lock_for_snapshot(struct session *s, struct err *err)
+enum status altered_lock_all(struct session *s, struct err *err)
 {
     struct altered_reads a = {s, ST_OK, err};
 
-    if (txn_isolation_of(s->txn) == TXN_REPEATABLE_READ && !MUTATED(altered_snapshot_unlocked))
-        lock_all_altered(&a, NULL);
+    lock_all_altered(&a, NULL);
     return a.st;
 }
 

@@ -14,9 +14,7 @@
 /* Call after a schema change in a block, even if it has changed nothing. Sets has_altered. */
 void altered_note(struct session *s, const struct stmt *stmt);
 
-/* Under REPEATABLE READ a later lock would not show the block what was written before it, so this
- * locks them at once. */
-enum status altered_lock_for_snapshot(struct session *s, struct err *err) MRD_CHECKED;
+enum status altered_lock_all(struct session *s, struct err *err) MRD_CHECKED;
 
 /* Returns whether one that was altered before the mark has been locked after it. That lock belongs
  * to the change, so a rollback to the mark must keep it. */

@@ -173,6 +173,10 @@ static enum status gather_from(struct session *s, const struct create_as_stmt *t
 
     if (p->stmt->kind == STMT_SELECT && p->stmt->select->as_of != NULL)
         return gather_from_past(s, t, p, params, g, err);
+    if (s->has_altered && s->txn != NULL && !t->no_data) {
+        session_limit_waits(s);
+        TRY(altered_lock_all(s, err));
+    }
     TRY(session_catalog(s, err));
     TRY(prepared_plan(s, p, s->catalog, err));
     TRY(check_name(s, t, g, err));
@@ -395,7 +399,9 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
         TRY(pending_check_types(s->txn, s->committed, s->catalog, err));
     }
     altered_note(s, stmt);
-    TRY(altered_lock_for_snapshot(s, err));
+    /* With one snapshot, a later lock would not show the block what was written before it. */
+    if (txn_isolation_of(s->txn) == TXN_REPEATABLE_READ && !MUTATED(altered_snapshot_unlocked))
+        TRY(altered_lock_all(s, err));
 out:
     return st;
 }

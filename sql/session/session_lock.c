@@ -100,8 +100,7 @@ static bool is_covered(struct session *s, const struct func_lock *lock)
     struct func_lock exclusive = *lock;
 
     exclusive.shared = false;
-    return s->routines.restriction == NULL && /* that releases locks where nothing may fail */
-           (find(s->locks, lock, false) != NULL || find(s->locks, &exclusive, false) != NULL);
+    return find(s->locks, lock, false) != NULL || find(s->locks, &exclusive, false) != NULL;
 }
 
 static enum status take_for_txn(struct session *s, const struct func_lock *lock,
@@ -191,9 +190,10 @@ static enum status check_deadlock(void *arg, uint32_t holder, struct err *err)
                       holder);
 }
 
-static enum status acquire(struct session *s, const struct func_lock *lock, bool for_txn, bool wait,
-                           bool *out_got, struct err *err)
+static enum status take(void *arg, const struct func_lock *lock, bool for_txn, bool wait,
+                        bool *out_got, struct err *err)
 {
+    struct session *s = arg;
     struct advisory_wait how = {.patience = session_patience(s),
                                 .lock_timeout_ns = session_lock_timeout(s),
                                 .never = !wait,
@@ -202,6 +202,11 @@ static enum status acquire(struct session *s, const struct func_lock *lock, bool
                                 .arg = s};
     enum status st;
 
+    if (for_txn && is_covered(s, lock) && !txn_has_point(s->locks, lock)) {
+        add(s->locks, lock, true)->is_covered = true;
+        *out_got = true;
+        return ST_OK;
+    }
     s->locks->watch = (struct deadlock_watch){0};
     st = for_txn ? take_for_txn(s, lock, &how, out_got, err)
                  : take_for_session(s, lock, &how, out_got, err);
@@ -209,32 +214,12 @@ static enum status acquire(struct session *s, const struct func_lock *lock, bool
     return st;
 }
 
-static enum status take(void *arg, const struct func_lock *lock, bool for_txn, bool wait,
-                        bool *out_got, struct err *err)
+static bool covers_txn(const struct session_locks *l, const struct func_lock *lock)
 {
-    struct session *s = arg;
-
-    if (!for_txn || !is_covered(s, lock) || txn_has_point(s->locks, lock))
-        return acquire(s, lock, for_txn, wait, out_got, err);
-    add(s->locks, lock, true)->is_covered = true;
-    *out_got = true;
-    return ST_OK;
-}
-
-/* Before the session releases a lock, or with NULL all of them, the transaction takes the points of
- * those that it has only through the session. */
-static enum status uncover(struct session *s, const struct func_lock *released, struct err *err)
-{
-    enum status st = ST_OK;
-
-    for (size_t i = 0; i < s->locks->n && st == ST_OK; i++) {
-        struct held_lock h = s->locks->items[i];
-        bool got;
-
-        if (h.is_covered && (released == NULL || has_same_key(&h.lock, released)))
-            st = acquire(s, &h.lock, true, true, &got, err);
-    }
-    return st;
+    for (size_t i = 0; l->n_for_txn > 0 && i < l->n; i++)
+        if (l->items[i].is_covered && has_same_key(&l->items[i].lock, lock))
+            return true;
+    return false;
 }
 
 /* Also where nobody can be reached: the node tells them later. */
@@ -242,6 +227,8 @@ static void let_go(struct session *s, struct held_lock *h, const struct txn_pati
 {
     struct func_lock lock = h->lock;
 
+    if (covers_txn(s->locks, &lock)) /* it stays, with a count of 0, until the transaction ends */
+        return;
     drop(s->locks, h);
     advisory_let_go(s->db->advisory, &lock, &s->locks->me, how);
     if (s->locks->n == s->locks->n_for_txn)
@@ -265,6 +252,15 @@ static void release_times(struct session *s, struct held_lock *h, size_t n,
         let_go(s, h, how);
 }
 
+static void let_released_go(struct session *s)
+{
+    struct txn_patience how = session_patience(s);
+
+    for (size_t i = s->locks->n; i-- > 0;)
+        if (s->locks->items[i].n == 0)
+            let_go(s, &s->locks->items[i], &how);
+}
+
 void session_settle_locks(struct session *s, bool undo)
 {
     if (!s->routines.has_locked)
@@ -272,14 +268,12 @@ void session_settle_locks(struct session *s, bool undo)
     s->routines.has_locked = false;
     for (size_t i = s->locks->n; i-- > 0;) {
         struct held_lock *h = &s->locks->items[i];
-        struct txn_patience how = session_patience(s);
 
         if (undo)
             h->n -= h->n_tentative;
         h->n_tentative = 0;
-        if (h->n == 0)
-            let_go(s, h, &how);
     }
+    let_released_go(s);
 }
 
 /* A restricted operation can release only what it has taken. */
@@ -300,13 +294,10 @@ static enum status release(void *arg, const struct func_lock *lock, bool *out_he
     struct txn_patience how = session_patience(s);
     struct held_lock *h =
         may_release(s->routines.restriction, lock) ? find(s->locks, lock, false) : NULL;
-    /* This adds no item, so h stays valid. */
-    enum status st = h != NULL && h->n == 1 ? uncover(s, lock, err) : ST_OK;
 
-    if (st != ST_OK)
-        return st;
-    *out_held = h != NULL;
-    if (h == NULL)
+    (void)err;
+    *out_held = h != NULL && h->n > 0;
+    if (!*out_held)
         session_notice(s, SQLSTATE_WARNING, "WARNING", "you don't own a lock of type %s",
                        lock->shared ? "ShareLock" : "ExclusiveLock");
     else
@@ -330,7 +321,7 @@ void session_unlock_restricted(struct session *s)
     while (r->locks.n > 0) {
         struct held_lock *h = find(s->locks, &r->locks.items[--r->locks.n], false);
 
-        if (h != NULL)
+        if (h != NULL && h->n > 0)
             release_times(s, h, 1, &how);
     }
 }
@@ -339,10 +330,8 @@ static enum status release_all(void *arg, struct err *err)
 {
     struct session *s = arg;
     struct txn_patience how = session_patience(s);
-    enum status st = s->routines.restriction == NULL ? uncover(s, NULL, err) : ST_OK;
 
-    if (st != ST_OK)
-        return st;
+    (void)err;
     if (s->routines.restriction != NULL)
         session_unlock_restricted(s);
     else
@@ -374,9 +363,11 @@ void session_end_txn_locks(struct session *s)
 {
     struct session_locks *l = s->locks;
 
-    for (size_t i = l->n; l->n_for_txn > 0 && i-- > 0;) {
-        if (l->items[i].for_txn)
-            drop(l, &l->items[i]);
+    if (l->n_for_txn > 0) {
+        for (size_t i = l->n; i-- > 0;)
+            if (l->items[i].for_txn)
+                drop(l, &l->items[i]);
+        let_released_go(s);
     }
     txn_free(l->beside);
     l->beside = NULL;

@@ -353,6 +353,7 @@ static bool leave_commit(struct session *s)
 
     if (!s->last || s->txn == NULL || s->committed != NULL || s->mode != TXN_READ_WRITE ||
         s->sink == NULL || s->sink->leave == NULL || settings_unsettled(s->settings) ||
+        session_holds_locks(s) /* one may have to be released after the commit */ ||
         !s->sink->leave(s->sink->arg, &told))
         return false;
     s->last = false;
