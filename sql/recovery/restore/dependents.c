@@ -196,6 +196,23 @@ static void add_field(struct search *s, const struct ref_link *l, struct depende
         add(s, d);
 }
 
+static void add_domain_check(struct search *s, const struct ref_link *l, struct dependent d)
+{
+    const struct domain *was = d.object->domain, *is = d.now->domain;
+    const char *name = ddl_part_name(d.object, l->ref);
+    enum namesake found = NAMESAKE_NONE;
+
+    d.kind = DEPENDENT_DOMAIN_CHECK;
+    d.at = l->ref->at;
+    d.shown = arena_printf(s->mem, "constraint %s of %s", name, shown(s, d.object));
+    for (size_t i = 0; i < is->n_checks; i++) {
+        if (strcmp(is->checks[i].name, name) == 0)
+            found = same_text(is->checks[i].sql, was->checks[d.at].sql) ? NAMESAKE_SAME
+                                                                        : NAMESAKE_OTHER;
+    }
+    add_missing(s, l, d, found);
+}
+
 /* What a partition has inherited comes back with the part of its parent. */
 static void add_part(struct search *s, const struct ref_link *l, struct dependent d)
 {
@@ -289,6 +306,8 @@ static void add_referrer(struct search *s, const struct ref_link *l)
         add_part(s, l, d);
     } else if (is_part && d.now != NULL && o->domain == NULL) {
         add_field(s, l, d);
+    } else if (d.now != NULL && l->ref->part == PART_CONSTRAINT) {
+        add_domain_check(s, l, d);
     } else if (d.now == NULL && o->table != NULL && o->table->query == NULL &&
                (is_rule || l->ref->part == PART_CONSTRAINT)) {
         add_lost(s, l, "its table does not exist");
@@ -431,6 +450,11 @@ const char *dependent_sql(const struct dependent *d, const struct dump_options *
                             names_show_full(o->catalog, d->object, o->mem),
                             dump_ident(t->columns[d->at].name, o->mem),
                             pg_default_text(&text, t, &t->columns[d->at]));
+    case DEPENDENT_DOMAIN_CHECK:
+        return arena_printf(o->mem, "ALTER DOMAIN %s ADD CONSTRAINT %s %s",
+                            names_show_full(o->catalog, d->object, o->mem),
+                            dump_ident(d->object->domain->checks[d->at].name, o->mem),
+                            pg_domain_check_text(&text, d->object->domain, d->at));
     case DEPENDENT_CONSTRAINT:
         name = dump_ident(t->constraints[d->at].name, o->mem);
         buf_printf(&p.sql, "ALTER TABLE %s ADD CONSTRAINT %s %s;",

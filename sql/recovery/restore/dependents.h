@@ -15,6 +15,7 @@ enum dependent_kind {
     DEPENDENT_RULE,   /* a policy or trigger */
     DEPENDENT_DEFAULT,
     DEPENDENT_CONSTRAINT,
+    DEPENDENT_DOMAIN_CHECK,
     DEPENDENT_INDEX,
     DEPENDENT_MEMBERSHIP, /* in a publication */
     DEPENDENT_ATTACHMENT, /* of a restored partition to a table in use */
