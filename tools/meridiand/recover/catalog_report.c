@@ -212,3 +212,47 @@ out:
     arena_fini(&h.mem);
     return st;
 }
+
+struct newest_mode {
+    tstamp ts;
+    enum cluster_mode_kind kind;
+};
+
+static void take_mode(void *arg, const struct mvcc_exported *v)
+{
+    struct newest_mode *mode = arg;
+
+    if (catalog_is_version_key(v->key) && v->ts > mode->ts)
+        *mode = (struct newest_mode){
+            v->ts, catalog_mark_mode(&(struct catalog_mark){.row = v->value}).kind};
+}
+
+enum status catalog_report_check_mode(const struct recover_report *r, struct survivor *s,
+                                      tstamp cut, struct err *err)
+{
+    struct newest_mode mode = {.kind = CLUSTER_MODE_READ_WRITE};
+    struct mvcc_export x = {.from = 1, .to = cut, .version = take_mode, .arg = &mode};
+    struct mvcc_export_position at = {0};
+    struct key_span rows;
+    struct arena mem;
+    enum status st = ST_OK;
+
+    if (recover_report_catalog_ts(r) < cut)
+        return ST_OK;
+    arena_init(&mem, 0);
+    rows = recover_system_table_span(CATALOG_TABLE_META, &mem);
+    x.end = rows.end;
+    for (mvcc_export_seek(&at, &x, rows.start); !at.done;)
+        TRY(mvcc_export_slice(store_engine(survivor_store(s)), &x, &at, err));
+    if (cluster_mode_is_loading(mode.kind)) {
+        (void)err_set(
+            err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+            "the cluster was in mode \"%s\" at the cut, so its export could not be restored",
+            cluster_mode_name(mode.kind));
+        st = err_hint(err, "Restore the backups of its source into a new cluster instead.");
+    }
+out:
+    mvcc_export_position_fini(&at);
+    arena_fini(&mem);
+    return st;
+}

@@ -9,6 +9,7 @@
 #include "recovery/format/verify.h"
 #include "recovery/salvage/export.h"
 #include "tools/meridiand/recover/arguments.h"
+#include "tools/meridiand/recover/catalog_report.h"
 #include "tools/meridiand/recover/display.h"
 
 enum { EXIT_PENDING = 2, EXIT_BAD_FLAGS = 64 };
@@ -122,6 +123,10 @@ static enum status make_plan(struct command_state *c, struct err *err)
     TRY(find_last_backup(c, &in.backed_up_to, err));
     TRY(recover_plan(&in, &c->plan, err));
     c->folder.cluster_id = c->plan.cluster_id;
+    for (size_t i = 0; c->plan.method != RECOVER_IMPOSSIBLE && i < in.n_reports; i++)
+        if (c->survivors.stores[i] != NULL)
+            TRY(catalog_report_check_mode(&in.reports[i], c->survivors.stores[i], c->plan.cut,
+                                          err));
 out:
     return st;
 }
