@@ -131,8 +131,9 @@ static enum status check_room(struct driver *d, struct errand *io, struct err *e
                          *region == '\0' ? "" : " in region ", region);
         (void)err_hint(err,
                        "Add a node there first, or move the replicas elsewhere: ALTER CLUSTER "
-                       "REPLACE NODE %u WITH NODE n",
-                       node);
+                       "REPLACE NODE %u WITH NODE n. If the tablet can do with fewer replicas: "
+                       "ALTER CLUSTER GROUP %llu REMOVE NODE %u",
+                       node, (unsigned long long)stays->group, node);
     }
 out:
     view_fini(&v);
