@@ -68,6 +68,8 @@ enum mrd_status conn_failed(struct mrd_conn *c, const PGresult *res)
 
         c->result_changed = routine != NULL && strcmp(routine, "RevalidateCachedQuery") == 0;
     }
+    if (e->severity[0] == '\0') /* libpq's own errors have none */
+        copy(e->severity, sizeof e->severity, "ERROR");
     if (e->message[0] == '\0') {
         copy(e->message, sizeof e->message, PQerrorMessage(c->pg));
         e->message[strcspn(e->message, "\n")] = '\0';
@@ -80,7 +82,7 @@ enum mrd_status conn_failed(struct mrd_conn *c, const PGresult *res)
 
 enum mrd_status error_misuse(struct mrd_error *e, const char *what)
 {
-    *e = (struct mrd_error){.status = MRD_MISUSE};
+    *e = (struct mrd_error){.status = MRD_MISUSE, .severity = "ERROR"};
     copy(e->message, sizeof e->message, what);
     return MRD_MISUSE;
 }
