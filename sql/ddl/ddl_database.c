@@ -74,7 +74,9 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
     }
     if (s->locale != NULL)
         ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
-                   "locale \"%s\" is not supported: text is ordered by its bytes", s->locale);
+                   "locale \"%s\" is not supported: text is ordered by its bytes, and has the "
+                   "letters of C.UTF-8",
+                   s->locale);
     TRY(ddl_take_id(c, &o.id, err));
     c->changed = true;
     TRY(catalog_put_object(c->txn, &o, err));

@@ -39,7 +39,8 @@ static void option(struct words *w, struct database_stmt *s)
     static const char *const spaces[] = {"pg_default", "default", NULL};
     static const char *const providers[] = {"libc", "default", NULL};
     static const char *const locales[] = {"locale", "lc_collate", "lc_ctype", NULL};
-    static const char *const our_locales[] = {"c", "posix", "c.utf-8", "c.utf8", "default", NULL};
+    static const char *const our_locales[] = {"c.utf-8", "c.utf8", "default", NULL};
+    static const char *const ascii_locales[] = {"c", "posix", NULL};
     struct token name = take(w), value;
 
     if (w->p->st != ST_OK)
@@ -57,7 +58,10 @@ static void option(struct words *w, struct database_stmt *s)
     if (w->p->st != ST_OK)
         return;
     if (is_one_of(name.str, locales)) {
-        s->locale = is_one_of(value.str, our_locales) ? s->locale : value.str;
+        bool sorts_alike =
+            strcasecmp(name.str, "lc_collate") == 0 && is_one_of(value.str, ascii_locales);
+
+        s->locale = sorts_alike || is_one_of(value.str, our_locales) ? s->locale : value.str;
         return;
     }
     if (strcasecmp(name.str, "template") == 0          ? !is_one_of(value.str, templates)
