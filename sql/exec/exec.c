@@ -104,7 +104,7 @@ struct arena *run_take(struct run *r)
 
 /* Checks between rows */
 
-enum status run_check(struct run *r, struct err *err)
+static __attribute__((noinline)) enum status check_fully(struct run *r, struct err *err)
 {
     if (r->ticks % TICKS_PER_CLOCK == TICKS_PER_CLOCK - 1)
         admission_check();
@@ -118,6 +118,16 @@ enum status run_check(struct run *r, struct err *err)
         limit_work_since_look = 0;
     }
     r->ticks++; /* not once it is too late: a filter within a scan cannot pass the error on, so the next call must */
+    return ST_OK;
+}
+
+/* It runs several times for each row, so the usual case calls nothing and needs no stack frame. */
+enum status run_check(struct run *r, struct err *err)
+{
+    if ((r->ticks + 1) % TICKS_PER_CLOCK == 0 || r->o.deadline_mono_ns != 0 ||
+        (r->o.cancel != NULL && __atomic_load_n(r->o.cancel, __ATOMIC_RELAXED)))
+        return check_fully(r, err);
+    r->ticks++;
     return ST_OK;
 }
 
