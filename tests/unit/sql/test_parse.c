@@ -101,77 +101,77 @@ static void literals_have_postgresqls_types(void **state)
     arena_fini(&mem);
 }
 
+static const struct {
+    const char *sql, *sqlstate, *msg;
+    int pos;
+} errors[] = {
+    {"selec 1", "42601", "syntax error at or near \"selec\"", 1},
+    {"create or replace rule v as select 1", "0A000", "CREATE RULE is not supported yet", 19},
+    {"reindex system s", "0A000", "REINDEX SYSTEM is not supported yet", 9},
+    {"select 1; cluster s", "0A000", "CLUSTER is not supported yet", 11},
+    {"grant usage on language l to r", "0A000", "GRANT on this kind of object is not supported yet",
+     16},
+    {"grant r to", "42601", "syntax error at end of input", 0},
+    {"create table t (a int) inherits (u)", "0A000",
+     "CREATE TABLE ... INHERITS is not supported yet", 24},
+    {"delete from t where a and current of c", "42601", "syntax error at or near \"of\"", 35},
+    {"select * from t tablesample system (1)", "0A000", "TABLESAMPLE is not supported yet", 29},
+    {"alter table t split at values ()", "42601", "syntax error at or near \")\"", 32},
+    {"alter index i split at (1)", "42601", "syntax error at or near \"(\"", 24},
+    {"alter table t split", "42601", "syntax error at or near \"split\"", 15},
+    {"create viev v", "42601", "syntax error at or near \"viev\"", 8},
+    {"create table t (a int b)", "42601", "syntax error at or near \"b\"", 23},
+    {"select 1 from", "42601", "syntax error at end of input", 14},
+    {"select 1,", "42601", "syntax error at end of input", 10},
+    {"select (1", "42601", "syntax error at end of input", 10},
+    {"select 1)", "42601", "syntax error at or near \")\"", 9},
+    {"select 1 < 2 < 3", "42601", "syntax error at or near \"<\"", 14},
+    {"select 1 = 1 = true", "42601", "syntax error at or near \"=\"", 14},
+    {"select a like b like c", "42601", "syntax error at or near \"like\"", 17},
+    {"select a between 1 and 2 between 3 and 4", "42601", "syntax error at or near \"between\"",
+     26},
+    {"select a is distinct from b is null", "42601", "syntax error at or near \"is\"", 29},
+    {"select 'abc", "42601", "unterminated quoted string at or near \"'abc\"", 8},
+    {"select \"abc", "42601", "unterminated quoted identifier at or near \"\"abc\"", 8},
+    {"select $$abc", "42601", "unterminated dollar-quoted string at or near \"$$abc\"", 8},
+    {"select /* abc", "42601", "unterminated /* comment at or near \"/* abc\"", 8},
+    {"select \"\"", "42601", "zero-length delimited identifier at or near \"\"\"\"", 8},
+    {"select 123abc", "42601", "trailing junk after numeric literal at or near \"123abc\"", 8},
+    {"select 1e+", "42601", "trailing junk after numeric literal at or near \"1e+\"", 8},
+    {"select $1a", "42601", "trailing junk after parameter at or near \"$1a\"", 8},
+    {"select $0", "42P02", "there is no parameter $0", 8},
+    {"select 1..2", "42601", "syntax error at or near \"..\"", 9},
+    {"select E'\\u00'", "22025", "invalid Unicode escape", 10},
+    {"select coalesce()", "42601", "syntax error at or near \")\"", 17},
+    {"select nullif(1)", "42601", "syntax error at or near \")\"", 16},
+    {"select a.b.c.d.e", "42601", "improper qualified name (too many dotted names): a.b.c.d.e", 8},
+    {"select '\xc3\xa4', from", "42601", "syntax error at or near \"from\"", 13},
+    {"values (1, 2), (3)", "42601", "VALUES lists must all be the same length", 17},
+    {"select 1 limit 1 limit 2", "42601", "syntax error at or near \"limit\"", 18},
+    {"select 1 order by 1 union select 2", "42601", "syntax error at or near \"union\"", 21},
+    {"create table t (a int,)", "42601", "syntax error at or near \")\"", 23},
+    {"insert into t", "42601", "syntax error at end of input", 14},
+    {"update t set a", "42601", "syntax error at end of input", 15},
+    {"select 1; select 2; selec 3", "42601", "syntax error at or near \"selec\"", 21},
+    {"select 1::float(0)", "22023", "precision for type float must be at least 1 bit", 17},
+    {"\xff", "22021", "invalid byte sequence for encoding \"UTF8\": 0xff", 0},
+};
+
 static void what_is_no_sql_is_an_error_at_its_place(void **state)
 {
-    static const struct {
-        const char *sql, *sqlstate, *msg;
-        int pos;
-    } cases[] = {
-        {"selec 1", "42601", "syntax error at or near \"selec\"", 1},
-        {"create or replace rule v as select 1", "0A000", "CREATE RULE is not supported yet", 19},
-        {"reindex system s", "0A000", "REINDEX SYSTEM is not supported yet", 9},
-        {"select 1; cluster s", "0A000", "CLUSTER is not supported yet", 11},
-        {"grant usage on language l to r", "0A000",
-         "GRANT on this kind of object is not supported yet", 16},
-        {"grant r to", "42601", "syntax error at end of input", 0},
-        {"create table t (a int) inherits (u)", "0A000",
-         "CREATE TABLE ... INHERITS is not supported yet", 24},
-        {"delete from t where a and current of c", "42601", "syntax error at or near \"of\"", 35},
-        {"select * from t tablesample system (1)", "0A000", "TABLESAMPLE is not supported yet", 29},
-        {"alter table t split at values ()", "42601", "syntax error at or near \")\"", 32},
-        {"alter index i split at (1)", "42601", "syntax error at or near \"(\"", 24},
-        {"alter table t split", "42601", "syntax error at or near \"split\"", 15},
-        {"create viev v", "42601", "syntax error at or near \"viev\"", 8},
-        {"create table t (a int b)", "42601", "syntax error at or near \"b\"", 23},
-        {"select 1 from", "42601", "syntax error at end of input", 14},
-        {"select 1,", "42601", "syntax error at end of input", 10},
-        {"select (1", "42601", "syntax error at end of input", 10},
-        {"select 1)", "42601", "syntax error at or near \")\"", 9},
-        {"select 1 < 2 < 3", "42601", "syntax error at or near \"<\"", 14},
-        {"select 1 = 1 = true", "42601", "syntax error at or near \"=\"", 14},
-        {"select a like b like c", "42601", "syntax error at or near \"like\"", 17},
-        {"select a between 1 and 2 between 3 and 4", "42601", "syntax error at or near \"between\"",
-         26},
-        {"select a is distinct from b is null", "42601", "syntax error at or near \"is\"", 29},
-        {"select 'abc", "42601", "unterminated quoted string at or near \"'abc\"", 8},
-        {"select \"abc", "42601", "unterminated quoted identifier at or near \"\"abc\"", 8},
-        {"select $$abc", "42601", "unterminated dollar-quoted string at or near \"$$abc\"", 8},
-        {"select /* abc", "42601", "unterminated /* comment at or near \"/* abc\"", 8},
-        {"select \"\"", "42601", "zero-length delimited identifier at or near \"\"\"\"", 8},
-        {"select 123abc", "42601", "trailing junk after numeric literal at or near \"123abc\"", 8},
-        {"select 1e+", "42601", "trailing junk after numeric literal at or near \"1e+\"", 8},
-        {"select $1a", "42601", "trailing junk after parameter at or near \"$1a\"", 8},
-        {"select $0", "42P02", "there is no parameter $0", 8},
-        {"select 1..2", "42601", "syntax error at or near \"..\"", 9},
-        {"select E'\\u00'", "22025", "invalid Unicode escape", 10},
-        {"select coalesce()", "42601", "syntax error at or near \")\"", 17},
-        {"select nullif(1)", "42601", "syntax error at or near \")\"", 16},
-        {"select a.b.c.d.e", "42601", "improper qualified name (too many dotted names): a.b.c.d.e",
-         8},
-        {"select '\xc3\xa4', from", "42601", "syntax error at or near \"from\"", 13},
-        {"values (1, 2), (3)", "42601", "VALUES lists must all be the same length", 17},
-        {"select 1 limit 1 limit 2", "42601", "syntax error at or near \"limit\"", 18},
-        {"select 1 order by 1 union select 2", "42601", "syntax error at or near \"union\"", 21},
-        {"create table t (a int,)", "42601", "syntax error at or near \")\"", 23},
-        {"insert into t", "42601", "syntax error at end of input", 14},
-        {"update t set a", "42601", "syntax error at end of input", 15},
-        {"select 1; select 2; selec 3", "42601", "syntax error at or near \"selec\"", 21},
-        {"select 1::float(0)", "22023", "precision for type float must be at least 1 bit", 17},
-        {"\xff", "22021", "invalid byte sequence for encoding \"UTF8\": 0xff", 0},
-    };
     struct arena mem;
 
     (void)state;
     arena_init(&mem, 0);
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         struct stmt_list l;
         struct err err;
 
-        if (sql_parse(bytes_str(cases[i].sql), &mem, &l, &err) == ST_OK)
-            fail_msg("parses: %s", cases[i].sql);
-        assert_string_equal(err.msg, cases[i].msg);
-        assert_string_equal(err.sqlstate, cases[i].sqlstate);
-        assert_int_equal(err.position, cases[i].pos);
+        if (sql_parse(bytes_str(errors[i].sql), &mem, &l, &err) == ST_OK)
+            fail_msg("parses: %s", errors[i].sql);
+        assert_string_equal(err.msg, errors[i].msg);
+        assert_string_equal(err.sqlstate, errors[i].sqlstate);
+        assert_int_equal(err.position, errors[i].pos);
     }
     arena_fini(&mem);
 }
