@@ -293,6 +293,11 @@ static enum status change_alone(struct txn *t, void *arg, struct err *err)
     if (o->env->show_txn != NULL)
         o->env->show_txn(o->env->session, t);
     txn_set_lock_timeout(t, o->env->lock_timeout_ns);
+    /* A publication locks out all new tables, unlike in PostgreSQL. So a retry must lose a deadlock
+     * with a block that has begun since the first attempt. */
+    if (o->n_attempts < TABLE_REPEATS_MAX && o->env->stmt != NULL &&
+        o->env->stmt->kind == STMT_PUBLICATION)
+        txn_forget_age(t);
     txn_set_repeatable(t, o->n_attempts++ < TABLE_REPEATS_MAX);
     TRY(run_claimed(o, err));
     if (!o->unchanged)
