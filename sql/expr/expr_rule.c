@@ -324,6 +324,18 @@ static void put_name(struct printer *p, struct bytes name)
     deparse_ident(p->text.buf, text);
 }
 
+/* The relation may be printed under another name than it was written with. Its columns tell. */
+static void print_whole_row(struct printer *p, const struct bx *e)
+{
+    const char *table = NULL;
+
+    for (size_t i = ROW_FIRST_VALUE; p->text.table != NULL && table == NULL && i < e->func.n; i++)
+        if (e->func.args[i]->kind == BX_VAR)
+            table = p->text.table(p->text.arg, e->func.args[i]);
+    put_name(p, table != NULL ? bytes_str(table) : e->func.args[1]->konst.s);
+    put(p, ".*");
+}
+
 /* What the binder has made of row values. False: it is none of that. */
 static bool print_record(struct printer *p, const struct bx *e)
 {
@@ -331,8 +343,7 @@ static bool print_record(struct printer *p, const struct bx *e)
     struct bx *const *args = e->func.args;
 
     if (func_makes_row(f) && !args[1]->konst.null) {
-        put_name(p, args[1]->konst.s);
-        put(p, ".*");
+        print_whole_row(p, e);
     } else if (func_makes_row(f)) {
         put(p, "ROW(");
         print_list(p, args + ROW_FIRST_VALUE, e->func.n - ROW_FIRST_VALUE);

@@ -66,7 +66,7 @@ static void name_relations(struct printer *p, struct scope *s)
 /* Of a variable. */
 static const char *table_name(void *arg, const struct bx *var)
 {
-    const struct printer *p = arg;
+    struct printer *p = arg;
     const struct scope *s = p->scope;
 
     for (unsigned up = 0; s != NULL && up < var->var.level; up++)
@@ -77,6 +77,7 @@ static const char *table_name(void *arg, const struct bx *var)
         if (var->var.slot >= r->slot && var->var.slot < r->slot + r->n_columns)
             return s->names[i];
     }
+    p->failed |= var->var.level > 0 && var->var.table == NULL; /* an outer query's aggregate */
     return var->var.table;
 }
 
