@@ -12,7 +12,7 @@ from schedule_steps import SERIALIZABLE, Schedule, Step, Transaction
 
 RUNS_MAX = 400  # on PostgreSQL, for one history
 PAUSE_S = 0.1
-RACES = 5
+RACES = 50  # Even with the pause, PostgreSQL has some outcomes in only one run of three.
 
 Order = list[Step]
 
