@@ -75,14 +75,14 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->lock_timeout_ns = 0;
     t->cancel = opts->cancel;
     t->lease = (struct txn_schema_lease){.from = -1, .until = TSTAMP_MAX};
-    t->narrow = t->refers_early = false;
+    t->narrow = t->refers_early = t->in_circle = false;
     t->schema = t->frees = t->background = t->named = t->lost_locks = false;
     t->renew = t->amend = NULL;
     t->n_retries_left = 0;
     t->pass.until = 0;
     t->over = t->wound = NULL;
     t->waits = NULL;
-    t->in_circle = false;
+    t->searched_mono = t->n_searches = 0;
     t->proof = NULL;
     t->seen = (struct mvcc_read){0};
     t->answered = 0;
