@@ -614,6 +614,9 @@ static bool show_each(struct lock_table *t, struct keytree *in, bool waits,
         v.n_blockers =
             waits && n_looked < LOOKED_MAX ? in_the_way(t, l, way, LOCK_BLOCKERS_MAX) : 0;
         n_looked += t->found.n;
+        /* A request with NOWAIT or SKIP LOCKED is about to be withdrawn, unless it met a job. */
+        if (v.n_blockers > 0 && l->owner->brief && !lock_is_job(way[0]->owner))
+            continue;
         for (size_t i = 0; i < v.n_blockers; i++)
             v.blockers[i] = way[i]->owner->id;
         if (!fn(arg, &v))
