@@ -194,7 +194,7 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
         op->pass = &t->pass;
         op->may_yield = commit_may_yield(t);
     }
-    if (m->phase > WHERE && m->phase <= PREPARE && t->tables.n > 0) {
+    if (m->phase > WHERE && m->phase <= PREPARE) {
         op->waits_long = probe_commit_waits;
         op->waits_arg = t;
     }

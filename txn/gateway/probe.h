@@ -25,7 +25,7 @@ void space_take_probe(struct txn_space *s,
 void probe_waits(struct txn *t, struct op *op);
 /* ... and looks whether it is in a circle. */
 void probe_begin(struct txn *t, const struct op *op);
-/* op.waits_long of a commit, which may close a deadlock with somebody who waits for its table
+/* op.waits_long of a commit, which may close a deadlock with somebody who waits for its
  * locks. probe_waits() with NULL ends the wait, once no operation of the commit runs. */
 enum status probe_commit_waits(void *txn, struct op *op, struct err *err);
 /* As probe_begin(), for a transaction that waits for a table (T38). */

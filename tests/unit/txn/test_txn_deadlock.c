@@ -120,6 +120,29 @@ static void cycle_through_the_youngest_commit_ends(void **state)
     assert_int_equal(all[2].st, ST_OK);
 }
 
+/* The commit holds no table lock, and recovery does not end it, as no participant is prepared. */
+static void cycle_through_a_distributed_commit_ends(void **state)
+{
+    struct waiter all[2];
+    struct err err;
+
+    (void)state;
+    split('m');
+    split('x');
+    must(txn_begin(world_space(&w, 0), &(struct txn_options){.mode = TXN_READ_WRITE}, &all[0].txn,
+                   &err),
+         &err);
+    must(txn_lock_key(all[0].txn, bytes_str("z"), TXN_LOCK_SHARED, &err), &err);
+    all[1].txn = begin_holding(1, 'a', TXN_LOCK_EXCLUSIVE);
+    must(txn_lock_key(all[1].txn, bytes_str("n"), TXN_LOCK_EXCLUSIVE, &err), &err);
+    assert_int_equal(put_str(all[0].txn, "a", "1"), ST_OK);
+    assert_int_equal(put_str(all[0].txn, "n", "1"), ST_OK);
+    start(&all[0], 0);
+    start(&all[1], 'z');
+    assert_int_equal(count_victims(all, 2), 1);
+    assert_int_equal(all[0].st, ST_OK);
+}
+
 static void request(struct lock_table *t, struct lock_owner *o, const char *key,
                     enum lock_answer expected)
 {
@@ -154,6 +177,31 @@ static void long_queue_hides_no_blocker(void **state)
     lock_table_free(t);
 }
 
+static bool count_waiter(void *n, const struct lock_view *v)
+{
+    *(int *)n += v->waits;
+    return true;
+}
+
+static void request_that_will_not_wait_is_not_listed(void **state)
+{
+    struct lock_table *t = lock_table_new(10, 10);
+    struct lock_owner all[3];
+    struct lock_events ev;
+    int n_waiters = 0;
+
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        all[i] = (struct lock_owner){.age = i + 1, .id = {i + 1, 1, 1}, .brief = i == 2};
+        request(t, &all[i], "a", i == 0 ? LOCK_GRANTED : LOCK_WAITS);
+    }
+    lock_each(t, count_waiter, &n_waiters);
+    assert_int_equal(n_waiters, 1);
+    for (int i = 2; i >= 0; i--)
+        lock_release(t, &all[i], &ev);
+    lock_table_free(t);
+}
+
 static void search_passes_each_waiter_once(void **state)
 {
     const struct txn_id a = {1, 1, 1}, b = {2, 1, 2}, c = {3, 1, 3};
@@ -179,7 +227,9 @@ int main(void)
         WORLD_TEST(long_cycle_has_one_victim),
         WORLD_TEST(cycle_is_found_among_idle_holders),
         WORLD_TEST(cycle_through_the_youngest_commit_ends),
+        WORLD_TEST(cycle_through_a_distributed_commit_ends),
         cmocka_unit_test(long_queue_hides_no_blocker),
+        cmocka_unit_test(request_that_will_not_wait_is_not_listed),
         cmocka_unit_test(search_passes_each_waiter_once),
     };
 
