@@ -23,6 +23,7 @@ class Oracle:
         self.outcomes = history.outcomes
         self.transactions = schedule.transactions()
         self.victims = [s for s, outcome in self.outcomes.items() if outcome.result == DEADLOCK]
+        self.victims.sort(key=lambda step: self.outcomes[step].ended)
         self.first_run: History | None = None
 
     def objection(self) -> str:

@@ -175,7 +175,7 @@ class Server:
 
 class Play:
     """One run of a schedule. A deadlock in which one of the victims waits is broken by cancelling
-    that step, which then counts as the deadlock's victim."""
+    the first such step, which then counts as the deadlock's victim."""
 
     def __init__(self, server: Server, schedule: Schedule, victims: Collection[Step] = ()) -> None:
         self.server, self.schedule, self.victims = server, schedule, victims
@@ -243,7 +243,7 @@ class Play:
                 pause, seen = 0, waits
             elif cycle := [step for step in busy if in_cycle(waits, step.session)]:
                 pause = max(pause, FIRST_POLL_S)
-                if victim := next((step for step in cycle if step in self.victims), None):
+                if victim := next((step for step in self.victims if step in cycle), None):
                     self.cancel(victim.session)
             else:
                 for step in busy:
