@@ -98,8 +98,8 @@ static bool settle_part(struct group *g)
 }
 
 /* T31: the parent's leader must win the first election, or the locks that it carries are lost.
- * Between distant nodes its PREPARE takes longer than an election timeout, so one slow sync would
- * let another node overtake it. */
+ * One slow sync, or the way to a distant node, takes longer than an election timeout. The wait is
+ * never longer than the lease for which the parent would pause if that leader had died. */
 static void yield_first_election(const struct group *parent, struct group *child)
 {
     enum { ROUND_TRIPS = 8 };
@@ -109,7 +109,7 @@ static void yield_first_election(const struct group *parent, struct group *child
 
     if (s->rpc == NULL || leader == 0 || leader == s->o.node)
         return;
-    wait_ns = ROUND_TRIPS * rpc_peer_rtt_ns(s->rpc, leader);
+    wait_ns = s->o.lease_ns / 2 + ROUND_TRIPS * rpc_peer_rtt_ns(s->rpc, leader);
     (void)store_now(s, &mono_ns);
     paxos_defer_election(child->paxos,
                          mono_ns + (wait_ns < s->o.lease_ns ? wait_ns : s->o.lease_ns));
