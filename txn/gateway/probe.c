@@ -21,7 +21,8 @@ enum probe_to {
     PROBE_LEADER,  /* of `group`, where `whom` waits */
     PROBE_GATEWAY, /* of `whom`, which knows the group */
     PROBE_VICTIM,  /* its gateway: there is a circle */
-    PROBE_ORIGIN   /* its gateway: it gives up instead of the victim, if it waits for a table */
+    PROBE_ORIGIN,  /* its gateway: it gives up instead of the victim, if it waits for a table */
+    PROBE_QUEUE    /* as PROBE_GATEWAY, from one who waits only for the last barrier of `whom` */
 };
 
 struct probe {
@@ -73,7 +74,7 @@ static bool get(struct bytes in, struct probe *out)
     by = wire_get_id(&rd);
     conflict_set(&out->of.lost, by, rd_bytes(&rd));
     out->search = rd_left(&rd) > 0 ? rd_u32(&rd) : 0;
-    return !rd.bad && out->to <= PROBE_ORIGIN;
+    return !rd.bad && out->to <= PROBE_QUEUE;
 }
 
 static void send(struct txn_space *s, node_id to, const struct probe *p)
@@ -210,10 +211,30 @@ static bool may_pass(struct txn_space *s, const struct probe *p)
     return is_first;
 }
 
-static void pass_to_blocker(struct probe p, struct probes *queue)
+static void pass_to_blocker(struct probe p, enum probe_to to, struct probes *queue)
 {
     if (p.search == 0 && p.hops++ >= PLAIN_HOPS_MAX)
         return;
+    p.to = to == PROBE_GATEWAY && txn_id_eq(p.of.whom, p.of.origin) ? PROBE_VICTIM : to;
+    *ARRAY_PUSH(queue) = p;
+}
+
+static void consider_as_victim(struct probe *p, tstamp age)
+{
+    if (lock_is_older(&(struct lock_owner){.age = p->of.age, .id = p->of.victim},
+                      &(struct lock_owner){.age = age, .id = p->of.whom})) {
+        p->of.victim = p->of.whom;
+        p->of.age = age;
+    }
+}
+
+/* If the barrier is still waiting, its owner can end a cycle by yielding. */
+static void follow_queue(struct txn_space *s, struct probe p, struct probes *queue)
+{
+    struct table_waiter w;
+
+    if (table_wait_find(s, p.of.whom, &w) && w.may_yield)
+        consider_as_victim(&p, TABLE_AGE_YIELDS);
     p.to = txn_id_eq(p.of.whom, p.of.origin) ? PROBE_VICTIM : PROBE_GATEWAY;
     *ARRAY_PUSH(queue) = p;
 }
@@ -227,14 +248,10 @@ static bool follow_table_wait(struct txn_space *s, struct probe p, struct probes
         return false;
     if (!may_pass(s, &p))
         return true;
-    if (lock_is_older(&(struct lock_owner){.age = p.of.age, .id = p.of.victim},
-                      &(struct lock_owner){.age = w.age, .id = p.of.whom})) {
-        p.of.victim = p.of.whom;
-        p.of.age = w.age;
-    }
+    consider_as_victim(&p, w.age);
     for (size_t i = 0; i < w.blockers.n; i++) {
         p.of.whom = w.blockers.ids[i];
-        pass_to_blocker(p, queue);
+        pass_to_blocker(p, (w.blockers.holders >> i & 1) != 0 ? PROBE_GATEWAY : PROBE_QUEUE, queue);
     }
     return true;
 }
@@ -248,7 +265,7 @@ static void ask_leader(struct txn_space *s, struct probe p, struct probes *queue
 
     for (size_t i = 0; i < n; i++) {
         p.of = ways[i];
-        pass_to_blocker(p, queue);
+        pass_to_blocker(p, PROBE_GATEWAY, queue);
     }
     free(ways);
 }
@@ -258,7 +275,7 @@ static void step(struct txn_space *s, struct probe p, struct probes *queue)
 {
     node_id at = s->o.node;
 
-    if (p.to == PROBE_GATEWAY)
+    if (p.to == PROBE_GATEWAY || p.to == PROBE_QUEUE)
         at = p.of.whom.gateway;
     if (p.to == PROBE_VICTIM)
         at = p.of.victim.gateway;
@@ -280,6 +297,8 @@ static void step(struct txn_space *s, struct probe p, struct probes *queue)
         send(s, at, &p);
     else if (p.to == PROBE_LEADER)
         ask_leader(s, p, queue);
+    else if (p.to == PROBE_QUEUE)
+        follow_queue(s, p, queue);
     else if (p.to == PROBE_ORIGIN)
         table_wait_abort(s, p.of.origin, p.of.age);
     else

@@ -191,6 +191,15 @@ static bool is_older(struct txn_id a, struct txn_id b)
     return a.gateway != b.gateway ? a.gateway < b.gateway : a.counter < b.counter;
 }
 
+/* A transaction raises a barrier only when its earlier ones are granted or lifted. */
+static bool is_granted(const struct gateway_tables *g, const struct barrier *b)
+{
+    for (const struct barrier *other = g->barriers; other != NULL; other = other->next)
+        if (txn_id_eq(other->owner, b->owner) && other->id.counter > b->id.counter)
+            return !MUTATED(table_holder_yields);
+    return false;
+}
+
 void tables_find_barriers(const struct txn *t, const struct table_lock *locks, size_t n,
                           const struct txn_id *before, struct blockers *io)
 {
@@ -203,8 +212,12 @@ void tables_find_barriers(const struct txn *t, const struct table_lock *locks, s
         while (i < n && barrier_conflict(b, locks[i]) == NULL)
             i++;
         /* A barrier that waits for the transaction lets it pass, or the two would deadlock. */
-        if (i < n && (!tables_block(t, b, NULL) || MUTATED(table_holder_waits_at_barrier)))
+        if (i == n || (tables_block(t, b, NULL) && !MUTATED(table_holder_waits_at_barrier)))
+            continue;
+        if (is_granted(&t->s->tables, b))
             blockers_add(io, b->owner, locks[i]);
+        else
+            blockers_add_queued(io, b->owner, locks[i]);
     }
     io->are_barriers = true;
 }

@@ -12,15 +12,32 @@ static int64_t earlier(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-void blockers_add(struct blockers *b, struct txn_id id, struct table_lock wanted)
+/* Returns its bit in b->holders, or 0 if there is no room. */
+static uint32_t add_blocker(struct blockers *b, struct txn_id id, struct table_lock wanted)
 {
     for (size_t i = 0; i < b->n; i++)
         if (txn_id_eq(b->ids[i], id))
-            return;
-    if (b->n == 0)
+            return 1U << i;
+    if (b->n == 0) {
         b->wanted = wanted;
-    if (b->n < TABLE_BLOCKERS_MAX)
-        b->ids[b->n++] = id;
+        b->holders = 0;
+    }
+    if (b->n == TABLE_BLOCKERS_MAX)
+        return 0;
+    b->ids[b->n] = id;
+    return 1U << b->n++;
+}
+
+void blockers_add(struct blockers *b, struct txn_id id, struct table_lock wanted)
+{
+    uint32_t bit = add_blocker(b, id, wanted);
+
+    b->holders |= bit;
+}
+
+void blockers_add_queued(struct blockers *b, struct txn_id id, struct table_lock wanted)
+{
+    (void)add_blocker(b, id, wanted); /* it is no holder */
 }
 
 void table_wait_begin(struct table_wait *w, struct txn *t)
@@ -139,8 +156,6 @@ static struct table_wait *find_locked(const struct gateway_tables *g, struct txn
 
 static tstamp age_as_victim(const struct table_wait *w)
 {
-    if (w->may_yield)
-        return TABLE_AGE_YIELDS;
     return w->can_repeat && !MUTATED(table_victim_by_age_alone) ? TABLE_AGE_REPEATS
                                                                 : w->txn->ref.age;
 }
@@ -152,7 +167,7 @@ bool table_wait_find(struct txn_space *s, struct txn_id id, struct table_waiter 
     pthread_mutex_lock(&s->tables.mu);
     w = find_locked(&s->tables, id);
     if (w != NULL)
-        *out = (struct table_waiter){w->blockers, age_as_victim(w)};
+        *out = (struct table_waiter){w->blockers, age_as_victim(w), w->may_yield};
     pthread_mutex_unlock(&s->tables.mu);
     return w != NULL;
 }
@@ -163,7 +178,7 @@ void table_wait_abort(struct txn_space *s, struct txn_id id, tstamp age)
 
     pthread_mutex_lock(&s->tables.mu);
     w = find_locked(&s->tables, id);
-    if (w != NULL && w->may_yield) {
+    if (w != NULL && w->may_yield && age == TABLE_AGE_YIELDS) {
         w->must_yield = true;
         waker_call(&w->waker);
     } else if (w != NULL && age != TABLE_AGE_YIELDS) {

@@ -58,6 +58,7 @@ struct barrier {
 struct blockers {
     struct txn_id ids[TABLE_BLOCKERS_MAX];
     size_t n;
+    uint32_t holders; /* bit i: ids[i] has a lock in the way, and not only a place in the queue */
     struct table_lock wanted; /* one of the locks that they are in the way of */
     bool are_barriers;        /* they own barriers that are posted here */
 };
@@ -130,6 +131,8 @@ void barriers_tick(struct txn_space *s, int64_t mono_ns);
 /* table_wait.c */
 
 void blockers_add(struct blockers *b, struct txn_id id, struct table_lock wanted);
+/* Adds the owner of a barrier that may not be granted yet. */
+void blockers_add_queued(struct blockers *b, struct txn_id id, struct table_lock wanted);
 void table_wait_begin(struct table_wait *w, struct txn *t);
 void table_wait_end(struct table_wait *w);
 /* Sleeps until something changes, or until then. Fails if the wait must end. */
@@ -139,13 +142,13 @@ void table_waits_wake_locked(struct gateway_tables *g);
 /* For deadlock detection: who is in the way of a transaction that waits for a table. */
 struct table_waiter {
     struct blockers blockers;
-    tstamp age; /* one of the two below if it is the cheapest victim */
+    tstamp age;     /* TABLE_AGE_REPEATS if it is a cheap victim */
+    bool may_yield; /* TABLE_AGE_YIELDS is its age in a cycle through the queue behind it */
 };
 #define TABLE_AGE_YIELDS  TSTAMP_MAX
 #define TABLE_AGE_REPEATS (TSTAMP_MAX - 1)
 bool table_wait_find(struct txn_space *s, struct txn_id id, struct table_waiter *out);
-/* Makes the victim of a cycle yield if it can. Otherwise it is aborted, unless it was chosen with
- * TABLE_AGE_YIELDS. */
+/* Makes the victim of a cycle yield if it was chosen with TABLE_AGE_YIELDS, or else aborts it. */
 void table_wait_abort(struct txn_space *s, struct txn_id id, tstamp age);
 /* Lists waits, strong locks, and the weak locks of transactions that a barrier has waited for. The
  * keys are valid during the call. */

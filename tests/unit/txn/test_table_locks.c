@@ -191,6 +191,25 @@ static void cycle_through_a_queue_aborts_nobody(void **state)
     txn_free(change.txn);
 }
 
+static void cycle_through_a_held_lock_lets_nobody_pass(void **state)
+{
+    struct txn_space *s = world_space(*state, 0);
+    struct asker change = {.txn = holder_of(s, share_a), .lock = change_a};
+    struct txn *sharer = holder_of(s, share_a);
+    struct asker queued = {.txn = begin_rw(s), .lock = refer_a};
+
+    start_waiting(&change);
+    start_waiting(&queued);
+    txn_set_repeatable(sharer, true);
+    assert_int_equal(lock_now(sharer, write_a), ST_ABORT);
+    assert_false(atomic_load(&queued.is_done));
+    txn_free(sharer);
+    assert_int_equal(finish(&change), ST_OK);
+    txn_free(change.txn);
+    assert_int_equal(finish(&queued), ST_OK);
+    txn_free(queued.txn);
+}
+
 static void strong_holder_does_not_queue(void **state)
 {
     struct txn_space *s = world_space(*state, 0);
@@ -319,6 +338,7 @@ int main(void)
         CASE(second_barrier_overtakes),
         CASE(yielding_request_lets_writers_pass),
         CASE(cycle_through_a_queue_aborts_nobody),
+        CASE(cycle_through_a_held_lock_lets_nobody_pass),
         CASE(strong_holder_does_not_queue),
         CASE(deadlock_aborts_who_can_repeat),
         CASE(deadlock_aborts_the_younger),
