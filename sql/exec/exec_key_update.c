@@ -130,7 +130,7 @@ enum status key_update_lock_unseen(struct node *n, const struct rte *r, struct l
     bool has_all;
     enum status st;
 
-    if (!txn_can_await(t))
+    if (r->key_update == NULL || !txn_can_await(t))
         return lock_keys(n, r, l, err);
     savepoint = txn_savepoint(t);
     TRY(lock_keys(n, r, l, err));

@@ -20,7 +20,8 @@ enum status key_update_foresee(struct node *n, const struct rte *r, struct bx *c
 /* Like lock_keys(), after key_update_foresee() for each row. */
 enum status key_update_lock_foreseen(struct node *n, const struct rte *r, struct lookups *l,
                                      struct err *err) MRD_CHECKED;
-/* Like lock_keys(), for rows that a scan has not read yet. It overwrites the relation's slots. */
+/* Like lock_keys(), for rows that a scan has not read yet. With r->key_update it overwrites the
+ * relation's slots. */
 enum status key_update_lock_unseen(struct node *n, const struct rte *r, struct lookups *l,
                                    struct err *err) MRD_CHECKED;
 

@@ -95,12 +95,10 @@ static enum status gather(struct node *n, struct err *err)
     }
     if (l->n == 0)
         return ST_NOTFOUND;
-    if (n->plan->scan.rte->key_update != NULL)
-        st = key_update_lock_unseen(n, n->plan->scan.rte, l, err);
-    else if (n->plan->scan.fallible != NULL)
+    if (n->plan->scan.fallible != NULL)
         st = update_errors_lock(n, n->plan->scan.rte, l, err);
     else
-        st = lock_keys(n, n->plan->scan.rte, l, err);
+        st = key_update_lock_unseen(n, n->plan->scan.rte, l, err);
 out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }

@@ -5,6 +5,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/limits.h"
+#include "sql/plan/plan_fallible.h"
 #include "sql/plan/plan_int.h"
 
 enum { INLINE_DEPTH_MAX = 3 }; /* SQL functions that call each other */
@@ -460,43 +461,6 @@ static bool may_update_referenced_key(const struct dml *d)
     return d->kind == DML_UPDATE && assigns_key(d->table, d->values);
 }
 
-static bool is_number(enum sql_type t)
-{
-    return t >= TYPE_INT2 && t <= TYPE_NUMERIC;
-}
-
-/* Overflow does not count, so that a hot counter is locked with one request. */
-static enum walk_step stop_at_fallible(void *arg, const struct bx *e, unsigned level)
-{
-    bool can_fail = false;
-
-    (void)arg;
-    (void)level;
-    if (e->kind == BX_FUNC)
-        can_fail = e->func.func->n_args > 0 && strcmp(e->func.func->name, "+") != 0 &&
-                   strcmp(e->func.func->name, "-") != 0;
-    else if (e->kind == BX_CAST)
-        can_fail = !is_number(e->type) || !is_number(e->cast.arg->type);
-    else if (e->kind == BX_TYPMOD)
-        can_fail = !is_number(e->type) || e->typmodded.domain != NULL;
-    return can_fail ? WALK_STOP : WALK_ON;
-}
-
-/* Returns the new values that may fail and can be computed twice, or NULL. */
-static const struct bx_list *fallible_values(struct planner *p, const struct dml *d)
-{
-    struct bx_list list = {0};
-
-    for (uint16_t c = 0; c < d->table->n_columns; c++) {
-        if (d->values[c] == NULL || !bx_visit(d->values[c], stop_at_fallible, NULL) ||
-            bx_contains(d->values[c], BX_EFFECTS))
-            continue;
-        ARENA_EXTEND(p->mem, list.items, list.n);
-        list.items[list.n++] = d->values[c];
-    }
-    return list.n > 0 ? ARENA_COPY(p->mem, &list, 1, 0) : NULL;
-}
-
 static enum status plan_dml(struct planner *p, const struct dml *d, struct block_plan **out)
 {
     struct wanted_order none = {.n = 0};
@@ -517,7 +481,7 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
         if (d->query->n_rtes > 1)
             n->child = plan_lock(p, d->query, n->child, false);
         if (d->kind == DML_UPDATE && !d->instead && n->child->kind == PLAN_SCAN)
-            n->child->scan.fallible = fallible_values(p, d);
+            n->child->scan.fallible = plan_fallible(d, p->mem);
         n->dml.in_place = d->kind != DML_MERGE && single_point(n->child);
         if (d->returning && d->query->n_rtes > 1)
             n->dml.joined = plan_slots_of(p, d->query, ~rel_bit(0));

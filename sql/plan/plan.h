@@ -133,9 +133,9 @@ struct plan {
             bool late;          /* a LOCK above does it, where rows are locked one by one */
             /* With a lock: all conditions on its rows, also those that the path answers. A row that has changed is asked them again. */
             const struct bx_list *meant;
-            const struct bx_list *fallible; /* see exec_update_errors.h; or NULL */
-            bool *entry_want;               /* what is decoded from the entry */
-            struct bx **conds;              /* what the path answers, for EXPLAIN */
+            const struct fallible *fallible; /* see plan_fallible.h; or NULL */
+            bool *entry_want;                /* what is decoded from the entry */
+            struct bx **conds;               /* what the path answers, for EXPLAIN */
             size_t n_conds;
             const struct term_cond *terms; /* of an inverted index, in place of `sets` */
             size_t n_terms;
