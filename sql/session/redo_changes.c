@@ -61,6 +61,11 @@ static enum status redo(struct session *s, struct bytes changes, int attempt, st
         metric_add(s->db->retries, 1);
     s->stats.retries++;
 out:
+    if (st != ST_OK && err != NULL) {
+        err->position = 0; /* it is not in the text of the running statement */
+        (void)err_context(err, "repeating this block's ALTER TABLE after a concurrent transaction");
+    }
+    s->touched |= st != ST_OK; /* the statement must not be retried without the changes */
     arena_fini(&mem);
     return st;
 }
@@ -71,14 +76,13 @@ enum status redo_lock_altered(struct session *s, const struct prepared *p, bool 
     struct buf changes = take_changes(s);
     bool can_repeat = changes.len > 0 && !s->named && s->routines.frame == NULL &&
                       s->stats.retries < TABLE_REPEATS_MAX;
-    struct err why; /* if the changes fail this time, the deadlock is what the client is told */
     enum status st;
 
     txn_set_repeatable(s->txn, can_repeat);
     st = altered_lock_read(s, p, io_stale, err);
     txn_set_repeatable(s->txn, false);
     if (st == ST_ABORT && can_repeat &&
-        redo(s, buf_bytes(&changes), (int)s->stats.retries, &why) == ST_OK) {
+        (st = redo(s, buf_bytes(&changes), (int)s->stats.retries, err)) == ST_OK) {
         s->redo_changes = changes;
         *io_stale = true;
         return ST_OK;

@@ -4,7 +4,8 @@
  * Such a block has the definitions locked, but asks for table locks only when it goes on to read.
  * A writer that wants to lock or alter the table in between deadlocks with it, which PostgreSQL
  * avoids by making the ALTER TABLE wait. The client has seen nothing but command tags, so the block
- * can give way and make its changes once more.
+ * can give way and make its changes once more. If they fail then, the running statement reports
+ * the error that PostgreSQL's ALTER TABLE would have had after its wait.
  *
  * Thread: the session's.
  */

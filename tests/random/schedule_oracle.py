@@ -12,6 +12,7 @@ from schedule_steps import SERIALIZABLE, Schedule, Step, Transaction
 
 RUNS_MAX = 400  # on PostgreSQL, for one history
 PAUSE_S = 0.1
+IN_FAILED_BLOCK = "ERROR 25P02"
 RACES = 50  # Even with the pause, PostgreSQL has some outcomes in only one run of three.
 
 Order = list[Step]
@@ -34,7 +35,7 @@ class Oracle:
             return self.serializable_objection()
         if any(s.role is Role.READ and o.has_waited for s, o in self.outcomes.items()):
             return "a snapshot read waited"
-        if self.is_explained() or self.is_explained_by_race():
+        if self.is_explained() or self.is_explained_by_race() or self.is_explained_by_repeat():
             return ""
         if any(outcome.result in ABORTS for outcome in self.outcomes.values()):
             return "a transaction was aborted, and no run on PostgreSQL has these results"
@@ -108,6 +109,20 @@ class Oracle:
             return any(self.is_reproduced_by(list(self.outcomes)) for _ in range(RACES))
         finally:
             self.postgres.pause_s = 0
+
+    def is_explained_by_repeat(self) -> bool:
+        """An online change is repeated if its block's next statement gives way to a writer. If it
+        fails then, PostgreSQL must have that very error for the change itself."""
+        for steps in self.transactions:
+            for change, step in itertools.pairwise(steps):
+                before, outcome = self.outcomes[change], self.outcomes[step]
+                if change.role is step.role is Role.ONLINE and before.result == "ALTER TABLE" \
+                        and outcome.has_waited and outcome.result.startswith("ERROR 42"):
+                    moved = {change: replace(before, result=outcome.result),
+                             step: replace(outcome, result=IN_FAILED_BLOCK)}
+                    history = replace(self.history, outcomes=self.outcomes | moved)
+                    return Oracle(self.postgres, self.schedule, history).is_explained()
+        return False
 
     def late_violations(self, change: Transaction) -> Iterator[Step]:
         """A constraint that is added online also holds for the rows of open transactions. So a
