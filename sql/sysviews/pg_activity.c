@@ -1,4 +1,5 @@
 /* pg_stat_activity and pg_locks, on all nodes. A warning names a node that does not answer. */
+#include "base/arena_array.h"
 #include "base/clock.h"
 #include "sql/services/locks/advisory.h"
 #include <stdlib.h>
@@ -245,6 +246,46 @@ static struct datum *add_txn_lock(const struct virtual_source *from, const struc
     return row;
 }
 
+/* The strong table locks that are held. */
+struct held_tables {
+    struct held_lock {
+        struct txn_id by;
+        uint32_t table;
+    } * items;
+    size_t n;
+};
+
+static struct held_tables held_tables_of(const struct activity_view *v, struct arena *mem)
+{
+    struct held_tables held = {0};
+    struct table_lock lock;
+
+    for (size_t i = 0; i < v->n_locks; i++) {
+        const struct txn_shown_lock *l = &v->locks[i];
+
+        if (l->waits || !table_lock_of_key(l->start, &lock) || lock.mode <= TABLE_ROW_EXCLUSIVE)
+            continue;
+        ARENA_EXTEND(mem, held.items, held.n);
+        held.items[held.n++] = (struct held_lock){l->by, lock.table};
+    }
+    return held;
+}
+
+/* Ranges and markers back a strong table lock up (T39). PostgreSQL has only the lock itself. */
+static bool backs_table_lock(const struct catalog *c, struct held_tables held,
+                             const struct txn_shown_lock *l)
+{
+    struct virtual_key k = virtual_key_of(c, l->start);
+
+    if (l->waits || k.table == NULL || table_lock_of_key(l->start, &(struct table_lock){0}) ||
+        (k.index != NULL && virtual_is_point(l)))
+        return false;
+    for (size_t i = 0; i < held.n; i++)
+        if (held.items[i].table == k.table->id && txn_id_eq(held.items[i].by, l->by))
+            return true;
+    return false;
+}
+
 static enum status fill_locks(const struct virtual_source *from, struct virtual_rows *out,
                               struct err *err)
 {
@@ -254,14 +295,17 @@ static enum status fill_locks(const struct virtual_source *from, struct virtual_
     const struct func_catalog *session = from->env->catalog;
     int64_t now_us = txn_now(from->space) / 1000;
     struct activity_view v = {0};
+    struct held_tables held;
 
     (void)err;
     if (!look(from, ACTIVITY_SESSIONS | ACTIVITY_LOCKS, out->mem, &v))
         return ST_OK;
+    held = held_tables_of(&v, out->mem);
     for (size_t i = 0; i < v.n_locks; i++) {
         const struct txn_shown_lock *l = &v.locks[i];
         const struct activity_session *s = activity_of_txn(&v, l->by);
-        struct datum *row = add_txn_lock(from, l, out);
+        struct datum *row =
+            backs_table_lock(from->catalog, held, l) ? NULL : add_txn_lock(from, l, out);
 
         if (row == NULL)
             continue;
