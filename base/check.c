@@ -32,7 +32,8 @@ void *xcalloc(unsigned long count, unsigned long size)
 
 void *xrealloc(void *ptr, unsigned long size)
 {
-    return checked(realloc(ptr, size == 0 ? 1 : size));
+    /* jemalloc's realloc() has no fast path for a first allocation. */
+    return ptr == NULL ? xmalloc(size) : checked(realloc(ptr, size == 0 ? 1 : size));
 }
 
 char *xstrdup(const char *s)
