@@ -20,7 +20,8 @@ struct foreign;
 struct deferred_checks {
     struct reference *set; /* each SET CONSTRAINTS, {0}: ALL; on the heap; the last one counts */
     bool *set_wait;
-    size_t n_set; /* ROLLBACK TO takes the later ones back */
+    size_t n_set;     /* ROLLBACK TO takes the later ones back */
+    size_t n_opening; /* those that a block began with, and keeps if it starts again */
     struct foreign *foreign;
     struct deferred_triggers *triggers; /* exec_trigger.h; NULL: there are none */
     bool all_wait; /* even those that are not deferrable: RESTORE ... WITH (replace) */
@@ -38,7 +39,8 @@ struct deferred_mark {
 struct deferred_mark deferred_mark(const struct deferred_checks *d);
 /* ROLLBACK TO: discards the checks queued since the mark, and revives those that have run (G4). */
 void deferred_go_back(struct deferred_checks *d, struct deferred_mark mark);
-void deferred_forget(struct deferred_checks *d); /* the transaction is over */
+void deferred_forget(struct deferred_checks *d);    /* the transaction is over, but not its block */
+void deferred_end_block(struct deferred_checks *d); /* after that */
 /* As deferred_has_events(), but the checks of its deferrable keys count too. */
 bool deferred_looks_at(const struct deferred_checks *d, uint32_t table);
 /* Tells whether a foreign key's check or a trigger waits because of a write to this table. */

@@ -141,6 +141,8 @@ void deferred_go_back(struct deferred_checks *d, struct deferred_mark mark)
 
     if (d->n_set > mark.n_set)
         d->n_set = mark.n_set;
+    if (d->n_opening > d->n_set)
+        d->n_opening = d->n_set;
     if (f == NULL || f->torn)
         return;
     for (; f->n_settled > mark.n_settled; f->n_settled--)
@@ -183,9 +185,21 @@ void deferred_forget(struct deferred_checks *d)
         deferred_triggers_free(d);
     if (d->foreign != NULL)
         free_deferred(d);
+    if (d->n_opening > 0) {
+        *d = (struct deferred_checks){d->set, d->set_wait, d->n_opening, .n_opening = d->n_opening};
+        return;
+    }
     if (d->set != NULL) { /* free(NULL) takes the allocator's slow path, at every statement */
         free(d->set);
         free(d->set_wait);
     }
     *d = (struct deferred_checks){0};
+}
+
+void deferred_end_block(struct deferred_checks *d)
+{
+    if (d->n_opening == 0)
+        return;
+    d->n_opening = 0;
+    deferred_forget(d);
 }

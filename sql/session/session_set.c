@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/mutant.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/role_setting.h"
@@ -163,6 +164,8 @@ static enum status set_constraints(struct session *s, const struct set_stmt *t, 
         TRY(set_constraint(s, &t->constraints.items[i], wait, err));
     if (t->constraints.n == 0 && session_in_block(s))
         deferred_set(&s->deferred, NULL, wait);
+    if (s->state == SESSION_IN_TXN && !s->touched && !MUTATED(restart_forgets_constraints))
+        s->deferred.n_opening = s->deferred.n_set;
     TRY(session_fire_deferred(s, false, err));
     TRY(session_settle_deferred(s, false, err));
 out:

@@ -538,6 +538,7 @@ void session_rollback_own(struct session *s)
 static void end_txn(struct session *s, bool committed)
 {
     settings_end_txn(s->settings, committed);
+    deferred_end_block(&s->deferred);
     session_stats_end_txn(s, committed);
     if (s->routines.frame != NULL)
         row_numbers_trim(s->env.row_numbers);
