@@ -14,10 +14,10 @@ void restriction_begin(struct session *s, struct restriction *r, uint32_t owner)
 
     *r = (struct restriction){.outer = s->routines.restriction,
                               .rng = *s->rng,
-                              .currvals = session_save_currvals(s),
                               .n_made_portals = s->n_made_portals,
                               .n_deferred_triggers = deferred_triggers_mark(&s->deferred).n_events};
     rng_seed(s->rng, seed);
+    currvals_mark(session_currvals(s), &r->currvals);
     s->routines.restriction = r;
     routine_assume_role(s, &r->as_owner, owner);
 }
@@ -32,7 +32,8 @@ enum status restriction_end(struct session *s, enum status st, struct err *err)
     ARRAY_FINI(&r->settings);
     session_unlock_restricted(s);
     ARRAY_FINI(&r->locks);
-    session_restore_currvals(s, r->currvals);
+    currvals_go_back(session_currvals(s), &r->currvals);
+    currvals_release(session_currvals(s), &r->currvals);
     *s->rng = r->rng;
     routine_resume_role(s, &r->as_owner);
     s->routines.restriction = r->outer;

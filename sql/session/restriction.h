@@ -10,6 +10,7 @@
 #define MRD_SQL_SESSION_RESTRICTION_H
 
 #include "base/rng.h"
+#include "sql/session/currvals.h"
 #include "sql/session/routine_frame.h"
 
 struct restriction {
@@ -23,8 +24,8 @@ struct restriction {
     struct {
         ARRAY_OF(struct func_lock)
     } locks; /* the session-level advisory locks that it holds, once for each time it took them */
-    struct rng rng;                     /* the session's, which the operation does not use */
-    struct session_sequences *currvals; /* a copy of what currval() told before; owned */
+    struct rng rng; /* the session's, which the operation does not use */
+    struct currval_mark currvals;
 };
 
 void restriction_begin(struct session *s, struct restriction *r, uint32_t owner);
@@ -34,9 +35,6 @@ enum status restriction_end(struct session *s, enum status st, struct err *err) 
 
 /* session_lock.c: releases the advisory locks of the innermost one. */
 void session_unlock_restricted(struct session *s);
-/* session_sequence.c: copies what currval() and lastval() tell, and puts such a copy back. */
-struct session_sequences *session_save_currvals(const struct session *s);
-void session_restore_currvals(struct session *s, struct session_sequences *saved_take);
 
 /* The following do nothing outside a restricted operation. */
 

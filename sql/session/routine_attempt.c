@@ -4,6 +4,7 @@
  * session-level advisory locks are undone.
  */
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "sql/session/routine_frame.h"
 
 enum { HELD_NOTICES_MAX = 64, HOLD_MS = 1000 };
@@ -76,6 +77,14 @@ void session_keep_attempt(struct session *s)
     s->routines.marked = s->routines.may_retry = false;
     session_settle_locks(s, false);
     send_held(s);
+}
+
+void session_forbid_retry(struct session *s)
+{
+    if (s->routines.frame == NULL || MUTATED(routine_retried_after_effect))
+        return;
+    s->routines.may_retry = false;
+    s->batch.kept = true;
 }
 
 void session_undo_attempt(struct session *s)

@@ -4,6 +4,7 @@
 #include "sql/catalog/function.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
+#include "sql/session/currvals.h"
 #include "sql/session/routine_frame.h"
 
 /* One DO or CALL, from a client or a routine */
@@ -297,9 +298,11 @@ enum status session_call(struct session *s, struct prepared *p, const struct dat
     bool alone = s->state == SESSION_IDLE && s->txn == NULL && s->batch.apart;
     bool first = session_may_begin_again(s);
     uint64_t n_portals = s->n_made_portals;
+    struct currval_mark before;
     struct err why;
     enum status st = ST_OK;
 
+    currvals_mark(session_currvals(s), &before);
     s->last = false;
     s->routines.may_retry = true;
     for (int i = 0; st == ST_OK; i++) {
@@ -309,8 +312,10 @@ enum status session_call(struct session *s, struct prepared *p, const struct dat
             limit_time(&s->env, NULL) != ST_OK)
             break;
         session_end_portals(s, n_portals);
+        currvals_go_back(session_currvals(s), &before);
         st = prepare_retry(s, alone, i, &why);
     }
+    currvals_release(session_currvals(s), &before);
     session_keep_attempt(s);
     s->batch.kept |= alone;
     if (st != ST_OK && err != NULL)

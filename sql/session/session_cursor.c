@@ -344,6 +344,14 @@ enum status portal_missing(const char *name, struct err *err)
                    name);
 }
 
+/* A retry closes the cursors that its attempt has opened, but cannot move older ones back. */
+static void note_cursor_changed(struct session *s, const struct portal *p)
+{
+    s->batch.kept |= p->made == 0;
+    if (s->routines.marked && p->made <= s->routines.n_made_portals)
+        session_forbid_retry(s);
+}
+
 enum status session_fetch(struct session *s, const struct fetch_stmt *t, const struct row_out *out,
                           char *tag, size_t size, struct err *err)
 {
@@ -356,7 +364,7 @@ enum status session_fetch(struct session *s, const struct fetch_stmt *t, const s
     if (p->failed || p->active || p == s->running || (!p->begun && !portal_reads(p)))
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "portal \"%s\" cannot be run", t->name);
-    s->batch.kept |= p->made == 0;
+    note_cursor_changed(s, p);
     p->done = false;
     TRY(s->txn == NULL ? ST_OK : session_renew(s, err));
     portal_enter(s, p);
@@ -385,7 +393,7 @@ enum status session_close_cursor(struct session *s, const char *name, struct err
         next = name == NULL ? p->next : NULL;
         if (p == s->running || p->active || p->pinned)
             continue;
-        s->batch.kept |= p->made == 0;
+        note_cursor_changed(s, p);
         portal_close(s, p);
     }
     return ST_OK;

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "sql/session/currvals.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/linked_loan.h"
 #include "sql/session/session_cache.h"
@@ -633,9 +634,12 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
     struct attempt a = {.s = s, .p = p, .params = params, .out = out, .stats = stats};
     bool alone = s->txn == NULL, first = session_may_begin_again(s);
     size_t n_notifies = session_mark_actions(s);
+    struct currvals *currvals = session_currvals(s);
+    struct currval_mark before;
     tstamp age = 0;
     enum status st;
 
+    currvals_mark(currvals, &before);
     buffer_init_apart(&a.held, s->db->opts.spill_dir, run_pool_take(&s->pool), 0);
     if (s->routines.frame == NULL) {
         s->routines.may_retry = true;
@@ -658,10 +662,12 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
         buffer_clear(&a.held);
         session_undo_actions(s, n_notifies);
         session_undo_attempt(s);
+        currvals_go_back(currvals, &before);
         if (first && (st = session_begin_again(s, err)) != ST_OK)
             break;
         session_back_off(s, i);
     }
+    currvals_release(currvals, &before);
     end_retries(s);
     if (st == ST_OK && a.hold)
         st = deliver_held(&a, err);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/limits.h"
 #include "sql/parse/fingerprint.h"
+#include "sql/session/currvals.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
@@ -548,6 +549,7 @@ bool session_again(struct session *s)
         if (!__atomic_load_n(&s->cancel, __ATOMIC_RELAXED)) {
             while (drop_made_since(s, from))
                 ;
+            currvals_go_back(session_currvals(s), &session_currvals(s)->txn);
             if (s->db->retries != NULL)
                 metric_add(s->db->retries, 1);
             session_stats_retry(s);

@@ -607,7 +607,6 @@ void session_forget_savepoints(struct session *s);
 enum status session_txn_number(void *session, bool assign, int64_t *out,
                                struct err *err) MRD_CHECKED;
 void session_open_sequences(struct session *s);
-void session_forget_sequences(struct session *s);      /* what currval() and lastval() tell */
 void session_reset_sequence_demand(struct session *s); /* when a statement begins */
 void session_close_sequences(struct session *s);
 

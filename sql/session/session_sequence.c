@@ -7,6 +7,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
+#include "sql/session/currvals.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
@@ -15,13 +16,8 @@
 
 struct session_sequences {
     struct func_sequences calls;
-    struct seen {
-        uint32_t id;
-        int64_t last;
-    } * items; /* what currval() tells */
-    size_t n, cap;
+    struct currvals currvals;
     struct sequence_demand demand; /* of the running statement */
-    uint32_t latest;               /* what lastval() tells; 0 nothing */
 };
 
 /* One of these is enough. */
@@ -78,26 +74,6 @@ static enum status check_writable(const struct session *s, const struct object *
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s() in a read-only transaction", func);
     return cluster_mode_explain(session_mode(s), err);
-}
-
-static struct seen *find_seen(struct session_sequences *q, uint32_t id)
-{
-    for (size_t i = 0; i < q->n; i++) {
-        if (q->items[i].id == id)
-            return &q->items[i];
-    }
-    return NULL;
-}
-
-static void see(struct session_sequences *q, uint32_t id, int64_t v)
-{
-    struct seen *k = find_seen(q, id);
-
-    if (k == NULL) {
-        k = ARRAY_PUSH(q);
-        k->id = id;
-    }
-    k->last = v;
 }
 
 static enum status check_next(void *arg, int64_t oid, struct err *err)
@@ -184,8 +160,8 @@ static enum status take_value(struct session *s, int64_t oid, bool uncached, int
     TRY(shared == NULL
             ? next_own(s, o, out, err)
             : change_shared(s, shared, (struct shared_call){.call.uncached = uncached}, out, err));
-    see(s->sequences, o->id, *out);
-    s->sequences->latest = o->id;
+    currvals_note(session_currvals(s), o->id, *out);
+    session_currvals(s)->now.latest = o->id;
 out:
     return st;
 }
@@ -204,21 +180,21 @@ static enum status current(void *arg, int64_t oid, int64_t *out, struct err *err
 {
     struct session *s = arg;
     bool any = oid == 0;
-    const struct seen *k;
+    const int64_t *k;
     const struct object *o;
     enum status st = ST_OK;
 
     if (any)
-        oid = pg_oid(s->sequences->latest);
+        oid = pg_oid(session_currvals(s)->now.latest);
     if (any && (oid == 0 || sequence_of(s, oid, 0, &o, NULL) != ST_OK))
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "lastval is not yet defined in this session");
     TRY(sequence_of(s, oid, RIGHT_USAGE | RIGHT_SELECT, &o, err));
-    k = find_seen(s->sequences, o->id);
+    k = currvals_find(session_currvals(s), o->id);
     if (k == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "currval of sequence \"%s\" is not yet defined in this session", o->name);
-    *out = k->last;
+    *out = *k;
 out:
     return st;
 }
@@ -239,7 +215,7 @@ static enum status set(void *arg, int64_t oid, int64_t value, bool called, struc
     TRY(shared == NULL ? own_sequences_set(&s->own_sequences, s->txn, o, value, called, &how, err)
                        : change_shared(s, shared, call, NULL, err));
     if (called)
-        see(s->sequences, o->id, value);
+        currvals_note(session_currvals(s), o->id, value);
 out:
     return st;
 }
@@ -348,35 +324,14 @@ void session_reset_sequence_demand(struct session *s)
     s->sequences->demand = (struct sequence_demand){0};
 }
 
-void session_forget_sequences(struct session *s)
+struct currvals *session_currvals(struct session *s)
 {
-    s->sequences->n = 0;
-    s->sequences->latest = 0;
-}
-
-struct session_sequences *session_save_currvals(const struct session *s)
-{
-    struct session_sequences *saved = xcalloc(1, sizeof *saved);
-
-    for (size_t i = 0; i < s->sequences->n; i++)
-        *ARRAY_PUSH(saved) = s->sequences->items[i];
-    saved->latest = s->sequences->latest;
-    return saved;
-}
-
-void session_restore_currvals(struct session *s, struct session_sequences *saved_take)
-{
-    session_forget_sequences(s);
-    for (size_t i = 0; i < saved_take->n; i++)
-        *ARRAY_PUSH(s->sequences) = saved_take->items[i];
-    s->sequences->latest = saved_take->latest;
-    free(saved_take->items);
-    free(saved_take);
+    return &s->sequences->currvals;
 }
 
 void session_close_sequences(struct session *s)
 {
     own_sequences_fini(&s->own_sequences);
-    free(s->sequences->items);
+    currvals_fini(session_currvals(s));
     free(s->sequences);
 }

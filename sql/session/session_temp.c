@@ -464,6 +464,7 @@ enum status session_discard_temp(struct session *s, struct err *err)
         return ST_OK;
     }
     TRY(check_nothing_deferred(s, err));
+    s->touched = true; /* a silent restart would bring the tables back */
     key_put_id(&start, CATALOG_LOCAL_DATABASE);
     key_put_id(&end, CATALOG_LOCAL_DATABASE + 1);
     TRY(txn_clear_local(s->txn, buf_bytes(&start), buf_bytes(&end), err));

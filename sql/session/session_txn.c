@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/func/func_ctid.h"
+#include "sql/session/currvals.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
@@ -288,6 +289,7 @@ enum status session_begin(struct session *s, enum txn_mode mode, tstamp read_ts,
     bool again = true;
 
     ASSERT(s->txn == NULL);
+    currvals_begin_txn(session_currvals(s));
     /* ROLLBACK TO can take back a READ ONLY that came after the first savepoint. */
     s->never_writes = s->n_savepoints > 0 ? s->savepoints[0].no_writes : s->no_writes;
     s->uses.all |= s->never_writes; /* its catalog must be valid for whatever it reads later */

@@ -14,6 +14,7 @@
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
+#include "sql/session/currvals.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
@@ -264,6 +265,7 @@ static enum status do_prepare(struct session *s, const struct prepare_stmt *t, s
     TRY(prepared_new(s, t->name.name, body, types, t->n_types, &made, err));
     made->written = arena_strndup(&made->ast_mem, (const char *)t->text.ptr, t->text.len);
     TRY(session_add_prepared(s, made, err));
+    session_forbid_retry(s);
 out:
     arena_fini(&mem);
     free(types);
@@ -377,6 +379,7 @@ out:
 
 static enum status do_deallocate(struct session *s, const char *name, struct err *err)
 {
+    session_forbid_retry(s);
     while (name == NULL && s->statements != NULL)
         (void)session_drop_prepared(s, s->statements->name, NULL); /* it is there */
     if (name != NULL && session_drop_prepared(s, name, err) != ST_OK)
@@ -416,8 +419,9 @@ static enum status do_discard(struct session *s, const char *what, char *tag, si
     (void)snprintf(tag, size, "DISCARD %s", strcasecmp(what, "temporary") == 0 ? "temp" : what);
     for (char *c = tag; *c != 0; c++)
         *c = (char)toupper((unsigned char)*c);
+    session_forbid_retry(s);
     if (strcasecmp(what, "sequences") == 0)
-        session_forget_sequences(s);
+        currvals_forget(session_currvals(s));
     if (strncasecmp(what, "temp", 4) == 0)
         return session_discard_temp(s, err);
     if (strcasecmp(what, "all") != 0)
@@ -427,7 +431,7 @@ static enum status do_discard(struct session *s, const char *what, char *tag, si
     TRY(session_discard_temp(s, err));
     TRY(session_set_value(s, "session_authorization", NULL, false, err));
     settings_reset_all(s->settings, false);
-    session_forget_sequences(s);
+    currvals_forget(session_currvals(s));
     session_forget_contention(s);
     if (s->subscriber != NULL)
         subscriber_clear(s->subscriber);

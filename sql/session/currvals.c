@@ -1,0 +1,100 @@
+#include "sql/session/currvals.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/mutant.h"
+
+static void save(const struct currval_list *now, struct currval_mark *mark)
+{
+    if (mark->saved != NULL)
+        return;
+    mark->saved = xcalloc(1, sizeof *mark->saved);
+    for (size_t i = 0; i < now->n; i++)
+        *ARRAY_PUSH(mark->saved) = now->items[i];
+    mark->saved->latest = now->latest;
+}
+
+static void before_change(struct currvals *c)
+{
+    save(&c->now, &c->txn);
+    for (struct currval_mark *mark = c->marks; mark != NULL; mark = mark->next)
+        save(&c->now, mark);
+}
+
+static void drop_saved(struct currval_mark *mark)
+{
+    if (mark->saved == NULL)
+        return;
+    ARRAY_FINI(mark->saved);
+    free(mark->saved);
+    mark->saved = NULL;
+}
+
+void currvals_fini(struct currvals *c)
+{
+    drop_saved(&c->txn);
+    ARRAY_FINI(&c->now);
+}
+
+static size_t place_of(const struct currval_list *list, uint32_t sequence)
+{
+    size_t i = 0;
+
+    while (i < list->n && list->items[i].sequence != sequence)
+        i++;
+    return i;
+}
+
+const int64_t *currvals_find(const struct currvals *c, uint32_t sequence)
+{
+    size_t i = place_of(&c->now, sequence);
+
+    return i < c->now.n ? &c->now.items[i].value : NULL;
+}
+
+void currvals_note(struct currvals *c, uint32_t sequence, int64_t value)
+{
+    size_t i = place_of(&c->now, sequence);
+
+    before_change(c);
+    if (i == c->now.n)
+        ARRAY_PUSH(&c->now)->sequence = sequence;
+    c->now.items[i].value = value;
+}
+
+void currvals_forget(struct currvals *c)
+{
+    before_change(c);
+    c->now.n = 0;
+    c->now.latest = 0;
+}
+
+void currvals_begin_txn(struct currvals *c)
+{
+    drop_saved(&c->txn);
+}
+
+void currvals_mark(struct currvals *c, struct currval_mark *mark)
+{
+    *mark = (struct currval_mark){.next = c->marks};
+    c->marks = mark;
+}
+
+void currvals_go_back(struct currvals *c, struct currval_mark *mark)
+{
+    struct currval_list abandoned = c->now;
+
+    if (mark->saved == NULL || MUTATED(retry_keeps_currval))
+        return;
+    c->now = *mark->saved;
+    *mark->saved = abandoned;
+    drop_saved(mark);
+}
+
+void currvals_release(struct currvals *c, struct currval_mark *mark)
+{
+    ASSERT(c->marks == mark);
+    c->marks = mark->next;
+    drop_saved(mark);
+}
