@@ -67,6 +67,7 @@ END $$;
 CREATE PROCEDURE transfer(source int, target int, n int) LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE t SET v = v - n WHERE id = source;
+    PERFORM pg_sleep(nullif(current_setting('schedules.pause', true), '')::float8);
     UPDATE t SET v = v + n WHERE id = target;
 END $$;
 CREATE FUNCTION total() RETURNS bigint LANGUAGE sql STABLE AS 'SELECT sum(v) FROM t';

@@ -101,7 +101,7 @@ class Oracle:
     def is_explained_by_race(self) -> bool:
         """A routine that wakes together with another waiter may be overtaken between two of its
         statements. That is rare on PostgreSQL, unless the routine pauses there."""
-        if not any(step.kind == "plpgsql_exception" and outcome.has_waited
+        if not any(step.kind in ("plpgsql_exception", "procedure") and outcome.has_waited
                    for step, outcome in self.outcomes.items()):
             return False
         self.postgres.pause_s = PAUSE_S

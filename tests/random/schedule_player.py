@@ -116,7 +116,7 @@ class Server:
         self.admin = Connection(port, DATABASE)
         self.sessions = [Session(port) for _ in range(N_SESSIONS)]
         self.undos: dict[str, set[str | None]] = {topic: {None} for topic in TOPICS}
-        self.pause_s = 0.0  # of pl_upsert(), between its two statements
+        self.pause_s = 0.0  # of pl_upsert() and transfer(), between their statements
         self.n_plays = dict.fromkeys(TOPICS, 0)
 
     def prepare(self, schedule: Schedule, has_victims: bool) -> None:
