@@ -1,7 +1,6 @@
 #include "sql/ddl/ddl_restate.h"
 
 #include "base/arena_array.h"
-#include "sql/bind/kept_edit.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
@@ -258,6 +257,34 @@ enum status ddl_follow_index_names(struct change *c, struct index_move move, str
             st = restate(r, move.table != 0 ? move.table : move.schema, rename_literals, err);
     }
     return st;
+}
+
+struct renaming {
+    struct restatement r;
+    kept_rename_fn rename;
+    void *arg;
+};
+
+static void rename_by_caller(void *arg, const char *sql, const struct bind_uses *uses)
+{
+    struct renaming *n = arg;
+
+    note_text(&n->r, sql, kept_rename_literals(sql, uses, n->rename, n->arg, n->r.c->mem));
+}
+
+bool ddl_rename_literals(const struct catalog *c, const struct object *o, kept_rename_fn rename,
+                         void *arg, struct arena *mem, struct object *out)
+{
+    struct change only_memory = {.mem = mem};
+    struct renaming n = {{&only_memory, .object = o}, rename, arg};
+
+    refs_each_text(c, o, rename_by_caller, &n);
+    if (n.r.n == 0)
+        return false;
+    *out = restate_object(&n.r);
+    if (o->table != NULL)
+        out->table = restate_table(&n.r, o->table);
+    return true;
 }
 
 /* Pins of temporary objects */

@@ -6,6 +6,7 @@
 #ifndef MRD_SQL_DDL_RESTATE_H
 #define MRD_SQL_DDL_RESTATE_H
 
+#include "sql/bind/kept_edit.h"
 #include "sql/ddl/ddl_int.h"
 
 /* Call it before the rows of `o` gain a field or a field's name, and before the change has written
@@ -24,6 +25,11 @@ struct index_move {
 /* Call it after the change has written their tables. */
 enum status ddl_follow_index_names(struct change *c, struct index_move move,
                                    struct err *err) MRD_CHECKED;
+
+/* Returns whether `rename` changes a regclass literal of `o`, and then makes *out a copy in mem
+ * that has the new texts. It writes nothing. */
+bool ddl_rename_literals(const struct catalog *c, const struct object *o, kept_rename_fn rename,
+                         void *arg, struct arena *mem, struct object *out);
 
 /* Add the pins of sql/catalog/temp_pins.h to a temporary object that is about to be written. */
 void ddl_pin_temp_object(struct change *c, struct object *io);

@@ -52,7 +52,7 @@ static enum stage stage_of(const struct staged *g, const struct dump_statement *
         return NEVER;
     if (statement->part == DUMP_EXPIRY || statement->part == DUMP_DATABASE)
         return WITH_NAME;
-    if (statement->part == DUMP_LATE_INDEX)
+    if (statement->part == DUMP_LATE_INDEX || statement->part == DUMP_AFTER_INDEX)
         return AFTER_ROWS;
     if (statement->part == DUMP_FOREIGN_KEY &&
         (statement->constraint->not_valid ||
@@ -490,12 +490,13 @@ static enum status run_one(struct restore_run *run, void *sql, struct err *err)
     return restore_sql(run, sql, err);
 }
 
-static enum status add_foreign_key(const struct staged *g, const struct dump_statement *statement,
-                                   struct err *err)
+static enum status add_constraint(const struct staged *g, const struct dump_statement *statement,
+                                  struct err *err)
 {
     struct restore_run *run = g->run;
     const struct constraint *k = statement->constraint;
-    bool validates_later = !k->not_valid && statement->table->partitioning == NULL;
+    bool validates_later =
+        !k->not_valid && (k->foreign == NULL || statement->table->partitioning == NULL);
     const struct object *o;
     enum status st;
 
@@ -511,7 +512,8 @@ static enum status add_foreign_key(const struct staged *g, const struct dump_sta
     if (!validates_later)
         return ST_OK;
     job_task_progress(run->task, run->n_rows,
-                      arena_printf(&run->mem, "the validation of foreign key %s", k->name));
+                      arena_printf(&run->mem, "the validation of %s %s",
+                                   k->foreign != NULL ? "foreign key" : "check", k->name));
     /* It needs no fence: it names a staged table, and changes no row. */
     TRY(restore_sql(
         run,
@@ -523,6 +525,19 @@ static enum status add_foreign_key(const struct staged *g, const struct dump_sta
         err));
 out:
     return st;
+}
+
+/* The rows were loaded before the index that a check names, so they may still have its old OID.
+ * The check then stays NOT VALID, and the comparison of the definitions says so. */
+static enum status add_late_part(const struct staged *g, const struct dump_statement *statement,
+                                 struct err *err)
+{
+    enum status st = statement->constraint != NULL
+                         ? add_constraint(g, statement, err)
+                         : restore_in_transaction(g->run, run_one,
+                                                  arena_strdup(&g->run->mem, statement->sql), err);
+
+    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_CHECK_VIOLATION) == 0 ? ST_OK : st;
 }
 
 /* If the index is left out, its other statements are skipped. */
@@ -619,9 +634,9 @@ static enum status finish(const struct staged *g, struct err *err)
 
     TRY(add_indexes(g, err));
     for (size_t i = 0; i < g->script.n; i++) {
-        if (g->script.items[i].part == DUMP_FOREIGN_KEY &&
+        if (g->script.items[i].part != DUMP_LATE_INDEX &&
             stage_of(g, &g->script.items[i]) == AFTER_ROWS)
-            TRY(add_foreign_key(g, &g->script.items[i], err));
+            TRY(add_late_part(g, &g->script.items[i], err));
     }
     TRY(restore_verify_definitions(run, is_omitted, g, err));
     if (!run->request.trial)

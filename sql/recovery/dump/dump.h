@@ -17,6 +17,7 @@ enum dump_part {
     DUMP_DEFINITION,  /* everything that is not listed below */
     DUMP_FOREIGN_KEY, /* adds `constraint` to `table`, or comments on it */
     DUMP_LATE_INDEX,  /* with `rows_follow`: of an `index` whose functions may read tables */
+    DUMP_AFTER_INDEX, /* sets a default of `table`, or adds `constraint`, that names one */
     DUMP_EXPIRY,      /* sets a table's ttl */
     DUMP_DATABASE     /* the database's own privileges, settings and publications */
 };
@@ -24,7 +25,7 @@ enum dump_part {
 struct dump_statement {
     const char *sql; /* without a semicolon */
     enum dump_part part;
-    const struct table *table; /* set with one of the next two */
+    const struct table *table; /* always set with one of the next two */
     const struct constraint *constraint;
     const struct index *index;
     const struct object *of;     /* what it creates or completes; may be NULL for other parts */

@@ -457,6 +457,38 @@ static void put_replica_identity(const struct dumper *d, const struct object *o)
                   t->replica_identity == REPLICA_FULL ? "FULL" : "NOTHING");
 }
 
+/* Returns the statement, without its text, for a default or check. */
+static struct dump_statement about_part(const struct dumper *d, const struct object *o,
+                                        enum ref_part part, size_t at)
+{
+    const struct refs some = refs_of_part(refs_of(d->catalog, o), part, at);
+
+    for (size_t i = 0; i < some.n; i++) {
+        const struct index *ix = ref_index(d->catalog, o, &some.items[i]);
+
+        if (ix != NULL && is_late(d, ref_target(d->catalog, o, &some.items[i]), ix))
+            return (struct dump_statement){
+                .part = DUMP_AFTER_INDEX,
+                .table = o->table,
+                .constraint = part == PART_CONSTRAINT ? &o->table->constraints[at] : NULL,
+                .of = o};
+    }
+    return (struct dump_statement){.of = part == PART_DEFAULT ? o : NULL};
+}
+
+static void set_default(const struct dumper *d, const struct object *o, size_t i)
+{
+    const struct column *c = &o->table->columns[i];
+    struct dump_statement statement = about_part(d, o, PART_DEFAULT, i);
+
+    /* After the rows, the partitions are attached and have their own defaults. */
+    statement.sql =
+        arena_printf(d->mem, "ALTER TABLE %s%s ALTER COLUMN %s SET DEFAULT %s",
+                     statement.part == DUMP_AFTER_INDEX ? "ONLY " : "", dump_name(d, o),
+                     dump_ident(c->name, d->mem), pg_default_text(&d->text, o->table, c));
+    d->o->emit(d->o->arg, &statement);
+}
+
 void dump_complete_table(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
@@ -464,9 +496,7 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
 
     for (size_t i = 0; i < t->n_columns; i++) {
         if (postponed[i])
-            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ALTER COLUMN %s SET DEFAULT %s",
-                      dump_name(d, o), dump_ident(t->columns[i].name, d->mem),
-                      pg_default_text(&d->text, t, &t->columns[i]));
+            set_default(d, o, i);
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
@@ -474,10 +504,10 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
         if (constraint_is_tentative(k))
             continue;
         if (postponed[t->n_columns + i])
-            add_constraint(d, o, k, (struct dump_statement){0});
+            add_constraint(d, o, k, about_part(d, o, PART_CONSTRAINT, i));
         if (k->kind == CONSTRAINT_CHECK ? !is_lost(d, o, PART_CONSTRAINT, i)
                                         : k == interleaving(d, t))
-            put_constraint_comment(d, o, k->id, k->name, (struct dump_statement){0});
+            put_constraint_comment(d, o, k->id, k->name, about_part(d, o, PART_CONSTRAINT, i));
     }
     put_indexes(d, o);
     put_replica_identity(d, o);

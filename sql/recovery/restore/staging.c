@@ -4,12 +4,15 @@
 #include <stdlib.h>
 
 #include "base/array.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/change.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_restate.h"
 #include "sql/parse/parse.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/dependents.h"
@@ -122,6 +125,40 @@ static int by_id(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+struct naming {
+    struct catalog *then; /* of the request's database */
+    const struct restore_spec *request;
+    uint64_t job;
+    struct arena *mem;
+    const struct object *object;
+};
+
+static const char *staged_literal(void *arg, struct bytes text)
+{
+    const struct naming *n = arg;
+    const struct ref literal = {.form = REF_INDEX_NAME,
+                                .name = arena_strndup(n->mem, (const char *)text.ptr, text.len)};
+    const struct index *ix = ref_index(n->then, n->object, &literal);
+    const struct object *o = ref_target(n->then, n->object, &literal);
+
+    if (o == NULL || !restore_creates(n->request, n->then, o))
+        return NULL;
+    return arena_printf(n->mem, "%s.%s", staging_schema(n->job, o->schema, n->mem),
+                        dump_ident(ix != NULL ? ix->name : o->name, n->mem));
+}
+
+/* A literal stores an index by its name, so it does not follow the table into the staging area.
+ * Returns whether it has changed *io. */
+static bool follow_indexes(struct naming n, struct object *io)
+{
+    uint32_t part_of = object_has(io, OBJECT_IS_TABLE_RULE) ? io->schema : io->id;
+    const struct object *whole = catalog_object_by_id(n.then, part_of);
+
+    n.object = catalog_object_by_id(n.then, io->id);
+    return whole != NULL && n.object != NULL && restore_creates(n.request, n.then, whole) &&
+           ddl_rename_literals(n.then, n.object, staged_literal, &n, n.mem, io);
+}
+
 enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
                             struct catalog **out, struct err *err)
 {
@@ -129,6 +166,8 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
     const uint32_t *schemas;
     struct edits edits = {0};
     struct arena mem;
+    const struct naming naming = {catalog_of_database(source_all, r->source_database), r, job,
+                                  .mem = &mem};
     size_t n;
     enum status st;
 
@@ -136,6 +175,7 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
     schemas = staging_schemas(source_all, r, &mem, &n);
     for (size_t i = 0; i < source_all->n_objects; i++) {
         struct object o = source_all->objects[i];
+        bool is_restated = follow_indexes(naming, &o);
         struct installation moved;
         uint32_t schema;
 
@@ -143,8 +183,11 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
          * name goes to a new one, for an extension that stays. */
         if (r->schema != 0 && schema_of(&o) == r->schema
                 ? o.extension == NULL || restore_creates(r, source_all, &o)
-                : !restore_creates(r, source_all, &o))
+                : !restore_creates(r, source_all, &o)) {
+            if (is_restated)
+                add_edit(&edits, &o, &mem);
             continue;
+        }
         schema = first_id + (uint32_t)position_of(schemas, n, schema_of(&o));
         if (o.extension != NULL) {
             moved = (struct installation){o.extension->of, o.extension->database, schema};
@@ -163,6 +206,7 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
         rename_restored_schema(&edits, source_all, r, job, &mem);
     qsort(edits.items, edits.n, sizeof *edits.items, by_id);
     st = apply_edits(source_all, r, &edits, out, err);
+    catalog_unref(naming.then);
     arena_fini(&mem);
     return st;
 }
