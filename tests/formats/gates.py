@@ -58,6 +58,8 @@ def constants_of(files):
         for name, value in re.findall(r"^#define (\w+) +(\d\w*)\s*$", text, re.M):
             if FORMAT_NAME.search(name):
                 found[f"{file} {name} {value}"] = False
+        for name, value in re.findall(r'^#define (\w+_OBJECT) +"(\S+)"', text, re.M):
+            found[f"{file} {name} {value}"] = False  # the name of a hidden catalog object
     return found
 
 
