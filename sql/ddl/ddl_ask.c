@@ -227,7 +227,7 @@ static enum status ask_rules(struct ask *a, const struct datum *row, struct err 
         return ST_OK;
     TRY(rules_fit_partition(&e, row, &holds, err));
     if (!holds)
-        TRY(tell_broken(a, &(struct constraint){.name = "partition constraint"}, row, err));
+        TRY(tell_broken(a, &(struct constraint){.name = ASK_PARTITION_CONSTRAINT}, row, err));
 out:
     return st;
 }

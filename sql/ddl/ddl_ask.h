@@ -10,6 +10,9 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_rules.h"
 
+/* The name under which a row outside its partition's bounds is reported. */
+#define ASK_PARTITION_CONSTRAINT "partition constraint"
+
 struct change;
 
 struct ask_options {

@@ -105,12 +105,13 @@ const struct object **restore_named_objects(struct restore_run *run, size_t *out
 
 /* table_restore_verify.c: RT9 */
 typedef bool (*restore_omitted_fn)(const void *arg, const struct dump_statement *statement);
-/* Warns of each difference, except in the statements of `named` that were left out. */
+/* Warns of each difference, except in the statements of `named` that were left out. 42725 if
+ * a call has found another overload. */
 enum status restore_verify_definitions(struct restore_run *run, restore_omitted_fn is_omitted,
                                        const void *arg, struct err *err) MRD_CHECKED;
 /* XX001 if the loaded rows or index entries differ from the source. */
 enum status restore_verify_digests(struct restore_run *run, struct err *err) MRD_CHECKED;
-/* Warns of the faults that CHECK TABLE finds. */
+/* Warns of the faults that CHECK TABLE finds. 23514 for a row in the wrong partition. */
 enum status restore_verify_constraints(struct restore_run *run, struct err *err) MRD_CHECKED;
 
 /* table_restore_copy.c: RT8, for the staged objects, in the session's transaction. */

@@ -6,6 +6,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
+#include "sql/ddl/ddl_ask.h"
 #include "sql/parse/index_options.h"
 #include "sql/recovery/restore/compare.h"
 #include "sql/recovery/restore/dependents.h"
@@ -22,6 +23,9 @@ struct side {
     struct restore_run *run;
     struct definitions texts;
     struct definitions calls; /* which object calls which function */
+    /* At the source, the calls of objects that lack a part. In the restored schema, the calls that
+     * other overloads would get instead. */
+    struct definitions excused, rivals;
     const struct dump_options *printing;
     const struct object *caller;
     restore_omitted_fn is_omitted; /* NULL: nothing is */
@@ -39,18 +43,39 @@ static const char *without_zone(const char *sql, struct arena *mem)
                        : arena_printf(mem, "%.*s%s", (int)(option - sql), sql, end + strlen("')"));
 }
 
-static void add_call(void *arg, const struct object *needed)
+static const char *call_text(const struct side *side, const struct object *function)
 {
     static const struct search_path none;
-    struct side *side = arg;
     const struct catalog *c = side->printing->catalog;
     struct arena *mem = &side->run->mem;
 
+    return arena_printf(mem, "a call of %s(%s) in %s", names_show_full(c, function, mem),
+                        function_types_text(c, &none, function->function, ", ", mem),
+                        names_show_full(c, side->caller, mem));
+}
+
+static void add_call(void *arg, const struct object *needed)
+{
+    struct side *side = arg;
+    const struct object *const *overloads;
+    size_t n;
+
+    if (needed->function == NULL)
+        return;
+    *ARRAY_PUSH(&side->calls) = call_text(side, needed);
+    overloads = catalog_functions(side->printing->catalog, needed->schema, needed->name, &n);
+    for (size_t i = 0; side->is_omitted == NULL && i < n; i++) {
+        if (overloads[i]->id != needed->id)
+            *ARRAY_PUSH(&side->rivals) = call_text(side, overloads[i]);
+    }
+}
+
+static void excuse_call(void *arg, const struct object *needed)
+{
+    struct side *side = arg;
+
     if (needed->function != NULL)
-        *ARRAY_PUSH(&side->calls) =
-            arena_printf(mem, "a call of %s(%s) in %s", names_show_full(c, needed, mem),
-                         function_types_text(c, &none, needed->function, ", ", mem),
-                         names_show_full(c, side->caller, mem));
+        *ARRAY_PUSH(&side->excused) = call_text(side, needed);
 }
 
 static void add_statement(void *arg, const struct dump_statement *statement)
@@ -75,6 +100,8 @@ static void add_statement(void *arg, const struct dump_statement *statement)
         compared.sql = without_zone(statement->sql, &side->run->mem);
     if (side->is_omitted == NULL || !side->is_omitted(side->arg, statement))
         definitions_add(&side->texts, &compared, &side->run->mem);
+    else if (statement->of == side->caller)
+        dump_each_need(side->printing, side->caller, excuse_call, side);
 }
 
 /* Placement is left out, because a policy of the cluster may rightly become the table's own. */
@@ -102,9 +129,8 @@ static void print_side(struct side *side, struct catalog *c, const struct object
     session_leave_catalog(run->session, &saved);
 }
 
-static void warn_of_difference(void *arg, const char *text, bool is_restored)
+static const char *on_one_line(struct restore_run *run, const char *text)
 {
-    struct restore_run *run = arg;
     struct buf line = {0};
     const char *staging = arena_printf(&run->mem, "%s_", staging_database(run->job, &run->mem));
     const char *at = text;
@@ -118,9 +144,14 @@ static void warn_of_difference(void *arg, const char *text, bool is_restored)
         else if (at[1] != '\n' && at[1] != ' ')
             buf_put_u8(&line, ' ');
     }
-    restore_warn(run, "a definition differs; only the %s has: %s%s",
-                 is_restored ? "restored schema" : "source", buf_finish(&line, &run->mem),
-                 *at != '\0' ? " ..." : "");
+    buf_printf(&line, "%s", *at != '\0' ? " ..." : "");
+    return buf_finish(&line, &run->mem);
+}
+
+static void warn_of_difference(void *run, const char *text, bool is_restored)
+{
+    restore_warn(run, "a definition differs; only the %s has: %s",
+                 is_restored ? "restored schema" : "source", on_one_line(run, text));
 }
 
 static int by_text(const void *a, const void *b)
@@ -128,24 +159,46 @@ static int by_text(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Equal texts bind to another function if an overload was added later. A call that only the source
- * has belongs to something that was left out, with a warning of its own. */
-static void warn_of_new_calls(struct restore_run *run, struct definitions *source,
-                              struct definitions *restored)
+static void sort_calls(struct definitions *calls)
 {
-    if (source->n > 0)
-        qsort(source->items, source->n, sizeof *source->items, by_text);
-    if (restored->n > 0)
-        qsort(restored->items, restored->n, sizeof *restored->items, by_text);
-    for (size_t i = 0, k = 0; i < restored->n; i++) {
-        const char *call = restored->items[i];
+    if (calls->n > 0)
+        qsort(calls->items, calls->n, sizeof *calls->items, by_text);
+}
 
-        while (k < source->n && strcmp(source->items[k], call) < 0)
-            k++;
-        if ((k == source->n || strcmp(source->items[k], call) != 0) &&
-            (i == 0 || strcmp(restored->items[i - 1], call) != 0))
-            warn_of_difference(run, call, true);
+static bool has_call(const struct definitions *sorted, const char *call)
+{
+    return sorted->n > 0 &&
+           bsearch(&call, sorted->items, sorted->n, sizeof *sorted->items, by_text) != NULL;
+}
+
+/* Equal texts bind to another function if an overload was added later. That is refused if the
+ * function that was meant exists, and reported otherwise. A call that only the source has belongs
+ * to something that was left out, with a warning of its own. */
+static enum status compare_calls(struct side *source, struct side *restored, struct err *err)
+{
+    const struct definitions *calls = &restored->calls;
+
+    sort_calls(&source->calls);
+    sort_calls(&source->excused);
+    sort_calls(&restored->calls);
+    for (size_t i = 0; i < restored->rivals.n; i++) {
+        const char *call = restored->rivals.items[i];
+
+        if (!has_call(&source->calls, call) || has_call(calls, call) ||
+            has_call(&source->excused, call))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_FUNCTION,
+                      "%s would be restored as a call of another overload",
+                      on_one_line(source->run, call));
+        return err_hint(err, "Rename the other overload until the caller is restored. If both are "
+                             "restored, first restore the database WITH (skip = 'caller').");
     }
+    for (size_t i = 0; i < calls->n; i++) {
+        if (!has_call(&source->calls, calls->items[i]) &&
+            (i == 0 || strcmp(calls->items[i - 1], calls->items[i]) != 0))
+            warn_of_difference(source->run, calls->items[i], true);
+    }
+    return ST_OK;
 }
 
 enum status restore_verify_definitions(struct restore_run *run, restore_omitted_fn is_omitted,
@@ -169,8 +222,10 @@ enum status restore_verify_definitions(struct restore_run *run, restore_omitted_
     }
     print_side(&restored, run->session->catalog, objects, n_staged);
     definitions_compare(&source.texts, &restored.texts, warn_of_difference, run);
-    warn_of_new_calls(run, &source.calls, &restored.calls);
+    TRY(compare_calls(&source, &restored, err));
 out:
+    ARRAY_FINI(&source.excused);
+    ARRAY_FINI(&restored.rivals);
     ARRAY_FINI(&source.calls);
     ARRAY_FINI(&restored.calls);
     ARRAY_FINI(&source.texts);
@@ -187,19 +242,42 @@ static bool count_row(void *arg, const struct datum *values, size_t n)
     return true;
 }
 
+struct faults_found {
+    uint64_t n;
+    bool has_misplaced_row;
+};
+
+static bool note_fault(void *arg, const struct datum *values, size_t n)
+{
+    struct faults_found *found = arg;
+
+    found->n++;
+    found->has_misplaced_row |=
+        n > 0 && !values[0].null && bytes_eq(values[0].s, bytes_str(ASK_PARTITION_CONSTRAINT));
+    return true;
+}
+
 /* A fault is no reason to withhold the rows: the source may have had it, as after the change of a
- * function. The warning shows no values, since they may have a residency. */
+ * function. But queries would miss a row that today's types or functions put in another partition,
+ * and that partition can be restored alone. No message shows values, which may have a residency. */
 static enum status check_table(struct restore_run *run, const char *staged, const char *shown,
                                struct err *err)
 {
-    uint64_t n_faults = 0;
-    const struct sql_sink sink = {.arg = &n_faults, .row = count_row};
+    struct faults_found found = {0};
+    const struct sql_sink sink = {.arg = &found, .row = note_fault};
     enum status st =
         session_run(run->session, arena_printf(&run->mem, "CHECK TABLE %s", staged), &sink, err);
 
-    if (st == ST_OK && n_faults > 0)
+    if (found.has_misplaced_row && run->request.kind == RESTORE_TABLES) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION,
+                      "rows of partition %s do not fit its bounds today", shown);
+        (void)err_detail(err, "A type or function of the partition key has changed.");
+        return err_hint(err, "Create that as it was, or restore the partitions without their "
+                             "partitioned table and insert their rows into a new one.");
+    }
+    if (st == ST_OK && found.n > 0)
         restore_warn(run, "table %s is restored with %" PRIu64 " fault%s; CHECK TABLE lists them",
-                     shown, n_faults, n_faults == 1 ? "" : "s");
+                     shown, found.n, found.n == 1 ? "" : "s");
     if (st != ST_REJECT)
         return st;
     restore_warn(run, "table %s could not be checked: CHECK TABLE fails with %s", shown,

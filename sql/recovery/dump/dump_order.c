@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/trigger.h"
@@ -215,9 +216,20 @@ static bool has_optional_arguments(const struct function_def *f)
     return false;
 }
 
-/* Visits the domains with a call that may become ambiguous once `o` exists. */
-static void each_earlier_domain(struct walk *w, const struct object *o,
-                                void (*visit)(struct walk *w, const struct object *domain))
+/* A printed call has casts to its function's parameter types, which otherwise make it unique. */
+static bool may_take_calls(const struct function_def *later, const struct function_def *earlier)
+{
+    for (size_t i = 0; i < earlier->n_args; i++) {
+        if (function_type_is_polymorphic(earlier->args[i].type.type))
+            return true;
+    }
+    return has_optional_arguments(later) || has_optional_arguments(earlier);
+}
+
+/* Visits the references of objects whose calls may find `o`, or be ambiguous, once it exists. */
+static void each_earlier_call(struct walk *w, const struct object *o,
+                              void (*visit)(struct walk *w, const struct object *caller,
+                                            const struct ref *r))
 {
     const struct catalog *c = w->d->catalog;
     size_t n = 0;
@@ -225,12 +237,11 @@ static void each_earlier_domain(struct walk *w, const struct object *o,
         o->function != NULL ? catalog_functions(c, o->schema, o->name, &n) : NULL;
 
     for (size_t i = 0; i < n; i++) {
-        if (all[i]->id >= o->id ||
-            !(has_optional_arguments(o->function) || has_optional_arguments(all[i]->function)))
+        if (all[i]->id >= o->id || !may_take_calls(o->function, all[i]->function))
             continue;
         for (const struct ref_link *l = refs_to(c, all[i]->id); l != NULL; l = l->next) {
-            if (l->from->domain != NULL && dump_is_printed(w->d, l->from->id))
-                visit(w, catalog_object_by_id(c, l->from->id));
+            if (l->from->id != o->id && dump_is_printed(w->d, l->from->id))
+                visit(w, catalog_object_by_id(c, l->from->id), l->ref);
         }
     }
 }
@@ -240,17 +251,26 @@ static void push_need(void *walk, const struct object *needed)
     push(walk, needed);
 }
 
-static void push_domain(struct walk *w, const struct object *domain)
+static void push_caller(struct walk *w, const struct object *caller, const struct ref *r)
 {
-    push(w, domain);
-    dump_each_need(w->d->o, domain, push_need, w);
+    const struct refs some = refs_of_part(refs_of(w->d->catalog, caller), r->part, r->at);
+
+    push(w, caller);
+    if (caller->domain != NULL)
+        dump_each_need(w->d->o, caller, push_need, w);
+    for (size_t i = 0; caller->table != NULL && i < some.n; i++)
+        push(w, needed_by(w->d->catalog, caller, &some.items[i]));
 }
 
-static void complete_domain(struct walk *w, const struct object *domain)
+static void complete_caller(struct walk *w, const struct object *caller, const struct ref *r)
 {
-    *w->d->current = domain;
-    if (!is_missing(w->d, domain))
-        dump_ready_domain_parts(w->d, domain);
+    *w->d->current = caller;
+    if (is_missing(w->d, caller))
+        return;
+    if (caller->domain != NULL)
+        dump_ready_domain_parts(w->d, caller);
+    else if (r->part == PART_INDEX && dump_is_ready(w->d, caller, PART_INDEX, r->at))
+        dump_create_index(w->d, caller, &caller->table->indexes[r->at]);
 }
 
 /* Cycles */
@@ -394,7 +414,7 @@ static void create(struct walk *w, const struct object *o)
 {
     const struct dumper *d = w->d;
 
-    each_earlier_domain(w, o, complete_domain);
+    each_earlier_call(w, o, complete_caller);
     dump_named_indexes(d, o, refs_of(d->catalog, o), true);
     *d->current = o;
     if (must_wait(d, o)) {
@@ -422,7 +442,7 @@ static void create_with_needs(const struct dumper *d, const struct object *first
             *state = DUMP_VISITING;
             choose_awaited_columns(d, o);
             push_needs(&w, o);
-            each_earlier_domain(&w, o, push_domain);
+            each_earlier_call(&w, o, push_caller);
         } else if (*state == DUMP_CREATED) {
             w.top = w.top->below;
         } else if ((blocker = blocker_of(d, o)) != NULL &&
