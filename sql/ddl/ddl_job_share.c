@@ -14,7 +14,9 @@ enum {
     /* A job that is put off waits for a part of its age, so that a long queue costs little. */
     DELAY_PART = 8,
     DELAY_MIN_MS = 200,
-    DELAY_MAX_MS = 30000
+    DELAY_MAX_MS = 30000,
+    /* The other threads are kept for databases that have none. */
+    SHARED_TASKS = JOB_SHARE_ALL_TASKS / 2
 };
 
 struct share {
@@ -61,23 +63,26 @@ static uint32_t database_of(const struct ddl_env *env, const struct job *job)
 static bool hold(struct job_shares *shares, struct share wanted)
 {
     int64_t now = mono_now();
-    size_t n_others = 0;
-    bool had = false;
+    size_t n_own = 0, n_all = 0;
+    bool had = false, fits;
 
     pthread_mutex_lock(&shares->mu);
     for (size_t i = shares->held.n; i-- > 0;) {
         const struct share *x = &shares->held.items[i];
 
         had |= x->job == wanted.job;
-        if (x->job == wanted.job || x->until_mono < now)
+        if (x->job == wanted.job || x->until_mono < now) {
             ARRAY_REMOVE(&shares->held, i);
-        else
-            n_others += x->database == wanted.database && x->step == wanted.step;
+        } else if (x->step == wanted.step) {
+            n_own += x->database == wanted.database;
+            n_all++;
+        }
     }
-    if (had || n_others < JOB_SHARE_TASKS)
+    fits = had || n_own < (n_all < SHARED_TASKS ? JOB_SHARE_TASKS : 1);
+    if (fits)
         *ARRAY_PUSH(&shares->held) = wanted;
     pthread_mutex_unlock(&shares->mu);
-    return had || n_others < JOB_SHARE_TASKS;
+    return fits;
 }
 
 static enum status put_off(struct job_slice *s, struct err *err)

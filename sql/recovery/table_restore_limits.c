@@ -4,27 +4,33 @@
 #include "sql/recovery/table_restore.h"
 #include "txn/admin/map.h"
 
-/* An owner's code can keep a restore running for as long as it likes. */
-enum { RESTORES_PER_DATABASE_MAX = 4 };
+/* An owner's code can keep a restore running for as long as it likes. So owners together leave
+ * threads for the operator's restores. */
+enum { RESTORES_PER_DATABASE_MAX = 4, RESTORES_MAX = JOBS_TASKS_PER_KIND - 4 };
 
 enum status table_restore_check_share(struct txn *t, const struct restore_spec *r, struct err *err)
 {
     struct restore_spec other;
     struct job *jobs;
     struct arena mem;
-    size_t n = 0, n_running = 0;
+    size_t n = 0, n_own = 0, n_all = 0;
     enum status st;
 
     arena_init(&mem, 0);
     TRY(jobs_list(t, TXN_LOCK_SHARED, &mem, &jobs, &n, err));
-    for (const struct job *job = jobs; job < jobs + n; job++)
-        n_running += !job_ended(job) && strcmp(job->kind, TABLE_RESTORE_JOB_KIND) == 0 &&
-                     restore_spec_decode(job->args, &mem, &other, NULL) == ST_OK &&
-                     other.kind != RESTORE_DATABASE && other.database == r->database;
-    if (n_running < RESTORES_PER_DATABASE_MAX)
+    for (const struct job *job = jobs; job < jobs + n; job++) {
+        if (job_ended(job) || strcmp(job->kind, TABLE_RESTORE_JOB_KIND) != 0)
+            continue;
+        n_all++;
+        n_own += restore_spec_decode(job->args, &mem, &other, NULL) == ST_OK &&
+                 other.kind != RESTORE_DATABASE && other.database == r->database;
+    }
+    if (n_own < RESTORES_PER_DATABASE_MAX && n_all < RESTORES_MAX)
         goto out;
     (void)err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
-                  "%d restores are already running in this database", RESTORES_PER_DATABASE_MAX);
+                  "%zu restores are already running in this %s",
+                  n_all < RESTORES_MAX ? n_own : n_all,
+                  n_all < RESTORES_MAX ? "database" : "cluster");
     st = err_hint(err, "Wait for one to end, or cancel it. See SHOW JOBS.");
 out:
     arena_fini(&mem);
