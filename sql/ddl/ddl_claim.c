@@ -237,6 +237,8 @@ static bool changes_only_rights(const struct stmt *s)
 {
     if (s != NULL && s->kind == STMT_FUNCTION)
         return s->function->act == FUNCTION_GRANT;
+    if (s != NULL && s->kind == STMT_DATABASE)
+        return s->database->act == DATABASE_OWNER;
     if (s != NULL && s->kind == STMT_GRANT)
         return !s->grant->defaults && (s->grant->act == GRANT_GIVE || s->grant->act == GRANT_TAKE);
     return s != NULL && s->kind == STMT_ROLE && s->role->act != ROLE_CREATE &&
