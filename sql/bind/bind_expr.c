@@ -96,7 +96,7 @@ enum status bind_func_call(struct binder *b, const struct func *f, struct bx **a
     e->type = func_type_in(&settled, f->result);
     TRY(bind_untyped_as_domain(b, types, e, err));
     /* Never called, whatever the other arguments are: x / 0 = NULL is no error. */
-    if (null && !f->lax && !f->gives_rows) {
+    if (null && !f->lax && !f->gives_rows && !b->opts->as_written) {
         *out = bx_const(b, datum_null(e->type), pos);
         bx_declare(b, e);
         bx_stand_for(*out, e);

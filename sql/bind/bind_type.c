@@ -188,7 +188,8 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
     TRY(coerce_typmod(b, arg, to.type, to.typmod, CAST_EXPLICIT, out, err));
     if (to.domain == 0 && (*out)->decl.domain != 0)
         leave_domain(b, out);
-    if ((*out)->kind == BX_VAR && !type_is_record(to.type)) {
+    /* This cast is not printed, so it must not make a later one necessary. */
+    if ((*out)->kind == BX_VAR && !type_is_record(to.type) && !b->opts->as_written) {
         *out = memcpy(arena_alloc(b->mem, sizeof **out), *out, sizeof **out);
         (*out)->typmod = to.typmod; /* varchar(5)::varchar has no limit */
     }

@@ -17,3 +17,7 @@ CREATE TABLE named (r regclass DEFAULT 't_pkey' CHECK (r = 't_pkey'::regclass));
 INSERT INTO named DEFAULT VALUES;
 CREATE VIEW outer_name AS SELECT FROM t WHERE EXISTS (SELECT FROM l WHERE b = 'x');
 ALTER TABLE l ADD b text;
+CREATE TABLE casts (a int, c numeric(6,1));
+CREATE INDEX ON casts ((c::numeric::numeric(6,1) + 1));
+CREATE VIEW beside_null AS SELECT NULL::numeric + c AS x FROM casts x(a);
+ALTER TABLE casts RENAME c TO renamed;

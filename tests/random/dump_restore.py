@@ -28,6 +28,7 @@ UNRESTORABLE = {
     "call_order.sql": "its check calls a function that needs the search path",
     "check_large_session.sql": "its check depends on the session",
     "domain_of_expression.sql": "an outer join stores NULL in a NOT NULL domain",
+    "foreign_keys_disabled.sql": "it stores rows while foreign keys are off",
     "function_writes.sql": "its check calls a function that needs the search path",
     "migration_statements.sql": "it stores rows while foreign keys are off",
     "new_field_captures.sql": "its materialized view calls a function that needs the search path",
