@@ -64,6 +64,21 @@ struct request {
     struct buf encoded;
 };
 
+/* The input of some types drops what it has no use for, as that of date does with a time. */
+static enum status check_exact(struct request *r, const struct datum *v, const struct datum *key,
+                               struct err *err)
+{
+    const struct func_env *env = &r->session->env;
+    struct datum back;
+
+    if ((v->type != TYPE_TIMESTAMP && v->type != TYPE_TIMESTAMPTZ) ||
+        datum_input(v->type, datum_output(key, env, &r->mem), env, &r->mem, &back, NULL) != ST_OK ||
+        datum_cmp(v, &back) == 0)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                   "the timestamp is not equal to any value of the key column");
+}
+
 /* Evaluates an expression without columns. The value is converted through its text, because a
  * parameter may have no type, and an assignment cast would round 1.4 to the key 1. */
 static enum status evaluate(struct request *r, const struct expr *e, enum sql_type type,
@@ -82,11 +97,12 @@ static enum status evaluate(struct request *r, const struct expr *e, enum sql_ty
         TRY(bind_value(&opts, e, TYPE_UNKNOWN, -1, &bound, err));
         TRY(bx_eval(bound, &(struct eval){.env = &s->env, .mem = &r->mem}, &v, err));
     }
+    *out = v;
     if (v.null || v.type == type)
-        *out = v;
-    else
-        st = datum_input(type, v.type == TYPE_UNKNOWN ? v.s : datum_output(&v, &s->env, &r->mem),
-                         &s->env, &r->mem, out, err);
+        return ST_OK;
+    TRY(datum_input(type, v.type == TYPE_UNKNOWN ? v.s : datum_output(&v, &s->env, &r->mem),
+                    &s->env, &r->mem, out, err));
+    TRY(check_exact(r, &v, out, err));
 out:
     return st;
 }

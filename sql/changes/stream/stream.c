@@ -353,10 +353,20 @@ static bool same_key(const struct table *a, const struct table *b)
 }
 
 /* Under another key the same values would select other rows, perhaps another tenant's. */
+/* Such a prefix also selects the rows of other spellings. */
+static bool begins_to_ignore_case(const struct table *was, const struct table *is, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (is->columns[is->indexes[0].parts[i].column].type == TYPE_CITEXT &&
+            was->columns[was->indexes[0].parts[i].column].type != TYPE_CITEXT)
+            return true;
+    return false;
+}
+
 static enum status check_prefix(const struct stream *s, const struct table *was,
                                 const struct table *is, struct err *err)
 {
-    if (same_key_columns(was, is, s->o.n_prefix))
+    if (same_key_columns(was, is, s->o.n_prefix) && !begins_to_ignore_case(was, is, s->o.n_prefix))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "the key columns of table \"%s\" that the prefix names have changed", is->name);
