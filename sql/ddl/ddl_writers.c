@@ -313,6 +313,12 @@ static enum table_queueing queueing_of(const struct affected *a)
     return yields && !in_block(c) ? TABLE_YIELDS : TABLE_QUEUES;
 }
 
+/* A copy of the table would miss what is written until the lock, so that must not be put off. */
+static bool may_have_copied(const struct change *c)
+{
+    return in_block(c) && txn_table_mark(c->txn) > 0;
+}
+
 /* The commit will have to wait out the lease of a silent gateway. That is done first, so that no
  * writer is held back meanwhile. */
 static enum status exclude(const struct affected *a, struct err *err)
@@ -320,12 +326,12 @@ static enum status exclude(const struct affected *a, struct err *err)
     struct txn *txn = a->change->txn;
     enum table_queueing queueing = queueing_of(a);
     size_t mark = txn_table_mark(txn);
-    bool passed_over = false;
+    bool passed_over = false, keeps_lock = may_have_copied(a->change);
     enum status st = ST_OK;
 
     if (a->locks.n > 0)
         TRY(txn_exclude_tables(txn, a->locks.items, a->locks.n, queueing, &passed_over, err));
-    if (!passed_over)
+    if (!passed_over || keeps_lock)
         return ST_OK;
     txn_unlock_tables(txn, mark);
     TRY(txn_await_gateways(txn, err));
@@ -408,7 +414,7 @@ enum status ddl_lock_changed(struct change *c, struct err *err)
     enum status st;
 
     TRY(find_affected(&a, err));
-    if (in_block(c) && has_new_lock(&a))
+    if (in_block(c) && !may_have_copied(c) && has_new_lock(&a))
         TRY(txn_await_gateways(c->txn, err));
     TRY(exclude(&a, err));
     TRY(claim_definitions(&a, err));
