@@ -79,14 +79,15 @@ struct mrd_conn {
     bool was_in_txn; /* when the last statement was sent */
     bool rest_may_commit; /* a loss before the end of the open rows leaves the outcome unknown */
     bool has_left_txn; /* a COMMIT, or a statement outside a transaction, since this was cleared */
-    bool result_changed; /* the last 0A000 was about a prepared statement's result type */
-    bool deallocated;    /* the session has dropped all prepared statements */
-    bool has_offered;    /* to send queries again: see conn_guard_query() */
-    bool ended;          /* the server has said that it ends the connection */
-    int64_t after_ns;    /* mrd_read_after; 0 none */
-    int64_t settled_ns;  /* timestamp of the last commit that had to be asked for; 0 none */
-    uint64_t settled_in; /* the generation that asked */
-    uint64_t chance;     /* state of the generator for pauses */
+    bool has_rolled_back; /* wholly or to a savepoint, since this was cleared */
+    bool result_changed;  /* the last 0A000 was about a prepared statement's result type */
+    bool deallocated;     /* the session has dropped all prepared statements */
+    bool has_offered;     /* to send queries again: see conn_guard_query() */
+    bool ended;           /* the server has said that it ends the connection */
+    int64_t after_ns;     /* mrd_read_after; 0 none */
+    int64_t settled_ns;   /* timestamp of the last commit that had to be asked for; 0 none */
+    uint64_t settled_in;  /* the generation that asked */
+    uint64_t chance;      /* state of the generator for pauses */
     void (*notice)(void *arg, const struct mrd_error *notice);
     void *notice_arg;
     PGnotify *notified; /* owned, or NULL: `notification` points into it */

@@ -22,7 +22,12 @@ enum { N_DEFAULTS = sizeof defaults / sizeof defaults[0] };
 
 static void copy(char *to, size_t size, const char *from)
 {
-    (void)snprintf(to, size, "%s", from == NULL ? "" : from); /* cut if longer */
+    size_t len = from == NULL ? 0 : strnlen(from, size - 1);
+
+    /* A longer text is cut before a character of UTF-8, which has up to three further bytes. */
+    for (int i = 0; i < 3 && len > 0 && ((unsigned char)from[len] & 0xc0) == 0x80; i++)
+        len--;
+    (void)snprintf(to, size, "%.*s", (int)len, from == NULL ? "" : from);
 }
 
 void error_from_result(struct mrd_error *e, const PGresult *res)
@@ -367,6 +372,7 @@ PGresult *conn_next_result(struct mrd_conn *c)
         c->deallocated |= strcmp(PQcmdStatus(res), "DISCARD ALL") == 0 ||
                           strcmp(PQcmdStatus(res), "DEALLOCATE ALL") == 0;
         c->has_left_txn |= strcmp(PQcmdStatus(res), "COMMIT") == 0;
+        c->has_rolled_back |= strcmp(PQcmdStatus(res), "ROLLBACK") == 0;
     }
     return res;
 }

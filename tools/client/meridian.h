@@ -37,8 +37,8 @@ extern "C" {
 
 enum mrd_status {
     MRD_OK = 0,
-    MRD_DONE,    /* no more rows, no more results */
-    MRD_RETRY,   /* surely not done; the transaction may be run again (40001, 40P01, 57P03) */
+    MRD_DONE,  /* no more rows, no more results */
+    MRD_RETRY, /* surely not done; the transaction may be run again (40001, 40P01, 55M01, 57P03) */
     MRD_UNKNOWN, /* perhaps done: a part was committed, or the answer to a call that may commit was lost (40003, 08007) */
     MRD_LOST,    /* no connection; nothing of the call was committed */
     MRD_ERROR,   /* the statement is at fault: see sqlstate */

@@ -156,7 +156,9 @@ static enum mrd_status commit(struct attempt *a, bool is_own)
     enum mrd_status st = MRD_OK;
     uint64_t generation;
 
-    if (!a->options->read_only && monotonic_ns() - a->id_ns > ID_FRESH_S * (int64_t)1000000000)
+    /* After a rollback, the work may have begun another transaction, which has another id. */
+    if (!a->options->read_only &&
+        (a->c->has_rolled_back || monotonic_ns() - a->id_ns > ID_FRESH_S * (int64_t)1000000000))
         st = learn_id(a, "SHOW transaction_id");
     if (st != MRD_OK)
         return st;
@@ -181,7 +183,7 @@ static enum mrd_status once(struct attempt *a, mrd_work work, void *arg)
 
     begin_text(a, sql, sizeof sql);
     st = a->options->read_only ? mrd_run(c, sql, NULL) : learn_id(a, sql);
-    c->has_left_txn = false;
+    c->has_left_txn = c->has_rolled_back = false;
     if (st == MRD_OK)
         st = work(c, arg);
     if (c->open != NULL)

@@ -152,7 +152,7 @@ bool conn_again(struct conn *c, const struct err *err)
 /* F8: these codes tell the client that it can send its request again. */
 static bool says_not_done(const char *sqlstate)
 {
-    return sqlstate[0] != '\0' && strstr("40001 40P01 57P01 57P02 57P03", sqlstate) != NULL;
+    return sqlstate[0] != '\0' && strstr("40001 40P01 55M01 57P01 57P02 57P03", sqlstate) != NULL;
 }
 
 void conn_error(struct conn *c, const struct err *err)
