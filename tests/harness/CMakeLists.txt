@@ -36,6 +36,11 @@ add_executable(cache_cancel cache_cancel.c)
 target_compile_options(cache_cancel PRIVATE ${MRD_WARNINGS})
 target_link_libraries(cache_cancel PRIVATE mrd_base meridian_static)
 
+# Freezes the node of a client cache or a watch.
+add_executable(frozen_node frozen_node.c)
+target_compile_options(frozen_node PRIVATE ${MRD_WARNINGS})
+target_link_libraries(frozen_node PRIVATE mrd_base meridian_static)
+
 # Calls the driver's pool for tests/cluster/clients/pool.test.
 add_executable(pool_client pool_client.c)
 target_compile_options(pool_client PRIVATE ${MRD_WARNINGS})

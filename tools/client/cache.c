@@ -344,7 +344,7 @@ enum mrd_status mrd_cache_query(struct mrd_cache *cache, const char *sql,
     struct miss m = {
         .cache = cache, .query = {sql, values, n}, .cancel = {&cache->n_cancels, cache->n_cancels}};
     unsigned char on_stack[KEY_STACK_BYTES], *key = on_stack;
-    struct mrd_error ignored;
+    struct mrd_error ignored, why; /* a try that fails may be followed by one that succeeds */
     struct mrd_rows *rows;
     enum mrd_status st = MRD_OK;
 
@@ -362,11 +362,13 @@ enum mrd_status mrd_cache_query(struct mrd_cache *cache, const char *sql,
         stored_rows_ref(m.stored);
     pthread_mutex_unlock(&cache->mu);
     if (m.stored == NULL)
-        st = run_miss(&m, err);
+        st = run_miss(&m, &why);
     if (key != on_stack)
         free(key);
-    if (st != MRD_OK)
+    if (st != MRD_OK) {
+        *err = why;
         return st;
+    }
     rows = rows_detached(m.stored, m.res);
     if (rows == NULL)
         return error_misuse(err, "out of memory");

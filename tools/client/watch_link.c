@@ -110,6 +110,21 @@ static enum mrd_status finish_query(struct mrd_watch *w,
     return read_results(w, take, arg);
 }
 
+/* Reads the answer to a ping, if one is in flight. MRD_DONE: as for read_input(). */
+static enum mrd_status finish_ping(struct mrd_watch *w, int64_t until_ms)
+{
+    enum mrd_status st = MRD_OK;
+
+    while (st == MRD_OK && PQisBusy(w->conn->pg))
+        st = read_input(w, until_ms);
+    if (st == MRD_DONE)
+        return st;
+    if (st == MRD_OK)
+        st = read_results(w, NULL, NULL);
+    w->is_linked &= st == MRD_OK;
+    return st;
+}
+
 static bool take_table(void *table, const PGresult *res)
 {
     for (int i = 0; i < PQntuples(res); i++)
@@ -225,8 +240,10 @@ static enum mrd_status start_batch(struct mrd_watch *w, struct batch *b)
 enum mrd_status watch_start(struct mrd_watch *w, struct watch_entry *e)
 {
     bool was_looked_up = w->looked_up != NULL;
-    enum mrd_status st = start_batch(w, &(struct batch){.entries = e, .n = 1});
+    enum mrd_status st = read_results(w, NULL, NULL); /* of a ping that is in flight */
 
+    if (st == MRD_OK)
+        st = start_batch(w, &(struct batch){.entries = e, .n = 1});
     if (st != MRD_ERROR || !was_looked_up)
         return st;
     forget_table(w); /* the table may have been altered since */
@@ -239,8 +256,8 @@ void watch_stop(struct mrd_watch *w, int64_t id)
 
     (void)snprintf(sql, sizeof sql, "UNWATCH w%" PRId64, id);
     /* After a failure the next connection is made without it. */
-    w->is_linked =
-        w->is_linked && PQsendQuery(w->conn->pg, sql) && finish_query(w, NULL, NULL) == MRD_OK;
+    w->is_linked = w->is_linked && read_results(w, NULL, NULL) == MRD_OK && /* of a ping */
+                   PQsendQuery(w->conn->pg, sql) && finish_query(w, NULL, NULL) == MRD_OK;
 }
 
 /* Errors that concern the node or the moment, and not the watch. */
@@ -302,13 +319,14 @@ static PGnotify *take_message(struct mrd_watch *w)
 static enum mrd_status read_or_ping(struct mrd_watch *w, int64_t until_ms)
 {
     int64_t ping_ms = w->heard_ms + PING_AFTER_MS;
-    enum mrd_status st = read_input(w, until_ms < ping_ms ? until_ms : ping_ms);
+    enum mrd_status st;
 
+    if (PQtransactionStatus(w->conn->pg) == PQTRANS_ACTIVE)
+        return finish_ping(w, until_ms);
+    st = read_input(w, until_ms < ping_ms ? until_ms : ping_ms);
     if (st != MRD_DONE || monotonic_ms() < ping_ms)
         return st;
-    st = PQsendQuery(w->conn->pg, "") ? read_results(w, NULL, NULL) : take_error(w, NULL);
-    w->is_linked &= st == MRD_OK;
-    return st;
+    return PQsendQuery(w->conn->pg, "") ? finish_ping(w, until_ms) : take_error(w, NULL);
 }
 
 static void note_progress(struct mrd_watch *w, const PGnotify *n)
