@@ -189,6 +189,22 @@ enum status ddl_find_database(const struct change *c, const char *name, struct o
     return ST_OK;
 }
 
+/* pg_dumpall sets the owner of the first database while it is connected to another one. The rest of
+ * the change then takes the locks that it would take in a session of the first. */
+static enum status find_for_new_owner(struct change *c, const char *name, struct object *out,
+                                      struct err *err)
+{
+    struct catalog *all;
+
+    if (c->env->database == 0 || catalog_database(c->catalog, name) != CATALOG_THE_DATABASE)
+        return ddl_find_database(c, name, out, err);
+    c->own_env.database = CATALOG_THE_DATABASE;
+    all = catalog_of_database(c->catalog, 0);
+    *out = rights_database(all);
+    catalog_unref(all); /* c->catalog keeps it */
+    return ST_OK;
+}
+
 /* Another owner, or another name. */
 static enum status alter(struct change *c, const struct database_stmt *s, struct err *err)
 {
@@ -196,7 +212,8 @@ static enum status alter(struct change *c, const struct database_stmt *s, struct
     struct object o;
     enum status st = ST_OK;
 
-    TRY(ddl_find_database(c, s->name.name, &o, err));
+    TRY(s->act == DATABASE_OWNER ? find_for_new_owner(c, s->name.name, &o, err)
+                                 : ddl_find_database(c, s->name.name, &o, err));
     TRY(ddl_check_owner(c, &o, err));
     if (s->act == DATABASE_OWNER) {
         TRY(ddl_find_role(c, s->owner, &owner, err));

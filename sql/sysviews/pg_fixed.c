@@ -45,12 +45,16 @@ static enum status fill_database(const struct virtual_source *from, struct virtu
                                  struct err *err)
 {
     const struct catalog *c = from->catalog;
-    struct object here = rights_database(c);
+    struct object first = rights_database(c);
 
     (void)err;
-    if (strcmp(here.name, CATALOG_DATABASE_NAME) != 0) /* seen from another one */
-        here.acl = NULL;
-    put_database(from, out, PG_DATABASE, CATALOG_DATABASE_NAME, &here);
+    if (strcmp(first.name, CATALOG_DATABASE_NAME) != 0) { /* seen from another one */
+        struct catalog *all = catalog_of_database((struct catalog *)(uintptr_t)c, 0);
+
+        first = rights_database(all);
+        catalog_unref(all); /* c keeps it */
+    }
+    put_database(from, out, PG_DATABASE, CATALOG_DATABASE_NAME, &first);
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct object *o = &c->objects[i];
 
