@@ -251,7 +251,8 @@ static catalog_row twin_of(const struct change *c, catalog_row row)
 
 /* Turns the rows that a change of rights writes into their twins, and shares the rows instead. It
  * also shares the twins of what it has read, so that two grants cannot close a cycle of roles. A
- * setting grants nothing, and any role may store one for itself in any database. */
+ * setting grants nothing, and any role may store one for itself in any database. A grant on an
+ * object stays valid whatever becomes of the privileges on its schema. */
 static void take_twins(struct change *c, const struct catalog *all, struct uses *io_writes)
 {
     struct uses *seen = &c->claims->seen;
@@ -263,6 +264,8 @@ static void take_twins(struct change *c, const struct catalog *all, struct uses 
         catalog_row row = seen->rows[i];
         const struct object *o = row_is_name(row) ? NULL : catalog_object_by_id(all, (uint32_t)row);
 
+        if (row == CATALOG_PUBLIC || (o != NULL && o->kind == OBJECT_SCHEMA))
+            continue;
         if (o == NULL || o->kind != OBJECT_ROLE || s->kind == STMT_ROLE)
             uses_add(seen, twin_of(c, row));
     }
