@@ -7,11 +7,16 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/descriptors.h"
 #include "base/metrics.h"
+
+/* Connections on the descriptors that sessions may not use. Probes and logins need the others. */
+enum { RESERVED_KEPT = 6 };
 
 struct http_client {
     int fd;
     bool busy, evicted;
+    bool on_reserved_fd;
     int64_t silent_since_mono;
 };
 
@@ -41,7 +46,7 @@ void http_clients_free(struct http_clients *all)
     free(all);
 }
 
-static void make_room_locked(struct http_clients *all)
+static void make_room_locked(struct http_clients *all, size_t keep, bool only_reserved)
 {
     struct http_client *oldest = NULL;
     size_t n_open = 0;
@@ -49,12 +54,14 @@ static void make_room_locked(struct http_clients *all)
     for (size_t i = 0; i < all->n; i++) {
         struct http_client *c = all->items[i];
 
+        if (only_reserved && !c->on_reserved_fd)
+            continue;
         n_open += !c->evicted;
         if (!c->evicted && !c->busy &&
             (oldest == NULL || c->silent_since_mono < oldest->silent_since_mono))
             oldest = c;
     }
-    if (n_open < all->keep || oldest == NULL)
+    if (n_open < keep || oldest == NULL)
         return;
     oldest->evicted = true;
     metric_add(all->evictions, 1);
@@ -65,9 +72,13 @@ struct http_client *http_clients_add(struct http_clients *all, int fd)
 {
     struct http_client *c = xcalloc(1, sizeof *c);
 
-    *c = (struct http_client){.fd = fd, .silent_since_mono = mono_now()};
+    *c = (struct http_client){.fd = fd,
+                              .on_reserved_fd = descriptor_is_reserved(fd, DESCRIPTOR_SESSION),
+                              .silent_since_mono = mono_now()};
     pthread_mutex_lock(&all->mu);
-    make_room_locked(all);
+    if (c->on_reserved_fd)
+        make_room_locked(all, RESERVED_KEPT, true);
+    make_room_locked(all, all->keep, false);
     *ARRAY_PUSH(all) = c;
     pthread_mutex_unlock(&all->mu);
     return c;

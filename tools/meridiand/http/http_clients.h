@@ -13,7 +13,7 @@ struct http_clients;
 struct http_client;
 struct metrics;
 
-/* Beyond `keep` connections, each new one evicts an old one. */
+/* Beyond `keep` connections, or fewer if descriptors are short, each new one evicts an old one. */
 struct http_clients *http_clients_new(size_t keep, struct metrics *metrics);
 void http_clients_free(struct http_clients *all); /* it has no connections left */
 

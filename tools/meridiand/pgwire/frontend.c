@@ -524,6 +524,20 @@ static unsigned reserved(unsigned connections)
     return connections < 30 ? connections / 10 : 3;
 }
 
+/* Superusers get a few descriptors out of the reserve, as they get connection slots. */
+static bool lacks_descriptor_locked(const struct conn *c, const struct sql_login *login)
+{
+    unsigned n = 0;
+
+    if (!descriptor_is_reserved(c->w.fd, DESCRIPTOR_SESSION))
+        return false;
+    if (login != NULL && !login->superuser)
+        return true;
+    for (const struct conn *other = c->f->conns; other != NULL; other = other->next)
+        n += other->counted && descriptor_is_reserved(other->w.fd, DESCRIPTOR_SESSION);
+    return n >= reserved(c->f->opts.max_connections);
+}
+
 enum status frontend_admit(struct conn *c, const char *user, const struct sql_login *login,
                            struct err *err)
 {
@@ -544,7 +558,7 @@ enum status frontend_admit(struct conn *c, const char *user, const struct sql_lo
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS, "too many clients already");
         (void)err_detail(err, "This node accepts at most %u connections.", f->opts.max_connections);
         (void)err_hint(err, "Connect to another node, or raise --max-connections.");
-    } else if (descriptor_is_reserved(c->w.fd, DESCRIPTOR_SESSION)) {
+    } else if (lacks_descriptor_locked(c, login)) {
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS,
                      "too many clients already: the node has too few file descriptors left");
         (void)err_hint(err, "Connect to another node, or raise this node's ulimit -Hn.");
