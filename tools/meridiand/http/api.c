@@ -9,7 +9,8 @@
 enum { NAME_MAX_BYTES = 63, STATEMENT_SIZE = NAME_MAX_BYTES + 32 };
 
 static const char application_name[] = "meridian http";
-static const char statement_timeout[] = "2s";
+/* Without a majority, SHOW waits a second for the catalog and another for silent nodes. */
+static const char statement_timeout[] = "3s";
 
 /* A name reaches a statement only if the registry of status tables knows it. Topics that are costly
  * or show user data are left out. */
