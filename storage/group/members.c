@@ -269,8 +269,7 @@ static const char *why_not_yet(const struct group_ask *a)
         return "no node reports being its leader";
     if (a->verdict == PAXOS_BEHIND)
         return "too many of the new voters have not caught up";
-    return "the change is not committed yet, or the leadership transfer is pending or waits for a "
-           "large transaction";
+    return "it waits for a quorum, a leadership transfer or the end of a large transaction";
 }
 
 static enum status cannot_be(struct group *g, const char *flaw, struct err *err)
