@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -38,12 +39,17 @@ bool descriptor_is_reserved(int fd, enum descriptor_use use)
     return fd >= limit - reserved_steps[use] * step;
 }
 
-bool descriptors_are_short(enum descriptor_use use)
+int descriptors_next(void)
 {
     int next = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
 
     if (next < 0)
-        return errno == EMFILE;
+        return errno == EMFILE ? INT_MAX : 0;
     (void)close(next); /* only its number was wanted */
-    return descriptor_is_reserved(next, use);
+    return next;
+}
+
+bool descriptors_are_short(enum descriptor_use use)
+{
+    return descriptor_is_reserved(descriptors_next(), use);
 }

@@ -22,6 +22,8 @@ enum descriptor_use {
 int64_t descriptors_limit(void);
 /* Raises the soft limit, which is often 1024, to the hard one if that is allowed. */
 void descriptors_raise_limit(void);
+/* Returns the lowest free descriptor; INT_MAX if there is none. */
+int descriptors_next(void);
 /* Returns whether the descriptor must be closed instead of being kept for this use. */
 bool descriptor_is_reserved(int fd, enum descriptor_use use);
 /* The same for the next free descriptor, where a library hides the one that it has opened. */

@@ -469,16 +469,29 @@ static void on_accept_done(void *arg)
     loop_post(&port->rpc->loop, &port->accept_ev);
 }
 
+/* nng closes the socket on a thread of its own. Accepting more before that would use up the reserve
+ * of descriptors. The wait has a bound, because another thread may take the one that is freed. */
+static void refuse_stream(nng_stream *stream)
+{
+    enum { CLOSE_WAIT_MS = 50 };
+    int64_t until = mono_now() + CLOSE_WAIT_MS * (int64_t)NS_PER_MS;
+    int next = descriptors_next();
+
+    nng_stream_free(stream);
+    do
+        mono_sleep_until(mono_now() + NS_PER_MS);
+    while (descriptors_next() >= next && mono_now() < until);
+}
+
 static void accept_ended(struct loop_ev *ev)
 {
     struct nng_port *port = (struct nng_port *)((char *)ev - offsetof(struct nng_port, accept_ev));
     int rv = nng_aio_result(port->accept_aio);
 
     if (rv == 0 && descriptors_are_short(DESCRIPTOR_PEER)) {
-        nng_stream_free(nng_aio_get_output(port->accept_aio, 0));
+        refuse_stream(nng_aio_get_output(port->accept_aio, 0));
         log_event(port->rpc->log, LOG_WARN, "rpc.accept",
                   "why=\"too few file descriptors are left; raise ulimit -n\"");
-        mono_sleep_until(mono_now() + NS_PER_MS); /* nng closes it on a thread of its own */
     } else if (rv == 0) {
         conn_adopt(nconn_new(port->rpc, NULL, nng_aio_get_output(port->accept_aio, 0)));
     } else if (!port->stopped) {
