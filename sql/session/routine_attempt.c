@@ -81,10 +81,12 @@ void session_keep_attempt(struct session *s)
 
 void session_forbid_retry(struct session *s)
 {
-    if (s->routines.frame == NULL || MUTATED(routine_retried_after_effect))
+    if (MUTATED(routine_retried_after_effect))
         return;
     s->routines.may_retry = false;
-    s->batch.kept = true;
+    s->batch.kept |= s->routines.frame != NULL;
+    for (struct routine_frame *f = s->routines.frame; f != NULL; f = f->outer)
+        f->attempt = NULL;
 }
 
 void session_undo_attempt(struct session *s)

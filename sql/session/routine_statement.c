@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "sql/bind/routine.h"
 #include "sql/limits.h"
+#include "sql/session/currvals.h"
 #include "sql/session/linked_loan.h"
 #include "sql/session/routine_frame.h"
 #include "txn/gateway/row_locks.h"
@@ -330,16 +331,21 @@ out:
 static enum status execute_planned(struct session *s, const struct pl_request *request,
                                    struct pl_sink *sink, struct err *err)
 {
+    struct currvals *currvals = session_currvals(s);
+    struct currval_mark before;
     bool again;
     enum status st;
 
+    currvals_mark(currvals, &before);
     do {
+        currvals_go_back(currvals, &before);
         s->replans = false;
         st = attempt_planned(s, request, sink, err);
         again = st == ST_ABORT && s->replans && session_can_replan(s) &&
                 !MUTATED(table_routine_not_replanned);
         s->routines.frame->attempt = NULL;
     } while (again);
+    currvals_release(currvals, &before);
     return st;
 }
 

@@ -57,7 +57,7 @@ bool session_hold_notice(struct session *s, const struct err *note, const char *
 void session_keep_attempt(struct session *s);
 /* Ends an attempt that will be retried: discards its notices, settings, cursors and locks. */
 void session_undo_attempt(struct session *s);
-/* Call it for what cannot be undone. If a routine does it, its caller is not retried. */
+/* Call it for what cannot be undone. No statement that is running will be retried. */
 void session_forbid_retry(struct session *s);
 /* session_lock.c: keeps or releases the session-level advisory locks that the attempt has taken. */
 void session_settle_locks(struct session *s, bool undo);

@@ -12,6 +12,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/services/activity/wait_graph.h"
+#include "sql/session/routine_frame.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/pg_partition.h"
@@ -514,6 +515,7 @@ static enum status set(void *arg, const char *name, const char *value, bool loca
     if (s->env.user->on_behalf != NULL) /* it would outlast the owner's part of the statement */
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "cannot set parameter \"%s\" while acting as the owner of a table", name);
+    routine_mark_attempt(s);
     return session_set_config(s, name, value, local, err);
 }
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
@@ -11,9 +12,11 @@
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_route.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "txn/tables/table_locks.h"
 
 /* One kind may have forms with rows and forms without. */
 static bool feature_has_columns(const struct session *s, const struct stmt *stmt)
@@ -268,11 +271,55 @@ static enum status prepare(struct session *s, const struct source *from, struct 
     return st != ST_OK && s->uncovered ? try_new(s, from, out, err) : st;
 }
 
+static bool may_await_tables(struct session *s, const struct prepared *p)
+{
+    return p->tables.n_locks > 0 && txn_space_has_barriers(s->db->opts.space) &&
+           s->routines.frame == NULL && session_cluster_is_writable(s) &&
+           (s->txn == NULL || s->mode == TXN_READ_WRITE) && !MUTATED(prepared_before_table_lock);
+}
+
+/* Waits until p could have its table locks, but keeps none. */
+static enum status await_tables(struct session *s, const struct prepared *p, bool *out_stale,
+                                struct err *err)
+{
+    bool is_own = s->txn == NULL;
+    size_t mark;
+    enum status st = is_own ? session_begin(s, TXN_READ_WRITE, 0, 0, err) : ST_OK;
+
+    if (st != ST_OK)
+        return st;
+    session_limit_waits(s);
+    mark = txn_table_mark(s->txn);
+    st = txn_lock_tables(s->txn, p->tables.locks, p->tables.n_locks, out_stale, err);
+    txn_unlock_tables(s->txn, mark);
+    if (is_own)
+        session_rollback_own(s);
+    return st;
+}
+
+/* A writer keeps the types that its parameters and results get here. As in PostgreSQL, it waits for
+ * a change of its tables first, or it would convert values to the types of the old columns. */
 enum status prepared_new(struct session *s, const char *name, const char *text,
                          const enum sql_type *types, size_t n_types, struct prepared **out,
                          struct err *err)
 {
-    return prepare(s, &(struct source){name, text, types, n_types, NULL}, out, err);
+    const struct source from = {name, text, types, n_types, NULL};
+    struct prepared *p = NULL;
+    bool stale = true;
+    enum status st;
+
+    TRY(prepare(s, &from, &p, err));
+    for (int i = 0; stale && i < TABLE_REPEATS_MAX && may_await_tables(s, p); i++) {
+        TRY(await_tables(s, p, &stale, err));
+        prepared_unref(p);
+        p = NULL;
+        TRY(prepare(s, &from, &p, err));
+    }
+    *out = p;
+    p = NULL;
+out:
+    prepared_unref(p);
+    return st;
 }
 
 /* A client that was told of the columns must not get others. */

@@ -17,6 +17,11 @@ void txn_tables_init(struct txn_tables *tables)
     tables->is_awaited = tables->gives_way = tables->can_repeat = tables->has_barriers = false;
 }
 
+bool txn_space_has_barriers(struct txn_space *s)
+{
+    return atomic_load(&s->tables.n_barriers) > 0;
+}
+
 bool txn_has_table_lock(const struct txn *t, struct table_lock lock)
 {
     for (size_t i = 0; i < t->tables.n; i++) {

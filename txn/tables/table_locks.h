@@ -20,6 +20,9 @@
 enum status txn_lock_tables(struct txn *t, const struct table_lock *locks, size_t n,
                             bool *out_stale, struct err *err) MRD_CHECKED;
 
+/* Returns false if no weak lock would have to wait at this gateway now. */
+bool txn_space_has_barriers(struct txn_space *s);
+
 /* Before the first lock: nobody waits for the transaction's weak locks, so a change aborts it. */
 void txn_give_way_at_tables(struct txn *t);
 

@@ -9,6 +9,12 @@ enum status txn_lock_tables(struct txn *t, const struct table_lock *locks, size_
     return ST_OK;
 }
 
+bool txn_space_has_barriers(struct txn_space *s)
+{
+    (void)s;
+    return false;
+}
+
 enum status txn_exclude_tables(struct txn *t, const struct table_lock *locks, size_t n,
                                enum table_queueing queueing, bool *out_passed_over, struct err *err)
 {
