@@ -41,7 +41,8 @@ static bool reaches_write(struct search *s, const struct object *o)
     for (size_t i = 0; i < all.n; i++) {
         const struct object *to = ref_target(s->catalog, o, &all.items[i]);
 
-        if (to != NULL && writes(s, to))
+        /* Of a table, a query can use only the row type. */
+        if (to != NULL && (o->table == NULL || all.items[i].part == PART_COLUMN) && writes(s, to))
             return true;
     }
     return false;
@@ -55,8 +56,8 @@ static bool spread(struct search *s)
 
     for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
         const struct object *named = o->policy != NULL ? catalog_object_by_id(c, o->schema) : o;
-        bool runs_code =
-            o->view != NULL || o->policy != NULL || o->domain != NULL || o->composite != NULL;
+        bool runs_code = o->view != NULL || o->policy != NULL || o->domain != NULL ||
+                         o->composite != NULL || o->table != NULL;
 
         if (!runs_code || named == NULL || writes(s, named) || !reaches_write(s, o))
             continue;
@@ -72,7 +73,7 @@ static bool can_hide(const struct object *o)
     const struct function_arg *first = function_input(o->function, 0);
 
     return !o->function->procedure &&
-           (func_exists(NULL, o->name) ||
+           (func_exists(NULL, o->name) || strcmp(o->name, "count") == 0 ||
             (first != NULL && (type_is_row(first->type.type) || first->type.rows_of != 0 ||
                                function_type_is_polymorphic(first->type.type))));
 }
@@ -86,9 +87,13 @@ static void list_names(const struct catalog *c, struct buf *out)
     s.verdicts = arena_zalloc(&s.mem, c->n_objects);
     while (spread(&s))
         continue;
-    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++)
-        if ((o->function == NULL || can_hide(o)) && writes(&s, o))
-            buf_printf(out, "%.*s,", (int)strspn(o->name, word), o->name);
+    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
+        if ((o->function != NULL && !can_hide(o)) || !writes(&s, o))
+            continue;
+        buf_printf(out, "%.*s,", (int)strspn(o->name, word), o->name);
+        if (o->function == NULL) /* the name of its array type */
+            buf_printf(out, "_%.*s,", (int)strspn(o->name, word), o->name);
+    }
     if (out->len > SESSION_RESTORE_SQL_MAX)
         buf_assign(out, bytes_str("*"));
     arena_fini(&s.mem);
