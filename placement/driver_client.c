@@ -126,7 +126,8 @@ static enum status check_room(struct driver *d, struct errand *io, struct err *e
                      "the other nodes cannot take the replicas of node %u", node);
         (void)err_detail(err,
                          "Tablet %llu has %zu replicas, each on a different node, and no node that "
-                         "is up%s%s can replace this node.",
+                         "is up%s%s can replace this node within the tablet's policy, which "
+                         "may need a node in this zone.",
                          (unsigned long long)stays->group, stays->is.now.n,
                          *region == '\0' ? "" : " in region ", region);
         (void)err_hint(err,
