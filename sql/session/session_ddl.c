@@ -7,7 +7,6 @@
 
 #include "base/array.h"
 #include "base/check.h"
-#include "base/clock.h"
 #include "base/mutant.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/lost_temp.h"
@@ -18,6 +17,7 @@
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
+#include "sql/session/eviction.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
@@ -445,64 +445,11 @@ out:
     return session_check_timeout(s, st, err);
 }
 
-/* Ends the sessions that hold locks in the database, as far as pg_terminate_backend() could.
- * Returns whether there was one. */
-static bool end_writers(struct session *s, uint32_t database)
-{
-    struct activity_view all, answer;
-    struct arena mem;
-    bool any = false;
-
-    arena_init(&mem, 0);
-    activities_ask(s->db->activities, 0, &(struct activity_question){.what = ACTIVITY_SESSIONS},
-                   &mem, &all);
-    for (size_t i = 0; database != 0 && i < all.n_sessions; i++) {
-        const struct activity_session *other = &all.sessions[i];
-
-        if (other->database != database || other->txn.start == 0 || other->txn_reads ||
-            session_check_signal(s, other, true, NULL) != ST_OK)
-            continue;
-        activities_ask(s->db->activities, other->node,
-                       &(struct activity_question){.what = ACTIVITY_END, .id = other->id}, &mem,
-                       &answer);
-        session_notice(s, SQLSTATE_OK, "NOTICE", "ending session %u, which has an open transaction",
-                       other->id);
-        any = true;
-    }
-    arena_fini(&mem);
-    return any;
-}
-
-/* A tenant must not be able to put the drop of its database off, and loses what it writes anyway.
- * A shorter lock_timeout ends the statement first. */
-static enum status run_database_drop(struct session *s, const struct ddl_env *env,
-                                     const struct stmt *stmt, tstamp *out_ts, struct err *err)
-{
-    enum { GRACE_MS = 1000, ROUNDS_MAX = 10 };
-    struct ddl_env brief = *env;
-
-    brief.lock_timeout_ns = GRACE_MS * (int64_t)NS_PER_MS;
-    if (env->lock_timeout_ns != 0 && env->lock_timeout_ns <= brief.lock_timeout_ns)
-        return ddl_run(env, stmt, out_ts, err);
-    for (int i = 0; i < ROUNDS_MAX && err != NULL; i++) {
-        enum status st = ddl_run(&brief, stmt, out_ts, err);
-
-        if (st == ST_OK || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0)
-            return st;
-        err_clear(err);
-        if (!end_writers(s, catalog_database(s->catalog, stmt->database->name.name)))
-            break;
-    }
-    return ddl_run(env, stmt, out_ts, err);
-}
-
 static enum status change_alone(struct session *s, const struct ddl_env *env,
                                 const struct stmt *stmt, struct err *err)
 {
     tstamp ts;
-    enum status st = stmt->kind == STMT_DATABASE && stmt->database->act == DATABASE_DROP
-                         ? run_database_drop(s, env, stmt, &ts, err)
-                         : ddl_run(env, stmt, &ts, err);
+    enum status st = eviction_run(s, env, stmt, &ts, err);
 
     if (st == ST_OK && ts != 0)
         s->last_commit = ts;

@@ -1,0 +1,101 @@
+#include "sql/session/eviction.h"
+
+#include "base/clock.h"
+#include "sql/catalog/roles.h"
+#include "txn/core/conflict.h"
+#include "txn/core/idmap.h"
+
+enum { GRACE_MS = 1000, ROUNDS_MAX = 10 };
+
+static bool drops_database(const struct stmt *stmt)
+{
+    return stmt->kind == STMT_DATABASE && stmt->database->act == DATABASE_DROP;
+}
+
+/* Returns the roles that may lose something by the statement, or NULL. */
+static const struct role_names *losers_of(const struct stmt *stmt)
+{
+    if (stmt->kind == STMT_GRANT && stmt->grant->act == GRANT_TAKE)
+        return &stmt->grant->roles;
+    if (stmt->kind != STMT_ROLE)
+        return NULL;
+    if (stmt->role->act == ROLE_REVOKE)
+        return &stmt->role->members;
+    return stmt->role->act == ROLE_ALTER ? &stmt->role->roles : NULL;
+}
+
+static bool is_loser(const struct catalog *c, const struct role_names *losers, uint32_t role)
+{
+    for (size_t i = 0; i < losers->n && !roles_is_superuser(c, role); i++) {
+        const char *name = losers->items[i].name;
+        const struct object *loser = name != NULL ? roles_find(c, NULL, name) : NULL;
+
+        if (loser != NULL && roles_is_member(c, role, loser->id))
+            return true;
+    }
+    return false;
+}
+
+/* `holder` is the transaction for which the statement has waited. */
+static bool is_in_the_way(const struct catalog *c, const struct stmt *stmt, struct txn_id holder,
+                          const struct activity_session *other)
+{
+    if (other->txn.start == 0 || other->txn_reads)
+        return false;
+    if (drops_database(stmt))
+        return other->database != 0 &&
+               other->database == catalog_database(c, stmt->database->name.name);
+    return txn_id_eq(other->txn, holder) && is_loser(c, losers_of(stmt), other->role);
+}
+
+/* Returns whether it has ended a session. */
+static bool evict(struct session *s, const struct stmt *stmt, const struct err *timeout)
+{
+    struct conflict conflict = {0};
+    struct activity_view all, answer;
+    struct arena mem;
+    bool any = false;
+
+    (void)conflict_read(timeout->detail, &conflict); /* otherwise no transaction is named */
+    arena_init(&mem, 0);
+    activities_ask(s->db->activities, 0, &(struct activity_question){.what = ACTIVITY_SESSIONS},
+                   &mem, &all);
+    for (size_t i = 0; i < all.n_sessions; i++) {
+        const struct activity_session *other = &all.sessions[i];
+
+        if (!is_in_the_way(s->catalog, stmt, conflict.by, other) ||
+            session_check_signal(s, other, true, NULL) != ST_OK)
+            continue;
+        activities_ask(s->db->activities, other->node,
+                       &(struct activity_question){.what = ACTIVITY_END, .id = other->id}, &mem,
+                       &answer);
+        session_notice(s, SQLSTATE_OK, "NOTICE", "ending session %u, which has an open transaction",
+                       other->id);
+        any = true;
+    }
+    arena_fini(&mem);
+    return any;
+}
+
+enum status eviction_run(struct session *s, const struct ddl_env *env, const struct stmt *stmt,
+                         tstamp *out_ts, struct err *err)
+{
+    struct ddl_env brief = *env;
+
+    brief.lock_timeout_ns = GRACE_MS * (int64_t)NS_PER_MS;
+    if ((!drops_database(stmt) && losers_of(stmt) == NULL) || err == NULL ||
+        (env->lock_timeout_ns != 0 && env->lock_timeout_ns <= brief.lock_timeout_ns))
+        return ddl_run(env, stmt, out_ts, err);
+    for (int i = 0; i < ROUNDS_MAX; i++) {
+        enum status st = ddl_run(&brief, stmt, out_ts, err);
+        bool has_evicted;
+
+        if (st == ST_OK || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0)
+            return st;
+        has_evicted = evict(s, stmt, err);
+        err_clear(err);
+        if (!has_evicted)
+            break;
+    }
+    return ddl_run(env, stmt, out_ts, err);
+}

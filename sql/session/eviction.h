@@ -1,0 +1,17 @@
+/*
+ * eviction.h - schema changes that a session must not be able to hold off.
+ *
+ * An open transaction could put off the drop of its database, or the removal of its own role's
+ * privileges, for as long as it likes. So after a second such a change ends the sessions in its
+ * way, as far as pg_terminate_backend() could. Thread: the session's.
+ */
+#ifndef MRD_SQL_SESSION_EVICTION_H
+#define MRD_SQL_SESSION_EVICTION_H
+
+#include "sql/session/session_int.h"
+
+/* ddl_run() for any change outside a transaction block. A shorter lock_timeout ends it first. */
+enum status eviction_run(struct session *s, const struct ddl_env *env, const struct stmt *stmt,
+                         tstamp *out_ts, struct err *err) MRD_CHECKED;
+
+#endif
