@@ -37,15 +37,15 @@ SYSBENCH = "sysbench `oltp_read_write`, READ COMMITTED"
 
 @dataclasses.dataclass
 class Sizes:
-    rounds: int = 5
-    seconds: int = 3
+    rounds: int = 3
+    seconds: int = 2
     clients: int = 32
     keys: int = 100_000
     namespaces: int = 1000
     tpcb_scale: int = 10
     sysbench_rows: int = 50_000
-    large_rows: tuple[int, int] = (500_000, 5_000_000)
-    large_seconds: int = 8
+    large_rows: tuple[int, int] = (500_000, 2_500_000)
+    large_seconds: int = 4
 
 
 QUICK = Sizes(rounds=1, seconds=1, clients=4, keys=500, namespaces=10, tpcb_scale=1,
