@@ -40,8 +40,9 @@ struct txn_hand;
 
 enum {
     TXN_WRITES_MAX_BYTES =
-        1024 * 1024 * 1024,                /* keys and values of one transaction; more is 54000 */
-    TXN_VALUE_MAX_BYTES = 8 * 1024 * 1024, /* one of them; likewise */
+        1024 * 1024 * 1024,                  /* keys and values of one transaction; more is 54000 */
+    TXN_VALUE_MAX_BYTES = 8 * 1024 * 1024,   /* one of them; likewise */
+    TXN_VALUE_SLACK_BYTES = 2 * 1024 * 1024, /* see txn_allow_slack() */
     TXN_LOCKS_MAX =
         100000, /* ranges that one transaction has locked, and some hundred keys count as one; more is 53400 */
     TXN_IDLE_TIMEOUT_S = 10, /* silence of a gateway after which the leader drops its transaction */
@@ -328,6 +329,9 @@ enum status txn_histories(struct txn *t, struct arena *mem, const struct keep_ra
 void txn_frees_room(struct txn *t);
 /* It is a part of work that will end, and goes as fast as it can: what it reads and writes is no load for which tablets are split or leaders move. */
 void txn_in_background(struct txn *t);
+/* Lets its values exceed their limit by the slack. A restored row includes the defaults of columns
+ * that were added after it was stored. */
+void txn_allow_slack(struct txn *t);
 
 /* What it has written in [start, end) and not gone back over, by key, in mem; deletions too. Asks nobody, locks nothing. */
 struct txn_write {

@@ -12,6 +12,7 @@
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
+#include "sql/types/width.h"
 
 enum status alter_no_column(const struct alter *a, const char *name, struct err *err)
 {
@@ -42,6 +43,19 @@ void alter_set_value(struct alter *a, const struct column *c, struct bx *value)
 
 /* ADD COLUMN */
 
+/* A restore stores these values in every row, which it can do only within the slack. The other
+ * half is for their framing, and for a row that is restored a second time. */
+static bool may_stay_missing(const struct table *t, const struct datum *added)
+{
+    size_t width = datum_width(added);
+
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].missing != NULL)
+            width += datum_width(t->columns[i].missing);
+    }
+    return width <= TXN_VALUE_SLACK_BYTES / 2;
+}
+
 /* What rows that are there have in a new column: its default as it is now. Only one that differs from row to row makes them be
  * written anew. */
 static enum status fill_column(struct alter *a, struct column *c, struct err *err)
@@ -66,7 +80,9 @@ static enum status fill_column(struct alter *a, struct column *c, struct err *er
         return ST_OK;
     }
     TRY(bx_eval(bound, &ev, v, err));
-    if (!v->null) {
+    if (!v->null && !may_stay_missing(a->b.t, v)) {
+        alter_set_value(a, c, bound);
+    } else if (!v->null) {
         c->missing = v;
         c->since = a->b.t->missing_until = a->old->version + 1;
     }

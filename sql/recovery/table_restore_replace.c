@@ -126,6 +126,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     insert.columns = restored_columns(&r.mapping, &run->mem);
     prepared_init(s, &p, &stmt, &s->pool.held);
     TRY(restore_rows_seek(run->source, from, (struct bytes){0}, err));
+    txn_allow_slack(s->txn);
     s->feed = &r.feed;
     owner.session = owner.current; /* policies and functions may trust session_user */
     s->who.job_owner = owner.role;

@@ -50,6 +50,11 @@ void txn_frees_room(struct txn *t)
     t->frees = true;
 }
 
+void txn_allow_slack(struct txn *t)
+{
+    t->has_slack = true;
+}
+
 void txn_in_background(struct txn *t)
 {
     t->background = true;

@@ -76,7 +76,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->cancel = opts->cancel;
     t->lease = (struct txn_schema_lease){.from = -1, .until = TSTAMP_MAX};
     t->narrow = t->refers_early = t->in_circle = false;
-    t->schema = t->frees = t->background = t->named = t->lost_locks = false;
+    t->schema = t->frees = t->background = t->has_slack = t->named = t->lost_locks = false;
     t->renew = t->amend = NULL;
     t->n_retries_left = 0;
     t->pass.until = 0;
@@ -707,7 +707,7 @@ enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *
         return local_put(t->local, key, value, tombstone, err);
     }
     TRY(check_writable(t, err));
-    if (value.len > TXN_VALUE_MAX_BYTES) {
+    if (value.len > TXN_VALUE_MAX_BYTES + (t->has_slack ? TXN_VALUE_SLACK_BYTES : 0)) {
         st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                      "a row of %zu bytes exceeds the limit of %d", value.len, TXN_VALUE_MAX_BYTES);
         goto out;

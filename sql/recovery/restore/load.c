@@ -331,6 +331,7 @@ static enum status insert_batch(struct txn *t, void *arg, struct err *err)
     TRY(follow_catalog(l, &lease, err));
     (void)txn_set_schema(t, &lease); /* it refuses only read-only transactions */
     txn_in_background(t);
+    txn_allow_slack(t);
     l->env.txn_us = l->env.stmt_us = txn_id_of(t).start / NS_PER_US;
     for (size_t i = 0; i < l->batch.n; i++)
         TRY(make_row(l, t, i, &rows[i], err));

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/row.h"
-#include "sql/types/type_ops.h"
+#include "sql/types/width.h"
 
 enum { SAMPLE_ROWS = 300 * STATS_TARGET }; /* as many as PostgreSQL takes */
 
@@ -59,22 +59,6 @@ static bool skip_other_tables(void *arg, struct bytes key, struct buf *out_start
     return row_foreign_span(g->t, key, out_start, out_end);
 }
 
-static uint32_t width_of(const struct datum *v)
-{
-    const struct type_ops *ops = type_ops(v->type);
-    struct buf packed = {0};
-    uint32_t width;
-
-    if (ops->info.wire_len > 0)
-        return (uint32_t)ops->info.wire_len;
-    if (ops->form == FORM_BYTES)
-        return (uint32_t)v->s.len + 1;
-    ops->pack(v, &packed);
-    width = (uint32_t)packed.len + 1;
-    buf_fini(&packed);
-    return width;
-}
-
 static void copy_row(struct gatherer *g, const struct sampled *from)
 {
     struct arena *mem = &g->mem[g->at];
@@ -115,7 +99,7 @@ static void add_row(struct gatherer *g, uint64_t hash, const struct datum *slots
         row.value[i] = slots[g->columns[i]];
         if (row.value[i].null)
             continue;
-        row.width[i] = width_of(&row.value[i]);
+        row.width[i] = datum_width(&row.value[i]);
         row.value[i].null = row.width[i] > STATS_VALUE_MAX;
     }
     copy_row(g, &row);
