@@ -18,7 +18,7 @@ enum backup_verb {
     BACKUP_STMT_VERIFY,           /* VERIFY BACKUP [OF DATABASE n] IN d [AS OF ...] */
     BACKUP_STMT_RESTORE_CLUSTER,  /* RESTORE CLUSTER FROM d [AS OF ...] */
     BACKUP_STMT_RESTORE_DATABASE, /* RESTORE DATABASE n FROM {d | HISTORY} [AS OF ...] [AS n] */
-    BACKUP_STMT_RESTORE_SCHEMA,   /* RESTORE SCHEMA n FROM {d | HISTORY} [AS OF ...] [AS n] */
+    BACKUP_STMT_RESTORE_SCHEMA,   /* RESTORE SCHEMA n, ... FROM {d | HISTORY} [AS OF ...] [AS n] */
     BACKUP_STMT_RESTORE_TABLE,    /* RESTORE TABLE t, ... FROM {d | HISTORY} [AS OF ...] [AS n] */
     BACKUP_STMT_PROMOTE,          /* ALTER CLUSTER PROMOTE */
     BACKUP_STMT_READ_ONLY,        /* ALTER CLUSTER SET READ ONLY */
@@ -42,7 +42,7 @@ struct backup_stmt {
     bool if_exists;               /* IF EXISTS, or IF NOT EXISTS */
     struct expr *as_of;           /* NULL if absent */
     struct ident database;        /* name is NULL if the statement has none */
-    struct ident schema;          /* of RESTORE SCHEMA */
+    struct ident_list schemas;    /* of RESTORE SCHEMA */
     struct qual_name_list tables; /* of RESTORE TABLE */
     struct qual_name new_name;    /* of AS n; name is NULL if absent. Only with a single object */
     struct backup_option *options;

@@ -162,7 +162,9 @@ static void take_restore_objects(struct words *w, struct backup_stmt *s)
     if (s->verb == BACKUP_STMT_RESTORE_DATABASE) {
         s->database = words_name(w);
     } else if (s->verb == BACKUP_STMT_RESTORE_SCHEMA) {
-        s->schema = words_name(w);
+        do
+            s->schemas = ident_add(w->p, s->schemas, words_name(w));
+        while (w->p->st == ST_OK && words_accept(w, ","));
     } else {
         words_expect(w, "table");
         do
@@ -178,12 +180,12 @@ static void take_restore_objects(struct words *w, struct backup_stmt *s)
     if (!words_accept(w, "as"))
         return;
     s->new_name = words_qualified_name(w);
-    if (s->tables.n > 1)
+    if (s->tables.n > 1 || s->schemas.n > 1)
         parser_fail(w->p, SQLSTATE_SYNTAX_ERROR, s->new_name.pos,
-                    "RESTORE ... AS takes a single table");
+                    "RESTORE ... AS takes a single %s", s->schemas.n > 0 ? "schema" : "table");
     if (s->verb != BACKUP_STMT_RESTORE_TABLE && s->new_name.schema != NULL)
         parser_fail(w->p, SQLSTATE_SYNTAX_ERROR, s->new_name.pos, "a %s name cannot be qualified",
-                    s->schema.name != NULL ? "schema" : "database");
+                    s->schemas.n > 0 ? "schema" : "database");
 }
 
 static void take_clauses(struct words *w, struct backup_stmt *s)

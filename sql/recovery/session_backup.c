@@ -180,12 +180,13 @@ static enum status check_role(struct session *s, const struct handler *h,
 
 static void audit(const struct session *s, const struct handler *h, const struct backup_stmt *t)
 {
-    const struct qual_name whole = {.name = t->database.name != NULL ? t->database.name
-                                                                     : t->schema.name};
+    const struct qual_name whole = {.name = t->database.name};
 
     for (size_t i = 0; i < t->tables.n; i++)
         session_audit_object(s, h->tag, &t->tables.items[i]);
-    if (t->tables.n == 0)
+    for (size_t i = 0; i < t->schemas.n; i++)
+        session_audit_object(s, h->tag, &(struct qual_name){.name = t->schemas.items[i].name});
+    if (t->tables.n + t->schemas.n == 0)
         session_audit_object(s, h->tag, whole.name != NULL ? &whole : NULL);
 }
 

@@ -155,7 +155,7 @@ static enum status stay_unpublished(const struct copy *c, struct err *err)
         return ST_OK;
     TRY(alter(c, "SET UNLOGGED", err));
     TRY(restore_find_staged(run, c->was->id, &staged, err));
-    if (c->run->request.schema != 0) /* close_schema() says it once */
+    if (c->run->request.n_schemas > 0) /* close_schema() says it once */
         return ST_OK;
     if (staged->table->unlogged)
         warn(c, "is unlogged, so that no publication sends it");
@@ -175,7 +175,7 @@ static enum status make_table_inert(const struct copy *c, struct err *err)
     TRY(stop_triggers(c, err));
     if (c->run->request.kind == RESTORE_DATABASE) /* it is closed as a whole, and has no slots */
         return ST_OK;
-    if (c->run->request.schema == 0 && had_privileges(c))
+    if (c->run->request.n_schemas == 0 && had_privileges(c))
         warn(c, "grants no privileges");
     TRY(session_catalog(c->run->session, err));
     TRY(follow_original(c, err));
@@ -206,7 +206,7 @@ static enum status close_database(struct restore_run *run, struct err *err)
 static enum status close_schema(struct restore_run *run, struct err *err)
 {
     const struct restore_spec *r = &run->request;
-    const char *name = staging_schema(run->job, r->schema, &run->mem);
+    const char *name = staging_schema(run->job, r->schemas[0], &run->mem);
     const struct object *original;
     enum status st;
 
@@ -219,7 +219,7 @@ static enum status close_schema(struct restore_run *run, struct err *err)
         run, arena_printf(&run->mem, "REVOKE ALL ON ALL ROUTINES IN SCHEMA %s FROM PUBLIC", name),
         err));
     TRY(session_catalog(run->session, err));
-    original = r->same_cluster ? catalog_object_by_id(run->session->catalog, r->schema) : NULL;
+    original = r->same_cluster ? catalog_object_by_id(run->session->catalog, r->schemas[0]) : NULL;
     if (original != NULL && original->name[0] != '\0')
         st = restore_sql(
             run,
@@ -238,7 +238,7 @@ enum status restore_make_inert(struct restore_run *run, struct err *err)
 
     if (run->request.kind == RESTORE_DATABASE)
         TRY(close_database(run, err));
-    if (run->request.schema != 0)
+    if (run->request.n_schemas > 0)
         TRY(close_schema(run, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         struct copy c = {.run = run, .was = o};

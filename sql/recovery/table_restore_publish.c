@@ -131,15 +131,15 @@ static enum status move_objects(struct restore_run *run, enum object_kind kind, 
     for (size_t i = 0; i < r->n_objects; i++) {
         const struct object *o = catalog_object_by_id(run->then, r->objects[i]);
 
-        if (o->kind == kind && o->schema != r->schema)
+        if (o->kind == kind && !restore_has_schema(r, o->schema))
             TRY(move_object(run, o, err));
     }
 out:
     return st;
 }
 
-static enum status set_persistence(struct restore_run *run, const char *schema, const char *word,
-                                   struct err *err)
+static enum status set_persistence(struct restore_run *run, uint32_t id, const char *schema,
+                                   const char *word, struct err *err)
 {
     const struct restore_spec *r = &run->request;
     enum status st = ST_OK;
@@ -147,7 +147,7 @@ static enum status set_persistence(struct restore_run *run, const char *schema, 
     for (size_t i = 0; !r->inert && i < r->n_tables; i++) {
         const struct table *t = catalog_table_by_id(run->then, r->tables[i].source);
 
-        if (t->schema == r->schema && t->query == NULL && !t->unlogged)
+        if (t->schema == id && t->query == NULL && !t->unlogged)
             TRY(restore_sql(run,
                             arena_printf(&run->mem, "ALTER TABLE %s.%s SET %s", schema,
                                          dump_ident(t->name, &run->mem), word),
@@ -159,16 +159,16 @@ out:
 
 /* Publications of all tables take up a table when it becomes logged, but not when its schema gets
  * another name. */
-static enum status rename_schema(struct restore_run *run, struct err *err)
+static enum status rename_schema(struct restore_run *run, uint32_t id, struct err *err)
 {
-    const char *staging = staging_schema(run->job, run->request.schema, &run->mem);
-    const char *name = dump_ident(run->request.new_schema, &run->mem);
+    const char *staging = staging_schema(run->job, id, &run->mem);
+    const char *name = dump_ident(restore_schema_name(&run->request, run->then, id), &run->mem);
     enum status st;
 
-    TRY(set_persistence(run, staging, "UNLOGGED", err));
+    TRY(set_persistence(run, id, staging, "UNLOGGED", err));
     TRY(restore_sql(run, arena_printf(&run->mem, "ALTER SCHEMA %s RENAME TO %s", staging, name),
                     err));
-    TRY(set_persistence(run, name, "LOGGED", err));
+    TRY(set_persistence(run, id, name, "LOGGED", err));
 out:
     return st;
 }
@@ -254,10 +254,10 @@ bool restore_retries_indexes(const struct restore_run *run)
 {
     const struct restore_spec *r = &run->request;
 
-    return r->schema != 0 && strcmp(r->new_schema, catalog_schema_name(run->then, r->schema)) == 0;
+    return r->n_schemas > 0 && r->new_schema[0] == '\0';
 }
 
-/* It goes into the restored schema if that has a new name, or if its own place is not free. */
+/* It goes into the first restored schema if that has a new name, or if its own place is not free. */
 static enum status move_outside_partition(struct restore_run *run, const struct table *t,
                                           struct err *err)
 {
@@ -270,7 +270,7 @@ static enum status move_outside_partition(struct restore_run *run, const struct 
     TRY(session_catalog(run->session, err));
     if (!restore_retries_indexes(run) || catalog_schema(run->session->catalog, m.to.schema) == 0 ||
         is_taken(&m, m.to.schema, m.to.name)) {
-        m.to.schema = run->request.new_schema;
+        m.to.schema = restore_schema_name(&run->request, run->then, run->request.schemas[0]);
         for (unsigned i = 1;
              is_taken(&m, m.to.schema, m.to.name) || (i > 1 && is_taken(&m, m.staging, m.to.name));
              i++)
@@ -309,7 +309,7 @@ static bool keeps_names(const struct restore_run *run)
 {
     const struct restore_spec *r = &run->request;
 
-    return r->schema != 0 ? restore_retries_indexes(run) : r->new_name[0] == '\0';
+    return r->n_schemas > 0 ? restore_retries_indexes(run) : r->new_name[0] == '\0';
 }
 
 /* Expiry keeps a row that is referenced, so it must not begin before the foreign keys are back. */
@@ -355,18 +355,18 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
         const struct move m = {run, t, staging_schema(run->job, t->schema, &run->mem),
                                restore_new_name(r, t)};
 
-        if (t->schema != r->schema && !restore_is_outside_partition(r, t))
+        if (!restore_has_schema(r, t->schema) && !restore_is_outside_partition(r, t))
             TRY(move_table(&m, err));
     }
-    if (r->schema != 0)
-        TRY(rename_schema(run, err));
+    for (size_t i = 0; i < r->n_schemas; i++)
+        TRY(rename_schema(run, r->schemas[i], err));
     for (size_t i = 0; i < r->n_tables; i++) {
         const struct table *t = catalog_table_by_id(run->then, r->tables[i].source);
 
         if (restore_is_outside_partition(r, t))
             TRY(move_outside_partition(run, t, err));
     }
-    for (size_t i = r->schema != 0; i < n; i++)
+    for (size_t i = r->n_schemas; i < n; i++)
         TRY(restore_sql(run,
                         arena_printf(&run->mem, "DROP SCHEMA %s",
                                      staging_schema(run->job, schemas[i], &run->mem)),

@@ -146,8 +146,8 @@ static enum status print_script(struct staged *g, struct err *err)
     else
         dump_objects(&o, objects, n);
     o.emit = add_schema_statement;
-    if (r->schema != 0)
-        dump_schema_properties(&o, catalog_object_by_id(run->named, r->schema));
+    for (size_t i = 0; i < r->n_schemas; i++)
+        dump_schema_properties(&o, catalog_object_by_id(run->named, r->schemas[i]));
     session_leave_catalog(run->session, &saved);
 out:
     return st;
@@ -187,7 +187,7 @@ static bool omit_index(const struct staged *g, const struct dump_statement *stat
     if (statement->index == NULL || strncmp(statement->sql, "CREATE", strlen("CREATE")) != 0 ||
         (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
          strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 && !statements_fail &&
-         !(lacks_name && g->run->request.schema != 0)))
+         !(lacks_name && g->run->request.n_schemas > 0)))
         return false;
     g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
     if (!is_retried)

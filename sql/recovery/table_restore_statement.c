@@ -1,7 +1,5 @@
 /* RESTORE TABLE, SCHEMA and DATABASE: from the statement to a checked request, and its job. */
 #include "placement/upgrade/cluster_rows.h"
-#include "recovery/backup/backups.h"
-#include "recovery/format/database_folder.h"
 #include "recovery/format/listing.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
@@ -12,7 +10,7 @@
 #include "sql/recovery/restore/rights.h"
 #include "sql/recovery/restore/skip.h"
 #include "sql/recovery/session_dump.h"
-#include "sql/recovery/table_restore.h"
+#include "sql/recovery/table_restore_planning.h"
 #include "sql/reject.h"
 #include "sql/session/session_audit.h"
 #include "sql/session/session_mode.h"
@@ -26,23 +24,6 @@ const struct backup_column table_restore_columns[] = {{"job_id", TYPE_INT8},
                                                       {"tables", TYPE_INT8},
                                                       {"rows", TYPE_INT8},
                                                       {NULL, TYPE_UNKNOWN}};
-
-struct planning {
-    struct session *s;
-    const struct backup_stmt *t;
-    struct txn_patience how;
-    struct arena mem;
-    struct restore_spec request;
-    bool allow_transit, live;
-    bool limited;            /* the role is no superuser */
-    const char *skip;        /* the option's value, or NULL */
-    tstamp as_of;            /* the restored tables have every commit up to here */
-    struct catalog *now;     /* of the session's database; a reference */
-    struct search_path path; /* the session's, without its check of today's privileges */
-    struct restore_source *source;
-    struct catalog *then; /* the source's catalog of the database; a reference */
-    const char *tried;    /* the database that VERIFY BACKUP tries, for its warnings; or NULL */
-};
 
 /* Options */
 
@@ -136,8 +117,8 @@ static enum status read_options(struct planning *p, struct err *err)
     r->new_name = t->new_name.name != NULL      ? t->new_name.name
                   : r->kind == RESTORE_DATABASE ? t->database.name
                                                 : "";
-    if (t->schema.name != NULL) {
-        r->new_schema = t->new_name.name != NULL ? t->new_name.name : t->schema.name;
+    if (t->schemas.n > 0) {
+        r->new_schema = strcmp(r->new_name, t->schemas.items[0].name) != 0 ? r->new_name : "";
         r->new_name = "";
     }
     TRY(check_combination(p, err));
@@ -146,179 +127,11 @@ static enum status read_options(struct planning *p, struct err *err)
                        "must be superuser to restore rows outside their residency");
     TRY(backup_stmt_text(t, "skip", &p->skip, err));
     /* A node of release 0.2.0 that took the job over would ignore these. */
-    if (p->skip != NULL || r->trial || r->dependents || t->schema.name != NULL)
+    if (p->skip != NULL || r->trial || r->dependents || t->schemas.n > 0)
         TRY(cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err));
     if (r->trial)
         make_trial(r);
     TRY(backup_stmt_as_of(p->s, t, &r->ts, err));
-out:
-    return st;
-}
-
-/* The source */
-
-static const char *database_name(const struct planning *p)
-{
-    const char *name = p->request.kind == RESTORE_DATABASE ? p->t->database.name
-                       : p->s->database == CATALOG_THE_DATABASE
-                           ? CATALOG_DATABASE_NAME
-                           : catalog_object_by_id(p->now, CATALOG_THE_DATABASE)->name;
-
-    return strcmp(name, "postgres") == 0 ? CATALOG_DATABASE_NAME : name;
-}
-
-/* By default this cluster's backups, or else those of the only other cluster. */
-static enum status choose_folder(struct planning *p, struct err *err)
-{
-    struct restore_spec *r = &p->request;
-    const struct database_search search = {.name = database_name(p),
-                                           .id = r->kind == RESTORE_DATABASE ? 0 : p->s->database,
-                                           .only_by_id = p->limited,
-                                           .cluster = r->cluster_id,
-                                           .t = r->ts,
-                                           .or_cluster = true};
-    struct backup_folder own, source;
-    enum status st;
-
-    if (p->s->db->opts.backups == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "this server does not support backups");
-    TRY(backups_own_folder(p->s->db->opts.backups, r->destination, p->how.cancel, &p->mem, &own,
-                           err));
-    if (p->limited)
-        TRY(restore_require_keys(&own, err));
-    source = own;
-    if (r->latest) /* only a lost cluster has salvaged versions */
-        TRY(backup_choose_cluster(own.destination, r->cluster_id, own.cluster_id, p->how.cancel,
-                                  &p->mem, &source.cluster_id, err));
-    else
-        TRY(database_folder_choose(&source, &search, &p->mem, err));
-    r->cluster_id = source.cluster_id;
-    r->same_cluster = strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.cluster_id) == 0;
-    if (p->limited && !r->same_cluster)
-        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                       "must be superuser to restore from the backups of another cluster");
-    if (database_folder_id(r->cluster_id) != 0)
-        st = cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err);
-out:
-    return st;
-}
-
-/* Tables come from the session's database even if it had another name then. 0: there is none. */
-static uint32_t database_at(const struct planning *p, const struct catalog *all)
-{
-    if (p->request.kind != RESTORE_DATABASE && p->request.same_cluster &&
-        catalog_object_by_id(all, p->s->database) != NULL)
-        return p->s->database;
-    if (p->limited && p->s->database != CATALOG_THE_DATABASE)
-        return 0; /* another tenant may have had the name */
-    return catalog_database(all, database_name(p));
-}
-
-struct dropped {
-    const struct planning *p;
-    struct catalog *all_now;
-    const struct qual_name *table; /* NULL: the schema or database */
-};
-
-static bool has_dropped(void *arg, struct catalog *all)
-{
-    const struct dropped *d = arg;
-    uint32_t id = database_at(d->p, all);
-
-    if (id != 0 && d->table != NULL) {
-        struct catalog *c = catalog_of_database(all, id);
-        const struct object *o = names_find(c, &d->p->path, d->table);
-
-        id = o != NULL && o->table != NULL ? o->id : 0;
-        catalog_unref(c);
-    } else if (id != 0 && d->p->t->schema.name != NULL) {
-        struct catalog *c = catalog_of_database(all, id);
-
-        id = catalog_schema(c, d->p->t->schema.name);
-        catalog_unref(c);
-        if (id == CATALOG_PUBLIC) /* when it is dropped, it gets a descriptor without a name */
-            return catalog_schema_name(d->all_now, id)[0] == '\0';
-    }
-    return id >= CATALOG_FIRST_ID && catalog_object_by_id(d->all_now, id) == NULL;
-}
-
-static enum status find_drop(struct planning *p, const struct qual_name *table, tstamp *out,
-                             struct err *err)
-{
-    struct dropped d = {p, catalog_of_database(p->now, 0), table};
-    enum status st =
-        restore_search_history(p->s->db->opts.space, &p->how, has_dropped, &d, out, err);
-
-    catalog_unref(d.all_now);
-    if (st != ST_NOTFOUND)
-        return st;
-    if (p->t->schema.name != NULL)
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
-                      "the retained history has no dropped schema \"%s\"", p->t->schema.name);
-    else
-        (void)err_set(err, ST_REJECT,
-                      table != NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_INVALID_CATALOG_NAME,
-                      "the retained history has no dropped %s \"%s\"",
-                      table != NULL ? "table" : "database",
-                      table != NULL ? table->name : database_name(p));
-    return err_hint(err, "To undo TRUNCATE, DELETE or UPDATE, add AS OF SYSTEM TIME. For an "
-                         "earlier drop, restore from a backup.");
-}
-
-/* Without AS OF, the moment before the drop. One statement reads at one timestamp. */
-static enum status find_time_of_drop(struct planning *p, struct err *err)
-{
-    const struct qual_name_list *names = &p->t->tables;
-    enum status st;
-
-    TRY(find_drop(p, names->n > 0 ? &names->items[0] : NULL, &p->request.ts, err));
-    for (size_t i = 1; i < names->n; i++) {
-        tstamp ts = 0;
-
-        TRY(find_drop(p, &names->items[i], &ts, err));
-        if (ts == p->request.ts)
-            continue;
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "tables \"%s\" and \"%s\" were dropped at different times",
-                      names->items[0].name, names->items[i].name);
-        return err_hint(err, "Restore them one by one, parents first, or add AS OF SYSTEM TIME.");
-    }
-out:
-    return st;
-}
-
-static enum status missing_at_source(const struct planning *p, const char *sqlstate,
-                                     const char *kind, const char *name, struct err *err)
-{
-    char time[BACKUP_TIME_TEXT];
-
-    (void)err_set(err, ST_REJECT, sqlstate, "%s \"%s\" did not exist at %s", kind, name,
-                  backup_time_text(p->request.ts, time));
-    return err_hint(err, "Use its name of that time, or choose another time with AS OF SYSTEM "
-                         "TIME.");
-}
-
-static enum status open_source(struct planning *p, struct err *err)
-{
-    struct restore_spec *r = &p->request;
-    enum status st;
-
-    if (p->t->from_history) {
-        r->same_cluster = true;
-        r->cluster_id = "";
-        if (r->ts == 0)
-            TRY(find_time_of_drop(p, err));
-    } else {
-        TRY(choose_folder(p, err));
-    }
-    TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
-    r->ts = p->as_of = p->source->ts;
-    r->source_database = database_at(p, p->source->all);
-    if (r->source_database == 0)
-        return missing_at_source(p, SQLSTATE_INVALID_CATALOG_NAME, "database", database_name(p),
-                                 err);
-    p->then = catalog_of_database(p->source->all, r->source_database);
 out:
     return st;
 }
@@ -361,7 +174,7 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
         }
     }
     if (then == NULL)
-        return missing_at_source(p, SQLSTATE_UNDEFINED_TABLE, "table", name->name, err);
+        return planning_missing_at_source(p, SQLSTATE_UNDEFINED_TABLE, "table", name->name, err);
     if (then->table == NULL || then->table->query != NULL)
         return not_a_table(then, err);
     if (restore_spec_has(&p->request, then->id))
@@ -399,18 +212,22 @@ static enum status check_references(const struct planning *p, const struct table
 }
 
 /* An extension is installed once in a database, so it comes along only if it is gone. */
-static enum status find_schema(struct planning *p, struct err *err)
+static enum status find_schema(struct planning *p, const char *name, struct err *err)
 {
     const struct catalog *then = p->then;
     struct restore_spec *r = &p->request;
+    uint32_t id = is_staging_name(name) ? 0 : catalog_schema(then, name);
 
-    r->schema = is_staging_name(p->t->schema.name) ? 0 : catalog_schema(then, p->t->schema.name);
-    if (r->schema == 0)
-        return missing_at_source(p, SQLSTATE_INVALID_SCHEMA_NAME, "schema", p->t->schema.name, err);
+    if (id == 0)
+        return planning_missing_at_source(p, SQLSTATE_INVALID_SCHEMA_NAME, "schema", name, err);
+    if (restore_has_schema(r, id))
+        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_SCHEMA,
+                       "schema \"%s\" is specified more than once", name);
+    r->schemas[r->n_schemas++] = id;
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->extension != NULL ? o->extension->schema == r->schema &&
+        if (o->extension != NULL ? o->extension->schema == id &&
                                        extension_installed(p->now, o->extension->of) == NULL
-                                 : o->schema == r->schema && dump_is_content(then, o))
+                                 : o->schema == id && dump_is_content(then, o))
             restore_spec_add(r, o);
     }
     return ST_OK;
@@ -446,9 +263,10 @@ static enum status find_tables(struct planning *p, struct err *err)
         TRY(find_table(p, &names->items[r->n_tables], &r->tables[r->n_tables], err));
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
         TRY(check_references(p, catalog_table_by_id(p->now, r->tables[i].current), err));
-    if (p->t->schema.name != NULL)
-        TRY(find_schema(p, err));
-    if (r->schema != 0 || r->dependents)
+    r->schemas = arena_zalloc(&p->mem, (p->t->schemas.n + 1) * sizeof *r->schemas);
+    for (size_t i = 0; i < p->t->schemas.n; i++)
+        TRY(find_schema(p, p->t->schemas.items[i].name, err));
+    if (r->n_schemas > 0 || r->dependents)
         restore_spec_add_partitions(r, p->then);
     if (r->dependents)
         add_dependent_objects(p);
@@ -463,9 +281,9 @@ static bool has_new_name(const struct planning *p)
     struct qual_name name;
 
     if (r->kind == RESTORE_DATABASE)
-        return strcmp(r->new_name, database_name(p)) != 0;
-    if (r->schema != 0)
-        return strcmp(r->new_schema, p->t->schema.name) != 0;
+        return strcmp(r->new_name, planning_database_name(p)) != 0;
+    if (r->n_schemas > 0)
+        return r->new_schema[0] != '\0';
     t = catalog_table_by_id(p->then, r->tables[0].source); /* AS takes a single table */
     name = restore_new_name(r, t);
     return strcmp(name.schema, t->schema_name) != 0 || strcmp(name.name, t->name) != 0;
@@ -582,17 +400,19 @@ static size_t list_tables(struct planning *p)
 static const char *describe(struct planning *p)
 {
     const struct restore_spec *r = &p->request;
-    const char *text =
-        r->kind == RESTORE_DATABASE
-            ? arena_printf(&p->mem, "%sdatabase %s", r->trial ? "trial of " : "", database_name(p))
-        : r->schema != 0 ? arena_printf(&p->mem, "schema %s", p->t->schema.name)
-                         : "table";
-    size_t n_named = p->t->tables.n;
+    const char *text = r->kind == RESTORE_DATABASE
+                           ? arena_printf(&p->mem, "%sdatabase %s", r->trial ? "trial of " : "",
+                                          planning_database_name(p))
+                       : r->n_schemas > 0 ? "schema"
+                                          : "table";
+    size_t n_named = restore_n_listed(p->t);
     char time[BACKUP_TIME_TEXT];
 
     for (size_t i = 0; i < n_named && i < DESCRIBED_TABLES_MAX; i++)
         text = arena_printf(&p->mem, "%s%s %s", text, i > 0 ? "," : "",
-                            catalog_table_by_id(p->then, r->tables[i].source)->name);
+                            r->n_schemas > 0
+                                ? restore_listed_name(p->t, i)
+                                : catalog_table_by_id(p->then, r->tables[i].source)->name);
     return arena_printf(
         &p->mem, "%s%s from %s as of %s", text, n_named > DESCRIBED_TABLES_MAX ? ", ..." : "",
         p->t->from_history ? "history" : r->destination, backup_time_text(p->as_of, time));
@@ -694,7 +514,7 @@ enum status table_restore_statement(struct session *s, const struct backup_stmt 
         TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
                     "the database of this session has been dropped"));
     p.path = (struct search_path){.schemas = s->env.path->schemas, .n = s->env.path->n};
-    TRY(open_source(&p, err));
+    TRY(planning_open_source(&p, err));
     TRY(find_tables(&p, err));
     TRY(check_request(&p, err));
     n_tables = list_tables(&p);

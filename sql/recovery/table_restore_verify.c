@@ -96,7 +96,7 @@ static void add_statement(void *arg, const struct dump_statement *statement)
         side->caller = statement->of;
         dump_each_need(side->printing, side->caller, add_call, side);
     }
-    if (side->run->request.schema != 0 && statement->index != NULL)
+    if (side->run->request.n_schemas > 0 && statement->index != NULL)
         compared.sql = without_zone(statement->sql, &side->run->mem);
     if (side->is_omitted == NULL || !side->is_omitted(side->arg, statement))
         definitions_add(&side->texts, &compared, &side->run->mem);

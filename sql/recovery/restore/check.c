@@ -21,7 +21,8 @@ struct subject {
 
 struct qual_name restore_new_name(const struct restore_spec *r, const struct table *t)
 {
-    bool moves = r->new_schema[0] != '\0' && (r->schema == 0 || r->schema == t->schema);
+    bool moves =
+        r->new_schema[0] != '\0' && (r->n_schemas == 0 || restore_has_schema(r, t->schema));
 
     return (struct qual_name){.schema = moves ? r->new_schema : t->schema_name,
                               .name = r->new_name[0] != '\0' ? r->new_name : t->name};
@@ -194,7 +195,9 @@ static void require_object(void *arg, const struct object *needed)
                     "%s %s does not exist", object_kind_name(needed->kind), check_shown(c, needed));
     (void)err_detail(s->err, "%s %s needs it.", s->object->table != NULL ? "Table" : "Type",
                      check_shown(c, s->object));
-    (void)err_hint(s->err, "Create it first, or restore the whole database under another name.");
+    (void)err_hint(s->err, "%s, or restore the whole database under another name.",
+                   c->request->n_schemas > 0 ? "Create it first, list its schema too"
+                                             : "Create it first");
 }
 
 static bool has_referenced_key(const struct table *now, const struct table *then,
@@ -252,7 +255,7 @@ static enum status check_name(const struct restore_check *c, const struct object
     uint32_t schema = catalog_schema(c->now, name.schema);
     const struct index *ix;
 
-    if (o->schema == c->request->schema || o->extension != NULL)
+    if (restore_has_schema(c->request, o->schema) || o->extension != NULL)
         return ST_OK; /* the schema is new */
     if (o->table != NULL && restore_is_outside_partition(c->request, o->table))
         return ST_OK; /* it moves there if it must */
@@ -437,11 +440,11 @@ out:
     return st;
 }
 
-static enum status check_schema(const struct restore_check *c, struct err *err)
+static enum status check_schema(const struct restore_check *c, uint32_t id, struct err *err)
 {
     const struct catalog *then = c->then->catalog;
-    const struct object schema = rights_schema(then, c->request->schema);
-    const char *name = c->request->new_schema;
+    const struct object schema = rights_schema(then, id);
+    const char *name = restore_schema_name(c->request, then, id);
     enum status st;
 
     if (catalog_schema(c->now, name) != 0) {
@@ -492,8 +495,8 @@ enum status restore_check(const struct restore_check *c, struct err *err)
 
     if (r->kind == RESTORE_DATABASE)
         TRY(check_database(c, err));
-    if (r->schema != 0)
-        TRY(check_schema(c, err));
+    for (size_t i = 0; i < r->n_schemas; i++)
+        TRY(check_schema(c, r->schemas[i], err));
     for (size_t i = 0; i < r->n_objects; i++)
         TRY(check_object(c, catalog_object_by_id(then, r->objects[i]), err));
     for (size_t i = 0; r->kind != RESTORE_DATABASE && i < r->n_tables; i++)

@@ -370,7 +370,7 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
                                           const struct catalog *now, struct arena *mem)
 {
     struct search s = {r, then, now, mem, {0}};
-    struct object *schema = arena_alloc(mem, sizeof *schema);
+    struct object *schemas = arena_alloc(mem, (r->n_schemas + 1) * sizeof *schemas);
     struct dependents all;
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
@@ -388,9 +388,11 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
         if (d->now == NULL && (d->kind == DEPENDENT_OBJECT || d->object->table == NULL))
             add_referrers(&s, d->object->id);
     }
-    *schema = (struct object){.id = r->schema, .name = catalog_schema_name(then, r->schema)};
-    if (r->schema != 0)
-        add_memberships(&s, schema);
+    for (size_t i = 0; i < r->n_schemas; i++) {
+        schemas[i] =
+            (struct object){.id = r->schemas[i], .name = catalog_schema_name(then, r->schemas[i])};
+        add_memberships(&s, &schemas[i]);
+    }
     all = (struct dependents){arena_alloc(mem, (s.found.n + 1) * sizeof *all.items), s.found.n};
     for (size_t i = 0; i < all.n; i++)
         all.items[i] = s.found.items[i];

@@ -50,7 +50,7 @@ static const struct object *counterpart(const struct oid_mapping *m, uint32_t id
 
     if (was != NULL && is_staging_name(m->schema))
         o = find_in(m, staging_schema_of(m, was->schema, mem), was, mem);
-    if (o == NULL && m->same_cluster)
+    if (o == NULL && m->request->same_cluster)
         o = catalog_object_by_id(m->to, id);
     if (o == NULL && was != NULL)
         o = find_in(m, catalog_schema_name(m->from, was->schema), was, mem);
@@ -82,9 +82,9 @@ static uint32_t map_type(const struct oid_mapping *m, int64_t oid, struct arena 
 static uint32_t map_schema(const struct oid_mapping *m, uint32_t id, struct arena *mem)
 {
     const struct object *was = catalog_object_by_id(m->from, id);
-    const struct object *same = m->same_cluster ? catalog_object_by_id(m->to, id) : NULL;
+    const struct object *same = m->request->same_cluster ? catalog_object_by_id(m->to, id) : NULL;
 
-    if (id != 0 && id == m->restored_schema && is_staging_name(m->schema))
+    if (restore_has_schema(m->request, id) && is_staging_name(m->schema))
         return pg_oid(catalog_schema(m->to, staging_schema_of(m, id, mem)));
     if (same != NULL && same->name[0] != '\0')
         return pg_oid(id);
@@ -97,7 +97,7 @@ static uint32_t map_role(const struct oid_mapping *m, uint32_t id)
 {
     const struct object *was = roles_by_id(m->from, id), *o;
 
-    o = m->same_cluster ? roles_by_id(m->to, id) : NULL;
+    o = m->request->same_cluster ? roles_by_id(m->to, id) : NULL;
     if (o == NULL && was != NULL)
         o = roles_find(m->to, NULL, was->name);
     return o != NULL ? pg_role_oid(o->id) : 0;

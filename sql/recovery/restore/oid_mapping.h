@@ -14,9 +14,8 @@
 struct oid_mapping {
     const struct catalog *from, *to;
     const char *schema; /* of the table that receives the rows; it may be a staging schema */
-    bool same_cluster;
-    uint32_t restored_schema; /* of RESTORE SCHEMA, the source's id; or 0 */
-    bool has_missed;          /* a value has lost its object, or may name another one now */
+    const struct restore_spec *request;
+    bool has_missed; /* a value has lost its object, or may name another one now */
 };
 
 /* Returns the OID that a value of type `reg` has after the restore. Without an object for it, that

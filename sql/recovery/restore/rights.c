@@ -130,11 +130,11 @@ static void require_object(struct applicant *a, const struct object *o)
     for (size_t at = 0;
          (successor = restore_next_successor(c->then->catalog, o, c->now, &at)) != NULL;)
         require_owner(a, successor);
-    if (o->schema != c->request->schema)
+    if (!restore_has_schema(c->request, o->schema))
         require_on_schema(a, catalog_schema_name(c->then->catalog, o->schema), RIGHT_USAGE);
     if (c->request->kind == RESTORE_REPLACE)
         return;
-    if (o->schema != c->request->schema && o->sequence == NULL)
+    if (!restore_has_schema(c->request, o->schema) && o->sequence == NULL)
         require_on_schema(a,
                           o->table != NULL ? restore_new_name(c->request, o->table).schema
                                            : catalog_schema_name(c->then->catalog, o->schema),
@@ -146,10 +146,10 @@ static void require_object(struct applicant *a, const struct object *o)
         require_plain_function(a, o);
 }
 
-static void require_schema(struct applicant *a)
+static void require_schema(struct applicant *a, uint32_t id)
 {
     const struct catalog *then = a->c->then->catalog, *now = a->c->now;
-    const struct object schema = rights_schema(then, a->c->request->schema);
+    const struct object schema = rights_schema(then, id);
     const struct object *original = catalog_object_by_id(now, schema.id);
     const struct object database = rights_database(now);
 
@@ -195,8 +195,8 @@ enum status restore_check_rights(const struct restore_check *c, uint32_t role, s
     }
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
         require_owner(&a, catalog_object_by_id(c->now, r->tables[i].current));
-    if (r->schema != 0)
-        require_schema(&a);
+    for (size_t i = 0; i < r->n_schemas; i++)
+        require_schema(&a, r->schemas[i]);
     if (r->dependents)
         require_dependents(&a);
     return a.st;

@@ -61,7 +61,7 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
                             (r->dependents ? LATER_DEPENDENTS : 0));
     put_ids(out, r->skipped, r->n_skipped);
     put_ids(out, r->objects, r->n_objects);
-    buf_put_varint(out, r->schema);
+    put_ids(out, r->schemas, r->n_schemas);
     if (r->kind == RESTORE_REPLACE)
         buf_put_bytes(out, bytes_str(r->time_zone));
 }
@@ -100,7 +100,7 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     r.dependents = (later & LATER_DEPENDENTS) != 0;
     r.skipped = read_ids(&rd, mem, &r.n_skipped);
     r.objects = read_ids(&rd, mem, &r.n_objects);
-    r.schema = rd_left(&rd) > 0 ? (uint32_t)rd_varint(&rd) : 0;
+    r.schemas = read_ids(&rd, mem, &r.n_schemas);
     r.time_zone = rd_left(&rd) > 0 ? rd_text(&rd, mem) : "";
     if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
         r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)
@@ -110,13 +110,29 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     return ST_OK;
 }
 
-bool restore_skips(const struct restore_spec *r, uint32_t id)
+static bool is_among(uint32_t id, const uint32_t *ids, size_t n)
 {
-    for (size_t i = 0; i < r->n_skipped; i++) {
-        if (r->skipped[i] == id)
+    for (size_t i = 0; i < n; i++) {
+        if (ids[i] == id)
             return true;
     }
     return false;
+}
+
+bool restore_skips(const struct restore_spec *r, uint32_t id)
+{
+    return is_among(id, r->skipped, r->n_skipped);
+}
+
+bool restore_has_schema(const struct restore_spec *r, uint32_t schema)
+{
+    return is_among(schema, r->schemas, r->n_schemas);
+}
+
+const char *restore_schema_name(const struct restore_spec *r, const struct catalog *c,
+                                uint32_t schema)
+{
+    return r->new_schema[0] != '\0' ? r->new_schema : catalog_schema_name(c, schema);
 }
 
 bool restore_spec_has(const struct restore_spec *r, uint32_t table)
@@ -125,11 +141,8 @@ bool restore_spec_has(const struct restore_spec *r, uint32_t table)
         if (r->tables[i].source == table)
             return true;
     }
-    for (size_t i = 0; i < r->n_objects; i++) {
-        if (r->objects[i] == table)
-            return true;
-    }
-    return r->kind == RESTORE_DATABASE && !restore_skips(r, table);
+    return is_among(table, r->objects, r->n_objects) ||
+           (r->kind == RESTORE_DATABASE && !restore_skips(r, table));
 }
 
 bool restore_includes(const struct restore_spec *r, const struct catalog *c, const struct object *o)

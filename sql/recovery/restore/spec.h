@@ -34,14 +34,15 @@ struct restore_spec {
     bool trial; /* the database is created without rows, and dropped; it has no new name */
     uint32_t source_database;
     uint32_t database;      /* the one that receives the tables */
-    const char *new_schema; /* of AS schema.name */
+    const char *new_schema; /* of AS schema.name, or the AS of a single schema */
     const char *new_name;   /* of AS name; set for a database, except in a trial */
     const char *regions;    /* where the job may run, as " eu us "; empty: anywhere */
     struct restore_table *tables;
     size_t n_tables;
     uint32_t *skipped; /* the source's ids of what a database is restored without */
     size_t n_skipped;
-    uint32_t schema;   /* of RESTORE SCHEMA, the source's id; `new_schema` is its new name */
+    uint32_t *schemas; /* of RESTORE SCHEMA, the source's ids */
+    size_t n_schemas;
     bool dependents;   /* WITH (dependents) */
     uint32_t *objects; /* the source's ids of what is restored besides tables and their sequences */
     size_t n_objects;
@@ -65,10 +66,15 @@ bool restore_creates(const struct restore_spec *r, const struct catalog *c, cons
 void restore_spec_add(struct restore_spec *r, const struct object *o);
 /* Adds the partitions of its tables, at all levels and from any schema. */
 void restore_spec_add_partitions(struct restore_spec *r, const struct catalog *c);
-/* Is the source's table a partition in another schema than the one that is restored? */
+/* Is the source's schema with this id restored as a whole? */
+bool restore_has_schema(const struct restore_spec *r, uint32_t schema);
+/* Returns the name that such a schema of the source's catalog `c` gets. */
+const char *restore_schema_name(const struct restore_spec *r, const struct catalog *c,
+                                uint32_t schema);
+/* Is the source's table a partition in another schema than those that are restored? */
 static inline bool restore_is_outside_partition(const struct restore_spec *r, const struct table *t)
 {
-    return r->schema != 0 && t->schema != r->schema && t->partition_of != 0;
+    return r->n_schemas > 0 && !restore_has_schema(r, t->schema) && t->partition_of != 0;
 }
 
 #endif

@@ -52,10 +52,11 @@ static size_t position_of(const uint32_t *ids, size_t n, uint32_t id)
 const uint32_t *staging_schemas(const struct catalog *source, const struct restore_spec *r,
                                 struct arena *mem, size_t *out_n)
 {
-    uint32_t *ids = arena_alloc(mem, (r->n_tables + r->n_objects + 1) * sizeof *ids);
-    size_t n = r->schema != 0;
+    uint32_t *ids = arena_alloc(mem, (r->n_schemas + r->n_tables + r->n_objects + 1) * sizeof *ids);
+    size_t n = 0;
 
-    ids[0] = r->schema;
+    for (; n < r->n_schemas; n++)
+        ids[n] = r->schemas[n];
     for (size_t i = 0; i < r->n_tables + r->n_objects; i++) {
         uint32_t id = i < r->n_tables ? r->tables[i].source : r->objects[i - r->n_tables];
 
@@ -109,11 +110,11 @@ static void add_schema(struct edits *edits, const struct restore_spec *r, uint32
 }
 
 static void rename_restored_schema(struct edits *edits, const struct catalog *source_all,
-                                   const struct restore_spec *r, uint64_t job, struct arena *mem)
+                                   uint32_t id, uint64_t job, struct arena *mem)
 {
-    struct object schema = rights_schema(source_all, r->schema);
+    struct object schema = rights_schema(source_all, id);
 
-    schema.name = staging_schema(job, r->schema, mem);
+    schema.name = staging_schema(job, id, mem);
     schema.version++;
     add_edit(edits, &schema, mem);
 }
@@ -179,9 +180,9 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
         struct installation moved;
         uint32_t schema;
 
-        /* The restored schema itself gets the staging name, so that literals name it. Its old
+        /* A restored schema itself gets the staging name, so that literals name it. Its old
          * name goes to a new one, for an extension that stays. */
-        if (r->schema != 0 && schema_of(&o) == r->schema
+        if (restore_has_schema(r, schema_of(&o))
                 ? o.extension == NULL || restore_creates(r, source_all, &o)
                 : !restore_creates(r, source_all, &o)) {
             if (is_restated)
@@ -199,11 +200,11 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
     }
     for (size_t i = 0; i < n; i++)
         add_schema(&edits, r, first_id + (uint32_t)i,
-                   schemas[i] == r->schema ? catalog_schema_name(source_all, r->schema)
-                                           : staging_schema(job, schemas[i], &mem),
+                   i < r->n_schemas ? catalog_schema_name(source_all, schemas[i])
+                                    : staging_schema(job, schemas[i], &mem),
                    &mem);
-    if (r->schema != 0)
-        rename_restored_schema(&edits, source_all, r, job, &mem);
+    for (size_t i = 0; i < r->n_schemas; i++)
+        rename_restored_schema(&edits, source_all, r->schemas[i], job, &mem);
     qsort(edits.items, edits.n, sizeof *edits.items, by_id);
     st = apply_edits(source_all, r, &edits, out, err);
     catalog_unref(naming.then);

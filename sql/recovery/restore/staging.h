@@ -29,7 +29,8 @@ enum status staging_renamed_catalog(struct catalog *source_all, const struct res
  * labels: a renamed label keeps its code, so constants then mean what the rows do. */
 enum status staging_follow_renames(struct catalog **io_source_all, const struct restore_spec *r,
                                    const struct catalog *now_all, struct err *err) MRD_CHECKED;
-/* Returns the ids of the source's schemas that have a staging schema, in mem. */
+/* Returns the ids of the source's schemas that have a staging schema, in mem. Those that are
+ * restored as a whole come first. */
 const uint32_t *staging_schemas(const struct catalog *source, const struct restore_spec *r,
                                 struct arena *mem, size_t *out_n);
 

@@ -1,0 +1,179 @@
+/* Chooses what a RESTORE statement reads: the folder of backups, the time and the database. */
+#include "placement/upgrade/cluster_rows.h"
+#include "recovery/backup/backups.h"
+#include "recovery/format/database_folder.h"
+#include "recovery/format/listing.h"
+#include "sql/catalog/names.h"
+#include "sql/recovery/restore/rights.h"
+#include "sql/recovery/table_restore_planning.h"
+#include "txn/admin/version.h"
+
+const char *planning_database_name(const struct planning *p)
+{
+    const char *name = p->request.kind == RESTORE_DATABASE ? p->t->database.name
+                       : p->s->database == CATALOG_THE_DATABASE
+                           ? CATALOG_DATABASE_NAME
+                           : catalog_object_by_id(p->now, CATALOG_THE_DATABASE)->name;
+
+    return strcmp(name, "postgres") == 0 ? CATALOG_DATABASE_NAME : name;
+}
+
+/* By default this cluster's backups, or else those of the only other cluster. */
+static enum status choose_folder(struct planning *p, struct err *err)
+{
+    struct restore_spec *r = &p->request;
+    const struct database_search search = {.name = planning_database_name(p),
+                                           .id = r->kind == RESTORE_DATABASE ? 0 : p->s->database,
+                                           .only_by_id = p->limited,
+                                           .cluster = r->cluster_id,
+                                           .t = r->ts,
+                                           .or_cluster = true};
+    struct backup_folder own, source;
+    enum status st;
+
+    if (p->s->db->opts.backups == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "this server does not support backups");
+    TRY(backups_own_folder(p->s->db->opts.backups, r->destination, p->how.cancel, &p->mem, &own,
+                           err));
+    if (p->limited)
+        TRY(restore_require_keys(&own, err));
+    source = own;
+    if (r->latest) /* only a lost cluster has salvaged versions */
+        TRY(backup_choose_cluster(own.destination, r->cluster_id, own.cluster_id, p->how.cancel,
+                                  &p->mem, &source.cluster_id, err));
+    else
+        TRY(database_folder_choose(&source, &search, &p->mem, err));
+    r->cluster_id = source.cluster_id;
+    r->same_cluster = strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.cluster_id) == 0;
+    if (p->limited && !r->same_cluster)
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "must be superuser to restore from the backups of another cluster");
+    if (database_folder_id(r->cluster_id) != 0)
+        st = cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err);
+out:
+    return st;
+}
+
+/* Tables come from the session's database even if it had another name then. 0: there is none. */
+static uint32_t database_at(const struct planning *p, const struct catalog *all)
+{
+    if (p->request.kind != RESTORE_DATABASE && p->request.same_cluster &&
+        catalog_object_by_id(all, p->s->database) != NULL)
+        return p->s->database;
+    if (p->limited && p->s->database != CATALOG_THE_DATABASE)
+        return 0; /* another tenant may have had the name */
+    return catalog_database(all, planning_database_name(p));
+}
+
+struct dropped {
+    const struct planning *p;
+    struct catalog *all_now;
+    const struct qual_name *table; /* or NULL */
+    const char *schema;            /* if both are NULL, it is the database */
+};
+
+static bool has_dropped(void *arg, struct catalog *all)
+{
+    const struct dropped *d = arg;
+    uint32_t id = database_at(d->p, all);
+
+    if (id != 0 && d->table != NULL) {
+        struct catalog *c = catalog_of_database(all, id);
+        const struct object *o = names_find(c, &d->p->path, d->table);
+
+        id = o != NULL && o->table != NULL ? o->id : 0;
+        catalog_unref(c);
+    } else if (id != 0 && d->schema != NULL) {
+        struct catalog *c = catalog_of_database(all, id);
+
+        id = catalog_schema(c, d->schema);
+        catalog_unref(c);
+        if (id == CATALOG_PUBLIC) /* when it is dropped, it gets a descriptor without a name */
+            return catalog_schema_name(d->all_now, id)[0] == '\0';
+    }
+    return id >= CATALOG_FIRST_ID && catalog_object_by_id(d->all_now, id) == NULL;
+}
+
+/* Finds the drop of the statement's table or schema number i, or of its database. */
+static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct err *err)
+{
+    const struct qual_name *table = i < p->t->tables.n ? &p->t->tables.items[i] : NULL;
+    struct dropped d = {p, catalog_of_database(p->now, 0), table,
+                        i < p->t->schemas.n ? p->t->schemas.items[i].name : NULL};
+    enum status st =
+        restore_search_history(p->s->db->opts.space, &p->how, has_dropped, &d, out, err);
+
+    catalog_unref(d.all_now);
+    if (st != ST_NOTFOUND)
+        return st;
+    if (d.schema != NULL)
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
+                      "the retained history has no dropped schema \"%s\"", d.schema);
+    else
+        (void)err_set(err, ST_REJECT,
+                      table != NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_INVALID_CATALOG_NAME,
+                      "the retained history has no dropped %s \"%s\"",
+                      table != NULL ? "table" : "database",
+                      table != NULL ? table->name : planning_database_name(p));
+    return err_hint(err, "To undo TRUNCATE, DELETE or UPDATE, add AS OF SYSTEM TIME. For an "
+                         "earlier drop, restore from a backup.");
+}
+
+/* Without AS OF, the moment before the drop. One statement reads at one timestamp. */
+static enum status find_time_of_drop(struct planning *p, struct err *err)
+{
+    const struct backup_stmt *t = p->t;
+    enum status st;
+
+    TRY(find_drop(p, 0, &p->request.ts, err));
+    for (size_t i = 1; i < restore_n_listed(t); i++) {
+        tstamp ts = 0;
+
+        TRY(find_drop(p, i, &ts, err));
+        if (ts == p->request.ts)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "%s \"%s\" and \"%s\" were dropped at different times",
+                      t->schemas.n > 0 ? "schemas" : "tables", restore_listed_name(t, 0),
+                      restore_listed_name(t, i));
+        return err_hint(err, "Restore them one by one, parents first, or add AS OF SYSTEM TIME.");
+    }
+out:
+    return st;
+}
+
+enum status planning_missing_at_source(const struct planning *p, const char *sqlstate,
+                                       const char *kind, const char *name, struct err *err)
+{
+    char time[BACKUP_TIME_TEXT];
+
+    (void)err_set(err, ST_REJECT, sqlstate, "%s \"%s\" did not exist at %s", kind, name,
+                  backup_time_text(p->request.ts, time));
+    return err_hint(err, "Use its name of that time, or choose another time with AS OF SYSTEM "
+                         "TIME.");
+}
+
+enum status planning_open_source(struct planning *p, struct err *err)
+{
+    struct restore_spec *r = &p->request;
+    enum status st;
+
+    if (p->t->from_history) {
+        r->same_cluster = true;
+        r->cluster_id = "";
+        if (r->ts == 0)
+            TRY(find_time_of_drop(p, err));
+    } else {
+        TRY(choose_folder(p, err));
+    }
+    TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
+    r->ts = p->as_of = p->source->ts;
+    r->source_database = database_at(p, p->source->all);
+    if (r->source_database == 0)
+        return planning_missing_at_source(p, SQLSTATE_INVALID_CATALOG_NAME, "database",
+                                          planning_database_name(p), err);
+    p->then = catalog_of_database(p->source->all, r->source_database);
+out:
+    return st;
+}
