@@ -4,6 +4,7 @@
  */
 #include "sim.h"
 
+#include <setjmp.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <ucontext.h>
@@ -23,8 +24,14 @@ enum { STACK_BYTES = 256 * 1024, GUARD_BYTES = 4096, WAKE_NS = 20 * NS_PER_US };
 #define EVER_NS (3600 * (int64_t)NS_PER_S) /* no history is so long */
 enum { RESUMED_MAX = 100000 };             /* until the threads of a node that ends have ended */
 
+struct spot {
+    ucontext_t context;
+    jmp_buf registers;
+    bool has_registers;
+};
+
 struct fiber {
-    ucontext_t context, back; /* where it stands, and where it was entered from */
+    struct spot at, back; /* where it stands, and where it was entered from */
     uint8_t *stack;
     struct world *world;
     struct sim_node *node;
@@ -93,19 +100,35 @@ static void left(struct fiber *f)
 
 /* -------- switching -------- */
 
+/* swapcontext() makes a system call for the signal mask, which costs a sixth of a run. The
+ * sanitizers and a fortified C library take a longjmp() to another stack for an error. */
+static void jump(struct spot *from, struct spot *to)
+{
+#if defined(MRD_SANITIZED) || defined(_FORTIFY_SOURCE)
+    if (swapcontext(&from->context, &to->context) != 0)
+        abort();
+#else
+    from->has_registers = true;
+    if (_setjmp(from->registers) != 0)
+        return;
+    if (to->has_registers)
+        _longjmp(to->registers, 1);
+    (void)setcontext(&to->context);
+    abort();
+#endif
+}
+
 static void enter(struct fiber *f)
 {
     entering(f);
-    if (swapcontext(&f->back, &f->context) != 0)
-        abort();
+    jump(&f->back, &f->at);
     left(f);
 }
 
 static void leave(struct fiber *f)
 {
     leaving(f);
-    if (swapcontext(&f->context, &f->back) != 0)
-        abort();
+    jump(&f->at, &f->back);
     entered(f);
 }
 
@@ -148,7 +171,8 @@ static struct fiber *fiber_new(void)
 
     f->stack = mmap(NULL, GUARD_BYTES + STACK_BYTES, PROT_READ | PROT_WRITE,
                     MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    if (f->stack == MAP_FAILED || mprotect(f->stack, GUARD_BYTES, PROT_NONE) != 0)
+    if (f->stack == MAP_FAILED || mprotect(f->stack, GUARD_BYTES, PROT_NONE) != 0 ||
+        getcontext(&f->at.context) != 0)
         abort();
     return f;
 }
@@ -160,12 +184,11 @@ static void call(struct fiber *f, int64_t after_ns)
 
 static void make_context(struct fiber *f)
 {
-    if (getcontext(&f->context) != 0)
-        abort();
-    f->context.uc_stack.ss_sp = f->stack + GUARD_BYTES;
-    f->context.uc_stack.ss_size = STACK_BYTES;
-    f->context.uc_link = NULL;
-    makecontext(&f->context, (void (*)(void))begin, 2, (unsigned)((uintptr_t)f >> 32),
+    f->at.has_registers = false;
+    f->at.context.uc_stack.ss_sp = f->stack + GUARD_BYTES;
+    f->at.context.uc_stack.ss_size = STACK_BYTES;
+    f->at.context.uc_link = NULL;
+    makecontext(&f->at.context, (void (*)(void))begin, 2, (unsigned)((uintptr_t)f >> 32),
                 (unsigned)(uintptr_t)f);
 }
 
