@@ -24,6 +24,7 @@ static enum status begin_batch(const struct batches *b, struct txn **out, struct
     if (st == ST_OK) {
         wbuf_init(&(*out)->writes);
         (*out)->has_writes = true;
+        txn_allow_slack(*out); /* the transaction that it belongs to has checked the sizes */
     }
     return st;
 }
