@@ -56,6 +56,7 @@ struct restore_run {
     struct restore_source *source;
     struct catalog *then;  /* the source's catalog of the request's database; a reference */
     struct catalog *named; /* `then` with the staged names; a reference, or NULL */
+    bool *omitted;         /* for each object of `named`: it could not be created */
     struct later_positions later;
     struct session *session; /* of the first superuser, in the database that is written */
 
@@ -98,6 +99,8 @@ enum status restore_read_checkpoint(struct restore_run *run, struct err *err) MR
 
 /* table_restore_staged.c: new tables, or a new database. Continues from the checkpoint. */
 enum status restore_staged(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* Is this object of the source a table or materialized view that the staging area has? */
+bool restore_stages_table(const struct restore_run *run, const struct object *o);
 /* How the script is printed. The caller adds the catalog and `emit`. */
 struct dump_options restore_dump_options(struct restore_run *run);
 /* The request's tables and other objects in `run->named`, in the run's memory. */

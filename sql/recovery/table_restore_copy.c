@@ -243,7 +243,7 @@ enum status restore_make_inert(struct restore_run *run, struct err *err)
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         struct copy c = {.run = run, .was = o};
 
-        if (o->table == NULL || !restore_includes(&run->request, then, o))
+        if (!restore_stages_table(run, o))
             continue;
         c.staged = names_show_full(run->named, catalog_object_by_id(run->named, o->id), &run->mem);
         TRY(make_table_inert(&c, err));

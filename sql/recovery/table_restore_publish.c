@@ -355,7 +355,8 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
         const struct move m = {run, t, staging_schema(run->job, t->schema, &run->mem),
                                restore_new_name(r, t)};
 
-        if (!restore_has_schema(r, t->schema) && !restore_is_outside_partition(r, t))
+        if (!restore_has_schema(r, t->schema) && !restore_is_outside_partition(r, t) &&
+            restore_stages_table(run, catalog_object_by_id(run->then, t->id)))
             TRY(move_table(&m, err));
     }
     for (size_t i = 0; i < r->n_schemas; i++)

@@ -235,7 +235,8 @@ static enum status replace_all(struct restore_run *run, void *arg, struct err *e
     run->session->deferred.all_wait = true; /* the tables may reference each other in a cycle */
     for (size_t i = 0; i < r->n_tables; i++) {
         TRY(find_current(run, i, &to, err));
-        TRY(copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, err));
+        if (to->table->partitioning == NULL)
+            TRY(copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, err));
     }
     job_task_progress(run->task, run->n_rows, "the validation of foreign keys");
     st = session_settle_deferred(run->session, true, err);

@@ -6,12 +6,14 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/exec/exec_write.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/load.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
@@ -28,8 +30,7 @@ struct staged {
     struct {
         ARRAY_OF(struct dump_statement)
     } script;
-    /* What could not be created, for each object of `run->named`: itself, or index i for bit i. */
-    bool *omitted;
+    /* For each object of `run->named`, bit i says that its index i could not be created. */
     uint64_t *omitted_indexes;
 };
 
@@ -137,7 +138,7 @@ static enum status print_script(struct staged *g, struct err *err)
     o.skipped = r->skipped;
     o.n_skipped = r->n_skipped;
     o.arg = g;
-    g->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *g->omitted);
+    run->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *run->omitted);
     g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
     objects = restore_named_objects(run, &n);
     session_enter_catalog(run->session, run->named, &saved);
@@ -150,6 +151,31 @@ static enum status print_script(struct staged *g, struct err *err)
         dump_schema_properties(&o, catalog_object_by_id(run->named, r->schemas[i]));
     session_leave_catalog(run->session, &saved);
 out:
+    return st;
+}
+
+/* These may be left out, since they hold nothing that could not be computed again. */
+static bool is_optional(const struct object *o)
+{
+    return object_query(o) != NULL || o->function != NULL;
+}
+
+bool restore_stages_table(const struct restore_run *run, const struct object *o)
+{
+    return o->table != NULL && restore_includes(&run->request, run->then, o) &&
+           !run->omitted[catalog_object_by_id(run->named, o->id) - run->named->objects];
+}
+
+/* The checkpoint does not say what an earlier attempt has left out. */
+static enum status recall_omitted(struct restore_run *run, struct err *err)
+{
+    const struct catalog *named = run->named;
+    enum status st = session_catalog(run->session, err);
+
+    for (size_t i = 0; st == ST_OK && i < named->n_objects; i++)
+        run->omitted[i] =
+            is_optional(&named->objects[i]) &&
+            restore_namesake(named, &named->objects[i], run->session->catalog, &run->mem) == NULL;
     return st;
 }
 
@@ -167,7 +193,7 @@ static bool is_omitted(const void *arg, const struct dump_statement *statement)
     if (statement->of == NULL)
         return false;
     at = (size_t)(statement->of - g->run->named->objects);
-    return g->omitted[at] || (g->omitted_indexes[at] & index_bit(statement)) != 0;
+    return g->run->omitted[at] || (g->omitted_indexes[at] & index_bit(statement)) != 0;
 }
 
 /* An index cannot be built if the table's owner may not execute its function, or if that runs
@@ -263,7 +289,7 @@ static bool omit_failed(struct script_part *part, const struct err *why)
         part->failed = NULL;
         return true;
     }
-    if (o == NULL || (o->view == NULL && o->function == NULL) ||
+    if (o == NULL || !is_optional(o) ||
         (strncmp(why->sqlstate, "42", 2) != 0 &&
          strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) != 0))
         return false;
@@ -271,9 +297,9 @@ static bool omit_failed(struct script_part *part, const struct err *why)
         if (s->of == o) /* it exists, and must not stay without its owner or privileges */
             return false;
     }
-    g->omitted[o - run->named->objects] = true;
+    run->omitted[o - run->named->objects] = true;
     part->failed = NULL;
-    restore_warn(run, "%s %s is not restored: %s", object_kind_name(o->kind),
+    restore_warn(run, "%s %s is not restored: %s", object_noun(o),
                  names_show_full(run->then, catalog_object_by_id(run->then, o->id), &run->mem),
                  why->msg);
     return true;
@@ -471,8 +497,7 @@ static enum status load_tables(const struct staged *g, struct err *err)
     enum status st;
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->table != NULL && o->id >= run->table && !run->request.trial &&
-            restore_includes(&run->request, then, o))
+        if (o->id >= run->table && !run->request.trial && restore_stages_table(run, o))
             TRY(load_table(g, o, err));
     }
     /* Later, foreign keys let the tables in use change the staged rows. */
@@ -569,7 +594,7 @@ static enum status add_indexes(const struct staged *g, struct err *err)
 
             for (; t != NULL; t = partition_parent(run->named, t))
                 depth++;
-            if (depth == level)
+            if (depth == level && !run->omitted[s->of - run->named->objects])
                 TRY(add_index(g, s, err));
         }
     }
@@ -596,7 +621,7 @@ static bool omit_role_setting(struct script_part *part, const struct err *why)
     if (o == NULL || o->kind != OBJECT_SETTING ||
         strcmp(why->sqlstate, SQLSTATE_QUERY_CANCELED) == 0)
         return false;
-    part->g->omitted[o - run->named->objects] = true;
+    run->omitted[o - run->named->objects] = true;
     part->failed = NULL;
     restore_warn(run, "setting %s of role %s is not restored: %s", strchr(o->name, ':') + 1,
                  roles_name(run->named, NULL, o->schema), why->msg);
@@ -672,8 +697,7 @@ enum status restore_staged(struct restore_run *run, struct err *err)
     }
     TRY(restore_open_session(run, err));
     TRY(print_script(&g, err));
-    if (run->phase == PHASE_CREATE)
-        TRY(create_objects(&g, err));
+    TRY(run->phase == PHASE_CREATE ? create_objects(&g, err) : recall_omitted(run, err));
     if (run->phase <= PHASE_LOAD)
         TRY(load_tables(&g, err));
     TRY(finish(&g, err));

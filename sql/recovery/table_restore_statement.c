@@ -4,6 +4,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/regions.h"
@@ -111,6 +112,7 @@ static enum status read_options(struct planning *p, struct err *err)
                                                       : RESTORE_TABLES;
     r->destination = t->from_history ? "" : t->destination.name;
     r->database = p->s->database;
+    r->role = p->limited ? p->s->env.user->role : 0;
     r->regions = "";
     r->time_zone = arena_strdup(&p->mem, settings_get(p->s->settings, "TimeZone", NULL));
     r->new_schema = t->new_name.schema != NULL ? t->new_name.schema : "";
@@ -184,13 +186,63 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
     return ST_OK;
 }
 
-static bool is_replaced(const struct restore_spec *r, uint32_t table)
+/* Returns today's partition of `parent` that is `was`, or else has its name; or NULL. */
+static const struct table *find_partition(const struct planning *p, const struct table *parent,
+                                          const struct table *was)
 {
-    for (size_t i = 0; i < r->n_tables; i++) {
-        if (r->tables[i].current == table)
+    const struct table *namesake = NULL;
+
+    for (size_t i = 0; i < parent->partitioning->n; i++) {
+        const struct table *t = catalog_table_by_id(p->now, parent->partitioning->items[i].table);
+        bool is_old = p->request.same_cluster && catalog_table_by_id(p->then, t->id) != NULL;
+
+        if (is_old && t->id == was->id)
+            return t;
+        if (!is_old && strcmp(t->name, was->name) == 0 &&
+            strcmp(t->schema_name, was->schema_name) == 0)
+            namesake = t;
+    }
+    return namesake;
+}
+
+/* Each partition gets its own rows back. Those that are newer are only emptied. */
+static enum status add_replaced_partitions(struct planning *p, struct restore_table ids,
+                                           struct err *err)
+{
+    struct restore_spec *r = &p->request;
+    const struct table *was = catalog_table_by_id(p->then, ids.source);
+    const struct table *is = catalog_table_by_id(p->now, ids.current);
+
+    if ((was->partitioning == NULL) != (is->partitioning == NULL)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                      "table \"%s\" was %spartitioned at that time", is->name,
+                      was->partitioning == NULL ? "not " : "");
+        return err_hint(err, "Restore its schema AS another name, and copy the rows.");
+    }
+    for (size_t i = 0; was->partitioning != NULL && i < was->partitioning->n; i++) {
+        const struct table *part = catalog_table_by_id(p->then, was->partitioning->items[i].table);
+        const struct table *current = find_partition(p, is, part);
+
+        if (current == NULL) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                          "table \"%s\" no longer has partition \"%s\"", is->name, part->name);
+            return err_hint(err, "Restore, attach or create that partition first.");
+        }
+        if (!restore_spec_has(r, part->id))
+            r->tables[r->n_tables++] = (struct restore_table){part->id, current->id};
+    }
+    return was->partitioning == NULL
+               ? ST_OK
+               : cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err);
+}
+
+static bool is_replaced(const struct planning *p, const struct table *t)
+{
+    for (size_t i = 0; t != NULL && i < p->request.n_tables; i++) {
+        if (p->request.tables[i].current == t->id)
             return true;
     }
-    return false;
+    return t != NULL && is_replaced(p, partition_parent(p->now, t));
 }
 
 /* As for TRUNCATE. */
@@ -200,7 +252,7 @@ static enum status check_references(const struct planning *p, const struct table
     for (size_t i = 0; i < t->n_references; i++) {
         const struct table *child = catalog_table_by_id(p->now, t->references[i].child);
 
-        if (is_replaced(&p->request, child->id))
+        if (is_replaced(p, child))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot replace the rows of table \"%s\", which table \"%s\" references",
@@ -261,6 +313,8 @@ static enum status find_tables(struct planning *p, struct err *err)
     r->objects = arena_zalloc(&p->mem, (p->then->n_objects + 1) * sizeof *r->objects);
     for (; r->n_tables < names->n; r->n_tables++)
         TRY(find_table(p, &names->items[r->n_tables], &r->tables[r->n_tables], err));
+    for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
+        TRY(add_replaced_partitions(p, r->tables[i], err));
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
         TRY(check_references(p, catalog_table_by_id(p->now, r->tables[i].current), err));
     r->schemas = arena_zalloc(&p->mem, (p->t->schemas.n + 1) * sizeof *r->schemas);
@@ -342,7 +396,7 @@ static enum status check_request(struct planning *p, struct err *err)
     check.keeps_names = p->t->new_name.name == NULL;
     check.warns_of_foreign_keys = choose_inert(p);
     if (p->limited) {
-        TRY(restore_check_rights(&check, p->s->env.user->role, err));
+        TRY(restore_check_rights(&check, err));
         TRY(check_quotas(p, err));
         TRY(table_restore_check_tablets(p->s, p->then, &p->request, err));
     }

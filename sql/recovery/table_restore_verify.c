@@ -287,8 +287,7 @@ static enum status check_table(struct restore_run *run, const char *staged, cons
 
 static bool has_rows(const struct restore_run *run, const struct object *o)
 {
-    return o->table != NULL && o->table->partitioning == NULL && !o->table->unpopulated &&
-           restore_includes(&run->request, run->then, o);
+    return restore_stages_table(run, o) && o->table->partitioning == NULL && !o->table->unpopulated;
 }
 
 static enum status begin_check(struct restore_run *run, const struct object *o, struct err *err)

@@ -25,9 +25,19 @@ static const char *duration(const struct dumper *d, int64_t us)
     return dump_literal(text, d->mem);
 }
 
+static bool is_printed_whole(const struct dumper *d, uint32_t table)
+{
+    const struct partitioning *p = catalog_table_by_id(d->catalog, table)->partitioning;
+    bool is_whole = dump_is_printed(d, table);
+
+    for (size_t i = 0; is_whole && p != NULL && i < p->n; i++)
+        is_whole = is_printed_whole(d, p->items[i].table);
+    return is_whole;
+}
+
 static bool is_omitted(const struct dumper *d, const struct foreign_key *key)
 {
-    return d->o->omit_outside_parents && !dump_is_printed(d, key->parent);
+    return d->o->omit_outside_parents && !is_printed_whole(d, key->parent);
 }
 
 /* Returns the constraint that interleaves the table as it is printed, or NULL. */

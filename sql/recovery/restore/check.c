@@ -1,6 +1,7 @@
 #include "sql/recovery/restore/check.h"
 
 #include "base/text.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
@@ -188,6 +189,8 @@ static void require_object(void *arg, const struct object *needed)
             s->st = check_base_type(c, needed, found, s->err);
         return;
     }
+    if (object_is_matview(s->object)) /* it is left out, as a view is */
+        return;
     s->st = err_set(s->err, ST_REJECT,
                     needed->function != NULL ? SQLSTATE_UNDEFINED_FUNCTION
                     : object_is_type(needed) ? SQLSTATE_UNDEFINED_OBJECT
@@ -386,8 +389,6 @@ static enum status check_partitions(const struct restore_check *c, size_t i, str
     const struct restore_spec *r = c->request;
     const struct table *t = catalog_table_by_id(c->then->catalog, r->tables[i].source);
 
-    if (r->kind == RESTORE_REPLACE)
-        return partitioned_refuse(t, "RESTORE TABLE ... WITH (replace)", err);
     for (size_t k = 0; t->partitioning != NULL && k < t->partitioning->n; k++) {
         uint32_t id = t->partitioning->items[k].table;
 
@@ -499,7 +500,7 @@ enum status restore_check(const struct restore_check *c, struct err *err)
         TRY(check_schema(c, r->schemas[i], err));
     for (size_t i = 0; i < r->n_objects; i++)
         TRY(check_object(c, catalog_object_by_id(then, r->objects[i]), err));
-    for (size_t i = 0; r->kind != RESTORE_DATABASE && i < r->n_tables; i++)
+    for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
         TRY(check_partitions(c, i, err));
     for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
         TRY(check_table(c, i, err));

@@ -9,6 +9,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_cascade.h"
 #include "sql/sysviews/pg_partition.h"
@@ -49,8 +50,22 @@ const struct object *restore_namesake(const struct catalog *then, const struct o
 
 /* Finding */
 
+/* RT10. Only a superuser may add a schema to a publication. */
+static bool is_allowed(const struct search *s, const struct dependent *d)
+{
+    uint32_t role = s->r->role;
+
+    return role == 0 || (rights_owns(s->now, role, d->object) &&
+                         (d->now == NULL || rights_owns(s->now, role, d->now)) &&
+                         (d->kind != DEPENDENT_MEMBERSHIP || d->item->table != NULL));
+}
+
 static void add(struct search *s, struct dependent d)
 {
+    if (d.kind != DEPENDENT_LOST && !is_allowed(s, &d)) {
+        d.kind = DEPENDENT_LOST;
+        d.why_lost = "that needs the rights of another role";
+    }
     for (const struct dependent *k = s->found.items; k < s->found.items + s->found.n; k++) {
         if (k->object == d.object && k->item == d.item && strcmp(k->shown, d.shown) == 0)
             return;
@@ -340,6 +355,19 @@ static void add_referrers(struct search *s, uint32_t id)
         add_referrer(s, l);
 }
 
+/* A partition takes along the foreign keys to the tables above it. */
+static void add_keys_to_ancestors(struct search *s, const struct table *partition)
+{
+    for (const struct table *t = partition_parent(s->then, partition);
+         t != NULL && !restore_spec_has(s->r, t->id); t = partition_parent(s->then, t)) {
+        for (const struct ref_link *l = refs_to(s->then, t->id); l != NULL; l = l->next) {
+            if (l->ref->part == PART_CONSTRAINT && l->from->table != NULL &&
+                l->from->table->constraints[l->ref->at].foreign != NULL)
+                add_referrer(s, l);
+        }
+    }
+}
+
 /* Publications list their members by id, and so are not among the references. */
 static void add_memberships(struct search *s, const struct object *member)
 {
@@ -382,10 +410,17 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
         if (o->table != NULL)
             add_memberships(&s, o);
     }
+    for (size_t i = 0; i < r->n_tables; i++) { /* after all attachments */
+        const struct table *t = catalog_table_by_id(then, r->tables[i].source);
+
+        if (t != NULL)
+            add_keys_to_ancestors(&s, t);
+    }
     for (size_t i = 0; i < s.found.n; i++) {
         const struct dependent *d = &s.found.items[i];
 
-        if (d->now == NULL && (d->kind == DEPENDENT_OBJECT || d->object->table == NULL))
+        if (d->now == NULL && (d->kind == DEPENDENT_OBJECT || d->object->table == NULL ||
+                               object_is_matview(d->object)))
             add_referrers(&s, d->object->id);
     }
     for (size_t i = 0; i < r->n_schemas; i++) {

@@ -3,6 +3,7 @@
 #include "sql/recovery/restore/sequences.h"
 
 enum { SCHEMA_CHANGES_MAX = 1000 }; /* that are looked at; each takes a read of the catalog */
+enum { HEIRS_MAX = 6 };
 
 struct later_positions later_positions_of(const struct restore_spec *r, const struct catalog *all,
                                           const struct catalog *then, struct arena *mem)
@@ -22,35 +23,73 @@ static bool is_schema_of(const struct catalog *c, const struct object *o, uint32
     return o->kind == OBJECT_SCHEMA && catalog_home(c, o) == database && strcmp(o->name, name) == 0;
 }
 
-/* A database that was restored has another id, so it is found by its name. */
-static uint32_t schema_in(const struct catalog *later, const struct catalog *then,
-                          const struct object *was)
+/* Returns what has the schema and name of `was` in a database of the later catalog, or NULL. */
+static const struct object *namesake_in(const struct catalog *later, uint32_t database,
+                                        const struct catalog *then, const struct object *was)
 {
     const char *name = catalog_schema_name(then, was->schema);
-    uint32_t database = catalog_home(then, was);
+    uint32_t schema = database == CATALOG_THE_DATABASE ? catalog_schema(later, name) : 0;
 
-    if (database == CATALOG_THE_DATABASE)
-        return catalog_schema(later, name);
-    if (catalog_object_by_id(later, database) == NULL)
-        database = catalog_database(later, catalog_object_by_id(then, database)->name);
-    for (size_t i = 0; database != 0 && i < later->n_objects; i++) {
+    for (size_t i = 0; database != 0 && schema == 0 && i < later->n_objects; i++) {
         if (is_schema_of(later, &later->objects[i], database, name))
-            return later->objects[i].id;
+            schema = later->objects[i].id;
     }
-    return 0;
+    return schema != 0 ? catalog_object(later, schema, was->name) : NULL;
 }
 
-/* Returns the other sequence that has the name, or NULL. Another role's is not to be read. */
-static const struct object *successor_in(const struct catalog *later, const struct catalog *then,
-                                         const struct object *was)
+/* Returns the sequence of the column of `table` that took the place of the one that owned `was`. */
+static const struct object *sequence_in_place(const struct catalog *later,
+                                              const struct object *table, const struct table *owner,
+                                              const struct object *was)
 {
-    uint32_t schema = schema_in(later, then, was);
-    const struct object *o = schema != 0 ? catalog_object(later, schema, was->name) : NULL;
+    uint32_t column = was->sequence->owner_column;
+    int at;
 
+    if (table == NULL || table->table == NULL)
+        return NULL;
+    if (table->id == owner->id && catalog_sequence_of(later, table->id, column) != NULL)
+        return catalog_sequence_of(later, table->id, column);
+    at = table_column(table->table, owner->columns[table_column_of_id(owner, column)].name);
+    return at < 0 ? NULL : catalog_sequence_of(later, table->id, table->table->columns[at].id);
+}
+
+/* Another role's sequence is not to be read. */
+static bool may_succeed(const struct object *o, const struct object *was)
+{
     return o != NULL && o->sequence != NULL && o->id != was->id && o->owner == was->owner &&
-                   o->sequence->reversed == was->sequence->reversed
-               ? o
-               : NULL;
+           o->sequence->reversed == was->sequence->reversed;
+}
+
+/* Lists the sequences that may have issued the values after those of `was`: itself, and those with
+ * its name or its column. They are in its database, or in one that has taken the name of that. */
+static size_t find_heirs(const struct catalog *later, const struct catalog *then,
+                         const struct object *was, const struct object *out[static HEIRS_MAX])
+{
+    const struct object *owner = catalog_object_by_id(then, was->sequence->owner);
+    const struct table *t = owner != NULL ? owner->table : NULL;
+    uint32_t home = catalog_home(then, was);
+    uint32_t databases[] = {home,
+                            home == CATALOG_THE_DATABASE
+                                ? home
+                                : catalog_database(later, catalog_object_by_id(then, home)->name)};
+    const struct object *others[HEIRS_MAX - 1] = {0};
+    size_t n = 0, n_others = 0;
+
+    if (t != NULL)
+        others[n_others++] = sequence_in_place(later, catalog_object_by_id(later, t->id), t, was);
+    for (size_t i = 0; i < (databases[1] == home ? 1 : 2); i++) {
+        others[n_others++] = namesake_in(later, databases[i], then, was);
+        if (t != NULL)
+            others[n_others++] =
+                sequence_in_place(later, namesake_in(later, databases[i], then, owner), t, was);
+    }
+    if ((out[0] = catalog_object_by_id(later, was->id)) != NULL)
+        n++;
+    for (size_t i = 0; i < n_others; i++) {
+        if (may_succeed(others[i], was))
+            out[n++] = others[i];
+    }
+    return n;
 }
 
 static enum status note(struct later_position *p, struct restore_source *at, const struct object *o,
@@ -84,11 +123,11 @@ static enum status note_all(struct later_positions *all, struct restore_source *
     enum status st = ST_OK;
 
     for (struct later_position *p = all->items; p < all->items + all->n; p++) {
-        const struct object *found[] = {catalog_object_by_id(at->all, p->sequence->id),
-                                        successor_in(at->all, all->all, p->sequence)};
+        const struct object *found[HEIRS_MAX];
+        size_t n = find_heirs(at->all, all->all, p->sequence, found);
 
-        for (size_t i = 0; i < sizeof found / sizeof found[0]; i++) {
-            if (found[i] != NULL && (next == NULL || !is_unchanged(found[i], next)))
+        for (size_t i = 0; i < n; i++) {
+            if (next == NULL || !is_unchanged(found[i], next))
                 TRY(note(p, at, found[i], err));
         }
     }

@@ -28,8 +28,8 @@ struct later_positions {
 /* Lists the sequences that the request restores, in mem. `then` is the catalog of its database. */
 struct later_positions later_positions_of(const struct restore_spec *r, const struct catalog *all,
                                           const struct catalog *then, struct arena *mem);
-/* Adds what the retained history knows of them, and of the sequences that have taken their names,
- * as after an earlier restore. The source must be this cluster. */
+/* Adds what the retained history knows of them, and of the sequences that have taken their names
+ * or columns, as after a restore or a migration. The source must be this cluster. */
 enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
                                          struct txn_space *space, const struct txn_patience *how,
                                          struct err *err) MRD_CHECKED;

@@ -162,6 +162,7 @@ static void require_schema(struct applicant *a, uint32_t id)
     }
 }
 
+/* Those of other roles count as lost. */
 static void require_dependents(struct applicant *a)
 {
     const struct restore_check *c = a->c;
@@ -169,23 +170,16 @@ static void require_dependents(struct applicant *a)
         restore_find_dependents(c->request, c->then->catalog, c->now, c->then->mem);
 
     for (const struct dependent *d = all.items; d < all.items + all.n; d++) {
-        if (d->kind == DEPENDENT_LOST)
-            continue;
-        require_owner(a, d->object);
-        require_owner(a, d->now);
-        if (d->kind != DEPENDENT_MEMBERSHIP)
+        if (d->kind != DEPENDENT_LOST && d->kind != DEPENDENT_MEMBERSHIP)
             dump_each_need(c->then, d->object, require_need, a);
-        else if (d->item->table == NULL && a->st == ST_OK)
-            a->st = err_set(a->err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                            "must be superuser to add a schema to a publication");
     }
 }
 
-enum status restore_check_rights(const struct restore_check *c, uint32_t role, struct err *err)
+enum status restore_check_rights(const struct restore_check *c, struct err *err)
 {
     const struct restore_spec *r = c->request;
     const struct catalog *then = c->then->catalog;
-    struct applicant a = {c, role, ST_OK, err};
+    struct applicant a = {c, r->role, ST_OK, err};
 
     ASSERT(r->same_cluster); /* the ids of owners mean the same roles */
     ASSERT(r->kind != RESTORE_DATABASE);

@@ -62,6 +62,7 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
     put_ids(out, r->skipped, r->n_skipped);
     put_ids(out, r->objects, r->n_objects);
     put_ids(out, r->schemas, r->n_schemas);
+    buf_put_varint(out, r->role);
     if (r->kind == RESTORE_REPLACE)
         buf_put_bytes(out, bytes_str(r->time_zone));
 }
@@ -101,6 +102,7 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     r.skipped = read_ids(&rd, mem, &r.n_skipped);
     r.objects = read_ids(&rd, mem, &r.n_objects);
     r.schemas = read_ids(&rd, mem, &r.n_schemas);
+    r.role = rd_left(&rd) > 0 ? (uint32_t)rd_varint(&rd) : 0;
     r.time_zone = rd_left(&rd) > 0 ? rd_text(&rd, mem) : "";
     if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
         r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)

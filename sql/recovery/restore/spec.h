@@ -43,6 +43,7 @@ struct restore_spec {
     size_t n_skipped;
     uint32_t *schemas; /* of RESTORE SCHEMA, the source's ids */
     size_t n_schemas;
+    uint32_t role;     /* that asked for it, unless that is a superuser; else 0 */
     bool dependents;   /* WITH (dependents) */
     uint32_t *objects; /* the source's ids of what is restored besides tables and their sequences */
     size_t n_objects;

@@ -259,7 +259,7 @@ void check_warn(const struct restore_check *c)
         struct row_mapping m;
 
         dump_each_need(c->then, o, warn_of_need, &needs);
-        if (r->kind == RESTORE_REPLACE) {
+        if (r->kind == RESTORE_REPLACE && !restore_spec_has(r, o->table->partition_of)) {
             check_map_columns(c, i, &m);
             warn_of_columns(c, &m);
         }
