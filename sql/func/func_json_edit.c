@@ -1,4 +1,5 @@
 /* jsonb changed: || - #- and jsonb_set and its like. Each makes a text that is brought into its normal form. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "sql/func/func_int.h"
@@ -67,23 +68,43 @@ static enum status concat(FUNC_ARGS)
     return put_jsonb(env, &text, mem, out, err);
 }
 
-/* Members of this key, or strings of an array. */
-static enum status remove_key(FUNC_ARGS)
+static int by_bytes(const void *a, const void *b)
 {
-    struct json_iter it = json_items(args[0].s);
-    struct buf text = {0}, key = {0};
+    return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
+}
 
-    FUNC_UNUSED;
-    if (json_kind(args[0].s) < JSON_ARRAY)
+/* Removes the members with these keys, or these strings of an array. */
+static enum status remove_named(const struct func_env *env, struct bytes json,
+                                struct json_path keys, struct arena *mem, struct datum *out,
+                                struct err *err)
+{
+    struct bytes *quoted = arena_alloc(mem, (keys.n + 1) * sizeof *quoted);
+    struct json_iter it = json_items(json);
+    struct buf text = {0};
+
+    if (json_kind(json) < JSON_ARRAY)
         return reject(err, "cannot delete from scalar");
-    json_put_string(&key, args[1].s);
+    for (size_t i = 0; i < keys.n; i++) {
+        json_put_string(&text, keys.items[i]);
+        quoted[i] = arena_copy(mem, buf_bytes(&text));
+        buf_reset(&text);
+    }
+    qsort(quoted, keys.n, sizeof *quoted, by_bytes);
     buf_put_u8(&text, it.object ? '{' : '[');
     while (json_next(&it))
-        if (!bytes_eq(it.object ? it.key : it.value, buf_bytes(&key)))
+        if (bsearch(it.object ? &it.key : &it.value, quoted, keys.n, sizeof *quoted, by_bytes) ==
+            NULL)
             put_item(&text, &it, it.value);
     buf_put_u8(&text, it.object ? '}' : ']');
-    buf_fini(&key);
     return put_jsonb(env, &text, mem, out, err);
+}
+
+static enum status remove_key(FUNC_ARGS)
+{
+    struct bytes key = args[1].s;
+
+    FUNC_UNUSED;
+    return remove_named(env, args[0].s, (struct json_path){.items = &key, .n = 1}, mem, out, err);
 }
 
 /* What changes a value takes an array of one dimension. */
@@ -103,19 +124,10 @@ static enum status flat_path(const struct datum *array, struct arena *mem, struc
 static enum status remove_keys(FUNC_ARGS)
 {
     struct json_path keys = {0};
-    struct datum left[2] = {args[0], {.type = TYPE_TEXT}};
-    enum status st = ST_OK;
+    enum status st = flat_path(&args[1], mem, &keys, err);
 
-    TRY(flat_path(&args[1], mem, &keys, err));
-    if (json_kind(args[0].s) < JSON_ARRAY)
-        return reject(err, "cannot delete from scalar");
-    for (size_t i = 0; i < keys.n; i++) {
-        left[1].s = keys.items[i];
-        TRY(remove_key(env, left, n, mem, &left[0], err));
-    }
-    *out = left[0];
-out:
-    return st;
+    FUNC_UNUSED;
+    return st == ST_OK ? remove_named(env, args[0].s, keys, mem, out, err) : st;
 }
 
 static enum status remove_item(FUNC_ARGS)
