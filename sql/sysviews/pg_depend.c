@@ -9,6 +9,7 @@
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_membership.h"
 #include "sql/sysviews/pg_partition.h"
 
 PG_TABLE(depend, PG_DEPEND);
@@ -314,6 +315,16 @@ static void put_extensions(struct virtual_rows *out, const struct catalog *c)
     }
 }
 
+static void put_membership(void *out, const struct pg_membership *m)
+{
+    bool is_table = m->kind == OBJECT_TABLE;
+    struct pg_place row =
+        address(is_table ? PG_OID_PUBLICATION_REL : PG_OID_PUBLICATION_NAMESPACE, m->oid);
+
+    put(out, row, address(PG_OID_PUBLICATION, m->publication), AUTO);
+    put(out, row, address(is_table ? PG_OID_CLASS : PG_OID_NAMESPACE, m->member), AUTO);
+}
+
 static enum status fill_depend(const struct virtual_source *from, struct virtual_rows *out,
                                struct err *err)
 {
@@ -334,6 +345,8 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
         if (o->trigger != NULL)
             put_parent_triggers(out, c, o);
     }
+    pg_each_membership(c, OBJECT_TABLE, put_membership, out);
+    pg_each_membership(c, OBJECT_SCHEMA, put_membership, out);
     put_extensions(out, c);
     pg_each_extension_class(c, put_class_member, out);
     return ST_OK;

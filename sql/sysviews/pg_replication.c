@@ -6,6 +6,7 @@
 #include "sql/func/func_replication.h"
 #include "sql/services/activity/activity.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_membership.h"
 #include "sql/sysviews/virtual_statements.h"
 #include "sql/types/array.h"
 #include "sql/types/lsn.h"
@@ -65,35 +66,40 @@ static enum status fill_publications(const struct virtual_source *from, struct v
     return ST_OK;
 }
 
-/* Both catalogs of members begin with the row's OID, the publication's and the member's. A
- * membership has no id, so the rows are numbered. */
-static void put_members(const struct virtual_source *from, struct virtual_rows *out,
-                        enum object_kind kind)
+void pg_each_membership(const struct catalog *c, enum object_kind kind,
+                        void (*fn)(void *arg, const struct pg_membership *m), void *arg)
 {
     size_t n;
-    const struct object *const *all = catalog_publications(from->catalog, &n);
+    const struct object *const *all = catalog_publications(c, &n);
+    uint32_t oid = PG_OID_FIRST_OBJECT;
 
     for (size_t i = 0; i < n; i++) {
         const struct publication *p = all[i]->publication;
 
         for (size_t k = 0; k < p->n_members; k++) {
-            struct datum *row;
-
-            if (!publication_member_is(from->catalog, p->members[k], kind))
-                continue;
-            row = pg_row(out, out->table->columns);
-            row[pg_publication_rel_oid].i = PG_OID_FIRST_OBJECT + (int64_t)out->n;
-            row[pg_publication_rel_prpubid].i = pg_oid(all[i]->id);
-            row[pg_publication_rel_prrelid].i = pg_oid(p->members[k]);
+            if (publication_member_is(c, p->members[k], kind))
+                fn(arg,
+                   &(struct pg_membership){kind, ++oid, pg_oid(all[i]->id), pg_oid(p->members[k])});
         }
     }
+}
+
+/* Both catalogs of members begin with the row's OID, the publication's and the member's. */
+static void put_member(void *arg, const struct pg_membership *m)
+{
+    struct virtual_rows *out = arg;
+    struct datum *row = pg_row(out, out->table->columns);
+
+    row[pg_publication_rel_oid].i = m->oid;
+    row[pg_publication_rel_prpubid].i = m->publication;
+    row[pg_publication_rel_prrelid].i = m->member;
 }
 
 static enum status fill_rels(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
 {
     (void)err;
-    put_members(from, out, OBJECT_TABLE);
+    pg_each_membership(from->catalog, OBJECT_TABLE, put_member, out);
     return ST_OK;
 }
 
@@ -101,7 +107,7 @@ static enum status fill_namespaces(const struct virtual_source *from, struct vir
                                    struct err *err)
 {
     (void)err;
-    put_members(from, out, OBJECT_SCHEMA);
+    pg_each_membership(from->catalog, OBJECT_SCHEMA, put_member, out);
     return ST_OK;
 }
 
@@ -243,8 +249,8 @@ out:
 
 static const struct pg_table tables[] = {
     PG_ENTRY(PG_OID_PUBLICATION, 'r', publication, fill_publications),
-    PG_ENTRY(6106, 'r', publication_rel, fill_rels),
-    PG_ENTRY(6237, 'r', publication_namespace, fill_namespaces),
+    PG_ENTRY(PG_OID_PUBLICATION_REL, 'r', publication_rel, fill_rels),
+    PG_ENTRY(PG_OID_PUBLICATION_NAMESPACE, 'r', publication_namespace, fill_namespaces),
     PG_ENTRY(12068, 'v', publication_tables, fill_tables),
     PG_ENTRY(12905, 'v', stat_replication, fill_senders),
     PG_ENTRY(12906, 'v', replication_slots, fill_slots),
