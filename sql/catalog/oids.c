@@ -19,7 +19,12 @@ uint32_t pg_id(int64_t oid)
 }
 
 /* PostgreSQL has no such roles, and gives these numbers to no released object. */
-enum { OID_BACKUP_CLUSTER = 9901, OID_BACKUP_OWN_DATA = 9902, OID_RESTORE_OWN_DATA = 9903 };
+enum {
+    OID_BACKUP_CLUSTER = 9901,
+    OID_BACKUP_OWN_DATA = 9902,
+    OID_RESTORE_OWN_DATA = 9903,
+    OID_UNOWNED = 9904
+};
 
 static const uint32_t role_oids[] = {[CATALOG_SUPERUSER] = PG_OID_OWNER,
                                      [ROLES_DATABASE_OWNER_ID] = PG_OID_PUBLIC_OWNER,
@@ -30,7 +35,8 @@ static const uint32_t role_oids[] = {[CATALOG_SUPERUSER] = PG_OID_OWNER,
                                      [ROLES_WRITE_ALL_DATA_ID] = PG_OID_WRITE_ALL_DATA,
                                      [ROLES_BACKUP_CLUSTER_ID] = OID_BACKUP_CLUSTER,
                                      [ROLES_BACKUP_OWN_DATA_ID] = OID_BACKUP_OWN_DATA,
-                                     [ROLES_RESTORE_OWN_DATA_ID] = OID_RESTORE_OWN_DATA};
+                                     [ROLES_RESTORE_OWN_DATA_ID] = OID_RESTORE_OWN_DATA,
+                                     [ROLES_UNOWNED_ID] = OID_UNOWNED};
 enum { N_ROLE_OIDS = sizeof role_oids / sizeof role_oids[0] };
 
 uint32_t pg_role_oid(uint32_t id)

@@ -68,6 +68,11 @@ static const struct object built_in[] = {
      .schema = CATALOG_ROLES,
      .name = "pg_restore_own_data",
      .role = &plain},
+    {.kind = OBJECT_ROLE,
+     .id = ROLES_UNOWNED_ID,
+     .schema = CATALOG_ROLES,
+     .name = ROLES_UNOWNED,
+     .role = &plain},
 };
 enum { N_BUILT_IN = sizeof built_in / sizeof built_in[0] };
 _Static_assert((int)N_BUILT_IN == (int)ROLES_BUILT_IN, "others count them, too");

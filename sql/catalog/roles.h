@@ -14,6 +14,7 @@
 
 #define ROLES_SUPERUSER      "postgres"
 #define ROLES_DATABASE_OWNER "pg_database_owner"
+#define ROLES_UNOWNED        "pg_unowned"
 
 /* Those who have the rights of the second to fourth may see what others' sessions do, or end them. */
 enum {
@@ -26,7 +27,8 @@ enum {
     ROLES_BACKUP_CLUSTER_ID,
     ROLES_BACKUP_OWN_DATA_ID,
     ROLES_RESTORE_OWN_DATA_ID,
-    ROLES_BUILT_IN = 10 /* with the superuser */
+    ROLES_UNOWNED_ID,   /* owns restored copies whose code must get nobody's rights */
+    ROLES_BUILT_IN = 11 /* with the superuser */
 };
 
 /* As this user, or NULL, knows them: whom the server trusts without a role of his name is the superuser, under that name. NULL: there is

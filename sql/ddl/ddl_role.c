@@ -47,7 +47,7 @@ enum status ddl_find_role(const struct change *c, const struct role_name *name,
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "role \"%s\" does not exist",
                        name->name);
     *out = o;
-    if (o->id < ROLES_READ_ALL_DATA_ID || o->id > ROLES_RESTORE_OWN_DATA_ID)
+    if (o->id < ROLES_READ_ALL_DATA_ID || o->id > ROLES_UNOWNED_ID)
         return ST_OK;
     how = ddl_patience(c->env);
     return cluster_require(c->env->space,

@@ -15,7 +15,7 @@
 #include "sql/session/session_text_rules.h"
 #include "txn/jobs/jobs.h"
 
-enum { OPTIONS_MAX = 9 };
+enum { OPTIONS_MAX = 10 };
 
 struct handler {
     const char *tag;
@@ -64,19 +64,21 @@ static const struct handler handlers[] = {
     [BACKUP_STMT_RESTORE_DATABASE] = {.tag = "RESTORE",
                                       .run = table_restore_statement,
                                       .options = {"cluster", "placement", "latest", "partial",
-                                                  "allow_transit", "live", "trial", "skip"},
+                                                  "allow_transit", "live", "trial", "skip",
+                                                  "skip_check"},
                                       .columns = table_restore_columns},
     [BACKUP_STMT_RESTORE_SCHEMA] = {.tag = "RESTORE",
                                     .run = table_restore_statement,
                                     .options = {"foreign_keys", "cluster", "placement", "latest",
-                                                "partial", "allow_transit", "live", "dependents"},
+                                                "partial", "allow_transit", "live", "dependents",
+                                                "skip_check"},
                                     .role = ROLES_RESTORE_OWN_DATA_ID,
                                     .columns = table_restore_columns},
     [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE",
                                    .run = table_restore_statement,
                                    .options = {"replace", "foreign_keys", "cluster", "placement",
                                                "latest", "partial", "allow_transit", "live",
-                                               "dependents"},
+                                               "dependents", "skip_check"},
                                    .role = ROLES_RESTORE_OWN_DATA_ID,
                                    .columns = table_restore_columns},
 

@@ -2,6 +2,7 @@
  * Makes a copy under a new name inert and private, and says what it lacks. The script has already
  * left out its privileges, its expiry and its foreign keys to tables in use.
  */
+#include "sql/bind/refs.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/publication.h"
@@ -9,6 +10,7 @@
 #include "sql/catalog/trigger.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/check.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/restore/successors.h"
 #include "sql/recovery/table_restore.h"
@@ -92,6 +94,48 @@ out:
     return st;
 }
 
+/* Its maintenance runs that code as the table's owner. A row type may have fields of domains. */
+static bool runs_code(const struct copy *c)
+{
+    const struct catalog *then = c->run->then;
+    const struct refs all = refs_of(then, c->was);
+    bool runs = c->was->table->query != NULL;
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *o = catalog_object_by_id(then, all.items[i].id);
+        bool is_type = all.items[i].form == REF_TYPE || all.items[i].form == REF_CAST;
+
+        runs |= o != NULL &&
+                (o->function != NULL || (is_type && o->labels == NULL && o->extension == NULL));
+    }
+    return runs;
+}
+
+/* The former owner chose the code, and may still replace its functions. A role that is no superuser
+ * restores only as a member of both owners. */
+static enum status give_to(const struct copy *c, const char *owner, const char *warning,
+                           struct err *err)
+{
+    if (c->run->request.role == 0 && runs_code(c) &&
+        !roles_is_superuser(c->run->then, c->was->owner)) {
+        owner = ROLES_UNOWNED;
+        warning = "belongs to " ROLES_UNOWNED ", because it runs code of its former owner";
+    }
+    warn(c, warning);
+    return alter(c, arena_printf(&c->run->mem, "OWNER TO %s", owner), err);
+}
+
+/* In another cluster, such as a promoted standby, only the name tells. */
+static const struct object *next_successor(const struct copy *c, const struct catalog *now,
+                                           size_t *io_at)
+{
+    struct restore_run *run = c->run;
+
+    if (run->request.same_cluster)
+        return restore_next_successor(run->then, c->was, now, io_at);
+    return (*io_at)++ == 0 ? restore_namesake(run->then, c->was, now, &run->mem) : NULL;
+}
+
 /* The original is found by its id. Without it, a successor may be the original after a restore, or
  * anybody's. So those restrict the copy too, but do not give it an owner. */
 static enum status follow_original(const struct copy *c, struct err *err)
@@ -106,23 +150,22 @@ static enum status follow_original(const struct copy *c, struct err *err)
     size_t at = 0;
     enum status st = ST_OK;
 
-    while (run->request.same_cluster &&
-           (successor = restore_next_successor(run->then, c->was, now, &at)) != NULL) {
+    while ((successor = next_successor(c, now, &at)) != NULL) {
         hides |= successor->table->row_security;
         hides_from_owner |= successor->table->row_security && successor->table->force_row_security;
-        has_other_owner |= successor->owner != c->was->owner;
+        has_other_owner |=
+            !restore_has_same_owner(run->then, c->was, now, successor, run->request.same_cluster);
     }
     if (hides)
         TRY(hide_rows(c, hides_from_owner, err));
-    if (has_other_owner) {
-        TRY(alter(c, "OWNER TO CURRENT_USER", err));
-        warn(c, "belongs to a superuser, because the table in its place has another owner");
-    }
+    if (has_other_owner)
+        TRY(give_to(c, "CURRENT_USER",
+                    "belongs to a superuser, because the table in its place has another owner",
+                    err));
     if (original != NULL && original->owner != c->was->owner) {
         const char *owner = dump_ident(roles_name(now, NULL, original->owner), &run->mem);
 
-        TRY(alter(c, arena_printf(&run->mem, "OWNER TO %s", owner), err));
-        warn(c, arena_printf(&run->mem, "belongs to today's owner, %s", owner));
+        TRY(give_to(c, owner, arena_printf(&run->mem, "belongs to today's owner, %s", owner), err));
     }
 out:
     catalog_unref(now);

@@ -136,21 +136,23 @@ enum status restore_find_later_positions(struct restore_run *run, struct err *er
     enum status st = ST_OK;
 
     run->later = later_positions_of(r, run->source->all, run->then, &run->mem);
-    if (r->same_cluster)
-        TRY(later_positions_from_history(&run->later, r, run->db->opts.space, &how, err));
+    TRY(later_positions_from_history(&run->later, r, run->db->opts.space, &how, err));
     for (size_t i = 0; i < run->later.n; i++) {
-        is_complete &= run->later.items[i].is_complete;
-        if (!run->later.items[i].is_seen && n_unsure++ == 0)
-            unsure = run->later.items[i].sequence;
+        const struct later_position *p = &run->later.items[i];
+
+        is_complete &= p->is_complete;
+        if (!(r->kind == RESTORE_REPLACE ? p->is_complete : p->is_seen) && n_unsure++ == 0)
+            unsure = p->sequence;
     }
     if (!is_complete && r->destination[0] != '\0' && !r->latest)
         TRY(look_at_newest_backup(run, &how, err));
     if (unsure != NULL && r->same_cluster && !r->inert)
         restore_warn(run,
                      "sequence %s%s may repeat values, because the history does not reach the "
-                     "time of the drop; use setval() to skip those that clients may hold",
+                     "time of the %s; use setval() to skip those that clients may hold",
                      names_show_full(run->then, unsure, &run->mem),
-                     n_unsure > 1 ? arena_printf(&run->mem, " and %zu more", n_unsure - 1) : "");
+                     n_unsure > 1 ? arena_printf(&run->mem, " and %zu more", n_unsure - 1) : "",
+                     r->kind == RESTORE_REPLACE ? "restart" : "drop");
 out:
     return st;
 }

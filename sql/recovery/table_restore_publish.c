@@ -257,7 +257,26 @@ bool restore_retries_indexes(const struct restore_run *run)
     return r->n_schemas > 0 && r->new_schema[0] == '\0';
 }
 
-/* It goes into the first restored schema if that has a new name, or if its own place is not free. */
+static bool keeps_names(const struct restore_run *run)
+{
+    const struct restore_spec *r = &run->request;
+
+    return r->n_schemas > 0 ? restore_retries_indexes(run) : r->new_name[0] == '\0';
+}
+
+/* Returns the schema for a partition that cannot have its own place. */
+static const char *spare_schema(struct restore_run *run, const struct table *t)
+{
+    const struct restore_spec *r = &run->request;
+
+    if (r->n_schemas > 0)
+        return restore_schema_name(r, run->then, r->schemas[0]);
+    while (restore_is_outside_partition(r, t))
+        t = catalog_table_by_id(run->then, t->partition_of);
+    return t->schema_name;
+}
+
+/* It goes to its parent if that schema has a new name, or if its own place is not free. */
 static enum status move_outside_partition(struct restore_run *run, const struct table *t,
                                           struct err *err)
 {
@@ -268,9 +287,9 @@ static enum status move_outside_partition(struct restore_run *run, const struct 
     enum status st;
 
     TRY(session_catalog(run->session, err));
-    if (!restore_retries_indexes(run) || catalog_schema(run->session->catalog, m.to.schema) == 0 ||
+    if (!keeps_names(run) || catalog_schema(run->session->catalog, m.to.schema) == 0 ||
         is_taken(&m, m.to.schema, m.to.name)) {
-        m.to.schema = restore_schema_name(&run->request, run->then, run->request.schemas[0]);
+        m.to.schema = spare_schema(run, t);
         for (unsigned i = 1;
              is_taken(&m, m.to.schema, m.to.name) || (i > 1 && is_taken(&m, m.staging, m.to.name));
              i++)
@@ -303,13 +322,6 @@ static enum status add_missing_indexes(struct restore_run *run, const struct obj
     }
 out:
     return st;
-}
-
-static bool keeps_names(const struct restore_run *run)
-{
-    const struct restore_spec *r = &run->request;
-
-    return r->n_schemas > 0 ? restore_retries_indexes(run) : r->new_name[0] == '\0';
 }
 
 /* Expiry keeps a row that is referenced, so it must not begin before the foreign keys are back. */

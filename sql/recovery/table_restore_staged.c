@@ -13,6 +13,7 @@
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/exec/exec_write.h"
+#include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/load.h"
 #include "sql/recovery/restore/sequences.h"
@@ -252,29 +253,58 @@ out:
     return st;
 }
 
-/* A policy of a copy may not bind, as when it passes the row to a function. One that admits no row
- * takes its place, because leaving out a restrictive one would show more rows. */
-static bool close_policy(const struct staged *g, const struct dump_statement *failed,
-                         const struct err *why)
+/* One that admits no row takes the policy's place, because leaving out a restrictive one would show
+ * more rows. */
+static void close_policy(struct restore_run *run, struct dump_statement *statement, const char *why)
 {
-    struct restore_run *run = g->run;
-    struct dump_statement *statement = &g->script.items[failed - g->script.items];
     const struct object *policy = statement->policy;
 
-    if (policy == NULL || run->request.kind != RESTORE_TABLES ||
-        strncmp(why->sqlstate, "42", 2) != 0)
-        return false;
     restore_warn(
-        run, "policy %s of table %s admits no rows, because its condition fails with %s",
-        row_policy_name(policy),
-        names_show_full(run->then, catalog_object_by_id(run->then, failed->of->id), &run->mem),
-        why->sqlstate);
+        run, "policy %s of table %s admits no rows, because %s", row_policy_name(policy),
+        names_show_full(run->then, catalog_object_by_id(run->then, statement->of->id), &run->mem),
+        why);
     statement->sql = arena_printf(&run->mem, "CREATE POLICY %s ON %s%s USING (false)",
                                   dump_ident(row_policy_name(policy), &run->mem),
-                                  names_show_full(run->named, failed->of, &run->mem),
+                                  names_show_full(run->named, statement->of, &run->mem),
                                   policy->policy->restrictive ? " AS RESTRICTIVE" : "");
     statement->policy = NULL;
+}
+
+/* A policy of a copy may not bind, as when it passes the row to a function. */
+static bool close_failed_policy(const struct staged *g, const struct dump_statement *failed,
+                                const struct err *why)
+{
+    if (failed->policy == NULL || g->run->request.kind != RESTORE_TABLES ||
+        strncmp(why->sqlstate, "42", 2) != 0)
+        return false;
+    close_policy(g->run, &g->script.items[failed - g->script.items],
+                 arena_printf(&g->run->mem, "its condition fails with %s", why->sqlstate));
     return true;
+}
+
+/* With another column, they might show other rows. */
+static enum status close_captured_policies(const struct staged *g, struct err *err)
+{
+    struct restore_run *run = g->run;
+    enum status st = session_catalog(run->session, err);
+
+    for (size_t i = 0; st == ST_OK && i < g->script.n; i++) {
+        const struct object *policy = g->script.items[i].policy;
+
+        if (policy != NULL && restore_find_capture(&run->request, run->then,
+                                                   catalog_object_by_id(run->then, policy->id),
+                                                   run->session->catalog, &run->mem)
+                                  .is_column)
+            close_policy(run, &g->script.items[i], "a column that it uses was renamed");
+    }
+    return st;
+}
+
+/* Replacing the definitions that it uses can also make one too deep or too large. */
+static bool does_not_bind(const struct err *why)
+{
+    return strncmp(why->sqlstate, "42", 2) == 0 || strncmp(why->sqlstate, "54", 2) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
 }
 
 /* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
@@ -285,13 +315,12 @@ static bool omit_failed(struct script_part *part, const struct err *why)
     struct restore_run *run = g->run;
     const struct object *o = part->failed != NULL ? part->failed->of : NULL;
 
-    if (o != NULL && (omit_index(g, part->failed, why) || close_policy(g, part->failed, why))) {
+    if (o != NULL &&
+        (omit_index(g, part->failed, why) || close_failed_policy(g, part->failed, why))) {
         part->failed = NULL;
         return true;
     }
-    if (o == NULL || !is_optional(o) ||
-        (strncmp(why->sqlstate, "42", 2) != 0 &&
-         strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) != 0))
+    if (o == NULL || !is_optional(o) || !does_not_bind(why))
         return false;
     for (const struct dump_statement *s = g->script.items; s < part->failed; s++) {
         if (s->of == o) /* it exists, and must not stay without its owner or privileges */
@@ -381,6 +410,7 @@ static enum status create_objects(const struct staged *g, struct err *err)
     enum status st = ST_OK;
 
     run->warnings = bytes_str("");
+    TRY(close_captured_policies(g, err));
     for (; part.from < g->script.n; part.from = part.to) {
         part.to = part.from + STATEMENTS_PER_TRANSACTION;
         part.to = part.to < g->script.n ? part.to : g->script.n;
@@ -664,7 +694,9 @@ static enum status finish(const struct staged *g, struct err *err)
             TRY(add_late_part(g, &g->script.items[i], err));
     }
     TRY(restore_verify_definitions(run, is_omitted, g, err));
-    if (!run->request.trial)
+    if (run->request.skip_check)
+        restore_warn(run, "the restored tables were not checked; run CHECK TABLE");
+    else if (!run->request.trial)
         TRY(restore_verify_constraints(run, err));
     if (run->request.kind == RESTORE_TABLES)
         return restore_in_transaction(run, publish_tables, &last, err);

@@ -104,6 +104,7 @@ static enum status read_options(struct planning *p, struct err *err)
     TRY(backup_stmt_boolean(t, "live", &p->live, err));
     TRY(backup_stmt_boolean(t, "trial", &r->trial, err));
     TRY(backup_stmt_boolean(t, "dependents", &r->dependents, err));
+    TRY(backup_stmt_boolean(t, "skip_check", &r->skip_check, err));
     TRY(backup_stmt_text(t, "cluster", &r->cluster_id, err));
     TRY(drop_option(t, "placement", &r->drop_placement, err));
     TRY(drop_option(t, "foreign_keys", &r->drop_foreign_keys, err));
@@ -186,6 +187,15 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
     return ST_OK;
 }
 
+static bool is_listed(const struct restore_spec *r, uint32_t current)
+{
+    for (size_t i = 0; i < r->n_tables; i++) {
+        if (r->tables[i].current == current)
+            return true;
+    }
+    return false;
+}
+
 /* Returns today's partition of `parent` that is `was`, or else has its name; or NULL. */
 static const struct table *find_partition(const struct planning *p, const struct table *parent,
                                           const struct table *was)
@@ -205,7 +215,30 @@ static const struct table *find_partition(const struct planning *p, const struct
     return namesake;
 }
 
-/* Each partition gets its own rows back. Those that are newer are only emptied. */
+/* A table that was attached since gets its rows of that time too. */
+static void add_later_partitions(struct planning *p, const struct table *parent)
+{
+    struct restore_spec *r = &p->request;
+
+    for (size_t i = 0; i < parent->partitioning->n; i++) {
+        const struct object *is =
+            catalog_object_by_id(p->now, parent->partitioning->items[i].table);
+        const struct object *was = r->same_cluster ? catalog_object_by_id(p->then, is->id) : NULL;
+
+        if (is_listed(r, is->id))
+            continue;
+        if (was == NULL)
+            was = restore_namesake(p->now, is, p->then, &p->mem);
+        if (was != NULL && was->table->query == NULL && !restore_spec_has(r, was->id))
+            r->tables[r->n_tables++] = (struct restore_table){was->id, is->id};
+        else
+            session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                           "partition %s is newer than the restored rows, and is emptied",
+                           names_show_full(p->now, is, &p->mem));
+    }
+}
+
+/* Each partition gets its own rows back. */
 static enum status add_replaced_partitions(struct planning *p, struct restore_table ids,
                                            struct err *err)
 {
@@ -219,7 +252,9 @@ static enum status add_replaced_partitions(struct planning *p, struct restore_ta
                       was->partitioning == NULL ? "not " : "");
         return err_hint(err, "Restore its schema AS another name, and copy the rows.");
     }
-    for (size_t i = 0; was->partitioning != NULL && i < was->partitioning->n; i++) {
+    if (was->partitioning == NULL)
+        return ST_OK;
+    for (size_t i = 0; i < was->partitioning->n; i++) {
         const struct table *part = catalog_table_by_id(p->then, was->partitioning->items[i].table);
         const struct table *current = find_partition(p, is, part);
 
@@ -231,18 +266,14 @@ static enum status add_replaced_partitions(struct planning *p, struct restore_ta
         if (!restore_spec_has(r, part->id))
             r->tables[r->n_tables++] = (struct restore_table){part->id, current->id};
     }
-    return was->partitioning == NULL
-               ? ST_OK
-               : cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err);
+    add_later_partitions(p, is);
+    return cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err);
 }
 
 static bool is_replaced(const struct planning *p, const struct table *t)
 {
-    for (size_t i = 0; t != NULL && i < p->request.n_tables; i++) {
-        if (p->request.tables[i].current == t->id)
-            return true;
-    }
-    return t != NULL && is_replaced(p, partition_parent(p->now, t));
+    return t != NULL &&
+           (is_listed(&p->request, t->id) || is_replaced(p, partition_parent(p->now, t)));
 }
 
 /* As for TRUNCATE. */

@@ -1,6 +1,7 @@
 #include "sql/recovery/restore/later_positions.h"
 
 #include "sql/recovery/restore/sequences.h"
+#include "sql/recovery/restore/successors.h"
 
 enum { SCHEMA_CHANGES_MAX = 1000 }; /* that are looked at; each takes a read of the catalog */
 enum { HEIRS_MAX = 6 };
@@ -37,59 +38,76 @@ static const struct object *namesake_in(const struct catalog *later, uint32_t da
     return schema != 0 ? catalog_object(later, schema, was->name) : NULL;
 }
 
-/* Returns the sequence of the column of `table` that took the place of the one that owned `was`. */
-static const struct object *sequence_in_place(const struct catalog *later,
-                                              const struct object *table, const struct table *owner,
-                                              const struct object *was)
-{
-    uint32_t column = was->sequence->owner_column;
-    int at;
-
-    if (table == NULL || table->table == NULL)
-        return NULL;
-    if (table->id == owner->id && catalog_sequence_of(later, table->id, column) != NULL)
-        return catalog_sequence_of(later, table->id, column);
-    at = table_column(table->table, owner->columns[table_column_of_id(owner, column)].name);
-    return at < 0 ? NULL : catalog_sequence_of(later, table->id, table->table->columns[at].id);
-}
+/* A later state, in which the heirs of a sequence are looked for. */
+struct search {
+    const struct catalog *then, *later;
+    bool same_cluster; /* otherwise ids mean nothing */
+    const struct object *was;
+    const struct object *heirs[HEIRS_MAX];
+    size_t n_heirs;
+};
 
 /* Another role's sequence is not to be read. */
-static bool may_succeed(const struct object *o, const struct object *was)
+static void add_heir(struct search *s, const struct object *o)
 {
-    return o != NULL && o->sequence != NULL && o->id != was->id && o->owner == was->owner &&
-           o->sequence->reversed == was->sequence->reversed;
+    if (o != NULL && o->sequence != NULL && o->sequence->reversed == s->was->sequence->reversed &&
+        restore_has_same_owner(s->then, s->was, s->later, o, s->same_cluster))
+        s->heirs[s->n_heirs++] = o;
+}
+
+/* `is` is the table that owned the sequence, or one in its place; it may be NULL. */
+static void add_heir_of_column(struct search *s, const struct table *owner, const struct object *is)
+{
+    uint32_t column = s->was->sequence->owner_column;
+    const struct object *o = NULL;
+    int at;
+
+    if (is == NULL || is->table == NULL)
+        return;
+    if (s->same_cluster && is->id == owner->id)
+        o = catalog_sequence_of(s->later, is->id, column);
+    at = table_column(is->table, owner->columns[table_column_of_id(owner, column)].name);
+    if (o == NULL && at >= 0)
+        o = catalog_sequence_of(s->later, is->id, is->table->columns[at].id);
+    add_heir(s, o);
+}
+
+static void add_heirs_in(struct search *s, uint32_t database, const struct object *owner)
+{
+    add_heir(s, namesake_in(s->later, database, s->then, s->was));
+    if (owner != NULL && owner->table != NULL)
+        add_heir_of_column(s, owner->table, namesake_in(s->later, database, s->then, owner));
 }
 
 /* Lists the sequences that may have issued the values after those of `was`: itself, and those with
- * its name or its column. They are in its database, or in one that has taken the name of that. */
-static size_t find_heirs(const struct catalog *later, const struct catalog *then,
-                         const struct object *was, const struct object *out[static HEIRS_MAX])
+ * its name or its column. They are in its database, or in one that has the name of that. */
+static void find_heirs(struct search *s)
 {
-    const struct object *owner = catalog_object_by_id(then, was->sequence->owner);
-    const struct table *t = owner != NULL ? owner->table : NULL;
-    uint32_t home = catalog_home(then, was);
-    uint32_t databases[] = {home,
-                            home == CATALOG_THE_DATABASE
-                                ? home
-                                : catalog_database(later, catalog_object_by_id(then, home)->name)};
-    const struct object *others[HEIRS_MAX - 1] = {0};
-    size_t n = 0, n_others = 0;
+    const struct object *owner = catalog_object_by_id(s->then, s->was->sequence->owner);
+    uint32_t home = catalog_home(s->then, s->was);
+    uint32_t named = home == CATALOG_THE_DATABASE
+                         ? home
+                         : catalog_database(s->later, catalog_object_by_id(s->then, home)->name);
 
-    if (t != NULL)
-        others[n_others++] = sequence_in_place(later, catalog_object_by_id(later, t->id), t, was);
-    for (size_t i = 0; i < (databases[1] == home ? 1 : 2); i++) {
-        others[n_others++] = namesake_in(later, databases[i], then, was);
-        if (t != NULL)
-            others[n_others++] =
-                sequence_in_place(later, namesake_in(later, databases[i], then, owner), t, was);
+    add_heirs_in(s, named, owner);
+    if (!s->same_cluster)
+        return;
+    if (home != named)
+        add_heirs_in(s, home, owner);
+    if (owner != NULL && owner->table != NULL)
+        add_heir_of_column(s, owner->table, catalog_object_by_id(s->later, owner->id));
+    s->heirs[s->n_heirs] = catalog_object_by_id(s->later, s->was->id);
+    s->n_heirs += s->heirs[s->n_heirs] != NULL;
+}
+
+/* The same sequence is often found in several ways. */
+static bool is_repeated(const struct search *s, size_t at)
+{
+    for (size_t i = 0; i < at; i++) {
+        if (s->heirs[i] == s->heirs[at])
+            return true;
     }
-    if ((out[0] = catalog_object_by_id(later, was->id)) != NULL)
-        n++;
-    for (size_t i = 0; i < n_others; i++) {
-        if (may_succeed(others[i], was))
-            out[n++] = others[i];
-    }
-    return n;
+    return false;
 }
 
 static enum status note(struct later_position *p, struct restore_source *at, const struct object *o,
@@ -118,17 +136,17 @@ static bool is_unchanged(const struct object *o, const struct catalog *in)
 /* `next` is the catalog after the schema change that follows `at`. With it, only what that change
  * has dropped or altered is read, since the rest was seen later. */
 static enum status note_all(struct later_positions *all, struct restore_source *at,
-                            const struct catalog *next, struct err *err)
+                            bool same_cluster, const struct catalog *next, struct err *err)
 {
     enum status st = ST_OK;
 
     for (struct later_position *p = all->items; p < all->items + all->n; p++) {
-        const struct object *found[HEIRS_MAX];
-        size_t n = find_heirs(at->all, all->all, p->sequence, found);
+        struct search s = {all->all, at->all, same_cluster, .was = p->sequence};
 
-        for (size_t i = 0; i < n; i++) {
-            if (next == NULL || !is_unchanged(found[i], next))
-                TRY(note(p, at, found[i], err));
+        find_heirs(&s);
+        for (size_t i = 0; i < s.n_heirs; i++) {
+            if (!is_repeated(&s, i) && (next == NULL || !is_unchanged(s.heirs[i], next)))
+                TRY(note(p, at, s.heirs[i], err));
         }
     }
 out:
@@ -161,8 +179,9 @@ enum status later_positions_from_history(struct later_positions *p, const struct
 
     for (int i = 0; p->n > 0 && i <= SCHEMA_CHANGES_MAX; i++) {
         TRY(restore_source_history(space, ts, how, &at, err));
-        TRY(note_all(p, at, may_restart ? NULL : next, err));
-        if ((!mark_complete(p, at->all) && !may_restart) || at->all->version <= r->ts)
+        TRY(note_all(p, at, r->same_cluster, may_restart ? NULL : next, err));
+        if ((r->same_cluster && !mark_complete(p, at->all) && !may_restart) ||
+            at->all->version <= r->ts)
             break;
         ts = at->all->version - 1;
         catalog_unref(next);
@@ -179,7 +198,7 @@ out:
 enum status later_positions_from(struct later_positions *p, struct restore_source *later,
                                  struct err *err)
 {
-    return note_all(p, later, NULL, err);
+    return note_all(p, later, true, NULL, err);
 }
 
 void later_positions_apply(const struct later_positions *p, uint32_t sequence,

@@ -29,7 +29,8 @@ struct later_positions {
 struct later_positions later_positions_of(const struct restore_spec *r, const struct catalog *all,
                                           const struct catalog *then, struct arena *mem);
 /* Adds what the retained history knows of them, and of the sequences that have taken their names
- * or columns, as after a restore or a migration. The source must be this cluster. */
+ * or columns, as after a restore or a migration. The source may be another cluster, such as the
+ * one that this has replaced. */
 enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
                                          struct txn_space *space, const struct txn_patience *how,
                                          struct err *err) MRD_CHECKED;

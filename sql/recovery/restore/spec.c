@@ -14,7 +14,13 @@ enum {
     FLAGS_ALL = 31
 };
 /* These follow the tables. Release 0.2.0 neither writes nor reads them. */
-enum { LATER_INERT = 1, LATER_TRIAL = 2, LATER_DEPENDENTS = 4, LATER_ALL = 7 };
+enum {
+    LATER_INERT = 1,
+    LATER_TRIAL = 2,
+    LATER_DEPENDENTS = 4,
+    LATER_SKIP_CHECK = 8,
+    LATER_ALL = 15
+};
 
 static void put_ids(struct buf *out, const uint32_t *ids, size_t n)
 {
@@ -58,7 +64,8 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
         buf_put_varint(out, r->tables[i].current);
     }
     buf_put_varint(out, (r->inert ? LATER_INERT : 0) | (r->trial ? LATER_TRIAL : 0) |
-                            (r->dependents ? LATER_DEPENDENTS : 0));
+                            (r->dependents ? LATER_DEPENDENTS : 0) |
+                            (r->skip_check ? LATER_SKIP_CHECK : 0));
     put_ids(out, r->skipped, r->n_skipped);
     put_ids(out, r->objects, r->n_objects);
     put_ids(out, r->schemas, r->n_schemas);
@@ -99,6 +106,7 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     r.inert = (later & LATER_INERT) != 0;
     r.trial = (later & LATER_TRIAL) != 0;
     r.dependents = (later & LATER_DEPENDENTS) != 0;
+    r.skip_check = (later & LATER_SKIP_CHECK) != 0;
     r.skipped = read_ids(&rd, mem, &r.n_skipped);
     r.objects = read_ids(&rd, mem, &r.n_objects);
     r.schemas = read_ids(&rd, mem, &r.n_schemas);

@@ -30,8 +30,9 @@ struct restore_spec {
     bool partial;      /* WITH (latest, partial) */
     bool drop_placement;
     bool drop_foreign_keys;
-    bool inert; /* a copy under a new name, without WITH (live) */
-    bool trial; /* the database is created without rows, and dropped; it has no new name */
+    bool inert;      /* a copy under a new name, without WITH (live) */
+    bool trial;      /* the database is created without rows, and dropped; it has no new name */
+    bool skip_check; /* WITH (skip_check) */
     uint32_t source_database;
     uint32_t database;      /* the one that receives the tables */
     const char *new_schema; /* of AS schema.name, or the AS of a single schema */
@@ -72,10 +73,12 @@ bool restore_has_schema(const struct restore_spec *r, uint32_t schema);
 /* Returns the name that such a schema of the source's catalog `c` gets. */
 const char *restore_schema_name(const struct restore_spec *r, const struct catalog *c,
                                 uint32_t schema);
-/* Is the source's table a partition in another schema than those that are restored? */
+/* Is the source's table a partition outside the restored schemas, which gives way to what has its
+ * name today? */
 static inline bool restore_is_outside_partition(const struct restore_spec *r, const struct table *t)
 {
-    return r->n_schemas > 0 && !restore_has_schema(r, t->schema) && t->partition_of != 0;
+    return t->partition_of != 0 && !restore_has_schema(r, t->schema) &&
+           (r->n_schemas > 0 || restore_spec_has(r, t->partition_of));
 }
 
 #endif

@@ -2,6 +2,9 @@
 
 #include <stdlib.h>
 
+#include "base/text.h"
+#include "sql/catalog/roles.h"
+
 uint32_t restore_origin(const struct catalog *c, uint32_t table)
 {
     const struct object *o = catalog_object(c, table, ORIGIN_OBJECT);
@@ -33,4 +36,12 @@ const struct object *restore_next_successor(const struct catalog *then, const st
             return catalog_object_by_id(now, t->id);
     }
     return NULL;
+}
+
+bool restore_has_same_owner(const struct catalog *then, const struct object *was,
+                            const struct catalog *now, const struct object *is, bool same_cluster)
+{
+    return same_cluster
+               ? is->owner == was->owner
+               : same_text(roles_name(then, NULL, was->owner), roles_name(now, NULL, is->owner));
 }

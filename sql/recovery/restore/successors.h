@@ -20,5 +20,8 @@ uint32_t restore_origin(const struct catalog *c, uint32_t table);
  * while `was` itself exists. Both catalogs are this cluster's, and *io_at begins at 0. */
 const struct object *restore_next_successor(const struct catalog *then, const struct object *was,
                                             const struct catalog *now, size_t *io_at);
+/* Roles of different clusters are compared by their names. */
+bool restore_has_same_owner(const struct catalog *then, const struct object *was,
+                            const struct catalog *now, const struct object *is, bool same_cluster);
 
 #endif

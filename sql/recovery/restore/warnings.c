@@ -3,7 +3,9 @@
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
+#include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/rows.h"
@@ -238,6 +240,28 @@ static void warn_of_builtin_names(const struct restore_check *c)
     }
 }
 
+static void warn_of_captures(const struct restore_check *c)
+{
+    const struct catalog *then = c->then->catalog;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        const struct object *whole =
+            object_has(o, OBJECT_IS_TABLE_RULE) ? catalog_object_by_id(then, o->schema) : o;
+        struct capture found;
+
+        if (whole == NULL || !restore_spec_has(c->request, whole->id))
+            continue;
+        found = restore_find_capture(c->request, then, o, c->now, c->then->mem);
+        if (found.shown != NULL)
+            c->warn(
+                c->arg,
+                arena_printf(
+                    c->then->mem,
+                    "%s %s uses %s, which was renamed; it gets the one that has that name today",
+                    object_noun(whole), check_shown(c, whole), found.shown));
+    }
+}
+
 void check_warn(const struct restore_check *c)
 {
     const struct restore_spec *r = c->request;
@@ -246,6 +270,8 @@ void check_warn(const struct restore_check *c)
 
     if (r->kind == RESTORE_DATABASE)
         warn_of_builtin_names(c);
+    if (r->kind == RESTORE_TABLES)
+        warn_of_captures(c);
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         if (o->table == NULL || !restore_includes(r, then, o))
             continue;

@@ -1,0 +1,52 @@
+#include "sql/recovery/restore/captures.h"
+
+#include "sql/bind/refs.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/names.h"
+#include "sql/recovery/restore/dependents.h"
+
+/* Returns the column's name of then if another one has it today, or NULL. */
+static const char *captured_column(const struct table *was, const struct table *is, uint32_t id)
+{
+    const char *name = NULL;
+    bool remains = false;
+
+    for (const struct column *c = was->columns; c < was->columns + was->n_columns; c++)
+        name = c->id == id && !c->hidden ? c->name : name;
+    for (const struct column *c = is->columns; name != NULL && c < is->columns + is->n_columns; c++)
+        remains |= c->id == id && !c->hidden && strcmp(c->name, name) != 0;
+    return remains && table_column(is, name) >= 0 ? name : NULL;
+}
+
+static bool is_left_out(const struct restore_spec *r, const struct object *o, const struct ref *ref)
+{
+    return r->drop_foreign_keys && o->table != NULL && ref->part == PART_CONSTRAINT &&
+           o->table->constraints[ref->at].foreign != NULL;
+}
+
+struct capture restore_find_capture(const struct restore_spec *r, const struct catalog *then,
+                                    const struct object *o, const struct catalog *now,
+                                    struct arena *mem)
+{
+    const struct refs all = refs_of(then, o);
+    struct capture found = {0};
+
+    for (size_t i = 0; r->kind == RESTORE_TABLES && r->same_cluster && i < all.n; i++) {
+        const struct object *was = catalog_object_by_id(then, all.items[i].id);
+        const struct object *is = catalog_object_by_id(now, all.items[i].id), *namesake;
+        const char *shown, *column = NULL;
+
+        if (was == NULL || is == NULL || (was->table == NULL && was->view == NULL) ||
+            restore_spec_has(r, was->id) || is_left_out(r, o, &all.items[i]))
+            continue;
+        namesake = restore_namesake(then, was, now, mem);
+        shown = arena_printf(mem, "%s %s", object_noun(was), names_show_full(then, was, mem));
+        if (namesake != NULL && namesake != is)
+            found.shown = shown;
+        else if (was->table != NULL)
+            column = captured_column(was->table, is->table, all.items[i].column);
+        if (column != NULL)
+            return (struct capture){arena_printf(mem, "column %s of %s", column, shown), true};
+    }
+    return found;
+}

@@ -1,0 +1,23 @@
+/*
+ * captures.h - names in restored definitions that have passed to another table or column.
+ *
+ * A definition is restored from its text, so it follows the name. That is what a migration by a
+ * swap of names wants, but it may also change what a key or a policy means. Thread: any.
+ */
+#ifndef MRD_SQL_RECOVERY_RESTORE_CAPTURES_H
+#define MRD_SQL_RECOVERY_RESTORE_CAPTURES_H
+
+#include "sql/recovery/restore/spec.h"
+
+struct capture {
+    const char *shown; /* "column a of table public.t", in mem; NULL if there is none */
+    bool is_column;
+};
+
+/* Finds a name in `o` of the source whose bearer is not restored, and still exists under another
+ * name. Columns come before relations. */
+struct capture restore_find_capture(const struct restore_spec *r, const struct catalog *then,
+                                    const struct object *o, const struct catalog *now,
+                                    struct arena *mem);
+
+#endif
