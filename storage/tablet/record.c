@@ -135,8 +135,21 @@ static void get_part(struct rd *r, struct record *rec)
     rec->since = (tstamp)rd_u64(r);
 }
 
+/* Growing the buffer midway costs more than encoding a small record. */
+static void reserve_room(struct buf *out, const struct record *rec)
+{
+    enum { HEAD_BYTES = 48, LENGTH_BYTES = 4 };
+    size_t n = HEAD_BYTES;
+
+    for (size_t i = 0; i < rec->n_writes; i++)
+        n += rec->writes[i].key.len + rec->writes[i].value.len + LENGTH_BYTES;
+    (void)buf_reserve(out, n);
+}
+
 void record_encode(struct buf *out, const struct record *rec)
 {
+    if (rec->kind == RECORD_COMMIT)
+        reserve_room(out, rec);
     buf_put_u8(out, (uint8_t)rec->kind);
     buf_put_u64(out, (uint64_t)rec->ts);
     switch (rec->kind) {
