@@ -174,7 +174,7 @@ static bool has_target(const struct verify *v, const struct table *t)
     const struct constraint *k = t == NULL ? NULL : table_constraint_by_id(t, v->id);
 
     if (v->target != TARGET_NOT_NULL)
-        return k != NULL && k->not_valid;
+        return k != NULL; /* another job may have validated it meanwhile */
     for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
         if (t->columns[i].id == v->id)
             return t->columns[i].no_new_null;
@@ -239,7 +239,8 @@ static enum status change_undo(struct change *c, const void *arg, struct err *er
     const struct table *t = catalog_table_by_id(c->catalog, v->table_id);
     enum status st = ST_OK;
 
-    if (has_target(v, t) && v->target != TARGET_NOT_VALID)
+    if (has_target(v, t) && v->target != TARGET_NOT_VALID &&
+        (v->target == TARGET_NOT_NULL || table_constraint_by_id(t, v->id)->not_valid))
         TRY(settle(c, v, t, false, err));
     c->changed = true;
     TRY(job_save(v->slice, c->txn, err));
