@@ -99,8 +99,13 @@ static bool runs_code(const struct copy *c)
 {
     const struct catalog *then = c->run->then;
     const struct refs all = refs_of(then, c->was);
-    bool runs = c->was->table->query != NULL;
+    const struct table *t = c->was->table;
+    bool runs = t->query != NULL || table_has_computed(t);
 
+    for (size_t i = 0; i < t->n_constraints; i++)
+        runs |= t->constraints[i].kind == CONSTRAINT_CHECK;
+    for (size_t i = 0; i < t->n_columns; i++)
+        runs |= t->columns[i].generated_sql != NULL;
     for (size_t i = 0; i < all.n; i++) {
         const struct object *o = catalog_object_by_id(then, all.items[i].id);
         bool is_type = all.items[i].form == REF_TYPE || all.items[i].form == REF_CAST;
@@ -274,6 +279,28 @@ out:
     return st;
 }
 
+/* They cannot be disabled, and their bodies name the original's tables. */
+static enum status drop_view_triggers(struct restore_run *run, const struct object *view,
+                                      struct err *err)
+{
+    const struct object *named = catalog_object_by_id(run->named, view->id);
+    const struct trigger_list all = triggers_of(run->then, view->id);
+    enum status st = ST_OK;
+
+    if (all.n == 0 || run->omitted[named - run->named->objects])
+        return ST_OK;
+    restore_warn(run, "the copy of view %s has no triggers; WITH (live) would keep that as it was",
+                 names_show_full(run->then, view, &run->mem));
+    for (size_t i = 0; i < all.n; i++)
+        TRY(restore_sql(run,
+                        arena_printf(&run->mem, "DROP TRIGGER %s ON %s",
+                                     dump_ident(trigger_name(all.items[i]), &run->mem),
+                                     names_show_full(run->named, named, &run->mem)),
+                        err));
+out:
+    return st;
+}
+
 enum status restore_make_inert(struct restore_run *run, struct err *err)
 {
     const struct catalog *then = run->then;
@@ -286,6 +313,8 @@ enum status restore_make_inert(struct restore_run *run, struct err *err)
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         struct copy c = {.run = run, .was = o};
 
+        if (o->view != NULL && restore_has_schema(&run->request, o->schema))
+            TRY(drop_view_triggers(run, o, err));
         if (!restore_stages_table(run, o))
             continue;
         c.staged = names_show_full(run->named, catalog_object_by_id(run->named, o->id), &run->mem);

@@ -13,6 +13,7 @@
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/table_restore.h"
+#include "sql/session/guest_session.h"
 
 enum { PROGRESS_ROWS = 1024 };
 
@@ -126,6 +127,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     insert.columns = restored_columns(&r.mapping, &run->mem);
     prepared_init(s, &p, &stmt, &s->pool.held);
     TRY(restore_rows_seek(run->source, from, (struct bytes){0}, err));
+    TRY(guest_guard_path(s, catalog, owner.role, err));
     txn_allow_slack(s->txn);
     s->feed = &r.feed;
     owner.session = owner.current; /* policies and functions may trust session_user */

@@ -43,10 +43,8 @@ out:
 
 enum status restore_open_session(struct restore_run *run, struct err *err)
 {
-    /* Whatever ALTER ROLE and ALTER DATABASE have set. Printed names are all qualified; the path
-     * is for function bodies, which jobs resolve in "public". */
+    /* Whatever ALTER ROLE and ALTER DATABASE have set. */
     static const char *const settings[][2] = {{"role", "none"},
-                                              {"search_path", CATALOG_SCHEMA},
                                               {"statement_timeout", "0"},
                                               {"lock_timeout", "0"},
                                               {"client_encoding", "UTF8"},
@@ -63,6 +61,10 @@ enum status restore_open_session(struct restore_run *run, struct err *err)
     job_task_on_stop(run->task, cancel_statement, run->session);
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
         TRY(session_set(run->session, settings[i][0], settings[i][1], err));
+    /* Printed names are all qualified, so the path is for function bodies. Jobs resolve them in
+     * "public", but a replace checks its rows as the database's clients do. */
+    if (run->request.kind != RESTORE_REPLACE)
+        TRY(session_set(run->session, "search_path", CATALOG_SCHEMA, err));
     run->session->routines.no_triggers = true;
     /* The script grants privileges as their grantors, who have no USAGE on a staging schema. */
     settings_path(run->session->settings)->usable = NULL;

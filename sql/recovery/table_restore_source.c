@@ -71,13 +71,17 @@ struct dropped {
     struct catalog *all_now;
     const struct qual_name *table; /* or NULL */
     const char *schema;            /* if both are NULL, it is the database */
+    bool is_hopeless;
 };
 
 static bool has_dropped(void *arg, struct catalog *all)
 {
-    const struct dropped *d = arg;
+    struct dropped *d = arg;
     uint32_t id = database_at(d->p, all);
 
+    d->is_hopeless = id == 0 && d->p->limited; /* the role's database is newer */
+    if (d->is_hopeless)
+        return true;
     if (id != 0 && d->table != NULL) {
         struct catalog *c = catalog_of_database(all, id);
         const struct object *o = names_find(c, &d->p->path, d->table);
@@ -100,12 +104,12 @@ static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct e
 {
     const struct qual_name *table = i < p->t->tables.n ? &p->t->tables.items[i] : NULL;
     struct dropped d = {p, catalog_of_database(p->now, 0), table,
-                        i < p->t->schemas.n ? p->t->schemas.items[i].name : NULL};
+                        i < p->t->schemas.n ? p->t->schemas.items[i].name : NULL, false};
     enum status st =
         restore_search_history(p->s->db->opts.space, &p->how, has_dropped, &d, out, err);
 
     catalog_unref(d.all_now);
-    if (st != ST_NOTFOUND)
+    if (st != ST_NOTFOUND && !d.is_hopeless)
         return st;
     if (d.schema != NULL)
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,

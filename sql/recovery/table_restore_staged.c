@@ -95,6 +95,7 @@ struct dump_options restore_dump_options(struct restore_run *run)
                                  .mem = &run->mem,
                                  .carry_residency = true,
                                  .rows_follow = true,
+                                 .distrusts_code = r->skip_check,
                                  .detach_partitions = true,
                                  .omit_privileges = r->inert && r->kind == RESTORE_TABLES,
                                  .omit_placement = r->drop_placement,
@@ -253,6 +254,14 @@ out:
     return st;
 }
 
+static void omit(struct restore_run *run, const struct object *o, const char *why)
+{
+    run->omitted[o - run->named->objects] = true;
+    restore_warn(run, "%s %s is not restored: %s", object_noun(o),
+                 names_show_full(run->then, catalog_object_by_id(run->then, o->id), &run->mem),
+                 why);
+}
+
 /* One that admits no row takes the policy's place, because leaving out a restrictive one would show
  * more rows. */
 static void close_policy(struct restore_run *run, struct dump_statement *statement, const char *why)
@@ -282,20 +291,28 @@ static bool close_failed_policy(const struct staged *g, const struct dump_statem
     return true;
 }
 
-/* With another column, they might show other rows. */
-static enum status close_captured_policies(const struct staged *g, struct err *err)
+static bool has_captured_column(struct restore_run *run, const struct object *o)
 {
+    return restore_find_capture(&run->request, run->then, catalog_object_by_id(run->then, o->id),
+                                run->session->catalog, &run->mem)
+        .is_column;
+}
+
+/* With another column, a policy or view might show what it hid. */
+static enum status close_captured(const struct staged *g, struct err *err)
+{
+    static const char why[] = "a column that it uses was renamed";
     struct restore_run *run = g->run;
     enum status st = session_catalog(run->session, err);
 
-    for (size_t i = 0; st == ST_OK && i < g->script.n; i++) {
-        const struct object *policy = g->script.items[i].policy;
+    for (size_t i = 0; st == ST_OK && run->request.kind == RESTORE_TABLES && i < g->script.n; i++) {
+        struct dump_statement *s = &g->script.items[i];
 
-        if (policy != NULL && restore_find_capture(&run->request, run->then,
-                                                   catalog_object_by_id(run->then, policy->id),
-                                                   run->session->catalog, &run->mem)
-                                  .is_column)
-            close_policy(run, &g->script.items[i], "a column that it uses was renamed");
+        if (s->policy != NULL && has_captured_column(run, s->policy))
+            close_policy(run, s, why);
+        else if (s->of != NULL && is_optional(s->of) && !is_omitted(g, s) &&
+                 has_captured_column(run, s->of))
+            omit(run, s->of, why);
     }
     return st;
 }
@@ -326,11 +343,8 @@ static bool omit_failed(struct script_part *part, const struct err *why)
         if (s->of == o) /* it exists, and must not stay without its owner or privileges */
             return false;
     }
-    run->omitted[o - run->named->objects] = true;
+    omit(run, o, why->msg);
     part->failed = NULL;
-    restore_warn(run, "%s %s is not restored: %s", object_noun(o),
-                 names_show_full(run->then, catalog_object_by_id(run->then, o->id), &run->mem),
-                 why->msg);
     return true;
 }
 
@@ -410,7 +424,7 @@ static enum status create_objects(const struct staged *g, struct err *err)
     enum status st = ST_OK;
 
     run->warnings = bytes_str("");
-    TRY(close_captured_policies(g, err));
+    TRY(close_captured(g, err));
     for (; part.from < g->script.n; part.from = part.to) {
         part.to = part.from + STATEMENTS_PER_TRANSACTION;
         part.to = part.to < g->script.n ? part.to : g->script.n;
@@ -507,7 +521,13 @@ static enum status load_table(const struct staged *g, const struct object *from,
     ASSERT(from->id >= run->table); /* the checkpoint never goes back */
     run->table = from->id;
     TRY(await_residency(g, from->id, &o.to, err));
-    TRY(restore_load(&o, &loaded, err));
+    st = restore_load(&o, &loaded, err);
+    if (st == ST_REJECT && err->hint[0] == '\0' && err->sqlstate[0] == '2' &&
+        table_has_computed(from->table))
+        (void)err_hint(
+            err, "If an index of table %s fails on its rows, WITH (skip_check) leaves it out.",
+            from->name);
+    TRY(st);
     stats_cache_wrote(run->db->stats, o.to, loaded.n_rows);
     if (loaded.has_stale_oids)
         restore_warn_of_oids(run, from->table);

@@ -13,6 +13,7 @@
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore_planning.h"
 #include "sql/reject.h"
+#include "sql/session/copied_placement.h"
 #include "sql/session/session_audit.h"
 #include "sql/session/session_mode.h"
 #include "txn/admin/version.h"
@@ -410,6 +411,18 @@ out:
     return st;
 }
 
+static enum status check_policies(const struct planning *p, struct err *err)
+{
+    const struct restore_spec *r = &p->request;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
+        TRY(copied_placement_check(p->s, p->then, catalog_table_by_id(p->then, r->tables[i].source),
+                                   err));
+out:
+    return st;
+}
+
 static enum status check_request(struct planning *p, struct err *err)
 {
     const struct dump_options then = {.catalog = p->then, .env = &p->s->env, .mem = &p->mem};
@@ -429,6 +442,7 @@ static enum status check_request(struct planning *p, struct err *err)
     if (p->limited) {
         TRY(restore_check_rights(&check, err));
         TRY(check_quotas(p, err));
+        TRY(check_policies(p, err));
         TRY(table_restore_check_tablets(p->s, p->then, &p->request, err));
     }
     if (p->skip != NULL)

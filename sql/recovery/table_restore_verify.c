@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "sql/bind/refs.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
@@ -22,7 +24,7 @@ enum { SHOWN_BYTES = 400 };
 struct side {
     struct restore_run *run;
     struct definitions texts;
-    struct definitions calls; /* which object calls which function */
+    struct definitions calls; /* which object calls which function, or uses which column */
     /* At the source, the calls of objects that lack a part. In the restored schema, the calls that
      * other overloads would get instead. */
     struct definitions excused, rivals;
@@ -70,6 +72,25 @@ static void add_call(void *arg, const struct object *needed)
     }
 }
 
+/* A column that was added to a table in use may take a bare name, or join in a NATURAL JOIN. */
+static void add_column_uses(struct side *side)
+{
+    const struct catalog *c = side->printing->catalog;
+    const struct refs all = refs_of(c, side->caller);
+    struct arena *mem = &side->run->mem;
+
+    for (size_t i = 0; side->run->request.kind == RESTORE_TABLES && i < all.n; i++) {
+        const struct table *t = catalog_table_by_id(c, all.items[i].id);
+
+        for (size_t k = 0; t != NULL && !is_staging_name(t->schema_name) && k < t->n_columns; k++) {
+            if (t->columns[k].id == all.items[i].column && !t->columns[k].hidden)
+                *ARRAY_PUSH(&side->calls) =
+                    arena_printf(mem, "a use of column %s of table %s.%s in %s", t->columns[k].name,
+                                 t->schema_name, t->name, names_show_full(c, side->caller, mem));
+        }
+    }
+}
+
 static void excuse_call(void *arg, const struct object *needed)
 {
     struct side *side = arg;
@@ -95,6 +116,7 @@ static void add_statement(void *arg, const struct dump_statement *statement)
         strncmp(statement->sql, "CREATE", strlen("CREATE")) == 0) {
         side->caller = statement->of;
         dump_each_need(side->printing, side->caller, add_call, side);
+        add_column_uses(side);
     }
     if (side->run->request.n_schemas > 0 && statement->index != NULL)
         compared.sql = without_zone(statement->sql, &side->run->mem);

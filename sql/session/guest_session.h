@@ -20,5 +20,9 @@ void guest_adjust_run(const struct session *s, struct run_options *io);
 enum status session_open_inside(struct sql_database *db, const struct session_options *opts,
                                 uint32_t database, struct session **out,
                                 struct err *err) MRD_CHECKED;
+/* For a session without a client that runs the code of a table's owner. A superuser's code does not
+ * get the search path that another owner of the database has chosen. */
+enum status guest_guard_path(struct session *s, const struct catalog *c, uint32_t owner,
+                             struct err *err) MRD_CHECKED;
 
 #endif

@@ -46,7 +46,8 @@ struct dump_options {
     bool omit_privileges; /* objects keep those of a new one */
     /* A partition whose partitioned table is not printed becomes an ordinary table. */
     bool detach_partitions;
-    bool rows_follow; /* a populated materialized view is created empty, but readable */
+    bool rows_follow;    /* a populated materialized view is created empty, but readable */
+    bool distrusts_code; /* every index that runs a user's code is a DUMP_LATE_INDEX */
     /* Leaves out foreign keys to tables that are not printed, and interleaving in such tables. */
     bool omit_outside_parents;
     /* Ids of objects that dump_database_contents() leaves out. Nothing else may need them. */

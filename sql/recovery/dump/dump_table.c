@@ -341,7 +341,7 @@ static bool must_be_late(const struct dumper *d, const struct object *o, const s
     }
     arena_init(&mem, memory_statement_limit());
     late = d->o->rows_follow && refs_run_code(d->catalog, some) &&
-           bind_index_runs_statements(&opts, o->table, ix);
+           (d->o->distrusts_code || bind_index_runs_statements(&opts, o->table, ix));
     arena_fini(&mem);
     return late;
 }
@@ -540,6 +540,15 @@ void dump_attach(const struct dumper *d, const struct object *o)
                   dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
 }
 
+/* Once the partition stands alone, the table above it lacks the rows that the key refers to. */
+static bool refers_to_former_tree(const struct dumper *d, const struct table *t,
+                                  const struct foreign_key *key)
+{
+    while (t != NULL && t->id != key->parent)
+        t = partition_parent(d->catalog, t);
+    return t != NULL && d->o->detach_partitions && !dump_is_printed(d, t->id);
+}
+
 void dump_foreign_keys(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
@@ -550,6 +559,7 @@ void dump_foreign_keys(const struct dumper *d, const struct object *o)
 
         if (k->kind != CONSTRAINT_FOREIGN_KEY || k->foreign->interleaved ||
             constraint_is_tentative(k) || is_omitted(d, k->foreign) ||
+            refers_to_former_tree(d, t, k->foreign) ||
             (k->parent_id != 0 && dump_is_attached(d, t)))
             continue;
         add_constraint(d, o, k, about);

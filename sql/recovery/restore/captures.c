@@ -18,7 +18,8 @@ static const char *captured_column(const struct table *was, const struct table *
     return remains && table_column(is, name) >= 0 ? name : NULL;
 }
 
-static bool is_left_out(const struct restore_spec *r, const struct object *o, const struct ref *ref)
+bool restore_drops_reference(const struct restore_spec *r, const struct object *o,
+                             const struct ref *ref)
 {
     return r->drop_foreign_keys && o->table != NULL && ref->part == PART_CONSTRAINT &&
            o->table->constraints[ref->at].foreign != NULL;
@@ -37,7 +38,7 @@ struct capture restore_find_capture(const struct restore_spec *r, const struct c
         const char *shown, *column = NULL;
 
         if (was == NULL || is == NULL || (was->table == NULL && was->view == NULL) ||
-            restore_spec_has(r, was->id) || is_left_out(r, o, &all.items[i]))
+            restore_spec_has(r, was->id) || restore_drops_reference(r, o, &all.items[i]))
             continue;
         namesake = restore_namesake(then, was, now, mem);
         shown = arena_printf(mem, "%s %s", object_noun(was), names_show_full(then, was, mem));

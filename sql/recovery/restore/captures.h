@@ -7,6 +7,7 @@
 #ifndef MRD_SQL_RECOVERY_RESTORE_CAPTURES_H
 #define MRD_SQL_RECOVERY_RESTORE_CAPTURES_H
 
+#include "sql/bind/refs.h"
 #include "sql/recovery/restore/spec.h"
 
 struct capture {
@@ -19,5 +20,8 @@ struct capture {
 struct capture restore_find_capture(const struct restore_spec *r, const struct catalog *then,
                                     const struct object *o, const struct catalog *now,
                                     struct arena *mem);
+/* Does the reference belong to a foreign key that the request leaves out? */
+bool restore_drops_reference(const struct restore_spec *r, const struct object *o,
+                             const struct ref *ref);
 
 #endif

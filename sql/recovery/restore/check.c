@@ -8,9 +8,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/row_type.h"
 #include "sql/recovery/restore/check_int.h"
-#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/sequences.h"
-#include "sql/recovery/restore/successors.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
 
@@ -203,51 +201,6 @@ static void require_object(void *arg, const struct object *needed)
     (void)err_hint(s->err, "%s, or restore the whole database under another name.",
                    c->request->n_schemas > 0 ? "Create it first, list its schema too"
                                              : "Create it first");
-}
-
-/* Whoever may create the name could otherwise have its code run as the restored object's owner. */
-static bool is_trusted(const struct subject *s, const struct object *was, const struct object *is)
-{
-    const struct restore_check *c = s->c;
-    const struct catalog *then = c->then->catalog;
-    bool same_cluster = c->request->same_cluster;
-
-    return (same_cluster && is->id == was->id) || roles_is_superuser(c->now, is->owner) ||
-           restore_has_same_owner(then, was, c->now, is, same_cluster) ||
-           restore_has_same_owner(then, s->object, c->now, is, same_cluster);
-}
-
-/* An overload that the source had under this name got no call there. */
-static bool was_there(const struct restore_check *c, const struct object *function)
-{
-    const struct object *was = restore_namesake(c->now, function, c->then->catalog, c->then->mem);
-
-    return was != NULL && restore_has_same_owner(c->then->catalog, was, c->now, function,
-                                                 c->request->same_cluster);
-}
-
-static void require_trust(void *arg, const struct object *needed)
-{
-    struct subject *s = arg;
-    const struct restore_check *c = s->c;
-    const struct object *found = check_counterpart(c, needed), *const *all = &found;
-    size_t n = 1;
-
-    if (found == NULL || needed->labels != NULL || needed->sequence != NULL ||
-        restore_creates(c->request, c->then->catalog, needed))
-        return;
-    if (found->function != NULL)
-        all = catalog_functions(c->now, found->schema, found->name, &n);
-    for (size_t i = 0; s->st == ST_OK && i < n; i++) {
-        if (is_trusted(s, needed, all[i]) || (all[i]->function != NULL && was_there(c, all[i])))
-            continue;
-        s->st = err_set(s->err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                        "today's %s %s was created by another role", object_noun(needed),
-                        check_shown(c, needed));
-        (void)err_detail(s->err, "It belongs to %s, and %s would use it.",
-                         roles_name(c->now, NULL, all[i]->owner), check_shown(c, s->object));
-        (void)err_hint(s->err, "Read its definition, and change its owner or drop it.");
-    }
 }
 
 static bool has_referenced_key(const struct table *now, const struct table *then,
@@ -465,8 +418,8 @@ static enum status check_table(const struct restore_check *c, size_t i, struct e
             TRY(check_roles(c, q, err));
     }
     dump_each_need(c->then, o, require_object, &s);
-    dump_each_need(c->then, o, require_trust, &s);
     TRY(s.st);
+    TRY(check_trust(c, o, err));
     TRY(check_parents(c, o, err));
     TRY(check_residency(c, o->table, err));
 out:
@@ -484,8 +437,8 @@ static enum status check_object(const struct restore_check *c, const struct obje
     TRY(check_roles(c, o, err));
     if (o->view == NULL && o->function == NULL)
         dump_each_need(c->then, o, require_object, &s);
-    dump_each_need(c->then, o, require_trust, &s);
-    st = s.st;
+    TRY(s.st);
+    TRY(check_trust(c, o, err));
 out:
     return st;
 }

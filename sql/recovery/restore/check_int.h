@@ -15,5 +15,8 @@ const struct object *check_counterpart(const struct restore_check *c, const stru
 void check_map_columns(const struct restore_check *c, size_t i, struct row_mapping *out);
 
 void check_warn(const struct restore_check *c);
+/* trust.c: 42501 if a definition of `o` would take what another role has put under a name. */
+enum status check_trust(const struct restore_check *c, const struct object *o,
+                        struct err *err) MRD_CHECKED;
 
 #endif

@@ -12,6 +12,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_cascade.h"
+#include "sql/recovery/restore/successors.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -60,8 +61,20 @@ static bool is_allowed(const struct search *s, const struct dependent *d)
                          (d->kind != DEPENDENT_MEMBERSHIP || d->item->table != NULL));
 }
 
+/* A partition that is attached to it, for one, could be read by that role. */
+static bool is_impostor(const struct search *s, const struct dependent *d)
+{
+    return d->now != NULL && !(s->r->same_cluster && d->now->id == d->object->id) &&
+           !roles_is_superuser(s->now, d->now->owner) &&
+           !restore_has_same_owner(s->then, d->object, s->now, d->now, s->r->same_cluster);
+}
+
 static void add(struct search *s, struct dependent d)
 {
+    if (d.kind != DEPENDENT_LOST && is_impostor(s, &d)) {
+        d.kind = DEPENDENT_LOST;
+        d.why_lost = "another role's object has that name";
+    }
     if (d.kind != DEPENDENT_LOST && !is_allowed(s, &d)) {
         d.kind = DEPENDENT_LOST;
         d.why_lost = "that needs the rights of another role";

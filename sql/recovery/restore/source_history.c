@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/catalog/change.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/limits.h"
 #include "sql/recovery/restore/source.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "txn/core/conflict.h"
@@ -135,6 +136,13 @@ out:
     return st;
 }
 
+/* Reads that need not wait look at neither. */
+static enum status check_patience(const struct txn_patience *how, struct err *err)
+{
+    return limit_time(
+        &(struct func_env){.cancel = how->cancel, .deadline_mono_ns = how->deadline_mono_ns}, err);
+}
+
 enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,
                                    bool (*matches)(void *arg, struct catalog *all), void *arg,
                                    tstamp *out_ts, struct err *err)
@@ -146,6 +154,7 @@ enum status restore_search_history(struct txn_space *space, const struct txn_pat
     while (c->version > 1) {
         tstamp before = c->version - 1;
 
+        TRY(check_patience(how, err));
         TRY(load_catalog(space, before, how, &c, err));
         if (matches(arg, c)) {
             *out_ts = before;

@@ -252,7 +252,9 @@ static void warn_of_captures(const struct restore_check *c)
         if (whole == NULL || !restore_spec_has(c->request, whole->id))
             continue;
         found = restore_find_capture(c->request, then, o, c->now, c->then->mem);
-        if (found.shown != NULL)
+        /* The job leaves out a view or function that would get another column. */
+        if (found.shown != NULL &&
+            !(found.is_column && (object_query(o) != NULL || o->function != NULL)))
             c->warn(
                 c->arg,
                 arena_printf(

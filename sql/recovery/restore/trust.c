@@ -1,0 +1,123 @@
+/*
+ * A restored definition finds what it needs by name. Whoever may create that name could have its
+ * code run as the restored object's owner, or get a hold on its rows.
+ */
+#include "sql/bind/refs.h"
+#include "sql/catalog/extension.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/policy.h"
+#include "sql/catalog/roles.h"
+#include "sql/catalog/trigger.h"
+#include "sql/recovery/restore/captures.h"
+#include "sql/recovery/restore/check_int.h"
+#include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/successors.h"
+
+struct need {
+    const struct restore_check *c;
+    const struct object *user, *was; /* of the source */
+};
+
+static bool has_owner_of(const struct need *n, const struct object *was, const struct object *is)
+{
+    return was != NULL && restore_has_same_owner(n->c->then->catalog, was, n->c->now, is,
+                                                 n->c->request->same_cluster);
+}
+
+/* An overload that the source had too got no call there. Labels run no code. */
+static bool is_trusted(const struct need *n, const struct object *is)
+{
+    const struct restore_check *c = n->c;
+
+    return (c->request->same_cluster && is->id == n->was->id) || is->labels != NULL ||
+           roles_is_superuser(c->now, is->owner) || has_owner_of(n, n->was, is) ||
+           has_owner_of(n, n->user, is) ||
+           (is->function != NULL &&
+            has_owner_of(n, restore_namesake(c->now, is, c->then->catalog, c->then->mem), is));
+}
+
+static enum status check_heir(const struct need *n, const struct object *is, struct err *err)
+{
+    const struct restore_check *c = n->c;
+
+    if (is == NULL || is_trusted(n, is))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "today's %s %s was created by another role", object_noun(is),
+                  check_shown(c, n->was));
+    (void)err_detail(err, "It belongs to %s, and %s would use it.",
+                     roles_name(c->now, NULL, is->owner), check_shown(c, n->user));
+    return err_hint(err, "Read its definition, and change its owner or drop it.");
+}
+
+static enum status check_heirs(const struct need *n, struct err *err)
+{
+    const struct restore_check *c = n->c;
+    uint32_t schema = catalog_schema(c->now, catalog_schema_name(c->then->catalog, n->was->schema));
+    const struct object *const *overloads;
+    size_t n_overloads = 0;
+    enum status st = ST_OK;
+
+    if (schema == 0)
+        return ST_OK;
+    if (n->was->function == NULL)
+        return check_heir(n, catalog_object(c->now, schema, n->was->name), err);
+    overloads = catalog_functions(c->now, schema, n->was->name, &n_overloads);
+    for (size_t i = 0; i < n_overloads; i++)
+        TRY(check_heir(n, overloads[i], err));
+out:
+    return st;
+}
+
+/* Without the extension, anybody's objects may have its names. */
+static enum status check_extension(const struct need *n, struct err *err)
+{
+    const struct restore_check *c = n->c;
+    const char *schema = catalog_schema_name(c->then->catalog, n->was->extension->schema);
+    const struct object *is = extension_installed(c->now, n->was->extension->of);
+
+    if (catalog_schema(c->now, schema) == 0 ||
+        (is != NULL && strcmp(catalog_schema_name(c->now, is->extension->schema), schema) == 0))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                  "extension %s is not installed in schema %s", n->was->name, schema);
+    (void)err_detail(err, "%s needs it.", check_shown(c, n->user));
+    return err_hint(err, "Create or move it first.");
+}
+
+/* `part` is `user`, or one of its policies and triggers. */
+static enum status check_references(const struct restore_check *c, const struct object *user,
+                                    const struct object *part, struct err *err)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct refs all = refs_of(then, part);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+        const struct need n = {c, user, ref_target(then, part, r)};
+
+        if (n.was == NULL || n.was->kind == OBJECT_SCHEMA || r->strength == REF_OWNER ||
+            restore_creates(c->request, then, n.was) ||
+            restore_drops_reference(c->request, part, r))
+            continue;
+        TRY(n.was->extension != NULL ? check_extension(&n, err) : check_heirs(&n, err));
+    }
+out:
+    return st;
+}
+
+enum status check_trust(const struct restore_check *c, const struct object *o, struct err *err)
+{
+    const struct trigger_list triggers = triggers_of(c->then->catalog, o->id);
+    const struct row_policies policies = row_policies_of(c->then->catalog, o->id);
+    enum status st;
+
+    TRY(check_references(c, o, o, err));
+    for (size_t i = 0; i < triggers.n; i++)
+        TRY(check_references(c, o, triggers.items[i], err));
+    for (size_t i = 0; i < policies.n; i++)
+        TRY(check_references(c, o, policies.items[i], err));
+out:
+    return st;
+}
