@@ -5,6 +5,7 @@
 #include "sql/bind/aggregate.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
+#include "sql/bind/stored_names.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/rights.h"
@@ -560,6 +561,8 @@ static enum status note_call(struct binder *b, const struct block *k, const stru
         *use = (struct bind_type_use){.call = &e->func, .id = o->id, .next = b->opts->uses->types};
         b->opts->uses->types = use;
     }
+    if (!is_by_id(&e->func) && check_stored_name(b, o, err) != ST_OK)
+        return ST_REJECT;
     return bind_check_usage(b, o, of_table && is_by_id(&e->func), err);
 }
 

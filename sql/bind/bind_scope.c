@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/stored_names.h"
 #include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
@@ -574,6 +575,8 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
                          name->name);
     if (o == NULL || o->kind == OBJECT_SCHEMA)
         return lost_temp_explain(b->opts->catalog, name->name, names_missing(name, err), err);
+    if (name->schema == NULL || strcmp(name->schema, NAMES_BY_ID) != 0)
+        TRY(check_stored_name(b, o, err));
     if (o->view != NULL)
         TRY(bind_view(b, k, o, &r, err));
     else if (o->table != NULL)

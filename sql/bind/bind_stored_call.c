@@ -7,7 +7,10 @@
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
+#include "sql/bind/stored_names.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/roles.h"
 #include "sql/reject.h"
 
 static void add_node(void *arg, const struct bx *e, unsigned level)
@@ -153,4 +156,36 @@ enum status check_stored_call(struct binder *b, const struct block *k, const str
         "in an index, a partition key or a generated column, a function that is more than one "
         "expression");
     return err_hint(err, "Write function %s in SQL, as one expression.", callee->func.name);
+}
+
+static uint32_t owner_of(const struct object *o)
+{
+    return o->owner != 0 ? o->owner : CATALOG_SUPERUSER;
+}
+
+/* The authors of the bodies that lead to the name could run any code anyway. */
+static bool is_trusted(struct binder *b, uint32_t role, uint32_t table_owner)
+{
+    for (const struct routine *r = binder_shared(b)->routines; r != NULL; r = r->next) {
+        if (!r->ready && r->failure == NULL && owner_of(r->object) == role)
+            return true;
+    }
+    return roles_is_superuser(b->opts->catalog, role) ||
+           roles_is_member(b->opts->catalog, role, table_owner);
+}
+
+/* PostgreSQL computes these values as the writer. Here a writer, or the owner of the database, could
+ * otherwise put its own code under a name, as by a temporary view or by renaming a schema. */
+enum status check_stored_name(struct binder *b, const struct object *found, struct err *err)
+{
+    const struct func_user *user = b->opts->stored && b->opts->by_names ? b->opts->env->user : NULL;
+
+    if (user == NULL || user->on_behalf == NULL || user->on_behalf->superuser ||
+        user->on_behalf->role == user->role || is_trusted(b, owner_of(found), user->role))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "an index or generated column cannot use %s %s for this role", object_noun(found),
+                  found->name);
+    return err_hint(err, "Give it to the owner of the table or of the function that names it, or "
+                         "write that function with RETURN or BEGIN ATOMIC.");
 }

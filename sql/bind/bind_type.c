@@ -4,6 +4,7 @@
 #include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
+#include "sql/bind/stored_names.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/types/type_name.h"
@@ -22,8 +23,13 @@ enum status bind_type(struct binder *b, const struct type_name *name, struct nam
 
     if (id == 0)
         return st;
-    if (!is_by_id(name) && extension_by_id(id) == NULL)
-        st = bind_check_usage(b, catalog_object_by_id(b->opts->catalog, id), false, err);
+    if (!is_by_id(name) && extension_by_id(id) == NULL) {
+        const struct object *o = catalog_object_by_id(b->opts->catalog, id);
+
+        st = bind_check_usage(b, o, false, err);
+        if (st == ST_OK && o != NULL && o->labels == NULL)
+            st = check_stored_name(b, o, err);
+    }
     if (st != ST_OK || b->opts->uses == NULL)
         return st;
     use = arena_alloc(b->mem, sizeof *use);

@@ -1,5 +1,6 @@
 /* ATTACH PARTITION, of tables and of indexes, and DETACH PARTITION. */
 #include "base/text.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_ask.h"
@@ -93,6 +94,22 @@ out:
     return st;
 }
 
+static enum status check_owner_below(const struct change *c, const struct table *t, struct err *err)
+{
+    enum status st = ddl_check_member_owner(c, t, err);
+
+    for (size_t i = 0; st == ST_OK && t->partitioning != NULL && i < t->partitioning->n; i++)
+        st = check_owner_below(c, catalog_table_by_id(c->catalog, t->partitioning->items[i].table),
+                               err);
+    return st;
+}
+
+/* It is computed as the owner of each partition below. */
+static bool key_runs_code(const struct catalog *c, const struct table *t)
+{
+    return refs_run_code(c, refs_of_part(refs_of(c, catalog_object_by_id(c, t->id)), PART_KEY, 0));
+}
+
 static enum status attach(struct change *c, const struct table *parent, const struct object *o,
                           const struct partition_for *bound, struct err *err)
 {
@@ -108,6 +125,8 @@ static enum status attach(struct change *c, const struct table *parent, const st
         if (up->id == t->id)
             return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,
                            "circular inheritance not allowed");
+        if (key_runs_code(c->catalog, up))
+            TRY(check_owner_below(c, t, err));
     }
     TRY(check_shape(parent, t, err));
     TRY(ddl_add_member(c, parent, t, bound, err));

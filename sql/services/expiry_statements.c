@@ -6,6 +6,7 @@
 #include "sql/catalog/table_job.h"
 #include "sql/parse/deparse.h"
 #include "sql/services/expiry.h"
+#include "sql/session/guest_session.h"
 #include "sql/types/cast.h"
 
 struct results {
@@ -141,6 +142,7 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
         TRY(session_set(e->session, settings[i][0], settings[i][1], err));
     /* The statements are the first superuser's, and whatever they call runs as the owner. */
     e->owner = roles_owner_of(e->catalog, e->table, &e->session->who.shown);
+    TRY(guest_guard_path(e->session, e->catalog, e->owner.role, err));
     e->owner.session = e->owner.current;
     e->session->who.job_owner = e->owner.role;
     e->session->env.user = &e->owner;

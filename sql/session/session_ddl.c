@@ -17,6 +17,7 @@
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
+#include "sql/session/copied_placement.h"
 #include "sql/session/eviction.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/redo_changes.h"
@@ -543,6 +544,13 @@ static bool is_refresh(const struct stmt *stmt)
     return stmt->kind == STMT_CREATE_TABLE_AS && stmt->create_as->kind == CREATE_AS_REFRESH;
 }
 
+/* Such a failure has read rows, so it is audited as a change is. */
+static bool may_show_values(const struct err *err)
+{
+    return err != NULL && (strncmp(err->sqlstate, "22", 2) == 0 ||
+                           strncmp(err->sqlstate, "23", 2) == 0 || err->context[0] != '\0');
+}
+
 static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                            struct err *err)
 {
@@ -571,6 +579,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
                        "%s cannot run inside a transaction block", stmt_tag(stmt));
     if (stmt->kind == STMT_PLACEMENT)
         TRY(s->db->hooks->check_placement(s, stmt->placement->policy, err));
+    TRY(copied_placement_check_like(s, stmt, err));
     TRY(session_is_temp(s, stmt, &temp, err));
     TRY(temp ? restriction_check_temp(s, err) : ST_OK);
     s->last = false;
@@ -608,6 +617,8 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     if (env.rows != NULL && changed && !stmt->create_as->no_data && !is_refresh(stmt))
         (void)snprintf(tag, size, "SELECT %zu", count_gathered(&rows));
 out:
+    if (st == ST_REJECT && may_show_values(err))
+        session_audit_change(s, stmt);
     catalog_unref(with_temp);
     spill_free(rows.rows.more);
     free(rows.rows.rows);

@@ -246,6 +246,8 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
 
         if (o->kind != OBJECT_SETTING || o->schema != of || strncmp(o->name, prefix, n) != 0)
             continue;
+        if (strcasecmp(o->name + n, "session_authorization") == 0) /* as in PostgreSQL */
+            continue;
         session_note_default(s, o->name + n);
         if (session_start_value(s, o->name + n, o->comment, NULL) != ST_OK)
             continue; /* it does not fit any more: the default stays */

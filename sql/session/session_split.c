@@ -8,6 +8,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/func/func.h"
+#include "sql/limits.h"
 #include "sql/session/session_audit.h"
 #include "sql/session/session_int.h"
 #include "txn/admin/admin.h"
@@ -215,6 +216,9 @@ static enum status move_borders(struct session *s, const struct split_stmt *t,
         TRY(check_room(s, keys, t->at->n_rows, mem, err));
     }
     for (size_t i = 0; i < t->at->n_rows; i++) {
+        TRY(limit_time(&s->env, err));
+        if (i > 0 && bytes_eq(keys[i], keys[i - 1]))
+            continue;
         if (!t->unsplit && i > 0) /* other sessions may be splitting too */
             TRY(check_room(s, &keys[i], 1, mem, err));
         TRY(move_border(s, t, keys[i], err));

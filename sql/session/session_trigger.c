@@ -26,6 +26,23 @@ static enum status lacks_function(struct err *err)
     return err_hint(err, "Drop the trigger.");
 }
 
+/* G4: a deferred trigger never gains the privileges of the role that commits. Nor do the triggers
+ * that a job's cascade reaches gain those of the job's role. */
+static uint32_t role_for(const struct session *s, const struct trigger_call *call)
+{
+    uint32_t role = call->role != 0 ? call->role : s->env.user->role;
+    const struct table *t = call->relation->table;
+
+    if (role != s->who.job_owner || s->routines.frame != NULL || t == NULL ||
+        call->event == TRIGGER_INSERT)
+        return role;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (t->constraints[i].foreign != NULL)
+            return roles_owner_of(call->catalog, t, NULL).role;
+    }
+    return role;
+}
+
 static enum status fire(struct session *s, const struct trigger_call *call, struct err *err)
 {
     const struct object *function =
@@ -41,9 +58,8 @@ static enum status fire(struct session *s, const struct trigger_call *call, stru
     if (mem != NULL)
         err = arena_alloc(mem, sizeof *err);
     uses_add_all(&s->uses);
-    /* G4: a deferred trigger never gains the privileges of the role that commits. */
-    if (call->role != 0 && call->role != s->env.user->role)
-        routine_assume_role(s, &as_role, call->role);
+    if ((call->role != 0 || s->who.job_owner != 0) && role_for(s, call) != s->env.user->role)
+        routine_assume_role(s, &as_role, role_for(s, call));
     s->env.trigger_depth++;
     st = routine_enter(s, &frame, function, call->caller, err);
     if (st == ST_OK)

@@ -1,0 +1,15 @@
+/*
+ * stored_names.h - the names that a function's body may find while it computes a stored value.
+ * Thread: any.
+ */
+#ifndef MRD_SQL_BIND_STORED_NAMES_H
+#define MRD_SQL_BIND_STORED_NAMES_H
+
+#include "sql/bind/bind_int.h"
+
+/* bind_stored_call.c. `found` was looked up by its name. 42501 if that would let its owner choose
+ * what runs with the privileges of the table's owner. Does nothing outside such a body. */
+enum status check_stored_name(struct binder *b, const struct object *found,
+                              struct err *err) MRD_CHECKED;
+
+#endif
