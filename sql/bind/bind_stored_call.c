@@ -174,8 +174,8 @@ static bool is_trusted(struct binder *b, uint32_t role, uint32_t table_owner)
            roles_is_member(b->opts->catalog, role, table_owner);
 }
 
-/* PostgreSQL computes these values as the writer. Here a writer, or the owner of the database, could
- * otherwise put its own code under a name, as by a temporary view or by renaming a schema. */
+/* PostgreSQL computes these values as the writer. Here a writer, or the owner of the database,
+ * could otherwise put its own code under a name, as by a temporary view or by renaming a schema. */
 enum status check_stored_name(struct binder *b, const struct object *found, struct err *err)
 {
     const struct func_user *user = b->opts->stored && b->opts->by_names ? b->opts->env->user : NULL;

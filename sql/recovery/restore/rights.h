@@ -12,7 +12,7 @@
 
 /* 42501 unless every entry of the destination refuses files that were not made with its key. */
 enum status restore_require_keys(const struct backup_folder *folder, struct err *err) MRD_CHECKED;
-/* 42501 unless the request's role may restore these tables or schemas of its own cluster and database. */
+/* 42501 unless the request's role may restore these tables or schemas of its own database. */
 enum status restore_check_rights(const struct restore_check *c, struct err *err) MRD_CHECKED;
 
 #endif
