@@ -39,11 +39,12 @@ static const struct func_env *stored_env(const struct binder *b, const struct ob
 {
     struct func_env *env = arena_alloc(b->mem, sizeof *env);
     struct search_path *path = arena_alloc(b->mem, sizeof *path);
-    const char **schemas = arena_alloc(b->mem, 2 * sizeof *schemas);
+    const char **schemas = arena_alloc(b->mem, 3 * sizeof *schemas);
 
     schemas[0] = catalog_schema_name(b->opts->catalog, f->schema);
     schemas[1] = "public";
-    *path = (struct search_path){.schemas = schemas, .n = 2};
+    schemas[2] = CATALOG_TEMP_SCHEMA; /* or it would come first; check_stored_name() refuses it */
+    *path = (struct search_path){.schemas = schemas, .n = 3};
     *env = *b->opts->env;
     env->path = path;
     return env;

@@ -180,6 +180,10 @@ enum status check_stored_name(struct binder *b, const struct object *found, stru
 {
     const struct func_user *user = b->opts->stored && b->opts->by_names ? b->opts->env->user : NULL;
 
+    if (user != NULL && catalog_is_temp(found->id) && found->function == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "an index or generated column cannot use temporary %s %s",
+                       object_noun(found), found->name);
     if (user == NULL || user->on_behalf == NULL || user->on_behalf->superuser ||
         user->on_behalf->role == user->role || is_trusted(b, owner_of(found), user->role))
         return ST_OK;

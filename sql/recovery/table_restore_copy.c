@@ -4,6 +4,7 @@
  */
 #include "sql/bind/refs.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
@@ -102,6 +103,9 @@ static bool runs_code(const struct copy *c)
     const struct table *t = c->was->table;
     bool runs = t->query != NULL || table_has_computed(t);
 
+    for (const struct table *up = t; up != NULL; up = partition_parent(then, up))
+        runs |= refs_run_code(
+            then, refs_of_part(refs_of(then, catalog_object_by_id(then, up->id)), PART_KEY, 0));
     for (size_t i = 0; i < t->n_constraints; i++)
         runs |= t->constraints[i].kind == CONSTRAINT_CHECK;
     for (size_t i = 0; i < t->n_columns; i++)

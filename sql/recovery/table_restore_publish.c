@@ -55,6 +55,9 @@ static enum status rename_staged(const struct move *m, const char *kind, const c
 
     if (strcmp(name, new_name) == 0)
         return ST_OK;
+    if (strcmp(m->was->name, m->to.name) == 0) /* clients may use the names */
+        restore_warn(m->run, "%s of table %s is restored as %s, because its name is taken", name,
+                     m->was->name, new_name);
     return restore_sql(m->run,
                        arena_printf(mem, "ALTER %s %s.%s RENAME TO %s", kind, m->staging,
                                     dump_ident(name, mem), dump_ident(new_name, mem)),

@@ -431,6 +431,9 @@ static enum status create_objects(const struct staged *g, struct err *err)
         do
             st = restore_in_transaction(run, run_part, &part, err);
         while (st == ST_REJECT && omit_failed(&part, err));
+        if (st == ST_REJECT && does_not_bind(err) && run->warnings.len > 0) /* the likely cause */
+            (void)err_hint(err, "Before that, %.*s", (int)run->warnings.len - 1,
+                           (const char *)run->warnings.ptr);
         TRY(st);
     }
     if (!run->request.trial)

@@ -18,6 +18,7 @@
 #include "sql/recovery/table_restore.h"
 
 enum { SHOWN_BYTES = 400 };
+#define CALL_OF "a call of "
 
 /* Definitions */
 
@@ -51,7 +52,7 @@ static const char *call_text(const struct side *side, const struct object *funct
     const struct catalog *c = side->printing->catalog;
     struct arena *mem = &side->run->mem;
 
-    return arena_printf(mem, "a call of %s(%s) in %s", names_show_full(c, function, mem),
+    return arena_printf(mem, CALL_OF "%s(%s) in %s", names_show_full(c, function, mem),
                         function_types_text(c, &none, function->function, ", ", mem),
                         names_show_full(c, side->caller, mem));
 }
@@ -193,6 +194,30 @@ static bool has_call(const struct definitions *sorted, const char *call)
            bsearch(&call, sorted->items, sorted->n, sizeof *sorted->items, by_text) != NULL;
 }
 
+/* Is it the call of a name that the caller did not use for any function of a user? */
+static bool replaces_builtin(const struct definitions *source, const char *call)
+{
+    const char *arguments = strchr(call, '('), *caller = strstr(call, ") in ");
+
+    if (strncmp(call, CALL_OF, strlen(CALL_OF)) != 0)
+        return false;
+    for (size_t i = 0; i < source->n; i++) {
+        if (strncmp(source->items[i], call, (size_t)(arguments - call) + 1) == 0 &&
+            same_text(strstr(source->items[i], ") in "), caller))
+            return false;
+    }
+    return true;
+}
+
+static enum status refuse_call(struct restore_run *run, const char *call, const char *as,
+                               struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_FUNCTION, "%s would %s",
+                  on_one_line(run, call), as);
+    return err_hint(err, "Rename the other overload until the caller is restored. If both are "
+                         "restored, first restore the database WITH (skip = 'caller').");
+}
+
 /* Equal texts bind to another function if an overload was added later. That is refused if the
  * function that was meant exists, and reported otherwise. A call that only the source has belongs
  * to something that was left out, with a warning of its own. */
@@ -209,16 +234,16 @@ static enum status compare_calls(struct side *source, struct side *restored, str
         if (!has_call(&source->calls, call) || has_call(calls, call) ||
             has_call(&source->excused, call))
             continue;
-        (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_FUNCTION,
-                      "%s would be restored as a call of another overload",
-                      on_one_line(source->run, call));
-        return err_hint(err, "Rename the other overload until the caller is restored. If both are "
-                             "restored, first restore the database WITH (skip = 'caller').");
+        return refuse_call(source->run, call, "be restored as a call of another overload", err);
     }
     for (size_t i = 0; i < calls->n; i++) {
-        if (!has_call(&source->calls, calls->items[i]) &&
-            (i == 0 || strcmp(calls->items[i - 1], calls->items[i]) != 0))
-            warn_of_difference(source->run, calls->items[i], true);
+        if (has_call(&source->calls, calls->items[i]) ||
+            (i > 0 && strcmp(calls->items[i - 1], calls->items[i]) == 0))
+            continue;
+        if (replaces_builtin(&source->calls, calls->items[i]))
+            return refuse_call(source->run, calls->items[i], "replace one of a built-in overload",
+                               err);
+        warn_of_difference(source->run, calls->items[i], true);
     }
     return ST_OK;
 }

@@ -69,16 +69,30 @@ static bool is_impostor(const struct search *s, const struct dependent *d)
            !restore_has_same_owner(s->then, d->object, s->now, d->now, s->r->same_cluster);
 }
 
+/* It would bring back code that the former owner chose, and run it as the present one. */
+static bool has_changed_hands(const struct search *s, const struct dependent *d)
+{
+    bool is_code =
+        d->kind == DEPENDENT_RULE || d->kind == DEPENDENT_DEFAULT || d->kind == DEPENDENT_INDEX ||
+        (d->kind == DEPENDENT_CONSTRAINT && d->object->table->constraints[d->at].foreign == NULL);
+
+    return is_code && s->r->role == 0 && !roles_is_superuser(s->then, d->object->owner) &&
+           !restore_has_same_owner(s->then, d->object, s->now, d->now, s->r->same_cluster);
+}
+
+static const char *why_not_added(const struct search *s, const struct dependent *d)
+{
+    if (is_impostor(s, d))
+        return "another role's object has that name";
+    if (has_changed_hands(s, d))
+        return "its table has another owner";
+    return is_allowed(s, d) ? NULL : "that needs the rights of another role";
+}
+
 static void add(struct search *s, struct dependent d)
 {
-    if (d.kind != DEPENDENT_LOST && is_impostor(s, &d)) {
+    if (d.kind != DEPENDENT_LOST && (d.why_lost = why_not_added(s, &d)) != NULL)
         d.kind = DEPENDENT_LOST;
-        d.why_lost = "another role's object has that name";
-    }
-    if (d.kind != DEPENDENT_LOST && !is_allowed(s, &d)) {
-        d.kind = DEPENDENT_LOST;
-        d.why_lost = "that needs the rights of another role";
-    }
     for (const struct dependent *k = s->found.items; k < s->found.items + s->found.n; k++) {
         if (k->object == d.object && k->item == d.item && strcmp(k->shown, d.shown) == 0)
             return;
@@ -198,8 +212,20 @@ static void add_users_of_column(struct search *s, const struct table *t, const s
         arena_printf(s->mem, "it needs column %s of table %s.%s", c->name, t->schema_name, t->name);
 
     for (const struct ref_link *l = refs_to(s->then, t->id); l != NULL; l = l->next) {
-        if (l->ref->column == c->id && !restore_spec_has(s->r, l->from->id))
-            add_lost(s, l, why);
+        const struct column *generated =
+            l->from->id == t->id && l->ref->part == PART_GENERATED ? &t->columns[l->ref->at] : c;
+
+        if (l->ref->column != c->id || restore_spec_has(s->r, l->from->id))
+            continue;
+        add_lost(s, l, why);
+        if (generated == c)
+            continue;
+        add(s, (struct dependent){.kind = DEPENDENT_LOST,
+                                  .object = l->from,
+                                  .why_lost = why,
+                                  .shown = arena_printf(s->mem, "column %s of %s", generated->name,
+                                                        shown(s, l->from))});
+        add_users_of_column(s, t, generated);
     }
 }
 
