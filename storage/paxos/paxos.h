@@ -382,7 +382,8 @@ size_t paxos_peers(const struct paxos *p, struct paxos_peer_view *out, size_t ma
 enum paxos_verdict paxos_may_transfer(const struct paxos *p, node_id to);
 
 void paxos_stay_awake(struct paxos *p); /* takes may_rest back; before the first step */
-/* A follower starts no election before this time, unless it is released or told to lead. */
+/* A follower starts no election before this time, unless it is told to lead. Until it has heard a
+ * leader, each step of another's campaign renews the wait, up to about three times its length. */
 void paxos_defer_election(struct paxos *p, int64_t until_mono);
 /* Somebody waits until every voter with data has checkpointed this slot: a leader goes on asking until then, at short intervals. 0: nobody does. */
 void paxos_watch_kept(struct paxos *p, slot_no slot);

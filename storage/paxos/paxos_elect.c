@@ -40,6 +40,7 @@ void px_heard(struct paxos *p)
 void px_heard_leader(struct paxos *p)
 {
     px_heard(p);
+    p->defer_limit_mono = 0;
     p->silence_ns += p->o.heartbeat_ns; /* the next one is not due before */
 }
 
@@ -279,8 +280,17 @@ void px_follow(struct paxos *p)
 
 void paxos_defer_election(struct paxos *p, int64_t until_mono)
 {
+    p->defer_ns = until_mono - p->mono;
+    p->defer_limit_mono = until_mono + p->defer_ns;
     if (until_mono > p->not_before_mono)
         p->not_before_mono = until_mono;
+}
+
+/* A candidate whose attempt has timed out must get its next one too. */
+static void keep_deferring(struct paxos *p)
+{
+    if (p->mono < p->defer_limit_mono && p->mono + p->defer_ns > p->not_before_mono)
+        p->not_before_mono = p->mono + p->defer_ns;
 }
 
 int64_t px_follow_wake(struct paxos *p)
@@ -542,6 +552,7 @@ void px_on_ask(struct paxos *p, const struct paxos_msg *m)
         px_refuse(p, m->from, m->ballot, retry_ns);
         return;
     }
+    keep_deferring(p);
     px_send(p, m->from, (struct paxos_msg){.kind = PAXOS_WILLING, .ballot = m->ballot}, 0);
 }
 
@@ -586,6 +597,7 @@ void px_on_prepare(struct paxos *p, const struct paxos_msg *m)
         p->leader = 0;
     }
     px_heard(p);
+    keep_deferring(p);
     px_send(p, m->from,
             (struct paxos_msg){.kind = PAXOS_PROMISE,
                                .ballot = m->ballot,
@@ -777,6 +789,7 @@ void px_on_release(struct paxos *p, const struct paxos_msg *m)
     note_released(p);
     p->leader = 0;
     p->not_before_mono = p->mono;
+    keep_deferring(p);
     if (m->target == p->o.self)
         p->campaign = p->called = px_can_lead(p);
     else if (m->target != 0)

@@ -157,10 +157,11 @@ struct paxos {
     slot_no fetch_next; /* first slot that is wanted */
     int64_t fetch_mono;
     /* follower */
-    bool campaign;           /* asked for: do not wait for silence */
-    int64_t heard_mono;      /* last life sign of the leader */
-    int64_t silence_ns;      /* this long without one, and an election may begin */
-    int64_t not_before_mono; /* backoff */
+    bool campaign;                      /* asked for: do not wait for silence */
+    int64_t heard_mono;                 /* last life sign of the leader */
+    int64_t silence_ns;                 /* this long without one, and an election may begin */
+    int64_t not_before_mono;            /* backoff */
+    int64_t defer_ns, defer_limit_mono; /* paxos_defer_election(): each renewal, and the last one */
     int64_t
         nudged_mono; /* when the owner of the promised ballot was last asked whether it still needs it */
     int64_t eligible_mono; /* everything speaks for an election: begin it then. 0: it does not */

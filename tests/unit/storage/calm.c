@@ -21,7 +21,7 @@ static struct tt_interval now_of(const struct cluster *c, const struct node *n)
     return (struct tt_interval){c->now + n->lie_ns - MS, c->now + n->lie_ns + MS};
 }
 
-static int64_t mono_of(const struct cluster *c)
+int64_t calm_mono(const struct cluster *c)
 {
     return c->now - T0 + NS_PER_S;
 }
@@ -43,7 +43,7 @@ static void step_support(struct cluster *c, struct node *n, struct support_in in
     struct support_out out;
 
     in.now = now_of(c, n);
-    in.mono_ns = mono_of(c);
+    in.mono_ns = calm_mono(c);
     support_step(n->support, &in, &out);
     for (size_t i = 0; i < out.n_send; i++)
         post(c, n->id,
@@ -120,7 +120,7 @@ static void send_snapshots(struct cluster *c, struct node *n)
 void calm_step(struct cluster *c, struct node *n, struct paxos_in in)
 {
     in.now = now_of(c, n);
-    in.mono_ns = mono_of(c);
+    in.mono_ns = calm_mono(c);
     in.support = n->support;
     in.disk = n->disk;
     in.unapplied = n->unapplied;
@@ -191,7 +191,7 @@ void calm_start(struct cluster *c, node_id id)
                                                        .store_is_new = n->incarnation == 1,
                                                        .longest_lease_ns = LEASE,
                                                        .bound_cap_ns = 500 * MS},
-                             now_of(c, n), mono_of(c));
+                             now_of(c, n), calm_mono(c));
     for (slot_no s = first; s <= n->last; s++) {
         struct paxos_entry *e = &entries[st.n_entries++];
 
@@ -199,7 +199,7 @@ void calm_start(struct cluster *c, node_id id)
         if (n->on_disk_only && e->kind == PAXOS_ENTRY_COMMANDS)
             e->payload = bytes_of(NULL, 0);
     }
-    n->paxos = paxos_new(&o, &st, mono_of(c));
+    n->paxos = paxos_new(&o, &st, calm_mono(c));
     n->id = id;
     n->up = true;
     n->durable = n->written = 0;
@@ -326,7 +326,7 @@ void calm_run_until(struct cluster *c, int64_t until)
             deliver(c, &l);
         } else if (who->sync_at != 0 && who->sync_at <= c->now) {
             synced(c, who);
-        } else if (who->support_wake <= mono_of(c)) {
+        } else if (who->support_wake <= calm_mono(c)) {
             step_support(c, who, (struct support_in){.kind = SUPPORT_IN_TICK});
         } else {
             calm_step(c, who, (struct paxos_in){.kind = PAXOS_IN_TICK});

@@ -84,6 +84,7 @@ struct cluster {
 struct cluster *calm_new(void);            /* nodes 1 to 3 run */
 struct cluster *calm_new_of(size_t nodes); /* the same; up to `nodes` may join */
 void calm_free(struct cluster *c);
+int64_t calm_mono(const struct cluster *c); /* the nodes' monotonic clock */
 void calm_start(struct cluster *c, node_id id);
 /* What was written is kept (the simulator loses unsynced writes). */
 void calm_kill(struct cluster *c, node_id id);

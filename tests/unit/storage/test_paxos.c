@@ -502,6 +502,41 @@ static void silent_voter_on_a_live_node_is_probed_at_the_resend_rate(void **stat
     }
 }
 
+/* Node 1 is to lead, as the leader of a tablet that has split. Its first promises are lost. */
+static struct cluster *first_attempt_times_out(void)
+{
+    struct cluster *c = calm_new();
+
+    paxos_defer_election(c->node[2].paxos, calm_mono(c) + LEASE);
+    paxos_defer_election(c->node[3].paxos, calm_mono(c) + LEASE);
+    while (strstr(c->trace, "n1 prepares") == NULL)
+        calm_run(c, MS / 10);
+    c->cut[2][1] = c->cut[3][1] = true;
+    while (strstr(c->trace, "n1 releases") == NULL)
+        calm_run(c, MS);
+    return c;
+}
+
+static void deferred_voters_wait_for_a_second_attempt(void **state)
+{
+    struct cluster *c = first_attempt_times_out();
+
+    (void)state;
+    calm_run(c, LEASE / 2);
+    c->cut[2][1] = c->cut[3][1] = false;
+    assert_int_equal(calm_wait_leader(c, LEASE), 1);
+    calm_free(c);
+}
+
+static void deferred_voters_do_not_wait_for_ever(void **state)
+{
+    struct cluster *c = first_attempt_times_out();
+
+    (void)state;
+    assert_int_not_equal(calm_wait_leader(c, 4 * LEASE), 1);
+    calm_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -524,6 +559,8 @@ int main(void)
         cmocka_unit_test(returning_node_leaves_a_healthy_leader_alone),
         cmocka_unit_test(one_way_deaf_node_leaves_a_healthy_leader_alone),
         cmocka_unit_test(voter_with_higher_promise_is_won_back_in_place),
+        cmocka_unit_test(deferred_voters_wait_for_a_second_attempt),
+        cmocka_unit_test(deferred_voters_do_not_wait_for_ever),
         cmocka_unit_test(idle_cluster_sends_little),
         cmocka_unit_test(silent_voter_on_a_live_node_is_probed_at_the_resend_rate),
     };
