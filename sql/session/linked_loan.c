@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "sql/catalog/compatible.h"
+#include "sql/catalog/trigger.h"
 #include "sql/session/session_int.h"
 #include "txn/gateway/row_locks.h"
 
@@ -70,22 +71,52 @@ static bool has_outdated_plan(const struct linked_loan *l)
     return false;
 }
 
+/* Nothing else may write before the statement does, or it could no longer start again. */
+static bool is_only_writer(const struct prepared *p)
+{
+    const struct bound *b = &p->bound;
+
+    return b->dml != NULL && b->dml->table != NULL && b->dml->table->partitioning == NULL &&
+           !b->with_writes && b->routines == NULL &&
+           triggers_of(p->catalog, b->dml->table->id).n == 0;
+}
+
+/* The row that it has waited for may be gone, and then it needs no linked table. So it does not
+ * wait for one until it writes. */
+static enum status take_if_free(struct linked_loan *l, bool *out_stale, bool *out_is_taken,
+                                struct err *err)
+{
+    struct session *s = l->s;
+    enum status st;
+
+    txn_set_lock_timeout(s->txn, 1);
+    st = session_use_tables(s, l->p, out_stale, err);
+    txn_set_lock_timeout(s->txn, session_lock_timeout(s));
+    *out_is_taken = st == ST_OK || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0;
+    if (*out_is_taken)
+        return st;
+    *out_stale = false;
+    err_clear(err);
+    return ST_OK;
+}
+
 /* After a failure the loan stays out, so that no later request of the run succeeds. */
-static enum status reclaim(struct table_loan *loan, struct err *err)
+static enum status reclaim(struct table_loan *loan, bool writes, struct err *err)
 {
     struct linked_loan *l = (struct linked_loan *)loan;
     struct session *s = l->s;
-    bool stale = s->replans;
+    bool stale = s->replans, is_taken = true;
     enum status st = stale ? ST_OK : session_renew_running(s, err);
 
     if (st == ST_OK && !stale && !l->keeps_all)
-        st = session_use_tables(s, l->p, &stale, err);
+        st = writes || !is_only_writer(l->p) ? session_use_tables(s, l->p, &stale, err)
+                                             : take_if_free(l, &stale, &is_taken, err);
     if (st != ST_OK)
         return st;
     if ((!stale && !has_outdated_plan(l)) || MUTATED(table_loan_keeps_old_plan)) {
-        if (!l->keeps_all)
+        if (!l->keeps_all && is_taken)
             l->all = session_mark_used(s);
-        loan->is_out = false;
+        loan->is_out = !is_taken;
         return ST_OK;
     }
     session_unuse(s, l->kept);

@@ -8,6 +8,7 @@
 #include "sql/session/currvals.h"
 #include "sql/session/linked_loan.h"
 #include "sql/session/routine_frame.h"
+#include "sql/session/stale_locks.h"
 #include "txn/gateway/row_locks.h"
 
 /* The transaction */
@@ -153,12 +154,15 @@ static enum status plan_once(struct session *s, struct prepared *p,
 enum status routine_plan(struct session *s, struct prepared *p, const struct pl_request *request,
                          const struct datum *values, struct err *err)
 {
-    bool stale;
+    const struct used_mark before = session_mark_used(s);
+    bool stale, has_waited = false;
     enum status st;
 
     do {
         TRY(plan_once(s, p, request, values, err));
         TRY(check_plan(s, p, &stale, err));
+        stale = stale || (has_waited && session_drop_stale_locks(s, p, before));
+        has_waited = true;
         if (stale)
             TRY(routine_begin_statement(s, p, err));
     } while (stale);

@@ -13,6 +13,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_trigger.h"
+#include "sql/session/stale_locks.h"
 #include "txn/gateway/isolation.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/run.h"
@@ -269,6 +270,7 @@ out:
 static enum status enter_once(struct session *s, struct prepared *p, tstamp age, bool *out_own,
                               struct err *err)
 {
+    const struct used_mark before = session_mark_used(s);
     bool stale;
     enum status st = ST_OK;
 
@@ -288,6 +290,7 @@ static enum status enter_once(struct session *s, struct prepared *p, tstamp age,
     while (stale) {
         TRY(session_renew_running(s, err));
         TRY(plan_and_lock(s, p, age, *out_own, &stale, err));
+        stale = stale || session_drop_stale_locks(s, p, before);
     }
     s->touched = true;
 out:

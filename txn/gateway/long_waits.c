@@ -75,7 +75,7 @@ enum status txn_waits_long(void *arg, struct op *op, struct err *err)
 enum status txn_reclaim_tables(struct txn *t, enum status st, struct err *err)
 {
     struct table_loan *loan = t->tables.loan;
-    enum status reclaimed = loan->is_out ? loan->reclaim(loan, err) : ST_OK;
+    enum status reclaimed = loan->is_out ? loan->reclaim(loan, false, err) : ST_OK;
 
     return reclaimed != ST_OK ? reclaimed : st;
 }

@@ -697,30 +697,30 @@ void txn_use_writes(struct txn *t)
 enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *err)
 {
     struct bytes key = w->key, value = w->value, to = w->moved;
-    bool tombstone = w->tombstone;
+    struct table_loan *loan = t->tables.loan;
     struct private_range *range = private_find(t, key);
     enum status st;
 
     TRY(txn_check_key(key, err));
     if (local_has(t->local, key)) {
         TRY(txn_usable(t, err));
-        return local_put(t->local, key, value, tombstone, err);
+        return local_put(t->local, key, value, w->tombstone, err);
     }
     TRY(check_writable(t, err));
-    if (value.len > TXN_VALUE_MAX_BYTES + (t->has_slack ? TXN_VALUE_SLACK_BYTES : 0)) {
-        st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                     "a row of %zu bytes exceeds the limit of %d", value.len, TXN_VALUE_MAX_BYTES);
-        goto out;
-    }
+    TRY(loan != NULL && loan->is_out ? loan->reclaim(loan, true, err) : ST_OK);
+    if (value.len > TXN_VALUE_MAX_BYTES + (t->has_slack ? TXN_VALUE_SLACK_BYTES : 0))
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "a row of %zu bytes exceeds the limit of %d", value.len,
+                       TXN_VALUE_MAX_BYTES);
     if (range == NULL)
         txn_want(t, key);
     TRY(txn_validate(t, err));
     if (range != NULL && !mvcc_note_is_step(to)) /* nobody waits there for a row that moves */
         return private_write(
-            t, range, &(struct record_write){.key = key, .value = value, .tombstone = tombstone},
+            t, range, &(struct record_write){.key = key, .value = value, .tombstone = w->tombstone},
             err);
     txn_use_writes(t);
-    t->has_deleted |= tombstone;
+    t->has_deleted |= w->tombstone;
     if (wbuf_is_full(&t->writes, key.len + value.len + to.len) && txn_may_pipeline(t))
         TRY(staging_spill(t, err));
     st = wbuf_write(&t->writes, w, TXN_WRITES_MAX_BYTES, err);

@@ -63,9 +63,9 @@ struct table_loan {
     /* A request waits, and deadlock detection is about to follow that wait. Sets is_out if it has
      * released locks. */
     void (*lend)(struct table_loan *loan);
-    /* A request has ended while is_out. An error is the request's, and leaves the transaction
-     * usable. */
-    enum status (*reclaim)(struct table_loan *loan, struct err *err);
+    /* A request has ended while is_out, or a write is next. Only before a write must the loan end.
+     * An error is the request's or the write's, and leaves the transaction usable. */
+    enum status (*reclaim)(struct table_loan *loan, bool writes, struct err *err);
     bool is_out;
 };
 
