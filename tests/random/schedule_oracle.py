@@ -100,8 +100,10 @@ class Oracle:
 
     def is_explained_by_race(self) -> bool:
         """A routine that wakes together with another waiter may be overtaken between two of its
-        statements. That is rare on PostgreSQL, unless the routine pauses there."""
-        if not any(step.kind in ("plpgsql_exception", "procedure") and outcome.has_waited
+        statements. That is rare on PostgreSQL, unless the routine pauses there. SKIP LOCKED may
+        likewise meet a lock that the other waiter holds only until its statement ends."""
+        kinds = ("plpgsql_exception", "procedure", "skip_locked")
+        if not any(step.kind in kinds and outcome.has_waited
                    for step, outcome in self.outcomes.items()):
             return False
         self.postgres.pause_s = PAUSE_S
