@@ -450,6 +450,7 @@ struct bind_type_use {
     bool array;
     struct bind_type_use *next;
     const struct expr_func *call; /* instead of `at` */
+    const struct func *chosen;    /* by that call, if it is an extension's */
 };
 /* A field of a row type that a query knows by its name, as in (f()).a or FROM f(). */
 struct bind_field_use {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "sql/bind/bind_int.h"
+#include "sql/bind/stored_names.h"
 #include "sql/catalog/domain_base.h"
 #include "sql/catalog/names.h"
 #include "sql/parse/parse.h"
@@ -78,6 +79,7 @@ enum status bind_domain(const struct bind_options *opts, uint32_t id, bool of_it
 
     if (d == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "domain %u does not exist", id);
+    TRY(check_stored_domain(opts, o, err));
     r->id = id;
     r->of_items = of_items;
     r->name = o->name;

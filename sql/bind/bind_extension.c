@@ -46,14 +46,16 @@ enum status bind_extension_candidates(struct binder *b, const struct expr_func *
     return ST_OK;
 }
 
-static void note_use(struct binder *b, const struct expr_func *f, const struct extension *e)
+static void note_use(struct binder *b, const struct expr_func *f, const struct extension *e,
+                     const struct func *chosen)
 {
     struct bind_type_use *use;
 
     if (b->opts->uses == NULL)
         return;
     use = arena_alloc(b->mem, sizeof *use);
-    *use = (struct bind_type_use){.id = e->id, .next = b->opts->uses->types, .call = f};
+    *use = (struct bind_type_use){
+        .id = e->id, .next = b->opts->uses->types, .call = f, .chosen = chosen};
     b->opts->uses->types = use;
 }
 
@@ -64,7 +66,7 @@ enum status bind_extension_call(struct binder *b, const struct expr_func *f,
 
     if (e == NULL)
         return ST_OK;
-    note_use(b, f, e);
+    note_use(b, f, e, chosen);
     return names_check_usage(b->opts->catalog, b->opts->env->path, f->schema, err);
 }
 
@@ -77,7 +79,7 @@ const struct expr *bind_extension_aggregate(struct binder *b, const struct expr 
     if (f->schema == NULL || strcmp(f->schema, "pg_catalog") == 0 ||
         (strcmp(f->name, "min") != 0 && strcmp(f->name, "max") != 0) || !may_mean(b, f, citext))
         return call;
-    note_use(b, f, citext);
+    note_use(b, f, citext, NULL);
     plain = arena_alloc(b->mem, sizeof *plain);
     *plain = *call;
     plain->func.schema = NULL;

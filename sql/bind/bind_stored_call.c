@@ -170,7 +170,8 @@ static bool is_trusted(struct binder *b, uint32_t role, uint32_t table_owner)
         if (!r->ready && r->failure == NULL && owner_of(r->object) == role)
             return true;
     }
-    return roles_is_superuser(b->opts->catalog, role) ||
+    return role == b->opts->env->user->stored_author ||
+           roles_is_superuser(b->opts->catalog, role) ||
            roles_is_member(b->opts->catalog, role, table_owner);
 }
 
@@ -178,13 +179,16 @@ static bool is_trusted(struct binder *b, uint32_t role, uint32_t table_owner)
  * could otherwise put its own code under a name, as by a temporary view or by renaming a schema. */
 enum status check_stored_name(struct binder *b, const struct object *found, struct err *err)
 {
-    const struct func_user *user = b->opts->stored && b->opts->by_names ? b->opts->env->user : NULL;
+    const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
+    bool is_stored = b->opts->stored && b->opts->by_names;
 
-    if (user != NULL && catalog_is_temp(found->id) && found->function == NULL)
+    if (user == NULL || (!is_stored && user->stored_author == 0))
+        return ST_OK;
+    if (is_stored && catalog_is_temp(found->id) && found->function == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "an index or generated column cannot use temporary %s %s",
                        object_noun(found), found->name);
-    if (user == NULL || user->on_behalf == NULL || user->on_behalf->superuser ||
+    if (user->on_behalf == NULL || user->on_behalf->superuser ||
         user->on_behalf->role == user->role || is_trusted(b, owner_of(found), user->role))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
@@ -192,4 +196,14 @@ enum status check_stored_name(struct binder *b, const struct object *found, stru
                   found->name);
     return err_hint(err, "Give it to the owner of the table or of the function that names it, or "
                          "write that function with RETURN or BEGIN ATOMIC.");
+}
+
+enum status check_stored_domain(const struct bind_options *opts, const struct object *domain,
+                                struct err *err)
+{
+    struct binder b = {.opts = opts, .mem = opts->mem};
+
+    if (opts->env == NULL || opts->env->user == NULL || opts->env->user->stored_author == 0)
+        return ST_OK;
+    return check_stored_name(&b, domain, err);
 }

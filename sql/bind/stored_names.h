@@ -11,5 +11,8 @@
  * what runs with the privileges of the table's owner. Does nothing outside such a body. */
 enum status check_stored_name(struct binder *b, const struct object *found,
                               struct err *err) MRD_CHECKED;
+/* The same for any domain within an interpreted function, whose variables find types by name. */
+enum status check_stored_domain(const struct bind_options *opts, const struct object *domain,
+                                struct err *err) MRD_CHECKED;
 
 #endif

@@ -136,6 +136,19 @@ const struct run *session_routine_caller(const struct session *s)
     return s->routines.frame != NULL ? s->routines.frame->caller : NULL;
 }
 
+/* Below an index or a generated column, check_stored_name() applies to every statement. */
+static enum status call_body(struct session *s, struct pl_call *body, struct err *err)
+{
+    uint32_t outer = s->who.shown.stored_author, owner = body->routine->object->owner;
+    enum status st;
+
+    if (body->routine->stored || outer != 0)
+        s->who.shown.stored_author = owner != 0 ? owner : CATALOG_SUPERUSER;
+    st = pl_call(routine_cache(s), body, err);
+    s->who.shown.stored_author = outer;
+    return st;
+}
+
 /* run_pool.interpret */
 static enum status interpret(void *session, const struct interpreted_call *call, struct err *err)
 {
@@ -155,7 +168,7 @@ static enum status interpret(void *session, const struct interpreted_call *call,
     } else {
         st = routine_enter(s, &frame, call->routine->object, call->caller, err);
         if (st == ST_OK)
-            st = pl_call(routine_cache(s), &body, err);
+            st = call_body(s, &body, err);
         routine_leave(s, st);
     }
     if (mem != NULL)

@@ -300,6 +300,8 @@ struct func_user {
         *superuser_name; /* what the catalog's first role is called here; NULL: by its own name */
     uint32_t role;       /* the current one's id */
     bool superuser;      /* it is one */
+    /* The owner of the innermost interpreted function, if that computes a stored value; or 0. */
+    uint32_t stored_author;
     const struct func_user *
         /* an owner acts in this one's statement, and errors go there; NULL: nobody does */
         on_behalf;
