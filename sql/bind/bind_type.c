@@ -33,12 +33,11 @@ enum status bind_type(struct binder *b, const struct type_name *name, struct nam
     if (st != ST_OK || b->opts->uses == NULL)
         return st;
     use = arena_alloc(b->mem, sizeof *use);
-    *use = (struct bind_type_use){name,
-                                  id,
-                                  out->domain != 0 ? out->domain_items : type_is_array(out->type),
-                                  b->opts->uses->types,
-                                  NULL,
-                                  NULL};
+    *use = (struct bind_type_use){.at = name,
+                                  .id = id,
+                                  .array = out->domain != 0 ? out->domain_items
+                                                            : type_is_array(out->type),
+                                  .next = b->opts->uses->types};
     b->opts->uses->types = use;
     return ST_OK;
 }

@@ -131,7 +131,7 @@ static enum status read_options(struct planning *p, struct err *err)
                        "must be superuser to restore rows outside their residency");
     TRY(backup_stmt_text(t, "skip", &p->skip, err));
     /* A node of release 0.2.0 that took the job over would ignore these. */
-    if (p->skip != NULL || r->trial || r->dependents || t->schemas.n > 0)
+    if (p->skip != NULL || r->trial || r->dependents || r->skip_check || t->schemas.n > 0)
         TRY(cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err));
     if (r->trial)
         make_trial(r);

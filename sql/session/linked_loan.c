@@ -86,10 +86,11 @@ static bool is_only_writer(const struct prepared *p)
 static enum status take_if_free(struct linked_loan *l, bool *out_stale, bool *out_is_taken,
                                 struct err *err)
 {
+    enum { SHORTEST_TIMEOUT = 1 }; /* 0 would mean no limit */
     struct session *s = l->s;
     enum status st;
 
-    txn_set_lock_timeout(s->txn, 1);
+    txn_set_lock_timeout(s->txn, SHORTEST_TIMEOUT);
     st = session_use_tables(s, l->p, out_stale, err);
     txn_set_lock_timeout(s->txn, session_lock_timeout(s));
     *out_is_taken = st == ST_OK || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0;
