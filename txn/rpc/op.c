@@ -916,22 +916,17 @@ void op_fini(struct op *op)
     answer_fini(&op->a);
 }
 
-static void sleep_own(struct op *op)
-{
-    struct waker *w = op->phase == OP_CALLED ? &op->reply->waker : &op->task.waker;
-    int64_t from = space_mono(op->s);
-
-    space_sleep(op->s, w, next_look(op));
-    if (op->s->o.hand == NULL)
-        op_account_sleep(op, from);
-}
-
 /* Deadlock detection must learn of the wait, and may end it. */
 static void sleep_watched(struct op *op)
 {
+    int64_t from;
+
     tell_wait(op);
-    if (op->phase != OP_OVER)
-        sleep_own(op);
+    if (op->phase == OP_OVER)
+        return;
+    from = space_mono(op->s);
+    space_sleep(op->s, op->phase == OP_CALLED ? &op->reply->waker : &op->task.waker, next_look(op));
+    op_account_sleep(op, from);
 }
 
 bool op_leave(struct op *op)
@@ -952,8 +947,12 @@ enum status op_run(struct op *op, struct err *err)
     if (op->alone_since == 0)
         op->alone_since = space_mono(op->s);
     while (op->phase != OP_OVER) {
+        unsigned n_calls = op->n_calls;
+
         if (!step(op) && op->phase != OP_OVER)
             sleep_watched(op);
+        else if (op->n_calls != n_calls)
+            op_account_send(op);
     }
     if (op->st != ST_OK && op->st != ST_NOTFOUND && err != NULL)
         *err = op->err;

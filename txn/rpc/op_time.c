@@ -61,8 +61,11 @@ static void account_call(const struct op *op, int64_t from, int64_t to)
 
 void op_account_sleep(const struct op *op, int64_t from_mono)
 {
-    int64_t now = space_mono(op->s);
+    int64_t now;
 
+    if (op->s->o.hand != NULL) /* simulated time belongs to no thread */
+        return;
+    now = space_mono(op->s);
     if (op->phase == OP_PARKED)
         time_account_add(TIME_LOCK, now - from_mono);
     else if (op->phase != OP_CALLED) /* it is looking for the leader */
@@ -71,6 +74,13 @@ void op_account_sleep(const struct op *op, int64_t from_mono)
         account_commit(op->s, op->alone_since, from_mono, now);
     else
         account_call(op, from_mono, now);
+}
+
+/* On a busy machine the thread that a request wakes may take the sender's CPU, and the reply is
+ * there before the sender would sleep. */
+void op_account_send(const struct op *op)
+{
+    op_account_sleep(op, op->called_mono);
 }
 
 void op_limit(struct op *op, const struct txn_patience *how)

@@ -15,6 +15,8 @@ struct txn_space;
 
 /* Accounts a sleep of the operation that began at from_mono and has just ended. */
 void op_account_sleep(const struct op *op, int64_t from_mono);
+/* Accounts the time in which the operation has just sent a request to another node. */
+void op_account_send(const struct op *op);
 /* Accounts the whole of a commit that took so long after it was proposed. */
 void txn_account_commit(struct txn_space *s, int64_t ns);
 
