@@ -35,11 +35,19 @@ class Oracle:
             return self.serializable_objection()
         if any(s.role is Role.READ and o.has_waited for s, o in self.outcomes.items()):
             return "a snapshot read waited"
-        if self.is_explained() or self.is_explained_by_race() or self.is_explained_by_repeat():
-            return ""
+        for victims in self.victim_orders():
+            self.victims = victims
+            if self.is_explained() or self.is_explained_by_race() or self.is_explained_by_repeat():
+                return ""
         if any(outcome.result in ABORTS for outcome in self.outcomes.values()):
             return "a transaction was aborted, and no run on PostgreSQL has these results"
         return "no run on PostgreSQL has these results"
+
+    def victim_orders(self) -> list[Order]:
+        """Clients cannot tell which of the victims that fail at one step was chosen first."""
+        return [list(order) for order in itertools.permutations(self.victims)
+                if all(self.outcomes[a].ended <= self.outcomes[b].ended
+                       for a, b in itertools.pairwise(order))]
 
     def precedes(self, first: Step, second: Step) -> bool:
         return self.outcomes[first].ended < self.outcomes[second].sent
@@ -101,10 +109,11 @@ class Oracle:
     def is_explained_by_race(self) -> bool:
         """A routine that wakes together with another waiter may be overtaken between two of its
         statements. That is rare on PostgreSQL, unless the routine pauses there. SKIP LOCKED may
-        likewise meet a lock that the other waiter holds only until its statement ends."""
+        likewise meet a lock that the other waiter holds only until its statement ends.
+        Two waiters that a deadlock's victim wakes may deadlock in turn."""
         kinds = ("plpgsql_exception", "procedure", "skip_locked")
-        if not any(step.kind in kinds and outcome.has_waited
-                   for step, outcome in self.outcomes.items()):
+        if len(self.victims) < 2 and not any(step.kind in kinds and outcome.has_waited
+                                             for step, outcome in self.outcomes.items()):
             return False
         self.postgres.pause_s = PAUSE_S
         try:
