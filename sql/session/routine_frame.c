@@ -8,6 +8,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
+#include "sql/session/called_routines.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_trigger.h"
 
@@ -104,7 +105,10 @@ enum status routine_enter(struct session *s, struct routine_frame *frame,
     s->batch.apart = false;
     s->touched |= s->state == SESSION_IN_TXN;
     txn_view_use(s->txn, frame->view);
-    return routine != NULL ? apply_options(s, frame, routine, err) : ST_OK;
+    if (routine == NULL)
+        return ST_OK;
+    session_note_called(s, routine);
+    return apply_options(s, frame, routine, err);
 }
 
 void routine_leave(struct session *s, enum status st)

@@ -236,6 +236,7 @@ void session_close(struct session *s)
     wants_clear(&s->wants);
     free(s->on_commit);
     free(s->used);
+    uses_fini(&s->called);
     func_regex_free(s->env.regex);
     activity_close(s->activity);
     session_stats_close(s);

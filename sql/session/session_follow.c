@@ -9,6 +9,7 @@
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
+#include "sql/session/called_routines.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "txn/admin/version.h"
@@ -200,13 +201,15 @@ static bool renames_written(const struct session *s, const struct object *was,
     return false;
 }
 
-/* Does a change of the object end the block? Who may do what is asked anew for every statement, sequences belong to no transaction, and a function has done its work
- * when the statement ends. */
+/* Returns whether a change of the object ends the block. Privileges are checked anew for every
+ * statement, and sequences belong to no transaction. */
 static bool matters(const struct session *s, const struct ids *reach, const struct ids *typed,
                     const struct object *o)
 {
     if (o->kind == OBJECT_TABLE || o->kind == OBJECT_VIEW)
         return is_among(reach, o->id);
+    if (o->kind == OBJECT_FUNCTION)
+        return session_has_called(s, o);
     if (object_has(o, OBJECT_IS_TABLE_RULE))
         return is_among(reach, o->schema);
     return object_is_type(o) && has_column_of(s->catalog, typed, o->id);

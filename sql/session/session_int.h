@@ -222,6 +222,7 @@ struct session {
     struct used *used;        /* by the statements of txn */
     size_t n_used, cap_used;
     struct uses uses;   /* the rows of the catalog that txn rests on */
+    struct uses called; /* called_routines.h */
     struct watch watch; /* of all its catalogs */
     bool uncovered;     /* the plan that was asked for last rests on rows that `lease` lacks */
     bool no_writes;     /* what is open, or comes next, was declared READ ONLY late */

@@ -309,6 +309,8 @@ enum status session_begin(struct session *s, enum txn_mode mode, tstamp read_ts,
     s->touched = s->named = false;
     s->txn_number = 0;
     s->n_used = 0;
+    if (s->called.n > 0)
+        uses_clear(&s->called);
     s->row_seq = 0;
     return ST_OK;
 }

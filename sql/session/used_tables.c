@@ -8,6 +8,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
+#include "sql/session/called_routines.h"
 #include "sql/session/redo_changes.h"
 #include "sql/session/routine_frame.h"
 #include "txn/admin/shown.h"
@@ -245,6 +246,8 @@ enum status session_use_tables(struct session *s, const struct prepared *p, bool
         TRY(check_snapshot(s, p, err));
     for (size_t i = 0; i < p->tables.n_used; i++)
         session_note_used(s, p->tables.used[i]);
+    if (p->bound.routines != NULL)
+        session_note_planned(s, p->bound.routines);
 out:
     return st;
 }
