@@ -5,21 +5,24 @@
 #include "base/check.h"
 #include "base/mutant.h"
 
-static void save(const struct currval_list *now, struct currval_mark *mark)
+static void save(const struct currvals *c, struct currval_mark *mark)
 {
+    const struct currval_list *now = &c->now;
+
     if (mark->saved != NULL)
         return;
     mark->saved = xcalloc(1, sizeof *mark->saved);
     for (size_t i = 0; i < now->n; i++)
         *ARRAY_PUSH(mark->saved) = now->items[i];
     mark->saved->latest = now->latest;
+    mark->saved->rng = *c->rng;
 }
 
 static void before_change(struct currvals *c)
 {
-    save(&c->now, &c->txn);
+    save(c, &c->txn);
     for (struct currval_mark *mark = c->marks; mark != NULL; mark = mark->next)
-        save(&c->now, mark);
+        save(c, mark);
 }
 
 static void drop_saved(struct currval_mark *mark)
@@ -73,12 +76,16 @@ void currvals_forget(struct currvals *c)
 void currvals_begin_txn(struct currvals *c)
 {
     drop_saved(&c->txn);
+    if (*c->is_seeded)
+        save(c, &c->txn);
 }
 
 void currvals_mark(struct currvals *c, struct currval_mark *mark)
 {
     *mark = (struct currval_mark){.next = c->marks};
     c->marks = mark;
+    if (*c->is_seeded)
+        save(c, mark);
 }
 
 void currvals_go_back(struct currvals *c, struct currval_mark *mark)
@@ -87,9 +94,13 @@ void currvals_go_back(struct currvals *c, struct currval_mark *mark)
 
     if (mark->saved == NULL || MUTATED(retry_keeps_currval))
         return;
+    if (*c->is_seeded)
+        *c->rng = mark->saved->rng;
     c->now = *mark->saved;
     *mark->saved = abandoned;
     drop_saved(mark);
+    if (*c->is_seeded) /* for the next repetition */
+        save(c, mark);
 }
 
 void currvals_release(struct currvals *c, struct currval_mark *mark)

@@ -1,8 +1,8 @@
 /*
- * currvals.h - what currval() and lastval() tell a session.
+ * currvals.h - what currval() and lastval() tell a session, and random() after setseed().
  *
  * A rollback does not undo them, but work that is repeated unseen must find them as they were the
- * first time (L4). A mark costs nothing until they change. Thread: the session's.
+ * first time (L4). Without a seed, a mark costs nothing until they change. Thread: the session's.
  */
 #ifndef MRD_SQL_SESSION_CURRVALS_H
 #define MRD_SQL_SESSION_CURRVALS_H
@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/array.h"
+#include "base/rng.h"
 
 struct currval_list {
     ARRAY_OF(struct currval {
@@ -18,6 +19,7 @@ struct currval_list {
         int64_t value;
     })
     uint32_t latest; /* the sequence of lastval(); 0: none */
+    struct rng rng;  /* only in a saved list */
 };
 
 struct currval_mark {
@@ -25,11 +27,12 @@ struct currval_mark {
     struct currval_mark *next;
 };
 
-/* Zeroed, it is empty. */
 struct currvals {
     struct currval_list now;
     struct currval_mark txn;    /* the start of the latest transaction */
     struct currval_mark *marks; /* borrowed: all others */
+    struct rng *rng;            /* borrowed, like the flag */
+    const bool *is_seeded;
 };
 
 struct session;

@@ -599,7 +599,11 @@ out:
 
 void session_back_off(struct session *s, int attempt)
 {
-    mono_sleep_until(mono_now() + txn_backoff_ns(attempt, rng_next(s->rng)));
+    int64_t now = mono_now();
+    struct rng own; /* the client may have seeded the session's */
+
+    rng_seed(&own, (uint64_t)now ^ (uintptr_t)s);
+    mono_sleep_until(now + txn_backoff_ns(attempt, rng_next(&own)));
 }
 
 static enum status deliver_held(struct attempt *a, struct err *err)

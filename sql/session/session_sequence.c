@@ -214,6 +214,10 @@ static enum status set(void *arg, int64_t oid, int64_t value, bool called, struc
     shared = shared_sequence(s, o);
     TRY(shared == NULL ? own_sequences_set(&s->own_sequences, s->txn, o, value, called, &how, err)
                        : change_shared(s, shared, call, NULL, err));
+    if (shared != NULL) { /* a repetition could hand out the values after it again */
+        session_forbid_retry(s);
+        s->batch.kept = true;
+    }
     if (called)
         currvals_note(session_currvals(s), o->id, value);
 out:
@@ -315,6 +319,8 @@ void session_open_sequences(struct session *s)
                                                   .schema = schema,
                                                   .arg = s,
                                                   .next_arg = s};
+    s->sequences->currvals.rng = s->rng;
+    s->sequences->currvals.is_seeded = &s->state_report.seeded;
     s->env.sequences = &s->sequences->calls;
     s->own_sequences.space = s->db->opts.space;
 }
