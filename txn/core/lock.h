@@ -144,8 +144,10 @@ struct lock_owner *lock_find_row_waiter(struct lock_table *t,
                                         bool (*matches)(void *arg, struct bytes key), void *arg);
 /* Returns whether the owner waits for a guard, or to get one. */
 bool lock_wait_involves_guard(struct lock_table *t, const struct lock_owner *o);
-/* Returns whether the owner waits, and for nobody but jobs. */
-bool lock_awaits_only_jobs(struct lock_table *t, const struct lock_owner *o);
+/* Returns whether the owner waits, and for nothing but jobs and locks with a negative claim (T36)
+ * that date from after recent_mono. */
+bool lock_awaits_only_passers(struct lock_table *t, const struct lock_owner *o,
+                              int64_t recent_mono);
 
 /* Somebody older waits for it, and it waits for itself; or perhaps, if somebody whom it waits for waits elsewhere. */
 bool lock_is_stuck(struct lock_table *t, struct lock_owner *o);

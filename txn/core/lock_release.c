@@ -1,5 +1,6 @@
 /* Locks that end before their owner does, and holders that some requests pass (T35 to T40). */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/core/lock_int.h"
 
 /* Fills t->found with the locks on the key, and with n_keys 2 on its existence too. */
@@ -125,7 +126,7 @@ bool lock_wait_involves_guard(struct lock_table *t, const struct lock_owner *o)
     return lock_is_guard(w);
 }
 
-bool lock_awaits_only_jobs(struct lock_table *t, const struct lock_owner *o)
+bool lock_awaits_only_passers(struct lock_table *t, const struct lock_owner *o, int64_t recent_mono)
 {
     const struct lock *want = o->waiting;
     size_t n_held;
@@ -139,7 +140,8 @@ bool lock_awaits_only_jobs(struct lock_table *t, const struct lock_owner *o)
     for (size_t i = 0; i < t->found.n; i++) {
         const struct lock *l = t->found.at[i];
 
-        if (l->owner == o || lock_is_job(l->owner))
+        if (l->owner == o || lock_is_job(l->owner) ||
+            (l->terms.claim < 0 && l->since_mono > recent_mono && !MUTATED(key_check_skipped)))
             continue;
         if (i < n_held ? lock_conflicts(l, want) : lock_stands_behind(t, want, l))
             return false;

@@ -4,9 +4,6 @@
 #include "base/mutant.h"
 #include "txn/range/leader_int.h"
 
-/* The claims of T35 are timestamps, and so positive. */
-enum { CLAIM_AWAIT = -1, CLAIM_IF_ABSENT = -2 };
-
 /* Rows that have left their keys: T35. */
 
 bool leader_tells_rows_apart(const struct leader *l, const struct leader_ref *ref)
@@ -296,11 +293,12 @@ out:
     return st;
 }
 
-/* The locks of jobs: T40. */
+/* Locks that PostgreSQL would not take: T36 and T40. */
 
 /* In the queue it could come to wait for a client that gets the lock first. */
-bool leader_awaits_job(struct leader *l, struct leader_wait *w)
+bool leader_awaits_passers(struct leader *l, struct leader_wait *w)
 {
+    int64_t recent_mono = leader_mono(l) - KEY_CHECK_MS * (int64_t)NS_PER_MS;
     struct lock_events ev;
     struct ltxn *x = NULL;
     bool awaits;
@@ -308,7 +306,8 @@ bool leader_awaits_job(struct leader *l, struct leader_wait *w)
     leader_lock_mu(l);
     if (w->kind == LEADER_WAIT_LOCK)
         x = KEYTREE_OWNER(idmap_get(&l->txns, w->id), struct ltxn, node);
-    awaits = x != NULL && lock_awaits_only_jobs(l->locks, &x->owner) && !MUTATED(job_lock_skipped);
+    awaits = x != NULL && lock_awaits_only_passers(l->locks, &x->owner, recent_mono) &&
+             !MUTATED(job_lock_skipped);
     if (awaits) {
         x->wait = NULL;
         lock_cancel(l->locks, &x->owner, &ev);

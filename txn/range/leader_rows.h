@@ -10,6 +10,12 @@
 
 #include "txn/range/leader.h"
 
+/* The claims of T36. Those of T35 are timestamps, and so positive. CLAIM_NEW_KEY only marks a lock
+ * for leader_awaits_passers(); nothing is released by it. */
+enum { CLAIM_AWAIT = -1, CLAIM_IF_ABSENT = -2, CLAIM_NEW_KEY = -3 };
+/* A uniqueness check that has locked an existing row normally lets go of it within this time. */
+enum { KEY_CHECK_MS = 500 };
+
 /* Returns whether T35 applies to the transaction. */
 bool leader_tells_rows_apart(const struct leader *l, const struct leader_ref *ref);
 /* Looks at the versions of item->key in (after, newest] for the first that has deleted or moved its
@@ -49,9 +55,9 @@ enum status leader_leave_unwritten(struct leader *l, struct leader_ref *ref,
                                    struct mvcc_item *items, size_t *io_n, struct leader_wait *w,
                                    struct err *err) MRD_CHECKED;
 
-/* For a parked request that would give up its lock. If only jobs are in its way, it leaves the
- * queue but stays parked until one of them ends, and the result is true (T40). */
-bool leader_awaits_job(struct leader *l, struct leader_wait *w);
+/* For a parked request that would give up its lock. If only jobs (T40) and recent uniqueness checks
+ * (T36) are in its way, it leaves the queue but stays parked, and the result is true. */
+bool leader_awaits_passers(struct leader *l, struct leader_wait *w);
 
 /* Releases the locks whose savepoint is at least `since`, unless a later request has arrived. */
 enum status leader_unlock_since(struct leader *l, struct leader_ref *ref, uint32_t since,

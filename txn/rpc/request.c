@@ -54,8 +54,9 @@ static enum status await_items(struct leader *l, struct request *rq, struct mvcc
 }
 
 /* A NEW_KEY request runs as an exclusive read, which is cheaper, until that meets a lock. */
-static bool tries_lock_first(const struct request *rq, struct leader_wait *w)
+static bool tries_lock_first(struct request *rq, struct leader_wait *w)
 {
+    rq->ref.terms.claim = CLAIM_NEW_KEY;
     w->brief = rq->mode == REQUEST_NEW_KEY && !w->waited_for_lock;
     return w->brief;
 }
@@ -213,7 +214,7 @@ static enum status run_visible(struct leader *l, struct request *rq, struct answ
         struct mvcc_item *item = &rq->items[i];
 
         st = lock_visible(l, rq, item, a, w, err);
-        if (w->parked && rq->wait != TXN_WAITS && leader_awaits_job(l, w))
+        if (w->parked && rq->wait != TXN_WAITS && leader_awaits_passers(l, w))
             return st;
         if (w->parked && rq->wait != TXN_WAITS)
             leader_cause(l, w, &a->cause);

@@ -216,9 +216,9 @@ static void job_is_served_first_and_loses_every_deadlock(void **state)
     assert_int_equal(range(&f, 0, "a", "c", LOCK_SHARED), LOCK_WAITS);
     lock_release(f.t, &f.o[1], &f.ev);
     assert_ptr_equal(f.ev.granted, &f.o[0]);
-    assert_true(lock_awaits_only_jobs(f.t, &f.o[2]));
+    assert_true(lock_awaits_only_passers(f.t, &f.o[2], 0));
     assert_int_equal(point(&f, 3, "b", LOCK_EXCLUSIVE), LOCK_WAITS);
-    assert_false(lock_awaits_only_jobs(f.t, &f.o[3]));
+    assert_false(lock_awaits_only_passers(f.t, &f.o[3], 0));
     assert_int_equal(point(&f, 4, "x", LOCK_EXCLUSIVE), LOCK_GRANTED);
     assert_int_equal(point(&f, 4, "a", LOCK_EXCLUSIVE), LOCK_WAITS);
     assert_int_equal(point(&f, 0, "x", LOCK_EXCLUSIVE), LOCK_WOUNDED);

@@ -1,5 +1,6 @@
 /* Reads of read-write transactions that take no locks, at every isolation level, on all nodes: T19. */
 #include "txn/gateway/row_locks.h"
+#include "txn/range/leader_rows.h"
 #include "txn_fixture.h"
 
 static struct txn *begin_at(size_t node, enum txn_isolation level)
@@ -309,6 +310,32 @@ static void row_that_is_gone_leaves_its_successor_locked(void **state)
     arena_fini(&mem);
 }
 
+static void nowait_gives_a_uniqueness_check_time_to_end(void **state)
+{
+    const struct txn_locking how = {.lock = TXN_LOCK_EXCLUSIVE, .wait = TXN_FAILS};
+    struct mvcc_item item = {.key = bytes_str("taken")};
+    struct txn *inserter, *locker;
+    struct bytes value;
+    struct arena mem;
+    struct err err;
+    int64_t began;
+    size_t n;
+
+    (void)state;
+    arena_init(&mem, 0);
+    put_surely(world_space(&w, 0), "taken", "1");
+    inserter = begin_at(0, TXN_READ_COMMITTED);
+    locker = begin_at(1, TXN_READ_COMMITTED);
+    began = mono_now();
+    must(txn_get_newest(inserter, item.key, TXN_LOCK_NEW_KEY, &mem, &value, &err), &err);
+    assert_int_equal(txn_lock_rows(locker, &item, 1, &how, &mem, &n, &err), ST_REJECT);
+    assert_string_equal(err.sqlstate, "55P03");
+    assert_true(mono_now() - began >= KEY_CHECK_MS * (int64_t)NS_PER_MS);
+    txn_free(inserter);
+    txn_free(locker);
+    arena_fini(&mem);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +349,7 @@ int main(void)
         cmocka_unit_test(late_copy_of_an_unlock_releases_nothing),
         cmocka_unit_test(unlock_of_many_keys_keeps_the_older_locks),
         cmocka_unit_test(row_that_is_gone_leaves_its_successor_locked),
+        cmocka_unit_test(nowait_gives_a_uniqueness_check_time_to_end),
     };
 
     return cmocka_run_group_tests(tests, calm_world_up, world_down);
