@@ -34,6 +34,8 @@ enum status routine_call(const struct func *f, const struct func_env *env, const
     if (f->gives_rows)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "set-valued function called in context that cannot accept a set");
+    if (env->catalog != NULL && env->catalog->note_call != NULL)
+        env->catalog->note_call(env->catalog->arg, r->object);
     if (r->value == NULL && env->executor != NULL)
         return env->executor->call(f, env, args, mem, out, err);
     st = routine_check_call(r, env, r->value != NULL, err);

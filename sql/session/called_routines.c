@@ -4,9 +4,11 @@
 #include "sql/expr/routine_call.h"
 #include "sql/session/session_int.h"
 
-void session_note_called(struct session *s, const struct object *routine)
+void session_note_called(void *session, const struct object *routine)
 {
-    if (txn_isolation_of(s->txn) != TXN_SERIALIZABLE)
+    struct session *s = session;
+
+    if (s->txn == NULL || txn_isolation_of(s->txn) != TXN_SERIALIZABLE)
         return;
     s->called.lists = true;
     uses_add(&s->called, routine->id);

@@ -13,8 +13,9 @@ struct object;
 struct routine;
 struct session;
 
-void session_note_called(struct session *s, const struct object *routine);
-/* For the list of a plan, whose routines may be inlined and never entered. */
+/* Implements func_catalog.note_call. */
+void session_note_called(void *session, const struct object *routine);
+/* For the list of a plan, whose routines may be inlined or folded, and so never called. */
 void session_note_planned(struct session *s, const struct routine *first);
 bool session_has_called(const struct session *s, const struct object *routine);
 

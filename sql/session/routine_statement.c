@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "sql/bind/routine.h"
 #include "sql/limits.h"
+#include "sql/session/called_routines.h"
 #include "sql/session/currvals.h"
 #include "sql/session/linked_loan.h"
 #include "sql/session/routine_frame.h"
@@ -219,6 +220,7 @@ const struct bx *routine_expression(void *session, const struct prepared *plan)
     for (const struct routine *r = b->routines; r != NULL; r = r->next) {
         if (r->value == NULL)
             return NULL;
+        session_note_called(session, r->object);
     }
     return b->query->targets[0];
 }

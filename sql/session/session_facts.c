@@ -12,6 +12,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/services/activity/wait_graph.h"
+#include "sql/session/called_routines.h"
 #include "sql/session/routine_frame.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
@@ -560,6 +561,7 @@ void session_open_facts(struct session *s)
 {
     s->facts = (struct func_catalog){.oid_of = oid_of,
                                      .seeded = &s->state_report.seeded,
+                                     .note_call = session_note_called,
                                      .name_of = name_of,
                                      .tell = tell,
                                      .may = session_may,

@@ -16,6 +16,7 @@
 #include "base/status.h"
 #include "sql/types/datum.h"
 
+struct object; /* sql/catalog/catalog.h */
 struct zone;
 struct enum_defs;
 struct search_path;     /* sql/catalog/names.h */
@@ -288,6 +289,7 @@ struct func_catalog {
     /* Appends, as items of an array, the sessions for which session `pid` waits. Returns their
      * number. */
     size_t (*blockers)(void *arg, int64_t pid, struct buf *out);
+    void (*note_call)(void *arg, const struct object *routine); /* may be NULL */
     void *arg;
     bool *seeded; /* setseed() sets it; may be NULL */
 };
