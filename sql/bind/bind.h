@@ -580,6 +580,9 @@ enum bind_reach { REACH_NONE, REACH_BY_ID, REACH_BY_NAME };
 /* f counts as it is given, whether or how the catalog has it. It may be an enum instead: is one of its labels written in a body? */
 enum bind_reach bind_column_reaches(const struct bind_options *opts, const struct table *t,
                                     const struct column *c, const struct object *f);
+/* Counts the functions of the schema that such a column reaches; -1 if it cannot be computed. */
+int bind_count_calls_into(const struct bind_options *opts, const struct table *t,
+                          const struct column *c, uint32_t schema);
 /* ALTER COLUMN ... TYPE: what the column `to` gets from a row of t, where it still is `from`. using: may be NULL. 42804. */
 enum status bind_conversion(const struct bind_options *opts, const struct table *t,
                             const struct column *from, const struct column *to,

@@ -7,8 +7,10 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
 #include "sql/limits.h"
 
 struct bind_access {
@@ -56,19 +58,29 @@ enum status bind_check_usage(const struct binder *b, const struct object *o, boo
     return rights_check(c, whose != NULL ? whose->role : writer->role, &schema, RIGHT_USAGE, err);
 }
 
+/* A relation of the past may have moved to another schema since. */
+static enum status check_schemas(const struct bind_rights *whose, const struct object *o,
+                                 struct err *err)
+{
+    const struct object *now = today(whose, o);
+    struct object schema = rights_schema(whose->catalog, o->schema);
+    enum status st = rights_check(whose->catalog, whose->role, &schema, RIGHT_USAGE, err);
+
+    if (st != ST_OK || now == NULL || now->schema == o->schema)
+        return st;
+    schema = rights_schema(whose->catalog, now->schema);
+    return rights_check(whose->catalog, whose->role, &schema, RIGHT_USAGE, err);
+}
+
 static enum status note_access(struct binder *b, struct bind_access a, int pos, struct err *err)
 {
-    struct object schema;
-
     a.whose = b->opts->rights;
     a.next = b->accesses;
     if (a.whose == NULL)
         return ST_OK;
-    if (!a.whose->all && !b->in_policy && !catalog_is_temp(a.object->id)) {
-        schema = rights_schema(a.whose->catalog, a.object->schema);
-        if (rights_check(a.whose->catalog, a.whose->role, &schema, RIGHT_USAGE, err) != ST_OK)
-            return err_position(err, pos);
-    }
+    if (!a.whose->all && !b->in_policy && !catalog_is_temp(a.object->id) &&
+        check_schemas(a.whose, a.object, err) != ST_OK)
+        return err_position(err, pos);
     b->accesses = memcpy(arena_alloc(b->mem, sizeof a), &a, sizeof a);
     return ST_OK;
 }
@@ -161,6 +173,23 @@ static bool has_column(const struct table *t, uint32_t id)
     return false;
 }
 
+/* Returns whether the table, or one of its partitions, was truncated or rewritten, or has left. */
+static bool has_lost_rows(const struct bind_rights *whose, const struct table *then)
+{
+    const struct table *now = catalog_table_by_id(whose->catalog, then->id);
+
+    if (now == NULL || then->indexes[0].id != now->indexes[0].id)
+        return true;
+    for (size_t i = 0; then->partitioning != NULL && i < then->partitioning->n; i++) {
+        uint32_t id = then->partitioning->items[i].table;
+
+        if (has_lost_rows(whose, catalog_table_by_id(whose->bound, id)) ||
+            catalog_table_by_id(whose->catalog, id)->partition_of != then->id)
+            return true;
+    }
+    return false;
+}
+
 /* Rights of today may have been given because it has ceased to show something: a view was replaced, rows were written anew, a column was dropped. */
 static bool showed_more(const struct bind_access *a, const struct object *now)
 {
@@ -175,7 +204,7 @@ static bool showed_more(const struct bind_access *a, const struct object *now)
         if (use.rights != 0 && !has_column(now->table, use.id))
             return true;
     }
-    return then->table->indexes[0].id != now->table->indexes[0].id;
+    return has_lost_rows(a->whose, then->table);
 }
 
 /* A call by name reaches another function after a rename, so that counts as a replacement. */
@@ -233,7 +262,8 @@ static enum status check_one(const struct binder *b, const struct bind_access *a
     struct column_use *uses = arena_alloc(b->mem, (n + 1) * sizeof *uses);
     enum status st;
 
-    if (now == NULL)
+    /* The code of one restored copy must not read another, which that role owns too. */
+    if (now == NULL || (whose->role == ROLES_UNOWNED_ID && now->owner == ROLES_UNOWNED_ID))
         return rights_deny(a->object, err);
     for (size_t i = 0; i < n; i++)
         uses[i] = use_of(a, i);

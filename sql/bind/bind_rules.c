@@ -302,6 +302,22 @@ enum bind_reach bind_column_reaches(const struct bind_options *opts, const struc
     return shared.n_labels > 0 ? REACH_BY_NAME : reach;
 }
 
+int bind_count_calls_into(const struct bind_options *opts, const struct table *t,
+                          const struct column *c, uint32_t schema)
+{
+    struct bind_shared shared = {0};
+    int n = 0;
+
+    if (!bind_routines(opts, t, c, &shared))
+        return -1;
+    for (const struct routine *called = shared.routines; called != NULL; called = called->next) {
+        if (called->failure != NULL)
+            return -1;
+        n += called->object->schema == schema;
+    }
+    return n;
+}
+
 enum status rte_compute(struct binder *b, struct rte *r, struct err *err)
 {
     if (r->table == NULL || !table_has_computed(r->table) || b->opts->as_written)

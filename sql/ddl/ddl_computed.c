@@ -233,3 +233,32 @@ out:
     ddl_end_search(c, watching);
     return st;
 }
+
+enum status ddl_check_schema_shadows(const struct change *c, uint32_t schema, struct err *err)
+{
+    struct bind_options was = {.catalog = c->named, .env = c->env->env, .mem = c->mem}, is = was;
+    struct uses *watching = ddl_begin_search(c);
+    struct catalog *after = NULL;
+    enum status st;
+
+    TRY(ddl_catalog_so_far(c, &after, err));
+    is.catalog = after;
+    for (size_t i = 0; i < c->named->n_tables; i++) {
+        const struct table *t = c->named->tables[i];
+
+        for (size_t k = 0; k < t->n_columns; k++) {
+            int n_before = bind_count_calls_into(&was, t, &t->columns[k], schema);
+
+            /* A body that did not work, as before a restore has named its schema, had no meaning. */
+            if (n_before >= 0 && bind_count_calls_into(&is, t, &t->columns[k], schema) > n_before)
+                TRY(err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                            "a function of the schema would take the place of one that an index or "
+                            "a generated column of table %s calls",
+                            t->name));
+        }
+    }
+out:
+    catalog_unref(after);
+    ddl_end_search(c, watching);
+    return st;
+}

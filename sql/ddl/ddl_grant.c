@@ -502,29 +502,12 @@ static bool is_one_of(const uint32_t *roles, size_t n, uint32_t role)
     return false;
 }
 
-/* Returns the database's catalog with what the change has written so far, as a reference. */
-static enum status catalog_so_far(const struct change *c, struct catalog **out, struct err *err)
-{
-    struct catalog *base = catalog_of_database(c->named, 0), *all = NULL;
-    struct catalog_writes written;
-    enum status st;
-
-    TRY(catalog_written(c->txn, c->mem, &written, err));
-    if (written.n > 0)
-        TRY(catalog_with_writes(base, &written, &all, err));
-    *out = catalog_of_database(all != NULL ? all : base, c->env->database);
-out:
-    catalog_unref(all);
-    catalog_unref(base);
-    return st;
-}
-
 /* Their rights on what is left, and those that they have given. All roles at once: an object is
  * written only once. */
 static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n, struct err *err)
 {
     struct catalog *left = NULL;
-    enum status st = catalog_so_far(c, &left, err);
+    enum status st = ddl_catalog_so_far(c, &left, err);
 
     for (size_t i = 0; st == ST_OK && i <= c->catalog->n_objects; i++) {
         struct object o = owned_object(c, i);

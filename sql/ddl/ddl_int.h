@@ -110,6 +110,9 @@ enum status ddl_check_no_events(const struct change *c, const struct table *t, c
 struct datum ddl_row_id(struct change *c, struct arena *mem);
 void ddl_notice(const struct ddl_env *env, const char *sqlstate, const char *severity,
                 const char *fmt, ...) MRD_PRINTF(4, 5);
+/* Returns the database's catalog with what the change has written so far, as a reference. */
+enum status ddl_catalog_so_far(const struct change *c, struct catalog **out,
+                               struct err *err) MRD_CHECKED;
 /* An object as the change's catalog has it. */
 enum status ddl_put_object(struct change *c, const struct object *o, struct err *err) MRD_CHECKED;
 /* For a new object. */
@@ -451,6 +454,9 @@ enum status ddl_retype_computed(struct change *c, struct table *t, size_t column
 /* Entries of indexes and generated columns hold what functions gave. 2BP01 if one of them reaches o, at least in this way. */
 enum status ddl_check_not_stored(const struct change *c, const struct object *o,
                                  enum bind_reach how, struct err *err) MRD_CHECKED;
+/* The change has renamed the schema. 2BP01 if one of its functions now shadows what they call. */
+enum status ddl_check_schema_shadows(const struct change *c, uint32_t schema,
+                                     struct err *err) MRD_CHECKED;
 
 /* ddl_foreign.c */
 struct foreign_def {
