@@ -1,21 +1,25 @@
 #include "sql/recovery/restore/captures.h"
 
 #include "sql/bind/refs.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/dependents.h"
 
+static const struct column *visible_column(const struct table *t, uint32_t id)
+{
+    const struct column *c = table_find_column(t, id);
+
+    return c != NULL && !c->hidden ? c : NULL;
+}
+
 /* Returns the column's name of then if another one has it today, or NULL. */
 static const char *captured_column(const struct table *was, const struct table *is, uint32_t id)
 {
-    const char *name = NULL;
-    bool remains = false;
+    const struct column *c = visible_column(was, id);
+    int at = c != NULL ? table_column(is, c->name) : -1;
 
-    for (const struct column *c = was->columns; c < was->columns + was->n_columns; c++)
-        name = c->id == id && !c->hidden ? c->name : name;
-    for (const struct column *c = is->columns; name != NULL && c < is->columns + is->n_columns; c++)
-        remains |= c->id == id && !c->hidden && strcmp(c->name, name) != 0;
-    return remains && table_column(is, name) >= 0 ? name : NULL;
+    return at >= 0 && is->columns[at].id != id ? c->name : NULL;
 }
 
 bool restore_drops_reference(const struct restore_spec *r, const struct object *o,
@@ -43,11 +47,16 @@ struct capture restore_find_capture(const struct restore_spec *r, const struct c
         namesake = restore_namesake(then, was, now, mem);
         shown = arena_printf(mem, "%s %s", object_noun(was), names_show_full(then, was, mem));
         if (namesake != NULL && namesake != is)
-            found.shown = shown;
+            found = (struct capture){.shown = shown};
         else if (was->table != NULL)
             column = captured_column(was->table, is->table, all.items[i].column);
-        if (column != NULL)
-            return (struct capture){arena_printf(mem, "column %s of %s", column, shown), true};
+        if (column == NULL)
+            continue;
+        shown = arena_printf(mem, "column %s of %s", column, shown);
+        if (visible_column(is->table, all.items[i].column) != NULL)
+            return (struct capture){.shown = shown, .is_column = true};
+        if (found.shown == NULL)
+            found = (struct capture){.shown = shown, .is_gone = true};
     }
     return found;
 }

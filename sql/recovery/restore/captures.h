@@ -12,11 +12,12 @@
 
 struct capture {
     const char *shown; /* "column a of table public.t", in mem; NULL if there is none */
-    bool is_column;
+    bool is_column;    /* that still exists under another name */
+    bool is_gone;      /* a column that was dropped, or converted to another type */
 };
 
-/* Finds a name in `o` of the source whose bearer is not restored, and still exists under another
- * name. Columns come before relations. */
+/* Finds a name in `o` of the source whose bearer is not restored, and that another has today.
+ * Renamed columns come first. */
 struct capture restore_find_capture(const struct restore_spec *r, const struct catalog *then,
                                     const struct object *o, const struct catalog *now,
                                     struct arena *mem);

@@ -51,6 +51,16 @@ const struct object *restore_namesake(const struct catalog *then, const struct o
 
 /* Finding */
 
+/* A missing schema is reported, or restored, by other means. */
+static bool may_create(const struct search *s, const struct object *o)
+{
+    const unsigned needed = RIGHT_CREATE | RIGHT_USAGE;
+    uint32_t id = catalog_schema(s->now, catalog_schema_name(s->then, o->schema));
+    const struct object schema = rights_schema(s->now, id);
+
+    return id == 0 || (rights_held(s->now, s->r->role, &schema, false) & needed) == needed;
+}
+
 /* RT10. Only a superuser may add a schema to a publication. */
 static bool is_allowed(const struct search *s, const struct dependent *d)
 {
@@ -58,7 +68,8 @@ static bool is_allowed(const struct search *s, const struct dependent *d)
 
     return role == 0 || (rights_owns(s->now, role, d->object) &&
                          (d->now == NULL || rights_owns(s->now, role, d->now)) &&
-                         (d->kind != DEPENDENT_MEMBERSHIP || d->item->table != NULL));
+                         (d->kind != DEPENDENT_MEMBERSHIP || d->item->table != NULL) &&
+                         (d->kind != DEPENDENT_OBJECT || may_create(s, d->object)));
 }
 
 /* A partition that is attached to it, for one, could be read by that role. */

@@ -255,12 +255,12 @@ static void warn_of_captures(const struct restore_check *c)
         /* The job leaves out a view or function that would get another column. */
         if (found.shown != NULL &&
             !(found.is_column && (object_query(o) != NULL || o->function != NULL)))
-            c->warn(
-                c->arg,
-                arena_printf(
-                    c->then->mem,
-                    "%s %s uses %s, which was renamed; it gets the one that has that name today",
-                    object_noun(whole), check_shown(c, whole), found.shown));
+            c->warn(c->arg,
+                    arena_printf(
+                        c->then->mem,
+                        "%s %s uses %s, which was %s; it gets the one that has that name today",
+                        object_noun(whole), check_shown(c, whole), found.shown,
+                        found.is_gone ? "replaced" : "renamed"));
     }
 }
 
