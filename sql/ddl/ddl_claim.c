@@ -299,3 +299,19 @@ out:
     catalog_unref(all);
     return st;
 }
+
+enum status ddl_catalog_so_far(const struct change *c, struct catalog **out, struct err *err)
+{
+    struct catalog *base = catalog_of_database(c->named, 0), *all = NULL;
+    struct catalog_writes written;
+    enum status st;
+
+    TRY(catalog_written(c->txn, c->mem, &written, err));
+    if (written.n > 0)
+        TRY(catalog_with_writes(base, &written, &all, err));
+    *out = catalog_of_database(all != NULL ? all : base, c->env->database);
+out:
+    catalog_unref(all);
+    catalog_unref(base);
+    return st;
+}
