@@ -107,13 +107,10 @@ class Oracle:
                    for order in itertools.islice(orders, RUNS_MAX) for choice in choices)
 
     def is_explained_by_race(self) -> bool:
-        """A routine that wakes together with another waiter may be overtaken between two of its
-        statements. That is rare on PostgreSQL, unless the routine pauses there. SKIP LOCKED may
-        likewise meet a lock that the other waiter holds only until its statement ends.
-        Two waiters that a deadlock's victim wakes may deadlock in turn."""
-        kinds = ("plpgsql_exception", "procedure", "skip_locked")
-        if len(self.victims) < 2 and not any(step.kind in kinds and outcome.has_waited
-                                             for step, outcome in self.outcomes.items()):
+        """Waiters that wake together race on PostgreSQL: for a row, for a lock that SKIP LOCKED
+        then meets, or into another deadlock. A routine may be overtaken between two of its
+        statements, which is rare unless it pauses there."""
+        if sum(outcome.has_waited for outcome in self.outcomes.values()) < 2:
             return False
         self.postgres.pause_s = PAUSE_S
         try:
