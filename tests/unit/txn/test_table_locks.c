@@ -202,6 +202,7 @@ static void cycle_through_a_held_lock_lets_nobody_pass(void **state)
     start_waiting(&queued);
     txn_set_repeatable(sharer, true);
     assert_int_equal(lock_now(sharer, write_a), ST_ABORT);
+    assert_false(is_free(s, refer_a, 20)); /* the queued thread might not have noticed a gap yet */
     assert_false(atomic_load(&queued.is_done));
     txn_free(sharer);
     assert_int_equal(finish(&change), ST_OK);
