@@ -600,9 +600,9 @@ out:
 void session_back_off(struct session *s, int attempt)
 {
     int64_t now = mono_now();
-    struct rng own; /* the client may have seeded the session's */
+    struct rng own = *s->rng; /* the client may have seeded it, so it must not advance */
 
-    rng_seed(&own, (uint64_t)now ^ (uintptr_t)s);
+    rng_seed(&own, rng_next(&own) ^ (uint64_t)now);
     mono_sleep_until(now + txn_backoff_ns(attempt, rng_next(&own)));
 }
 
