@@ -83,10 +83,11 @@ out:
     return st;
 }
 
-/* A merge waits for the right tablet's lock holders and read leases, and for a checkpoint.
- * It pauses between its attempts, because each keeps new transactions out for a moment. The
- * checkpoint that an attempt has started goes on, so the next one has less to wait for. Between
- * distant nodes an attempt takes seconds, so the time limit alone would allow too few. */
+/* A merge waits for the right tablet's lock holders and read leases, for a checkpoint, and for
+ * replicas that are slow to answer. It pauses between its attempts, because each keeps new
+ * transactions out for a moment. The checkpoint that an attempt has started goes on, so the next
+ * one has less to wait for. Between distant nodes an attempt takes seconds, so the time limit
+ * alone would allow too few. */
 static enum status merge_when_free(struct session *s, struct bytes at,
                                    const struct txn_patience *how, struct err *err)
 {
@@ -96,7 +97,7 @@ static enum status merge_when_free(struct session *s, struct bytes at,
         enum status st = txn_merge(s->db->opts.space, at, how, err);
         int64_t next = mono_now() + MERGE_PAUSE_MS * (int64_t)NS_PER_MS;
 
-        if (st != ST_RETRY || err->reason != REASON_MERGE_BLOCKED ||
+        if (st == ST_OK || err->reason != REASON_MERGE_BLOCKED ||
             (next >= until && attempt >= MERGE_ATTEMPTS_MIN) ||
             (how->deadline_mono_ns != 0 && next >= how->deadline_mono_ns))
             return st;

@@ -180,8 +180,9 @@ static bool answers(struct txn_space *s, node_id node, struct bytes key)
 
 static enum status say_not_responding(node_id node, struct err *err)
 {
-    return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                   "cannot merge the tablets: node %u is not responding", node);
+    return err_set_for(err, REASON_MERGE_BLOCKED, ST_REJECT,
+                       SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                       "cannot merge the tablets: node %u is not responding", node);
 }
 
 /* One that is silent could not say that it has a checkpoint, and the tablet would be frozen in vain. */
