@@ -13,19 +13,24 @@ enum status stream_check_role(const struct catalog *now, struct role_chain chain
                    "permission denied: the role no longer exists or is no longer granted to you");
 }
 
+static enum status check_usage(const struct catalog *c, uint32_t role, uint32_t schema,
+                               struct err *err)
+{
+    const struct object o = rights_schema(c, schema);
+
+    return rights_check(c, role, &o, RIGHT_USAGE, err);
+}
+
 enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_t table,
                                const struct catalog *then, struct err *err)
 {
     const struct object *o = catalog_object_by_id(now, table);
     enum status st = ST_OK;
 
-    if (o != NULL) {
-        struct object schema = rights_schema(now, o->schema);
-
-        TRY(rights_check(now, role, &schema, RIGHT_USAGE, err));
-    } else if (then != NULL) {
+    if (o != NULL)
+        TRY(check_usage(now, role, o->schema, err));
+    else if (then != NULL)
         o = catalog_object_by_id(then, table);
-    }
     if (o == NULL)
         return ST_OK;
     TRY(rights_check(now, role, o, RIGHT_SELECT, err));
@@ -50,6 +55,13 @@ static bool showed_more(const struct table *then, const struct table *now)
     return then->indexes[0].id != now->indexes[0].id;
 }
 
+/* Returns whether the table has come from a schema that is closed to the role. */
+static bool was_out_of_reach(const struct catalog *now, uint32_t role, const struct table *then,
+                             const struct object *is)
+{
+    return then->schema != is->schema && check_usage(now, role, then->schema, NULL) != ST_OK;
+}
+
 enum status stream_check_history(const struct catalog *now, uint32_t database, uint32_t role,
                                  const struct stream_event *e, struct catalog **io_past,
                                  struct err *err)
@@ -57,16 +69,19 @@ enum status stream_check_history(const struct catalog *now, uint32_t database, u
     const struct object *o =
         now->from == e->catalog->from ? NULL : catalog_object_by_id(now, e->table->id);
 
-    if (o == NULL || !showed_more(e->table, o->table) || rights_owns(now, role, o))
+    if (o == NULL ||
+        (!showed_more(e->table, o->table) && !was_out_of_reach(now, role, e->table, o)) ||
+        rights_owns(now, role, o))
         return ST_OK;
     if (*io_past == NULL || (*io_past)->from != e->catalog->from) {
         catalog_unref(*io_past);
         /* Only its reference count changes. */
         *io_past = catalog_of_database((struct catalog *)(uintptr_t)e->catalog, database);
     }
-    if (rights_check(*io_past, role, catalog_object_by_id(e->catalog, o->id), RIGHT_SELECT, err) ==
-        ST_OK)
+    if (check_usage(*io_past, role, e->table->schema, err) == ST_OK &&
+        rights_check(*io_past, role, catalog_object_by_id(e->catalog, o->id), RIGHT_SELECT, err) ==
+            ST_OK)
         return ST_OK;
-    return err_hint(err, "The table has lost a column or was rewritten since this change. Start "
-                         "from a new snapshot.");
+    return err_hint(err, "The table has lost a column, or was rewritten or moved, since this "
+                         "change. Start from a new snapshot.");
 }
