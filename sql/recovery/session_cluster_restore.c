@@ -75,9 +75,10 @@ out:
 }
 
 /* skip_sequences stops at a sequence's bound. This is only advice, so errors end it silently. */
-static void warn_of_spent_sequences(struct session *s, struct arena *mem)
+static void warn_of_sequences(struct session *s, bool went_back, struct arena *mem)
 {
     const struct txn_patience how = session_patience(s);
+    bool has_any = false;
     struct catalog *all;
     struct txn *t;
     struct err ignored;
@@ -90,6 +91,7 @@ static void warn_of_spent_sequences(struct session *s, struct arena *mem)
 
         if (o->sequence == NULL)
             continue;
+        has_any = true;
         if (sequence_get(t, o->id, TXN_LOCK_NONE, &position, &ignored) != ST_OK)
             break;
         if (sequence_take(o, &position, 1, &next, &ignored) != ST_OK)
@@ -97,11 +99,17 @@ static void warn_of_spent_sequences(struct session *s, struct arena *mem)
                            "sequence %s has no values left; move it back with setval()",
                            names_show_full(all, o, mem));
     }
+    if (went_back && has_any)
+        session_notice(s, SQLSTATE_WARNING, "WARNING",
+                       "sequences will repeat the values that they issued after that time; use "
+                       "setval() to skip those that clients may hold");
     txn_free(t);
     catalog_unref(all);
 }
 
-static enum status report_result(struct session *s, const struct row_out *out, struct err *err)
+/* `to_past`: the statement has named a time, and has not said what to do about sequences. */
+static enum status report_result(struct session *s, bool to_past, const struct row_out *out,
+                                 struct err *err)
 {
     const struct txn_patience how = session_patience(s);
     struct restore_status status;
@@ -118,7 +126,7 @@ static enum status report_result(struct session *s, const struct row_out *out, s
         session_pass_notice(s, &note, "WARNING");
     }
     if (session_cluster_is_writable(s))
-        warn_of_spent_sequences(s, &mem);
+        warn_of_sequences(s, to_past && status.skip_sequences == 0, &mem);
     (void)out->row(
         out->arg, /* the caller notices a client that is gone */
         (const struct datum[]){{.type = TYPE_TEXT, .s = bytes_str(status.source)},
@@ -144,7 +152,8 @@ enum status session_restore_cluster(struct session *s, const struct backup_stmt 
     TRY(cluster_restore_start(s->db->restore, &request, &how, &job, err));
     if (job != 0)
         TRY(backup_stmt_wait(s, job, err));
-    TRY(report_result(s, out, err));
+    TRY(report_result(s, request.as_of != 0 && backup_stmt_option(t, "skip_sequences") == NULL, out,
+                      err));
 out:
     return st;
 }
@@ -167,7 +176,7 @@ enum status session_promote(struct session *s, const struct backup_stmt *t,
     TRY(backup_stmt_as_of(s, t, &request.as_of, err));
     TRY(cluster_promote(s->db->restore, &request, &how, &job, err));
     TRY(job_wait(s->db->opts.jobs, job, &wait, err));
-    TRY(report_result(s, out, err));
+    TRY(report_result(s, request.as_of != 0 && !request.has_skip_sequences, out, err));
 out:
     return st;
 }

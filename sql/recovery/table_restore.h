@@ -2,7 +2,7 @@
  * table_restore.h - RESTORE TABLE, SCHEMA and DATABASE: the statement and its job.
  *
  * The statement resolves names, checks what it can, and waits for the job. The job runs SQL in a
- * session of its own. docs/internals/recovery.md has the phases and the invariants RT1 to RT10.
+ * session of its own. docs/internals/recovery.md has the phases and the invariants RT1 to RT11.
  *
  * Thread: the statement runs on its session's, and the rest on the job's (job_task.h).
  */
@@ -33,6 +33,11 @@ void table_restore_register(struct sql_database *db);
 enum status table_restore_open_source(struct sql_database *db, const struct restore_spec *r,
                                       const struct txn_patience *how, struct restore_source **out,
                                       struct err *err) MRD_CHECKED;
+/* Gives the source's roles and labels today's names. Opening does that if `r->same_cluster`. */
+enum status table_restore_follow_renames(struct sql_database *db, const struct restore_spec *r,
+                                         const struct txn_patience *how,
+                                         struct restore_source *source,
+                                         struct err *err) MRD_CHECKED;
 /* Creates the job, and protects the history that it reads. */
 enum status table_restore_create_job(struct sql_database *db, struct txn *t,
                                      const struct restore_spec *r, const char *description,

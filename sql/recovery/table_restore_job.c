@@ -36,26 +36,36 @@ out:
     return st;
 }
 
+enum status table_restore_follow_renames(struct sql_database *db, const struct restore_spec *r,
+                                         const struct txn_patience *how,
+                                         struct restore_source *source, struct err *err)
+{
+    struct txn_schema_lease lease;
+    struct catalog *now = NULL;
+    enum status st;
+
+    TRY(txn_schema_latest(db->opts.space, how, &lease, err));
+    TRY(catalog_cache_current(db->cache, how, &lease, &now, err));
+    TRY(staging_follow_renames(&source->all, r, now, err));
+out:
+    catalog_unref(now);
+    return st;
+}
+
 enum status table_restore_open_source(struct sql_database *db, const struct restore_spec *r,
                                       const struct txn_patience *how, struct restore_source **out,
                                       struct err *err)
 {
     struct restore_source *source = NULL;
-    struct txn_schema_lease lease;
-    struct catalog *now = NULL;
     enum status st;
 
     TRY(open_as_it_was(db, r, how, &source, err));
-    if (r->same_cluster) {
-        TRY(txn_schema_latest(db->opts.space, how, &lease, err));
-        TRY(catalog_cache_current(db->cache, how, &lease, &now, err));
-        TRY(staging_follow_renames(&source->all, r, now, err));
-    }
+    if (r->same_cluster)
+        TRY(table_restore_follow_renames(db, r, how, source, err));
     *out = source;
     source = NULL;
 out:
     restore_source_close(source);
-    catalog_unref(now);
     return st;
 }
 

@@ -4,6 +4,7 @@
 #include "recovery/format/database_folder.h"
 #include "recovery/format/listing.h"
 #include "sql/catalog/names.h"
+#include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/recovery/restore/rights.h"
 #include "sql/recovery/table_restore_planning.h"
 #include "txn/admin/version.h"
@@ -158,6 +159,22 @@ enum status planning_missing_at_source(const struct planning *p, const char *sql
                          "TIME.");
 }
 
+/* RT11: a cluster that was restored from the source has its ids, up to the state that it took. */
+static enum status inherit_ids(struct planning *p, struct err *err)
+{
+    struct restore_spec *r = &p->request;
+    struct restore_status own;
+    enum status st;
+
+    TRY(cluster_restore_status(p->s->db->restore, &p->how, &p->mem, &own, err));
+    r->same_cluster = strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.source) == 0 &&
+                      p->source->ts <= own.restored_to;
+    if (r->same_cluster)
+        TRY(table_restore_follow_renames(p->s->db, r, &p->how, p->source, err));
+out:
+    return st;
+}
+
 enum status planning_open_source(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
@@ -172,6 +189,8 @@ enum status planning_open_source(struct planning *p, struct err *err)
         TRY(choose_folder(p, err));
     }
     TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
+    if (!r->same_cluster && p->s->db->restore != NULL)
+        TRY(inherit_ids(p, err));
     r->ts = p->as_of = p->source->ts;
     r->source_database = database_at(p, p->source->all);
     if (r->source_database == 0)

@@ -174,6 +174,7 @@ enum status cluster_restore_status(struct cluster_restore *r, const struct txn_p
     out->restored_to = state->applied;
     out->lag_ns = lag_ns(r, state);
     out->warning = state->warning;
+    out->skip_sequences = state->skip_sequences;
 out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }

@@ -92,6 +92,7 @@ struct restore_status {
     tstamp restored_to;               /* the source's timestamp that was last applied completely */
     int64_t lag_ns;                   /* of a standby: from restored_to until now */
     const char *warning;              /* of the promotion */
+    uint64_t skip_sequences;
 };
 
 enum status cluster_restore_status(struct cluster_restore *r, const struct txn_patience *how,
