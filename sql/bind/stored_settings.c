@@ -2,6 +2,7 @@
 
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/types/zone_image.h"
 
@@ -138,6 +139,15 @@ const char *stored_zone_option(const struct bind_options *opts, const struct tab
         all = arena_printf(opts->mem, "%s%s%s", all, i > 0 ? " " : "", name != NULL ? name : "UTC");
     }
     return differ ? all : first;
+}
+
+const char *stored_partition_zone(const struct bind_options *opts, const struct table *t)
+{
+    const char *zone = NULL;
+
+    for (size_t i = 0; zone == NULL && i < t->partitioning->n_columns; i++)
+        zone = zone_that_matters(opts, t, table_column_of_id(t, t->partitioning->columns[i]));
+    return zone;
 }
 
 bool stored_differs_in_query(const struct column *c, const struct bx *e, const struct func_env *env)

@@ -21,6 +21,9 @@ bool stored_may_read_zone(const struct bx *e);
 /* Returns the value of OPTION_TIME_ZONE for an index, or NULL if no zone matters. */
 const char *stored_zone_option(const struct bind_options *opts, const struct table *t,
                                const struct index *ix);
+/* Returns the zone in which the table's partition key was created, or NULL if no zone matters. A
+ * key stores nothing, so each session still computes it in its own zone. */
+const char *stored_partition_zone(const struct bind_options *opts, const struct table *t);
 /* Returns whether a query may get another value for `e` than the computed column has. */
 bool stored_differs_in_query(const struct column *c, const struct bx *e,
                              const struct func_env *env);

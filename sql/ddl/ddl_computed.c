@@ -136,7 +136,11 @@ enum status ddl_add_computed(struct change *c, struct table *t, struct computed_
     if (stored_needs_zone(bound) &&
         version_allows(txn_cluster_version(c->env->space), FEATURE_INDEX_ZONES))
         new.zone = zone != NULL ? zone : zone_copy(c->env->env->zone, c->mem);
-    if (zone == NULL && new.zone != NULL && stored_reads_zone(bound))
+    if (what.partitions && stored_reads_zone(bound))
+        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+                   "the partition key depends on the time zone, so all sessions that use the table "
+                   "must have the same zone");
+    else if (zone == NULL && new.zone != NULL && stored_reads_zone(bound))
         ddl_notice(
             c->env, SQLSTATE_WARNING, "WARNING",
             "the index expression depends on the time zone, and is always computed in \"%s\"",

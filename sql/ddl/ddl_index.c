@@ -66,7 +66,8 @@ static enum status index_parts(struct change *c, const struct create_index_stmt 
         if (col->expr->kind == EXPR_COLUMN && col->expr->column.n_names == 1)
             TRY(named_column(t, col->expr->column.names[0], &parts[i].column, err));
         else
-            TRY(ddl_add_computed(c, t, (struct computed_part){col->expr, false, s->storage, i},
+            TRY(ddl_add_computed(c, t,
+                                 (struct computed_part){col->expr, false, s->storage, i, false},
                                  &parts[i].column, err));
         parts[i].dir = col->desc ? (first ? KEY_DESC : KEY_DESC_NULLS_LAST)
                                  : (first ? KEY_ASC_NULLS_FIRST : KEY_ASC);
@@ -143,9 +144,9 @@ static enum status with_index(struct change *c, const struct request *q, const s
                          .state = INDEX_WRITE_ONLY,
                          .partial = s->where != NULL};
     if (ix->partial)
-        TRY(ddl_add_computed(c, copy,
-                             (struct computed_part){s->where, true, s->storage, s->n_columns},
-                             &ix->where, err));
+        TRY(ddl_add_computed(
+            c, copy, (struct computed_part){s->where, true, s->storage, s->n_columns, false},
+            &ix->where, err));
     TRY(index_parts(c, s, copy, ix, err));
     TRY(index_included(c, s, copy, ix, err));
     copy->n_indexes++;

@@ -438,6 +438,7 @@ struct computed_part {
     bool where;
     struct table_options options; /* of the index */
     size_t part;                  /* its position in the key; a condition comes after the last */
+    bool partitions;              /* it is in a partition key instead */
 };
 /* Finds or adds the column that has it. */
 enum status ddl_add_computed(struct change *c, struct table *t, struct computed_part what,

@@ -122,7 +122,8 @@ static enum status add_key_part(struct building *b, enum partition_strategy stra
     if (m.generated != NULL)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot use generated column \"%s\" in partition key", m.generated);
-    TRY(ddl_add_computed(b->c, b->t, (struct computed_part){.expr = e}, &column, err));
+    TRY(ddl_add_computed(b->c, b->t, (struct computed_part){.expr = e, .partitions = true}, &column,
+                         err));
     if (m.n == 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot use constant expression as partition key");

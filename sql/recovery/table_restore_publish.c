@@ -216,26 +216,60 @@ out:
     return st;
 }
 
-/* A part that no longer holds must not keep the rows from coming back. The warning has no detail,
+/* Ends the savepoint of a part. A refusal is undone and becomes a warning, which has no detail,
  * since that may show values. */
+static enum status end_attempt(struct restore_run *run, enum status st, const struct dependent *d,
+                               const char *outcome, struct err *err)
+{
+    if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
+        restore_warn(run, "%s %s: %s", d->shown, outcome, err->msg);
+        st = restore_sql(run, "ROLLBACK TO dependent", err);
+    }
+    return st == ST_OK ? restore_sql(run, "RELEASE dependent", err) : st;
+}
+
+/* A restore adds a check whose function runs statements as NOT VALID. Rows may break it although
+ * each passed when it was written, so it is kept even then. */
+static enum status validate_check(struct restore_run *run, const struct dependent *d,
+                                  struct err *err)
+{
+    const struct table *was = d->object->table;
+    const struct constraint *k = &was->constraints[d->at];
+    const struct qual_name name =
+        d->renamed.schema != NULL
+            ? d->renamed
+            : (struct qual_name){.schema = was->schema_name, .name = was->name};
+    enum status st = ST_OK;
+
+    if (k->kind != CONSTRAINT_CHECK || k->not_valid)
+        return ST_OK;
+    TRY(restore_sql(run, "SAVEPOINT dependent", err));
+    st = restore_sql(run,
+                     arena_printf(&run->mem, "ALTER TABLE %s.%s VALIDATE CONSTRAINT %s",
+                                  dump_ident(name.schema, &run->mem),
+                                  dump_ident(name.name, &run->mem), dump_ident(k->name, &run->mem)),
+                     err);
+    st = end_attempt(run, st, d, "is restored as NOT VALID", err);
+out:
+    return st;
+}
+
+/* A part that no longer holds must not keep the rows from coming back. */
 static enum status add_part(struct restore_run *run, const struct dependent *d, struct err *err)
 {
     const char *sql = NULL;
-    enum status st;
+    enum status st, added;
 
     TRY(print_part(run, *d, &sql, err));
     if (sql == NULL || sql[0] == '\0')
         return ST_OK;
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
-    st = restore_sql(run, sql, err);
-    if (st == ST_OK)
-        st = complete_partitions(run, d, err);
-    if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
-        restore_warn(run, "%s is not restored: %s", d->shown, err->msg);
-        st = restore_sql(run, "ROLLBACK TO dependent", err);
-    }
-    TRY(st);
-    TRY(restore_sql(run, "RELEASE dependent", err));
+    added = restore_sql(run, sql, err);
+    if (added == ST_OK)
+        added = complete_partitions(run, d, err);
+    TRY(end_attempt(run, added, d, "is not restored", err));
+    if (added == ST_OK && d->kind == DEPENDENT_CONSTRAINT)
+        TRY(validate_check(run, d, err));
 out:
     return st;
 }

@@ -33,6 +33,7 @@ struct staged {
     } script;
     /* For each object of `run->named`, bit i says that its index i could not be created. */
     uint64_t *omitted_indexes;
+    struct catalog *today; /* when the script was printed; a reference */
 };
 
 /* The script */
@@ -115,10 +116,15 @@ const struct object **restore_named_objects(struct restore_run *run, size_t *out
     return all;
 }
 
-/* The schema stays closed until the transaction that publishes it. */
+/* The schema stays closed until the transaction that publishes it. RT10: a role does not bring back
+ * another's default privileges. */
 static void add_schema_statement(void *arg, const struct dump_statement *statement)
 {
-    add_statement(arg, &(struct dump_statement){.sql = statement->sql, .part = DUMP_DATABASE});
+    const struct staged *g = arg;
+    uint32_t role = g->run->request.role;
+
+    if (role == 0 || statement->of == NULL || rights_owns(g->today, role, statement->of))
+        add_statement(arg, &(struct dump_statement){.sql = statement->sql, .part = DUMP_DATABASE});
 }
 
 static enum status print_script(struct staged *g, struct err *err)
@@ -129,8 +135,10 @@ static enum status print_script(struct staged *g, struct err *err)
     size_t n;
     struct dump_options o = restore_dump_options(run);
     struct session_names saved;
-    enum status st = ST_OK;
+    enum status st;
 
+    TRY(session_catalog(run->session, err));
+    g->today = catalog_ref(run->session->catalog);
     if (r->kind == RESTORE_DATABASE)
         run->named = catalog_ref(run->then);
     else
@@ -762,5 +770,6 @@ out:
         (void)err_hint(err, "Restore the referenced rows first, or add WITH (foreign_keys = "
                             "'drop') to restore the table without this constraint.");
     ARRAY_FINI(&g.script);
+    catalog_unref(g.today);
     return st;
 }

@@ -4,10 +4,12 @@
 
 #include "base/text.h"
 #include "sql/bind/refs.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/parse/index_options.h"
 #include "sql/recovery/restore/compare.h"
@@ -304,18 +306,40 @@ static bool note_fault(void *arg, const struct datum *values, size_t n)
     return true;
 }
 
+/* Returns the zone in which a partition key above the table was created, if the key reads it. */
+static const char *zone_of_bounds(struct restore_run *run, const struct table *t)
+{
+    const struct bind_options opts = {
+        .catalog = run->then, .env = session_env(run->session), .mem = &run->mem};
+    const char *zone = NULL;
+    struct session_names saved;
+
+    session_enter_catalog(run->session, run->then, &saved);
+    while (zone == NULL && (t = partition_parent(run->then, t)) != NULL)
+        zone = stored_partition_zone(&opts, t);
+    session_leave_catalog(run->session, &saved);
+    return zone;
+}
+
 /* A fault is no reason to withhold the rows: the source may have had it, as after the change of a
  * function. But queries would miss a row that today's types or functions put in another partition,
- * and that partition can be restored alone. No message shows values, which may have a residency. */
-static enum status check_table(struct restore_run *run, const char *staged, const char *shown,
+ * and that partition can be restored alone. If the key reads the time zone, the rows lie where
+ * their writers' zones put them. No message shows values, which may have a residency. */
+static enum status check_table(struct restore_run *run, const char *staged, const struct object *o,
                                struct err *err)
 {
+    const char *shown = names_show_full(run->then, o, &run->mem);
+    const char *zone = zone_of_bounds(run, o->table);
     struct faults_found found = {0};
     const struct sql_sink sink = {.arg = &found, .row = note_fault};
-    enum status st =
-        session_run(run->session, arena_printf(&run->mem, "CHECK TABLE %s", staged), &sink, err);
+    enum status st = zone != NULL ? session_set(run->session, "TimeZone", zone, err) : ST_OK;
 
-    if (found.has_misplaced_row && run->request.kind == RESTORE_TABLES) {
+    if (st == ST_OK)
+        st = session_run(run->session, arena_printf(&run->mem, "CHECK TABLE %s", staged), &sink,
+                         err);
+    if (zone != NULL && session_set(run->session, "TimeZone", "UTC", err) != ST_OK)
+        return err->st;
+    if (found.has_misplaced_row && run->request.kind == RESTORE_TABLES && zone == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION,
                       "rows of partition %s do not fit its bounds today", shown);
         (void)err_detail(err, "A type or function of the partition key has changed.");
@@ -384,7 +408,7 @@ enum status restore_verify_constraints(struct restore_run *run, struct err *err)
         TRY(session_run(run->session, arena_printf(&run->mem, "SELECT 1 FROM %s LIMIT 1", staged),
                         &sink, err));
         if (n_rows > 0)
-            TRY(check_table(run, staged, names_show_full(then, o, &run->mem), err));
+            TRY(check_table(run, staged, o, err));
     }
 out:
     return st;

@@ -282,6 +282,7 @@ void dump_schema_properties(const struct dump_options *o, const struct object *s
     dump_owner(&d, schema);
     dump_privileges(&d, schema);
     for (const struct object *k = c->objects; k < c->objects + c->n_objects; k++) {
+        *d.current = k;
         if (k->kind == OBJECT_DEFAULTS && catalog_defaults_scope(k) == schema->id &&
             !o->omit_privileges)
             dump_default_privileges(&d, k);

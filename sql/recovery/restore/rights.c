@@ -46,7 +46,7 @@ static void require_owner(struct applicant *a, const struct object *o)
     if (a->st != ST_OK || o == NULL || rights_owns(a->c->now, a->role, o))
         return;
     a->st = err_set(a->err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of %s %s",
-                    object_noun(o), o->kind == OBJECT_DEFAULTS ? "privileges" : o->name);
+                    object_noun(o), o->name);
     (void)err_detail(a->err,
                      "A role that is no superuser restores only what it owned at that time, "
                      "and owns today if it still exists.");
@@ -157,8 +157,14 @@ static void require_schema(struct applicant *a, uint32_t id)
     require_owner(a, &schema);
     require_owner(a, original != NULL && original->name[0] != '\0' ? original : NULL);
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->kind == OBJECT_DEFAULTS && catalog_defaults_scope(o) == schema.id)
-            require_owner(a, o);
+        if (a->st == ST_OK && o->kind == OBJECT_DEFAULTS && !a->c->request->inert &&
+            catalog_defaults_scope(o) == schema.id && !rights_owns(now, a->role, o))
+            a->c->warn(a->c->arg,
+                       arena_printf(a->c->then->mem,
+                                    "default privileges of role %s on %s are not restored: they "
+                                    "belong to that role",
+                                    roles_name(then, NULL, o->owner),
+                                    rights_kind_of_defaults(o)->keyword));
     }
 }
 
