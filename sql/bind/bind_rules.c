@@ -271,8 +271,8 @@ static bool bind_routines(const struct bind_options *opts, const struct table *t
     return bind_expr(&r.b, &r.k, e, &value, NULL) == ST_OK;
 }
 
-bool bind_index_runs_statements(const struct bind_options *opts, const struct table *t,
-                                const struct index *ix)
+const struct routine *bind_index_routines(const struct bind_options *opts, const struct table *t,
+                                          const struct index *ix)
 {
     struct bind_shared shared = {0};
 
@@ -280,11 +280,7 @@ bool bind_index_runs_statements(const struct bind_options *opts, const struct ta
         if (t->columns[i].hidden && (index_has_part(ix, i) || (ix->partial && ix->where == i)))
             (void)bind_routines(opts, t, &t->columns[i], &shared); /* those so far count */
     }
-    for (const struct routine *called = shared.routines; called != NULL; called = called->next) {
-        if (called->value == NULL)
-            return true;
-    }
-    return false;
+    return shared.routines;
 }
 
 enum bind_reach bind_column_reaches(const struct bind_options *opts, const struct table *t,

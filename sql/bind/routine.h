@@ -18,11 +18,12 @@ struct routine_step {
     const struct statement_plan *plan; /* NULL: the body is one expression, or nothing can run it */
 };
 
-/* bind_rules.c: does the index come to call a function that is more than one expression? */
-bool bind_index_runs_statements(const struct bind_options *opts, const struct table *t,
-                                const struct index *ix);
+/* Lists the functions that the index calls, directly or not. One without a `value` runs statements,
+ * or its body does not bind. */
+const struct routine *bind_index_routines(const struct bind_options *opts, const struct table *t,
+                                          const struct index *ix);
 
-/* bind_stored_call.c: returns whether any of the bound rules comes to call such a function. */
+/* bind_stored_call.c: returns whether any bound rule comes to call one that runs statements. */
 bool rules_run_statements(const struct table_rules *rules);
 
 /* Raises shared->calls to the routine's volatility, or to that of what its body calls. */

@@ -127,6 +127,19 @@ static void add_schema_statement(void *arg, const struct dump_statement *stateme
         add_statement(arg, &(struct dump_statement){.sql = statement->sql, .part = DUMP_DATABASE});
 }
 
+/* A function that is not restored has today's privileges. */
+static bool may_execute(void *arg, uint32_t role, const struct object *function)
+{
+    const struct staged *g = arg;
+    struct restore_run *run = g->run;
+    const struct object *is = restore_namesake(run->named, function, g->today, &run->mem);
+    const struct object *same = roles_find(g->today, NULL, roles_name(run->named, NULL, role));
+
+    return (is != NULL && same != NULL
+                ? rights_check(g->today, same->id, is, RIGHT_EXECUTE, NULL)
+                : rights_check(run->named, role, function, RIGHT_EXECUTE, NULL)) == ST_OK;
+}
+
 static enum status print_script(struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
@@ -145,6 +158,7 @@ static enum status print_script(struct staged *g, struct err *err)
         TRY(staging_catalog(run->source->all, r, run->job, &run->named, err));
     o.catalog = run->named;
     o.emit = add_statement;
+    o.may_execute = may_execute;
     o.skipped = r->skipped;
     o.n_skipped = r->n_skipped;
     o.arg = g;

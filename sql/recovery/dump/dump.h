@@ -48,6 +48,8 @@ struct dump_options {
     bool detach_partitions;
     bool rows_follow;    /* a populated materialized view is created empty, but readable */
     bool distrusts_code; /* every index that runs a user's code is a DUMP_LATE_INDEX */
+    /* So is one with a function that its table's owner may not run. Gets `arg`; may be NULL. */
+    bool (*may_execute)(void *arg, uint32_t role, const struct object *function);
     /* Leaves out foreign keys to tables that are not printed, and interleaving in such tables. */
     bool omit_outside_parents;
     /* Ids of objects that dump_database_contents() leaves out. Nothing else may need them. */

@@ -8,6 +8,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/roles.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/term_class.h"
 #include "sql/parse/deparse.h"
@@ -324,6 +325,19 @@ static bool is_late(const struct dumper *d, const struct object *o, const struct
     return (d->late_indexes[dump_index_of(d, o)] >> (ix - o->table->indexes) & 1) != 0;
 }
 
+static bool any_may_fail(const struct dumper *d, const struct object *table,
+                         const struct routine *called)
+{
+    uint32_t owner = roles_owner_of(d->catalog, table->table, NULL).role;
+
+    for (; called != NULL; called = called->next) {
+        if (called->value == NULL ||
+            (d->o->may_execute != NULL && !d->o->may_execute(d->o->arg, owner, called->object)))
+            return true;
+    }
+    return false;
+}
+
 /* A restore computes most indexes while it loads rows, but a statement in a function must see all
  * tables complete. Only beside such an index can another one look up names, so one that may do
  * that follows it. */
@@ -341,7 +355,7 @@ static bool must_be_late(const struct dumper *d, const struct object *o, const s
     }
     arena_init(&mem, memory_statement_limit());
     late = d->o->rows_follow && refs_run_code(d->catalog, some) &&
-           (d->o->distrusts_code || bind_index_runs_statements(&opts, o->table, ix));
+           (d->o->distrusts_code || any_may_fail(d, o, bind_index_routines(&opts, o->table, ix)));
     arena_fini(&mem);
     return late;
 }
