@@ -12,6 +12,13 @@ size_t table_awaited_references(const struct catalog *c, const struct table *t)
     return o == NULL ? 0 : strtoul(o->comment, NULL, 10);
 }
 
+size_t table_expected_references(const struct catalog *c, const struct table *t)
+{
+    size_t awaited = table_awaited_references(c, t);
+
+    return awaited > t->n_references ? awaited : t->n_references;
+}
+
 const struct constraint *table_interleaving(const struct table *t)
 {
     for (size_t i = 0; t->n_levels > 0 && i < t->n_constraints; i++) {

@@ -46,6 +46,8 @@ size_t table_awaited_children(const struct catalog *c, const struct table *t);
 #define AWAITED_REFERENCES_OBJECT "k0"
 /* Returns the number, or 0 if the table's expiry does not wait for foreign keys. */
 size_t table_awaited_references(const struct catalog *c, const struct table *t);
+/* Returns the number of foreign keys that a restored copy of the table must wait for. */
+size_t table_expected_references(const struct catalog *c, const struct table *t);
 
 /* How the names of the schemas and databases begin in which RESTORE builds objects. pg_dump skips
  * schemas that begin with "pg_", and users cannot create them. */

@@ -446,7 +446,7 @@ static enum status build(struct building *b, const struct create_table_stmt *s,
             TRY(ddl_add_constraint(b, &s->constraints[i], err));
     }
     if (s->partition_by != NULL)
-        TRY(ddl_set_partition_key(b, s->partition_by, err));
+        TRY(ddl_set_partition_key(b, s, err));
     if (parent != NULL)
         TRY(ddl_inherit(b, parent, 0, err));
     if (s->interleave != NULL)
@@ -528,7 +528,7 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
     TRY(ddl_take_id(c, &b.t->id, err));
     c->changed = true;
     ddl_set_unlogged(c, b.t, s->unlogged);
-    TRY(ddl_set_options(c, b.t, &s->options, false, err));
+    TRY(ddl_set_options(c, b.t, ddl_options_besides_key(s, c->mem), false, err));
     TRY(build_with_own_name(&b, s, parent, err));
     TRY(ddl_check_column_types(c, b.t->columns, b.t->n_columns, err)); /* the copied ones */
     ddl_own_indexes(c, b.t);

@@ -7,6 +7,7 @@
 #include "sql/ddl/ddl_operator_class.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/parse/ast_walk.h"
+#include "sql/parse/index_options.h"
 #include "sql/reject.h"
 
 static enum status unsupported(const char *message, const char *hint, struct err *err)
@@ -108,9 +109,10 @@ static void note_mention(void *arg, struct expr_column *e)
         m->generated = name;
 }
 
-static enum status add_key_part(struct building *b, enum partition_strategy strategy,
+static enum status add_key_part(struct building *b, const struct create_table_stmt *s,
                                 struct expr *e, uint32_t *out, struct err *err)
 {
+    const struct computed_part part = {.expr = e, .options = s->options, .partitions = true};
     struct key_mentions m = {.table = b->t};
     uint16_t column;
     enum status st;
@@ -122,8 +124,7 @@ static enum status add_key_part(struct building *b, enum partition_strategy stra
     if (m.generated != NULL)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot use generated column \"%s\" in partition key", m.generated);
-    TRY(ddl_add_computed(b->c, b->t, (struct computed_part){.expr = e, .partitions = true}, &column,
-                         err));
+    TRY(ddl_add_computed(b->c, b->t, part, &column, err));
     if (m.n == 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot use constant expression as partition key");
@@ -131,7 +132,7 @@ static enum status add_key_part(struct building *b, enum partition_strategy stra
     if (type_is_record(b->columns[column].type))
         return unsupported("a partition key cannot be of a composite type",
                            "Partition by its fields.", err);
-    if (strategy == PARTITION_HASH && !partition_can_hash(b->columns[column].type))
+    if (s->partition_by->strategy == PARTITION_HASH && !partition_can_hash(b->columns[column].type))
         return unsupported("hash partitioning is not supported for a key of this type",
                            "Use a number, text, bytea, uuid, boolean, date or time.", err);
     *out = b->columns[column].id;
@@ -139,9 +140,23 @@ out:
     return st;
 }
 
-enum status ddl_set_partition_key(struct building *b, const struct partition_by *by,
+const struct table_options *ddl_options_besides_key(const struct create_table_stmt *s,
+                                                    struct arena *mem)
+{
+    struct table_options *rest = arena_zalloc(mem, sizeof *rest);
+
+    rest->items = arena_alloc(mem, (s->options.n + 1) * sizeof *rest->items);
+    for (size_t i = 0; i < s->options.n; i++) {
+        if (s->partition_by == NULL || strcmp(s->options.items[i].name.name, OPTION_TIME_ZONE) != 0)
+            rest->items[rest->n++] = s->options.items[i];
+    }
+    return rest;
+}
+
+enum status ddl_set_partition_key(struct building *b, const struct create_table_stmt *s,
                                   struct err *err)
 {
+    const struct partition_by *by = s->partition_by;
     uint32_t *columns = arena_alloc(b->c->mem, by->n_columns * sizeof *columns);
     const struct partitioning p = {by->strategy, columns, .n_columns = by->n_columns};
     enum status st = ST_OK;
@@ -153,7 +168,7 @@ enum status ddl_set_partition_key(struct building *b, const struct partition_by 
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot use \"list\" partition strategy with more than one column");
     for (size_t i = 0; i < by->n_columns; i++) {
-        TRY(add_key_part(b, by->strategy, by->columns[i].expr, &columns[i], err));
+        TRY(add_key_part(b, s, by->columns[i].expr, &columns[i], err));
         TRY(ddl_check_operator_class(by->columns[i].opclass,
                                      b->t->columns[table_column_of_id(b->t, columns[i])].type, true,
                                      err));

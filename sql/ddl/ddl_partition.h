@@ -30,7 +30,10 @@ enum status ddl_find_parent(struct change *c, const struct create_table_stmt *s,
 /* Gives a new partition its parent's columns, with the options that the statement adds. */
 enum status ddl_inherit_columns(struct building *b, const struct table *parent,
                                 const struct create_table_stmt *s, struct err *err) MRD_CHECKED;
-enum status ddl_set_partition_key(struct building *b, const struct partition_by *by,
+/* Returns the table's options without the one that belongs to its partition key. */
+const struct table_options *ddl_options_besides_key(const struct create_table_stmt *s,
+                                                    struct arena *mem);
+enum status ddl_set_partition_key(struct building *b, const struct create_table_stmt *s,
                                   struct err *err) MRD_CHECKED;
 /* For put_table(): refuses what a partitioned table or a partition cannot have. */
 enum status ddl_follow_partitioning(struct change *c, struct table *t, struct err *err) MRD_CHECKED;

@@ -75,6 +75,10 @@ struct restore_run {
 
 /* table_restore_job.c: sets `run->later`, and warns of sequences that may repeat values. */
 enum status restore_find_later_positions(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* After that: where `target` continues, which stands for the source's sequence `was`. */
+enum status restore_find_position(struct restore_run *run, const struct object *was,
+                                  const struct sequence *target, struct sequence_state *out,
+                                  struct err *err) MRD_CHECKED;
 
 /* table_restore_session.c: the job's session */
 enum status restore_open_session(struct restore_run *run, struct err *err) MRD_CHECKED;

@@ -6,6 +6,7 @@
 #include "recovery/backup/backups.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/regions.h"
+#include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore.h"
 #include "txn/admin/protection.h"
@@ -134,6 +135,20 @@ static enum status look_at_newest_backup(struct restore_run *run, const struct t
     restore_warn(run, "sequences may repeat values, because the newest backup cannot be read: %s",
                  err->msg);
     return job_task_check(run->task, err);
+}
+
+enum status restore_find_position(struct restore_run *run, const struct object *was,
+                                  const struct sequence *target, struct sequence_state *out,
+                                  struct err *err)
+{
+    enum status st = restore_sequence_position(run->source, run->then, was, out, err);
+
+    if (st == ST_OK && later_positions_apply(&run->later, was->id, target, out))
+        restore_warn(run,
+                     "sequence %s has no values left, because it has passed its bound since; "
+                     "raise that with ALTER SEQUENCE and use setval() to skip the later values",
+                     names_show_full(run->then, was, &run->mem));
+    return st;
 }
 
 enum status restore_find_later_positions(struct restore_run *run, struct err *err)

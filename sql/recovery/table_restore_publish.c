@@ -364,15 +364,16 @@ out:
 /* Expiry keeps a row that is referenced, so it must not begin before the foreign keys are back. */
 static enum status delay_expiry(struct restore_run *run, const struct object *was, struct err *err)
 {
+    size_t n_keys = table_expected_references(run->then, was->table);
     const struct object *is;
     const char *name;
     enum status st;
 
-    if (was->table->ttl_column == 0 || was->table->n_references == 0)
+    if (was->table->ttl_column == 0 || n_keys == 0)
         return ST_OK;
     TRY(session_catalog(run->session, err));
     is = restore_namesake(run->then, was, run->session->catalog, &run->mem);
-    if (is == NULL || is->table->n_references >= was->table->n_references)
+    if (is == NULL || is->table->n_references >= n_keys)
         return ST_OK;
     name = names_show_full(run->then, was, &run->mem);
     restore_warn(run,
@@ -383,7 +384,7 @@ static enum status delay_expiry(struct restore_run *run, const struct object *wa
     st = restore_sql(run,
                      arena_printf(&run->mem,
                                   "ALTER TABLE %s SET (" OPTION_TTL_AWAITS_REFERENCES " = %zu)",
-                                  name, was->table->n_references),
+                                  name, n_keys),
                      err);
 out:
     return st;

@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
+#include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/digest.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
@@ -162,8 +163,7 @@ static enum status advance_sequence(struct restore_run *run, const struct object
     const struct sequence *s = is->sequence;
     enum status st;
 
-    TRY(restore_sequence_position(run->source, run->then, was, &then, err));
-    later_positions_apply(&run->later, was->id, &then);
+    TRY(restore_find_position(run, was, s, &then, err));
     TRY(sequence_get(run->session->txn, is->id, TXN_LOCK_EXCLUSIVE, &now, err));
     if (!restore_sequence_is_ahead(s, &then, &now) || then.last < s->min || then.last > s->max)
         then = now;
@@ -225,6 +225,16 @@ out:
     return st;
 }
 
+/* A migration may have run since the statement checked them, as while the job was paused. */
+static enum status check_types(struct restore_run *run, size_t table, struct err *err)
+{
+    const struct dump_options then = {.catalog = run->then, .mem = &run->mem};
+    const struct restore_check c = {
+        .request = &run->request, .then = &then, .now = run->session->catalog};
+
+    return restore_check_types(&c, table, err);
+}
+
 static enum status replace_all(struct restore_run *run, void *arg, struct err *err)
 {
     const struct restore_spec *r = &run->request;
@@ -237,6 +247,7 @@ static enum status replace_all(struct restore_run *run, void *arg, struct err *e
     run->session->deferred.all_wait = true; /* the tables may reference each other in a cycle */
     for (size_t i = 0; i < r->n_tables; i++) {
         TRY(find_current(run, i, &to, err));
+        TRY(check_types(run, i, err));
         if (to->table->partitioning == NULL)
             TRY(copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, err));
     }

@@ -465,8 +465,7 @@ static enum status create_objects(const struct staged *g, struct err *err)
 
         if (o->sequence == NULL || run->request.trial || !restore_includes(&run->request, then, o))
             continue;
-        TRY(restore_sequence_position(run->source, then, o, &p.state, err));
-        later_positions_apply(&run->later, o->id, &p.state);
+        TRY(restore_find_position(run, o, o->sequence, &p.state, err));
         TRY(restore_in_transaction(run, set_position, &p, err));
     }
     TRY(job_task_transact(run->task, begin_loading, run, err));

@@ -289,8 +289,8 @@ static enum status check_references(const struct planning *p, const struct table
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot replace the rows of table \"%s\", which table \"%s\" references",
                       t->name, child->name);
-        return err_hint(err, "Replace both in one statement, or restore the table AS another name "
-                             "and copy the rows that you need.");
+        return err_hint(err, "Replace both in one statement, drop that foreign key meanwhile, or "
+                             "restore the table AS another name and copy the rows that you need.");
     }
     return ST_OK;
 }

@@ -175,10 +175,12 @@ static void add_table(struct options *o, const struct object *table)
     if (t->changes && !t->changes_implied)
         add(o, "changes", "on");
     if (t->ttl_column != 0) {
+        size_t n_keys = table_expected_references(o->from.catalog, t);
+
         add_span(o, "ttl", t->ttl_us);
         add(o, "ttl_column", t->columns[table_column_of_id(t, t->ttl_column)].name);
-        if (t->n_references > 0)
-            add(o, OPTION_TTL_AWAITS_REFERENCES, arena_printf(o->from.mem, "%zu", t->n_references));
+        if (n_keys > 0)
+            add(o, OPTION_TTL_AWAITS_REFERENCES, arena_printf(o->from.mem, "%zu", n_keys));
     }
     if (!catalog_is_temp(t->id) && t->partitioning == NULL)
         add_placement(o, table);

@@ -206,6 +206,21 @@ static bool is_plain_interleaving(const struct dumper *d, const struct table *t,
     return strcmp(k->name, arena_printf(d->mem, "%s_fkey", name)) == 0;
 }
 
+/* A restore checks the partitions in that zone. */
+static const char *partition_zone(const struct dumper *d, const struct table *t)
+{
+    struct arena mem; /* for the bodies of functions, which may be of any size */
+    const struct bind_options opts = {.catalog = d->catalog, .env = d->o->env, .mem = &mem};
+    const char *zone;
+
+    if (t->partitioning == NULL || !d->o->rows_follow)
+        return NULL;
+    arena_init(&mem, memory_statement_limit());
+    zone = stored_partition_zone(&opts, t);
+    arena_fini(&mem);
+    return zone;
+}
+
 static void put_options(const struct dumper *d, struct buf *out, const struct table *t)
 {
     const struct constraint *parent_key = interleaving(d, t);
@@ -213,11 +228,13 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
                                     t->partitioning == NULL
                                 ? inherited_residency(d, t)
                                 : NULL;
-    const char *options[6];
+    const char *options[7], *zone = partition_zone(d, t);
     size_t n = 0;
 
     if (t->query != NULL && !t->unpopulated && d->o->rows_follow)
         options[n++] = OPTION_ROWS_FOLLOW;
+    if (zone != NULL)
+        options[n++] = arena_printf(d->mem, OPTION_TIME_ZONE " = %s", dump_literal(zone, d->mem));
     if (table_declares_history(t))
         options[n++] = arena_printf(d->mem, "history = %s", duration(d, t->history_ns / 1000));
     if (t->cache_lease_ns != 0)
@@ -584,9 +601,15 @@ void dump_foreign_keys(const struct dumper *d, const struct object *o)
 void dump_expiry(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
+    size_t awaited;
 
-    if (t != NULL && t->ttl_column != 0)
-        dump_emit(d, DUMP_EXPIRY, "ALTER TABLE %s SET (ttl = %s, ttl_column = %s)", dump_name(d, o),
-                  duration(d, t->ttl_us),
-                  dump_literal(t->columns[table_column_of_id(t, t->ttl_column)].name, d->mem));
+    if (t == NULL || t->ttl_column == 0)
+        return;
+    awaited = table_awaited_references(d->catalog, t);
+    dump_emit(d, DUMP_EXPIRY, "ALTER TABLE %s SET (ttl = %s, ttl_column = %s%s)", dump_name(d, o),
+              duration(d, t->ttl_us),
+              dump_literal(t->columns[table_column_of_id(t, t->ttl_column)].name, d->mem),
+              awaited > 0
+                  ? arena_printf(d->mem, ", " OPTION_TTL_AWAITS_REFERENCES " = %zu", awaited)
+                  : "");
 }

@@ -357,7 +357,7 @@ void check_map_columns(const struct restore_check *c, size_t i, struct row_mappi
 }
 
 /* The catalog only counts the USING clauses of ALTER COLUMN TYPE, so none can be applied again. */
-static enum status check_types(const struct restore_check *c, size_t table, struct err *err)
+enum status restore_check_types(const struct restore_check *c, size_t table, struct err *err)
 {
     struct row_mapping m;
 
@@ -507,7 +507,7 @@ enum status restore_check(const struct restore_check *c, struct err *err)
     for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
         TRY(check_table(c, i, err));
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
-        TRY(check_types(c, i, err));
+        TRY(restore_check_types(c, i, err));
     for (size_t i = 0; r->destination[0] == '\0' && c->may_read_rows && i < then->n_tables; i++) {
         if (restore_includes(r, then, catalog_object_by_id(then, then->tables[i]->id)))
             TRY(probe_rows(c, then->tables[i], err));

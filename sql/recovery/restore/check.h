@@ -28,6 +28,11 @@ struct restore_check {
  * parents exist; that no residency is lost; and that the source still has the rows. */
 enum status restore_check(const struct restore_check *c, struct err *err) MRD_CHECKED;
 
+/* The part of that for one replaced table: 42804 if a column's values have another meaning today.
+ * It uses only `request`, `then` and `now`. */
+enum status restore_check_types(const struct restore_check *c, size_t table,
+                                struct err *err) MRD_CHECKED;
+
 /* Warns of what came to depend on the restored tables after the source's time, and was dropped with
  * them. Only the history knows that. */
 enum status restore_warn_of_later_dependents(const struct restore_check *c,

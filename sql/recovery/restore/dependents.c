@@ -51,14 +51,13 @@ const struct object *restore_namesake(const struct catalog *then, const struct o
 
 /* Finding */
 
-/* A missing schema is reported, or restored, by other means. */
 static bool may_create(const struct search *s, const struct object *o)
 {
     const unsigned needed = RIGHT_CREATE | RIGHT_USAGE;
     uint32_t id = catalog_schema(s->now, catalog_schema_name(s->then, o->schema));
     const struct object schema = rights_schema(s->now, id);
 
-    return id == 0 || (rights_held(s->now, s->r->role, &schema, false) & needed) == needed;
+    return (rights_held(s->now, s->r->role, &schema, false) & needed) == needed;
 }
 
 /* RT10. Only a superuser may add a schema to a publication. */
@@ -91,8 +90,23 @@ static bool has_changed_hands(const struct search *s, const struct dependent *d)
            !restore_has_same_owner(s->then, d->object, s->now, d->now, s->r->same_cluster);
 }
 
+static const char *why_no_place(const struct search *s, const struct object *o)
+{
+    uint32_t schema = catalog_schema(s->now, catalog_schema_name(s->then, o->schema));
+    const struct index *ix;
+
+    if (schema == 0)
+        return "its schema does not exist";
+    if (o->function == NULL && (catalog_object(s->now, schema, o->name) != NULL ||
+                                catalog_index(s->now, schema, o->name, &ix) != NULL))
+        return "another one has taken its place";
+    return NULL;
+}
+
 static const char *why_not_added(const struct search *s, const struct dependent *d)
 {
+    if (d->kind == DEPENDENT_OBJECT && why_no_place(s, d->object) != NULL)
+        return why_no_place(s, d->object);
     if (is_impostor(s, d))
         return "another role's object has that name";
     if (has_changed_hands(s, d))
@@ -383,6 +397,22 @@ static void add_referrer(struct search *s, const struct ref_link *l)
     }
 }
 
+/* ATTACH matches columns by name, and takes the values as they are. */
+static bool has_migrated_column(const struct search *s, const struct object *was,
+                                const struct object *is)
+{
+    bool has_same_ids = s->r->same_cluster && is->id == was->id;
+
+    for (size_t i = 0; has_same_ids && i < was->table->n_columns; i++) {
+        const struct column *then = &was->table->columns[i], *now = column_by_id(is, then->id);
+
+        if (!then->hidden && (now == NULL || strcmp(now->name, then->name) != 0 ||
+                              now->n_conversions > then->n_conversions))
+            return true;
+    }
+    return false;
+}
+
 static void add_attachment(struct search *s, const struct object *partition)
 {
     const struct object *parent = catalog_object_by_id(s->then, partition->table->partition_of);
@@ -395,8 +425,13 @@ static void add_attachment(struct search *s, const struct object *partition)
     d.item = partition;
     d.shown = arena_printf(s->mem, "the attachment of partition %s to %s",
                            names_show_full(s->then, partition, s->mem), shown(s, parent));
-    if (d.now != NULL)
-        add(s, d);
+    if (d.now == NULL)
+        return;
+    if (has_migrated_column(s, parent, d.now)) {
+        d.kind = DEPENDENT_LOST;
+        d.why_lost = "a column of that table was renamed, dropped or converted since";
+    }
+    add(s, d);
 }
 
 static void add_referrers(struct search *s, uint32_t id)

@@ -1,5 +1,8 @@
 #include "sql/recovery/restore/later_positions.h"
 
+#include "sql/bind/refs.h"
+#include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/compatible.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/successors.h"
 
@@ -40,7 +43,8 @@ static const struct object *namesake_in(const struct catalog *later, uint32_t da
 
 /* A later state, in which the heirs of a sequence are looked for. */
 struct search {
-    const struct catalog *then, *later;
+    const struct catalog *then;
+    struct catalog *later;
     bool same_cluster; /* otherwise ids mean nothing */
     const struct object *was;
     const struct object *heirs[HEIRS_MAX];
@@ -55,6 +59,28 @@ static void add_heir(struct search *s, const struct object *o)
         s->heirs[s->n_heirs++] = o;
 }
 
+/* Returns the sequence that the column owns, or else one that its default names; or NULL. */
+static const struct object *sequence_of_column(struct catalog *all, const struct object *table,
+                                               int at)
+{
+    const struct column *column = &table->table->columns[at];
+    const struct object *found = catalog_sequence_of(all, table->id, column->id);
+    struct catalog *c;
+    struct refs named;
+
+    if (found != NULL || column->default_sql == NULL)
+        return found;
+    c = catalog_of_database(all, catalog_home(all, table));
+    named = refs_of_part(refs_of(c, catalog_object_by_id(c, table->id)), PART_DEFAULT, (size_t)at);
+    for (size_t i = 0; i < named.n; i++) {
+        const struct object *o = catalog_object_by_id(all, named.items[i].id);
+
+        found = o != NULL && o->sequence != NULL ? o : found;
+    }
+    catalog_unref(c);
+    return found;
+}
+
 /* `is` is the table that owned the sequence, or one in its place; it may be NULL. */
 static void add_heir_of_column(struct search *s, const struct table *owner, const struct object *is)
 {
@@ -64,11 +90,11 @@ static void add_heir_of_column(struct search *s, const struct table *owner, cons
 
     if (is == NULL || is->table == NULL)
         return;
-    if (s->same_cluster && is->id == owner->id)
-        o = catalog_sequence_of(s->later, is->id, column);
+    if (s->same_cluster && is->id == owner->id && table_find_column(is->table, column) != NULL)
+        o = sequence_of_column(s->later, is, table_column_of_id(is->table, column));
     at = table_column(is->table, owner->columns[table_column_of_id(owner, column)].name);
     if (o == NULL && at >= 0)
-        o = catalog_sequence_of(s->later, is->id, is->table->columns[at].id);
+        o = sequence_of_column(s->later, is, at);
     add_heir(s, o);
 }
 
@@ -100,14 +126,19 @@ static void find_heirs(struct search *s)
     s->n_heirs += s->heirs[s->n_heirs] != NULL;
 }
 
-/* The same sequence is often found in several ways. */
-static bool is_repeated(const struct search *s, size_t at)
+/* Returns whether `o` is among the first n heirs, in this version. */
+static bool has_heir(const struct search *s, size_t n, const struct object *o)
 {
-    for (size_t i = 0; i < at; i++) {
-        if (s->heirs[i] == s->heirs[at])
+    for (size_t i = 0; i < n; i++) {
+        if (s->heirs[i]->id == o->id && s->heirs[i]->version == o->version)
             return true;
     }
     return false;
+}
+
+static bool is_within(const struct sequence *s, int64_t value)
+{
+    return value >= s->min && value <= s->max;
 }
 
 static enum status note(struct later_position *p, struct restore_source *at, const struct object *o,
@@ -117,9 +148,11 @@ static enum status note(struct later_position *p, struct restore_source *at, con
     struct sequence_state state;
     enum status st = restore_sequence_read(at, o, &state, err);
 
-    if (st != ST_OK || !state.called || state.last < s->min || state.last > s->max ||
-        (o->sequence->increment > 0) != (s->increment > 0))
+    if (st != ST_OK || !state.called || (o->sequence->increment > 0) != (s->increment > 0))
         return st;
+    /* One that has begun within the bounds and left them has used up the rest. */
+    if (!is_within(s, state.last) && (s->cycle || !is_within(s, o->sequence->start)))
+        return ST_OK;
     if (!p->is_known || restore_sequence_is_ahead(s, &state, &p->furthest))
         p->furthest = state;
     p->is_known = true;
@@ -134,18 +167,21 @@ static bool is_unchanged(const struct object *o, const struct catalog *in)
 }
 
 /* `next` is the catalog after the schema change that follows `at`. With it, only what that change
- * has dropped or altered is read, since the rest was seen later. */
+ * has dropped, altered or moved away is read, since the rest was seen later. */
 static enum status note_all(struct later_positions *all, struct restore_source *at,
-                            bool same_cluster, const struct catalog *next, struct err *err)
+                            bool same_cluster, struct catalog *next, struct err *err)
 {
     enum status st = ST_OK;
 
     for (struct later_position *p = all->items; p < all->items + all->n; p++) {
         struct search s = {all->all, at->all, same_cluster, .was = p->sequence};
+        struct search seen = {all->all, next, same_cluster, .was = p->sequence};
 
         find_heirs(&s);
+        if (next != NULL && s.n_heirs > 0)
+            find_heirs(&seen);
         for (size_t i = 0; i < s.n_heirs; i++) {
-            if (!is_repeated(&s, i) && (next == NULL || !is_unchanged(s.heirs[i], next)))
+            if (!has_heir(&s, i, s.heirs[i]) && !has_heir(&seen, seen.n_heirs, s.heirs[i]))
                 TRY(note(p, at, s.heirs[i], err));
         }
     }
@@ -153,11 +189,14 @@ out:
     return st;
 }
 
-/* Returns whether any sequence has yet to be seen as it was. Any change may have restarted it. */
+/* Returns whether any sequence has yet to be seen as it was. Any change may have restarted it. A
+ * standby has missed what its primary did after the last backup that it applied. */
 static bool mark_complete(struct later_positions *all, const struct catalog *c)
 {
     bool is_missing = false;
 
+    if (cluster_mode_is_loading(catalog_mode(c).kind))
+        return true;
     for (struct later_position *p = all->items; p < all->items + all->n; p++) {
         p->is_seen |= catalog_object_by_id(c, p->sequence->id) != NULL;
         p->is_complete |= is_unchanged(p->sequence, c);
@@ -201,12 +240,18 @@ enum status later_positions_from(struct later_positions *p, struct restore_sourc
     return note_all(p, later, true, NULL, err);
 }
 
-void later_positions_apply(const struct later_positions *p, uint32_t sequence,
-                           struct sequence_state *io)
+bool later_positions_apply(const struct later_positions *p, uint32_t sequence,
+                           const struct sequence *target, struct sequence_state *io)
 {
     for (const struct later_position *k = p->items; k < p->items + p->n; k++) {
-        if (k->sequence->id == sequence && k->is_known &&
-            restore_sequence_is_ahead(k->sequence->sequence, &k->furthest, io))
-            *io = k->furthest;
+        if (k->sequence->id != sequence || !k->is_known ||
+            !restore_sequence_is_ahead(k->sequence->sequence, &k->furthest, io))
+            continue;
+        *io = k->furthest;
+        if (is_within(target, io->last) || is_within(k->sequence->sequence, io->last))
+            return false;
+        io->last = target->increment > 0 ? target->max : target->min;
+        return true;
     }
+    return false;
 }

@@ -1,5 +1,6 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
 #include "sql/bind/bind.h"
+#include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -125,6 +126,21 @@ static void warn_of_columns(const struct restore_check *c, const struct row_mapp
                                          "rows and gets its default",
                                          column->name, m->to->name));
     }
+}
+
+/* The expiry may have been the accident. */
+static void warn_of_expiry(const struct restore_check *c, const struct row_mapping *m)
+{
+    const struct table *was = m->from, *is = m->to;
+
+    if (is->ttl_column == 0 || (was->ttl_column != 0 && was->ttl_us <= is->ttl_us &&
+                                m->sources[table_column_of_id(is, is->ttl_column)] ==
+                                    table_column_of_id(was, was->ttl_column)))
+        return;
+    c->warn(c->arg, arena_printf(c->then->mem,
+                                 "table \"%s\" has another ttl than at that time, which may delete "
+                                 "the restored rows at once",
+                                 is->name));
 }
 
 static void warn_of_oids(const struct restore_check *c, const struct object *o)
@@ -270,6 +286,9 @@ void check_warn(const struct restore_check *c)
     const struct catalog *then = c->then->catalog;
     struct needs needs = {c, arena_zalloc(c->then->mem, (then->n_objects + 1) * sizeof(bool))};
 
+    if (r->destination[0] == '\0' && catalog_mode(c->source->all).kind == CLUSTER_MODE_STANDBY)
+        c->warn(c->arg, "this cluster was a standby at that time, so the old primary's backups may "
+                        "have later rows; restore from their destination to get those");
     if (r->kind == RESTORE_DATABASE)
         warn_of_builtin_names(c);
     if (r->kind == RESTORE_TABLES)
@@ -278,7 +297,8 @@ void check_warn(const struct restore_check *c)
         if (o->table == NULL || !restore_includes(r, then, o))
             continue;
         warn_of_oids(c, o);
-        warn_of_indexes(c, o);
+        if (r->kind != RESTORE_REPLACE)
+            warn_of_indexes(c, o);
         if (c->warns_of_foreign_keys)
             warn_of_foreign_keys(c, o);
     }
@@ -287,10 +307,12 @@ void check_warn(const struct restore_check *c)
         struct row_mapping m;
 
         dump_each_need(c->then, o, warn_of_need, &needs);
-        if (r->kind == RESTORE_REPLACE && !restore_spec_has(r, o->table->partition_of)) {
-            check_map_columns(c, i, &m);
+        if (r->kind != RESTORE_REPLACE)
+            continue;
+        check_map_columns(c, i, &m);
+        warn_of_expiry(c, &m);
+        if (!restore_spec_has(r, o->table->partition_of))
             warn_of_columns(c, &m);
-        }
     }
     if (r->kind == RESTORE_TABLES && c->keeps_names) {
         warn_of_dependents(c);
