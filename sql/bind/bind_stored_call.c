@@ -175,8 +175,15 @@ static bool is_trusted(struct binder *b, uint32_t role, uint32_t table_owner)
            roles_is_member(b->opts->catalog, role, table_owner);
 }
 
-/* PostgreSQL computes these values as the writer. Here a writer, or the owner of the database,
- * could otherwise put its own code under a name, as by a temporary view or by renaming a schema. */
+static bool acts_for_weaker_role(const struct func_user *user)
+{
+    return user->on_behalf != NULL && !user->on_behalf->superuser &&
+           user->on_behalf->role != user->role;
+}
+
+/* PostgreSQL computes these values as the writer, with its path. Here a writer, or the owner of the
+ * database, could otherwise put its own code under a name, as by a temporary view or by renaming a
+ * schema. A superuser is kept from that code in its own statements and jobs too. */
 enum status check_stored_name(struct binder *b, const struct object *found, struct err *err)
 {
     const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
@@ -188,12 +195,12 @@ enum status check_stored_name(struct binder *b, const struct object *found, stru
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "an index or generated column cannot use temporary %s %s",
                        object_noun(found), found->name);
-    if (user->on_behalf == NULL || user->on_behalf->superuser ||
-        user->on_behalf->role == user->role || is_trusted(b, owner_of(found), user->role))
+    if (!(acts_for_weaker_role(user) || (user->superuser && found->table == NULL)) ||
+        is_trusted(b, owner_of(found), user->role))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                  "an index or generated column cannot use %s %s for this role", object_noun(found),
-                  found->name);
+                  "code that runs as a table's owner cannot find another role's %s %s by name",
+                  object_noun(found), found->name);
     return err_hint(err, "Give it to the owner of the table or of the function that names it, or "
                          "write that function with RETURN or BEGIN ATOMIC.");
 }
@@ -203,7 +210,8 @@ enum status check_stored_domain(const struct bind_options *opts, const struct ob
 {
     struct binder b = {.opts = opts, .mem = opts->mem};
 
-    if (opts->env == NULL || opts->env->user == NULL || opts->env->user->stored_author == 0)
+    if (opts->env == NULL || opts->env->user == NULL || opts->env->user->stored_author == 0 ||
+        !acts_for_weaker_role(opts->env->user))
         return ST_OK;
     return check_stored_name(&b, domain, err);
 }

@@ -511,9 +511,23 @@ static bool same_outputs(const struct function_def *a, const struct function_def
     return true;
 }
 
+/* Returns whether `b` has all the defaults of `a`. They have the same parameters. */
+static bool keeps_defaults(const struct function_def *a, const struct function_def *b)
+{
+    const struct function_arg *in;
+
+    for (size_t i = 0; (in = function_input(a, i)) != NULL; i++) {
+        if (in->default_sql != NULL &&
+            !same_text(in->default_sql, function_input(b, i)->default_sql))
+            return false;
+    }
+    return true;
+}
+
 static bool computes_the_same(const struct function_def *a, const struct function_def *b)
 {
-    return strcmp(a->body.sql, b->body.sql) == 0 && a->options.strict == b->options.strict &&
+    return keeps_defaults(a, b) && strcmp(a->body.sql, b->body.sql) == 0 &&
+           a->options.strict == b->options.strict &&
            a->options.volatility == b->options.volatility &&
            function_is_interpreted(a) == function_is_interpreted(b);
 }
@@ -633,9 +647,10 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
         TRY(ddl_take_id(c, &o.id, err));
         o.acl = ddl_new_acl(c, OBJECT_FUNCTION, o.schema);
         c->changed = true;
-        TRY(ddl_check_not_stored(c, &o, REACH_BY_NAME,
-                                 err)); /* it may take the place of another one */
     }
+    /* A new function, or one with more defaults, may take the place of another. */
+    if (old == NULL || !keeps_defaults(&f, old->function))
+        TRY(ddl_check_not_stored(c, &o, REACH_BY_NAME, err));
     unguarded.path = temp_guard_lift(unguarded.path); /* a string may name temporary tables */
     opts.env = &unguarded;
     opts.catalog = c->catalog;

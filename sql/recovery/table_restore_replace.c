@@ -128,7 +128,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     insert.columns = restored_columns(&r.mapping, &run->mem);
     prepared_init(s, &p, &stmt, &s->pool.held);
     TRY(restore_rows_seek(run->source, from, (struct bytes){0}, err));
-    TRY(guest_guard_path(s, catalog, owner.role, err));
+    TRY(guest_guard_path(s, catalog, &owner, err));
     txn_allow_slack(s->txn);
     s->feed = &r.feed;
     owner.session = owner.current; /* policies and functions may trust session_user */
@@ -136,7 +136,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     s->env.user = &owner; /* defaults, checks and indexes are the owner's code */
     st = session_run_planned(s, &p, NULL, &(struct row_out){no_row, NULL}, NULL, &count, err);
     s->env.user = &s->who.shown;
-    s->who.job_owner = 0;
+    s->who.job_owner = s->who.shown.stored_author = 0;
     s->feed = NULL;
     if (st == ST_OK)
         st = compare_rows(run, &tables, err);

@@ -142,7 +142,7 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
         TRY(session_set(e->session, settings[i][0], settings[i][1], err));
     /* The statements are the first superuser's, and whatever they call runs as the owner. */
     e->owner = roles_owner_of(e->catalog, e->table, &e->session->who.shown);
-    TRY(guest_guard_path(e->session, e->catalog, e->owner.role, err));
+    TRY(guest_guard_path(e->session, e->catalog, &e->owner, err));
     e->owner.session = e->owner.current;
     e->session->who.job_owner = e->owner.role;
     e->session->env.user = &e->owner;

@@ -10,15 +10,15 @@ void guest_adjust_run(const struct session *s, struct run_options *io)
     io->row_seq = NULL; /* without it, not even temporary tables can be written */
 }
 
-enum status guest_guard_path(struct session *s, const struct catalog *c, uint32_t owner,
+enum status guest_guard_path(struct session *s, const struct catalog *c, struct func_user *owner,
                              struct err *err)
 {
     const struct object *database = catalog_object_by_id(c, s->database);
+    bool is_guarded = database != NULL && database->owner != 0 && owner->superuser &&
+                      !roles_is_superuser(c, database->owner);
 
-    if (database == NULL || database->owner == 0 || !roles_is_superuser(c, owner) ||
-        roles_is_superuser(c, database->owner))
-        return ST_OK;
-    return settings_start(s->settings, "search_path", CATALOG_SCHEMA, err);
+    owner->stored_author = s->who.shown.stored_author = is_guarded ? owner->role : 0;
+    return is_guarded ? settings_start(s->settings, "search_path", CATALOG_SCHEMA, err) : ST_OK;
 }
 
 static void close_guest(void *session)
@@ -68,8 +68,10 @@ static enum status open_guest(const struct guest_factory *f, const struct guest_
     catalog_unref(s->catalog);
     session_use_catalog(s, f->database != 0 ? catalog_ref(c) : catalog_of_database(c, id));
     TRY(settings_set(s->settings, "role", "none", false, false, err));
-    TRY(guest_guard_path(s, c, role, err));
     session_know_roles(s);
+    TRY(guest_guard_path(s, c, &s->who.shown, err));
+    if (s->who.shown.superuser) /* a copy of a tenant's database belongs to a superuser */
+        s->who.shown.stored_author = role;
     enter_transaction(s, request);
     *out = (struct run_options){.catalog = s->catalog,
                                 .txn = s->txn,

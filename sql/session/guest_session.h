@@ -21,8 +21,9 @@ enum status session_open_inside(struct sql_database *db, const struct session_op
                                 uint32_t database, struct session **out,
                                 struct err *err) MRD_CHECKED;
 /* For a session without a client that runs the code of a table's owner. A superuser's code does not
- * get the search path that another owner of the database has chosen. */
-enum status guest_guard_path(struct session *s, const struct catalog *c, uint32_t owner,
+ * get the search path that another owner of the database has chosen, nor that role's objects by
+ * name. Sets owner->stored_author. */
+enum status guest_guard_path(struct session *s, const struct catalog *c, struct func_user *owner,
                              struct err *err) MRD_CHECKED;
 
 #endif
