@@ -220,7 +220,9 @@ static const struct func_env *literal_env(const struct binder *b, const struct e
                                           enum sql_type to)
 {
     const struct bind_options *o = b->opts;
-    bool stored = literal != NULL && literal->kind == EXPR_CONST && literal->konst.stored;
+    const struct expr *text =
+        literal != NULL && literal->kind == EXPR_CAST ? literal->cast.arg : literal;
+    bool stored = text != NULL && text->kind == EXPR_CONST && text->konst.stored;
     const struct func_env *env = o->env;
 
     if (!stored && o->params != NULL && reads_settings(to)) {

@@ -51,6 +51,7 @@ enum status restore_open_session(struct restore_run *run, struct err *err)
                                               {"DateStyle", "ISO"},
                                               {"IntervalStyle", "postgres"},
                                               {"TimeZone", "UTC"},
+                                              {"array_nulls", "on"},
                                               {"check_function_bodies", "off"},
                                               {"include_placement", "on"},
                                               {"default_transaction_read_only", "off"},

@@ -524,6 +524,12 @@ static const struct func_env *reading_env(const struct pg_text_source *from)
     const char **schemas;
 
     env->user = NULL;
+    if (env->style != NULL) { /* NULL in a stored array is a null value */
+        struct text_style *style = ARENA_COPY(from->mem, env->style, 1, 0);
+
+        style->no_array_nulls = false;
+        env->style = style;
+    }
     if (own == NULL)
         return env;
     env->path = path = arena_alloc(from->mem, sizeof *path);
