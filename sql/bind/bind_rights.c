@@ -270,8 +270,11 @@ static enum status check_one(const struct binder *b, const struct bind_access *a
     if (a->rte->reads_tableoid && (rights_of(a) & RIGHT_SELECT) != 0)
         TRY(rights_check(c, whose->role, now, RIGHT_SELECT, err));
     TRY(rights_check_columns(c, whose->role, now, rights_of(a), uses, n, err));
-    if (then_too && !rights_owns(whose->catalog, whose->role, now))
-        TRY(rights_check_columns(whose->bound, whose->role, a->object, rights_of(a), uses, n, err));
+    if (!then_too || rights_owns(whose->catalog, whose->role, now))
+        return ST_OK;
+    TRY(rights_check_columns(whose->bound, whose->role, a->object, rights_of(a), uses, n, err));
+    if (!row_security_applies(c, whose->role, now))
+        TRY(row_security_refuse(whose->bound, whose->role, a->object, "a historical read", err));
 out:
     return st;
 }

@@ -78,9 +78,7 @@ enum status stream_check_history(const struct catalog *now, uint32_t database, u
         /* Only its reference count changes. */
         *io_past = catalog_of_database((struct catalog *)(uintptr_t)e->catalog, database);
     }
-    if (check_usage(*io_past, role, e->table->schema, err) == ST_OK &&
-        rights_check(*io_past, role, catalog_object_by_id(e->catalog, o->id), RIGHT_SELECT, err) ==
-            ST_OK)
+    if (stream_check_table(*io_past, role, o->id, NULL, err) == ST_OK)
         return ST_OK;
     return err_hint(err, "The table has lost a column, or was rewritten or moved, since this "
                          "change. Start from a new snapshot.");
