@@ -95,6 +95,11 @@ out:
     return st;
 }
 
+static bool sets_defaults(const struct foreign_key *key)
+{
+    return key != NULL && (key->on_delete == FK_SET_DEFAULT || key->on_update == FK_SET_DEFAULT);
+}
+
 /* Its maintenance runs that code as the table's owner. A row type may have fields of domains. */
 static bool runs_code(const struct copy *c)
 {
@@ -107,7 +112,8 @@ static bool runs_code(const struct copy *c)
         runs |= refs_run_code(
             then, refs_of_part(refs_of(then, catalog_object_by_id(then, up->id)), PART_KEY, 0));
     for (size_t i = 0; i < t->n_constraints; i++)
-        runs |= t->constraints[i].kind == CONSTRAINT_CHECK;
+        runs |=
+            t->constraints[i].kind == CONSTRAINT_CHECK || sets_defaults(t->constraints[i].foreign);
     for (size_t i = 0; i < t->n_columns; i++)
         runs |= t->columns[i].generated_sql != NULL;
     for (size_t i = 0; i < all.n; i++) {
@@ -120,13 +126,11 @@ static bool runs_code(const struct copy *c)
     return runs;
 }
 
-/* The former owner chose the code, and may still replace its functions. A role that is no superuser
- * restores only as a member of both owners. */
+/* The former owner chose the code, and may still replace its functions. */
 static enum status give_to(const struct copy *c, const char *owner, const char *warning,
                            struct err *err)
 {
-    if (c->run->request.role == 0 && runs_code(c) &&
-        !roles_is_superuser(c->run->then, c->was->owner)) {
+    if (runs_code(c) && !roles_is_superuser(c->run->then, c->was->owner)) {
         owner = ROLES_UNOWNED;
         warning = "belongs to " ROLES_UNOWNED ", because it runs code of its former owner";
     }

@@ -506,8 +506,10 @@ enum status restore_check(const struct restore_check *c, struct err *err)
         TRY(check_partitions(c, i, err));
     for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
         TRY(check_table(c, i, err));
-    for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
+    for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++) {
+        TRY(check_successor(c, i, err));
         TRY(restore_check_types(c, i, err));
+    }
     for (size_t i = 0; r->destination[0] == '\0' && c->may_read_rows && i < then->n_tables; i++) {
         if (restore_includes(r, then, catalog_object_by_id(then, then->tables[i]->id)))
             TRY(probe_rows(c, then->tables[i], err));

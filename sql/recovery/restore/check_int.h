@@ -18,5 +18,7 @@ void check_warn(const struct restore_check *c);
 /* trust.c: 42501 if a definition of `o` would take what another role has put under a name. */
 enum status check_trust(const struct restore_check *c, const struct object *o,
                         struct err *err) MRD_CHECKED;
+/* 42501 if replaced table number i would give its rows to another role's table of that name. */
+enum status check_successor(const struct restore_check *c, size_t i, struct err *err) MRD_CHECKED;
 
 #endif

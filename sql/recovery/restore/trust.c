@@ -121,3 +121,19 @@ enum status check_trust(const struct restore_check *c, const struct object *o, s
 out:
     return st;
 }
+
+/* A role that is no superuser owns both. Another cluster's roles need not mean anything here. */
+enum status check_successor(const struct restore_check *c, size_t i, struct err *err)
+{
+    const struct restore_spec *r = c->request;
+    const struct object *was = catalog_object_by_id(c->then->catalog, r->tables[i].source);
+    const struct object *is = catalog_object_by_id(c->now, r->tables[i].current);
+
+    if (!r->same_cluster || r->role != 0 || is_trusted(&(struct need){c, was, was}, is))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "today's table %s was created by another role", check_shown(c, was));
+    (void)err_detail(err, "It belongs to %s, which would get the rows.",
+                     roles_name(c->now, NULL, is->owner));
+    return err_hint(err, "Change its owner, or restore the table AS another name.");
+}
