@@ -156,15 +156,30 @@ static bool is_renamed_column(const struct search *s, uint32_t table, uint32_t c
            strcmp(was->name, is->name) != 0;
 }
 
-/* Its text would then name a missing column, or another one. */
+static bool is_replaced_column(const struct search *s, uint32_t table, uint32_t column)
+{
+    const struct column *was = column_by_id(catalog_object_by_id(s->then, table), column);
+    const struct table *is = catalog_table_by_id(s->now, table);
+    int at = was != NULL && is != NULL ? table_column(is, was->name) : -1;
+
+    return s->r->same_cluster && !restore_spec_has(s->r, table) && at >= 0 &&
+           is->columns[at].id != column;
+}
+
+/* Its text would then name a missing column, or another one. A view or function comes back on a
+ * column that was dropped and added again, with a warning, because it changes no rows. */
 static bool uses_renamed_column(const struct search *s, const struct ref_link *l)
 {
     const struct refs all = refs_of(s->then, l->from);
     bool is_part = l->from->table != NULL && l->ref->part != PART_QUERY;
+    bool is_rule = l->from->policy != NULL || l->from->trigger != NULL;
     const struct refs some = is_part ? refs_of_part(all, l->ref->part, l->ref->at) : all;
 
     for (size_t i = 0; i < some.n; i++) {
-        if (is_renamed_column(s, some.items[i].id, some.items[i].column))
+        const struct ref *r = &some.items[i];
+
+        if (is_renamed_column(s, r->id, r->column) ||
+            ((is_part || is_rule) && is_replaced_column(s, r->id, r->column)))
             return true;
     }
     return is_part && l->ref->part == PART_DEFAULT &&
@@ -190,7 +205,7 @@ static void add_missing(struct search *s, const struct ref_link *l, struct depen
     if (found == NAMESAKE_OTHER)
         d.why_lost = "another one has taken its place";
     else if (d.kind != DEPENDENT_LOST && uses_renamed_column(s, l))
-        d.why_lost = "a column that it uses was renamed";
+        d.why_lost = "a column that it uses was replaced or renamed";
     if (d.why_lost != NULL)
         d.kind = DEPENDENT_LOST;
     add(s, d);
@@ -651,6 +666,35 @@ static void put_index_names(const struct search *s, struct table_index was, stru
     }
 }
 
+/* A restored partition has as its own what it had inherited. Attaching it leaves those that its
+ * parent has dropped or changed since. */
+static void put_disinherited(const struct search *s, const struct object *partition,
+                             struct buf *out)
+{
+    const struct object *now = dependent_in(s, partition).now;
+    const struct table *was = partition->table, *is = now != NULL ? now->table : NULL;
+
+    for (size_t i = 0; is != NULL && i < was->n_constraints; i++) {
+        const struct constraint *k = table_constraint(is, was->constraints[i].name);
+
+        if (was->constraints[i].parent_id != 0 && k != NULL && k->parent_id == 0)
+            buf_printf(out, "ALTER TABLE %s DROP CONSTRAINT %s;",
+                       names_show_full(s->now, now, s->mem), dump_ident(k->name, s->mem));
+    }
+    for (size_t i = 0; is != NULL && i < was->n_indexes; i++) {
+        const struct index *ix =
+            was->indexes[i].parent_link != 0 ? table_index(is, was->indexes[i].name) : NULL;
+
+        if (ix == NULL || ix->parent_link != 0)
+            continue;
+        if (ix->constraint || ix == table_primary_key(is))
+            buf_printf(out, "ALTER TABLE %s DROP CONSTRAINT %s;",
+                       names_show_full(s->now, now, s->mem), dump_ident(ix->name, s->mem));
+        else
+            buf_printf(out, "DROP INDEX %s;", names_show_index(is, ix, s->mem));
+    }
+}
+
 const char *dependent_partitions_sql(const struct dependent *d, const struct restore_spec *r,
                                      const struct catalog *then, const struct catalog *now,
                                      struct arena *mem)
@@ -663,6 +707,7 @@ const char *dependent_partitions_sql(const struct dependent *d, const struct res
 
         for (size_t i = 0; i < all.n; i++)
             put_trigger_states(&s, d->item, all.items[i], &sql);
+        put_disinherited(&s, d->item, &sql);
     } else if (d->kind == DEPENDENT_RULE && d->item->trigger != NULL) {
         put_trigger_states(&s, d->object, d->item, &sql);
     } else if (d->kind == DEPENDENT_INDEX) {

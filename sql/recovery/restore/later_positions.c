@@ -1,5 +1,6 @@
 #include "sql/recovery/restore/later_positions.h"
 
+#include "base/clock.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/compatible.h"
@@ -8,6 +9,7 @@
 
 enum { SCHEMA_CHANGES_MAX = 1000 }; /* that are looked at; each takes a read of the catalog */
 enum { HEIRS_MAX = 6 };
+enum { RESETS_MAX = 20 }; /* of one sequence; each takes a binary search over time */
 
 struct later_positions later_positions_of(const struct restore_spec *r, const struct catalog *all,
                                           const struct catalog *then, struct arena *mem)
@@ -141,22 +143,30 @@ static bool is_within(const struct sequence *s, int64_t value)
     return value >= s->min && value <= s->max;
 }
 
+static void note_state(struct later_position *p, const struct sequence *heir,
+                       const struct sequence_state *state)
+{
+    const struct sequence *s = p->sequence->sequence;
+
+    if (!state->called || (heir->increment > 0) != (s->increment > 0))
+        return;
+    /* One that has begun within the bounds and left them has used up the rest. */
+    if (!is_within(s, state->last) && (s->cycle || !is_within(s, heir->start)))
+        return;
+    if (!p->is_known || restore_sequence_is_ahead(s, state, &p->furthest))
+        p->furthest = *state;
+    p->is_known = true;
+}
+
 static enum status note(struct later_position *p, struct restore_source *at, const struct object *o,
                         struct err *err)
 {
-    const struct sequence *s = p->sequence->sequence;
     struct sequence_state state;
     enum status st = restore_sequence_read(at, o, &state, err);
 
-    if (st != ST_OK || !state.called || (o->sequence->increment > 0) != (s->increment > 0))
-        return st;
-    /* One that has begun within the bounds and left them has used up the rest. */
-    if (!is_within(s, state.last) && (s->cycle || !is_within(s, o->sequence->start)))
-        return ST_OK;
-    if (!p->is_known || restore_sequence_is_ahead(s, &state, &p->furthest))
-        p->furthest = state;
-    p->is_known = true;
-    return ST_OK;
+    if (st == ST_OK)
+        note_state(p, o->sequence, &state);
+    return st;
 }
 
 static bool is_unchanged(const struct object *o, const struct catalog *in)
@@ -191,13 +201,16 @@ out:
 
 /* Returns whether any sequence has yet to be seen as it was. Any change may have restarted it. A
  * standby has missed what its primary did after the last backup that it applied. */
-static bool mark_complete(struct later_positions *all, const struct catalog *c)
+static bool mark_complete(struct later_positions *all, const struct restore_source *at)
 {
+    const struct catalog *c = at->all;
     bool is_missing = false;
 
     if (cluster_mode_is_loading(catalog_mode(c).kind))
         return true;
     for (struct later_position *p = all->items; p < all->items + all->n; p++) {
+        if (!p->is_seen)
+            p->seen_at = at->ts;
         p->is_seen |= catalog_object_by_id(c, p->sequence->id) != NULL;
         p->is_complete |= is_unchanged(p->sequence, c);
         is_missing |= !p->is_complete;
@@ -205,10 +218,72 @@ static bool mark_complete(struct later_positions *all, const struct catalog *c)
     return is_missing;
 }
 
-/* WITH (replace) may undo a TRUNCATE and a setval(), so it looks before every schema change. */
-enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
-                                         struct txn_space *space, const struct txn_patience *how,
-                                         struct err *err)
+struct past {
+    struct txn_space *space;
+    const struct txn_patience *how;
+    uint32_t sequence;
+};
+
+struct sighting {
+    tstamp ts; /* 0 asks for the present */
+    struct sequence_state state;
+    bool is_found; /* the sequence existed then, and the history reaches that far */
+};
+
+static enum status look(const struct past *past, struct sighting *io, struct err *err)
+{
+    const struct txn_options o = {.mode = TXN_READ_ONLY,
+                                  .read_ts = io->ts,
+                                  .deadline_mono_ns = past->how->deadline_mono_ns,
+                                  .cancel = past->how->cancel};
+    struct txn *t = NULL;
+    enum status st;
+
+    TRY(txn_begin(past->space, &o, &t, err));
+    io->ts = txn_read_ts(t);
+    st = sequence_get(t, past->sequence, TXN_LOCK_NONE, &io->state, err);
+out:
+    txn_free(t);
+    io->is_found = st == ST_OK;
+    return st == ST_NOTFOUND || restore_is_too_old(st, err) ? ST_OK : st;
+}
+
+/* setval() is no schema change, but it begins a new generation. This finds the last moment of each
+ * generation since `from` by bisection. */
+static enum status note_before_resets(struct later_position *p, const struct past *past,
+                                      tstamp from, struct err *err)
+{
+    struct sighting first = {.ts = from}, late = {.ts = p->seen_at};
+    enum status st;
+
+    TRY(look(past, &first, err));
+    TRY(look(past, &late, err));
+    for (int i = 0; i < RESETS_MAX && late.is_found && late.state.generation > 0 &&
+                    !(first.is_found && first.state.generation == late.state.generation);
+         i++) {
+        struct sighting early = first;
+
+        while (late.ts - early.ts > (early.is_found ? 1 : (tstamp)NS_PER_S)) {
+            struct sighting middle = {.ts = early.ts + (late.ts - early.ts) / 2};
+
+            TRY(look(past, &middle, err));
+            if (middle.is_found && middle.state.generation == late.state.generation)
+                late = middle;
+            else
+                early = middle;
+        }
+        if (early.is_found)
+            note_state(p, p->sequence->sequence, &early.state);
+        late = early;
+    }
+out:
+    return st;
+}
+
+/* WITH (replace) may undo a TRUNCATE ... RESTART IDENTITY, so it looks before every schema change. */
+static enum status note_schema_changes(struct later_positions *p, const struct restore_spec *r,
+                                       struct txn_space *space, const struct txn_patience *how,
+                                       struct err *err)
 {
     bool may_restart = r->kind == RESTORE_REPLACE;
     struct restore_source *at = NULL;
@@ -219,8 +294,7 @@ enum status later_positions_from_history(struct later_positions *p, const struct
     for (int i = 0; p->n > 0 && i <= SCHEMA_CHANGES_MAX; i++) {
         TRY(restore_source_history(space, ts, how, &at, err));
         TRY(note_all(p, at, r->same_cluster, may_restart ? NULL : next, err));
-        if ((r->same_cluster && !mark_complete(p, at->all) && !may_restart) ||
-            at->all->version <= r->ts)
+        if ((r->same_cluster && !mark_complete(p, at) && !may_restart) || at->all->version <= r->ts)
             break;
         ts = at->all->version - 1;
         catalog_unref(next);
@@ -231,7 +305,20 @@ enum status later_positions_from_history(struct later_positions *p, const struct
 out:
     restore_source_close(at);
     catalog_unref(next);
-    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0 ? ST_OK : st;
+    return restore_is_too_old(st, err) ? ST_OK : st;
+}
+
+enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
+                                         struct txn_space *space, const struct txn_patience *how,
+                                         struct err *err)
+{
+    enum status st = note_schema_changes(p, r, space, how, err);
+
+    for (struct later_position *k = p->items; st == ST_OK && k < p->items + p->n; k++) {
+        if (k->is_seen)
+            st = note_before_resets(k, &(struct past){space, how, k->sequence->id}, r->ts, err);
+    }
+    return st;
 }
 
 enum status later_positions_from(struct later_positions *p, struct restore_source *later,

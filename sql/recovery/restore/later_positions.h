@@ -16,6 +16,7 @@ struct later_position {
     struct sequence_state furthest;
     bool is_known;    /* `furthest` is set */
     bool is_seen;     /* today, or just before it was dropped */
+    tstamp seen_at;   /* that time, or 0 for today */
     bool is_complete; /* it was also seen before each later change of it */
 };
 

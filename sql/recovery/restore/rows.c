@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "sql/bind/bind.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/types/cast.h"
 
@@ -44,15 +45,30 @@ static int position_of_id(const struct table *t, uint32_t id)
     return -1;
 }
 
+/* Returns the position in `from` of the column of `to` with this name, or -1. A partition that was
+ * created anew has the columns of its parent, which may have been renamed. */
+static int source_in(const struct mapping_options *o, const struct table *from,
+                     const struct table *to, const char *name)
+{
+    const struct table *from_parent = partition_parent(o->from_catalog, from);
+    const struct table *to_parent = partition_parent(o->to_catalog, to);
+    int at;
+
+    if (o->request->same_cluster && from->id == to->id)
+        return position_of_id(from, to->columns[table_column(to, name)].id);
+    if (from_parent == NULL || to_parent == NULL)
+        return table_column(from, name);
+    at = source_in(o, from_parent, to_parent, name);
+    return at < 0 ? -1 : table_column(from, from_parent->columns[at].name);
+}
+
 static int source_of(const struct mapping_options *o, size_t column)
 {
     const struct column *c = &o->to->columns[column];
 
     if (c->hidden)
         return (int)column == table_row_id(o->to) ? table_row_id(o->from) : -1;
-    if (o->request->same_cluster && o->from->id == o->to->id)
-        return position_of_id(o->from, c->id);
-    return table_column(o->from, c->name);
+    return source_in(o, o->from, o->to, c->name);
 }
 
 static enum status print_new_oid(void *oids, enum sql_type reg, int64_t oid, struct arena *mem,

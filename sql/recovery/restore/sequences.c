@@ -72,11 +72,6 @@ out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
-static bool is_too_old(enum status st, const struct err *err)
-{
-    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
-}
-
 /* Does the column's default, or else that of its domain, name the sequence? */
 static bool takes_values_from(const struct catalog *c, const struct table *t, size_t i,
                               uint32_t sequence)
@@ -101,7 +96,8 @@ static enum status advance_past_table(struct restore_source *s, const struct cat
             TRY(advance_past_column(s, t, i, sequence->sequence, io, err));
     }
 out:
-    return is_too_old(st, err) ? ST_OK : st; /* then the table cannot be among the restored */
+    return restore_is_too_old(st, err) ? ST_OK
+                                       : st; /* then the table cannot be among the restored */
 }
 
 enum status restore_sequence_position(struct restore_source *s, const struct catalog *c,
@@ -110,7 +106,7 @@ enum status restore_sequence_position(struct restore_source *s, const struct cat
 {
     enum status st = restore_sequence_read(s, sequence, out, err);
 
-    if (!is_too_old(st, err))
+    if (!restore_is_too_old(st, err))
         return st;
     st = ST_OK;
     *out = (struct sequence_state){.last = sequence->sequence->start};

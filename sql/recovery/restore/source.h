@@ -41,6 +41,11 @@ enum status restore_source_consistent(struct txn_space *space, tstamp ts,
                                       const struct txn_patience *how, struct restore_source **out,
                                       struct err *err) MRD_CHECKED;
 
+static inline bool restore_is_too_old(enum status st, const struct err *err)
+{
+    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
+}
+
 /* Finds the newest timestamp of the retained history whose catalog `matches`, looking only at the
  * moments just before schema changes. ST_NOTFOUND, with no error set, if there is none. */
 enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,

@@ -52,6 +52,20 @@ static bool is_listed(struct dependents all, const struct dependent *d)
     return false;
 }
 
+static void warn_of_later_partitions(const struct restore_check *c, const struct catalog *before)
+{
+    for (size_t i = 0; i < before->n_tables; i++) {
+        const struct table *t = before->tables[i];
+
+        if (restore_spec_has(c->request, t->partition_of) && !restore_spec_has(c->request, t->id) &&
+            catalog_object_by_id(c->now, t->id) == NULL)
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "partition %s.%s is not restored: it is newer than the "
+                                         "restored time",
+                                         t->schema_name, t->name));
+    }
+}
+
 enum status restore_warn_of_later_dependents(const struct restore_check *c,
                                              const struct txn_patience *how, struct err *err)
 {
@@ -76,6 +90,7 @@ enum status restore_warn_of_later_dependents(const struct restore_check *c,
                                          "%s is not restored: it is newer than the restored time",
                                          d->shown));
     }
+    warn_of_later_partitions(c, s.before);
     catalog_unref(s.before);
     return ST_OK;
 }
