@@ -483,13 +483,21 @@ static enum status database_encoding(FUNC_ARGS)
     return ST_OK;
 }
 
+/* pg_dump skips the rows of unlogged tables in recovery, since PostgreSQL has none then. */
+static bool is_pg_dump(const struct func_env *env)
+{
+    const char *name = env->catalog->setting(env->catalog->arg, "application_name");
+
+    return name != NULL && strcmp(name, "pg_dump") == 0;
+}
+
 static enum status in_recovery(FUNC_ARGS)
 {
     const char *value =
         env->catalog == NULL ? NULL : env->catalog->setting(env->catalog->arg, "in_hot_standby");
 
     FUNC_UNUSED;
-    *out = datum_bool(value != NULL && strcmp(value, "on") == 0);
+    *out = datum_bool(value != NULL && strcmp(value, "on") == 0 && !is_pg_dump(env));
     return ST_OK;
 }
 
