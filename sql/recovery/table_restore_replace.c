@@ -6,8 +6,11 @@
 #include <inttypes.h>
 
 #include "base/fault.h"
+#include "base/text.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/digest.h"
@@ -206,7 +209,7 @@ out:
     return st;
 }
 
-static enum status truncate_tables(struct restore_run *run, struct err *err)
+static enum status print_truncate(struct restore_run *run, const char **out, struct err *err)
 {
     struct buf sql = {0};
     const struct object *o;
@@ -218,10 +221,40 @@ static enum status truncate_tables(struct restore_run *run, struct err *err)
         buf_printf(&sql, "%s %s", i == 0 ? "TRUNCATE" : ",",
                    names_show_full(run->session->catalog, o, &run->mem));
     }
-    buf_put_u8(&sql, '\0');
-    TRY(restore_sql(run, (const char *)sql.ptr, err));
 out:
-    buf_fini(&sql);
+    *out = buf_finish(&sql, &run->mem);
+    return st;
+}
+
+/* The statement may wait for a transaction that gives its names to other tables. */
+static enum status truncate_tables(struct restore_run *run, struct err *err)
+{
+    const char *sql, *afterwards;
+    enum status st;
+
+    TRY(print_truncate(run, &sql, err));
+    TRY(restore_sql(run, sql, err));
+    TRY(print_truncate(run, &afterwards, err));
+    if (strcmp(sql, afterwards) != 0)
+        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                     "a table was renamed while it was being restored");
+out:
+    return st;
+}
+
+/* RT10: the table may have got another owner, or another's partition, since the statement. */
+static enum status check_owner(const struct restore_run *run, uint32_t id, struct err *err)
+{
+    const struct catalog *now = run->session->catalog;
+    const struct object *o = catalog_object_by_id(now, id);
+    const struct partitioning *parts = o->table->partitioning;
+    enum status st = ST_OK;
+
+    if (!rights_owns(now, run->request.role, o))
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of table %s",
+                       o->name);
+    for (size_t i = 0; st == ST_OK && parts != NULL && i < parts->n; i++)
+        st = check_owner(run, parts->items[i].table, err);
     return st;
 }
 
@@ -247,6 +280,8 @@ static enum status replace_all(struct restore_run *run, void *arg, struct err *e
     run->session->deferred.all_wait = true; /* the tables may reference each other in a cycle */
     for (size_t i = 0; i < r->n_tables; i++) {
         TRY(find_current(run, i, &to, err));
+        if (r->role != 0)
+            TRY(check_owner(run, to->id, err));
         TRY(check_types(run, i, err));
         if (to->table->partitioning == NULL)
             TRY(copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, err));
