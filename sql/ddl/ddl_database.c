@@ -15,6 +15,14 @@ static enum status check_creator(const struct change *c, struct err *err)
                    "permission denied to create database");
 }
 
+enum status ddl_check_database_owner(const struct change *c, uint32_t owner, struct err *err)
+{
+    if (owner == ROLES_DATABASE_OWNER_ID) /* the owner of any database would own it */
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_GRANT_OPERATION,
+                       "role \"" ROLES_DATABASE_OWNER "\" cannot own a database");
+    return check_creator(c, err);
+}
+
 /* Of the database's own schema public: as of that which is always there, but written down. */
 static enum status put_public(struct change *c, uint32_t database, struct err *err)
 {
@@ -70,6 +78,7 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
     if (s->owner != NULL) {
         TRY(ddl_find_role(c, s->owner, &owner, err));
         TRY(ddl_check_member(c, owner, err));
+        TRY(ddl_check_database_owner(c, owner->id, err));
         o.owner = owner->id;
     }
     if (s->locale != NULL)
@@ -219,7 +228,7 @@ static enum status alter(struct change *c, const struct database_stmt *s, struct
         TRY(ddl_find_role(c, s->owner, &owner, err));
         TRY(ddl_check_member(c, owner, err));
         if (owner->id != o.owner)
-            TRY(check_creator(c, err));
+            TRY(ddl_check_database_owner(c, owner->id, err));
         o.owner = owner->id;
     } else if (o.id == CATALOG_THE_DATABASE || o.id == c->env->database) {
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

@@ -480,7 +480,11 @@ static enum status reassign(struct change *c, uint32_t from, uint32_t to, struct
         if (o.kind == OBJECT_DEFAULTS) /* they are about the role, not its own */
             continue;
 
-        if (o.name != NULL && o.owner == from && !follows)
+        if (o.name == NULL || o.owner != from || follows)
+            continue;
+        if (o.kind == OBJECT_DATABASE && from != to)
+            st = ddl_check_database_owner(c, to, err);
+        if (st == ST_OK)
             st = ddl_give_to(c, &o, to, err);
     }
     return st;

@@ -459,6 +459,10 @@ enum status ddl_check_not_stored(const struct change *c, const struct object *o,
 enum status ddl_check_schema_shadows(const struct change *c, uint32_t schema,
                                      struct err *err) MRD_CHECKED;
 
+/* ddl_database.c: may the session's role give a database to this owner? It needs CREATEDB. */
+enum status ddl_check_database_owner(const struct change *c, uint32_t owner,
+                                     struct err *err) MRD_CHECKED;
+
 /* ddl_foreign.c */
 struct foreign_def {
     const char *name; /* or NULL */

@@ -4,6 +4,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/role_setting.h"
+#include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/deparse.h"
 #include "sql/services/quota/quota_setting.h"
@@ -80,6 +81,9 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
     }
     if (s->of == SETTING_OF_ROLE) {
         TRY(ddl_find_role(c, &s->roles.items[0], &role, err));
+        if (role->id >= ROLES_DATABASE_OWNER_ID && role->id <= ROLES_UNOWNED_ID && !ddl_is_free(c))
+            return err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME, "role name \"%s\" is reserved",
+                           role->name);
         if (of != CATALOG_THE_DATABASE)
             TRY(cluster_require(c->env->space, FEATURE_DATABASE_OPTIONS, &how, err));
         if (s->database != NULL)
