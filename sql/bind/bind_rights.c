@@ -262,8 +262,7 @@ static enum status check_one(const struct binder *b, const struct bind_access *a
     struct column_use *uses = arena_alloc(b->mem, (n + 1) * sizeof *uses);
     enum status st;
 
-    /* The code of one restored copy must not read another, which that role owns too. */
-    if (now == NULL || (whose->role == ROLES_UNOWNED_ID && now->owner == ROLES_UNOWNED_ID))
+    if (now == NULL)
         return rights_deny(a->object, err);
     for (size_t i = 0; i < n; i++)
         uses[i] = use_of(a, i);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
@@ -178,6 +179,17 @@ static uint64_t guards_of(const struct table *t, uint16_t column)
     return guards;
 }
 
+/* Has check_stored_name() protect a superuser. The session is not told, since the role stays. */
+static void guard_superuser(struct func_env *env, struct arena *mem)
+{
+    struct func_user *user;
+
+    if (env->user == NULL || !env->user->superuser || env->user->stored_author != 0)
+        return;
+    env->user = user = ARENA_COPY(mem, env->user, 1, 0);
+    user->stored_author = ROLES_NO_AUTHOR;
+}
+
 /* Stored values are bound and computed with the privileges of the table's owner. Returns the owner,
  * and makes it the user of `env` until leave_owner(). */
 static const struct func_user *enter_owner(const struct bind_options *opts, const struct table *t,
@@ -189,8 +201,11 @@ static const struct func_user *enter_owner(const struct bind_options *opts, cons
     owner->current = arena_strdup(opts->mem, owner->current != NULL ? owner->current : "");
     if (env->user != NULL && env->user->role != owner->role) {
         env->user = owner;
+        owner->stored_author = owner->superuser ? ROLES_NO_AUTHOR : 0;
         if (env->catalog != NULL)
             env->catalog->act_as(env->catalog->arg, owner);
+    } else {
+        guard_superuser(env, opts->mem);
     }
     return owner;
 }
@@ -274,11 +289,15 @@ static bool bind_routines(const struct bind_options *opts, const struct table *t
 const struct routine *bind_index_routines(const struct bind_options *opts, const struct table *t,
                                           const struct index *ix)
 {
+    struct func_env env = *opts->env;
+    struct bind_options own = *opts;
     struct bind_shared shared = {0};
 
+    own.env = &env;
+    guard_superuser(&env, opts->mem); /* a restore's tables are a superuser's at first */
     for (uint16_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].hidden && (index_has_part(ix, i) || (ix->partial && ix->where == i)))
-            (void)bind_routines(opts, t, &t->columns[i], &shared); /* those so far count */
+            (void)bind_routines(&own, t, &t->columns[i], &shared); /* those so far count */
     }
     return shared.routines;
 }

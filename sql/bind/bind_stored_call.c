@@ -181,6 +181,21 @@ static bool acts_for_weaker_role(const struct func_user *user)
            user->on_behalf->role != user->role;
 }
 
+/* A superuser that calls another role's function trusts that role with everything. */
+static bool runs_only_superusers_code(struct binder *b)
+{
+    const struct func_user *user = b->opts->env->user;
+
+    for (const struct routine *r = binder_shared(b)->routines; r != NULL; r = r->next) {
+        if (!r->ready && r->failure == NULL &&
+            !roles_is_superuser(b->opts->catalog, owner_of(r->object)))
+            return false;
+    }
+    return user->superuser && user->stored_author != 0 &&
+           (user->stored_author == ROLES_NO_AUTHOR ||
+            roles_is_superuser(b->opts->catalog, user->stored_author));
+}
+
 /* PostgreSQL computes these values as the writer, with its path. Here a writer, or the owner of the
  * database, could otherwise put its own code under a name, as by a temporary view or by renaming a
  * schema. A superuser is kept from that code in its own statements and jobs too. */
@@ -189,13 +204,14 @@ enum status check_stored_name(struct binder *b, const struct object *found, stru
     const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
     bool is_stored = b->opts->stored && b->opts->by_names;
 
-    if (user == NULL || (!is_stored && user->stored_author == 0))
+    if (user == NULL || (!is_stored && user->stored_author == 0) ||
+        (user->stored_author == ROLES_NO_AUTHOR && !b->opts->by_names))
         return ST_OK;
     if (is_stored && catalog_is_temp(found->id) && found->function == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "an index or generated column cannot use temporary %s %s",
                        object_noun(found), found->name);
-    if (!(acts_for_weaker_role(user) || (user->superuser && found->table == NULL)) ||
+    if (!(acts_for_weaker_role(user) || (found->table == NULL && runs_only_superusers_code(b))) ||
         is_trusted(b, owner_of(found), user->role))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
@@ -211,7 +227,7 @@ enum status check_stored_domain(const struct bind_options *opts, const struct ob
     struct binder b = {.opts = opts, .mem = opts->mem};
 
     if (opts->env == NULL || opts->env->user == NULL || opts->env->user->stored_author == 0 ||
-        !acts_for_weaker_role(opts->env->user))
+        opts->env->user->stored_author == ROLES_NO_AUTHOR)
         return ST_OK;
     return check_stored_name(&b, domain, err);
 }

@@ -27,9 +27,10 @@ struct acl rights_list(const struct object *o, struct acl_item room[RIGHTS_DEFAU
     return (struct acl){room, n};
 }
 
+/* The code of one ownerless copy must not reach another, so that role holds only what PUBLIC does. */
 bool rights_owns(const struct catalog *c, uint32_t role, const struct object *o)
 {
-    return role == o->owner || roles_has_rights_of(c, role, o->owner);
+    return role != ROLES_UNOWNED_ID && (role == o->owner || roles_has_rights_of(c, role, o->owner));
 }
 
 /* What pg_read_all_data and pg_write_all_data add to the rights that are held. */
@@ -63,7 +64,8 @@ unsigned rights_held(const struct catalog *c, uint32_t role, const struct object
         unsigned has = grantable ? a->options : a->rights;
 
         if ((has & ~held) != 0 &&
-            (a->grantee == ACL_PUBLIC || roles_has_rights_of(c, role, a->grantee)))
+            (a->grantee == ACL_PUBLIC ||
+             (role != ROLES_UNOWNED_ID && roles_has_rights_of(c, role, a->grantee))))
             held |= has;
     }
     return grantable ? held : held | data_rights(c, role, o, held);
@@ -78,7 +80,7 @@ enum status rights_deny(const struct object *o, struct err *err)
 enum status rights_check(const struct catalog *c, uint32_t role, const struct object *o,
                          unsigned rights, struct err *err)
 {
-    if (role == o->owner && o->acl == NULL)
+    if (role == o->owner && o->acl == NULL && role != ROLES_UNOWNED_ID)
         return ST_OK;
     return (rights & ~rights_held(c, role, o, false)) == 0 ? ST_OK : rights_deny(o, err);
 }

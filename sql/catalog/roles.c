@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "sql/catalog/partition.h"
 
 static const struct role superuser = {.attributes = ROLE_SUPERUSER | ROLE_INHERIT |
                                                     ROLE_CREATEROLE | ROLE_CREATEDB | ROLE_LOGIN |
@@ -127,10 +128,22 @@ const char *roles_name(const struct catalog *c, const struct func_user *user, ui
     return o == NULL ? NULL : o->name;
 }
 
+/* The owner of a partitioned table can put code on all its partitions, also on a superuser's. */
+static uint32_t acting_owner(const struct catalog *c, const struct table *t)
+{
+    uint32_t own = t->owner != 0 ? t->owner : CATALOG_SUPERUSER;
+
+    for (t = t->original != NULL ? t->original : t; t != NULL; t = partition_parent(c, t)) {
+        if (t->owner != 0 && !roles_is_superuser(c, t->owner))
+            return t->owner;
+    }
+    return own;
+}
+
 struct func_user roles_owner_of(const struct catalog *c, const struct table *t,
                                 const struct func_user *on_behalf)
 {
-    uint32_t role = t->owner != 0 ? t->owner : CATALOG_SUPERUSER;
+    uint32_t role = acting_owner(c, t);
     const char *name = roles_name(c, on_behalf, role);
 
     return (struct func_user){.current = name,

@@ -16,6 +16,10 @@
 #define ROLES_DATABASE_OWNER "pg_database_owner"
 #define ROLES_UNOWNED        "pg_unowned"
 
+/* As func_user.stored_author: a superuser computes or validates stored values, and is not yet inside
+ * an interpreted function. */
+#define ROLES_NO_AUTHOR UINT32_MAX
+
 /* Those who have the rights of the second to fourth may see what others' sessions do, or end them. */
 enum {
     ROLES_DATABASE_OWNER_ID = 11,

@@ -371,7 +371,7 @@ static enum status ask_slice(const struct verify *v, struct err *err)
         goto out;
     }
     owner = roles_owner_of(catalog, t, NULL);
-    owner.stored_author = owner.superuser ? owner.role : 0;
+    owner.stored_author = owner.superuser ? ROLES_NO_AUTHOR : 0;
     env.user = &owner;
     env.database = table_job_database(catalog, t);
     asked = asked_table(v, t);

@@ -488,7 +488,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     TRY(partitioned_refuse(o->table, "CHECK TABLE", err));
     c.t = o->table;
     c.owner = roles_owner_of(catalog, c.t, opts->env->user);
-    c.owner.stored_author = c.owner.superuser ? c.owner.role : 0;
+    c.owner.stored_author = c.owner.superuser ? ROLES_NO_AUTHOR : 0;
     c.env = *opts->env;
     c.env.enums = &catalog->enums;
     (void)catalog_use_text_rules(catalog);

@@ -171,10 +171,10 @@ static enum status follow_original(const struct copy *c, struct err *err)
     }
     if (hides)
         TRY(hide_rows(c, hides_from_owner, err));
-    if (has_other_owner)
-        TRY(give_to(c, "CURRENT_USER",
-                    "belongs to a superuser, because the table in its place has another owner",
-                    err));
+    if (has_other_owner) /* other rules trust what a superuser owns */
+        TRY(give_to(
+            c, ROLES_UNOWNED,
+            "belongs to " ROLES_UNOWNED ", because the table in its place has another owner", err));
     if (original != NULL && original->owner != c->was->owner) {
         const char *owner = dump_ident(roles_name(now, NULL, original->owner), &run->mem);
 

@@ -17,7 +17,7 @@ enum status guest_guard_path(struct session *s, const struct catalog *c, struct 
     bool is_guarded = database != NULL && database->owner != 0 && owner->superuser &&
                       !roles_is_superuser(c, database->owner);
 
-    owner->stored_author = s->who.shown.stored_author = is_guarded ? owner->role : 0;
+    owner->stored_author = s->who.shown.stored_author = is_guarded ? ROLES_NO_AUTHOR : 0;
     return is_guarded ? settings_start(s->settings, "search_path", CATALOG_SCHEMA, err) : ST_OK;
 }
 
@@ -71,7 +71,7 @@ static enum status open_guest(const struct guest_factory *f, const struct guest_
     session_know_roles(s);
     TRY(guest_guard_path(s, c, &s->who.shown, err));
     if (s->who.shown.superuser) /* a copy of a tenant's database belongs to a superuser */
-        s->who.shown.stored_author = role;
+        s->who.shown.stored_author = ROLES_NO_AUTHOR;
     enter_transaction(s, request);
     *out = (struct run_options){.catalog = s->catalog,
                                 .txn = s->txn,

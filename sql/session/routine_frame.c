@@ -140,16 +140,34 @@ const struct run *session_routine_caller(const struct session *s)
     return s->routines.frame != NULL ? s->routines.frame->caller : NULL;
 }
 
-/* Below an index or a generated column, check_stored_name() applies to every statement. */
+void routine_begin_author(struct session *s, const struct object *routine, bool is_stored,
+                          struct routine_author *out)
+{
+    out->caller = s->env.user;
+    out->outer = s->who.shown.stored_author;
+    if (is_stored || out->outer != 0)
+        s->who.shown.stored_author = routine->owner != 0 ? routine->owner : CATALOG_SUPERUSER;
+    if (out->caller == &s->who.shown || out->outer == 0)
+        return;
+    out->job_user = *out->caller;
+    out->job_user.stored_author = s->who.shown.stored_author;
+    s->env.user = &out->job_user;
+}
+
+void routine_end_author(struct session *s, const struct routine_author *author)
+{
+    s->env.user = author->caller;
+    s->who.shown.stored_author = author->outer;
+}
+
 static enum status call_body(struct session *s, struct pl_call *body, struct err *err)
 {
-    uint32_t outer = s->who.shown.stored_author, owner = body->routine->object->owner;
+    struct routine_author author;
     enum status st;
 
-    if (body->routine->stored || outer != 0)
-        s->who.shown.stored_author = owner != 0 ? owner : CATALOG_SUPERUSER;
+    routine_begin_author(s, body->routine->object, body->routine->stored, &author);
     st = pl_call(routine_cache(s), body, err);
-    s->who.shown.stored_author = outer;
+    routine_end_author(s, &author);
     return st;
 }
 

@@ -109,4 +109,16 @@ void routine_flush_notices(struct session *s);
 enum status routine_notice(void *session, const struct err *note, const char *severity,
                            struct err *err) MRD_CHECKED;
 
+struct routine_author {
+    const struct func_user *caller;
+    uint32_t outer;
+    struct func_user job_user; /* stands in for a job that acts as a table's owner */
+};
+
+/* Around a body. Below an index or a generated column, and in a superuser's maintenance,
+ * check_stored_name() applies to every statement, and must know who wrote it. */
+void routine_begin_author(struct session *s, const struct object *routine, bool is_stored,
+                          struct routine_author *out);
+void routine_end_author(struct session *s, const struct routine_author *author);
+
 #endif

@@ -62,8 +62,13 @@ static enum status fire(struct session *s, const struct trigger_call *call, stru
         routine_assume_role(s, &as_role, role_for(s, call));
     s->env.trigger_depth++;
     st = routine_enter(s, &frame, function, call->caller, err);
-    if (st == ST_OK)
+    if (st == ST_OK) {
+        struct routine_author author;
+
+        routine_begin_author(s, function, false, &author);
         st = pl_call_trigger(routine_cache(s), function, call, err);
+        routine_end_author(s, &author);
+    }
     routine_leave(s, st);
     s->env.trigger_depth--;
     if (st == ST_OK && s->catalog != before && call->caller != NULL)
