@@ -131,6 +131,9 @@ enum status restore_make_inert(struct restore_run *run, struct err *err) MRD_CHE
 /* table_restore_publish.c: gives the staged objects their names and dependents, in the session's
  * transaction. */
 enum status restore_publish_tables(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* Names the tables whose expiry waits for foreign keys, and had none in the catalog `before`. */
+enum status restore_warn_of_waiting_expiry(struct restore_run *run, const struct catalog *before,
+                                           struct err *err) MRD_CHECKED;
 /* Does that try again to create the indexes that were left out? */
 bool restore_retries_indexes(const struct restore_run *run);
 /* table_restore_replace.c: WITH (replace). */

@@ -145,7 +145,7 @@ enum status restore_find_position(struct restore_run *run, const struct object *
 
     if (st == ST_OK && later_positions_apply(&run->later, was->id, target, out))
         restore_warn(run,
-                     "sequence %s has no values left, because it has passed its bound since; "
+                     "sequence %s has no values left, because it has reached its bound since; "
                      "raise that with ALTER SEQUENCE and use setval() to skip the later values",
                      names_show_full(run->then, was, &run->mem));
     return st;

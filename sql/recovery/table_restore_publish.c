@@ -361,32 +361,24 @@ out:
     return st;
 }
 
-/* Expiry keeps a row that is referenced, so it must not begin before the foreign keys are back. */
-static enum status delay_expiry(struct restore_run *run, const struct object *was, struct err *err)
+/* Expiry keeps a row that is referenced, so the script has made it wait for the foreign keys. */
+enum status restore_warn_of_waiting_expiry(struct restore_run *run, const struct catalog *before,
+                                           struct err *err)
 {
-    size_t n_keys = table_expected_references(run->then, was->table);
-    const struct object *is;
-    const char *name;
-    enum status st;
+    enum status st = session_catalog(run->session, err);
+    const struct catalog *now = run->session->catalog;
 
-    if (was->table->ttl_column == 0 || n_keys == 0)
-        return ST_OK;
-    TRY(session_catalog(run->session, err));
-    is = restore_namesake(run->then, was, run->session->catalog, &run->mem);
-    if (is == NULL || is->table->n_references >= n_keys)
-        return ST_OK;
-    name = names_show_full(run->then, was, &run->mem);
-    restore_warn(run,
-                 "the rows of table %s do not expire until the foreign keys that referred to it "
-                 "are back; to end that, use ALTER TABLE ... RESET (" OPTION_TTL_AWAITS_REFERENCES
-                 ")",
-                 name);
-    st = restore_sql(run,
-                     arena_printf(&run->mem,
-                                  "ALTER TABLE %s SET (" OPTION_TTL_AWAITS_REFERENCES " = %zu)",
-                                  name, n_keys),
-                     err);
-out:
+    for (size_t i = 0; st == ST_OK && i < now->n_tables; i++) {
+        const struct table *is = now->tables[i], *was = catalog_table_by_id(before, is->id);
+
+        if (is->ttl_column != 0 && (was == NULL || was->ttl_column == 0) &&
+            table_awaited_references(now, is) > is->n_references)
+            restore_warn(run,
+                         "the rows of table %s do not expire until the foreign keys that referred "
+                         "to it are back; to end that, use ALTER TABLE ... RESET "
+                         "(" OPTION_TTL_AWAITS_REFERENCES ")",
+                         names_show_full(now, catalog_object_by_id(now, is->id), &run->mem));
+    }
     return st;
 }
 
@@ -426,8 +418,6 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
         TRY(add_missing_indexes(run, catalog_object_by_id(run->then, r->tables[i].source), err));
     if (r->dependents)
         TRY(add_dependents(run, err));
-    for (size_t i = 0; keeps_names(run) && i < r->n_tables; i++)
-        TRY(delay_expiry(run, catalog_object_by_id(run->then, r->tables[i].source), err));
 out:
     return st;
 }

@@ -678,11 +678,20 @@ out:
 
 /* Publishing */
 
-static enum status run_last_part(struct restore_run *run, void *part, struct err *err)
+static enum status run_last_part(struct restore_run *run, void *arg, struct err *err)
 {
-    enum status st = run_part(run, part, err);
+    struct script_part *part = arg;
+    enum status st;
 
-    return st == ST_OK && run->request.inert ? restore_make_inert(run, err) : st;
+    TRY(run_part(run, part, err));
+    if (run->request.inert)
+        TRY(restore_make_inert(run, err));
+    if (run->request.kind == RESTORE_TABLES)
+        TRY(restore_publish_tables(run, err));
+    if (!run->request.trial)
+        TRY(restore_warn_of_waiting_expiry(run, part->g->today, err));
+out:
+    return st;
 }
 
 /* A role's setting is left out if the role is gone, or if the cluster's version does not allow it.
@@ -707,7 +716,6 @@ static enum status publish_tables(struct restore_run *run, void *part, struct er
     enum status st;
 
     TRY(run_last_part(run, part, err));
-    TRY(restore_publish_tables(run, err));
     TRY(restore_save(run, run->session->txn, PHASE_DONE, err));
 out:
     return st;

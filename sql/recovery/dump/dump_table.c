@@ -605,7 +605,9 @@ void dump_expiry(const struct dumper *d, const struct object *o)
 
     if (t == NULL || t->ttl_column == 0)
         return;
-    awaited = table_awaited_references(d->catalog, t);
+    /* A restore may leave out the tables that refer to it. */
+    awaited = d->o->rows_follow ? table_expected_references(d->catalog, t)
+                                : table_awaited_references(d->catalog, t);
     dump_emit(d, DUMP_EXPIRY, "ALTER TABLE %s SET (ttl = %s, ttl_column = %s%s)", dump_name(d, o),
               duration(d, t->ttl_us),
               dump_literal(t->columns[table_column_of_id(t, t->ttl_column)].name, d->mem),

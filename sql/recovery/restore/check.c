@@ -453,7 +453,8 @@ static enum status check_schema(const struct restore_check *c, uint32_t id, stru
     if (catalog_schema(c->now, name) != 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_SCHEMA, "schema \"%s\" already exists",
                       name);
-        return err_hint(err, "Restore the schema AS another name, or drop it first.");
+        return err_hint(err,
+                        "Restore the schema AS another name, or rename the present one first.");
     }
     TRY(check_roles(c, &schema, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {

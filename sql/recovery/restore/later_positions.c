@@ -330,15 +330,16 @@ enum status later_positions_from(struct later_positions *p, struct restore_sourc
 bool later_positions_apply(const struct later_positions *p, uint32_t sequence,
                            const struct sequence *target, struct sequence_state *io)
 {
+    int64_t bound = target->increment > 0 ? target->max : target->min;
+
     for (const struct later_position *k = p->items; k < p->items + p->n; k++) {
         if (k->sequence->id != sequence || !k->is_known ||
             !restore_sequence_is_ahead(k->sequence->sequence, &k->furthest, io))
             continue;
         *io = k->furthest;
-        if (is_within(target, io->last) || is_within(k->sequence->sequence, io->last))
-            return false;
-        io->last = target->increment > 0 ? target->max : target->min;
-        return true;
+        if (!is_within(target, io->last) && !is_within(k->sequence->sequence, io->last))
+            io->last = bound;
+        return io->last == bound && !target->cycle;
     }
     return false;
 }

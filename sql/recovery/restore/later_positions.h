@@ -39,7 +39,7 @@ enum status later_positions_from_history(struct later_positions *p, const struct
 enum status later_positions_from(struct later_positions *p, struct restore_source *later,
                                  struct err *err) MRD_CHECKED;
 /* Moves the position of a listed sequence forward to the furthest one that is known. Returns true if
- * that is beyond the bounds of `target`, which gets the position and then has no values left. */
+ * that is at or beyond the bound of `target`, which gets the position and then has no values left. */
 bool later_positions_apply(const struct later_positions *p, uint32_t sequence,
                            const struct sequence *target, struct sequence_state *io);
 

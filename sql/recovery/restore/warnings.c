@@ -1,6 +1,8 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
 #include "sql/bind/bind.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -140,6 +142,39 @@ static void warn_of_columns(const struct restore_check *c, const struct row_mapp
                                          "column \"%s\" of table \"%s\" is newer than the restored "
                                          "rows and gets its default",
                                          column->name, m->to->name));
+    }
+}
+
+/* A function that is declared immutable may read settings, or have been replaced. */
+static void warn_of_generated(const struct restore_check *c, const struct row_mapping *m)
+{
+    const struct refs all = refs_of(c->now, catalog_object_by_id(c->now, m->to->id));
+
+    for (size_t i = 0; i < m->to->n_columns; i++) {
+        if (m->sources[i] >= 0 && refs_run_code(c->now, refs_of_part(all, PART_GENERATED, i)))
+            c->warn(c->arg,
+                    arena_printf(c->then->mem,
+                                 "generated column \"%s\" of table \"%s\" is computed again, "
+                                 "with today's functions and this session's time zone; a "
+                                 "copy keeps the stored values",
+                                 m->to->columns[i].name, m->to->name));
+    }
+}
+
+/* Dropping the original would take the copy's columns of its types along. */
+static void warn_of_shared_extensions(const struct restore_check *c)
+{
+    const struct catalog *then = c->then->catalog;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->extension != NULL && restore_has_schema(c->request, o->extension->schema) &&
+            !restore_spec_has(c->request, o->id))
+            c->warn(c->arg,
+                    arena_printf(
+                        c->then->mem,
+                        "extension %s is not copied, so keep its schema: dropping that would drop "
+                        "the copy's columns and indexes that use it",
+                        o->name));
     }
 }
 
@@ -308,6 +343,8 @@ void check_warn(const struct restore_check *c)
         warn_of_builtin_names(c);
     if (r->kind == RESTORE_TABLES)
         warn_of_captures(c);
+    if (r->n_schemas > 0 && r->new_schema[0] != '\0' && !r->inert)
+        warn_of_shared_extensions(c);
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         if (o->table == NULL || !restore_includes(r, then, o))
             continue;
@@ -326,8 +363,10 @@ void check_warn(const struct restore_check *c)
             continue;
         check_map_columns(c, i, &m);
         warn_of_expiry(c, &m);
-        if (!restore_spec_has(r, o->table->partition_of))
-            warn_of_columns(c, &m);
+        if (restore_spec_has(r, o->table->partition_of))
+            continue;
+        warn_of_columns(c, &m);
+        warn_of_generated(c, &m);
     }
     if (r->kind == RESTORE_TABLES && c->keeps_names) {
         warn_of_dependents(c);
