@@ -280,7 +280,7 @@ out:
     return st;
 }
 
-/* WITH (replace) may undo a TRUNCATE ... RESTART IDENTITY, so it looks before every schema change. */
+/* WITH (replace) may undo a RESTART IDENTITY, so it looks before every schema change. */
 static enum status note_schema_changes(struct later_positions *p, const struct restore_spec *r,
                                        struct txn_space *space, const struct txn_patience *how,
                                        struct err *err)

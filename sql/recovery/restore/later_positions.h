@@ -38,8 +38,8 @@ enum status later_positions_from_history(struct later_positions *p, const struct
 /* Adds their positions in a later state of the source's cluster. */
 enum status later_positions_from(struct later_positions *p, struct restore_source *later,
                                  struct err *err) MRD_CHECKED;
-/* Moves the position of a listed sequence forward to the furthest one that is known. Returns true if
- * that is at or beyond the bound of `target`, which gets the position and then has no values left. */
+/* Moves the position of a listed sequence forward to the furthest one that is known. Returns true
+ * if `target`, which gets that position, then has no values left. */
 bool later_positions_apply(const struct later_positions *p, uint32_t sequence,
                            const struct sequence *target, struct sequence_state *io);
 
