@@ -111,9 +111,13 @@ static enum status await(struct run *r, struct inspection *in, const struct tabl
     enum status st;
 
     TRY(has_rows(r, t, &filled, err));
-    if (!filled && t->n_levels > 0) /* the family has rows, and may be on its way */
+    if (filled)
+        return ST_OK;
+    if (t->n_levels > 0) /* a dump may load it before its parent */
+        TRY(has_rows(r, place_root(&in->catalog, t), &filled, err));
+    if (filled) /* the family has rows, and may be on its way */
         TRY(inspect(in, place_root(&in->catalog, t), &outside, err));
-    if (filled || outside != 0)
+    if (outside != 0)
         return ST_OK;
     for (;;) {
         TRY(inspect(in, t, &outside, err));
