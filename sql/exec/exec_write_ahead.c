@@ -175,6 +175,9 @@ enum status write_look_ahead(struct write_env *w, struct datum *const *rows, siz
         TRY(add_wanted_keys(&own, rows[i], fresh, mem, out, err));
     }
     qsort(out->items, out->n, sizeof *out->items, items_by_key);
+    /* T36: the row of a duplicate must not stay locked while the batch waits for another key. */
+    if (new_key_lock(w) == TXN_LOCK_NEW_KEY && out->n > 1)
+        return get_all(w, out->items, out->n, TXN_LOCK_IF_ABSENT, mem, err);
     if (w->conflict != CONFLICT_NOTHING)
         return get_all(w, out->items, out->n, new_key_lock(w), mem, err);
     if (txn_can_await(w->txn))
