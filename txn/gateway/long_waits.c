@@ -72,10 +72,14 @@ enum status txn_waits_long(void *arg, struct op *op, struct err *err)
     return lasts ? say_stuck(t, op, err) : ST_OK;
 }
 
-enum status txn_reclaim_tables(struct txn *t, enum status st, struct err *err)
+enum status txn_reclaim_tables(struct txn *t, const struct op *op, enum status st, struct err *err)
 {
     struct table_loan *loan = t->tables.loan;
-    enum status reclaimed = loan->is_out ? loan->reclaim(loan, false, err) : ST_OK;
+    enum status reclaimed;
 
+    /* On a busy node the answer may arrive before this thread has noticed that it waits. */
+    if (!loan->is_out && op->long_at != 0 && space_mono(t->s) >= op->long_at)
+        loan->lend(loan);
+    reclaimed = loan->is_out ? loan->reclaim(loan, false, err) : ST_OK;
     return reclaimed != ST_OK ? reclaimed : st;
 }

@@ -14,6 +14,7 @@ struct op;
  * transaction has been aborted elsewhere. */
 enum status txn_waits_long(void *arg, struct op *op, struct err *err) MRD_CHECKED;
 /* A request has ended with `st` in a transaction with a table loan (T43). Returns its result. */
-enum status txn_reclaim_tables(struct txn *t, enum status st, struct err *err) MRD_CHECKED;
+enum status txn_reclaim_tables(struct txn *t, const struct op *op, enum status st,
+                               struct err *err) MRD_CHECKED;
 
 #endif

@@ -440,7 +440,7 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     if (st == ST_ABORT)
         (void)txn_fail(t, st, &own);
     else if (t->tables.loan != NULL && (st == ST_OK || st == ST_NOTFOUND))
-        st = txn_reclaim_tables(t, st, &own);
+        st = txn_reclaim_tables(t, op, st, &own);
     if (st != ST_OK && st != ST_NOTFOUND && err != NULL)
         *err = own;
     return st;

@@ -51,6 +51,16 @@ proc start_waiter {args} {
     return $client
 }
 
+# A gateway looks for changes of the schema only after a wait of at least 10 ms.
+proc start_long_waiter {args} {
+    set client [start_waiter {*}$args]
+    cluster::wait "the wait to last" 30000 {
+        $::other rows {SELECT count(*) > 0 FROM meridian.locks
+            WHERE state = 'waits' AND since < clock_timestamp() - interval '100 ms'}
+    }
+    return $client
+}
+
 proc output_of {client} {
     set said [string trim [read $client]]
     catch {close $client}
