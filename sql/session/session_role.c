@@ -107,7 +107,9 @@ void session_know_roles(struct session *s)
     const char *role = settings_get(s->settings, role_setting, NULL);
 
     s->who.version = settings_role_version(s->settings);
-    set_name(&s->who.shown.session, session);
+    /* A running statement may hold the name that know_definer() has given a job's session. */
+    if (s->who.definer == 0 || roles_by_id(s->who.by, s->who.job_owner) == NULL)
+        set_name(&s->who.shown.session, session);
     if (s->who.definer != 0) {
         know_definer(s);
         return;
