@@ -337,7 +337,7 @@ static enum status probe_sequences(const struct restore_check *c, struct err *er
         if (o->sequence == NULL || !restore_includes(c->request, then, o))
             continue;
         st = restore_sequence_read(c->source, o, &state, err);
-        if (st != ST_REJECT || strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) != 0)
+        if (!restore_is_too_old(st, err))
             return st; /* all sequences have the same history */
         c->warn(c->arg, "the positions of sequences at that time are no longer retained, so each "
                         "continues after the furthest value in the columns that use it");

@@ -15,17 +15,12 @@ struct history {
     struct txn_scan *scan;
 };
 
-static bool is_too_old(enum status st, const struct err *err)
-{
-    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
-}
-
 static enum status explain(tstamp ts, enum status st, struct err *err)
 {
     char text[BACKUP_TIME_TEXT];
     struct conflict c = {0};
 
-    if (!is_too_old(st, err))
+    if (!restore_is_too_old(st, err))
         return st;
     (void)conflict_read(err->detail, &c); /* without a horizon the interval stays unnamed */
     (void)err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
@@ -164,5 +159,5 @@ enum status restore_search_history(struct txn_space *space, const struct txn_pat
     st = ST_NOTFOUND;
 out:
     catalog_unref(c);
-    return is_too_old(st, err) ? ST_NOTFOUND : st;
+    return restore_is_too_old(st, err) ? ST_NOTFOUND : st;
 }
