@@ -504,6 +504,9 @@ enum status ddl_drop_unfounded(struct change *c, const struct dropping *d, struc
 enum status ddl_truncated_too(struct change *c, const struct table *t, const struct table **list,
                               size_t *io_n, bool cascade, struct err *err) MRD_CHECKED;
 
+/* ddl_truncate.c. `arg` is the statement. */
+enum status change_truncate(struct change *c, const void *arg, struct err *err) MRD_CHECKED;
+
 /* ddl_like.c: CREATE TABLE (LIKE other ...) */
 /* How many it may add, hidden columns included. */
 enum status ddl_count_like(const struct change *c, const struct create_table_stmt *s,
