@@ -82,12 +82,26 @@ static void tell_notices(const struct change *c, const struct ddl_env *env)
     }
 }
 
+static enum status ask_guard(const struct ddl_env *env, struct catalog *all_committed,
+                             const struct catalog *own, struct err *err)
+{
+    struct catalog *committed;
+    enum status st;
+
+    if (env->guard.admit == NULL)
+        return ST_OK;
+    committed = catalog_of_database(all_committed, env->database);
+    st = env->guard.admit(env->guard.arg, committed, own, err);
+    catalog_unref(committed);
+    return st;
+}
+
 /* The catalog of now, which may be newer than that of the caller's environment, with what the transaction has made of it. */
 static enum status read_catalog(struct change *c, const struct ddl_env *env,
                                 struct catalog_writes *out_written, struct err *err)
 {
     struct txn_patience how = ddl_patience(env);
-    struct catalog *now = NULL, *all = NULL;
+    struct catalog *now = NULL, *all = NULL, *own = NULL;
     struct txn_schema_lease lease;
     enum status st;
 
@@ -99,9 +113,11 @@ static enum status read_catalog(struct change *c, const struct ddl_env *env,
     TRY(catalog_written(c->txn, c->mem, out_written, err));
     if (out_written->n > 0)
         TRY(catalog_with_writes(now, out_written, &all, err));
-    c->catalog =
-        catalog_watched(catalog_of_database(all != NULL ? all : now, env->database), c->watch);
+    own = catalog_of_database(all != NULL ? all : now, env->database);
+    TRY(ask_guard(env, now, own, err));
+    c->catalog = catalog_watched(catalog_ref(own), c->watch);
 out:
+    catalog_unref(own);
     catalog_unref(all);
     catalog_unref(now);
     return st;

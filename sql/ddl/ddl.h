@@ -36,6 +36,14 @@ struct ddl_rows {
 struct own_sequences;
 struct pending_builds;
 
+/* May refuse each run of a change, before that binds anything. It gets the catalog of the database
+ * as committed, and as the run sees it, with its transaction's changes. */
+struct ddl_guard {
+    enum status (*admit)(void *arg, const struct catalog *committed, const struct catalog *own,
+                         struct err *err); /* may be NULL */
+    void *arg;
+};
+
 struct ddl_env {
     struct txn_space *space;
     struct catalog_cache *cache;
@@ -64,7 +72,8 @@ struct ddl_env {
     /* Brings the rows that `txn` has written up to date with the schema, before a change runs again
      * because another one came first. May be NULL. */
     enum status (*catch_up)(void *arg, struct err *err);
-    void *session;               /* the argument of these two */
+    void *session; /* the argument of these two */
+    struct ddl_guard guard;
     size_t tablets_max;          /* that only superusers may exceed; 0: no limit */
     unsigned tablets;            /* of each new index, sql_database_options.tablets */
     const struct ddl_rows *rows; /* CREATE TABLE AS; else NULL */

@@ -51,6 +51,14 @@ enum status table_restore_check_tablets(const struct session *s, const struct ca
 
 enum restore_phase { PHASE_CREATE, PHASE_LOAD, PHASE_FOREIGN_KEYS, PHASE_DONE };
 
+struct dependent;
+
+struct restore_guard {
+    tstamp checked_from;          /* the catalog that has passed last */
+    const struct dependent *part; /* that is being added, or NULL */
+    bool is_outdated;             /* it has refused the present statement */
+};
+
 /* One attempt of the job. */
 struct restore_run {
     struct sql_database *db;
@@ -64,6 +72,7 @@ struct restore_run {
     bool *omitted;         /* for each object of `named`: it could not be created */
     struct later_positions later;
     struct session *session; /* of the first superuser, in the database that is written */
+    struct restore_guard guard;
 
     /* The checkpoint. */
     enum restore_phase phase;
@@ -105,6 +114,12 @@ enum status restore_in_transaction(struct restore_run *run,
 enum status restore_save(struct restore_run *run, struct txn *t, enum restore_phase phase,
                          struct err *err) MRD_CHECKED;
 enum status restore_read_checkpoint(struct restore_run *run, struct err *err) MRD_CHECKED;
+
+/* table_restore_guard.c: RT10. Checks the request again, for a transaction that has just begun. */
+enum status restore_guard_begin(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* Turns the guard's refusal of a statement into a conflict, so that no caller skips the statement. */
+enum status restore_guard_outcome(struct restore_run *run, enum status st,
+                                  struct err *err) MRD_CHECKED;
 
 /* table_restore_staged.c: new tables, or a new database. Continues from the checkpoint. */
 enum status restore_staged(struct restore_run *run, struct err *err) MRD_CHECKED;

@@ -264,6 +264,7 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
     if (sql == NULL || sql[0] == '\0')
         return ST_OK;
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
+    run->guard.part = d;
     added = restore_sql(run, sql, err);
     if (added == ST_OK)
         added = complete_partitions(run, d, err);
@@ -271,19 +272,23 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
     if (added == ST_OK && d->kind == DEPENDENT_CONSTRAINT)
         TRY(validate_check(run, d, err));
 out:
+    run->guard.part = NULL;
     return st;
 }
 
 static enum status add_dependents(struct restore_run *run, struct err *err)
 {
+    struct catalog *now = NULL;
     struct dependents all;
     enum status st;
 
     TRY(session_catalog(run->session, err));
-    all = restore_find_dependents(&run->request, run->then, run->session->catalog, &run->mem);
+    now = catalog_ref(run->session->catalog); /* the list points into it */
+    all = restore_find_dependents(&run->request, run->then, now, &run->mem);
     for (size_t i = 0; i < all.n; i++)
         TRY(add_part(run, &all.items[i], err));
 out:
+    catalog_unref(now);
     return st;
 }
 
@@ -344,13 +349,16 @@ static enum status add_missing_indexes(struct restore_run *run, const struct obj
                                        struct err *err)
 {
     const struct table *t = was->table;
+    struct catalog *now = NULL;
     enum status st = ST_OK;
 
     for (size_t i = 1; i < t->n_indexes; i++) {
         struct dependent d = {.kind = DEPENDENT_INDEX, .object = was, .at = i};
 
         TRY(session_catalog(run->session, err));
-        d.now = restore_namesake(run->then, was, run->session->catalog, &run->mem);
+        catalog_unref(now);
+        d.found_in = now = catalog_ref(run->session->catalog);
+        d.now = restore_namesake(run->then, was, now, &run->mem);
         if (d.now == NULL || table_index(d.now->table, t->indexes[i].name) != NULL ||
             (t->indexes[i].parent_link != 0 && d.now->table->partition_of != 0))
             continue;
@@ -358,6 +366,7 @@ static enum status add_missing_indexes(struct restore_run *run, const struct obj
         TRY(add_part(run, &d, err));
     }
 out:
+    catalog_unref(now);
     return st;
 }
 

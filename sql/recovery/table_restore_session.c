@@ -86,7 +86,7 @@ enum status restore_sql(struct restore_run *run, const char *sql, struct err *er
     enum status st = job_task_check(run->task, err);
 
     if (st == ST_OK)
-        st = session_run(run->session, sql, &nowhere, err);
+        st = restore_guard_outcome(run, session_run(run->session, sql, &nowhere, err), err);
     if (st != ST_REJECT)
         return st;
     err->position = 0;
@@ -154,6 +154,7 @@ static enum status try_transaction(struct restore_run *run,
     enum status st;
 
     TRY(restore_sql(run, "BEGIN", err));
+    TRY(restore_guard_begin(run, err));
     TRY(fn(run, arg, err));
     /* Last, because the job cannot be cancelled or taken over while the lock is held. */
     TRY(job_task_fence(s->txn, run->job, job_task_attempt(run->task), err));

@@ -33,6 +33,14 @@ enum status restore_check(const struct restore_check *c, struct err *err) MRD_CH
 enum status restore_check_types(const struct restore_check *c, size_t table,
                                 struct err *err) MRD_CHECKED;
 
+/* The part of that for names: 42501 if a definition would take what another role has put under
+ * one. It uses only `request`, `then` and `now`. */
+enum status restore_check_trust(const struct restore_check *c, struct err *err) MRD_CHECKED;
+/* The same for a part that comes back to an object in use. */
+struct dependent;
+enum status restore_check_trust_of_part(const struct restore_check *c, const struct dependent *d,
+                                        struct err *err) MRD_CHECKED;
+
 /* Warns of what came to depend on the restored tables after the source's time, and was dropped with
  * them. Only the history knows that. */
 enum status restore_warn_of_later_dependents(const struct restore_check *c,

@@ -122,6 +122,7 @@ static void add(struct search *s, struct dependent d)
         if (k->object == d.object && k->item == d.item && strcmp(k->shown, d.shown) == 0)
             return;
     }
+    d.found_in = s->now;
     *ARRAY_PUSH(&s->found) = d;
 }
 
@@ -413,12 +414,9 @@ static void add_referrer(struct search *s, const struct ref_link *l)
 }
 
 /* ATTACH matches columns by name, and takes the values as they are. */
-static bool has_migrated_column(const struct search *s, const struct object *was,
-                                const struct object *is)
+static bool has_migrated_column(const struct object *was, const struct object *is)
 {
-    bool has_same_ids = s->r->same_cluster && is->id == was->id;
-
-    for (size_t i = 0; has_same_ids && i < was->table->n_columns; i++) {
+    for (size_t i = 0; was->table != NULL && i < was->table->n_columns; i++) {
         const struct column *then = &was->table->columns[i], *now = column_by_id(is, then->id);
 
         if (!then->hidden && (now == NULL || strcmp(now->name, then->name) != 0 ||
@@ -442,7 +440,7 @@ static void add_attachment(struct search *s, const struct object *partition)
                            names_show_full(s->then, partition, s->mem), shown(s, parent));
     if (d.now == NULL)
         return;
-    if (has_migrated_column(s, parent, d.now)) {
+    if (s->r->same_cluster && d.now->id == parent->id && has_migrated_column(parent, d.now)) {
         d.kind = DEPENDENT_LOST;
         d.why_lost = "a column of that table was renamed, dropped or converted since";
     }
@@ -533,6 +531,29 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
         all.items[i] = s.found.items[i];
     ARRAY_FINI(&s.found);
     return all;
+}
+
+static bool has_replaced_schema(const struct catalog *before, const struct catalog *now)
+{
+    for (const struct object *o = now->objects; o < now->objects + now->n_objects; o++) {
+        uint32_t id = o->kind == OBJECT_SCHEMA ? catalog_schema(before, o->name) : 0;
+
+        if (id != 0 && id != catalog_schema(now, o->name))
+            return true;
+    }
+    return false;
+}
+
+bool dependent_holds(const struct dependent *d, const struct restore_spec *r,
+                     const struct catalog *then, const struct catalog *now, struct arena *mem)
+{
+    const struct search s = {r, then, now, mem, {0}};
+    struct dependent later = *d;
+
+    later.now = catalog_object_by_id(now, d->now->id);
+    return later.now != NULL && later.now->schema == d->now->schema &&
+           strcmp(later.now->name, d->now->name) == 0 && !has_replaced_schema(d->found_in, now) &&
+           !has_migrated_column(d->now, later.now) && why_not_added(&s, &later) == NULL;
 }
 
 /* Printing */

@@ -35,6 +35,7 @@ struct dependent {
     const char *why_lost; /* may be NULL */
     struct qual_name
         renamed; /* today's name of `object` if that differs; of a publication, always */
+    const struct catalog *found_in; /* the catalog of `now` */
 };
 
 struct dependents {
@@ -45,6 +46,9 @@ struct dependents {
 /* Lists them in mem, apart from what the request restores. */
 struct dependents restore_find_dependents(const struct restore_spec *r, const struct catalog *then,
                                           const struct catalog *now, struct arena *mem);
+/* Do the names of its statements mean the same in the later catalog `now`, and may it be added? */
+bool dependent_holds(const struct dependent *d, const struct restore_spec *r,
+                     const struct catalog *then, const struct catalog *now, struct arena *mem);
 /* Returns the statements that add a dependent to its object again, in o->mem. `o` has the source's
  * catalog. NULL for DEPENDENT_OBJECT and DEPENDENT_LOST. */
 const char *dependent_sql(const struct dependent *d, const struct dump_options *o);

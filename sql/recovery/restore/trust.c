@@ -85,12 +85,11 @@ static enum status check_extension(const struct need *n, struct err *err)
     return err_hint(err, "Create or move it first.");
 }
 
-/* `part` is `user`, or one of its policies and triggers. */
+/* `part` is `user`, or one of its policies and triggers. `all` are references of that. */
 static enum status check_references(const struct restore_check *c, const struct object *user,
-                                    const struct object *part, struct err *err)
+                                    const struct object *part, struct refs all, struct err *err)
 {
     const struct catalog *then = c->then->catalog;
-    const struct refs all = refs_of(then, part);
     enum status st = ST_OK;
 
     for (size_t i = 0; i < all.n; i++) {
@@ -109,17 +108,49 @@ out:
 
 enum status check_trust(const struct restore_check *c, const struct object *o, struct err *err)
 {
-    const struct trigger_list triggers = triggers_of(c->then->catalog, o->id);
-    const struct row_policies policies = row_policies_of(c->then->catalog, o->id);
+    const struct catalog *then = c->then->catalog;
+    const struct trigger_list triggers = triggers_of(then, o->id);
+    const struct row_policies policies = row_policies_of(then, o->id);
     enum status st;
 
-    TRY(check_references(c, o, o, err));
+    TRY(check_references(c, o, o, refs_of(then, o), err));
     for (size_t i = 0; i < triggers.n; i++)
-        TRY(check_references(c, o, triggers.items[i], err));
+        TRY(check_references(c, o, triggers.items[i], refs_of(then, triggers.items[i]), err));
     for (size_t i = 0; i < policies.n; i++)
-        TRY(check_references(c, o, policies.items[i], err));
+        TRY(check_references(c, o, policies.items[i], refs_of(then, policies.items[i]), err));
 out:
     return st;
+}
+
+enum status restore_check_trust(const struct restore_check *c, struct err *err)
+{
+    const struct restore_spec *r = c->request;
+    const struct catalog *then = c->then->catalog;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < r->n_objects; i++)
+        TRY(check_trust(c, catalog_object_by_id(then, r->objects[i]), err));
+    for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
+        TRY(check_trust(c, catalog_object_by_id(then, r->tables[i].source), err));
+out:
+    return st;
+}
+
+enum status restore_check_trust_of_part(const struct restore_check *c, const struct dependent *d,
+                                        struct err *err)
+{
+    const struct object *part = d->kind == DEPENDENT_RULE ? d->item : d->object;
+    struct refs all = refs_of(c->then->catalog, part);
+
+    if (d->kind == DEPENDENT_MEMBERSHIP || d->kind == DEPENDENT_ATTACHMENT)
+        return ST_OK;
+    if (d->kind != DEPENDENT_RULE)
+        all = refs_of_part(all,
+                           d->kind == DEPENDENT_DEFAULT ? PART_DEFAULT
+                           : d->kind == DEPENDENT_INDEX ? PART_INDEX
+                                                        : PART_CONSTRAINT,
+                           d->at);
+    return check_references(c, d->object, part, all, err);
 }
 
 /* A role that is no superuser owns both. Another cluster's roles need not mean anything here. */
