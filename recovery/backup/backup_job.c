@@ -478,10 +478,12 @@ out:
     return st;
 }
 
-/* A backup from before the cluster's first commit would be empty, and no restore could use it. */
-static enum status check_cluster_existed(struct backups *b, tstamp at,
+/* A backup from before the cluster's first commit would be empty, and no restore could use it. The
+ * scan also meets the histories of all tables, which do not matter to a single database. */
+static enum status check_cluster_existed(struct backups *b, const struct backup_order *order,
                                          const struct txn_patience *how, struct err *err)
 {
+    const tstamp at = order->as_of;
     const struct txn_options opts = {.mode = TXN_READ_ONLY,
                                      .read_ts = at,
                                      .deadline_mono_ns = how->deadline_mono_ns,
@@ -501,6 +503,9 @@ static enum status check_cluster_existed(struct backups *b, tstamp at,
 out:
     txn_scan_close(scan);
     txn_free(t);
+    if (st == ST_REJECT && order->database != 0 &&
+        strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0)
+        return ST_OK;
     return st;
 }
 
@@ -512,7 +517,7 @@ enum status backup_start(struct backups *b, const struct backup_order *order,
 
     TRY(backup_check_start(b, order->destination, order->database, how, err));
     if (order->as_of != 0)
-        TRY(check_cluster_existed(b, order->as_of, how, err));
+        TRY(check_cluster_existed(b, order, how, err));
     TRY(backups_transact(b, how, create, &c, err));
     *out_job = c.job;
 out:
