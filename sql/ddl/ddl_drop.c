@@ -3,6 +3,7 @@
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_cascade.h"
 #include "sql/ddl/ddl_partition.h"
+#include "sql/limits.h"
 #include "sql/types/type_name.h"
 
 struct drop_list {
@@ -231,8 +232,10 @@ enum status ddl_drop(struct change *c, const void *stmt, struct err *err)
     struct drop_list d = {c, s, arena_alloc(c->mem, s->names.n * sizeof *d.items), 0};
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < s->names.n; i++)
+    for (size_t i = 0; i < s->names.n; i++) {
+        TRY(limit_time(c->env->env, err));
         TRY(drop_name(&d, &s->names.items[i], err));
+    }
     if (d.n > 0)
         TRY(ddl_drop_objects(c, d.items, d.n, s->cascade, err));
 out:

@@ -6,6 +6,7 @@
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_writers.h"
+#include "sql/limits.h"
 #include "sql/reject.h"
 
 static enum status restart_identity(struct change *c, uint32_t table, struct err *err)
@@ -87,6 +88,7 @@ enum status change_truncate(struct change *c, const void *arg, struct err *err)
         const struct object *o = ddl_find(c, &s->tables.items[i]);
         const struct table *t = o == NULL || object_is_matview(o) ? NULL : o->table;
 
+        TRY(limit_time(c->env->env, err));
         TRY(ddl_check_schema(c->catalog, &s->tables.items[i], err));
         if (t == NULL && o != NULL)
             return reject_not_a_table(s->tables.items[i].name, 0, err);

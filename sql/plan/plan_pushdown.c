@@ -13,6 +13,8 @@
 #include "sql/plan/plan_move.h"
 #include "sql/plan/plan_push_locks.h"
 
+enum { TRANSLATED_COLUMNS_MAX = 256 };
+
 /* A condition on the columns of `from` is made anew of those of `into`, whose rows these are. */
 struct pushdown {
     struct planner *p;
@@ -117,10 +119,19 @@ static struct bx *inner_leaf(void *arg, struct bx *leaf)
     return out != NULL && out->type == leaf->type ? out : NULL;
 }
 
-/* An expression over the columns of d->from, in terms of d->into; or NULL. */
+static enum walk_step count_column(void *n_left, const struct bx *e, unsigned level)
+{
+    (void)level;
+    return e->kind == BX_VAR && --*(int *)n_left < 0 ? WALK_STOP : WALK_ON;
+}
+
+/* An expression over the columns of d->from, in terms of d->into; or NULL. Each level of derived
+ * tables may double it, so one that has grown larger than any that is indexed goes no further. */
 static struct bx *translated(struct pushdown *d, const struct bx *e)
 {
-    if (d->into->kind != QUERY_SELECT || !access_is_steady(e))
+    int n_left = TRANSLATED_COLUMNS_MAX;
+
+    if (d->into->kind != QUERY_SELECT || bx_visit(e, count_column, &n_left) || !access_is_steady(e))
         return NULL;
     return plan_copy(d->p, e, inner_leaf, d);
 }

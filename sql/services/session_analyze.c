@@ -9,6 +9,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/rules_in_force.h"
+#include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/services/stats/stats_gather.h"
 #include "txn/run.h"
@@ -247,8 +248,10 @@ enum status session_analyze(struct session *s, const struct analyzed_list *table
     enum status st = ST_OK;
 
     TRY(session_catalog(s, err));
-    for (size_t i = 0; i < tables->n; i++)
+    for (size_t i = 0; i < tables->n; i++) {
+        TRY(limit_time(&s->env, err));
         TRY(analyze_named(s, &how, &tables->items[i], err));
+    }
     for (size_t i = 0; tables->n == 0 && i < s->catalog->n_tables; i++) {
         if (may_analyze(s, s->catalog->tables[i]))
             TRY(analyze(s->db, &how, s->catalog->tables[i]->id, NULL, 0, NULL, err));

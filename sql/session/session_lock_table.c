@@ -12,6 +12,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/table_locking.h"
+#include "sql/limits.h"
 #include "sql/session/session_mode.h"
 #include "txn/core/conflict.h"
 #include "txn/gateway/row_locks.h"
@@ -226,6 +227,7 @@ enum status session_lock_tables(struct session *s, const struct maintenance_stmt
     if (takes_locks && lock->nowait)
         txn_set_lock_timeout(s->txn, 1);
     for (size_t i = 0; st == ST_OK && i < lock->tables.n; i++) {
+        TRY(limit_time(&s->env, err));
         st = lock_named(s, &lock->tables.items[i], lock->mode, takes_locks, err);
         if (lock->nowait)
             st = conflict_say_refused(err, st, "relation", lock->tables.items[i].name);
