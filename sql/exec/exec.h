@@ -45,6 +45,8 @@ struct run_pool {
     /* Runs PL/pgSQL; NULL in a pool that belongs to no session. */
     enum status (*interpret)(void *session, const struct interpreted_call *call, struct err *err);
     enum status (*fire)(void *session, const struct trigger_call *call, struct err *err);
+    /* Is told before the statements of an SQL function run; NULL without an audit log. */
+    void (*audit)(void *session, const struct routine *r);
     /* READ COMMITTED: takes a new snapshot for a statement of a volatile SQL function. */
     enum status (*snapshot)(void *session, const struct run_options *step, struct err *err);
     /* Takes the table lock of a partition whose rows the run is about to lock or write (T38).

@@ -190,6 +190,8 @@ static enum status run_body(struct invocation *v, struct err *err)
     enum status st = ST_OK;
 
     pool->key = pool->key2 = pool->value = (struct buf){0};
+    if (pool->audit != NULL && r->n_steps > 0)
+        pool->audit(pool->session, r);
     if (r->interpreted)
         st = pool->interpret(pool->session,
                              &(struct interpreted_call){r, v->args, v->caller, v->results}, err);

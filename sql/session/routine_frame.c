@@ -10,6 +10,7 @@
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/session/called_routines.h"
 #include "sql/session/restriction.h"
+#include "sql/session/session_audit.h"
 #include "sql/session/session_trigger.h"
 
 /* Roles */
@@ -270,6 +271,7 @@ struct pl_cache *routine_cache(struct session *s)
 void session_open_routines(struct session *s)
 {
     s->pool.interpret = interpret;
+    s->pool.audit = s->db->opts.audit != NULL ? session_audit_routine : NULL;
     s->pool.fire = session_fire_trigger;
     s->pool.snapshot = session_snapshot_step;
     s->pool.use_partition = session_use_partition;
@@ -281,4 +283,5 @@ void session_close_routines(struct session *s)
 {
     pl_cache_free(s->routines.cache);
     ARRAY_FINI(&s->routines.notices);
+    ARRAY_FINI(&s->routines.audited);
 }

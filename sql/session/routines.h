@@ -46,6 +46,11 @@ struct session_routines {
     struct {
         ARRAY_OF(struct held_notice)
     } notices;
+    /* The functions that session_audit_routine() has seen in the statement of that time. */
+    struct {
+        ARRAY_OF(uint32_t)
+        int64_t stmt_us;
+    } audited;
 };
 
 void session_open_routines(struct session *s);

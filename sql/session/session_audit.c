@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
@@ -173,6 +174,43 @@ void session_audit(const struct session *s, const char *what)
 {
     log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "%s" WHERE_FORMAT, WHO_ARGS(s),
               what, s->env.database);
+}
+
+/* It runs for each row, and is logged once. */
+static bool is_first_call(struct session *s, uint32_t function)
+{
+    if (s->routines.audited.stmt_us != s->env.stmt_us)
+        s->routines.audited.n = 0;
+    s->routines.audited.stmt_us = s->env.stmt_us;
+    for (size_t i = 0; i < s->routines.audited.n; i++) {
+        if (s->routines.audited.items[i] == function)
+            return false;
+    }
+    *ARRAY_PUSH(&s->routines.audited) = function;
+    return true;
+}
+
+void session_audit_routine(void *session, const struct routine *r)
+{
+    struct session *s = session;
+    const struct object *role;
+    struct arena mem;
+    struct audit a = {.s = s, .catalog = s->catalog, .mem = &mem, .text = " "};
+
+    if ((!r->stored && !s->routines.is_guest) || !is_first_call(s, r->object->id))
+        return;
+    role = roles_find(s->who.by, NULL, s->db->opts.audit);
+    if (role == NULL)
+        return;
+    arena_init(&mem, 0);
+    a.role = role->id;
+    for (size_t i = 0; i < r->n_steps; i++) {
+        bind_each_right(&r->steps[i].bound, s->who.by, a.role, note, &a);
+        bind_each_access(&r->steps[i].bound, note_children, &a);
+    }
+    if (a.text[1] != '\0')
+        session_audit(s, arena_printf(&mem, "%svia=function", a.text + 1));
+    arena_fini(&mem);
 }
 
 void session_audit_statistics(void *session, uint32_t table, uint32_t column)

@@ -9,6 +9,7 @@
 
 struct audit_trail;
 struct qual_name;
+struct routine;
 struct session;
 
 /* Copies who the session is now. Returns NULL without --audit; the other calls accept that. */
@@ -16,6 +17,10 @@ struct audit_trail *audit_trail_new(const struct session *s);
 /* Logs that the table's changes are read, if `c` has it audited and the trail has not logged it. */
 void audit_trail_note(void *trail, const struct catalog *c, uint32_t table);
 void audit_trail_free(void *trail);
+
+/* For run_pool.audit. Logs the reads of a function that no statement's plan lists: one that computes
+ * a stored value, or validates rows. */
+void session_audit_routine(void *session, const struct routine *r);
 
 /* These two do nothing without --audit. */
 /* Logs a change that is not a schema change. `name` may be NULL. */
