@@ -58,13 +58,18 @@ enum status bind_check_usage(const struct binder *b, const struct object *o, boo
     return rights_check(c, whose != NULL ? whose->role : writer->role, &schema, RIGHT_USAGE, err);
 }
 
-/* A relation of the past may have moved to another schema since. */
+/* A relation of the past may have moved to another schema since. If the former one is gone, its
+ * privileges of that time count. */
 static enum status check_schemas(const struct bind_rights *whose, const struct object *o,
                                  struct err *err)
 {
     const struct object *now = today(whose, o);
-    struct object schema = rights_schema(whose->catalog, o->schema);
-    enum status st = rights_check(whose->catalog, whose->role, &schema, RIGHT_USAGE, err);
+    const struct catalog *c = catalog_object_by_id(whose->catalog, o->schema) != NULL ||
+                                      now == NULL || rights_owns(whose->catalog, whose->role, now)
+                                  ? whose->catalog
+                                  : whose->bound;
+    struct object schema = rights_schema(c, o->schema);
+    enum status st = rights_check(c, whose->role, &schema, RIGHT_USAGE, err);
 
     if (st != ST_OK || now == NULL || now->schema == o->schema)
         return st;
@@ -251,6 +256,18 @@ static bool past_showed_more(const struct binder *b)
     return calls_replaced_function(b);
 }
 
+static bool has_same_policies(const struct bind_rights *whose, uint32_t table)
+{
+    const struct row_policies then = row_policies_of(whose->bound, table);
+    const struct row_policies now = row_policies_of(whose->catalog, table);
+    bool same = then.n == now.n;
+
+    for (size_t i = 0; same && i < then.n; i++)
+        same = then.items[i]->id == now.items[i]->id &&
+               then.items[i]->version == now.items[i]->version;
+    return same;
+}
+
 /* then_too: also by the catalog of the past that is read, unless the relation is the role's own. */
 static enum status check_one(const struct binder *b, const struct bind_access *a, bool then_too,
                              struct err *err)
@@ -272,7 +289,7 @@ static enum status check_one(const struct binder *b, const struct bind_access *a
     if (!then_too || rights_owns(whose->catalog, whose->role, now))
         return ST_OK;
     TRY(rights_check_columns(whose->bound, whose->role, a->object, rights_of(a), uses, n, err));
-    if (!row_security_applies(c, whose->role, now))
+    if (!row_security_applies(c, whose->role, now) || !has_same_policies(whose, now->id))
         TRY(row_security_refuse(whose->bound, whose->role, a->object, "a historical read", err));
 out:
     return st;

@@ -55,11 +55,12 @@ static bool showed_more(const struct table *then, const struct table *now)
     return then->indexes[0].id != now->indexes[0].id;
 }
 
-/* Returns whether the table has come from a schema that is closed to the role. */
+/* Returns whether the table has come from a schema that is gone, or closed to the role. */
 static bool was_out_of_reach(const struct catalog *now, uint32_t role, const struct table *then,
                              const struct object *is)
 {
-    return then->schema != is->schema && check_usage(now, role, then->schema, NULL) != ST_OK;
+    return then->schema != is->schema && (catalog_object_by_id(now, then->schema) == NULL ||
+                                          check_usage(now, role, then->schema, NULL) != ST_OK);
 }
 
 enum status stream_check_history(const struct catalog *now, uint32_t database, uint32_t role,
