@@ -1,6 +1,7 @@
 /* INSERT, UPDATE, DELETE. */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/stored_names.h"
 #include "sql/catalog/names.h"
 #include "sql/reject.h"
 
@@ -147,6 +148,8 @@ enum status bind_target(struct binder *b, struct block *k, const struct qual_nam
     if (o != NULL && o->view != NULL && view_has_instead(b->opts->catalog, o, d->kind))
         return bind_instead_target(b, k, name, alias, rights, d, err);
     st = find_target(b, k, name, alias, rights, d, &r, err);
+    if (st == ST_OK && o != NULL)
+        st = check_stored_target(b, o, err);
     if (st == ST_OK && o != NULL)
         st =
             bind_note_change(b, &(struct bind_change){o, r, rights, d->view, NULL}, name->pos, err);

@@ -8,6 +8,7 @@
 #include "sql/bind/field_domains.h"
 #include "sql/bind/partition_key.h"
 #include "sql/bind/routine.h"
+#include "sql/bind/stored_names.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row_type.h"
@@ -179,17 +180,6 @@ static uint64_t guards_of(const struct table *t, uint16_t column)
     return guards;
 }
 
-/* Has check_stored_name() protect a superuser. The session is not told, since the role stays. */
-static void guard_superuser(struct func_env *env, struct arena *mem)
-{
-    struct func_user *user;
-
-    if (env->user == NULL || !env->user->superuser || env->user->stored_author != 0)
-        return;
-    env->user = user = ARENA_COPY(mem, env->user, 1, 0);
-    user->stored_author = ROLES_NO_AUTHOR;
-}
-
 /* Stored values are bound and computed with the privileges of the table's owner. Returns the owner,
  * and makes it the user of `env` until leave_owner(). */
 static const struct func_user *enter_owner(const struct bind_options *opts, const struct table *t,
@@ -205,7 +195,7 @@ static const struct func_user *enter_owner(const struct bind_options *opts, cons
         if (env->catalog != NULL)
             env->catalog->act_as(env->catalog->arg, owner);
     } else {
-        guard_superuser(env, opts->mem);
+        stored_guard_superuser(env, opts->mem);
     }
     return owner;
 }
@@ -294,11 +284,20 @@ const struct routine *bind_index_routines(const struct bind_options *opts, const
     struct bind_shared shared = {0};
 
     own.env = &env;
-    guard_superuser(&env, opts->mem); /* a restore's tables are a superuser's at first */
+    stored_guard_superuser(&env, opts->mem); /* a restore's tables are a superuser's at first */
     for (uint16_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].hidden && (index_has_part(ix, i) || (ix->partial && ix->where == i)))
             (void)bind_routines(&own, t, &t->columns[i], &shared); /* those so far count */
     }
+    return shared.routines;
+}
+
+const struct routine *bind_column_routines(const struct bind_options *opts, const struct table *t,
+                                           const struct column *c)
+{
+    struct bind_shared shared = {0};
+
+    (void)bind_routines(opts, t, c, &shared); /* those so far count */
     return shared.routines;
 }
 

@@ -4,6 +4,7 @@
  * There a body resolves its names by a fixed search path, and in a query by the session's. So one
  * call can have two meanings, which func.resolution tells apart.
  */
+#include "base/arena_array.h"
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
@@ -121,13 +122,14 @@ static enum status check_meaning(struct binder *b, const struct expr *e,
                          "schema and in public. Add schemas to the names in its body.");
 }
 
-/* RESTORE SCHEMA gives the schema its name last, and until then a body cannot find what it names
- * there. The restore copies generated values, and routes no rows by their partition keys. */
-static bool awaits_schema_name(const struct binder *b, const struct routine *r)
+/* In a dump or a restore, a body may name what comes later, or what was renamed since the column
+ * was made. A restore copies generated values, and routes no rows by their partition keys. */
+static bool may_lack_names(const struct binder *b, const struct block *k, const struct routine *r)
 {
     return r->failure != NULL &&
            strcmp(r->failure->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
-           is_staging_name(catalog_schema_name(b->opts->catalog, r->object->schema));
+           (schema_is_staged(b->opts->catalog, r->object->schema) ||
+            (k->clause == CLAUSE_GENERATED && !routine_bodies_are_checked(b->opts->env)));
 }
 
 /* An index is filled, and a generated column computed, also where no statement runs. */
@@ -137,7 +139,7 @@ enum status check_stored_call(struct binder *b, const struct block *k, const str
 {
     const struct routine *callee;
 
-    if (r->func.volatility != FUNC_IMMUTABLE || awaits_schema_name(b, r))
+    if (r->func.volatility != FUNC_IMMUTABLE || may_lack_names(b, k, r))
         return ST_OK;
     if (r->failure != NULL && err != NULL)
         *err = *r->failure;
@@ -199,7 +201,8 @@ static bool runs_only_superusers_code(struct binder *b)
 /* PostgreSQL computes these values as the writer, with its path. Here a writer, or the owner of the
  * database, could otherwise put its own code under a name, as by a temporary view or by renaming a
  * schema. A superuser is kept from that code in its own statements and jobs too. */
-enum status check_stored_name(struct binder *b, const struct object *found, struct err *err)
+static enum status check_name(struct binder *b, const struct object *found, bool has_code,
+                              struct err *err)
 {
     const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
     bool is_stored = b->opts->stored && b->opts->by_names;
@@ -211,7 +214,7 @@ enum status check_stored_name(struct binder *b, const struct object *found, stru
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "an index or generated column cannot use temporary %s %s",
                        object_noun(found), found->name);
-    if (!(acts_for_weaker_role(user) || (found->table == NULL && runs_only_superusers_code(b))) ||
+    if (!(acts_for_weaker_role(user) || (has_code && runs_only_superusers_code(b))) ||
         is_trusted(b, owner_of(found), user->role))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
@@ -219,6 +222,16 @@ enum status check_stored_name(struct binder *b, const struct object *found, stru
                   object_noun(found), found->name);
     return err_hint(err, "Give it to the owner of the table or of the function that names it, or "
                          "write that function with RETURN or BEGIN ATOMIC.");
+}
+
+enum status check_stored_name(struct binder *b, const struct object *found, struct err *err)
+{
+    return check_name(b, found, found->table == NULL, err);
+}
+
+enum status check_stored_target(struct binder *b, const struct object *table, struct err *err)
+{
+    return check_name(b, table, true, err);
 }
 
 enum status check_stored_domain(const struct bind_options *opts, const struct object *domain,
@@ -230,4 +243,14 @@ enum status check_stored_domain(const struct bind_options *opts, const struct ob
         opts->env->user->stored_author == ROLES_NO_AUTHOR)
         return ST_OK;
     return check_stored_name(&b, domain, err);
+}
+
+void stored_guard_superuser(struct func_env *env, struct arena *mem)
+{
+    struct func_user *user;
+
+    if (env->user == NULL || !env->user->superuser || env->user->stored_author != 0)
+        return;
+    env->user = user = ARENA_COPY(mem, env->user, 1, 0);
+    user->stored_author = ROLES_NO_AUTHOR;
 }

@@ -1,5 +1,6 @@
 #include "sql/bind/partition_key.h"
 
+#include "sql/bind/stored_names.h"
 #include "sql/parse/parse.h"
 
 static enum status bind_part(const struct bind_options *opts, const struct column *part,
@@ -25,6 +26,7 @@ enum status bind_partition_key(const struct bind_options *opts, const struct tab
     enum status st = ST_OK;
 
     env.style = NULL; /* all sessions must compute the same key */
+    stored_guard_superuser(&env, opts->mem);
     for (size_t i = 0; i < p->n_columns; i++) {
         uint16_t column = table_column_of_id(partitioned, p->columns[i]);
 

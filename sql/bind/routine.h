@@ -22,6 +22,9 @@ struct routine_step {
  * or its body does not bind. */
 const struct routine *bind_index_routines(const struct bind_options *opts, const struct table *t,
                                           const struct index *ix);
+/* The same for a generated column. */
+const struct routine *bind_column_routines(const struct bind_options *opts, const struct table *t,
+                                           const struct column *c);
 
 /* bind_stored_call.c: returns whether any bound rule comes to call one that runs statements. */
 bool rules_run_statements(const struct table_rules *rules);

@@ -11,8 +11,14 @@
  * what runs with the privileges of the table's owner. Does nothing outside such a body. */
 enum status check_stored_name(struct binder *b, const struct object *found,
                               struct err *err) MRD_CHECKED;
+/* The same for a table that is written, which runs its defaults and checks, and gets the values. */
+enum status check_stored_target(struct binder *b, const struct object *table,
+                                struct err *err) MRD_CHECKED;
 /* The same for any domain within an interpreted function, whose variables find types by name. */
 enum status check_stored_domain(const struct bind_options *opts, const struct object *domain,
                                 struct err *err) MRD_CHECKED;
+/* Has these checks protect the user of `env` if that is a superuser. The session is not told, since
+ * the role stays. */
+void stored_guard_superuser(struct func_env *env, struct arena *mem);
 
 #endif

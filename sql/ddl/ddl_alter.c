@@ -5,6 +5,9 @@
 #include "sql/ddl/ddl_alter.h"
 #include "base/arena_array.h"
 #include "base/check.h"
+#include "sql/catalog/roles.h"
+#include "sql/ddl/ddl_ask.h"
+#include "sql/ddl/ddl_cycles.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
@@ -56,6 +59,31 @@ static bool may_stay_missing(const struct table *t, const struct datum *added)
     return width <= TXN_VALUE_SLACK_BYTES / 2;
 }
 
+static bool inherits_code(const struct catalog *catalog, const struct column *c)
+{
+    const struct object *domain = c->domain != 0 ? catalog_object_by_id(catalog, c->domain) : NULL;
+
+    return domain != NULL && c->default_sql == NULL && c->identity == IDENTITY_NONE &&
+           domain->owner != 0 && !roles_is_superuser(catalog, domain->owner);
+}
+
+enum status alter_eval_default(const struct alter *a, const struct column *c, const struct bx *e,
+                               struct eval ev, struct datum *out, struct err *err)
+{
+    const struct catalog *catalog = a->b.c->catalog;
+    struct owner_env as_owner;
+    enum status st;
+
+    if (!inherits_code(catalog, c))
+        return bx_eval(e, &ev, out, err);
+    owner_env_init(&as_owner, catalog, a->b.t, ev.env);
+    ev.env = &as_owner.env;
+    owner_env_enter(&as_owner);
+    st = bx_eval(e, &ev, out, err);
+    owner_env_leave(&as_owner);
+    return st;
+}
+
 /* What rows that are there have in a new column: its default as it is now. Only one that differs from row to row makes them be
  * written anew. */
 static enum status fill_column(struct alter *a, struct column *c, struct err *err)
@@ -79,7 +107,7 @@ static enum status fill_column(struct alter *a, struct column *c, struct err *er
         alter_set_value(a, c, bound);
         return ST_OK;
     }
-    TRY(bx_eval(bound, &ev, v, err));
+    TRY(alter_eval_default(a, c, bound, ev, v, err));
     if (!v->null && !may_stay_missing(a->b.t, v)) {
         alter_set_value(a, c, bound);
     } else if (!v->null) {
@@ -143,6 +171,7 @@ static enum status add_column(struct alter *a, const struct alter_action *x, str
     TRY(ddl_check_column(t->name, x->column, err));
     TRY(ddl_add_column(&a->b, x->column, err));
     TRY(ddl_add_values(&a->b, x->column, err));
+    TRY(ddl_check_generated_cycle(a->b.c, t, c, err));
     a->rewrite |= c->generated_sql != NULL;
     TRY(fill_column(a, c, err));
     TRY(ddl_add_column_checks(&a->b, x->column, err));

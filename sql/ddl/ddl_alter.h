@@ -55,6 +55,11 @@ const struct table *alter_table_now(const struct alter *a, uint32_t id);
 /* A CHECK of the table as it is now. out_used: as bind_check() has it. */
 enum status alter_bind_check(const struct alter *a, const struct constraint *k, bool *out_used,
                              struct bx **out, struct err *err) MRD_CHECKED;
+/* Evaluates `e`, the default of a new column. One that an ordinary role's domain supplies is that
+ * role's code and not the statement's, so it runs as the table's owner. */
+struct eval;
+enum status alter_eval_default(const struct alter *a, const struct column *c, const struct bx *e,
+                               struct eval ev, struct datum *out, struct err *err) MRD_CHECKED;
 /* Every row gets a new value there. */
 void alter_set_value(struct alter *a, const struct column *c, struct bx *value);
 /* ddl_alter_drop.c */

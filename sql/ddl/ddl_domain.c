@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_alter.h"
+#include "sql/ddl/ddl_cycles.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -429,6 +430,8 @@ enum status ddl_alter_domain(struct change *c, const struct type_stmt *s, struct
     o = *old;
     o.domain = &w.d;
     TRY(ddl_put_type(c, old, &o, err));
+    if (s->action->kind == ALTER_ADD_CONSTRAINT)
+        TRY(ddl_check_binding_cycle(c, &o, err));
 out:
     return st;
 }

@@ -9,6 +9,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/temp_guard.h"
 #include "sql/ddl/ddl_aggregate.h"
+#include "sql/ddl/ddl_cycles.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/reject.h"
@@ -657,6 +658,8 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
     if (ddl_checks_bodies(c) && !s->aggregate)
         TRY(check_body(&opts, &o, err));
     TRY(put(c, &o, err));
+    if (old != NULL)
+        TRY(ddl_check_binding_cycle(c, &o, err));
 out:
     return st;
 }

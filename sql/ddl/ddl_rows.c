@@ -162,7 +162,9 @@ static enum status new_row(struct row_walk *w, struct datum *old, struct datum *
         const struct column *c = &t->columns[i];
         enum status st = ST_OK;
 
-        if (w->value[i] != NULL)
+        if (w->value[i] != NULL && w->from[i] < 0)
+            st = alter_eval_default(w->a, c, w->value[i], ev, &out[i], err);
+        else if (w->value[i] != NULL)
             st = bx_eval(w->value[i], &ev, &out[i], err);
         else if (w->from[i] >= 0)
             out[i] = old[w->from[i]];

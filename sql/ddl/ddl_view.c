@@ -80,20 +80,28 @@ static enum status check_declarations(struct change *c, const struct object *old
     return ST_OK;
 }
 
+/* Naming a field of a view's row type does not run that view. */
+static void add_needs(const struct view_def *v, struct uses *io)
+{
+    for (const struct view_need *need = v->needs; need < v->needs + v->n_needs; need++) {
+        if (need->n_columns < 2 || need->columns[0] != VIEW_NEEDS_NAMES)
+            uses_add(io, need->object);
+    }
+}
+
 /* Is the object among those that the view looks at, through others too? */
 static bool needs(const struct catalog *c, const struct view_def *v, uint32_t id)
 {
     struct uses found = {.lists = true};
     bool is_needed;
 
-    for (size_t i = 0; i < v->n_needs; i++)
-        uses_add(&found, v->needs[i].object);
+    add_needs(v, &found);
     for (size_t at = 0; at < found.n; at++) {
         const struct object *o = catalog_object_by_id(c, (uint32_t)found.rows[at]);
         const struct view_def *below = o != NULL ? object_query(o) : NULL;
 
-        for (size_t i = 0; below != NULL && i < below->n_needs; i++)
-            uses_add(&found, below->needs[i].object);
+        if (below != NULL)
+            add_needs(below, &found);
     }
     is_needed = uses_has(&found, id);
     uses_fini(&found);

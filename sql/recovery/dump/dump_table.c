@@ -342,13 +342,24 @@ static bool is_late(const struct dumper *d, const struct object *o, const struct
     return (d->late_indexes[dump_index_of(d, o)] >> (ix - o->table->indexes) & 1) != 0;
 }
 
+static bool names_index(const struct catalog *c, const struct object *function)
+{
+    const struct refs all = refs_of(c, catalog_object_by_id(c, function->id));
+
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.items[i].form == REF_INDEX_NAME)
+            return true;
+    }
+    return false;
+}
+
 static bool any_may_fail(const struct dumper *d, const struct object *table,
                          const struct routine *called)
 {
     uint32_t owner = roles_owner_of(d->catalog, table->table, NULL).role;
 
     for (; called != NULL; called = called->next) {
-        if (called->value == NULL ||
+        if (called->value == NULL || names_index(d->catalog, called->object) ||
             (d->o->may_execute != NULL && !d->o->may_execute(d->o->arg, owner, called->object)))
             return true;
     }

@@ -1,0 +1,123 @@
+#include "sql/ddl/ddl_cycles.h"
+
+#include "sql/bind/refs.h"
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/function.h"
+#include "sql/catalog/names.h"
+#include "sql/parse/parse.h"
+
+/* A dump can add the other parts later, or give them a stand-in at first. A function cannot have
+ * one, because it cannot be replaced once a generated column calls it. */
+static bool is_needed_at_once(const struct object *o, const struct ref *r)
+{
+    if (r->strength == REF_OWNER)
+        return false;
+    if (o->function != NULL || r->part == PART_OBJECT)
+        return true;
+    if (o->view != NULL)
+        return r->part == PART_COLUMN;
+    return r->part == PART_GENERATED || r->part == PART_KEY || r->part == PART_QUERY;
+}
+
+static void add_target(const struct catalog *c, const struct object *from, const struct ref *r,
+                       struct uses *io)
+{
+    const struct object *target = ref_target(c, from, r);
+
+    if (target != NULL && is_needed_at_once(from, r))
+        uses_add(io, target->id);
+}
+
+static bool needs_own_table(const struct change *c, const struct table *t, size_t column)
+{
+    const struct object own = object_of_table(t);
+    const struct refs first =
+        refs_of_part(refs_derive(c->catalog, &own, c->mem), PART_GENERATED, column);
+    struct uses found = {.lists = true};
+    bool is_needed;
+
+    /* CREATE TABLE knows the table's own columns and its name. */
+    for (const struct ref *r = first.items; r < first.items + first.n; r++) {
+        if (r->id != t->id || (r->form != REF_OBJECT && r->form != REF_OID))
+            add_target(c->catalog, &own, r, &found);
+    }
+    for (size_t at = 0; at < found.n && !uses_has(&found, t->id); at++) {
+        const struct object *o = catalog_object_by_id(c->catalog, (uint32_t)found.rows[at]);
+        const struct refs all = o != NULL ? refs_of(c->catalog, o) : (struct refs){0};
+
+        for (size_t i = 0; i < all.n; i++)
+            add_target(c->catalog, o, &all.items[i], &found);
+    }
+    is_needed = uses_has(&found, t->id);
+    uses_fini(&found);
+    return is_needed;
+}
+
+enum status ddl_check_generated_cycle(const struct change *c, const struct table *t,
+                                      const struct column *column, struct err *err)
+{
+    if (column->generated_sql == NULL || !needs_own_table(c, t, (size_t)(column - t->columns)))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                  "generated column \"%s\" cannot depend on the row type or an index of its table",
+                  column->name);
+    return err_detail(err, "The table could not be restored or dumped.");
+}
+
+static enum status bind_defaults(const struct bind_options *opts, const struct function_def *f,
+                                 struct err *err)
+{
+    struct expr *e;
+    struct bx *bound;
+    enum status st = ST_OK;
+
+    for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
+        if (a->default_sql == NULL)
+            continue;
+        TRY(sql_parse_kept_expr(a->default_sql, opts->mem, &e, err));
+        TRY(bind_value(opts, e, TYPE_TEXT, -1, &bound, err));
+    }
+out:
+    return st;
+}
+
+static bool may_bind_others(const struct change *c, const struct object *o)
+{
+    const struct refs all = refs_derive(c->catalog, o, c->mem);
+
+    for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+        if ((r->form == REF_CALL || r->form == REF_CAST) && r->part != PART_QUERY)
+            return true;
+    }
+    return false;
+}
+
+/* Checks and defaults are expanded wherever they are used. A body is bound once for a statement, so
+ * it may call itself. A restore takes whatever an earlier release has accepted. */
+enum status ddl_check_binding_cycle(const struct change *c, const struct object *o, struct err *err)
+{
+    struct func_env env = *c->env->env;
+    struct bind_options opts = {.env = &env, .mem = c->mem};
+    const struct domain_rules *rules;
+    struct catalog *after = NULL;
+    struct err why;
+    enum status st;
+
+    if (catalog_is_temp(o->id) || schema_is_staged(c->catalog, o->schema) || !may_bind_others(c, o))
+        return ST_OK;
+    TRY(ddl_catalog_so_far(c, &after, err));
+    opts.catalog = after;
+    env.enums = &after->enums;
+    if ((o->domain != NULL ? bind_domain(&opts, o->id, false, &rules, &why)
+                           : bind_defaults(&opts, o->function, &why)) == ST_OK ||
+        strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) != 0)
+        goto out;
+    st =
+        err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                "infinite recursion detected in the %s \"%s\"",
+                o->domain != NULL ? "checks of domain" : "parameter defaults of function", o->name);
+    (void)err_hint(err, "Move the recursion into the body of a function.");
+out:
+    catalog_unref(after);
+    return st;
+}

@@ -1,0 +1,18 @@
+/*
+ * ddl_cycles.h - refuses definitions that lead back to themselves, so that no script could create
+ * them again. Thread: the change's.
+ */
+#ifndef MRD_SQL_DDL_DDL_CYCLES_H
+#define MRD_SQL_DDL_DDL_CYCLES_H
+
+#include "sql/ddl/ddl_int.h"
+
+/* 42P17 if the new generated column needs something that can be created only after its table. */
+enum status ddl_check_generated_cycle(const struct change *c, const struct table *t,
+                                      const struct column *column, struct err *err) MRD_CHECKED;
+/* Call it once the change has stored the domain or function. 42P17 if binding its checks, or the
+ * defaults of its parameters, would never end. */
+enum status ddl_check_binding_cycle(const struct change *c, const struct object *o,
+                                    struct err *err) MRD_CHECKED;
+
+#endif
