@@ -3,8 +3,10 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "recovery/backup/backups.h"
 #include "sql/catalog/names.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/regions.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
@@ -151,33 +153,80 @@ enum status restore_find_position(struct restore_run *run, const struct object *
     return st;
 }
 
+/* The sequence is in use, so the restore leaves it alone. The statement has warned if it is behind
+ * the source. This is only advice, so a position that cannot be read gives no warning. */
+static void warn_of_shared(struct restore_run *run, const struct later_position *p)
+{
+    const struct object *is =
+        restore_namesake(run->then, p->of.sequence, run->session->catalog, &run->mem);
+    struct sequence_state was;
+    struct err why;
+
+    if (is != NULL && p->is_known &&
+        (restore_sequence_read(run->source, p->of.sequence, &was, &why) != ST_OK ||
+         restore_sequence_is_ahead(is->sequence, &p->furthest, &was)) &&
+        restore_sequence_is_behind(run->db->opts.space, is, &p->furthest))
+        restore_warn(run,
+                     "sequence %s is behind the values that were issued since, up to %" PRId64
+                     "; advance it with setval()",
+                     names_show_full(run->then, p->of.sequence, &run->mem), p->furthest.last);
+}
+
+static const char *doubt_of(const struct restore_spec *r, const struct later_position *p)
+{
+    if (p->doubt != NULL || !p->is_restored || !r->same_cluster)
+        return p->doubt;
+    if (r->kind == RESTORE_REPLACE)
+        return p->is_complete ? NULL : "the history does not reach the time of the restart";
+    return p->is_seen ? NULL : "the history does not reach the time of the drop";
+}
+
+/* Sequences that have the same reason share one warning. */
+static void warn_of_doubts(struct restore_run *run)
+{
+    const struct later_position *all = run->later.items, *end = all + run->later.n;
+    bool *is_told = arena_zalloc(&run->mem, run->later.n + 1);
+
+    for (const struct later_position *p = all; p < end; p++) {
+        const char *doubt = is_told[p - all] ? NULL : doubt_of(&run->request, p);
+        size_t n_more = 0;
+
+        for (const struct later_position *k = p + 1; doubt != NULL && k < end; k++) {
+            if (same_text(doubt_of(&run->request, k), doubt)) {
+                is_told[k - all] = true;
+                n_more++;
+            }
+        }
+        if (doubt != NULL)
+            restore_warn(run,
+                         "sequence %s%s may repeat values, because %s; use setval() to skip those "
+                         "that clients may hold",
+                         names_show_full(run->then, p->of.sequence, &run->mem),
+                         n_more > 0 ? arena_printf(&run->mem, " and %zu more", n_more) : "", doubt);
+    }
+}
+
 enum status restore_find_later_positions(struct restore_run *run, struct err *err)
 {
     const struct txn_patience how = {.cancel = job_task_stop_flag(run->task)};
     const struct restore_spec *r = &run->request;
-    const struct object *unsure = NULL;
-    size_t n_unsure = 0;
     bool is_complete = true;
     enum status st = ST_OK;
 
     run->later = later_positions_of(r, run->source->all, run->then, &run->mem);
     TRY(later_positions_from_history(&run->later, r, run->db->opts.space, &how, err));
-    for (size_t i = 0; i < run->later.n; i++) {
-        const struct later_position *p = &run->later.items[i];
-
-        is_complete &= p->is_complete;
-        if (!(r->kind == RESTORE_REPLACE ? p->is_complete : p->is_seen) && n_unsure++ == 0)
-            unsure = p->sequence;
-    }
+    for (size_t i = 0; i < run->later.n; i++)
+        is_complete &= run->later.items[i].is_complete || !run->later.items[i].is_restored;
     if (!is_complete && r->destination[0] != '\0' && !r->latest)
         TRY(look_at_newest_backup(run, &how, err));
-    if (unsure != NULL && r->same_cluster && !r->inert)
-        restore_warn(run,
-                     "sequence %s%s may repeat values, because the history does not reach the "
-                     "time of the %s; use setval() to skip those that clients may hold",
-                     names_show_full(run->then, unsure, &run->mem),
-                     n_unsure > 1 ? arena_printf(&run->mem, " and %zu more", n_unsure - 1) : "",
-                     r->kind == RESTORE_REPLACE ? "restart" : "drop");
+    if (r->inert)
+        return ST_OK;
+    warn_of_doubts(run);
+    TRY(session_catalog(run->session, err));
+    for (size_t i = 0; r->kind != RESTORE_DATABASE && i < run->later.n; i++) {
+        if (!run->later.items[i].is_restored)
+            warn_of_shared(run, &run->later.items[i]);
+    }
 out:
     return st;
 }

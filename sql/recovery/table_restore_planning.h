@@ -21,8 +21,10 @@ struct planning {
     struct catalog *now;     /* of the session's database; a reference */
     struct search_path path; /* the session's, without its check of today's privileges */
     struct restore_source *source;
-    struct catalog *then; /* the source's catalog of the database; a reference */
-    const char *tried;    /* the database that VERIFY BACKUP tries, for its warnings; or NULL */
+    struct catalog *then;  /* the source's catalog of the database; a reference */
+    const char *tried;     /* the database that VERIFY BACKUP tries, for its warnings; or NULL */
+    const char **warnings; /* that the client has got */
+    size_t n_warnings;
 };
 
 /* A statement lists either tables or schemas. */

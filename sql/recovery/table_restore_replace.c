@@ -132,6 +132,8 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     prepared_init(s, &p, &stmt, &s->pool.held);
     TRY(restore_rows_seek(run->source, from, (struct bytes){0}, err));
     TRY(guest_guard_path(s, catalog, &owner, err));
+    if (owner.superuser) /* a copy of a tenant's database belongs to a superuser */
+        owner.stored_author = s->who.shown.stored_author = ROLES_NO_AUTHOR;
     txn_allow_slack(s->txn);
     s->feed = &r.feed;
     owner.session = owner.current; /* policies and functions may trust session_user */
@@ -159,15 +161,19 @@ out:
 }
 
 /* RT6: a sequence moves only forward, as it must after TRUNCATE ... RESTART IDENTITY. */
-static enum status advance_sequence(struct restore_run *run, const struct object *was,
+static enum status advance_sequence(struct restore_run *run, struct sequence_state then,
                                     const struct object *is, struct err *err)
 {
-    struct sequence_state then, now;
+    struct sequence_state now;
     const struct sequence *s = is->sequence;
     enum status st;
 
-    TRY(restore_find_position(run, was, s, &then, err));
     TRY(sequence_get(run->session->txn, is->id, TXN_LOCK_EXCLUSIVE, &now, err));
+    if (restore_sequence_is_ahead(s, &then, &now) && (then.last < s->min || then.last > s->max))
+        restore_warn(run,
+                     "sequence %s may repeat values, because its position at the source, %" PRId64
+                     ", is beyond its bound",
+                     names_show_full(run->session->catalog, is, &run->mem), then.last);
     if (!restore_sequence_is_ahead(s, &then, &now) || then.last < s->min || then.last > s->max)
         then = now;
     /* Also if the position stays: nodes may hold blocks with values of the restored rows, and ALTER
@@ -183,6 +189,21 @@ out:
     return st;
 }
 
+/* If the column had no sequence of its own, its values came from somewhere else. */
+static enum status position_for(struct restore_run *run, const struct table *from, size_t column,
+                                const struct sequence *is, struct sequence_state *out,
+                                struct err *err)
+{
+    const struct object *was = catalog_sequence_of(run->then, from->id, from->columns[column].id);
+
+    if (was != NULL)
+        return restore_find_position(run, was, is, out, err);
+    *out = (struct sequence_state){.last = is->increment > 0 ? is->min : is->max};
+    return from->partitioning != NULL
+               ? ST_OK
+               : restore_sequence_pass_column(run->source, from, column, is, out, err);
+}
+
 static enum status advance_sequences(struct restore_run *run, size_t i, struct err *err)
 {
     const struct restore_table *ids = &run->request.tables[i];
@@ -196,13 +217,12 @@ static enum status advance_sequences(struct restore_run *run, size_t i, struct e
                      &run->mem);
     for (size_t c = 0; c < to->n_columns; c++) {
         const struct object *is = catalog_sequence_of(catalog, to->id, to->columns[c].id);
-        const struct object *was =
-            is == NULL || m.sources[c] < 0
-                ? NULL
-                : catalog_sequence_of(run->then, from->id, from->columns[m.sources[c]].id);
+        struct sequence_state then;
 
-        if (was != NULL)
-            TRY(advance_sequence(run, was, is, err));
+        if (is == NULL || m.sources[c] < 0)
+            continue;
+        TRY(position_for(run, from, (size_t)m.sources[c], is->sequence, &then, err));
+        TRY(advance_sequence(run, then, is, err));
     }
 out:
     catalog_unref(catalog);

@@ -1,4 +1,5 @@
 /* RESTORE TABLE, SCHEMA and DATABASE: from the statement to a checked request, and its job. */
+#include "base/arena_array.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/format/listing.h"
 #include "sql/catalog/dump_options.h"
@@ -389,8 +390,10 @@ static bool choose_inert(struct planning *p)
 
 static void warn(void *arg, const char *text)
 {
-    const struct planning *p = arg;
+    struct planning *p = arg;
 
+    ARENA_EXTEND(&p->mem, p->warnings, p->n_warnings);
+    p->warnings[p->n_warnings++] = text;
     if (p->tried != NULL)
         session_notice(p->s, SQLSTATE_WARNING, "WARNING", "in a restore of database \"%s\": %s",
                        p->tried, text);
@@ -554,9 +557,17 @@ static void pass_progress(void *session, const struct err *note, const char *sev
 static void pass_warnings(struct planning *p, struct bytes lines)
 {
     char *rest = lines.len > 0 ? arena_strndup(&p->mem, (const char *)lines.ptr, lines.len) : NULL;
+    size_t n_earlier = p->n_warnings;
 
-    while (rest != NULL && *rest != '\0')
-        warn(p, strsep(&rest, "\n"));
+    while (rest != NULL && *rest != '\0') {
+        const char *line = strsep(&rest, "\n");
+        size_t i = 0;
+
+        while (i < n_earlier && strcmp(p->warnings[i], line) != 0)
+            i++;
+        if (i == n_earlier)
+            warn(p, line);
+    }
 }
 
 static enum status await_job(struct planning *p, uint64_t id, uint64_t *out_n_rows, struct err *err)

@@ -9,6 +9,7 @@
 #include "sql/catalog/row_type.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/sequences.h"
+#include "sql/recovery/restore/successors.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
 
@@ -360,8 +361,12 @@ void check_map_columns(const struct restore_check *c, size_t i, struct row_mappi
 enum status restore_check_types(const struct restore_check *c, size_t table, struct err *err)
 {
     struct row_mapping m;
+    bool is_descendant; /* a restored table starts without conversions */
 
     check_map_columns(c, table, &m);
+    is_descendant =
+        c->request->same_cluster && m.to->id != m.from->id &&
+        restore_origin(c->now, m.to->id) == restore_origin(c->then->catalog, m.from->id);
     for (size_t i = 0; i < m.to->n_columns; i++) {
         const struct column *to = &m.to->columns[i], *from;
         bool same_values;
@@ -371,7 +376,7 @@ enum status restore_check_types(const struct restore_check *c, size_t table, str
         from = &m.from->columns[m.sources[i]];
         same_values = keeps_values(from->type, from->typmod, to->type, to->typmod) &&
                       same_row_types(c, from->type, to->type);
-        if (same_values && to->n_conversions <= from->n_conversions)
+        if (same_values && to->n_conversions <= (is_descendant ? 0 : from->n_conversions))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                       "column \"%s\" of table \"%s\" %s", to->name, m.to->name,

@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "sql/bind/refs.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -79,12 +80,18 @@ static bool is_impostor(const struct search *s, const struct dependent *d)
            !restore_has_same_owner(s->then, d->object, s->now, d->now, s->r->same_cluster);
 }
 
+static bool only_checks(const struct foreign_key *k)
+{
+    return k != NULL && !fk_action_writes(k->on_delete) && !fk_action_writes(k->on_update);
+}
+
 /* It would bring back code that the former owner chose, and run it as the present one. */
 static bool has_changed_hands(const struct search *s, const struct dependent *d)
 {
-    bool is_code =
-        d->kind == DEPENDENT_RULE || d->kind == DEPENDENT_DEFAULT || d->kind == DEPENDENT_INDEX ||
-        (d->kind == DEPENDENT_CONSTRAINT && d->object->table->constraints[d->at].foreign == NULL);
+    bool is_code = d->kind == DEPENDENT_RULE || d->kind == DEPENDENT_DEFAULT ||
+                   d->kind == DEPENDENT_INDEX || d->kind == DEPENDENT_DOMAIN_CHECK ||
+                   (d->kind == DEPENDENT_CONSTRAINT &&
+                    !only_checks(d->object->table->constraints[d->at].foreign));
 
     return is_code && s->r->role == 0 && !roles_is_superuser(s->then, d->object->owner) &&
            !restore_has_same_owner(s->then, d->object, s->now, d->now, s->r->same_cluster);
@@ -110,7 +117,8 @@ static const char *why_not_added(const struct search *s, const struct dependent 
     if (is_impostor(s, d))
         return "another role's object has that name";
     if (has_changed_hands(s, d))
-        return "its table has another owner";
+        return d->object->domain != NULL ? "its domain has another owner"
+                                         : "its table has another owner";
     return is_allowed(s, d) ? NULL : "that needs the rights of another role";
 }
 
@@ -308,7 +316,26 @@ static void add_domain_check(struct search *s, const struct ref_link *l, struct 
     add_missing(s, l, d, found);
 }
 
-/* What a partition has inherited comes back with the part of its parent. */
+/* A partition that was created after the drop would have inherited the default. */
+static void add_newer_partitions(struct search *s, const struct object *was,
+                                 const struct table *parent, const char *column)
+{
+    for (size_t i = 0; parent->partitioning != NULL && i < parent->partitioning->n; i++) {
+        const struct table *t = catalog_table_by_id(s->now, parent->partitioning->items[i].table);
+
+        if (catalog_object_by_id(s->then, restore_origin(s->now, t->id)) == NULL &&
+            t->columns[table_column(t, column)].default_sql == NULL)
+            add(s, (struct dependent){
+                       .kind = DEPENDENT_LOST,
+                       .object = was,
+                       .why_lost = "that partition is newer than the restored time",
+                       .shown = arena_printf(s->mem, "the default of column %s of table %s.%s",
+                                             column, t->schema_name, t->name)});
+        add_newer_partitions(s, was, t, column);
+    }
+}
+
+/* What a partition has inherited comes back with the part of its parent, unless it was detached. */
 static void add_part(struct search *s, const struct ref_link *l, struct dependent d)
 {
     const struct ref *r = l->ref;
@@ -318,14 +345,14 @@ static void add_part(struct search *s, const struct ref_link *l, struct dependen
     enum namesake found = NAMESAKE_NONE;
 
     if (r->part == PART_INDEX) {
-        if (was->indexes[r->at].parent_link != 0)
+        if (was->indexes[r->at].parent_link != 0 && is->partition_of != 0)
             return;
         if (table_index(is, name) != NULL)
             found = compare_ids(was->indexes[r->at].id, table_index(is, name)->id);
         d.kind = DEPENDENT_INDEX;
         noun = "index";
     } else if (r->part == PART_CONSTRAINT) {
-        if (was->constraints[r->at].parent_id != 0)
+        if (was->constraints[r->at].parent_id != 0 && is->partition_of != 0)
             return;
         if (table_constraint(is, name) != NULL)
             found = compare_ids(was->constraints[r->at].id, table_constraint(is, name)->id);
@@ -338,6 +365,8 @@ static void add_part(struct search *s, const struct ref_link *l, struct dependen
             found = same_text(is->columns[column].default_sql, was->columns[r->at].default_sql)
                         ? NAMESAKE_SAME
                         : NAMESAKE_OTHER;
+        if (column >= 0 && found == NAMESAKE_NONE && s->r->same_cluster)
+            add_newer_partitions(s, d.object, is, name);
         d.kind = DEPENDENT_DEFAULT;
         noun = "the default of column";
     } else {
@@ -426,6 +455,17 @@ static bool has_migrated_column(const struct object *was, const struct object *i
     return false;
 }
 
+/* A restored table starts without conversions, so any that it has were made since. */
+static bool is_converted_descendant(const struct search *s, const struct object *was,
+                                    const struct object *is)
+{
+    bool is_converted = false;
+
+    for (size_t i = 0; i < is->table->n_columns; i++)
+        is_converted |= is->table->columns[i].n_conversions > 0;
+    return is_converted && restore_origin(s->now, is->id) == restore_origin(s->then, was->id);
+}
+
 static void add_attachment(struct search *s, const struct object *partition)
 {
     const struct object *parent = catalog_object_by_id(s->then, partition->table->partition_of);
@@ -440,7 +480,9 @@ static void add_attachment(struct search *s, const struct object *partition)
                            names_show_full(s->then, partition, s->mem), shown(s, parent));
     if (d.now == NULL)
         return;
-    if (s->r->same_cluster && d.now->id == parent->id && has_migrated_column(parent, d.now)) {
+    if (s->r->same_cluster &&
+        (d.now->id == parent->id ? has_migrated_column(parent, d.now)
+                                 : is_converted_descendant(s, parent, d.now))) {
         d.kind = DEPENDENT_LOST;
         d.why_lost = "a column of that table was renamed, dropped or converted since";
     }
@@ -531,6 +573,12 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
         all.items[i] = s.found.items[i];
     ARRAY_FINI(&s.found);
     return all;
+}
+
+const char *dependent_warning(const struct dependent *d, struct arena *mem)
+{
+    return arena_printf(mem, "%s is not restored%s%s", d->shown, d->why_lost != NULL ? ": " : "",
+                        d->why_lost != NULL ? d->why_lost : "");
 }
 
 static bool has_replaced_schema(const struct catalog *before, const struct catalog *now)

@@ -1,141 +1,23 @@
 #include "sql/recovery/restore/later_positions.h"
 
 #include "base/clock.h"
-#include "sql/bind/refs.h"
 #include "sql/catalog/cluster_mode.h"
-#include "sql/catalog/compatible.h"
 #include "sql/recovery/restore/sequences.h"
-#include "sql/recovery/restore/successors.h"
 
 enum { SCHEMA_CHANGES_MAX = 1000 }; /* that are looked at; each takes a read of the catalog */
-enum { HEIRS_MAX = 6 };
-enum { RESETS_MAX = 20 }; /* of one sequence; each takes a binary search over time */
+enum { RESETS_MAX = 20 };           /* of one sequence; each takes a binary search over time */
 
 struct later_positions later_positions_of(const struct restore_spec *r, const struct catalog *all,
                                           const struct catalog *then, struct arena *mem)
 {
-    struct later_positions p = {all, arena_zalloc(mem, (then->n_objects + 1) * sizeof *p.items), 0};
+    struct later_positions p = {.all = all};
+    const struct feeding *feedings = feedings_of(r, then, mem, &p.n);
 
-    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->sequence != NULL && restore_includes(r, then, o))
-            p.items[p.n++].sequence = o;
-    }
+    p.items = arena_alloc(mem, (p.n + 1) * sizeof *p.items);
+    for (size_t i = 0; i < p.n; i++)
+        p.items[i] = (struct later_position){
+            .of = feedings[i], .is_restored = restore_includes(r, then, feedings[i].sequence)};
     return p;
-}
-
-static bool is_schema_of(const struct catalog *c, const struct object *o, uint32_t database,
-                         const char *name)
-{
-    return o->kind == OBJECT_SCHEMA && catalog_home(c, o) == database && strcmp(o->name, name) == 0;
-}
-
-/* Returns what has the schema and name of `was` in a database of the later catalog, or NULL. */
-static const struct object *namesake_in(const struct catalog *later, uint32_t database,
-                                        const struct catalog *then, const struct object *was)
-{
-    const char *name = catalog_schema_name(then, was->schema);
-    uint32_t schema = database == CATALOG_THE_DATABASE ? catalog_schema(later, name) : 0;
-
-    for (size_t i = 0; database != 0 && schema == 0 && i < later->n_objects; i++) {
-        if (is_schema_of(later, &later->objects[i], database, name))
-            schema = later->objects[i].id;
-    }
-    return schema != 0 ? catalog_object(later, schema, was->name) : NULL;
-}
-
-/* A later state, in which the heirs of a sequence are looked for. */
-struct search {
-    const struct catalog *then;
-    struct catalog *later;
-    bool same_cluster; /* otherwise ids mean nothing */
-    const struct object *was;
-    const struct object *heirs[HEIRS_MAX];
-    size_t n_heirs;
-};
-
-/* Another role's sequence is not to be read. */
-static void add_heir(struct search *s, const struct object *o)
-{
-    if (o != NULL && o->sequence != NULL && o->sequence->reversed == s->was->sequence->reversed &&
-        restore_has_same_owner(s->then, s->was, s->later, o, s->same_cluster))
-        s->heirs[s->n_heirs++] = o;
-}
-
-/* Returns the sequence that the column owns, or else one that its default names; or NULL. */
-static const struct object *sequence_of_column(struct catalog *all, const struct object *table,
-                                               int at)
-{
-    const struct column *column = &table->table->columns[at];
-    const struct object *found = catalog_sequence_of(all, table->id, column->id);
-    struct catalog *c;
-    struct refs named;
-
-    if (found != NULL || column->default_sql == NULL)
-        return found;
-    c = catalog_of_database(all, catalog_home(all, table));
-    named = refs_of_part(refs_of(c, catalog_object_by_id(c, table->id)), PART_DEFAULT, (size_t)at);
-    for (size_t i = 0; i < named.n; i++) {
-        const struct object *o = catalog_object_by_id(all, named.items[i].id);
-
-        found = o != NULL && o->sequence != NULL ? o : found;
-    }
-    catalog_unref(c);
-    return found;
-}
-
-/* `is` is the table that owned the sequence, or one in its place; it may be NULL. */
-static void add_heir_of_column(struct search *s, const struct table *owner, const struct object *is)
-{
-    uint32_t column = s->was->sequence->owner_column;
-    const struct object *o = NULL;
-    int at;
-
-    if (is == NULL || is->table == NULL)
-        return;
-    if (s->same_cluster && is->id == owner->id && table_find_column(is->table, column) != NULL)
-        o = sequence_of_column(s->later, is, table_column_of_id(is->table, column));
-    at = table_column(is->table, owner->columns[table_column_of_id(owner, column)].name);
-    if (o == NULL && at >= 0)
-        o = sequence_of_column(s->later, is, at);
-    add_heir(s, o);
-}
-
-static void add_heirs_in(struct search *s, uint32_t database, const struct object *owner)
-{
-    add_heir(s, namesake_in(s->later, database, s->then, s->was));
-    if (owner != NULL && owner->table != NULL)
-        add_heir_of_column(s, owner->table, namesake_in(s->later, database, s->then, owner));
-}
-
-/* Lists the sequences that may have issued the values after those of `was`: itself, and those with
- * its name or its column. They are in its database, or in one that has the name of that. */
-static void find_heirs(struct search *s)
-{
-    const struct object *owner = catalog_object_by_id(s->then, s->was->sequence->owner);
-    uint32_t home = catalog_home(s->then, s->was);
-    uint32_t named = home == CATALOG_THE_DATABASE
-                         ? home
-                         : catalog_database(s->later, catalog_object_by_id(s->then, home)->name);
-
-    add_heirs_in(s, named, owner);
-    if (!s->same_cluster)
-        return;
-    if (home != named)
-        add_heirs_in(s, home, owner);
-    if (owner != NULL && owner->table != NULL)
-        add_heir_of_column(s, owner->table, catalog_object_by_id(s->later, owner->id));
-    s->heirs[s->n_heirs] = catalog_object_by_id(s->later, s->was->id);
-    s->n_heirs += s->heirs[s->n_heirs] != NULL;
-}
-
-/* Returns whether `o` is among the first n heirs, in this version. */
-static bool has_heir(const struct search *s, size_t n, const struct object *o)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (s->heirs[i]->id == o->id && s->heirs[i]->version == o->version)
-            return true;
-    }
-    return false;
 }
 
 static bool is_within(const struct sequence *s, int64_t value)
@@ -146,7 +28,7 @@ static bool is_within(const struct sequence *s, int64_t value)
 static void note_state(struct later_position *p, const struct sequence *heir,
                        const struct sequence_state *state)
 {
-    const struct sequence *s = p->sequence->sequence;
+    const struct sequence *s = p->of.sequence->sequence;
 
     if (!state->called || (heir->increment > 0) != (s->increment > 0))
         return;
@@ -174,48 +56,6 @@ static bool is_unchanged(const struct object *o, const struct catalog *in)
     const struct object *other = catalog_object_by_id(in, o->id);
 
     return other != NULL && other->version == o->version;
-}
-
-/* `next` is the catalog after the schema change that follows `at`. With it, only what that change
- * has dropped, altered or moved away is read, since the rest was seen later. */
-static enum status note_all(struct later_positions *all, struct restore_source *at,
-                            bool same_cluster, struct catalog *next, struct err *err)
-{
-    enum status st = ST_OK;
-
-    for (struct later_position *p = all->items; p < all->items + all->n; p++) {
-        struct search s = {all->all, at->all, same_cluster, .was = p->sequence};
-        struct search seen = {all->all, next, same_cluster, .was = p->sequence};
-
-        find_heirs(&s);
-        if (next != NULL && s.n_heirs > 0)
-            find_heirs(&seen);
-        for (size_t i = 0; i < s.n_heirs; i++) {
-            if (!has_heir(&s, i, s.heirs[i]) && !has_heir(&seen, seen.n_heirs, s.heirs[i]))
-                TRY(note(p, at, s.heirs[i], err));
-        }
-    }
-out:
-    return st;
-}
-
-/* Returns whether any sequence has yet to be seen as it was. Any change may have restarted it. A
- * standby has missed what its primary did after the last backup that it applied. */
-static bool mark_complete(struct later_positions *all, const struct restore_source *at)
-{
-    const struct catalog *c = at->all;
-    bool is_missing = false;
-
-    if (cluster_mode_is_loading(catalog_mode(c).kind))
-        return true;
-    for (struct later_position *p = all->items; p < all->items + all->n; p++) {
-        if (!p->is_seen)
-            p->seen_at = at->ts;
-        p->is_seen |= catalog_object_by_id(c, p->sequence->id) != NULL;
-        p->is_complete |= is_unchanged(p->sequence, c);
-        is_missing |= !p->is_complete;
-    }
-    return is_missing;
 }
 
 struct past {
@@ -248,6 +88,136 @@ out:
     return st == ST_NOTFOUND || restore_is_too_old(st, err) ? ST_OK : st;
 }
 
+/* Halves the time between two sightings until it ends at a new generation, or at the drop. */
+static enum status bisect(const struct past *past, struct sighting *early, struct sighting *late,
+                          struct err *err)
+{
+    enum status st = ST_OK;
+
+    while (late->ts - early->ts > (early->is_found ? 1 : (tstamp)NS_PER_S)) {
+        struct sighting middle = {.ts = early->ts + (late->ts - early->ts) / 2};
+
+        TRY(look(past, &middle, err));
+        if (middle.is_found == late->is_found &&
+            (!middle.is_found || middle.state.generation == late->state.generation))
+            *late = middle;
+        else
+            *early = middle;
+    }
+out:
+    return st;
+}
+
+/* An heir that was renamed or moved away may have been used since. */
+static enum status note_last_state(struct later_position *p, const struct past *past,
+                                   const struct object *heir, tstamp from, struct err *err)
+{
+    struct sighting early = {.ts = from}, late = {0};
+    enum status st;
+
+    TRY(look(past, &late, err));
+    if (!late.is_found) {
+        TRY(look(past, &early, err));
+        TRY(bisect(past, &early, &late, err));
+        late = early;
+    }
+    if (late.is_found)
+        note_state(p, heir->sequence, &late.state);
+out:
+    return st;
+}
+
+/* One state of the cluster. In the history, `next` is the catalog after the schema change that
+ * follows it, or NULL. */
+struct step {
+    struct restore_source *at;
+    struct catalog *next;
+    bool same_cluster;
+    bool reads_all; /* also what that change has left alone, which was seen later */
+    struct past past;
+};
+
+static const struct object *heir_by_id(struct heirs all, uint32_t id)
+{
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.items[i]->id == id)
+            return all.items[i];
+    }
+    return NULL;
+}
+
+static enum status note_heirs(struct later_position *p, const struct step *s, struct heirs now,
+                              struct heirs next, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (now.unread != 0 && now.unread != next.unread && heir_by_id(next, now.unread) == NULL)
+        p->doubt = "its column has since taken values from a function or another role's sequence";
+    for (size_t i = 0; i < now.n; i++) {
+        const struct object *o = now.items[i], *later = heir_by_id(next, o->id);
+        const struct past past = {s->past.space, s->past.how, o->id};
+
+        if (s->reads_all || later == NULL || later->version != o->version)
+            TRY(note(p, s->at, o, err));
+        if (later == NULL && s->next != NULL && catalog_object_by_id(s->next, o->id) != NULL)
+            TRY(note_last_state(p, &past, o, s->at->ts, err));
+    }
+out:
+    return st;
+}
+
+static enum status note_all(struct later_positions *all, const struct step *s, struct err *err)
+{
+    struct heir_search now, next = {0};
+    struct arena mem;
+    enum status st = ST_OK;
+
+    arena_init(&mem, 0);
+    now = heir_search_of(all->all, s->at->all, s->same_cluster, &mem);
+    if (s->next != NULL)
+        next = heir_search_of(all->all, s->next, s->same_cluster, &mem);
+    for (struct later_position *p = all->items; p < all->items + all->n; p++) {
+        const struct heirs found = heirs_find(&now, &p->of);
+
+        if (found.n > 0 || found.unread != 0)
+            TRY(note_heirs(p, s, found,
+                           s->next != NULL ? heirs_find(&next, &p->of) : (struct heirs){0}, err));
+    }
+out:
+    heir_search_fini(&now);
+    heir_search_fini(&next);
+    arena_fini(&mem);
+    return st;
+}
+
+static bool has_tables_of(const struct catalog *c, const struct feeding *f)
+{
+    for (size_t i = 0; i < f->n_columns; i++) {
+        if (catalog_object_by_id(c, f->columns[i].table->id) == NULL)
+            return false;
+    }
+    return true;
+}
+
+/* Returns whether any sequence has yet to be seen as it was. Any change may have restarted it. A
+ * standby has missed what its primary did after the last backup that it applied. */
+static bool mark_complete(struct later_positions *all, const struct restore_source *at)
+{
+    const struct catalog *c = at->all;
+    bool is_missing = false;
+
+    if (cluster_mode_is_loading(catalog_mode(c).kind))
+        return true;
+    for (struct later_position *p = all->items; p < all->items + all->n; p++) {
+        if (!p->is_seen)
+            p->seen_at = at->ts;
+        p->is_seen |= catalog_object_by_id(c, p->of.sequence->id) != NULL;
+        p->is_complete |= is_unchanged(p->of.sequence, c) && has_tables_of(c, &p->of);
+        is_missing |= !p->is_complete;
+    }
+    return is_missing;
+}
+
 /* setval() is no schema change, but it begins a new generation. This finds the last moment of each
  * generation since `from` by bisection. */
 static enum status note_before_resets(struct later_position *p, const struct past *past,
@@ -258,26 +228,30 @@ static enum status note_before_resets(struct later_position *p, const struct pas
 
     TRY(look(past, &first, err));
     TRY(look(past, &late, err));
-    for (int i = 0; i < RESETS_MAX && late.is_found && late.state.generation > 0 &&
+    for (int i = 0; late.is_found && late.state.generation > 0 &&
                     !(first.is_found && first.state.generation == late.state.generation);
          i++) {
         struct sighting early = first;
 
-        while (late.ts - early.ts > (early.is_found ? 1 : (tstamp)NS_PER_S)) {
-            struct sighting middle = {.ts = early.ts + (late.ts - early.ts) / 2};
-
-            TRY(look(past, &middle, err));
-            if (middle.is_found && middle.state.generation == late.state.generation)
-                late = middle;
-            else
-                early = middle;
+        if (i == RESETS_MAX) {
+            p->doubt = "it was set too often since";
+            break;
         }
+        TRY(bisect(past, &early, &late, err));
         if (early.is_found)
-            note_state(p, p->sequence->sequence, &early.state);
+            note_state(p, p->of.sequence->sequence, &early.state);
         late = early;
     }
 out:
     return st;
+}
+
+static void doubt_incomplete(struct later_positions *all)
+{
+    for (struct later_position *p = all->items; p < all->items + all->n; p++) {
+        if (!p->is_complete)
+            p->doubt = "there were too many schema changes since";
+    }
 }
 
 /* WITH (replace) may undo a RESTART IDENTITY, so it looks before every schema change. */
@@ -285,26 +259,31 @@ static enum status note_schema_changes(struct later_positions *p, const struct r
                                        struct txn_space *space, const struct txn_patience *how,
                                        struct err *err)
 {
-    bool may_restart = r->kind == RESTORE_REPLACE;
-    struct restore_source *at = NULL;
-    struct catalog *next = NULL;
+    struct step s = {.same_cluster = r->same_cluster,
+                     .reads_all = r->kind == RESTORE_REPLACE,
+                     .past = {space, how}};
     tstamp ts = 0; /* the present */
     enum status st = ST_OK;
 
-    for (int i = 0; p->n > 0 && i <= SCHEMA_CHANGES_MAX; i++) {
-        TRY(restore_source_history(space, ts, how, &at, err));
-        TRY(note_all(p, at, r->same_cluster, may_restart ? NULL : next, err));
-        if ((r->same_cluster && !mark_complete(p, at) && !may_restart) || at->all->version <= r->ts)
+    for (int i = 0; p->n > 0; i++) {
+        TRY(restore_source_history(space, ts, how, &s.at, err));
+        TRY(note_all(p, &s, err));
+        if ((r->same_cluster && !mark_complete(p, s.at) && !s.reads_all) ||
+            s.at->all->version <= r->ts)
             break;
-        ts = at->all->version - 1;
-        catalog_unref(next);
-        next = catalog_ref(at->all);
-        restore_source_close(at);
-        at = NULL;
+        if (i == SCHEMA_CHANGES_MAX) {
+            doubt_incomplete(p);
+            break;
+        }
+        ts = s.at->all->version - 1;
+        catalog_unref(s.next);
+        s.next = catalog_ref(s.at->all);
+        restore_source_close(s.at);
+        s.at = NULL;
     }
 out:
-    restore_source_close(at);
-    catalog_unref(next);
+    restore_source_close(s.at);
+    catalog_unref(s.next);
     return restore_is_too_old(st, err) ? ST_OK : st;
 }
 
@@ -316,7 +295,7 @@ enum status later_positions_from_history(struct later_positions *p, const struct
 
     for (struct later_position *k = p->items; st == ST_OK && k < p->items + p->n; k++) {
         if (k->is_seen)
-            st = note_before_resets(k, &(struct past){space, how, k->sequence->id}, r->ts, err);
+            st = note_before_resets(k, &(struct past){space, how, k->of.sequence->id}, r->ts, err);
     }
     return st;
 }
@@ -324,7 +303,7 @@ enum status later_positions_from_history(struct later_positions *p, const struct
 enum status later_positions_from(struct later_positions *p, struct restore_source *later,
                                  struct err *err)
 {
-    return note_all(p, later, true, NULL, err);
+    return note_all(p, &(struct step){.at = later, .same_cluster = true}, err);
 }
 
 bool later_positions_apply(const struct later_positions *p, uint32_t sequence,
@@ -333,11 +312,11 @@ bool later_positions_apply(const struct later_positions *p, uint32_t sequence,
     int64_t bound = target->increment > 0 ? target->max : target->min;
 
     for (const struct later_position *k = p->items; k < p->items + p->n; k++) {
-        if (k->sequence->id != sequence || !k->is_known ||
-            !restore_sequence_is_ahead(k->sequence->sequence, &k->furthest, io))
+        if (k->of.sequence->id != sequence || !k->is_known ||
+            !restore_sequence_is_ahead(k->of.sequence->sequence, &k->furthest, io))
             continue;
         *io = k->furthest;
-        if (!is_within(target, io->last) && !is_within(k->sequence->sequence, io->last))
+        if (!is_within(target, io->last) && !is_within(k->of.sequence->sequence, io->last))
             io->last = bound;
         return io->last == bound && !target->cycle;
     }

@@ -8,11 +8,14 @@
 #define MRD_SQL_RECOVERY_RESTORE_LATER_POSITIONS_H
 
 #include "sql/catalog/sequence.h"
+#include "sql/recovery/restore/heirs.h"
 #include "sql/recovery/restore/source.h"
 #include "sql/recovery/restore/spec.h"
 
 struct later_position {
-    const struct object *sequence; /* of the source */
+    struct feeding of;
+    bool is_restored;  /* otherwise restored tables share it with others */
+    const char *doubt; /* why it may have gone further; or NULL */
     struct sequence_state furthest;
     bool is_known;    /* `furthest` is set */
     bool is_seen;     /* today, or just before it was dropped */
@@ -26,12 +29,11 @@ struct later_positions {
     size_t n;
 };
 
-/* Lists the sequences that the request restores, in mem. `then` is the catalog of its database. */
+/* Lists the sequences of feedings_of(), in mem. */
 struct later_positions later_positions_of(const struct restore_spec *r, const struct catalog *all,
                                           const struct catalog *then, struct arena *mem);
-/* Adds what the retained history knows of them, and of the sequences that have taken their names
- * or columns, as after a restore or a migration. The source may be another cluster, such as the
- * one that this has replaced. */
+/* Adds what the retained history knows of them and their heirs. The source may be another
+ * cluster, such as the one that this has replaced. */
 enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
                                          struct txn_space *space, const struct txn_patience *how,
                                          struct err *err) MRD_CHECKED;

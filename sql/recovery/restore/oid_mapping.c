@@ -7,6 +7,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/roles.h"
+#include "sql/recovery/restore/successors.h"
 
 /* Types are compared by their qualified names, since their ids change too. */
 static const struct object *find_function(const struct oid_mapping *m, uint32_t schema,
@@ -43,6 +44,24 @@ static const char *staging_schema_of(const struct oid_mapping *m, uint32_t id, s
     return arena_printf(mem, "%.*s_%u", (int)(strrchr(m->schema, '_') - m->schema), m->schema, id);
 }
 
+/* Returns a table that was restored from `was` if `namesake`, which may be NULL, is none. */
+static const struct object *prefer_descendant(const struct oid_mapping *m, const struct object *was,
+                                              const struct object *namesake)
+{
+    uint32_t origin = restore_origin(m->from, was->id);
+
+    if (was->table == NULL || !m->request->same_cluster ||
+        (namesake != NULL && restore_origin(m->to, namesake->id) == origin))
+        return namesake;
+    for (size_t i = 0; i < m->to->n_tables; i++) {
+        uint32_t id = m->to->tables[i]->id;
+
+        if (catalog_object_by_id(m->from, id) == NULL && restore_origin(m->to, id) == origin)
+            return catalog_object_by_id(m->to, id);
+    }
+    return namesake;
+}
+
 static const struct object *counterpart(const struct oid_mapping *m, uint32_t id, struct arena *mem)
 {
     const struct object *was = catalog_object_by_id(m->from, id);
@@ -53,7 +72,8 @@ static const struct object *counterpart(const struct oid_mapping *m, uint32_t id
     if (o == NULL && m->request->same_cluster)
         o = catalog_object_by_id(m->to, id);
     if (o == NULL && was != NULL)
-        o = find_in(m, catalog_schema_name(m->from, was->schema), was, mem);
+        o = prefer_descendant(m, was,
+                              find_in(m, catalog_schema_name(m->from, was->schema), was, mem));
     return o;
 }
 

@@ -37,6 +37,21 @@ bool restore_sequence_is_ahead(const struct sequence *s, const struct sequence_s
     return (a->last > b->last) == (s->increment > 0);
 }
 
+bool restore_sequence_is_behind(struct txn_space *space, const struct object *today,
+                                const struct sequence_state *position)
+{
+    struct sequence_state state;
+    struct txn *t = NULL;
+    struct err why;
+    bool is_behind =
+        txn_begin(space, &(struct txn_options){.mode = TXN_READ_ONLY}, &t, &why) == ST_OK &&
+        sequence_get(t, today->id, TXN_LOCK_NONE, &state, &why) == ST_OK &&
+        restore_sequence_is_ahead(today->sequence, position, &state);
+
+    txn_free(t);
+    return is_behind;
+}
+
 static void advance_to_value(const struct sequence *s, int64_t value, struct sequence_state *io)
 {
     /* Reversing the bits of a value gives its counter back. */
@@ -46,16 +61,21 @@ static void advance_to_value(const struct sequence *s, int64_t value, struct seq
         *io = used;
 }
 
-static enum status advance_past_column(struct restore_source *s, const struct table *t,
-                                       size_t column, const struct sequence *sequence,
-                                       struct sequence_state *io, struct err *err)
+enum status restore_sequence_pass_column(struct restore_source *s, const struct table *t,
+                                         size_t column, const struct sequence *sequence,
+                                         struct sequence_state *io, struct err *err)
 {
-    bool *wanted = xcalloc(t->n_columns, sizeof *wanted);
-    struct datum *row = xcalloc(t->n_columns, sizeof *row);
+    enum sql_type type = t->columns[column].type;
+    bool *wanted;
+    struct datum *row;
     struct bytes key, value;
     struct arena mem;
     enum status st;
 
+    if (type != TYPE_INT2 && type != TYPE_INT4 && type != TYPE_INT8)
+        return ST_OK;
+    wanted = xcalloc(t->n_columns, sizeof *wanted);
+    row = xcalloc(t->n_columns, sizeof *row);
     arena_init(&mem, 0);
     wanted[column] = true;
     TRY(restore_rows_seek(s, t, (struct bytes){0}, err));
@@ -89,11 +109,8 @@ static enum status advance_past_table(struct restore_source *s, const struct cat
     enum status st = ST_OK;
 
     for (size_t i = 0; i < t->n_columns; i++) {
-        enum sql_type type = t->columns[i].type;
-
-        if ((type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8) &&
-            takes_values_from(c, t, i, sequence->id))
-            TRY(advance_past_column(s, t, i, sequence->sequence, io, err));
+        if (takes_values_from(c, t, i, sequence->id))
+            TRY(restore_sequence_pass_column(s, t, i, sequence->sequence, io, err));
     }
 out:
     return restore_is_too_old(st, err) ? ST_OK

@@ -19,6 +19,14 @@ enum status restore_sequence_position(struct restore_source *s, const struct cat
                                       const struct object *sequence, struct sequence_state *out,
                                       struct err *err) MRD_CHECKED;
 
+/* Moves the position past the values in a column of the source's table, if those are integers. */
+enum status restore_sequence_pass_column(struct restore_source *s, const struct table *t,
+                                         size_t column, const struct sequence *sequence,
+                                         struct sequence_state *io, struct err *err) MRD_CHECKED;
+
+/* Is a sequence of this cluster behind the position? False if it cannot be read. */
+bool restore_sequence_is_behind(struct txn_space *space, const struct object *today,
+                                const struct sequence_state *position);
 /* Would nextval() at position `a` return a later value than at `b`? */
 bool restore_sequence_is_ahead(const struct sequence *s, const struct sequence_state *a,
                                const struct sequence_state *b);

@@ -1,6 +1,7 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
 #include "sql/bind/bind.h"
 #include "sql/bind/refs.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/later_builtins.h"
@@ -21,9 +22,7 @@ static void warn_of_dependents(const struct restore_check *c)
 
     for (const struct dependent *d = all.items; d < all.items + all.n; d++) {
         if (!c->request->dependents || d->kind == DEPENDENT_LOST)
-            c->warn(c->arg, arena_printf(c->then->mem, "%s is not restored%s%s", d->shown,
-                                         d->why_lost != NULL ? ": " : "",
-                                         d->why_lost != NULL ? d->why_lost : ""));
+            c->warn(c->arg, dependent_warning(d, c->then->mem));
     }
 }
 
@@ -236,39 +235,57 @@ static void warn_of_outside_oids(const struct restore_check *c)
     }
 }
 
-static void warn_of_function(const struct restore_check *c, const struct object *then,
-                             const struct object *now)
+static bool has_other_body(const struct restore_check *c, const struct object *then,
+                           const struct object *now)
 {
     size_t n;
     const struct object *const *overloads = catalog_functions(c->now, now->schema, now->name, &n);
 
     for (size_t i = 0; i < n; i++) {
         if (strcmp(overloads[i]->function->body.sql, then->function->body.sql) == 0)
-            return;
+            return false;
     }
-    c->warn(c->arg, arena_printf(c->then->mem,
-                                 "function %s has changed; restored rows keep their generated "
-                                 "values and are not checked again, so run CHECK TABLE",
-                                 check_shown(c, then)));
+    return true;
+}
+
+/* A missing label is refused before. */
+static bool has_other_order(const struct enum_def *then, const struct enum_def *now)
+{
+    const struct enum_label *before = NULL;
+
+    for (size_t i = 0; i < then->n_labels; i++) {
+        const struct enum_label *label = enum_label(now, bytes_str(then->labels[i].name));
+
+        if (label != NULL && before != NULL && label < before)
+            return true;
+        before = label != NULL ? label : before;
+    }
+    return false;
+}
+
+/* Would today's function or enum give other results? */
+static bool has_changed(const struct restore_check *c, const struct object *then,
+                        const struct object *now)
+{
+    if (then->function != NULL)
+        return has_other_body(c, then, now);
+    return then->labels != NULL && !(c->request->same_cluster && then->id == now->id) &&
+           has_other_order(then->labels, now->labels);
 }
 
 /* Only advice: a position that cannot be read gives no warning. */
 static void warn_of_sequence(const struct restore_check *c, const struct object *then,
                              const struct object *now)
 {
-    struct sequence_state was, is;
-    struct txn *t = NULL;
+    struct sequence_state was;
     struct err why;
 
     if (restore_sequence_read(c->source, then, &was, &why) == ST_OK &&
-        txn_begin(c->space, &(struct txn_options){.mode = TXN_READ_ONLY}, &t, &why) == ST_OK &&
-        sequence_get(t, now->id, TXN_LOCK_NONE, &is, &why) == ST_OK &&
-        restore_sequence_is_ahead(now->sequence, &was, &is))
+        restore_sequence_is_behind(c->space, now, &was))
         c->warn(c->arg, arena_printf(c->then->mem,
                                      "sequence %s is behind its position at the source, %lld; "
                                      "advance it with setval()",
                                      check_shown(c, then), (long long)was.last));
-    txn_free(t);
 }
 
 struct needs {
@@ -288,8 +305,29 @@ static void warn_of_need(void *arg, const struct object *needed)
         return;
     if (needed->sequence != NULL)
         warn_of_sequence(c, needed, now);
-    else if (needed->function != NULL && c->request->kind == RESTORE_TABLES)
-        warn_of_function(c, needed, now);
+    else if (c->request->kind == RESTORE_TABLES && has_changed(c, needed, now))
+        c->warn(c->arg, arena_printf(c->then->mem,
+                                     "%s %s has changed; restored rows keep their generated "
+                                     "values and are not checked again, so run CHECK TABLE",
+                                     object_kind_name(needed->kind), check_shown(c, needed)));
+    else if (needed->domain != NULL)
+        dump_each_need(c->then, needed, warn_of_need, arg);
+}
+
+/* References lead only to the functions that an expression calls itself. */
+static void warn_of_nested_functions(struct needs *n, const struct object *table)
+{
+    const struct dump_options *then = n->c->then;
+    const struct bind_options opts = {.catalog = then->catalog, .env = then->env, .mem = then->mem};
+    const struct table *t = table->table;
+
+    for (const struct column *k = t->columns; k < t->columns + t->n_columns; k++) {
+        const struct routine *r =
+            k->generated_sql != NULL ? bind_column_routines(&opts, t, k) : NULL;
+
+        for (; r != NULL; r = r->next)
+            warn_of_need(n, catalog_object_by_id(then->catalog, r->object->id));
+    }
 }
 
 /* The restore creates them anew, so they come after the built-in objects. */
@@ -359,8 +397,10 @@ void check_warn(const struct restore_check *c)
         struct row_mapping m;
 
         dump_each_need(c->then, o, warn_of_need, &needs);
-        if (r->kind != RESTORE_REPLACE)
+        if (r->kind != RESTORE_REPLACE) {
+            warn_of_nested_functions(&needs, o);
             continue;
+        }
         check_map_columns(c, i, &m);
         warn_of_expiry(c, &m);
         if (restore_spec_has(r, o->table->partition_of))

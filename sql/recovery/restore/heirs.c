@@ -1,0 +1,226 @@
+#include "sql/recovery/restore/heirs.h"
+
+#include "base/arena_array.h"
+#include "base/text.h"
+#include "sql/bind/refs.h"
+#include "sql/catalog/compatible.h"
+#include "sql/recovery/restore/successors.h"
+
+/* A table that a restore has made. */
+struct descendant {
+    const struct object *table;
+    uint32_t origin;
+};
+
+/* Returns a sequence that the default of the column, or else of its domain, names; or NULL. `c` is
+ * the catalog of the table's database. */
+static const struct object *sequence_of_default(const struct catalog *c, const struct table *t,
+                                                size_t at)
+{
+    const struct column *column = &t->columns[at];
+    bool is_own = column->default_sql != NULL || column->domain == 0;
+    struct refs named;
+
+    if (column_default_sql(c, column) == NULL)
+        return NULL;
+    named = refs_of_part(refs_of(c, catalog_object_by_id(c, is_own ? t->id : column->domain)),
+                         PART_DEFAULT, is_own ? at : 0);
+    for (size_t i = 0; i < named.n; i++) {
+        const struct object *o = catalog_object_by_id(c, named.items[i].id);
+
+        if (o != NULL && o->sequence != NULL)
+            return o;
+    }
+    return NULL;
+}
+
+/* One that the column only owns may be used by a trigger, or by clients. */
+static const struct object *sequence_of_column(const struct catalog *c, const struct table *t,
+                                               size_t at)
+{
+    const struct object *o = sequence_of_default(c, t, at);
+
+    return o != NULL ? o : catalog_sequence_of(c, t->id, t->columns[at].id);
+}
+
+struct feeding *feedings_of(const struct restore_spec *r, const struct catalog *then,
+                            struct arena *mem, size_t *out_n)
+{
+    struct feeding *all = arena_zalloc(mem, (then->n_objects + 1) * sizeof *all);
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        const struct table *t = o->table;
+
+        if ((t == NULL && o->sequence == NULL) || !restore_includes(r, then, o))
+            continue;
+        if (o->sequence != NULL)
+            all[o - then->objects].sequence = o;
+        for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
+            const struct object *sequence = sequence_of_column(then, t, i);
+            struct feeding *f = sequence != NULL ? &all[sequence - then->objects] : NULL;
+
+            if (f == NULL || (f->n_columns > 0 && t->partition_of != 0))
+                continue; /* partitions are many, and share their defaults */
+            f->sequence = sequence;
+            ARENA_EXTEND(mem, f->columns, f->n_columns);
+            f->columns[f->n_columns++] = (struct fed_column){o, &t->columns[i]};
+        }
+    }
+    *out_n = 0;
+    for (size_t i = 0; i < then->n_objects; i++) {
+        if (all[i].sequence != NULL)
+            all[(*out_n)++] = all[i];
+    }
+    return all;
+}
+
+struct heir_search heir_search_of(const struct catalog *then, struct catalog *later,
+                                  bool same_cluster, struct arena *mem)
+{
+    struct heir_search s = {then, later, same_cluster, .mem = mem};
+
+    for (size_t i = 0; same_cluster && i < later->n_tables; i++) {
+        uint32_t id = later->tables[i]->id, origin = restore_origin(later, id);
+
+        if (origin == id)
+            continue;
+        ARENA_EXTEND(mem, s.descendants, s.n_descendants);
+        s.descendants[s.n_descendants++] =
+            (struct descendant){catalog_object_by_id(later, id), origin};
+    }
+    return s;
+}
+
+void heir_search_fini(struct heir_search *s)
+{
+    catalog_unref(s->view);
+}
+
+/* Making one takes a pass over all objects. */
+static const struct catalog *view_of(struct heir_search *s, uint32_t database)
+{
+    if (s->view == NULL || s->viewed != database) {
+        catalog_unref(s->view);
+        s->view = catalog_of_database(s->later, database);
+        s->viewed = database;
+    }
+    return s->view;
+}
+
+static bool is_schema_of(const struct catalog *c, const struct object *o, uint32_t database,
+                         const char *name)
+{
+    return o->kind == OBJECT_SCHEMA && catalog_home(c, o) == database && strcmp(o->name, name) == 0;
+}
+
+/* Returns what has the schema and name of `was` in a database of the later catalog, or NULL. */
+static const struct object *namesake_in(const struct heir_search *s, uint32_t database,
+                                        const struct object *was)
+{
+    const struct catalog *later = s->later;
+    const char *name = catalog_schema_name(s->then, was->schema);
+    uint32_t schema = database == CATALOG_THE_DATABASE ? catalog_schema(later, name) : 0;
+
+    for (size_t i = 0; database != 0 && schema == 0 && i < later->n_objects; i++) {
+        if (is_schema_of(later, &later->objects[i], database, name))
+            schema = later->objects[i].id;
+    }
+    return schema != 0 ? catalog_object(later, schema, was->name) : NULL;
+}
+
+struct finding {
+    struct heir_search *s;
+    const struct feeding *of;
+    struct heirs found;
+};
+
+/* Another role's sequence is not to be read. Returns false for such a one. */
+static bool add_heir(struct finding *f, const struct object *o)
+{
+    const struct heir_search *s = f->s;
+    const struct object *was = f->of->sequence;
+
+    if (o == NULL || o->sequence == NULL || o->sequence->reversed != was->sequence->reversed)
+        return true;
+    if (!(s->same_cluster && o->id == was->id) &&
+        !restore_has_same_owner(s->then, was, s->later, o, s->same_cluster))
+        return false;
+    for (size_t i = 0; i < f->found.n; i++) {
+        if (f->found.items[i] == o)
+            return true;
+    }
+    ARENA_EXTEND(s->mem, f->found.items, f->found.n);
+    f->found.items[f->found.n++] = o;
+    return true;
+}
+
+static void add_heir_of_column(struct finding *f, const struct column *was,
+                               const struct object *table, size_t at)
+{
+    const struct catalog *all = f->s->later, *c = view_of(f->s, catalog_home(all, table));
+    const struct object *same = catalog_object_by_id(c, table->id);
+    const struct object *o = sequence_of_column(c, same->table, at);
+
+    if (o != NULL && !add_heir(f, catalog_object_by_id(all, o->id)))
+        f->found.unread = o->id;
+    if (!same_text(was->default_sql, same->table->columns[at].default_sql) &&
+        sequence_of_default(c, same->table, at) == NULL &&
+        refs_run_code(c, refs_of_part(refs_of(c, same), PART_DEFAULT, at)))
+        f->found.unread = table->id;
+}
+
+/* `is` is the column's table, or one in its place; it may be NULL. */
+static void add_heirs_in_table(struct finding *f, struct fed_column was, const struct object *is)
+{
+    int at;
+
+    if (is == NULL || is->table == NULL)
+        return;
+    if (f->s->same_cluster && is->id == was.table->id &&
+        table_find_column(is->table, was.column->id) != NULL)
+        add_heir_of_column(f, was.column, is,
+                           (size_t)table_column_of_id(is->table, was.column->id));
+    at = table_column(is->table, was.column->name);
+    if (at >= 0)
+        add_heir_of_column(f, was.column, is, (size_t)at);
+}
+
+static void add_namesakes(struct finding *f, uint32_t database)
+{
+    (void)add_heir(f, namesake_in(f->s, database, f->of->sequence)); /* it may feed nothing */
+    for (const struct fed_column *k = f->of->columns; k < f->of->columns + f->of->n_columns; k++)
+        add_heirs_in_table(f, *k, namesake_in(f->s, database, k->table));
+}
+
+static void add_relatives(struct finding *f, struct fed_column was)
+{
+    const struct heir_search *s = f->s;
+    uint32_t origin = restore_origin(s->then, was.table->id);
+
+    add_heirs_in_table(f, was, catalog_object_by_id(s->later, was.table->id));
+    for (size_t i = 0; i < s->n_descendants; i++) {
+        if (s->descendants[i].origin == origin &&
+            catalog_object_by_id(s->then, s->descendants[i].table->id) == NULL)
+            add_heirs_in_table(f, was, s->descendants[i].table);
+    }
+}
+
+/* Names count in the sequence's database, and in one that has the name of that. */
+struct heirs heirs_find(struct heir_search *s, const struct feeding *of)
+{
+    struct finding f = {s, of, {0}};
+    uint32_t home = catalog_home(s->then, of->sequence);
+    uint32_t named = home == CATALOG_THE_DATABASE
+                         ? home
+                         : catalog_database(s->later, catalog_object_by_id(s->then, home)->name);
+
+    add_namesakes(&f, named);
+    if (!s->same_cluster)
+        return f.found;
+    if (home != named)
+        add_namesakes(&f, home);
+    for (size_t i = 0; i < of->n_columns; i++)
+        add_relatives(&f, of->columns[i]);
+    (void)add_heir(&f, catalog_object_by_id(s->later, of->sequence->id)); /* it is never refused */
+    return f.found;
+}
