@@ -88,10 +88,10 @@ static enum status ask_guard(const struct ddl_env *env, struct catalog *all_comm
     struct catalog *committed;
     enum status st;
 
-    if (env->guard.admit == NULL)
+    if (env->guard == NULL)
         return ST_OK;
     committed = catalog_of_database(all_committed, env->database);
-    st = env->guard.admit(env->guard.arg, committed, own, err);
+    st = env->guard->admit(env->guard->arg, committed, own, err);
     catalog_unref(committed);
     return st;
 }

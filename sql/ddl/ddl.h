@@ -40,7 +40,7 @@ struct pending_builds;
  * as committed, and as the run sees it, with its transaction's changes. */
 struct ddl_guard {
     enum status (*admit)(void *arg, const struct catalog *committed, const struct catalog *own,
-                         struct err *err); /* may be NULL */
+                         struct err *err);
     void *arg;
 };
 
@@ -72,11 +72,11 @@ struct ddl_env {
     /* Brings the rows that `txn` has written up to date with the schema, before a change runs again
      * because another one came first. May be NULL. */
     enum status (*catch_up)(void *arg, struct err *err);
-    void *session; /* the argument of these two */
-    struct ddl_guard guard;
-    size_t tablets_max;          /* that only superusers may exceed; 0: no limit */
-    unsigned tablets;            /* of each new index, sql_database_options.tablets */
-    const struct ddl_rows *rows; /* CREATE TABLE AS; else NULL */
+    void *session;                 /* the argument of these two */
+    const struct ddl_guard *guard; /* may be NULL */
+    size_t tablets_max;            /* that only superusers may exceed; 0: no limit */
+    unsigned tablets;              /* of each new index, sql_database_options.tablets */
+    const struct ddl_rows *rows;   /* CREATE TABLE AS; else NULL */
     const struct stmt
         *stmt; /* whose rights are asked for when the change begins; NULL: nobody's, as of jobs */
     struct txn *

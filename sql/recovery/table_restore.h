@@ -9,6 +9,7 @@
 #ifndef MRD_SQL_TABLE_RESTORE_H
 #define MRD_SQL_TABLE_RESTORE_H
 
+#include "sql/ddl/ddl.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/later_positions.h"
 #include "sql/recovery/restore/source.h"
@@ -54,6 +55,7 @@ enum restore_phase { PHASE_CREATE, PHASE_LOAD, PHASE_FOREIGN_KEYS, PHASE_DONE };
 struct dependent;
 
 struct restore_guard {
+    struct ddl_guard of_changes;
     tstamp checked_from;          /* the catalog that has passed last */
     const struct dependent *part; /* that is being added, or NULL */
     bool is_outdated;             /* it has refused the present statement */
@@ -117,7 +119,7 @@ enum status restore_read_checkpoint(struct restore_run *run, struct err *err) MR
 
 /* table_restore_guard.c: RT10. Checks the request again, for a transaction that has just begun. */
 enum status restore_guard_begin(struct restore_run *run, struct err *err) MRD_CHECKED;
-/* Turns the guard's refusal of a statement into a conflict, so that no caller skips the statement. */
+/* Turns the guard's refusal of a statement into a conflict, so that no caller skips it. */
 enum status restore_guard_outcome(struct restore_run *run, enum status st,
                                   struct err *err) MRD_CHECKED;
 

@@ -61,7 +61,8 @@ enum status restore_guard_begin(struct restore_run *run, struct err *err)
 
     if (run->request.kind == RESTORE_DATABASE) /* nobody else can connect to it */
         return ST_OK;
-    s->ddl_guard = (struct ddl_guard){admit, run};
+    run->guard.of_changes = (struct ddl_guard){admit, run};
+    s->routines.ddl_guard = &run->guard.of_changes;
     TRY(session_catalog(s, err));
     TRY(admit(run, s->catalog, NULL, err));
 out:

@@ -13,6 +13,7 @@
 struct session;
 struct prepared;
 struct row_out;
+struct ddl_guard;
 struct routine_frame;
 struct pl_cache;
 struct restriction;
@@ -31,7 +32,8 @@ struct session_routines {
     size_t cached_bytes;          /* the memory of the cache and its plans */
     uint64_t n_unnamed;           /* cursors that were given a generated name */
 
-    struct restriction *restriction; /* the innermost restricted operation; or NULL */
+    struct restriction *restriction;   /* the innermost restricted operation; or NULL */
+    const struct ddl_guard *ddl_guard; /* of a restore job; or NULL */
 
     bool is_guest;           /* see guest_session.h */
     enum txn_mode host_mode; /* of a guest's transaction */

@@ -18,8 +18,8 @@ struct audit_trail *audit_trail_new(const struct session *s);
 void audit_trail_note(void *trail, const struct catalog *c, uint32_t table);
 void audit_trail_free(void *trail);
 
-/* For run_pool.audit. Logs the reads of a function that no statement's plan lists: one that computes
- * a stored value, or validates rows. */
+/* For run_pool.audit. Logs the reads of a function that no statement's plan lists: one that
+ * computes a stored value, or validates rows. */
 void session_audit_routine(void *session, const struct routine *r);
 
 /* These two do nothing without --audit. */

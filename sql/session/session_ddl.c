@@ -533,7 +533,7 @@ static struct ddl_env statement_env(struct session *s, bool in_block, bool *chan
                             .notice_arg = s,
                             .show_txn = s->txn == NULL ? show_txn : NULL,
                             .session = s,
-                            .guard = s->ddl_guard,
+                            .guard = s->routines.ddl_guard,
                             .changed = changed,
                             .watch = &s->watch,
                             .deferred = in_block ? &s->deferred : NULL,

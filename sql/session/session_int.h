@@ -264,7 +264,6 @@ struct session {
     struct session_sequences *sequences;
     struct own_sequences own_sequences;
     struct pending_builds pending_builds; /* of txn */
-    struct ddl_guard ddl_guard;           /* of a restore job */
     struct session_locks *locks;
 
     /* Temporary objects and their rows; NULL: there never was one. */
