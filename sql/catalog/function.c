@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "sql/func/agg.h"
 #include "sql/types/type_name.h"
 
@@ -178,4 +179,24 @@ const char *function_types_text(const struct catalog *c, const struct search_pat
         text = arena_printf(mem, "%s%s%s", text, i > 0 ? between : "",
                             function_type_text(c, path, &a->type, mem));
     return text;
+}
+
+bool function_keeps_defaults(const struct function_def *a, const struct function_def *b)
+{
+    const struct function_arg *in;
+
+    for (size_t i = 0; (in = function_input(a, i)) != NULL; i++) {
+        if (in->default_sql != NULL &&
+            !same_text(in->default_sql, function_input(b, i)->default_sql))
+            return false;
+    }
+    return true;
+}
+
+bool function_computes_the_same(const struct function_def *a, const struct function_def *b)
+{
+    return function_keeps_defaults(a, b) && strcmp(a->body.sql, b->body.sql) == 0 &&
+           a->options.strict == b->options.strict &&
+           a->options.volatility == b->options.volatility &&
+           function_is_interpreted(a) == function_is_interpreted(b);
 }

@@ -69,4 +69,9 @@ const char *function_types_text(const struct catalog *c, const struct search_pat
                                 const struct function_def *f, const char *between,
                                 struct arena *mem);
 
+/* For two definitions with the same parameters. Returns whether `b` has all the defaults of `a`. */
+bool function_keeps_defaults(const struct function_def *a, const struct function_def *b);
+/* Likewise, whether `b` gives the same result for each call that `a` takes. */
+bool function_computes_the_same(const struct function_def *a, const struct function_def *b);
+
 #endif

@@ -512,27 +512,6 @@ static bool same_outputs(const struct function_def *a, const struct function_def
     return true;
 }
 
-/* Returns whether `b` has all the defaults of `a`. They have the same parameters. */
-static bool keeps_defaults(const struct function_def *a, const struct function_def *b)
-{
-    const struct function_arg *in;
-
-    for (size_t i = 0; (in = function_input(a, i)) != NULL; i++) {
-        if (in->default_sql != NULL &&
-            !same_text(in->default_sql, function_input(b, i)->default_sql))
-            return false;
-    }
-    return true;
-}
-
-static bool computes_the_same(const struct function_def *a, const struct function_def *b)
-{
-    return keeps_defaults(a, b) && strcmp(a->body.sql, b->body.sql) == 0 &&
-           a->options.strict == b->options.strict &&
-           a->options.volatility == b->options.volatility &&
-           function_is_interpreted(a) == function_is_interpreted(b);
-}
-
 /* OR REPLACE: whoever calls it can go on doing so. */
 static enum status check_replacement(const struct change *c, const struct object *old,
                                      const struct function_def *f, struct err *err)
@@ -556,7 +535,7 @@ static enum status check_replacement(const struct change *c, const struct object
         if (a->default_sql != NULL && function_input(f, i)->default_sql == NULL)
             return invalid("cannot remove parameter defaults from existing function", err);
     }
-    return computes_the_same(was, f) ? ST_OK : ddl_check_not_stored(c, old, REACH_BY_ID, err);
+    return function_computes_the_same(was, f) ? ST_OK : ddl_check_not_stored(c, old, REACH_BY_ID, err);
 }
 
 bool ddl_checks_bodies(const struct change *c)
@@ -650,7 +629,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
         c->changed = true;
     }
     /* A new function, or one with more defaults, may take the place of another. */
-    if (old == NULL || !keeps_defaults(&f, old->function))
+    if (old == NULL || !function_keeps_defaults(&f, old->function))
         TRY(ddl_check_not_stored(c, &o, REACH_BY_NAME, err));
     unguarded.path = temp_guard_lift(unguarded.path); /* a string may name temporary tables */
     opts.env = &unguarded;
@@ -732,7 +711,7 @@ static enum status alter(struct change *c, const struct function_stmt *s, const 
                        "\"%s\" is an aggregate function", o.name);
     o.function = &f;
     TRY(set_options(c, s, &f, err));
-    if (!computes_the_same(&f, old->function))
+    if (!function_computes_the_same(&f, old->function))
         TRY(ddl_check_not_stored(c, old, REACH_BY_ID, err));
     if (s->act == FUNCTION_RENAME) {
         TRY(ddl_check_create_in(c, c->owner, o.schema, err));
