@@ -256,16 +256,34 @@ static bool past_showed_more(const struct binder *b)
     return calls_replaced_function(b);
 }
 
-static bool has_same_policies(const struct bind_rights *whose, uint32_t table)
+static bool filters_reads(const struct catalog *c, const struct row_policy *p, uint32_t role)
 {
-    const struct row_policies then = row_policies_of(whose->bound, table);
-    const struct row_policies now = row_policies_of(whose->catalog, table);
-    bool same = then.n == now.n;
+    return (p->command == POLICY_FOR_ALL || p->command == POLICY_FOR_SELECT) && p->using != NULL &&
+           row_policy_is_for(c, p, role);
+}
 
-    for (size_t i = 0; same && i < then.n; i++)
-        same = then.items[i]->id == now.items[i]->id &&
-               then.items[i]->version == now.items[i]->version;
-    return same;
+/* Does each policy of this kind that filters the role's reads in `a` do the same in `b`? */
+static bool are_policies_among(const struct catalog *a, const struct catalog *b, uint32_t table,
+                               uint32_t role, bool restrictive)
+{
+    const struct row_policies all = row_policies_of(a, table);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct row_policy *p = all.items[i]->policy;
+        const struct object *other = catalog_object_by_id(b, all.items[i]->id);
+
+        if (p->restrictive == restrictive && filters_reads(a, p, role) &&
+            (other == NULL || !filters_reads(b, other->policy, role) ||
+             strcmp(p->using->sql, other->policy->using->sql) != 0))
+            return false;
+    }
+    return true;
+}
+
+static bool has_wider_policies(const struct bind_rights *whose, uint32_t table)
+{
+    return !are_policies_among(whose->catalog, whose->bound, table, whose->role, false) ||
+           !are_policies_among(whose->bound, whose->catalog, table, whose->role, true);
 }
 
 /* then_too: also by the catalog of the past that is read, unless the relation is the role's own. */
@@ -289,7 +307,7 @@ static enum status check_one(const struct binder *b, const struct bind_access *a
     if (!then_too || rights_owns(whose->catalog, whose->role, now))
         return ST_OK;
     TRY(rights_check_columns(whose->bound, whose->role, a->object, rights_of(a), uses, n, err));
-    if (!row_security_applies(c, whose->role, now) || !has_same_policies(whose, now->id))
+    if (!row_security_applies(c, whose->role, now) || has_wider_policies(whose, now->id))
         TRY(row_security_refuse(whose->bound, whose->role, a->object, "a historical read", err));
 out:
     return st;

@@ -59,12 +59,17 @@ static bool may_stay_missing(const struct table *t, const struct datum *added)
     return width <= TXN_VALUE_SLACK_BYTES / 2;
 }
 
+/* A domain copies the default of the one that it is created over. */
 static bool inherits_code(const struct catalog *catalog, const struct column *c)
 {
-    const struct object *domain = c->domain != 0 ? catalog_object_by_id(catalog, c->domain) : NULL;
+    const struct object *o = c->domain != 0 ? catalog_object_by_id(catalog, c->domain) : NULL;
 
-    return domain != NULL && c->default_sql == NULL && c->identity == IDENTITY_NONE &&
-           domain->owner != 0 && !roles_is_superuser(catalog, domain->owner);
+    for (; o != NULL && c->default_sql == NULL && c->identity == IDENTITY_NONE;
+         o = o->domain->over != 0 ? catalog_object_by_id(catalog, o->domain->over) : NULL) {
+        if (o->owner != 0 && !roles_is_superuser(catalog, o->owner))
+            return true;
+    }
+    return false;
 }
 
 enum status alter_eval_default(const struct alter *a, const struct column *c, const struct bx *e,

@@ -535,7 +535,8 @@ static enum status check_replacement(const struct change *c, const struct object
         if (a->default_sql != NULL && function_input(f, i)->default_sql == NULL)
             return invalid("cannot remove parameter defaults from existing function", err);
     }
-    return function_computes_the_same(was, f) ? ST_OK : ddl_check_not_stored(c, old, REACH_BY_ID, err);
+    return function_computes_the_same(was, f) ? ST_OK
+                                              : ddl_check_not_stored(c, old, REACH_BY_ID, err);
 }
 
 bool ddl_checks_bodies(const struct change *c)
