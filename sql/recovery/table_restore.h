@@ -56,6 +56,8 @@ struct dependent;
 
 struct restore_guard {
     struct ddl_guard of_changes;
+    struct catalog *before;       /* of the database when the attempt began; a reference, or NULL */
+    bool has_bound;               /* the transaction comes after those that create the objects */
     tstamp checked_from;          /* the catalog that has passed last */
     const struct dependent *part; /* that is being added, or NULL */
     bool is_outdated;             /* it has refused the present statement */
@@ -117,7 +119,10 @@ enum status restore_save(struct restore_run *run, struct txn *t, enum restore_ph
                          struct err *err) MRD_CHECKED;
 enum status restore_read_checkpoint(struct restore_run *run, struct err *err) MRD_CHECKED;
 
-/* table_restore_guard.c: RT10. Checks the request again, for a transaction that has just begun. */
+/* table_restore_guard.c: RT10. Notes what names mean, before the attempt can wait for anything. */
+enum status restore_guard_init(struct restore_run *run, const struct txn_patience *how,
+                               struct err *err) MRD_CHECKED;
+/* Checks the request again, for a transaction that has just begun. */
 enum status restore_guard_begin(struct restore_run *run, struct err *err) MRD_CHECKED;
 /* Turns the guard's refusal of a statement into a conflict, so that no caller skips it. */
 enum status restore_guard_outcome(struct restore_run *run, enum status st,

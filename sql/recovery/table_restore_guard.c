@@ -33,8 +33,12 @@ static enum status admit(void *arg, const struct catalog *committed, const struc
     struct arena mem;
     const struct dump_options then = {
         .catalog = run->then, .env = session_env(run->session), .mem = &mem};
-    const struct restore_check c = {
-        .request = &run->request, .then = &then, .now = committed, .warn = ignore_warning};
+    const struct restore_check c = {.request = &run->request,
+                                    .then = &then,
+                                    .now = committed,
+                                    .before = g->before,
+                                    .only_keys_remain = g->has_bound,
+                                    .warn = ignore_warning};
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
@@ -51,6 +55,21 @@ static enum status admit(void *arg, const struct catalog *committed, const struc
         TRY(restore_check_trust_of_part(&c, g->part, err));
 out:
     arena_fini(&mem);
+    return st;
+}
+
+enum status restore_guard_init(struct restore_run *run, const struct txn_patience *how,
+                               struct err *err)
+{
+    struct txn_schema_lease lease;
+    struct catalog *all = NULL;
+    enum status st;
+
+    run->guard.has_bound = run->phase != PHASE_CREATE;
+    TRY(catalog_cache_current(run->db->cache, how, &lease, &all, err));
+    run->guard.before = catalog_of_database(all, run->request.database);
+out:
+    catalog_unref(all);
     return st;
 }
 

@@ -254,6 +254,7 @@ static enum status run_attempt(void *arg, struct job_task *task, struct err *err
     TRY(restore_spec_decode(job_task_job(task)->args, &run.mem, &run.request, err));
     TRY(restore_read_checkpoint(&run, err));
     if (run.phase != PHASE_DONE) {
+        TRY(restore_guard_init(&run, &how, err));
         TRY(table_restore_open_source(run.db, &run.request, &how, &run.source, err));
         if (run.source->ts != run.request.ts)
             TRY(err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -266,6 +267,7 @@ static enum status run_attempt(void *arg, struct job_task *task, struct err *err
     job_task_progress(task, run.n_rows, "");
 out:
     restore_close_session(&run);
+    catalog_unref(run.guard.before);
     catalog_unref(run.named);
     catalog_unref(run.then);
     restore_source_close(run.source);

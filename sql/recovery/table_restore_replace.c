@@ -189,19 +189,39 @@ out:
     return st;
 }
 
+static enum status pass_values(struct restore_run *run, const struct table *from,
+                               const char *column, const struct sequence *is,
+                               struct sequence_state *io, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (from->partitioning == NULL)
+        return restore_sequence_pass_column(run->source, from, (size_t)table_column(from, column),
+                                            is, io, err);
+    for (size_t i = 0; st == ST_OK && i < from->partitioning->n; i++)
+        st = pass_values(run, catalog_table_by_id(run->then, from->partitioning->items[i].table),
+                         column, is, io, err);
+    return st;
+}
+
 /* If the column had no sequence of its own, its values came from somewhere else. */
 static enum status position_for(struct restore_run *run, const struct table *from, size_t column,
-                                const struct sequence *is, struct sequence_state *out,
+                                const struct object *is, struct sequence_state *out,
                                 struct err *err)
 {
     const struct object *was = catalog_sequence_of(run->then, from->id, from->columns[column].id);
+    const struct sequence *s = is->sequence;
+    enum status st;
 
     if (was != NULL)
-        return restore_find_position(run, was, is, out, err);
-    *out = (struct sequence_state){.last = is->increment > 0 ? is->min : is->max};
-    return from->partitioning != NULL
-               ? ST_OK
-               : restore_sequence_pass_column(run->source, from, column, is, out, err);
+        return restore_find_position(run, was, s, out, err);
+    *out = (struct sequence_state){.last = s->increment > 0 ? s->min : s->max};
+    TRY(pass_values(run, from, from->columns[column].name, s, out, err));
+    if (out->called && !s->cycle && out->last == (s->increment > 0 ? s->max : s->min))
+        restore_warn(run, "sequence %s has no values left, because a restored row has its last one",
+                     names_show_full(run->session->catalog, is, &run->mem));
+out:
+    return st;
 }
 
 static enum status advance_sequences(struct restore_run *run, size_t i, struct err *err)
@@ -221,7 +241,7 @@ static enum status advance_sequences(struct restore_run *run, size_t i, struct e
 
         if (is == NULL || m.sources[c] < 0)
             continue;
-        TRY(position_for(run, from, (size_t)m.sources[c], is->sequence, &then, err));
+        TRY(position_for(run, from, (size_t)m.sources[c], is, &then, err));
         TRY(advance_sequence(run, then, is, err));
     }
 out:

@@ -458,6 +458,7 @@ static enum status create_objects(const struct staged *g, struct err *err)
                            (const char *)run->warnings.ptr);
         TRY(st);
     }
+    run->guard.has_bound = true;
     if (!run->request.trial)
         TRY(restore_find_later_positions(run, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {

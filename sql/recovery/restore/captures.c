@@ -41,8 +41,8 @@ struct capture restore_find_capture(const struct restore_spec *r, const struct c
         const struct object *is = catalog_object_by_id(now, all.items[i].id), *namesake;
         const char *shown, *column = NULL;
 
-        if (was == NULL || is == NULL || (was->table == NULL && was->view == NULL) ||
-            restore_spec_has(r, was->id) || restore_drops_reference(r, o, &all.items[i]))
+        if (was == NULL || is == NULL || was->kind == OBJECT_SCHEMA || was->extension != NULL ||
+            restore_creates(r, then, was) || restore_drops_reference(r, o, &all.items[i]))
             continue;
         namesake = restore_namesake(then, was, now, mem);
         shown = arena_printf(mem, "%s %s", object_noun(was), names_show_full(then, was, mem));

@@ -15,6 +15,9 @@ struct restore_check {
     struct restore_source *source;
     const struct dump_options *then; /* the catalog of the source's database; it emits nothing */
     const struct catalog *now;       /* the catalog of the database that receives tables */
+    /* In the job: that catalog when the attempt began. Names must still mean the same. */
+    const struct catalog *before;
+    bool only_keys_remain; /* of the restored objects' own definitions, the others are bound */
     struct txn_space *space;
     /* Gets what the restore will leave out, or has found changed. */
     void (*warn)(void *arg, const char *text);
@@ -34,7 +37,7 @@ enum status restore_check_types(const struct restore_check *c, size_t table,
                                 struct err *err) MRD_CHECKED;
 
 /* The part of that for names: 42501 if a definition would take what another role has put under
- * one. It uses only `request`, `then` and `now`. */
+ * one, and 55000 if one has changed since `before`. It uses no source and gives no warning. */
 enum status restore_check_trust(const struct restore_check *c, struct err *err) MRD_CHECKED;
 /* The same for a part that comes back to an object in use. */
 struct dependent;

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/compatible.h"
+#include "sql/catalog/trigger.h"
 #include "sql/recovery/restore/successors.h"
 
 /* A table that a restore has made. */
@@ -154,6 +155,13 @@ static bool add_heir(struct finding *f, const struct object *o)
     return true;
 }
 
+static bool may_draw_by_code(const struct catalog *c, const struct object *table, size_t at)
+{
+    if (table->table->columns[at].default_sql != NULL)
+        return refs_run_code(c, refs_of_part(refs_of(c, table), PART_DEFAULT, at));
+    return (trigger_events_of(c, table->id, TRIGGER_BEFORE) & TRIGGER_INSERT) != 0;
+}
+
 static void add_heir_of_column(struct finding *f, const struct column *was,
                                const struct object *table, size_t at)
 {
@@ -164,8 +172,7 @@ static void add_heir_of_column(struct finding *f, const struct column *was,
     if (o != NULL && !add_heir(f, catalog_object_by_id(all, o->id)))
         f->found.unread = o->id;
     if (!same_text(was->default_sql, same->table->columns[at].default_sql) &&
-        sequence_of_default(c, same->table, at) == NULL &&
-        refs_run_code(c, refs_of_part(refs_of(c, same), PART_DEFAULT, at)))
+        sequence_of_default(c, same->table, at) == NULL && may_draw_by_code(c, same, at))
         f->found.unread = table->id;
 }
 

@@ -42,8 +42,8 @@ struct heir_search {
 struct heirs {
     const struct object **items; /* each once */
     size_t n;
-    /* Another role's sequence that feeds a column, or a table whose default calls a user's
-     * function, which may call nextval(); or 0. */
+    /* Another role's sequence that feeds a column, or a table whose default or trigger calls a
+     * user's function, which may call nextval(); or 0. */
     uint32_t unread;
 };
 

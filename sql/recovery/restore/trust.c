@@ -4,8 +4,10 @@
  */
 #include "sql/bind/refs.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/policy.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/trigger.h"
 #include "sql/recovery/restore/captures.h"
@@ -16,6 +18,7 @@
 struct need {
     const struct restore_check *c;
     const struct object *user, *was; /* of the source */
+    unsigned right;                  /* that is asked for only when the definition is made; or 0 */
 };
 
 static bool has_owner_of(const struct need *n, const struct object *was, const struct object *is)
@@ -36,12 +39,36 @@ static bool is_trusted(const struct need *n, const struct object *is)
             has_owner_of(n, restore_namesake(c->now, is, c->then->catalog, c->then->mem), is));
 }
 
+/* The owner of a definition may have put a superuser's private object under the name. */
+static enum status check_right(const struct need *n, const struct object *is, struct err *err)
+{
+    const struct restore_check *c = n->c;
+    const struct catalog *then = c->then->catalog;
+    const struct object *owner = roles_find(c->now, NULL, roles_name(then, NULL, n->user->owner));
+
+    if (n->right == 0 || owner == NULL || (c->request->same_cluster && is->id == n->was->id) ||
+        (is->function != NULL && !is->function->returns_trigger))
+        return ST_OK;
+    /* Then a superuser had made the definition. */
+    if (has_owner_of(n, n->was, is) &&
+        rights_check(then, n->user->owner != 0 ? n->user->owner : CATALOG_SUPERUSER, n->was,
+                     n->right, NULL) != ST_OK)
+        return ST_OK;
+    if (rights_check(c->now, owner->id, is, n->right, err) == ST_OK)
+        return ST_OK;
+    (void)err_detail(err, "It has taken the name of one that %s used, and %s may not use it.",
+                     check_shown(c, n->user), owner->name);
+    return err_hint(err, "Grant the privilege, or give that name to another object.");
+}
+
 static enum status check_heir(const struct need *n, const struct object *is, struct err *err)
 {
     const struct restore_check *c = n->c;
 
-    if (is == NULL || is_trusted(n, is))
+    if (is == NULL)
         return ST_OK;
+    if (is_trusted(n, is))
+        return check_right(n, is, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                   "today's %s %s was created by another role", object_noun(is),
                   check_shown(c, n->was));
@@ -85,6 +112,72 @@ static enum status check_extension(const struct need *n, struct err *err)
     return err_hint(err, "Create or move it first.");
 }
 
+static uint32_t id_of_column(const struct object *o, const char *name)
+{
+    size_t n;
+    const struct column *all = object_columns(o, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (!all[i].hidden && strcmp(all[i].name, name) == 0)
+            return all[i].id;
+    }
+    return 0;
+}
+
+static bool keeps_column(const struct object *was, uint32_t column, const struct object *before,
+                         const struct object *is)
+{
+    size_t n;
+    const struct column *all = object_columns(was, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (all[i].id == column)
+            return id_of_column(before, all[i].name) == id_of_column(is, all[i].name);
+    }
+    return true;
+}
+
+static bool keeps_labels(const struct enum_def *before, const struct enum_def *is)
+{
+    size_t k = 0;
+
+    for (size_t i = 0; i < is->n_labels && k < before->n_labels; i++)
+        k += is->labels[i].id == before->labels[k].id &&
+             strcmp(is->labels[i].name, before->labels[k].name) == 0;
+    return k == before->n_labels;
+}
+
+/* The script and the warnings rest on what the names meant when the attempt began. */
+static enum status check_unchanged(const struct need *n, const struct ref *r, struct err *err)
+{
+    const struct restore_check *c = n->c;
+    const struct catalog *then = c->then->catalog;
+    const struct object *before = restore_namesake(then, n->was, c->before, c->then->mem);
+    const struct object *is = restore_namesake(then, n->was, c->now, c->then->mem);
+
+    if (before == NULL || is == NULL ||
+        (is->id == before->id &&
+         (is->function != NULL ? function_computes_the_same(before->function, is->function)
+          : is->labels != NULL ? keeps_labels(before->labels, is->labels)
+                               : r->column == 0 || keeps_column(n->was, r->column, before, is))))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "%s %s was changed while %s was being restored", object_noun(is),
+                  check_shown(c, n->was), check_shown(c, n->user));
+    return err_hint(err, "Run the statement again.");
+}
+
+static unsigned right_for(const struct object *part, const struct ref *r,
+                          const struct object *target)
+{
+    if (part->trigger != NULL)
+        return target->function != NULL ? RIGHT_EXECUTE : 0;
+    return part->table != NULL && r->part == PART_CONSTRAINT &&
+                   part->table->constraints[r->at].foreign != NULL
+               ? RIGHT_REFERENCES
+               : 0;
+}
+
 /* `part` is `user`, or one of its policies and triggers. `all` are references of that. */
 static enum status check_references(const struct restore_check *c, const struct object *user,
                                     const struct object *part, struct refs all, struct err *err)
@@ -94,13 +187,17 @@ static enum status check_references(const struct restore_check *c, const struct 
 
     for (size_t i = 0; i < all.n; i++) {
         const struct ref *r = &all.items[i];
-        const struct need n = {c, user, ref_target(then, part, r)};
+        struct need n = {c, user, ref_target(then, part, r), 0};
 
         if (n.was == NULL || n.was->kind == OBJECT_SCHEMA || r->strength == REF_OWNER ||
             restore_creates(c->request, then, n.was) ||
             restore_drops_reference(c->request, part, r))
             continue;
+        n.right = right_for(part, r, n.was);
         TRY(n.was->extension != NULL ? check_extension(&n, err) : check_heirs(&n, err));
+        if (c->before != NULL && n.was->extension == NULL &&
+            (!c->only_keys_remain || n.right == RIGHT_REFERENCES))
+            TRY(check_unchanged(&n, r, err));
     }
 out:
     return st;
@@ -140,6 +237,7 @@ enum status restore_check_trust_of_part(const struct restore_check *c, const str
                                         struct err *err)
 {
     const struct object *part = d->kind == DEPENDENT_RULE ? d->item : d->object;
+    struct restore_check of_part = *c;
     struct refs all = refs_of(c->then->catalog, part);
 
     if (d->kind == DEPENDENT_MEMBERSHIP || d->kind == DEPENDENT_ATTACHMENT)
@@ -150,7 +248,8 @@ enum status restore_check_trust_of_part(const struct restore_check *c, const str
                            : d->kind == DEPENDENT_INDEX ? PART_INDEX
                                                         : PART_CONSTRAINT,
                            d->at);
-    return check_references(c, d->object, part, all, err);
+    of_part.only_keys_remain = false;
+    return check_references(&of_part, d->object, part, all, err);
 }
 
 /* A role that is no superuser owns both. Another cluster's roles need not mean anything here. */
@@ -160,7 +259,7 @@ enum status check_successor(const struct restore_check *c, size_t i, struct err 
     const struct object *was = catalog_object_by_id(c->then->catalog, r->tables[i].source);
     const struct object *is = catalog_object_by_id(c->now, r->tables[i].current);
 
-    if (!r->same_cluster || r->role != 0 || is_trusted(&(struct need){c, was, was}, is))
+    if (!r->same_cluster || r->role != 0 || is_trusted(&(struct need){c, was, was, 0}, is))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                   "today's table %s was created by another role", check_shown(c, was));

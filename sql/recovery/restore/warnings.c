@@ -4,6 +4,7 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -235,19 +236,6 @@ static void warn_of_outside_oids(const struct restore_check *c)
     }
 }
 
-static bool has_other_body(const struct restore_check *c, const struct object *then,
-                           const struct object *now)
-{
-    size_t n;
-    const struct object *const *overloads = catalog_functions(c->now, now->schema, now->name, &n);
-
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(overloads[i]->function->body.sql, then->function->body.sql) == 0)
-            return false;
-    }
-    return true;
-}
-
 /* A missing label is refused before. */
 static bool has_other_order(const struct enum_def *then, const struct enum_def *now)
 {
@@ -267,8 +255,10 @@ static bool has_other_order(const struct enum_def *then, const struct enum_def *
 static bool has_changed(const struct restore_check *c, const struct object *then,
                         const struct object *now)
 {
-    if (then->function != NULL)
-        return has_other_body(c, then, now);
+    if (then->function != NULL) {
+        now = restore_namesake(c->then->catalog, then, c->now, c->then->mem);
+        return now == NULL || !function_computes_the_same(then->function, now->function);
+    }
     return then->labels != NULL && !(c->request->same_cluster && then->id == now->id) &&
            has_other_order(then->labels, now->labels);
 }
@@ -307,8 +297,8 @@ static void warn_of_need(void *arg, const struct object *needed)
         warn_of_sequence(c, needed, now);
     else if (c->request->kind == RESTORE_TABLES && has_changed(c, needed, now))
         c->warn(c->arg, arena_printf(c->then->mem,
-                                     "%s %s has changed; restored rows keep their generated "
-                                     "values and are not checked again, so run CHECK TABLE",
+                                     "%s %s has changed; restored rows keep their generated values "
+                                     "until their inputs are updated",
                                      object_kind_name(needed->kind), check_shown(c, needed)));
     else if (needed->domain != NULL)
         dump_each_need(c->then, needed, warn_of_need, arg);
