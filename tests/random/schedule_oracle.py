@@ -14,6 +14,7 @@ RUNS_MAX = 400  # on PostgreSQL, for one history
 PAUSE_S = 0.1
 IN_FAILED_BLOCK = "ERROR 25P02"
 RACES = 50  # Even with the pause, PostgreSQL has some outcomes in only one run of three.
+ARRIVAL_RACES = 5  # In any order of arrival, the second waiter for a row wins now and then.
 
 Order = list[Step]
 
@@ -112,6 +113,8 @@ class Oracle:
         statements, which is rare unless it pauses there."""
         if sum(outcome.has_waited for outcome in self.outcomes.values()) < 2:
             return False
+        if any(self.is_explained() for _ in range(ARRIVAL_RACES)):
+            return True
         self.postgres.pause_s = PAUSE_S
         try:
             return any(self.is_reproduced_by(list(self.outcomes)) for _ in range(RACES))
