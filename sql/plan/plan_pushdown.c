@@ -126,7 +126,7 @@ static enum walk_step count_column(void *n_left, const struct bx *e, unsigned le
 }
 
 /* An expression over the columns of d->from, in terms of d->into; or NULL. Each level of derived
- * tables may double it, so one that has grown larger than any that is indexed goes no further. */
+ * tables may double it, so a large one is not translated, and its condition stays above. */
 static struct bx *translated(struct pushdown *d, const struct bx *e)
 {
     int n_left = TRANSLATED_COLUMNS_MAX;

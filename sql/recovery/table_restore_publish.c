@@ -287,7 +287,7 @@ static enum status add_dependents(struct restore_run *run, struct err *err)
     all = restore_find_dependents(&run->request, run->then, now, &run->mem);
     for (size_t i = 0; i < all.n; i++)
         TRY(add_part(run, &all.items[i], err));
-    /* The statement drops those that it has named itself, before the job began. */
+    /* Some were lost after the job began. The statement passes on only the new warnings. */
     for (size_t i = 0; i < all.n; i++) {
         if (all.items[i].kind == DEPENDENT_LOST)
             restore_warn(run, "%s", dependent_warning(&all.items[i], &run->mem));
