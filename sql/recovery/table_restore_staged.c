@@ -2,373 +2,22 @@
  * Restores tables or a database as new objects: runs the source's DDL in the staging area, loads
  * the rows, validates the foreign keys that need it, and publishes everything in one transaction.
  */
-#include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
-#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
-#include "sql/catalog/policy.h"
-#include "sql/catalog/rights.h"
 #include "sql/exec/exec_write.h"
-#include "sql/recovery/restore/captures.h"
-#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/load.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
-#include "sql/recovery/session_dump.h"
-#include "sql/recovery/table_restore.h"
+#include "sql/recovery/table_restore_script.h"
 #include "sql/session/guest_session.h"
 
 enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250 };
 
-enum stage { BEFORE_ROWS, AFTER_ROWS, WITH_NAME, NEVER };
-
-struct staged {
-    struct restore_run *run;
-    struct {
-        ARRAY_OF(struct dump_statement)
-    } script;
-    /* For each object of `run->named`, bit i says that its index i could not be created. */
-    uint64_t *omitted_indexes;
-    struct catalog *today; /* when the script was printed; a reference */
-};
-
-/* The script */
-
-static void add_statement(void *arg, const struct dump_statement *statement)
-{
-    struct staged *g = arg;
-
-    *ARRAY_PUSH(&g->script) = *statement;
-}
-
-/* A foreign key among the restored tables holds at the source, so it is added while they are empty
- * and never validated. */
-static enum stage stage_of(const struct staged *g, const struct dump_statement *statement)
-{
-    const struct restore_run *run = g->run;
-
-    if (statement->part == DUMP_EXPIRY && run->request.inert)
-        return NEVER;
-    if (statement->part == DUMP_EXPIRY || statement->part == DUMP_DATABASE)
-        return WITH_NAME;
-    if (statement->part == DUMP_LATE_INDEX || statement->part == DUMP_AFTER_INDEX)
-        return AFTER_ROWS;
-    if (statement->part == DUMP_FOREIGN_KEY &&
-        (statement->constraint->not_valid ||
-         restore_must_validate(&run->request, run->then, statement->constraint->foreign)))
-        return AFTER_ROWS;
-    return BEFORE_ROWS;
-}
-
-static void print_database(struct staged *g, const struct dump_options *o)
-{
-    const struct restore_run *run = g->run;
-    struct dump_options of_database = *o;
-    const char *name = staging_database(run->job, o->mem);
-    const char *owner =
-        dump_ident(roles_name(run->named, NULL, rights_database(run->named).owner), o->mem);
-    /* Only superusers can connect until the database gets its default privileges back. */
-    const struct dump_statement access[] = {
-        {.sql = arena_printf(o->mem, "REVOKE ALL ON DATABASE %s FROM PUBLIC, %s", name, owner)},
-        {.sql = arena_printf(o->mem, "GRANT CONNECT, TEMP ON DATABASE %s TO PUBLIC", name),
-         .part = DUMP_DATABASE},
-        {.sql = arena_printf(o->mem, "GRANT ALL ON DATABASE %s TO %s", name, owner),
-         .part = DUMP_DATABASE}};
-
-    of_database.omit_privileges = run->request.inert;
-    for (size_t i = 0; i < (run->request.inert ? 1 : sizeof access / sizeof access[0]); i++)
-        add_statement(g, &access[i]);
-    if (run->request.source_database != CATALOG_THE_DATABASE) /* its policy is the cluster's */
-        dump_database_placement(o, run->request.source_database, name);
-    dump_database_contents(o);
-    dump_database_properties(&of_database, run->request.source_database, name);
-}
-
-struct dump_options restore_dump_options(struct restore_run *run)
-{
-    const struct restore_spec *r = &run->request;
-
-    return (struct dump_options){.env = session_env(run->session),
-                                 .mem = &run->mem,
-                                 .carry_residency = true,
-                                 .rows_follow = true,
-                                 .distrusts_code = r->skip_check,
-                                 .detach_partitions = true,
-                                 .omit_privileges = r->inert && r->kind == RESTORE_TABLES,
-                                 .omit_placement = r->drop_placement,
-                                 .omit_outside_parents = r->drop_foreign_keys || r->n_skipped > 0};
-}
-
-const struct object **restore_named_objects(struct restore_run *run, size_t *out_n)
-{
-    const struct restore_spec *r = &run->request;
-    const struct object **all;
-
-    *out_n = r->n_tables + r->n_objects;
-    all = arena_alloc(&run->mem, (*out_n + 1) * sizeof *all);
-    for (size_t i = 0; i < *out_n; i++)
-        all[i] = catalog_object_by_id(run->named, i < r->n_tables ? r->tables[i].source
-                                                                  : r->objects[i - r->n_tables]);
-    return all;
-}
-
-/* The schema stays closed until the transaction that publishes it. RT10: a role does not bring back
- * another's default privileges. */
-static void add_schema_statement(void *arg, const struct dump_statement *statement)
-{
-    const struct staged *g = arg;
-    uint32_t role = g->run->request.role;
-
-    if (role == 0 || statement->of == NULL || rights_owns(g->today, role, statement->of))
-        add_statement(arg, &(struct dump_statement){.sql = statement->sql, .part = DUMP_DATABASE});
-}
-
-/* A function that is not restored has today's privileges. */
-static bool may_execute(void *arg, uint32_t role, const struct object *function)
-{
-    const struct staged *g = arg;
-    struct restore_run *run = g->run;
-    const struct object *is = restore_namesake(run->named, function, g->today, &run->mem);
-    const struct object *same = roles_find(g->today, NULL, roles_name(run->named, NULL, role));
-
-    return (is != NULL && same != NULL
-                ? rights_check(g->today, same->id, is, RIGHT_EXECUTE, NULL)
-                : rights_check(run->named, role, function, RIGHT_EXECUTE, NULL)) == ST_OK;
-}
-
-static enum status print_script(struct staged *g, struct err *err)
-{
-    struct restore_run *run = g->run;
-    const struct restore_spec *r = &run->request;
-    const struct object **objects;
-    size_t n;
-    struct dump_options o = restore_dump_options(run);
-    struct session_names saved;
-    enum status st;
-
-    TRY(session_catalog(run->session, err));
-    g->today = catalog_ref(run->session->catalog);
-    if (r->kind == RESTORE_DATABASE)
-        run->named = catalog_ref(run->then);
-    else
-        TRY(staging_catalog(run->source->all, r, run->job, &run->named, err));
-    o.catalog = run->named;
-    o.emit = add_statement;
-    o.may_execute = may_execute;
-    o.skipped = r->skipped;
-    o.n_skipped = r->n_skipped;
-    o.arg = g;
-    run->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *run->omitted);
-    g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
-    objects = restore_named_objects(run, &n);
-    session_enter_catalog(run->session, run->named, &saved);
-    if (r->kind == RESTORE_DATABASE)
-        print_database(g, &o);
-    else
-        dump_objects(&o, objects, n);
-    o.emit = add_schema_statement;
-    for (size_t i = 0; i < r->n_schemas; i++)
-        dump_schema_properties(&o, catalog_object_by_id(run->named, r->schemas[i]));
-    session_leave_catalog(run->session, &saved);
-out:
-    return st;
-}
-
-/* These may be left out, since they hold nothing that could not be computed again. */
-static bool is_optional(const struct object *o)
-{
-    return object_query(o) != NULL || o->function != NULL;
-}
-
-bool restore_stages_table(const struct restore_run *run, const struct object *o)
-{
-    return o->table != NULL && restore_includes(&run->request, run->then, o) &&
-           !run->omitted[catalog_object_by_id(run->named, o->id) - run->named->objects];
-}
-
-/* The checkpoint does not say what an earlier attempt has left out. */
-static enum status recall_omitted(struct restore_run *run, struct err *err)
-{
-    const struct catalog *named = run->named;
-    enum status st = session_catalog(run->session, err);
-
-    for (size_t i = 0; st == ST_OK && i < named->n_objects; i++)
-        run->omitted[i] =
-            is_optional(&named->objects[i]) &&
-            restore_namesake(named, &named->objects[i], run->session->catalog, &run->mem) == NULL;
-    return st;
-}
-
-static uint64_t index_bit(const struct dump_statement *statement)
-{
-    return statement->index == NULL ? 0
-                                    : UINT64_C(1) << (statement->index - statement->table->indexes);
-}
-
-static bool is_omitted(const void *arg, const struct dump_statement *statement)
-{
-    const struct staged *g = arg;
-    size_t at;
-
-    if (statement->of == NULL)
-        return false;
-    at = (size_t)(statement->of - g->run->named->objects);
-    return g->run->omitted[at] || (g->omitted_indexes[at] & index_bit(statement)) != 0;
-}
-
-/* An index cannot be built if the table's owner may not execute its function, or if that runs
- * statements which fail today. That must not keep the rows from coming back. Nor can one be built
- * yet whose function's body names the schema that is being restored. Returns false for any other
- * error, such as one of the node's resources (classes 5x and XX). */
-static bool omit_index(const struct staged *g, const struct dump_statement *statement,
-                       const struct err *why)
-{
-    bool is_retried = restore_retries_indexes(g->run);
-    bool lacks_name = strncmp(why->sqlstate, "42", 2) == 0 ||
-                      strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
-    bool statements_fail = statement->part == DUMP_LATE_INDEX &&
-                           strchr("5X", why->sqlstate[0]) == NULL &&
-                           strcmp(why->sqlstate, SQLSTATE_READ_ONLY_SQL_TRANSACTION) != 0;
-
-    if (statement->index == NULL || strncmp(statement->sql, "CREATE", strlen("CREATE")) != 0 ||
-        (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
-         strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 && !statements_fail &&
-         !(lacks_name && g->run->request.n_schemas > 0)))
-        return false;
-    g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
-    if (!is_retried)
-        restore_warn(g->run, "index %s is not restored: %s", statement->index->name, why->msg);
-    return true;
-}
-
 /* PHASE_CREATE. An attempt that finds it unfinished starts it over. */
-
-struct script_part {
-    const struct staged *g;
-    enum stage stage;
-    size_t from, to;
-    const struct dump_statement *failed; /* the one that was refused, or NULL */
-};
-
-static enum status run_part(struct restore_run *run, void *arg, struct err *err)
-{
-    struct script_part *part = arg;
-    const struct staged *g = part->g;
-    enum status st = ST_OK;
-
-    for (size_t i = part->from; i < part->to; i++) {
-        const struct dump_statement *statement = &g->script.items[i];
-
-        if (stage_of(g, statement) != part->stage || is_omitted(g, statement))
-            continue;
-        st = restore_sql(run, statement->sql, err);
-        part->failed = st == ST_REJECT ? statement : NULL;
-        if (st == ST_REJECT && strstr(statement->sql, " SET PLACEMENT (") != NULL)
-            (void)err_hint(err, "To restore without placement policies, add WITH (placement = "
-                                "'drop').");
-        TRY(st);
-    }
-out:
-    return st;
-}
-
-static void omit(struct restore_run *run, const struct object *o, const char *why)
-{
-    run->omitted[o - run->named->objects] = true;
-    restore_warn(run, "%s %s is not restored: %s", object_noun(o),
-                 names_show_full(run->then, catalog_object_by_id(run->then, o->id), &run->mem),
-                 why);
-}
-
-/* One that admits no row takes the policy's place, because leaving out a restrictive one would show
- * more rows. */
-static void close_policy(struct restore_run *run, struct dump_statement *statement, const char *why)
-{
-    const struct object *policy = statement->policy;
-
-    restore_warn(
-        run, "policy %s of table %s admits no rows, because %s", row_policy_name(policy),
-        names_show_full(run->then, catalog_object_by_id(run->then, statement->of->id), &run->mem),
-        why);
-    statement->sql = arena_printf(&run->mem, "CREATE POLICY %s ON %s%s USING (false)",
-                                  dump_ident(row_policy_name(policy), &run->mem),
-                                  names_show_full(run->named, statement->of, &run->mem),
-                                  policy->policy->restrictive ? " AS RESTRICTIVE" : "");
-    statement->policy = NULL;
-}
-
-/* A policy of a copy may not bind, as when it passes the row to a function. */
-static bool close_failed_policy(const struct staged *g, const struct dump_statement *failed,
-                                const struct err *why)
-{
-    if (failed->policy == NULL || g->run->request.kind != RESTORE_TABLES ||
-        strncmp(why->sqlstate, "42", 2) != 0)
-        return false;
-    close_policy(g->run, &g->script.items[failed - g->script.items],
-                 arena_printf(&g->run->mem, "its condition fails with %s", why->sqlstate));
-    return true;
-}
-
-static bool has_captured_column(struct restore_run *run, const struct object *o)
-{
-    return restore_find_capture(&run->request, run->then, catalog_object_by_id(run->then, o->id),
-                                run->session->catalog, &run->mem)
-        .is_column;
-}
-
-/* With another column, a policy or view might show what it hid. */
-static enum status close_captured(const struct staged *g, struct err *err)
-{
-    static const char why[] = "a column that it uses was renamed";
-    struct restore_run *run = g->run;
-    enum status st = session_catalog(run->session, err);
-
-    for (size_t i = 0; st == ST_OK && run->request.kind == RESTORE_TABLES && i < g->script.n; i++) {
-        struct dump_statement *s = &g->script.items[i];
-
-        if (s->policy != NULL && has_captured_column(run, s->policy))
-            close_policy(run, s, why);
-        else if (s->of != NULL && is_optional(s->of) && !is_omitted(g, s) &&
-                 has_captured_column(run, s->of))
-            omit(run, s->of, why);
-    }
-    return st;
-}
-
-/* Replacing the definitions that it uses can also make one too deep or too large. */
-static bool does_not_bind(const struct err *why)
-{
-    return strncmp(why->sqlstate, "42", 2) == 0 || strncmp(why->sqlstate, "54", 2) == 0 ||
-           strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
-}
-
-/* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
- * must not keep the rows from coming back. Returns false if the error is of another kind. */
-static bool omit_failed(struct script_part *part, const struct err *why)
-{
-    const struct staged *g = part->g;
-    struct restore_run *run = g->run;
-    const struct object *o = part->failed != NULL ? part->failed->of : NULL;
-
-    if (o != NULL &&
-        (omit_index(g, part->failed, why) || close_failed_policy(g, part->failed, why))) {
-        part->failed = NULL;
-        return true;
-    }
-    if (o == NULL || !is_optional(o) || !does_not_bind(why))
-        return false;
-    for (const struct dump_statement *s = g->script.items; s < part->failed; s++) {
-        if (s->of == o) /* it exists, and must not stay without its owner or privileges */
-            return false;
-    }
-    omit(run, o, why->msg);
-    part->failed = NULL;
-    return true;
-}
 
 struct position {
     const struct staged *g;
@@ -446,14 +95,15 @@ static enum status create_objects(const struct staged *g, struct err *err)
     enum status st = ST_OK;
 
     run->warnings = bytes_str("");
-    TRY(close_captured(g, err));
+    TRY(script_close_captured(g, err));
     for (; part.from < g->script.n; part.from = part.to) {
         part.to = part.from + STATEMENTS_PER_TRANSACTION;
         part.to = part.to < g->script.n ? part.to : g->script.n;
         do
-            st = restore_in_transaction(run, run_part, &part, err);
-        while (st == ST_REJECT && omit_failed(&part, err));
-        if (st == ST_REJECT && does_not_bind(err) && run->warnings.len > 0) /* the likely cause */
+            st = restore_in_transaction(run, script_run_part, &part, err);
+        while (st == ST_REJECT && script_omit_failed(&part, err));
+        if (st == ST_REJECT && script_does_not_bind(err) &&
+            run->warnings.len > 0) /* the likely cause */
             (void)err_hint(err, "Before that, %.*s", (int)run->warnings.len - 1,
                            (const char *)run->warnings.ptr);
         TRY(st);
@@ -652,7 +302,7 @@ static enum status add_index(const struct staged *g, const struct dump_statement
     if (st != ST_OK || creates == (table_index(o->table, statement->index->name) != NULL))
         return st;
     st = restore_in_transaction(run, run_one, arena_strdup(&run->mem, statement->sql), err);
-    return st == ST_REJECT && omit_index(g, statement, err) ? ST_OK : st;
+    return st == ST_REJECT && script_omit_index(g, statement, err) ? ST_OK : st;
 }
 
 /* Partitions come before their parents, which then attach the indexes under their own names. */
@@ -684,7 +334,7 @@ static enum status run_last_part(struct restore_run *run, void *arg, struct err 
     struct script_part *part = arg;
     enum status st;
 
-    TRY(run_part(run, part, err));
+    TRY(script_run_part(run, part, err));
     if (run->request.inert)
         TRY(restore_make_inert(run, err));
     if (run->request.kind == RESTORE_TABLES)
@@ -693,23 +343,6 @@ static enum status run_last_part(struct restore_run *run, void *arg, struct err 
         TRY(restore_warn_of_waiting_expiry(run, part->g->today, err));
 out:
     return st;
-}
-
-/* A role's setting is left out if the role is gone, or if the cluster's version does not allow it.
- * Returns false for any other error. */
-static bool omit_role_setting(struct script_part *part, const struct err *why)
-{
-    struct restore_run *run = part->g->run;
-    const struct object *o = part->failed != NULL ? part->failed->of : NULL;
-
-    if (o == NULL || o->kind != OBJECT_SETTING ||
-        strcmp(why->sqlstate, SQLSTATE_QUERY_CANCELED) == 0)
-        return false;
-    run->omitted[o - run->named->objects] = true;
-    part->failed = NULL;
-    restore_warn(run, "setting %s of role %s is not restored: %s", strchr(o->name, ':') + 1,
-                 roles_name(run->named, NULL, o->schema), why->msg);
-    return true;
 }
 
 static enum status publish_tables(struct restore_run *run, void *part, struct err *err)
@@ -743,10 +376,10 @@ static enum status finish(const struct staged *g, struct err *err)
     TRY(add_indexes(g, err));
     for (size_t i = 0; i < g->script.n; i++) {
         if (g->script.items[i].part != DUMP_LATE_INDEX &&
-            stage_of(g, &g->script.items[i]) == AFTER_ROWS)
+            script_stage_of(g, &g->script.items[i]) == AFTER_ROWS)
             TRY(add_late_part(g, &g->script.items[i], err));
     }
-    TRY(restore_verify_definitions(run, is_omitted, g, err));
+    TRY(restore_verify_definitions(run, script_is_omitted, g, err));
     if (run->request.skip_check)
         restore_warn(run, "the restored tables were not checked; run CHECK TABLE");
     else if (!run->request.trial)
@@ -755,7 +388,7 @@ static enum status finish(const struct staged *g, struct err *err)
         return restore_in_transaction(run, publish_tables, &last, err);
     do
         st = restore_in_transaction(run, run_last_part, &last, err);
-    while (st == ST_REJECT && omit_role_setting(&last, err));
+    while (st == ST_REJECT && script_omit_role_setting(&last, err));
     TRY(st);
     restore_close_session(run); /* a database that is in use cannot be dropped */
     TRY(job_task_transact(run->task, publish_database, run, err));
@@ -781,8 +414,8 @@ enum status restore_staged(struct restore_run *run, struct err *err)
         TRY(job_task_transact(run->task, create_staging, run, err));
     }
     TRY(restore_open_session(run, err));
-    TRY(print_script(&g, err));
-    TRY(run->phase == PHASE_CREATE ? create_objects(&g, err) : recall_omitted(run, err));
+    TRY(script_print(&g, err));
+    TRY(run->phase == PHASE_CREATE ? create_objects(&g, err) : script_recall_omitted(run, err));
     if (run->phase <= PHASE_LOAD)
         TRY(load_tables(&g, err));
     TRY(finish(&g, err));
