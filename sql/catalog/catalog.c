@@ -238,6 +238,23 @@ const struct object *const *catalog_children(const struct catalog *c, uint32_t p
     return hi > lo ? c->by_name + lo : NULL;
 }
 
+const struct object *catalog_object_of_kind(const struct catalog *c, enum object_kind kind,
+                                            uint32_t schema, const char *name)
+{
+    const struct object *o = catalog_object(c, schema, name), *const * all;
+    size_t n;
+
+    if (o == NULL || o->kind == kind)
+        return o;
+    all = catalog_children(c, schema, name, &n);
+    for (size_t i = 0; i < n && strcmp(all[i]->name, name) == 0; i++) {
+        if (all[i]->kind == kind)
+            return catalog_object_by_id(c, all[i]->id);
+    }
+    note_name(c, schema, name);
+    return NULL;
+}
+
 const struct object *catalog_object_by_id(const struct catalog *c, uint32_t id)
 {
     size_t lo = 0, hi = c->n_objects;

@@ -548,6 +548,10 @@ struct catalog *catalog_watched(struct catalog *c, struct watch *w);
 void catalog_note_all(const struct catalog *c);
 /* Never a function: they have names of their own, and several may share one. */
 const struct object *catalog_object(const struct catalog *c, uint32_t schema, const char *name);
+/* In the catalog of all databases, a database's schemas share their names with its placement and
+ * its settings. */
+const struct object *catalog_object_of_kind(const struct catalog *c, enum object_kind kind,
+                                            uint32_t schema, const char *name);
 const struct object *const *catalog_functions(const struct catalog *c, uint32_t schema,
                                               const char *name, size_t *out_n);
 /* Returns the objects in `parent` whose names begin with the prefix, in order of name. */

@@ -62,8 +62,8 @@ uint32_t names_schema(const struct catalog *c, const struct search_path *path, c
 
     if (path == NULL || path->database == 0)
         return catalog_schema(c, name);
-    o = catalog_object(c, path->database, name);
-    return o != NULL && o->kind == OBJECT_SCHEMA ? o->id : 0;
+    o = catalog_object_of_kind(c, OBJECT_SCHEMA, path->database, name);
+    return o != NULL ? o->id : 0;
 }
 
 static bool is_usable(const struct search_path *path, uint32_t schema)

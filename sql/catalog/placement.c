@@ -88,7 +88,7 @@ const char *place_own(const struct catalog *c, const struct place *p)
     if (p->index == NULL && p->table != NULL && p->table->n_levels > 0)
         return NULL; /* whatever LIKE has copied */
     place_key(p, key);
-    o = catalog_object(c, place_stands_in(p), key);
+    o = catalog_object_of_kind(c, OBJECT_PLACEMENT, place_stands_in(p), key);
     return o == NULL ? NULL : o->comment;
 }
 

@@ -117,7 +117,7 @@ enum status ddl_comment(struct change *c, const void *stmt, struct err *err)
 
 enum status ddl_put_in(struct change *c, struct object o, bool there, struct err *err)
 {
-    const struct object *old = catalog_object(c->catalog, o.schema, o.name);
+    const struct object *old = catalog_object_of_kind(c->catalog, o.kind, o.schema, o.name);
     enum status st = ST_OK;
 
     if (!there && old == NULL)
