@@ -264,6 +264,7 @@ static bool bind_routines(const struct bind_options *opts, const struct table *t
                           const struct column *c, struct bind_shared *io)
 {
     const char *sql = c->computed_sql != NULL ? c->computed_sql : c->generated_sql;
+    struct func_env env = *opts->env;
     struct bind_options own = *opts;
     struct row_binder r;
     struct expr *e;
@@ -271,6 +272,8 @@ static bool bind_routines(const struct bind_options *opts, const struct table *t
 
     if (sql == NULL || sql_parse_kept_expr(sql, own.mem, &e, NULL) != ST_OK)
         return false;
+    env.defers_calls = true;
+    own.env = &env;
     own.shared = io;
     row_binder_init(&r, &own, t, CLAUSE_INDEX);
     return bind_expr(&r.b, &r.k, e, &value, NULL) == ST_OK;

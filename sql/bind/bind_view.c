@@ -222,15 +222,15 @@ enum status bind_only_read(enum dml_kind what, const char *view, const char *col
 static enum status find_why_read_only(const struct bind_options *opts, const struct select_stmt *s,
                                       const char **out, struct err *err)
 {
-    struct bind_options own = {.catalog = opts->catalog,
-                               .env = opts->env,
-                               .mem = opts->mem,
-                               .as_written = opts->as_written};
+    struct func_env env = *opts->env;
+    struct bind_options own = {
+        .catalog = opts->catalog, .env = &env, .mem = opts->mem, .as_written = opts->as_written};
     struct stmt stmt = {.kind = STMT_SELECT, .select = (struct select_stmt *)(uintptr_t)s};
     struct bound bound = {.query = &(struct query){0}};
     bool plain = s->order_by.n == 0;
     enum status st = ST_OK;
 
+    env.defers_calls = true;
     for (size_t i = 0; i < s->targets.n; i++)
         plain &= s->targets.items[i].expr->kind == EXPR_COLUMN;
     if (!plain)

@@ -493,8 +493,11 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
 
     (void)catalog_use_text_rules(c);
     k->owner = roles_owner_of(c, t, NULL);
-    k->env = (struct func_env){
-        .enums = &c->enums, .user = &k->owner, .executor = &executor, .zone = zone};
+    k->env = (struct func_env){.enums = &c->enums,
+                               .user = &k->owner,
+                               .executor = &executor,
+                               .zone = zone,
+                               .defers_calls = true};
     k->catalog = c;
     k->bytes_max = CHUNK_BYTES;
     k->table = t;

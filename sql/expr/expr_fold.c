@@ -70,12 +70,13 @@ static bool is_inert(const struct bx *e, unsigned refused)
  * has written. A function's declaration may be untrue, and a domain's check has none. They are
  * folded only if they merely abbreviate a built-in expression without effects. In a function that
  * may be a stable one, since declaring it immutable is the usual purpose of such a wrapper. */
-static bool runs_user_code(const struct bx *e)
+static bool runs_user_code(const struct bx *e, const struct func_env *env)
 {
     const struct routine *r = e->kind == BX_FUNC ? e->func.func->routine : NULL;
 
     if (r != NULL)
-        return r->value == NULL || !is_inert(r->value, BX_EFFECTS);
+        return r->value == NULL || (env != NULL && env->defers_calls) ||
+               !is_inert(r->value, BX_EFFECTS);
     return bx_has(e, BX_ROUTINE) || !has_inert_checks(e);
 }
 
@@ -87,7 +88,7 @@ struct bx *bx_folded(const struct bx *e, const struct func_env *env, struct aren
     struct datum v;
 
     if (!foldable_kind(e) || !bx_each(e, child_is_const, NULL) || bx_has(e, BX_MUTABLE) ||
-        runs_user_code(e))
+        runs_user_code(e, env))
         return NULL;
     arena_init(&scratch, FOLD_BYTES_MAX);
     if (bx_eval(e, &ev, &v, NULL) == ST_OK) {
