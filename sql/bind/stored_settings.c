@@ -10,8 +10,9 @@ struct search {
     const struct text_style *style; /* NULL: it looks for the zone */
     const struct routine *seen[ROUTINES_MAX];
     size_t n_seen;
-    bool suspects; /* a body that it cannot see */
-    bool in_text;  /* of a body, whose literals each session reads anew */
+    bool suspects;        /* a body that it cannot see */
+    bool distrusts_calls; /* any stable built-in function may read a setting */
+    bool in_text;         /* of a body, whose literals each session reads anew */
 };
 
 static bool is_read_by_setting(const struct search *s, enum sql_type type, bool is_mutable)
@@ -80,6 +81,8 @@ static enum walk_step stop_at_setting(void *arg, const struct bx *e, unsigned le
         return WALK_ON;
     if (r != NULL)
         return body_reads_setting(s, r) ? WALK_STOP : WALK_ON;
+    if (e->kind == BX_FUNC && is_mutable && s->distrusts_calls)
+        return WALK_STOP;
     /* now() is the same in all sessions. */
     if (e->kind == BX_FUNC && (e->func.n == 0 || is_epoch(e)))
         return WALK_ON;
@@ -172,6 +175,14 @@ bool stored_reads_time_settings(const struct bx *e)
     static const struct text_style other = {.date_form = DATE_FORM_SQL, .interval = INTERVAL_ISO};
 
     return differs_in_style(e, &other) || stored_reads_zone(e);
+}
+
+bool stored_may_depend_on_writer(const struct bx *e)
+{
+    static const struct text_style other = {.float_cut = 1, .bytea_escape = true};
+
+    return stored_reads_time_settings(e) ||
+           bx_visit(e, stop_at_setting, &(struct search){.style = &other, .distrusts_calls = true});
 }
 
 static bool is_utc(const struct zone *z)

@@ -29,6 +29,9 @@ bool stored_differs_in_query(const struct column *c, const struct bx *e,
                              const struct func_env *env);
 /* Returns whether the value may depend on TimeZone, DateStyle or IntervalStyle. */
 bool stored_reads_time_settings(const struct bx *e);
+/* Returns whether a generated value may depend on any setting of the session that has written it.
+ * Bodies that are not one expression are trusted. */
+bool stored_may_depend_on_writer(const struct bx *e);
 /* Returns whether the keys or the condition of the index may differ between the zone of opts->env
  * and UTC, in which jobs compute the columns that have no zone. */
 bool stored_differs_in_zone(const struct bind_options *opts, const struct table *t,

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
@@ -15,6 +16,7 @@
 #include "sql/ddl/ddl_ask.h"
 #include "sql/reject.h"
 #include "sql/types/array.h"
+#include "sql/types/datum_same.h"
 
 const char *const table_check_columns[TABLE_CHECK_COLUMNS] = {"index_name", "problem", "entry",
                                                               "row", "detail"};
@@ -33,6 +35,8 @@ struct checker {
     struct func_env env;    /* the session's, with the types of this catalog */
     struct func_user owner; /* of the table: its user */
     struct ask ask;
+    /* Its rules, with only the generated columns that are compared. */
+    struct table_rules repeatable;
     bool *all;             /* every column is wanted */
     struct datum *row;     /* at hand */
     struct arena *mem;     /* of the row at hand */
@@ -231,6 +235,44 @@ static enum status check_enums(struct checker *c, struct err *err)
     return st;
 }
 
+/* A function that is declared immutable may still depend on the settings of each row's writer. */
+static void choose_generated(struct checker *c, struct arena *mem)
+{
+    const struct table_rules *all = &c->ask.rules;
+    struct row_value *chosen = arena_alloc(mem, (all->n_generated + 1) * sizeof *chosen);
+
+    c->repeatable = *all;
+    c->repeatable.generated = chosen;
+    c->repeatable.n_generated = 0;
+    for (size_t i = 0; i < all->n_generated; i++) {
+        if (!stored_may_depend_on_writer(all->generated[i].value))
+            chosen[c->repeatable.n_generated++] = all->generated[i];
+    }
+}
+
+/* A restore keeps the stored values, although a function or type may have changed since. */
+static enum status check_generated(struct checker *c, struct err *err)
+{
+    const struct rules_env rules = {c->t, &c->repeatable, &c->env, c->mem};
+    size_t size = c->t->n_columns * sizeof *c->row;
+    struct datum *fresh;
+    enum status st;
+
+    if (c->repeatable.n_generated == 0)
+        return ST_OK;
+    fresh = memcpy(arena_alloc(c->mem, size), c->row, size);
+    TRY(rules_apply_alone(rules_generate, &rules, ask_source(&c->ask), fresh, err));
+    for (size_t i = 0; i < c->repeatable.n_generated; i++) {
+        uint16_t at = c->repeatable.generated[i].column;
+
+        if (!datum_is_same(&c->row[at], &fresh[at]))
+            TRY(report_row(c, c->t->columns[at].name, "outdated", NULL, c->row,
+                           "the column's expression gives another value today", err));
+    }
+out:
+    return st;
+}
+
 static enum status expected_term(struct checker *c, const struct index *ix, const struct term *term,
                                  struct err *err)
 {
@@ -263,6 +305,7 @@ static enum status digest_row(struct checker *c, const struct index *pk, struct 
     (void)pk;
     TRY(decode_row(c, key, value, err));
     TRY(check_enums(c, err));
+    TRY(check_generated(c, err));
     TRY(ask_row(&c->ask, c->row, err));
     for (size_t i = 1; i < c->t->n_indexes; i++) {
         if (index_is_inverted(&c->t->indexes[i]))
@@ -491,6 +534,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     c.owner.stored_author = c.owner.superuser ? ROLES_NO_AUTHOR : 0;
     c.env = *opts->env;
     c.env.enums = &catalog->enums;
+    c.env.defers_calls = true; /* a computed call would hide the settings that it reads */
     (void)catalog_use_text_rules(catalog);
     c.env.user = &c.owner;
     if (c.env.catalog != NULL)
@@ -502,6 +546,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     ask.txn = c.txn;
     ask.table = c.t;
     TRY(ask_init(&c.ask, &ask, err));
+    choose_generated(&c, &mem);
     TRY(check_indexes(&c, err));
     TRY(txn_answer(c.txn, err));
 out:

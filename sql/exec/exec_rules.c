@@ -145,6 +145,11 @@ enum status rules_compute(const struct rules_env *e, struct datum *row, struct e
     return fill_in(e, e->rules->computed, e->rules->n_computed, row, err);
 }
 
+enum status rules_generate(const struct rules_env *e, struct datum *row, struct err *err)
+{
+    return fill_in(e, e->rules->generated, e->rules->n_generated, row, err);
+}
+
 /* A row that its table refuses is refused for that, whatever its indexes would say. */
 static enum status compute_new(const struct rules_env *e, struct datum *row, struct err *err)
 {
@@ -163,7 +168,7 @@ static enum status compute_new(const struct rules_env *e, struct datum *row, str
 
 enum status rules_complete(const struct rules_env *e, struct datum *row, struct err *err)
 {
-    enum status st = fill_in(e, e->rules->generated, e->rules->n_generated, row, err);
+    enum status st = rules_generate(e, row, err);
 
     return st == ST_OK && e->rules->n_computed > 0 ? compute_new(e, row, err) : st;
 }
@@ -214,7 +219,7 @@ static bool null_may_conflict(const struct table *t, uint16_t column, uint64_t a
 enum status rules_complete_proposed(const struct rules_env *e, uint64_t arbiters, struct datum *row,
                                     bool *io_incomplete, struct err *err)
 {
-    enum status st = fill_in(e, e->rules->generated, e->rules->n_generated, row, err);
+    enum status st = rules_generate(e, row, err);
 
     for (size_t i = 0; st == ST_OK && i < e->rules->n_computed; i++) {
         const struct row_value *v = &e->rules->computed[i];

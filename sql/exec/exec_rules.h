@@ -29,6 +29,9 @@ enum status rules_value(const struct table *t, const struct row_value *v, const 
 /* What indexes are over that is no column. */
 enum status rules_compute(const struct rules_env *e, struct datum *row,
                           struct err *err) MRD_CHECKED;
+/* The generated columns alone. */
+enum status rules_generate(const struct rules_env *e, struct datum *row,
+                           struct err *err) MRD_CHECKED;
 /* Fills in what is generated from the other columns, and what indexes want. */
 enum status rules_complete(const struct rules_env *e, struct datum *row,
                            struct err *err) MRD_CHECKED;
@@ -41,7 +44,7 @@ enum status rules_complete_update(const struct rules_env *e,
 bool rules_is_set(const void *values, uint16_t column);
 /* rules_complete() for a stored row whose text rules have changed. It must fit its partition still. */
 enum status rules_redo(const struct rules_env *e, struct datum *row, struct err *err) MRD_CHECKED;
-/* Calls one of these three outside any statement. SQL functions with statements of their own then run
+/* Calls one of the above outside any statement. SQL functions with statements of their own then run
  * them in `source`, read-only. The rules must have been bound with func_env.executor. */
 enum status rules_apply_alone(enum status (*apply)(const struct rules_env *, struct datum *,
                                                    struct err *),

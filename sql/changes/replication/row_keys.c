@@ -2,7 +2,7 @@
 
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/parse.h"
-#include "sql/types/type_ops.h"
+#include "sql/types/datum_same.h"
 
 struct marking {
     const struct table *table;
@@ -55,19 +55,11 @@ out:
     return st;
 }
 
-/* Not every type has an order, but those without one are kept as bytes. */
-static bool same_value(const struct datum *a, const struct datum *b)
-{
-    if (a->null || b->null)
-        return a->null == b->null;
-    return type_ops(a->type)->form == FORM_BYTES ? bytes_eq(a->s, b->s) : datum_cmp(a, b) == 0;
-}
-
 bool row_keys_differ(const struct table *t, const bool *marked, const struct datum *a,
                      const struct datum *b)
 {
     for (size_t i = 0; i < t->n_columns; i++)
-        if (marked[i] && !same_value(&a[i], &b[i]))
+        if (marked[i] && !datum_is_same(&a[i], &b[i]))
             return true;
     return false;
 }
