@@ -65,7 +65,7 @@ static enum status check_schemas(const struct bind_rights *whose, const struct o
 {
     const struct object *now = today(whose, o);
     const struct catalog *c = catalog_object_by_id(whose->catalog, o->schema) != NULL ||
-                                      now == NULL || rights_owns(whose->catalog, whose->role, now)
+                                      now == NULL || rights_owns(whose->catalog, whose->role, o)
                                   ? whose->catalog
                                   : whose->bound;
     struct object schema = rights_schema(c, o->schema);
@@ -286,7 +286,8 @@ static bool has_wider_policies(const struct bind_rights *whose, uint32_t table)
            !are_policies_among(whose->bound, whose->catalog, table, whose->role, true);
 }
 
-/* then_too: also by the catalog of the past that is read, unless the relation is the role's own. */
+/* then_too: also by the catalog of the past that is read, unless the role owns the relation and
+ * has the privileges of its owner of that time. */
 static enum status check_one(const struct binder *b, const struct bind_access *a, bool then_too,
                              struct err *err)
 {
@@ -304,7 +305,8 @@ static enum status check_one(const struct binder *b, const struct bind_access *a
     if (a->rte->reads_tableoid && (rights_of(a) & RIGHT_SELECT) != 0)
         TRY(rights_check(c, whose->role, now, RIGHT_SELECT, err));
     TRY(rights_check_columns(c, whose->role, now, rights_of(a), uses, n, err));
-    if (!then_too || rights_owns(whose->catalog, whose->role, now))
+    if (!then_too || (rights_owns(whose->catalog, whose->role, now) &&
+                      rights_owns(whose->catalog, whose->role, a->object)))
         return ST_OK;
     TRY(rights_check_columns(whose->bound, whose->role, a->object, rights_of(a), uses, n, err));
     if (!row_security_applies(c, whose->role, now) || has_wider_policies(whose, now->id))

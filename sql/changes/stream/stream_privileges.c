@@ -72,7 +72,8 @@ enum status stream_check_history(const struct catalog *now, uint32_t database, u
 
     if (o == NULL ||
         (!showed_more(e->table, o->table) && !was_out_of_reach(now, role, e->table, o)) ||
-        rights_owns(now, role, o))
+        (rights_owns(now, role, o) &&
+         rights_owns(now, role, catalog_object_by_id(e->catalog, o->id))))
         return ST_OK;
     if (*io_past == NULL || (*io_past)->from != e->catalog->from) {
         catalog_unref(*io_past);
