@@ -224,11 +224,24 @@ out:
     return st;
 }
 
+/* DROP does not wait for a snapshot, such as that of pg_dump. Its position there covers its rows. */
+static enum status read_shared(struct session *s, const struct object *o,
+                               struct sequence_state *out, struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+    enum status st = sequence_read(s->db->sequences, o, &how, out, err);
+    struct err why;
+
+    if (st == ST_ABORT && s->txn != NULL && s->mode == TXN_READ_ONLY &&
+        sequence_get(s->txn, o->id, TXN_LOCK_NONE, out, &why) == ST_OK)
+        return ST_OK;
+    return st;
+}
+
 static enum status read(void *arg, int64_t oid, int64_t *out_last, bool *out_called,
                         struct err *err)
 {
     struct session *s = arg;
-    struct txn_patience how = session_patience(s);
     struct sequence_state state;
     const struct object *o, *shared;
     enum status st = ST_OK;
@@ -242,7 +255,7 @@ static enum status read(void *arg, int64_t oid, int64_t *out_last, bool *out_cal
     else if (s->cluster_mode == CLUSTER_MODE_STANDBY && s->txn != NULL)
         TRY(sequence_get(s->txn, o->id, TXN_LOCK_NONE, &state, err)); /* of a complete backup */
     else
-        TRY(sequence_read(s->db->sequences, shared, &how, &state, err));
+        TRY(read_shared(s, shared, &state, err));
     *out_last = state.last;
     *out_called = state.called;
 out:
