@@ -64,21 +64,25 @@ enum status ddl_check_generated_cycle(const struct change *c, const struct table
     return err_detail(err, "The table could not be restored or dumped.");
 }
 
-static enum status bind_defaults(const struct bind_options *opts, const struct function_def *f,
-                                 struct err *err)
+static bool is_too_deep(enum status st, const struct err *why)
 {
-    struct expr *e;
-    struct bx *bound;
-    enum status st = ST_OK;
+    return st != ST_OK && strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;
+}
 
+/* Other errors are for the calls that use that default. */
+static bool has_endless_default(const struct bind_options *opts, const struct function_def *f)
+{
     for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
-        if (a->default_sql == NULL)
-            continue;
-        TRY(sql_parse_kept_expr(a->default_sql, opts->mem, &e, err));
-        TRY(bind_value(opts, e, TYPE_TEXT, -1, &bound, err));
+        struct expr *e;
+        struct bx *bound;
+        struct err why;
+
+        if (a->default_sql != NULL &&
+            sql_parse_kept_expr(a->default_sql, opts->mem, &e, &why) == ST_OK &&
+            is_too_deep(bind_value(opts, e, TYPE_TEXT, -1, &bound, &why), &why))
+            return true;
     }
-out:
-    return st;
+    return false;
 }
 
 static bool may_bind_others(const struct change *c, const struct object *o)
@@ -108,9 +112,8 @@ enum status ddl_check_binding_cycle(const struct change *c, const struct object 
     TRY(ddl_catalog_so_far(c, &after, err));
     opts.catalog = after;
     env.enums = &after->enums;
-    if ((o->domain != NULL ? bind_domain(&opts, o->id, false, &rules, &why)
-                           : bind_defaults(&opts, o->function, &why)) == ST_OK ||
-        strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) != 0)
+    if (o->domain != NULL ? !is_too_deep(bind_domain(&opts, o->id, false, &rules, &why), &why)
+                          : !has_endless_default(&opts, o->function))
         goto out;
     st =
         err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
