@@ -67,6 +67,9 @@ enum status restore_open_session(struct restore_run *run, struct err *err)
     if (run->request.kind != RESTORE_REPLACE)
         TRY(session_set(run->session, "search_path", CATALOG_SCHEMA, err));
     run->session->routines.no_triggers = true;
+    run->session->env.defers_calls = true;
+    if (run->request.requester[0] != '\0')
+        run->session->routines.requester = run->request.requester;
     /* The script grants privileges as their grantors, who have no USAGE on a staging schema. */
     settings_path(run->session->settings)->usable = NULL;
 out:
@@ -117,7 +120,7 @@ void restore_warn_of_oids(struct restore_run *run, const struct table *t)
 {
     restore_warn(run,
                  "table %s has values of regclass or a similar type whose objects do not exist "
-                 "here; they keep their numbers, which may name something else",
+                 "here; they name today's object of that name, or keep their numbers",
                  names_show_full(run->then, catalog_object_by_id(run->then, t->id), &run->mem));
 }
 

@@ -118,6 +118,7 @@ static enum status read_options(struct planning *p, struct err *err)
     r->role = p->limited ? p->s->env.user->role : 0;
     r->regions = "";
     r->time_zone = arena_strdup(&p->mem, settings_get(p->s->settings, "TimeZone", NULL));
+    r->requester = arena_strdup(&p->mem, p->s->env.user->session);
     r->new_schema = t->new_name.schema != NULL ? t->new_name.schema : "";
     r->new_name = t->new_name.name != NULL      ? t->new_name.name
                   : r->kind == RESTORE_DATABASE ? t->database.name
@@ -696,7 +697,9 @@ enum status table_restore_try_schemas(struct session *s, const char *destination
                                       .ts = ts,
                                       .database = s->database,
                                       .new_schema = "",
-                                      .regions = ""};
+                                      .regions = "",
+                                      .time_zone = "",
+                                      .requester = s->env.user->session};
     make_trial(&p.request);
     s->batch.kept = true;
     TRY(session_catalog(s, err));

@@ -34,6 +34,7 @@ struct session_routines {
 
     struct restriction *restriction;   /* the innermost restricted operation; or NULL */
     const struct ddl_guard *ddl_guard; /* of a restore job; or NULL */
+    const char *requester;             /* of that job, whom the audit log names; or NULL */
 
     bool is_guest;           /* see guest_session.h */
     enum txn_mode host_mode; /* of a guest's transaction */

@@ -164,9 +164,14 @@ void session_note_audit(const struct session *s, struct prepared *p)
         p->audited = arena_strndup(a.mem, a.text + 1, strlen(a.text) - 2);
 }
 
+static const char *user_of(const struct session *s)
+{
+    return s->routines.requester != NULL ? s->routines.requester : s->who.shown.session;
+}
+
 /* How every line begins: who it was. */
 #define WHO_FORMAT  "client=%s user=\"%s\" role=\"%s\" "
-#define WHO_ARGS(s) (s)->client, (s)->who.shown.session, (s)->who.shown.current
+#define WHO_ARGS(s) (s)->client, user_of(s), (s)->who.shown.current
 /* How every line ends. */
 #define WHERE_FORMAT " database=\"%s\""
 

@@ -70,8 +70,8 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
     put_ids(out, r->objects, r->n_objects);
     put_ids(out, r->schemas, r->n_schemas);
     buf_put_varint(out, r->role);
-    if (r->kind == RESTORE_REPLACE)
-        buf_put_bytes(out, bytes_str(r->time_zone));
+    buf_put_bytes(out, bytes_str(r->time_zone));
+    buf_put_bytes(out, bytes_str(r->requester));
 }
 
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
@@ -112,6 +112,7 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     r.schemas = read_ids(&rd, mem, &r.n_schemas);
     r.role = rd_left(&rd) > 0 ? (uint32_t)rd_varint(&rd) : 0;
     r.time_zone = rd_left(&rd) > 0 ? rd_text(&rd, mem) : "";
+    r.requester = rd_left(&rd) > 0 ? rd_text(&rd, mem) : "";
     if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
         r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,

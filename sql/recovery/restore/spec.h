@@ -48,7 +48,8 @@ struct restore_spec {
     bool dependents;   /* WITH (dependents) */
     uint32_t *objects; /* the source's ids of what is restored besides tables and their sequences */
     size_t n_objects;
-    const char *time_zone; /* of the session that asked for RESTORE_REPLACE */
+    const char *time_zone; /* of the session that asked for it */
+    const char *requester; /* the user of that session */
 };
 
 void restore_spec_encode(struct buf *out, const struct restore_spec *r);
