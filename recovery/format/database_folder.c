@@ -101,11 +101,20 @@ static void offer(struct choice *c, const char *folder, tstamp reach)
     c->reach = reach;
 }
 
+static bool has_id(const struct database_search *s, const char *folder)
+{
+    for (size_t i = 0; i < s->n_ids; i++) {
+        if (s->ids[i] == database_folder_id(folder))
+            return true;
+    }
+    return false;
+}
+
 static enum status consider(struct choice *c, const struct backup_folder *folder, struct err *err)
 {
     const struct database_search *s = c->search;
     const char *cluster = database_folder_cluster(folder->cluster_id, c->mem);
-    bool matches = strcmp(cluster, c->own) == 0 && database_folder_id(folder->cluster_id) == s->id;
+    bool matches = strcmp(cluster, c->own) == 0 && has_id(s, folder->cluster_id);
     struct backup_listing l;
     enum status st;
 

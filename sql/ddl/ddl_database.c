@@ -1,4 +1,5 @@
 /* CREATE, DROP and ALTER DATABASE. A database is a name for schemas: all are in the one key space, and share roles and transactions. */
+#include "sql/catalog/database_ancestry.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
@@ -172,6 +173,7 @@ static enum status drop_it(struct change *c, const struct database_stmt *s, stru
     TRY(empty(c, id, err));
     TRY(ddl_forget_settings(c, o, err));
     TRY(ddl_put_text(c, OBJECT_PLACEMENT, id, PLACEMENT_OF_WHOLE, NULL, err));
+    TRY(ddl_put_text(c, OBJECT_COMMENT, id, ANCESTRY_OBJECT, NULL, err));
     TRY(forget_defaults(c, id, err));
     TRY(ddl_drop_publications(c, id, err));
     TRY(catalog_delete(c->txn, id, err));

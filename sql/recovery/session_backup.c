@@ -138,6 +138,16 @@ const char *backup_stmt_database(const struct session *s, const struct backup_st
     return name;
 }
 
+const char *backup_stmt_ancestry(const struct session *s, const struct backup_stmt *t,
+                                 struct ancestry_ids *out)
+{
+    uint32_t id;
+    const char *name = backup_stmt_database(s, t, &id);
+
+    *out = database_ancestry(todays_catalog(s), id);
+    return name;
+}
+
 bool session_has_role(const struct session *s, uint32_t role)
 {
     return s->env.user->superuser || roles_has_rights_of(s->who.by, s->env.user->role, role);

@@ -8,6 +8,7 @@
 #ifndef MRD_SQL_SESSION_BACKUP_H
 #define MRD_SQL_SESSION_BACKUP_H
 
+#include "sql/catalog/database_ancestry.h"
 #include "sql/parse/ast_backup.h"
 #include "sql/session/session_int.h"
 
@@ -31,6 +32,9 @@ struct backup_column {
 /* Returns the name of the statement's database, and its id of today or 0. */
 const char *backup_stmt_database(const struct session *s, const struct backup_stmt *t,
                                  uint32_t *out_id);
+/* The same, with the ids under which the database's backups are filed. */
+const char *backup_stmt_ancestry(const struct session *s, const struct backup_stmt *t,
+                                 struct ancestry_ids *out);
 /* Does the session's role have the privileges of this one? Superusers have those of all. */
 bool session_has_role(const struct session *s, uint32_t role);
 /* Returns NULL if the option is absent. */

@@ -217,18 +217,21 @@ out:
 
 /* VERIFY BACKUP */
 
-/* The owner of a database sees only its folder, whatever other databases had its name. */
+/* The owner of a database sees only its folders, whatever other databases had its name. */
 static enum status choose_database_folder(struct session *s, const struct backup_stmt *t, tstamp at,
                                           struct arena *mem, struct backup_folder *out,
                                           struct err *err)
 {
     struct database_search search = {.t = at};
+    struct ancestry_ids ancestry;
     enum status st;
 
     TRY(backup_stmt_text(t, "cluster", &search.cluster, err));
     if (s->env.user->superuser) /* other roles keep the catalog by which they were admitted */
         TRY(session_catalog(s, err));
-    search.name = backup_stmt_database(s, t, &search.id);
+    search.name = backup_stmt_ancestry(s, t, &ancestry);
+    search.ids = ancestry.ids;
+    search.n_ids = ancestry.n;
     search.only_by_id = !session_has_role(s, ROLES_BACKUP_CLUSTER_ID);
     TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, mem, out, err));
     TRY(database_folder_choose(out, &search, mem, err));
@@ -331,6 +334,31 @@ static bool send_entry(const struct row_out *out, const struct backup_listing *l
     return out->row(out->arg, row, N_COLUMNS(show_backups_columns));
 }
 
+/* A restored database also has the backups of those that it has replaced. They come first. */
+static enum status list_database_folders(struct session *s, const struct backup_stmt *t,
+                                         struct arena *mem, const char ***out, size_t *out_n,
+                                         struct err *err)
+{
+    struct backup_folder newest, own;
+    struct ancestry_ids ancestry;
+    enum status st;
+
+    TRY(choose_database_folder(s, t, BACKUP_NEWEST, mem, &newest, err));
+    TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, mem, &own, err));
+    (void)backup_stmt_ancestry(s, t, &ancestry);
+    *out = arena_alloc(mem, (ancestry.n + 1) * sizeof **out);
+    *out_n = 0;
+    for (size_t i = ancestry.n - 1; i > 0 && backup_stmt_option(t, "cluster") == NULL; i--) {
+        const char *name = database_folder_name(own.cluster_id, ancestry.ids[i], mem);
+
+        if (strcmp(name, newest.cluster_id) != 0)
+            (*out)[(*out_n)++] = name;
+    }
+    (*out)[(*out_n)++] = newest.cluster_id;
+out:
+    return st;
+}
+
 enum status session_show_backups(struct session *s, const struct backup_stmt *t,
                                  const struct row_out *out, struct err *err)
 {
@@ -348,8 +376,7 @@ enum status session_show_backups(struct session *s, const struct backup_stmt *t,
     TRY(backup_stmt_text(t, "cluster", &wanted, err));
     TRY(destinations_find(backups_destinations(b), t->destination.name, &folder.destination, err));
     if (t->database.name != NULL) {
-        TRY(choose_database_folder(s, t, BACKUP_NEWEST, &mem, &folder, err));
-        chosen = folder.cluster_id;
+        TRY(list_database_folders(s, t, &mem, &ids, &n, err));
     } else if (wanted != NULL) {
         TRY(backup_choose_cluster(folder.destination, wanted, NULL, &s->cancel, &mem, &chosen,
                                   err));
@@ -357,7 +384,7 @@ enum status session_show_backups(struct session *s, const struct backup_stmt *t,
         TRY(backup_list_clusters(folder.destination, &s->cancel, &mem, &ids, &n, err));
     }
     for (size_t i = 0; i < n && connected; i++) {
-        if (ids != &chosen && database_folder_id(ids[i]) != 0)
+        if (t->database.name == NULL && wanted == NULL && database_folder_id(ids[i]) != 0)
             continue;
         folder.cluster_id = ids[i];
         TRY(backup_list(&folder, &mem, &listing, err));

@@ -1,8 +1,11 @@
 /* Chooses what a RESTORE statement reads: the folder of backups, the time and the database. */
+#include <strings.h>
+
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backups.h"
 #include "recovery/format/database_folder.h"
 #include "recovery/format/listing.h"
+#include "sql/catalog/database_ancestry.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/recovery/restore/rights.h"
@@ -19,14 +22,24 @@ const char *planning_database_name(const struct planning *p)
     return strcmp(name, "postgres") == 0 ? CATALOG_DATABASE_NAME : name;
 }
 
-/* By default this cluster's backups, or else those of the only other cluster. */
-static enum status choose_folder(struct planning *p, struct err *err)
+static enum status refuse_other_cluster(struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "must be superuser to restore from the backups of another cluster");
+    return err_hint(err, "After a failover, give a time before it with AS OF SYSTEM TIME.");
+}
+
+/* By default this cluster's backups, or else those of the only other cluster. If `former` is not
+ * NULL, that cluster stands in for this one. */
+static enum status choose_folder(struct planning *p, const char *former, struct err *err)
 {
     struct restore_spec *r = &p->request;
+    const struct ancestry_ids ancestry = database_ancestry(p->now, p->s->database);
     const struct database_search search = {.name = planning_database_name(p),
-                                           .id = r->kind == RESTORE_DATABASE ? 0 : p->s->database,
+                                           .ids = ancestry.ids,
+                                           .n_ids = r->kind == RESTORE_DATABASE ? 0 : ancestry.n,
                                            .only_by_id = p->limited,
-                                           .cluster = r->cluster_id,
+                                           .cluster = former != NULL ? former : r->cluster_id,
                                            .t = r->ts,
                                            .or_cluster = true};
     struct backup_folder own, source;
@@ -40,6 +53,7 @@ static enum status choose_folder(struct planning *p, struct err *err)
     if (p->limited)
         TRY(restore_require_keys(&own, err));
     source = own;
+    source.cluster_id = former != NULL ? former : own.cluster_id;
     if (r->latest) /* only a lost cluster has salvaged versions */
         TRY(backup_choose_cluster(own.destination, r->cluster_id, own.cluster_id, p->how.cancel,
                                   &p->mem, &source.cluster_id, err));
@@ -47,21 +61,25 @@ static enum status choose_folder(struct planning *p, struct err *err)
         TRY(database_folder_choose(&source, &search, &p->mem, err));
     r->cluster_id = source.cluster_id;
     r->same_cluster = strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.cluster_id) == 0;
-    if (p->limited && !r->same_cluster)
-        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                       "must be superuser to restore from the backups of another cluster");
+    if (p->limited && !r->same_cluster && former == NULL)
+        return refuse_other_cluster(err);
     if (database_folder_id(r->cluster_id) != 0)
         st = cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err);
 out:
     return st;
 }
 
-/* Tables come from the session's database even if it had another name then. 0: there is none. */
+/* Tables come from the session's database even if it had another name then, or from one that it was
+ * restored from. 0: there is none. */
 static uint32_t database_at(const struct planning *p, const struct catalog *all)
 {
-    if (p->request.kind != RESTORE_DATABASE && p->request.same_cluster &&
-        catalog_object_by_id(all, p->s->database) != NULL)
-        return p->s->database;
+    const struct ancestry_ids ancestry = database_ancestry(p->now, p->s->database);
+
+    for (size_t i = 0;
+         p->request.kind != RESTORE_DATABASE && p->request.same_cluster && i < ancestry.n; i++) {
+        if (catalog_object_by_id(all, ancestry.ids[i]) != NULL)
+            return ancestry.ids[i];
+    }
     if (p->limited && p->s->database != CATALOG_THE_DATABASE)
         return 0; /* another tenant may have had the name */
     return catalog_database(all, planning_database_name(p));
@@ -80,7 +98,9 @@ static bool has_dropped(void *arg, struct catalog *all)
     struct dropped *d = arg;
     uint32_t id = database_at(d->p, all);
 
-    d->is_hopeless = id == 0 && d->p->limited; /* the role's database is newer */
+    /* The role's database is newer, and was restored from none. */
+    d->is_hopeless =
+        id == 0 && d->p->limited && database_ancestry(d->p->now, d->p->s->database).n == 1;
     if (d->is_hopeless)
         return true;
     if (id != 0 && d->table != NULL) {
@@ -175,6 +195,49 @@ out:
     return st;
 }
 
+static enum status open_backups(struct planning *p, const char *former, struct err *err)
+{
+    struct restore_spec *r = &p->request;
+    enum status st;
+
+    TRY(choose_folder(p, former, err));
+    TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
+    if (!r->same_cluster && p->s->db->restore != NULL)
+        TRY(inherit_ids(p, err));
+    if (p->limited && !r->same_cluster)
+        st = refuse_other_cluster(err);
+out:
+    return st;
+}
+
+/* Returns the cluster whose place this one has taken, if its backups are the past of this one at
+ * the request's time and `wanted` does not exclude it; or NULL. */
+static const char *former_cluster(struct planning *p, const char *wanted)
+{
+    struct restore_status own;
+    struct err why;
+
+    if (p->request.latest || p->s->db->restore == NULL ||
+        cluster_restore_status(p->s->db->restore, &p->how, &p->mem, &own, &why) != ST_OK ||
+        own.source[0] == '\0' || p->request.ts > own.restored_to ||
+        (wanted != NULL && strncasecmp(own.source, wanted, strlen(wanted)) != 0))
+        return NULL;
+    return own.source;
+}
+
+/* Without a time, the old primary's backups never stand in for this cluster's, which may be damaged. */
+static enum status open_any_backups(struct planning *p, struct err *err)
+{
+    const char *wanted = p->request.cluster_id, *former;
+    enum status st = open_backups(p, NULL, err);
+    struct err why;
+
+    if (st != ST_REJECT || p->source != NULL || p->request.ts == BACKUP_NEWEST)
+        return st;
+    former = former_cluster(p, wanted);
+    return former != NULL && open_backups(p, former, &why) == ST_OK ? ST_OK : st;
+}
+
 enum status planning_open_source(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
@@ -185,12 +248,10 @@ enum status planning_open_source(struct planning *p, struct err *err)
         r->cluster_id = "";
         if (r->ts == 0)
             TRY(find_time_of_drop(p, err));
+        TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
     } else {
-        TRY(choose_folder(p, err));
+        TRY(open_any_backups(p, err));
     }
-    TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
-    if (!r->same_cluster && p->s->db->restore != NULL)
-        TRY(inherit_ids(p, err));
     r->ts = p->as_of = p->source->ts;
     r->source_database = database_at(p, p->source->all);
     if (r->source_database == 0)

@@ -222,7 +222,7 @@ static bool place_of(const struct catalog *c, const struct object *comment, stru
     }
     if (!object_has(o, OBJECT_IS_RELATION | OBJECT_IS_TYPE)) {
         out->class = object_kinds[o->kind].pg_class;
-        return true;
+        return comment->name[0] == '\0';
     }
     if (object_is_type(o) && part == 0) {
         *out = (struct pg_place){PG_OID_TYPE, type_oid(object_type(o)), 0};

@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/change.h"
+#include "sql/catalog/database_ancestry.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/object_kinds.h"
@@ -17,6 +18,7 @@
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/successors.h"
+#include "txn/admin/version.h"
 
 const char *staging_database(uint64_t job, struct arena *mem)
 {
@@ -409,6 +411,11 @@ static enum status put_origins(struct change *c, const void *arg, struct err *er
             TRY(ddl_put_text(c, OBJECT_COMMENT, staged->id, ORIGIN_OBJECT,
                              arena_printf(c->mem, "%u", restore_origin(named, o->id)), err));
     }
+    if (all->request->kind == RESTORE_DATABASE &&
+        version_allows(txn_cluster_version(c->env->space), FEATURE_SELECTIVE_RECOVERY))
+        TRY(ddl_put_text(c, OBJECT_COMMENT, c->env->database, ANCESTRY_OBJECT,
+                         database_ancestry_text(named, all->request->source_database, c->mem),
+                         err));
 out:
     return st;
 }

@@ -1,0 +1,28 @@
+/*
+ * database_ancestry.h - the dropped databases whose place a restored one has taken.
+ *
+ * A restored database has a new id, while its earlier backups are filed under the old ones. It
+ * records those in a hidden comment, from FEATURE_SELECTIVE_RECOVERY on. Thread: any.
+ */
+#ifndef MRD_SQL_CATALOG_DATABASE_ANCESTRY_H
+#define MRD_SQL_CATALOG_DATABASE_ANCESTRY_H
+
+#include "sql/catalog/catalog.h"
+
+#define ANCESTRY_OBJECT "pg_ancestry"
+
+enum { ANCESTRY_MAX = 16 }; /* older ones are forgotten */
+
+struct ancestry_ids {
+    uint32_t ids[ANCESTRY_MAX + 1];
+    size_t n;
+};
+
+/* Returns the database's id, and then those of the databases that it was restored from, newest
+ * first. One that still exists is left out, because its backups are its own. */
+struct ancestry_ids database_ancestry(const struct catalog *c, uint32_t database);
+/* Returns the comment for a database that is restored from this one of the source. */
+const char *database_ancestry_text(const struct catalog *source, uint32_t database,
+                                   struct arena *mem);
+
+#endif
