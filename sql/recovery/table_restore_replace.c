@@ -13,6 +13,8 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/restore/check.h"
+#include "sql/recovery/restore/column_sequences.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/digest.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
@@ -204,6 +206,15 @@ static enum status pass_values(struct restore_run *run, const struct table *from
     return st;
 }
 
+/* Gives the position after the values of a column, which need not have come from `s`. */
+static enum status position_after_rows(struct restore_run *run, const struct table *from,
+                                       size_t column, const struct sequence *s,
+                                       struct sequence_state *out, struct err *err)
+{
+    *out = (struct sequence_state){.last = s->increment > 0 ? s->min : s->max};
+    return pass_values(run, from, from->columns[column].name, s, out, err);
+}
+
 /* If the column had no sequence of its own, its values came from somewhere else. */
 static enum status position_for(struct restore_run *run, const struct table *from, size_t column,
                                 const struct object *is, struct sequence_state *out,
@@ -215,12 +226,35 @@ static enum status position_for(struct restore_run *run, const struct table *fro
 
     if (was != NULL)
         return restore_find_position(run, was, s, out, err);
-    *out = (struct sequence_state){.last = s->increment > 0 ? s->min : s->max};
-    TRY(pass_values(run, from, from->columns[column].name, s, out, err));
+    TRY(position_after_rows(run, from, column, s, out, err));
     if (out->called && !s->cycle && out->last == (s->increment > 0 ? s->max : s->min))
         restore_warn(run, "sequence %s has no values left, because a restored row has its last one",
                      names_show_full(run->session->catalog, is, &run->mem));
 out:
+    return st;
+}
+
+/* Others use the sequence too, so it is left alone. If the column had it at the source, its
+ * positions have been compared already. */
+static enum status check_shared_sequence(struct restore_run *run, const struct catalog *now,
+                                         const struct row_mapping *m, size_t column,
+                                         struct err *err)
+{
+    const struct object *is = sequence_of_default(now, m->to, column);
+    const struct object *was = sequence_of_default(run->then, m->from, (size_t)m->sources[column]);
+    struct sequence_state needed;
+    enum status st;
+
+    if (is == NULL || is->sequence->cycle ||
+        restore_spec_has(&run->request, m->from->partition_of) ||
+        (was != NULL && restore_namesake(run->then, was, now, &run->mem) == is))
+        return ST_OK;
+    st = position_after_rows(run, m->from, (size_t)m->sources[column], is->sequence, &needed, err);
+    if (st == ST_OK && restore_sequence_is_behind(run->db->opts.space, is, &needed))
+        restore_warn(run,
+                     "sequence %s is behind the restored values of column \"%s\", up to %" PRId64
+                     "; advance it with setval()",
+                     names_show_full(now, is, &run->mem), m->to->columns[column].name, needed.last);
     return st;
 }
 
@@ -239,7 +273,11 @@ static enum status advance_sequences(struct restore_run *run, size_t i, struct e
         const struct object *is = catalog_sequence_of(catalog, to->id, to->columns[c].id);
         struct sequence_state then;
 
-        if (is == NULL || m.sources[c] < 0)
+        if (m.sources[c] < 0)
+            continue;
+        if (is != sequence_of_default(catalog, to, c))
+            TRY(check_shared_sequence(run, catalog, &m, c, err));
+        if (is == NULL)
             continue;
         TRY(position_for(run, from, (size_t)m.sources[c], is, &then, err));
         TRY(advance_sequence(run, then, is, err));

@@ -15,7 +15,7 @@
 #include "sql/recovery/table_restore_script.h"
 #include "sql/session/guest_session.h"
 
-enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250 };
+enum { STATEMENTS_PER_TRANSACTION = 100, TRANSACTION_BYTES = 128 * 1024, RESIDENCY_POLL_MS = 250 };
 
 /* PHASE_CREATE. An attempt that finds it unfinished starts it over. */
 
@@ -87,6 +87,19 @@ static enum status begin_loading(void *arg, struct txn *t, struct err *err)
     return staging_record_origins(&env, t, run->named, r, run->session->database, err);
 }
 
+/* The schema changes of a transaction share one memory budget, so a large one runs alone. */
+static size_t end_of_transaction(const struct staged *g, size_t from)
+{
+    size_t to = from + 1, bytes = strlen(g->script.items[from].sql);
+
+    for (; to < g->script.n && to - from < STATEMENTS_PER_TRANSACTION; to++) {
+        bytes += strlen(g->script.items[to].sql);
+        if (bytes > TRANSACTION_BYTES)
+            break;
+    }
+    return to;
+}
+
 static enum status create_objects(const struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
@@ -97,8 +110,7 @@ static enum status create_objects(const struct staged *g, struct err *err)
     run->warnings = bytes_str("");
     TRY(script_close_captured(g, err));
     for (; part.from < g->script.n; part.from = part.to) {
-        part.to = part.from + STATEMENTS_PER_TRANSACTION;
-        part.to = part.to < g->script.n ? part.to : g->script.n;
+        part.to = end_of_transaction(g, part.from);
         do
             st = restore_in_transaction(run, script_run_part, &part, err);
         while (st == ST_REJECT && script_omit_failed(&part, err));
@@ -302,7 +314,9 @@ static enum status add_index(const struct staged *g, const struct dump_statement
     if (st != ST_OK || creates == (table_index(o->table, statement->index->name) != NULL))
         return st;
     st = restore_in_transaction(run, run_one, arena_strdup(&run->mem, statement->sql), err);
-    return st == ST_REJECT && script_omit_index(g, statement, err) ? ST_OK : st;
+    if (st != ST_REJECT || run->guard.is_outdated) /* then the index was not even tried */
+        return st;
+    return script_omit_index(g, statement, err) ? ST_OK : st;
 }
 
 /* Partitions come before their parents, which then attach the indexes under their own names. */

@@ -5,6 +5,7 @@
 #include "sql/bind/refs.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/trigger.h"
+#include "sql/recovery/restore/column_sequences.h"
 #include "sql/recovery/restore/successors.h"
 
 /* A table that a restore has made. */
@@ -12,37 +13,6 @@ struct descendant {
     const struct object *table;
     uint32_t origin;
 };
-
-/* Returns a sequence that the default of the column, or else of its domain, names; or NULL. `c` is
- * the catalog of the table's database. */
-static const struct object *sequence_of_default(const struct catalog *c, const struct table *t,
-                                                size_t at)
-{
-    const struct column *column = &t->columns[at];
-    bool is_own = column->default_sql != NULL || column->domain == 0;
-    struct refs named;
-
-    if (column_default_sql(c, column) == NULL)
-        return NULL;
-    named = refs_of_part(refs_of(c, catalog_object_by_id(c, is_own ? t->id : column->domain)),
-                         PART_DEFAULT, is_own ? at : 0);
-    for (size_t i = 0; i < named.n; i++) {
-        const struct object *o = catalog_object_by_id(c, named.items[i].id);
-
-        if (o != NULL && o->sequence != NULL)
-            return o;
-    }
-    return NULL;
-}
-
-/* One that the column only owns may be used by a trigger, or by clients. */
-static const struct object *sequence_of_column(const struct catalog *c, const struct table *t,
-                                               size_t at)
-{
-    const struct object *o = sequence_of_default(c, t, at);
-
-    return o != NULL ? o : catalog_sequence_of(c, t->id, t->columns[at].id);
-}
 
 struct feeding *feedings_of(const struct restore_spec *r, const struct catalog *then,
                             struct arena *mem, size_t *out_n)
@@ -58,8 +28,11 @@ struct feeding *feedings_of(const struct restore_spec *r, const struct catalog *
             all[o - then->objects].sequence = o;
         for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
             const struct object *sequence = sequence_of_column(then, t, i);
-            struct feeding *f = sequence != NULL ? &all[sequence - then->objects] : NULL;
+            struct feeding *f;
 
+            if (sequence == NULL)
+                sequence = sequence_below_default(then, t, i);
+            f = sequence != NULL ? &all[sequence - then->objects] : NULL;
             if (f == NULL || (f->n_columns > 0 && t->partition_of != 0))
                 continue; /* partitions are many, and share their defaults */
             f->sequence = sequence;

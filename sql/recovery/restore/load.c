@@ -144,7 +144,8 @@ static void choose_checks(struct loader *l)
     l->checks_rows = l->checked.n_constraints > 0;
     l->checked.columns = memcpy(columns, t->columns, t->n_columns * sizeof *columns);
     for (size_t i = 0; i < t->n_columns; i++) {
-        if (o->request->kind == RESTORE_DATABASE || !has_stricter_domain(l, i))
+        /* A materialized view must not keep its tables from coming back. CHECK TABLE reports it. */
+        if (o->request->kind == RESTORE_DATABASE || t->query != NULL || !has_stricter_domain(l, i))
             columns[i].domain = 0;
         l->checks_rows |= columns[i].domain != 0;
     }

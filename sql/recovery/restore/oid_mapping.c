@@ -45,7 +45,7 @@ static const char *staging_schema_of(const struct oid_mapping *m, uint32_t id, s
 }
 
 /* Returns a table that was restored from `was` if `namesake`, which may be NULL, is none. */
-static const struct object *prefer_descendant(const struct oid_mapping *m, const struct object *was,
+static const struct object *prefer_descendant(struct oid_mapping *m, const struct object *was,
                                               const struct object *namesake)
 {
     uint32_t origin = restore_origin(m->from, was->id);
@@ -59,10 +59,11 @@ static const struct object *prefer_descendant(const struct oid_mapping *m, const
         if (catalog_object_by_id(m->from, id) == NULL && restore_origin(m->to, id) == origin)
             return catalog_object_by_id(m->to, id);
     }
+    m->has_missed |= m->request->kind != RESTORE_DATABASE;
     return namesake;
 }
 
-static const struct object *counterpart(const struct oid_mapping *m, uint32_t id, struct arena *mem)
+static const struct object *counterpart(struct oid_mapping *m, uint32_t id, struct arena *mem)
 {
     const struct object *was = catalog_object_by_id(m->from, id);
     const struct object *o = NULL;
@@ -79,7 +80,7 @@ static const struct object *counterpart(const struct oid_mapping *m, uint32_t id
 
 /* These return 0 if there is no such object. */
 
-static uint32_t map_index(const struct oid_mapping *m, int64_t oid, struct arena *mem)
+static uint32_t map_index(struct oid_mapping *m, int64_t oid, struct arena *mem)
 {
     const struct table *t = NULL;
     const struct index *ix = pg_index(m->from, oid, &t);
@@ -89,7 +90,7 @@ static uint32_t map_index(const struct oid_mapping *m, int64_t oid, struct arena
     return ix != NULL ? pg_part_oid(m->to, o->table, ix->id) : 0;
 }
 
-static uint32_t map_type(const struct oid_mapping *m, int64_t oid, struct arena *mem)
+static uint32_t map_type(struct oid_mapping *m, int64_t oid, struct arena *mem)
 {
     enum sql_type was = type_by_oid((uint32_t)oid);
     const struct object *o = counterpart(m, type_user_id(was), mem);

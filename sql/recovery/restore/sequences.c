@@ -3,9 +3,10 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "sql/bind/refs.h"
 #include "sql/catalog/row.h"
+#include "sql/recovery/restore/column_sequences.h"
 #include "sql/recovery/restore/rows.h"
+#include "sql/types/cast.h"
 
 enum status restore_sequence_read(struct restore_source *s, const struct object *sequence,
                                   struct sequence_state *out, struct err *err)
@@ -66,13 +67,14 @@ enum status restore_sequence_pass_column(struct restore_source *s, const struct 
                                          struct sequence_state *io, struct err *err)
 {
     enum sql_type type = t->columns[column].type;
+    const struct cast *cast = cast_find(type, TYPE_INT8, CAST_ASSIGNMENT);
     bool *wanted;
     struct datum *row;
     struct bytes key, value;
     struct arena mem;
     enum status st;
 
-    if (type != TYPE_INT2 && type != TYPE_INT4 && type != TYPE_INT8)
+    if (type != TYPE_INT2 && type != TYPE_INT4 && type != TYPE_INT8 && type != TYPE_NUMERIC)
         return ST_OK;
     wanted = xcalloc(t->n_columns, sizeof *wanted);
     row = xcalloc(t->n_columns, sizeof *row);
@@ -80,26 +82,21 @@ enum status restore_sequence_pass_column(struct restore_source *s, const struct 
     wanted[column] = true;
     TRY(restore_rows_seek(s, t, (struct bytes){0}, err));
     while ((st = restore_rows_next(s, t, &key, &value, err)) == ST_OK) {
+        struct datum id;
+
         arena_reset(&mem);
         TRY(row_decode(t, &t->indexes[0], key, value, wanted, row, &mem, err));
-        if (!row[column].null)
-            advance_to_value(sequence, row[column].i, io);
+        id = row[column];
+        if (!id.null &&
+            (type != TYPE_NUMERIC || cast_run_to(TYPE_INT8, cast, &(struct func_env){0},
+                                                 &row[column], &mem, &id, NULL) == ST_OK))
+            advance_to_value(sequence, id.i, io);
     }
 out:
     arena_fini(&mem);
     free(row);
     free(wanted);
     return st == ST_NOTFOUND ? ST_OK : st;
-}
-
-/* Does the column's default, or else that of its domain, name the sequence? */
-static bool takes_values_from(const struct catalog *c, const struct table *t, size_t i,
-                              uint32_t sequence)
-{
-    bool own = t->columns[i].default_sql != NULL || t->columns[i].domain == 0;
-    const struct object *o = catalog_object_by_id(c, own ? t->id : t->columns[i].domain);
-
-    return refs_include(refs_of_part(refs_of(c, o), PART_DEFAULT, own ? i : 0), sequence, 0);
 }
 
 static enum status advance_past_table(struct restore_source *s, const struct catalog *c,
@@ -109,7 +106,7 @@ static enum status advance_past_table(struct restore_source *s, const struct cat
     enum status st = ST_OK;
 
     for (size_t i = 0; i < t->n_columns; i++) {
-        if (takes_values_from(c, t, i, sequence->id))
+        if (sequence_of_default(c, t, i) == sequence)
             TRY(restore_sequence_pass_column(s, t, i, sequence->sequence, io, err));
     }
 out:

@@ -19,7 +19,7 @@ enum status restore_sequence_position(struct restore_source *s, const struct cat
                                       const struct object *sequence, struct sequence_state *out,
                                       struct err *err) MRD_CHECKED;
 
-/* Moves the position past the values in a column of the source's table, if those are integers. */
+/* Moves the position past the values in a column of the source's table, if those are numbers. */
 enum status restore_sequence_pass_column(struct restore_source *s, const struct table *t,
                                          size_t column, const struct sequence *sequence,
                                          struct sequence_state *io, struct err *err) MRD_CHECKED;

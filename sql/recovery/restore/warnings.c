@@ -13,6 +13,7 @@
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/heirs.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
 
@@ -320,6 +321,37 @@ static void warn_of_nested_functions(struct needs *n, const struct object *table
     }
 }
 
+/* A sequence that has passed to another table has outlived the one that owned it. */
+static void warn_of_twin(const struct restore_check *c, const struct feeding *f)
+{
+    const struct object *is = catalog_object_by_id(c->now, f->sequence->id);
+
+    if (is != NULL && f->n_columns > 0 &&
+        catalog_object_by_id(c->now, f->columns[0].table->id) == NULL)
+        c->warn(c->arg,
+                arena_printf(c->then->mem,
+                             "sequence %s still exists, and table %s gets a second one "
+                             "that hands out the same values; to share it again, set the "
+                             "default of column \"%s\"",
+                             names_show_full(c->now, is, c->then->mem),
+                             check_shown(c, f->columns[0].table), f->columns[0].column->name));
+}
+
+static void warn_of_feedings(struct needs *n)
+{
+    const struct restore_check *c = n->c;
+    const struct restore_spec *r = c->request;
+    size_t n_feedings;
+    const struct feeding *all = feedings_of(r, c->then->catalog, c->then->mem, &n_feedings);
+
+    for (const struct feeding *f = all; f < all + n_feedings; f++) {
+        if (!restore_includes(r, c->then->catalog, f->sequence))
+            warn_of_need(n, f->sequence);
+        else if (r->kind == RESTORE_TABLES && r->same_cluster && !r->inert)
+            warn_of_twin(c, f);
+    }
+}
+
 /* The restore creates them anew, so they come after the built-in objects. */
 static void warn_of_builtin_names(const struct restore_check *c)
 {
@@ -398,6 +430,8 @@ void check_warn(const struct restore_check *c)
         warn_of_columns(c, &m);
         warn_of_generated(c, &m);
     }
+    if (r->kind != RESTORE_DATABASE)
+        warn_of_feedings(&needs);
     if (r->kind == RESTORE_TABLES && c->keeps_names) {
         warn_of_dependents(c);
         warn_of_outside_oids(c);
