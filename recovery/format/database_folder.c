@@ -101,20 +101,22 @@ static void offer(struct choice *c, const char *folder, tstamp reach)
     c->reach = reach;
 }
 
-static bool has_id(const struct database_search *s, const char *folder)
+/* Returns the last time at which the folder counts by its id, or 0. */
+static tstamp counts_until(const struct database_search *s, const char *folder)
 {
     for (size_t i = 0; i < s->n_ids; i++) {
         if (s->ids[i] == database_folder_id(folder))
-            return true;
+            return s->until[i];
     }
-    return false;
+    return 0;
 }
 
 static enum status consider(struct choice *c, const struct backup_folder *folder, struct err *err)
 {
     const struct database_search *s = c->search;
     const char *cluster = database_folder_cluster(folder->cluster_id, c->mem);
-    bool matches = strcmp(cluster, c->own) == 0 && has_id(s, folder->cluster_id);
+    tstamp until = strcmp(cluster, c->own) == 0 ? counts_until(s, folder->cluster_id) : 0;
+    bool matches = until != 0;
     struct backup_listing l;
     enum status st;
 
@@ -125,7 +127,8 @@ static enum status consider(struct choice *c, const struct backup_folder *folder
     TRY(backup_list(folder, c->mem, &l, err));
     if (l.n_entries == 0)
         return ST_OK;
-    if (!matches)
+    matches &= (s->t != BACKUP_NEWEST ? s->t : reach_of(&l, s->t, c->mem)) <= until;
+    if (!matches && !s->only_by_id)
         TRY(has_name(c, folder, &l, &matches, err));
     if (matches)
         offer(c, folder->cluster_id, reach_of(&l, s->t, c->mem));

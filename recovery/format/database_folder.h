@@ -28,6 +28,7 @@ enum status database_folder_refuse(const struct destination *d, struct err *err)
 struct database_search {
     const char *name;    /* of the database, at the time that is restored */
     const uint32_t *ids; /* that it has or had in this cluster; they go before the name */
+    const tstamp *until; /* for each id, the last time at which it counts */
     size_t n_ids;
     bool only_by_id;     /* no other folder is looked at */
     const char *cluster; /* a prefix of the source's id, or the name of a folder; or NULL */

@@ -13,16 +13,18 @@
 
 enum { ANCESTRY_MAX = 16 }; /* older ones are forgotten */
 
-struct ancestry_ids {
+struct ancestry {
     uint32_t ids[ANCESTRY_MAX + 1];
+    /* The time that was restored. What an ancestor held later is not the database's past. */
+    tstamp until[ANCESTRY_MAX + 1];
     size_t n;
 };
 
-/* Returns the database's id, and then those of the databases that it was restored from, newest
- * first. One that still exists is left out, because its backups are its own. */
-struct ancestry_ids database_ancestry(const struct catalog *c, uint32_t database);
-/* Returns the comment for a database that is restored from this one of the source. */
-const char *database_ancestry_text(const struct catalog *source, uint32_t database,
+/* Returns the database itself, and then those that it was restored from, newest first. One that
+ * still exists is left out, because its backups are its own. */
+struct ancestry database_ancestry(const struct catalog *c, uint32_t database);
+/* Returns the comment for a database that is restored from this one of the source, at `ts`. */
+const char *database_ancestry_text(const struct catalog *source, uint32_t database, tstamp ts,
                                    struct arena *mem);
 
 #endif

@@ -139,7 +139,7 @@ const char *backup_stmt_database(const struct session *s, const struct backup_st
 }
 
 const char *backup_stmt_ancestry(const struct session *s, const struct backup_stmt *t,
-                                 struct ancestry_ids *out)
+                                 struct ancestry *out)
 {
     uint32_t id;
     const char *name = backup_stmt_database(s, t, &id);

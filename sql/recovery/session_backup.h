@@ -34,7 +34,7 @@ const char *backup_stmt_database(const struct session *s, const struct backup_st
                                  uint32_t *out_id);
 /* The same, with the ids under which the database's backups are filed. */
 const char *backup_stmt_ancestry(const struct session *s, const struct backup_stmt *t,
-                                 struct ancestry_ids *out);
+                                 struct ancestry *out);
 /* Does the session's role have the privileges of this one? Superusers have those of all. */
 bool session_has_role(const struct session *s, uint32_t role);
 /* Returns NULL if the option is absent. */

@@ -8,6 +8,7 @@
 #include "recovery/format/database_folder.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/roles.h"
+#include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/recovery/table_restore.h"
 #include "txn/jobs/job_task.h"
 
@@ -223,7 +224,7 @@ static enum status choose_database_folder(struct session *s, const struct backup
                                           struct err *err)
 {
     struct database_search search = {.t = at};
-    struct ancestry_ids ancestry;
+    struct ancestry ancestry;
     enum status st;
 
     TRY(backup_stmt_text(t, "cluster", &search.cluster, err));
@@ -231,6 +232,7 @@ static enum status choose_database_folder(struct session *s, const struct backup
         TRY(session_catalog(s, err));
     search.name = backup_stmt_ancestry(s, t, &ancestry);
     search.ids = ancestry.ids;
+    search.until = ancestry.until;
     search.n_ids = ancestry.n;
     search.only_by_id = !session_has_role(s, ROLES_BACKUP_CLUSTER_ID);
     TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, mem, out, err));
@@ -334,27 +336,97 @@ static bool send_entry(const struct row_out *out, const struct backup_listing *l
     return out->row(out->arg, row, N_COLUMNS(show_backups_columns));
 }
 
-/* A restored database also has the backups of those that it has replaced. They come first. */
-static enum status list_database_folders(struct session *s, const struct backup_stmt *t,
-                                         struct arena *mem, const char ***out, size_t *out_n,
-                                         struct err *err)
+struct shown_backups {
+    const struct row_out *out;
+    struct backup_folder folder;
+    struct arena mem;
+    size_t n_sent;
+    bool is_disconnected;
+};
+
+static enum status show_folder(struct shown_backups *all, const char *name, tstamp until,
+                               struct err *err)
 {
-    struct backup_folder newest, own;
-    struct ancestry_ids ancestry;
+    struct backup_listing listing, sound;
     enum status st;
 
-    TRY(choose_database_folder(s, t, BACKUP_NEWEST, mem, &newest, err));
-    TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, mem, &own, err));
-    (void)backup_stmt_ancestry(s, t, &ancestry);
-    *out = arena_alloc(mem, (ancestry.n + 1) * sizeof **out);
-    *out_n = 0;
-    for (size_t i = ancestry.n - 1; i > 0 && backup_stmt_option(t, "cluster") == NULL; i--) {
-        const char *name = database_folder_name(own.cluster_id, ancestry.ids[i], mem);
-
-        if (strcmp(name, newest.cluster_id) != 0)
-            (*out)[(*out_n)++] = name;
+    all->folder.cluster_id = name;
+    TRY(backup_list(&all->folder, &all->mem, &listing, err));
+    sound = backup_listing_sound(&listing, &all->mem);
+    for (size_t i = 0; i < listing.n_entries && !all->is_disconnected; i++) {
+        if (listing.entries[i].superseded || listing.entries[i].to > until)
+            continue;
+        all->is_disconnected = !send_entry(all->out, &sound, &listing.entries[i]);
+        all->n_sent++;
     }
-    (*out)[(*out_n)++] = newest.cluster_id;
+out:
+    return st;
+}
+
+/* Shows a cluster's folders of a database and its ancestors, oldest first, except for `chosen`. */
+static enum status show_ancestry(struct shown_backups *all, const struct ancestry *of,
+                                 const char *cluster, tstamp until, const char *chosen,
+                                 struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = of->n; i-- > 0;) {
+        const char *name = database_folder_name(cluster, of->ids[i], &all->mem);
+
+        if (of->ids[i] != 0 && strcmp(name, chosen) != 0)
+            TRY(show_folder(all, name, of->until[i] < until ? of->until[i] : until, err));
+    }
+out:
+    return st;
+}
+
+/* The past of a database includes the databases and the cluster that it was restored from. */
+static enum status show_database(struct session *s, const struct backup_stmt *t,
+                                 struct shown_backups *all, struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+    struct backup_folder chosen = {0}, own;
+    struct restore_status former = {.source = ""};
+    struct ancestry ancestry;
+    struct err why;
+    enum status st = choose_database_folder(s, t, BACKUP_NEWEST, &all->mem, &chosen, &why);
+    const char *newest = st == ST_OK ? chosen.cluster_id : "";
+
+    if (backup_stmt_option(t, "cluster") == NULL &&
+        (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0)) {
+        (void)backup_stmt_ancestry(s, t, &ancestry);
+        TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, &all->mem,
+                               &own, err));
+        if (s->db->restore != NULL)
+            TRY(cluster_restore_status(s->db->restore, &how, &all->mem, &former, err));
+        if (former.source[0] != '\0' && strcmp(former.source, own.cluster_id) != 0)
+            TRY(show_ancestry(all, &ancestry, former.source, former.restored_to, newest, err));
+        TRY(show_ancestry(all, &ancestry, own.cluster_id, TSTAMP_MAX, newest, err));
+    }
+    if (newest[0] != '\0')
+        return show_folder(all, newest, TSTAMP_MAX, err);
+    if (all->n_sent > 0)
+        return ST_OK;
+    *err = why;
+    st = why.st;
+out:
+    return st;
+}
+
+static enum status show_clusters(struct session *s, const char *wanted, struct shown_backups *all,
+                                 struct err *err)
+{
+    struct destination *d = all->folder.destination;
+    const char *chosen, **ids = &chosen;
+    size_t n = 1;
+    enum status st;
+
+    TRY(wanted != NULL ? backup_choose_cluster(d, wanted, NULL, &s->cancel, &all->mem, &chosen, err)
+                       : backup_list_clusters(d, &s->cancel, &all->mem, &ids, &n, err));
+    for (size_t i = 0; i < n && !all->is_disconnected; i++) {
+        if (wanted != NULL || database_folder_id(ids[i]) == 0)
+            TRY(show_folder(all, ids[i], TSTAMP_MAX, err));
+    }
 out:
     return st;
 }
@@ -362,39 +434,20 @@ out:
 enum status session_show_backups(struct session *s, const struct backup_stmt *t,
                                  const struct row_out *out, struct err *err)
 {
-    struct backup_folder folder = {.cancel = &s->cancel};
-    const char *wanted = NULL, *chosen, **ids = &chosen;
-    struct backup_listing listing, sound;
-    bool connected = true;
+    struct shown_backups all = {.out = out, .folder = {.cancel = &s->cancel}};
+    const char *wanted = NULL;
     struct backups *b;
-    struct arena mem;
-    size_t n = 1;
     enum status st;
 
-    arena_init(&mem, 0);
+    arena_init(&all.mem, 0);
     TRY(backups_of(s, &b, err));
     TRY(backup_stmt_text(t, "cluster", &wanted, err));
-    TRY(destinations_find(backups_destinations(b), t->destination.name, &folder.destination, err));
-    if (t->database.name != NULL) {
-        TRY(list_database_folders(s, t, &mem, &ids, &n, err));
-    } else if (wanted != NULL) {
-        TRY(backup_choose_cluster(folder.destination, wanted, NULL, &s->cancel, &mem, &chosen,
-                                  err));
-    } else {
-        TRY(backup_list_clusters(folder.destination, &s->cancel, &mem, &ids, &n, err));
-    }
-    for (size_t i = 0; i < n && connected; i++) {
-        if (t->database.name == NULL && wanted == NULL && database_folder_id(ids[i]) != 0)
-            continue;
-        folder.cluster_id = ids[i];
-        TRY(backup_list(&folder, &mem, &listing, err));
-        sound = backup_listing_sound(&listing, &mem);
-        for (size_t k = 0; k < listing.n_entries && connected; k++)
-            connected =
-                listing.entries[k].superseded || send_entry(out, &sound, &listing.entries[k]);
-    }
+    TRY(destinations_find(backups_destinations(b), t->destination.name, &all.folder.destination,
+                          err));
+    st = t->database.name != NULL ? show_database(s, t, &all, err)
+                                  : show_clusters(s, wanted, &all, err);
 out:
-    arena_fini(&mem);
+    arena_fini(&all.mem);
     return final(st, err);
 }
 

@@ -34,9 +34,10 @@ static enum status refuse_other_cluster(struct err *err)
 static enum status choose_folder(struct planning *p, const char *former, struct err *err)
 {
     struct restore_spec *r = &p->request;
-    const struct ancestry_ids ancestry = database_ancestry(p->now, p->s->database);
+    const struct ancestry ancestry = database_ancestry(p->now, p->s->database);
     const struct database_search search = {.name = planning_database_name(p),
                                            .ids = ancestry.ids,
+                                           .until = ancestry.until,
                                            .n_ids = r->kind == RESTORE_DATABASE ? 0 : ancestry.n,
                                            .only_by_id = p->limited,
                                            .cluster = former != NULL ? former : r->cluster_id,
@@ -69,17 +70,27 @@ out:
     return st;
 }
 
+/* Returns the position in the ancestry of the session's database of the one that the catalog has, or
+ * of->n. */
+static size_t generation_in(const struct planning *p, const struct ancestry *of,
+                            const struct catalog *all)
+{
+    size_t i = p->request.kind != RESTORE_DATABASE && p->request.same_cluster ? 0 : of->n;
+
+    while (i < of->n && catalog_object_by_id(all, of->ids[i]) == NULL)
+        i++;
+    return i;
+}
+
 /* Tables come from the session's database even if it had another name then, or from one that it was
  * restored from. 0: there is none. */
-static uint32_t database_at(const struct planning *p, const struct catalog *all)
+static uint32_t database_at(const struct planning *p, const struct catalog *all, tstamp ts)
 {
-    const struct ancestry_ids ancestry = database_ancestry(p->now, p->s->database);
+    const struct ancestry ancestry = database_ancestry(p->now, p->s->database);
+    size_t i = generation_in(p, &ancestry, all);
 
-    for (size_t i = 0;
-         p->request.kind != RESTORE_DATABASE && p->request.same_cluster && i < ancestry.n; i++) {
-        if (catalog_object_by_id(all, ancestry.ids[i]) != NULL)
-            return ancestry.ids[i];
-    }
+    if (i < ancestry.n && ts <= ancestry.until[i])
+        return ancestry.ids[i];
     if (p->limited && p->s->database != CATALOG_THE_DATABASE)
         return 0; /* another tenant may have had the name */
     return catalog_database(all, planning_database_name(p));
@@ -87,20 +98,38 @@ static uint32_t database_at(const struct planning *p, const struct catalog *all)
 
 struct dropped {
     const struct planning *p;
-    struct catalog *all_now;
+    struct catalog *all_now;       /* in an ancestor, the state that was restored; a reference */
     const struct qual_name *table; /* or NULL */
     const char *schema;            /* if both are NULL, it is the database */
     bool is_hopeless;
+    size_t generation; /* of all_now */
 };
+
+/* What went with the drop of an ancestor, or after the time that was restored, is not missing from
+ * the session's database. Returns false for such states. */
+static bool follow_ancestry(struct dropped *d, const struct ancestry *of, struct catalog *all)
+{
+    size_t i = generation_in(d->p, of, all);
+
+    if (i == of->n || i == d->generation)
+        return true;
+    if (all->version <= of->until[i]) {
+        catalog_unref(d->all_now);
+        d->all_now = catalog_ref(all);
+        d->generation = i;
+    }
+    return false;
+}
 
 static bool has_dropped(void *arg, struct catalog *all)
 {
     struct dropped *d = arg;
-    uint32_t id = database_at(d->p, all);
+    const struct ancestry ancestry = database_ancestry(d->p->now, d->p->s->database);
+    uint32_t id = database_at(d->p, all, all->version);
 
-    /* The role's database is newer, and was restored from none. */
-    d->is_hopeless =
-        id == 0 && d->p->limited && database_ancestry(d->p->now, d->p->s->database).n == 1;
+    if (!follow_ancestry(d, &ancestry, all))
+        return false;
+    d->is_hopeless = id == 0 && d->p->limited && ancestry.n == 1; /* the role's database is newer */
     if (d->is_hopeless)
         return true;
     if (id != 0 && d->table != NULL) {
@@ -124,8 +153,9 @@ static bool has_dropped(void *arg, struct catalog *all)
 static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct err *err)
 {
     const struct qual_name *table = i < p->t->tables.n ? &p->t->tables.items[i] : NULL;
-    struct dropped d = {p, catalog_of_database(p->now, 0), table,
-                        i < p->t->schemas.n ? p->t->schemas.items[i].name : NULL, false};
+    struct dropped d = {p,     catalog_of_database(p->now, 0),
+                        table, i < p->t->schemas.n ? p->t->schemas.items[i].name : NULL,
+                        false, 0};
     enum status st =
         restore_search_history(p->s->db->opts.space, &p->how, has_dropped, &d, out, err);
 
@@ -253,7 +283,7 @@ enum status planning_open_source(struct planning *p, struct err *err)
         TRY(open_any_backups(p, err));
     }
     r->ts = p->as_of = p->source->ts;
-    r->source_database = database_at(p, p->source->all);
+    r->source_database = database_at(p, p->source->all, r->ts);
     if (r->source_database == 0)
         return planning_missing_at_source(p, SQLSTATE_INVALID_CATALOG_NAME, "database",
                                           planning_database_name(p), err);

@@ -224,17 +224,40 @@ out:
     return st;
 }
 
-/* DROP does not wait for a snapshot, such as that of pg_dump. Its position there covers its rows. */
+static enum status check_unaltered(struct session *s, const struct object *o, bool *out,
+                                   struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+    struct txn_schema_lease lease;
+    struct catalog *now = NULL;
+    const struct object *is;
+    enum status st;
+
+    TRY(catalog_cache_current(s->db->cache, &how, &lease, &now, err));
+    is = catalog_object_by_id(now, o->id);
+    *out = is != NULL && is->version == o->version;
+out:
+    catalog_unref(now);
+    return st;
+}
+
+/* Schema changes do not wait for a snapshot, such as that of pg_dump. If one has dropped or
+ * restarted the sequence, only its position in the snapshot covers the rows there. */
 static enum status read_shared(struct session *s, const struct object *o,
                                struct sequence_state *out, struct err *err)
 {
     const struct txn_patience how = session_patience(s);
     enum status st = sequence_read(s->db->sequences, o, &how, out, err);
-    struct err why;
+    bool is_unaltered = false;
 
-    if (st == ST_ABORT && s->txn != NULL && s->mode == TXN_READ_ONLY &&
-        sequence_get(s->txn, o->id, TXN_LOCK_NONE, out, &why) == ST_OK)
-        return ST_OK;
+    if ((st != ST_OK && st != ST_ABORT) || s->txn == NULL || s->mode != TXN_READ_ONLY ||
+        s->state == SESSION_IDLE)
+        return st;
+    if (st == ST_OK)
+        TRY(check_unaltered(s, o, &is_unaltered, err));
+    if (!is_unaltered)
+        st = sequence_get(s->txn, o->id, TXN_LOCK_NONE, out, err);
+out:
     return st;
 }
 

@@ -413,9 +413,10 @@ static enum status put_origins(struct change *c, const void *arg, struct err *er
     }
     if (all->request->kind == RESTORE_DATABASE &&
         version_allows(txn_cluster_version(c->env->space), FEATURE_SELECTIVE_RECOVERY))
-        TRY(ddl_put_text(c, OBJECT_COMMENT, c->env->database, ANCESTRY_OBJECT,
-                         database_ancestry_text(named, all->request->source_database, c->mem),
-                         err));
+        TRY(ddl_put_text(
+            c, OBJECT_COMMENT, c->env->database, ANCESTRY_OBJECT,
+            database_ancestry_text(named, all->request->source_database, all->request->ts, c->mem),
+            err));
 out:
     return st;
 }
