@@ -101,24 +101,38 @@ static void know_definer(struct session *s)
     }
 }
 
+/* Policies compare current_user with stored names, so a session must not keep a name that another
+ * role can get. A role that is gone has none. */
+static const char *name_of_session(const struct session *s, const char *session)
+{
+    const char *name;
+
+    if (s->who.by == NULL || s->who.login == 0 || s->who.trusted || strcmp(session, s->user) != 0)
+        return session;
+    name = roles_name(s->who.by, NULL, s->who.login);
+    return name != NULL ? name : "";
+}
+
 void session_know_roles(struct session *s)
 {
     const char *session = settings_get(s->settings, session_setting, NULL);
     const char *role = settings_get(s->settings, role_setting, NULL);
 
     s->who.version = settings_role_version(s->settings);
-    /* A running statement may hold the name that know_definer() has given a job's session. */
-    if (s->who.definer == 0 || roles_by_id(s->who.by, s->who.job_owner) == NULL)
-        set_name(&s->who.shown.session, session);
-    if (s->who.definer != 0) {
+    if (s->who.definer != 0) { /* a running statement may hold the session's name */
         know_definer(s);
         return;
     }
-    set_name(&s->who.shown.current, strcmp(role, "none") == 0 ? session : role);
-    if (s->who.by == NULL)
+    set_name(&s->who.shown.session, name_of_session(s, session));
+    if (s->who.by == NULL) {
+        set_name(&s->who.shown.current, strcmp(role, "none") == 0 ? session : role);
         return;
+    }
     know_login(s);
     s->who.shown.role = current_role(s, session, role);
+    set_name(&s->who.shown.current, s->who.shown.role == 0      ? ""
+                                    : strcmp(role, "none") == 0 ? s->who.shown.session
+                                                                : role);
     s->who.shown.superuser = roles_is_superuser(s->who.by, s->who.shown.role);
     settings_tell_superuser(s->settings, s->who.shown.superuser);
 }
