@@ -228,7 +228,9 @@ static void put_role(struct buf *out, const struct catalog *c, const struct func
 {
     const char *name = id == ACL_PUBLIC ? "" : roles_name(c, user, id);
 
-    if (name != NULL && name[0] != '\0')
+    if (name == NULL) /* nothing would mean PUBLIC */
+        buf_printf(out, "%u", pg_role_oid(id));
+    else if (name[0] != '\0')
         deparse_ident(out, name);
 }
 

@@ -231,17 +231,16 @@ static enum status alter(struct change *c, const struct database_stmt *s, struct
         TRY(ddl_check_member(c, owner, err));
         if (owner->id != o.owner)
             TRY(ddl_check_database_owner(c, owner->id, err));
-        o.owner = owner->id;
-    } else if (o.id == CATALOG_THE_DATABASE || o.id == c->env->database) {
+        return ddl_give_to(c, &o, owner->id, err);
+    }
+    if (o.id == CATALOG_THE_DATABASE || o.id == c->env->database)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        o.id == CATALOG_THE_DATABASE ? "database \"%s\" cannot be renamed"
                                                     : "current database cannot be renamed",
                        o.name);
-    } else {
-        TRY(check_creator(c, err));
-        TRY(check_new(c, s->to.name, err));
-        o.name = s->to.name;
-    }
+    TRY(check_creator(c, err));
+    TRY(check_new(c, s->to.name, err));
+    o.name = s->to.name;
     o.version++;
     c->changed = true;
     TRY(catalog_put_object(c->txn, &o, err));

@@ -457,15 +457,18 @@ out:
     return st;
 }
 
-/* Number i of what has an owner and rights; the last one is the database. Its name is NULL if there is none. */
+/* Returns number i of what has an owner and rights, or an object without a name. The session's
+ * database is in its catalog under two ids, and comes once, as the last. */
 static struct object owned_object(const struct change *c, size_t i)
 {
+    const struct object *o = &c->catalog->objects[i];
+
     if (i == c->catalog->n_objects)
         return rights_database(c->catalog);
-    if (!object_has(&c->catalog->objects[i], OBJECT_HAS_OWNER) ||
-        c->catalog->objects[i].kind == OBJECT_DATABASE)
+    if (o->kind == OBJECT_DATABASE ? o->id == CATALOG_THE_DATABASE || o->id == c->env->database
+                                   : !object_has(o, OBJECT_HAS_OWNER))
         return (struct object){0};
-    return c->catalog->objects[i];
+    return *o;
 }
 
 static enum status reassign(struct change *c, uint32_t from, uint32_t to, struct err *err)
@@ -542,7 +545,7 @@ static bool is_dropped_alone(const struct object *o)
 {
     return o->name != NULL && o->name[0] != '\0' && !catalog_is_temp(o->id) &&
            !object_has(o, OBJECT_IS_PART) && o->kind != OBJECT_PUBLICATION &&
-           (o->sequence == NULL || o->sequence->owner == 0);
+           o->kind != OBJECT_DATABASE && (o->sequence == NULL || o->sequence->owner == 0);
 }
 
 static enum status drop_owned(struct change *c, const uint32_t *roles, size_t n, bool cascade,
@@ -606,10 +609,14 @@ static size_t count_elsewhere(const struct change *c, const struct object *role)
 
     for (size_t i = 0; i < all->n_objects; i++) {
         const struct object *o = &all->objects[i];
+        /* In the catalog of another database, the id of the first one is taken. */
+        bool is_here = o->id == CATALOG_THE_DATABASE
+                           ? c->env->database == 0 || c->env->database == o->id
+                           : catalog_object_by_id(c->catalog, o->id) != NULL;
 
         n += (o->owner == role->id || mentions(o, role->id) ||
               (o->policy != NULL && row_policy_lists(o->policy, role->id))) &&
-             catalog_object_by_id(c->catalog, o->id) == NULL;
+             !is_here;
     }
     catalog_unref(all);
     return n;

@@ -42,8 +42,7 @@ static void print_database(struct staged *g, const struct dump_options *o)
     const struct restore_run *run = g->run;
     struct dump_options of_database = *o;
     const char *name = staging_database(run->job, o->mem);
-    const char *owner =
-        dump_ident(roles_name(run->named, NULL, rights_database(run->named).owner), o->mem);
+    const char *owner = dump_role_name(run->named, rights_database(run->named).owner, o->mem);
     /* Only superusers can connect until the database gets its default privileges back. */
     const struct dump_statement access[] = {
         {.sql = arena_printf(o->mem, "REVOKE ALL ON DATABASE %s FROM PUBLIC, %s", name, owner)},

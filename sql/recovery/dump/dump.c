@@ -300,12 +300,31 @@ void dump_create_database(const struct dump_options *o, const char *name)
 }
 
 /* `target` is what follows ALTER. */
+/* It is stored as a list of quoted names, but an empty name can only be written as a string. */
+static const char *path_as_written(const char *path, struct arena *mem)
+{
+    char *text = arena_strdup(mem, path);
+
+    for (char *at = strchr(text, '"'); at != NULL; at = strchr(at + 1, '"')) {
+        char *open = at;
+
+        do
+            at = strchr(at + (at == open ? 1 : 2), '"');
+        while (at != NULL && at[1] == '"');
+        if (at == NULL)
+            break;
+        if (at == open + 1)
+            *open = *at = '\'';
+    }
+    return text;
+}
+
 static void put_setting(const struct dumper *d, const char *target, const struct object *o)
 {
     const char *name = strchr(o->name, ':') + 1, *value = dump_literal(o->comment, d->mem);
 
-    if (strcasecmp(name, "search_path") == 0) /* stored as a list of quoted names */
-        value = strcmp(o->comment, "\"\"") == 0 ? "''" : o->comment;
+    if (strcasecmp(name, "search_path") == 0)
+        value = path_as_written(o->comment, d->mem);
     dump_emit(d, DUMP_DATABASE, "ALTER %s SET %s = %s", target, dump_ident(name, d->mem), value);
 }
 

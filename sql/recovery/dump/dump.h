@@ -92,5 +92,8 @@ const char *dump_trigger_state(const struct catalog *c, const struct object *tab
 /* Return an identifier, quoted where it must be, and a string literal. */
 const char *dump_ident(const char *name, struct arena *mem);
 const char *dump_literal(const char *text, struct arena *mem);
+/* Returns the quoted name. Release 0.2.0 could drop a role that a database still names; the first
+ * superuser stands in for it, which gains nothing by that. */
+const char *dump_role_name(const struct catalog *c, uint32_t id, struct arena *mem);
 
 #endif

@@ -15,9 +15,15 @@ struct grant_target {
     struct acl wanted;
 };
 
+const char *dump_role_name(const struct catalog *c, uint32_t id, struct arena *mem)
+{
+    return dump_ident(roles_name(c, NULL, roles_by_id(c, id) != NULL ? id : CATALOG_SUPERUSER),
+                      mem);
+}
+
 const char *dump_role(const struct dumper *d, uint32_t id)
 {
-    return id == ACL_PUBLIC ? "PUBLIC" : dump_ident(roles_name(d->catalog, NULL, id), d->mem);
+    return id == ACL_PUBLIC ? "PUBLIC" : dump_role_name(d->catalog, id, d->mem);
 }
 
 bool dump_is_public_schema(const struct object *o)

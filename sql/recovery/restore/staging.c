@@ -359,7 +359,7 @@ static void put_database(struct change_script *s, struct catalog *source_all,
                          const struct restore_spec *r, uint64_t job)
 {
     struct catalog *c = catalog_of_database(source_all, r->source_database);
-    const char *owner = dump_ident(roles_name(c, NULL, rights_database(c).owner), &s->mem);
+    const char *owner = dump_role_name(c, rights_database(c).owner, &s->mem);
     const char *name = staging_database(job, &s->mem);
 
     buf_printf(&s->sql, "CREATE DATABASE %s OWNER %s;", name, owner);
