@@ -5,6 +5,7 @@
 #include "recovery/backup/backups.h"
 #include "recovery/format/database_folder.h"
 #include "recovery/format/listing.h"
+#include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/database_ancestry.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
@@ -240,10 +241,11 @@ out:
     return st;
 }
 
-/* Returns the cluster whose place this one has taken, if its backups are the past of this one at
- * the request's time and `wanted` does not exclude it; or NULL. */
-static const char *former_cluster(struct planning *p, const char *wanted)
+/* Describes the cluster whose place this one has taken. `source` is NULL if there is none, or if
+ * the request asks for a later time or another cluster. */
+static struct restore_status former_cluster(struct planning *p)
 {
+    const char *wanted = p->request.cluster_id;
     struct restore_status own;
     struct err why;
 
@@ -251,21 +253,56 @@ static const char *former_cluster(struct planning *p, const char *wanted)
         cluster_restore_status(p->s->db->restore, &p->how, &p->mem, &own, &why) != ST_OK ||
         own.source[0] == '\0' || p->request.ts > own.restored_to ||
         (wanted != NULL && strncasecmp(own.source, wanted, strlen(wanted)) != 0))
-        return NULL;
-    return own.source;
+        return (struct restore_status){0};
+    return own;
 }
 
-/* Without a time, the old primary's backups never stand in for this cluster's, which may be damaged. */
-static enum status open_any_backups(struct planning *p, struct err *err)
+/* Returns false, with the request as it was, if the former cluster's backups lack the time. */
+static bool open_former(struct planning *p, const char *former, tstamp ts)
 {
-    const char *wanted = p->request.cluster_id, *former;
-    enum status st = open_backups(p, NULL, err);
+    const struct restore_spec request = p->request;
+    struct restore_source *own = p->source;
     struct err why;
 
-    if (st != ST_REJECT || p->source != NULL || p->request.ts == BACKUP_NEWEST)
-        return st;
-    former = former_cluster(p, wanted);
-    return former != NULL && open_backups(p, former, &why) == ST_OK ? ST_OK : st;
+    p->source = NULL;
+    p->request.ts = ts;
+    if (open_backups(p, former, &why) == ST_OK) {
+        restore_source_close(own);
+        return true;
+    }
+    restore_source_close(p->source);
+    p->source = own;
+    p->request = request;
+    return false;
+}
+
+/* The former cluster goes first. After a switch back, this cluster's own backups from before its
+ * rejoin hold a branch that was abandoned. */
+static enum status open_any_backups(struct planning *p, struct err *err)
+{
+    const struct restore_status own = former_cluster(p);
+    const struct restore_spec *r = &p->request;
+    enum status st;
+
+    if (own.source != NULL && r->ts != BACKUP_NEWEST && open_former(p, own.source, r->ts))
+        return ST_OK;
+    st = open_backups(p, NULL, err);
+    if (st == ST_OK && own.source != NULL && r->ts == BACKUP_NEWEST &&
+        p->source->ts < own.restored_to &&
+        strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.source) != 0)
+        (void)open_former(p, own.source, own.restored_to);
+    return st;
+}
+
+static void warn_of_abandoned_history(struct planning *p)
+{
+    const char *former = former_cluster(p).source;
+
+    if (former != NULL && !cluster_mode_is_loading(catalog_mode(p->source->all).kind))
+        session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                       "this cluster has since been restored from cluster %s, which may have had "
+                       "other rows at that time; restore from its backups to get those",
+                       former);
 }
 
 enum status planning_open_source(struct planning *p, struct err *err)
@@ -279,6 +316,7 @@ enum status planning_open_source(struct planning *p, struct err *err)
         if (r->ts == 0)
             TRY(find_time_of_drop(p, err));
         TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
+        warn_of_abandoned_history(p);
     } else {
         TRY(open_any_backups(p, err));
     }
