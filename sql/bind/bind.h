@@ -530,7 +530,8 @@ struct bind_options {
     const struct bind_targets *inserted_into;
     struct known_views *known_views; /* within view_declared_columns(); else NULL */
     enum bind_place place;           /* bind_value's */
-    bool by_names;                   /* the body of a function that is kept as a string */
+    const char *staging; /* in the body of a function that is being restored: its schema; or NULL */
+    bool by_names;       /* the body of a function that is kept as a string */
     bool stored;     /* the body of a function whose result an index or a generated column holds */
     bool as_written; /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
     bool lenient;    /* only `uses` are needed: an expression that fails counts as NULL */

@@ -43,6 +43,16 @@ static const struct object *today(const struct bind_rights *whose, const struct 
                : catalog_object_by_id(whose->catalog, o->id);
 }
 
+/* The schemas of a restore are closed until it ends, but not to its own functions. Their names
+ * differ only after the last underscore. */
+static bool is_restored_along(const struct binder *b, const struct object *o)
+{
+    const char *own = b->opts->staging;
+
+    return own != NULL && strncmp(catalog_schema_name(b->opts->catalog, o->schema), own,
+                                  (size_t)(strrchr(own, '_') - own) + 1) == 0;
+}
+
 enum status bind_check_usage(const struct binder *b, const struct object *o, bool kept,
                              struct err *err)
 {
@@ -51,7 +61,7 @@ enum status bind_check_usage(const struct binder *b, const struct object *o, boo
     const struct catalog *c = whose != NULL ? whose->catalog : b->opts->catalog;
     struct object schema;
 
-    if (catalog_is_temp(o->id) ||
+    if (catalog_is_temp(o->id) || is_restored_along(b, o) ||
         (whose != NULL ? whose->all || kept : writer == NULL || writer->superuser))
         return ST_OK;
     schema = rights_schema(c, o->schema);
@@ -84,7 +94,7 @@ static enum status note_access(struct binder *b, struct bind_access a, int pos, 
     if (a.whose == NULL)
         return ST_OK;
     if (!a.whose->all && !b->in_policy && !catalog_is_temp(a.object->id) &&
-        check_schemas(a.whose, a.object, err) != ST_OK)
+        !is_restored_along(b, a.object) && check_schemas(a.whose, a.object, err) != ST_OK)
         return err_position(err, pos);
     b->accesses = memcpy(arena_alloc(b->mem, sizeof a), &a, sizeof a);
     return ST_OK;

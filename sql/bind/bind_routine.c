@@ -5,6 +5,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
 #include "sql/bind/kept.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/rights.h"
 #include "sql/parse/collation.h"
@@ -74,6 +75,7 @@ static const struct func_env *body_env(const struct binder *b, const struct rout
 static void body_init(struct body *body, struct binder *b, const struct routine_use *use)
 {
     const struct function_def *f = use->object->function;
+    const char *schema = catalog_schema_name(b->opts->catalog, use->object->schema);
     size_t n = function_count(f, function_arg_comes_in);
     const char **names = arena_alloc(b->mem, (n + 1) * sizeof *names);
     struct type_decl *decls = arena_alloc(b->mem, (n + 1) * sizeof *decls);
@@ -92,6 +94,7 @@ static void body_init(struct body *body, struct binder *b, const struct routine_
                                        .catalog = b->opts->catalog,
                                        .env = body_env(b, use),
                                        .stored = use->stored,
+                                       .staging = is_staging_name(schema) ? schema : NULL,
                                        .by_names = f->form == BODY_STRING,
                                        .mem = b->mem,
                                        .params = &body->params,

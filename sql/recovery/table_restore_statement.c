@@ -171,6 +171,10 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
         }
         if (now->table == NULL || now->table->query != NULL || catalog_is_temp(now->id))
             return not_a_table(now, err);
+        /* The search path may have led to another schema then. */
+        then =
+            names_find(p->then, NULL,
+                       &(struct qual_name){.schema = now->table->schema_name, .name = now->name});
         if (p->request.same_cluster && catalog_table_by_id(p->then, now->id) != NULL) {
             const struct object *same = catalog_object_by_id(p->then, now->id);
 

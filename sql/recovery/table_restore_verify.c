@@ -1,6 +1,7 @@
 /* Checks staged objects against their source before they are published (RT9). */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/text.h"
 #include "sql/bind/refs.h"
@@ -321,6 +322,21 @@ static const char *zone_of_bounds(struct restore_run *run, const struct table *t
     return zone;
 }
 
+/* Checks may read the time zone. They get the database's, or else that of the statement. */
+static const char *zone_of_checks(const struct restore_run *run)
+{
+    size_t n;
+    const struct object *const *all =
+        catalog_children(run->then, run->request.source_database, SETTING_PLAIN, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (all[i]->kind == OBJECT_SETTING &&
+            strcasecmp(all[i]->name, SETTING_PLAIN "timezone") == 0)
+            return all[i]->comment;
+    }
+    return run->request.time_zone[0] != '\0' ? run->request.time_zone : "UTC";
+}
+
 /* A fault is no reason to withhold the rows: the source may have had it, as after the change of a
  * function. But queries would miss a row that today's types or functions put in another partition,
  * and that partition can be restored alone. If the key reads the time zone, the rows lie where
@@ -332,12 +348,13 @@ static enum status check_table(struct restore_run *run, const char *staged, cons
     const char *zone = zone_of_bounds(run, o->table);
     struct faults_found found = {0};
     const struct sql_sink sink = {.arg = &found, .row = note_fault};
-    enum status st = zone != NULL ? session_set(run->session, "TimeZone", zone, err) : ST_OK;
+    enum status st =
+        session_set(run->session, "TimeZone", zone != NULL ? zone : zone_of_checks(run), err);
 
     if (st == ST_OK)
         st = session_run(run->session, arena_printf(&run->mem, "CHECK TABLE %s", staged), &sink,
                          err);
-    if (zone != NULL && session_set(run->session, "TimeZone", "UTC", err) != ST_OK)
+    if (session_set(run->session, "TimeZone", "UTC", err) != ST_OK)
         return err->st;
     if (found.has_misplaced_row && run->request.kind == RESTORE_TABLES && zone == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION,
@@ -405,10 +422,11 @@ enum status restore_verify_constraints(struct restore_run *run, struct err *err)
             continue;
         staged = names_show_full(run->named, catalog_object_by_id(run->named, o->id), &run->mem);
         TRY(begin_check(run, o, err));
-        TRY(session_run(run->session, arena_printf(&run->mem, "SELECT 1 FROM %s LIMIT 1", staged),
-                        &sink, err));
-        if (n_rows > 0)
-            TRY(check_table(run, staged, o, err));
+        st = session_run(run->session, arena_printf(&run->mem, "SELECT 1 FROM %s LIMIT 1", staged),
+                         &sink, err);
+        if (st == ST_REJECT || (st == ST_OK && n_rows > 0)) /* then it is a warning */
+            st = check_table(run, staged, o, err);
+        TRY(st);
     }
 out:
     return st;

@@ -28,16 +28,17 @@ struct feeding *feedings_of(const struct restore_spec *r, const struct catalog *
             all[o - then->objects].sequence = o;
         for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
             const struct object *sequence = sequence_of_column(then, t, i);
+            bool is_indirect = sequence == NULL;
             struct feeding *f;
 
-            if (sequence == NULL)
+            if (is_indirect)
                 sequence = sequence_below_default(then, t, i);
             f = sequence != NULL ? &all[sequence - then->objects] : NULL;
             if (f == NULL || (f->n_columns > 0 && t->partition_of != 0))
                 continue; /* partitions are many, and share their defaults */
             f->sequence = sequence;
             ARENA_EXTEND(mem, f->columns, f->n_columns);
-            f->columns[f->n_columns++] = (struct fed_column){o, &t->columns[i]};
+            f->columns[f->n_columns++] = (struct fed_column){o, &t->columns[i], is_indirect};
         }
     }
     *out_n = 0;
@@ -135,16 +136,19 @@ static bool may_draw_by_code(const struct catalog *c, const struct object *table
     return (trigger_events_of(c, table->id, TRIGGER_BEFORE) & TRIGGER_INSERT) != 0;
 }
 
-static void add_heir_of_column(struct finding *f, const struct column *was,
-                               const struct object *table, size_t at)
+static void add_heir_of_column(struct finding *f, struct fed_column was, const struct object *table,
+                               size_t at)
 {
     const struct catalog *all = f->s->later, *c = view_of(f->s, catalog_home(all, table));
     const struct object *same = catalog_object_by_id(c, table->id);
-    const struct object *o = sequence_of_column(c, same->table, at);
+    const struct object *below =
+        was.is_indirect ? sequence_below_default(c, same->table, at) : NULL;
+    const struct object *o = below != NULL ? below : sequence_of_column(c, same->table, at);
 
     if (o != NULL && !add_heir(f, catalog_object_by_id(all, o->id)))
         f->found.unread = o->id;
-    if (!same_text(was->default_sql, same->table->columns[at].default_sql) &&
+    if (below == NULL &&
+        !same_text(was.column->default_sql, same->table->columns[at].default_sql) &&
         sequence_of_default(c, same->table, at) == NULL && may_draw_by_code(c, same, at))
         f->found.unread = table->id;
 }
@@ -158,11 +162,10 @@ static void add_heirs_in_table(struct finding *f, struct fed_column was, const s
         return;
     if (f->s->same_cluster && is->id == was.table->id &&
         table_find_column(is->table, was.column->id) != NULL)
-        add_heir_of_column(f, was.column, is,
-                           (size_t)table_column_of_id(is->table, was.column->id));
+        add_heir_of_column(f, was, is, (size_t)table_column_of_id(is->table, was.column->id));
     at = table_column(is->table, was.column->name);
     if (at >= 0)
-        add_heir_of_column(f, was.column, is, (size_t)at);
+        add_heir_of_column(f, was, is, (size_t)at);
 }
 
 static void add_namesakes(struct finding *f, uint32_t database)

@@ -13,6 +13,7 @@
 struct fed_column {
     const struct object *table;
     const struct column *column;
+    bool is_indirect; /* a function of its default names the sequence */
 };
 
 /* Of the source. */

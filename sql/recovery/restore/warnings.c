@@ -326,7 +326,7 @@ static void warn_of_twin(const struct restore_check *c, const struct feeding *f)
 {
     const struct object *is = catalog_object_by_id(c->now, f->sequence->id);
 
-    if (is != NULL && f->n_columns > 0 &&
+    if (is != NULL && f->n_columns > 0 && !restore_has_schema(c->request, f->sequence->schema) &&
         catalog_object_by_id(c->now, f->columns[0].table->id) == NULL)
         c->warn(c->arg,
                 arena_printf(c->then->mem,
