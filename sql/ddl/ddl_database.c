@@ -1,5 +1,8 @@
 /* CREATE, DROP and ALTER DATABASE. A database is a name for schemas: all are in the one key space, and share roles and transactions. */
+#include "sql/ddl/ddl_database.h"
+
 #include "sql/catalog/database_ancestry.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
@@ -45,17 +48,36 @@ static enum status put_public(struct change *c, uint32_t database, struct err *e
                        : st;
 }
 
-/* 42P04 */
-static enum status check_new(const struct change *c, const char *name, struct err *err)
+/* A restore drops whatever has the name of its job. */
+static bool is_reserved(const char *name)
+{
+    size_t prefix = strlen(RESTORE_STAGING_PREFIX);
+
+    return is_staging_name(name) && name[prefix + strspn(name + prefix, "0123456789")] == '\0';
+}
+
+enum status ddl_check_database_name(const struct catalog *c, const char *name, struct err *err)
 {
     static const char *const taken[] = {"postgres", "template0", "template1"};
-    bool exists = catalog_database(c->catalog, name) != 0;
+    bool exists = catalog_database(c, name) != 0;
 
+    if (is_reserved(name))
+        return err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
+                       "database name \"%s\" is reserved for restores", name);
     for (size_t i = 0; i < sizeof taken / sizeof taken[0]; i++)
         exists |= strcmp(name, taken[i]) == 0;
     return exists ? err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_DATABASE,
                             "database \"%s\" already exists", name)
                   : ST_OK;
+}
+
+static enum status check_new(const struct change *c, const char *name, struct err *err)
+{
+    bool is_jobs = c->env->sequences == NULL;
+
+    return is_jobs && is_reserved(name) && catalog_database(c->catalog, name) == 0
+               ? ST_OK
+               : ddl_check_database_name(c->catalog, name, err);
 }
 
 static enum status create(struct change *c, const struct database_stmt *s, struct err *err)

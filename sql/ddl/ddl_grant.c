@@ -521,9 +521,11 @@ static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n
         const struct object *now;
         bool mentioned = false;
         struct list l;
+        /* A database stays with its owner, and so does what that has granted. */
+        uint32_t kept = o.kind == OBJECT_DATABASE ? o.owner : 0;
 
         for (size_t k = 0; k < n; k++)
-            mentioned |= mentions(&o, roles[k]);
+            mentioned |= roles[k] != kept && mentions(&o, roles[k]);
         if (!mentioned)
             continue;
         now = o.kind == OBJECT_DATABASE ? &o : catalog_object_by_id(left, o.id);
@@ -531,7 +533,8 @@ static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n
             continue;
         l = list_of(c, &o);
         for (size_t k = 0; k < l.n; k++)
-            if (is_one_of(roles, n, l.items[k].grantee) || is_one_of(roles, n, l.items[k].grantor))
+            if ((l.items[k].grantee != kept && is_one_of(roles, n, l.items[k].grantee)) ||
+                (l.items[k].grantor != kept && is_one_of(roles, n, l.items[k].grantor)))
                 l.items[k].rights = 0;
         forget_empty(&l);
         st = put_list(c, o.table != NULL ? &o : now, &l, err); /* it finds a table's latest copy */

@@ -257,8 +257,31 @@ static struct restore_status former_cluster(struct planning *p)
     return own;
 }
 
-/* Returns false, with the request as it was, if the former cluster's backups lack the time. */
-static bool open_former(struct planning *p, const char *former, tstamp ts)
+/* Returns when the restorable interval around the source's time begins. A promotion begins one, so
+ * of two clusters that both have that time, the later interval is the primary's. */
+static tstamp primary_since(struct planning *p)
+{
+    struct backup_folder folder;
+    struct backup_listing l;
+    struct err why;
+
+    if (catalog_mode(p->source->all).kind == CLUSTER_MODE_FENCED ||
+        backups_own_folder(p->s->db->opts.backups, p->request.destination, p->how.cancel, &p->mem,
+                           &folder, &why) != ST_OK)
+        return 0;
+    folder.cluster_id = p->request.cluster_id;
+    if (backup_list(&folder, &p->mem, &l, &why) != ST_OK)
+        return 0;
+    for (size_t i = 0; i < l.n_intervals; i++) {
+        if (p->source->ts <= l.intervals[i].to)
+            return l.intervals[i].from;
+    }
+    return 0;
+}
+
+/* Returns false, with the request as it was, unless the former cluster's backups have the time and
+ * it was the primary from `since` on or later. */
+static bool open_former(struct planning *p, const char *former, tstamp ts, tstamp since)
 {
     const struct restore_spec request = p->request;
     struct restore_source *own = p->source;
@@ -266,7 +289,7 @@ static bool open_former(struct planning *p, const char *former, tstamp ts)
 
     p->source = NULL;
     p->request.ts = ts;
-    if (open_backups(p, former, &why) == ST_OK) {
+    if (open_backups(p, former, &why) == ST_OK && (since == 0 || primary_since(p) >= since)) {
         restore_source_close(own);
         return true;
     }
@@ -276,21 +299,21 @@ static bool open_former(struct planning *p, const char *former, tstamp ts)
     return false;
 }
 
-/* The former cluster goes first. After a switch back, this cluster's own backups from before its
- * rejoin hold a branch that was abandoned. */
+/* After a switch back, this cluster's own backups from before its rejoin may hold a branch that was
+ * abandoned. */
 static enum status open_any_backups(struct planning *p, struct err *err)
 {
     const struct restore_status own = former_cluster(p);
     const struct restore_spec *r = &p->request;
-    enum status st;
+    enum status st = open_backups(p, NULL, err);
 
-    if (own.source != NULL && r->ts != BACKUP_NEWEST && open_former(p, own.source, r->ts))
-        return ST_OK;
-    st = open_backups(p, NULL, err);
-    if (st == ST_OK && own.source != NULL && r->ts == BACKUP_NEWEST &&
-        p->source->ts < own.restored_to &&
-        strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.source) != 0)
-        (void)open_former(p, own.source, own.restored_to);
+    if (own.source == NULL ||
+        (st == ST_OK && strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.source) == 0))
+        return st;
+    if (r->ts != BACKUP_NEWEST)
+        return open_former(p, own.source, r->ts, st == ST_OK ? primary_since(p) : 0) ? ST_OK : st;
+    if (st == ST_OK && p->source->ts < own.restored_to)
+        (void)open_former(p, own.source, own.restored_to, 0);
     return st;
 }
 
@@ -299,10 +322,11 @@ static void warn_of_abandoned_history(struct planning *p)
     const char *former = former_cluster(p).source;
 
     if (former != NULL && !cluster_mode_is_loading(catalog_mode(p->source->all).kind))
-        session_notice(p->s, SQLSTATE_WARNING, "WARNING",
-                       "this cluster has since been restored from cluster %s, which may have had "
-                       "other rows at that time; restore from its backups to get those",
-                       former);
+        session_notice(
+            p->s, SQLSTATE_WARNING, "WARNING",
+            "this cluster has since been restored from cluster %s, which may have been "
+            "the primary at that time; a restore from the backups takes the primary's rows",
+            former);
 }
 
 enum status planning_open_source(struct planning *p, struct err *err)

@@ -99,3 +99,18 @@ enum status eviction_run(struct session *s, const struct ddl_env *env, const str
     }
     return ddl_run(env, stmt, out_ts, err);
 }
+
+enum status eviction_check_database(struct session *s, const struct catalog *all, struct err *err)
+{
+    const struct object *own = catalog_object_by_id(all, s->database);
+
+    if (s->database == CATALOG_THE_DATABASE ||
+        (own != NULL && strcmp(own->name, s->database_name) == 0) ||
+        catalog_database(all, s->database_name) == 0)
+        return ST_OK;
+    activity_end_session(s->activity);
+    (void)err_set(err, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN,
+                  "terminating connection because another database is now called \"%s\"",
+                  s->database_name);
+    return err_hint(err, "Connect again.");
+}

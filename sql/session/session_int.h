@@ -24,6 +24,7 @@
 #include "sql/session/routines.h"
 #include "sql/session/session.h"
 #include "sql/session/session_quota.h"
+#include "sql/session/session_role.h"
 #include "sql/session/session_state.h"
 #include "sql/session/session_stats.h"
 #include "sql/session/used_tables.h"
@@ -32,8 +33,7 @@
 
 enum {
     AUTOCOMMIT_TRIES = 50,
-    /* What a named statement or portal counts besides its contents: its struct, and the pages of
-     * its arenas that are in use only in part. */
+    /* What a named statement or portal counts for its struct and its partly used arena pages. */
     SESSION_OBJECT_BYTES = 8 * 1024,
     SESSION_RECENT_STATEMENTS = 64,
     LEASE_TRIES = 20,         /* of a lease of the schema that holds for a moment */
@@ -283,12 +283,12 @@ struct session {
     struct func_catalog facts;
 
     struct {
-        struct catalog
-            *by;          /* the newest that it has seen: what roles may do; a reference, or NULL */
-        uint64_t version; /* of the settings that it goes by */
-        uint32_t login;   /* the role that has connected; 0: no catalog has said it yet */
-        bool trusted;     /* there is no role of its name: it is the first superuser */
-        uint32_t definer; /* the owner of the running SECURITY DEFINER function; or 0 */
+        struct catalog *by; /* the newest that it has seen, for roles; a reference, or NULL */
+        struct chosen_role as_session, as_role; /* of the two settings */
+        uint64_t version;                       /* of the settings that it goes by */
+        uint32_t login;         /* the role that has connected; 0: no catalog has said it yet */
+        bool trusted;           /* there is no role of its name: it is the first superuser */
+        uint32_t definer;       /* the owner of the running SECURITY DEFINER function; or 0 */
         uint32_t job_owner;     /* in a job's session, the session_user of its routines; or 0 */
         struct func_user shown; /* names: heap */
     } who;

@@ -66,26 +66,26 @@ static void know_login(struct session *s)
         s->who.trusted && roles_find(s->who.by, NULL, s->user) == NULL ? s->user : NULL;
 }
 
+static uint32_t id_of_chosen(const struct session *s, const struct chosen_role *known,
+                             const char *name)
+{
+    return known->id != 0 && strcmp(known->name, name) == 0 ? known->id : id_of(s, name);
+}
+
 static struct role_chain chain_of(const struct session *s, const char *session, const char *role)
 {
-    uint32_t session_id = strcmp(session, s->user) == 0 ? s->who.login : id_of(s, session);
+    uint32_t session_id =
+        strcmp(session, s->user) == 0 ? s->who.login : id_of_chosen(s, &s->who.as_session, session);
 
     return (struct role_chain){s->who.login, session_id,
-                               strcmp(role, "none") == 0 ? session_id : id_of(s, role)};
+                               strcmp(role, "none") == 0 ? session_id
+                                                         : id_of_chosen(s, &s->who.as_role, role)};
 }
 
 struct role_chain session_role_chain(const struct session *s)
 {
     return chain_of(s, settings_get(s->settings, session_setting, NULL),
                     settings_get(s->settings, role_setting, NULL));
-}
-
-/* By the catalog at hand, each time anew: who has left a role, or lost it, does not go on with its rights. */
-static uint32_t current_role(const struct session *s, const char *session, const char *role)
-{
-    struct role_chain chain = chain_of(s, session, role);
-
-    return role_chain_holds(s->who.by, chain) ? chain.current : 0;
 }
 
 static void know_definer(struct session *s)
@@ -101,15 +101,20 @@ static void know_definer(struct session *s)
     }
 }
 
-/* Policies compare current_user with stored names, so a session must not keep a name that another
- * role can get. A role that is gone has none. */
-static const char *name_of_session(const struct session *s, const char *session)
+static void remember(struct chosen_role *out, const char *name, uint32_t id)
 {
-    const char *name;
+    out->id = strlen(name) < sizeof out->name ? id : 0;
+    if (out->id != 0)
+        memcpy(out->name, name, strlen(name) + 1);
+}
 
-    if (s->who.by == NULL || s->who.login == 0 || s->who.trusted || strcmp(session, s->user) != 0)
-        return session;
-    name = roles_name(s->who.by, NULL, s->who.login);
+/* Policies compare current_user with stored names, so a session must not keep a name that another
+ * role can get. A role that is gone has none. A trusted client calls the first superuser as it likes. */
+static const char *name_today(const struct session *s, uint32_t id, const char *chosen)
+{
+    const char *name =
+        id == CATALOG_SUPERUSER && s->who.trusted ? chosen : roles_name(s->who.by, NULL, id);
+
     return name != NULL ? name : "";
 }
 
@@ -117,22 +122,27 @@ void session_know_roles(struct session *s)
 {
     const char *session = settings_get(s->settings, session_setting, NULL);
     const char *role = settings_get(s->settings, role_setting, NULL);
+    bool has_role = strcmp(role, "none") != 0;
+    struct role_chain chain;
 
     s->who.version = settings_role_version(s->settings);
     if (s->who.definer != 0) { /* a running statement may hold the session's name */
         know_definer(s);
         return;
     }
-    set_name(&s->who.shown.session, name_of_session(s, session));
     if (s->who.by == NULL) {
-        set_name(&s->who.shown.current, strcmp(role, "none") == 0 ? session : role);
+        set_name(&s->who.shown.session, session);
+        set_name(&s->who.shown.current, has_role ? role : session);
         return;
     }
     know_login(s);
-    s->who.shown.role = current_role(s, session, role);
-    set_name(&s->who.shown.current, s->who.shown.role == 0      ? ""
-                                    : strcmp(role, "none") == 0 ? s->who.shown.session
-                                                                : role);
+    chain = chain_of(s, session, role);
+    remember(&s->who.as_session, session, chain.session);
+    remember(&s->who.as_role, role, has_role ? chain.current : 0);
+    /* A session that has left a role, or lost it, does not go on with its rights. */
+    s->who.shown.role = role_chain_holds(s->who.by, chain) ? chain.current : 0;
+    set_name(&s->who.shown.session, name_today(s, chain.session, session));
+    set_name(&s->who.shown.current, name_today(s, s->who.shown.role, has_role ? role : session));
     s->who.shown.superuser = roles_is_superuser(s->who.by, s->who.shown.role);
     settings_tell_superuser(s->settings, s->who.shown.superuser);
 }
@@ -220,13 +230,12 @@ static enum status check_role(struct session *s, const char *name, bool session,
     if (session && id != from && !roles_is_superuser(s->who.by, from))
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "permission denied to set session authorization");
-    if (session)
-        return ST_OK;
     if (strcmp(s->who.shown.session, s->user) != 0)
         from = id_of(s, s->who.shown.session);
-    if (!roles_is_superuser(s->who.by, from) && !roles_is_member(s->who.by, from, id))
+    if (!session && !roles_is_superuser(s->who.by, from) && !roles_is_member(s->who.by, from, id))
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "permission denied to set role \"%s\"", name);
+    remember(session ? &s->who.as_session : &s->who.as_role, name, id);
 out:
     return st;
 }

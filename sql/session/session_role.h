@@ -4,11 +4,17 @@
 #ifndef MRD_SQL_SESSION_SESSION_ROLE_H
 #define MRD_SQL_SESSION_SESSION_ROLE_H
 
+#include "sql/catalog/catalog.h"
 #include "sql/catalog/role_chain.h"
 
-struct catalog;
 struct session;
 struct txn_patience;
+
+/* The role that a setting has meant since it was set, whatever that is called today. */
+struct chosen_role {
+    char name[CATALOG_NAME_MAX + 1];
+    uint32_t id; /* 0: none is known */
+};
 
 /* Returns the roles that the client has chosen. SECURITY DEFINER does not change them. */
 struct role_chain session_role_chain(const struct session *s);

@@ -10,6 +10,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/func/func_ctid.h"
 #include "sql/session/currvals.h"
+#include "sql/session/eviction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
@@ -133,23 +134,6 @@ enum status session_check_timeout(const struct session *s, enum status st, struc
     return conflict_say(err, ST_REJECT, &c);
 }
 
-/* After a swap of names, a pooled connection would go on writing to the database that is retired. */
-static enum status check_database_name(struct session *s, const struct catalog *all,
-                                       struct err *err)
-{
-    const struct object *own =
-        s->database != CATALOG_THE_DATABASE ? catalog_object_by_id(all, s->database) : NULL;
-
-    if (own == NULL || strcmp(own->name, s->database_name) == 0 ||
-        catalog_database(all, s->database_name) == 0)
-        return ST_OK;
-    activity_end_session(s->activity);
-    (void)err_set(err, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN,
-                  "terminating connection because another database is now called \"%s\"",
-                  s->database_name);
-    return err_hint(err, "Connect again.");
-}
-
 enum status session_read_catalog(struct session *s, struct txn_schema_lease *out_lease,
                                  struct catalog **out, struct err *err)
 {
@@ -159,7 +143,7 @@ enum status session_read_catalog(struct session *s, struct txn_schema_lease *out
     enum status st;
 
     TRY(catalog_cache_for(s->db->cache, &how, session_uses(s), out_lease, &fresh, err));
-    TRY(check_database_name(s, fresh, err));
+    TRY(eviction_check_database(s, fresh, err));
     arena = long_lived_begin(); /* an idle session keeps its view of the catalog */
     session_see_database(s, &fresh);
     long_lived_end(arena);

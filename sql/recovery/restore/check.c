@@ -7,6 +7,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/row_type.h"
+#include "sql/ddl/ddl_database.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/successors.h"
@@ -477,12 +478,8 @@ static enum status check_database(const struct restore_check *c, struct err *err
     const char *name = c->request->new_name;
     enum status st;
 
-    if (catalog_database(c->now, name) != 0 || strcmp(name, "postgres") == 0 ||
-        strcmp(name, "template0") == 0 || strcmp(name, "template1") == 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_DATABASE, "database \"%s\" already exists",
-                      name);
+    if (ddl_check_database_name(c->now, name, err) != ST_OK)
         return err_hint(err, "Restore the database AS another name.");
-    }
     TRY(check_roles(c, &database, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         if (restore_skips(c->request, o->id))
