@@ -329,17 +329,30 @@ static int query_names(struct drill *d, struct mrd_conn *c, const char *query, s
     return EXIT_SUCCESS;
 }
 
-/* Prints only the index and the kind of a fault: the other columns hold row values. */
+/* Prints only the index and the kind of a fault: the other columns hold row values. An outdated
+ * generated value is the source's own, as after a wider type, and says nothing about the backup. */
+static void print_faults(struct drill *d, struct mrd_conn *c, const char *table,
+                         struct mrd_rows *rows)
+{
+    const char *first = NULL;
+    size_t n = 0;
+
+    while (mrd_next(rows) == MRD_OK) {
+        if (strcmp(mrd_get_text(rows, 1), "outdated") != 0 && n++ == 0)
+            first = arena_printf(&d->mem, "%s: %s", mrd_get_text(rows, 0), mrd_get_text(rows, 1));
+    }
+    d->n_faults += (int64_t)n;
+    if (n > 0)
+        (void)printf("inconsistent: table %s in database %s, faults: %zu, the first in %s\n", table,
+                     mrd_database(c), n, first);
+}
+
 static int check_table(struct drill *d, struct mrd_conn *c, const char *table)
 {
     struct mrd_rows *rows;
 
     if (mrd_query(c, arena_printf(&d->mem, "CHECK TABLE %s", table), &rows) == MRD_OK) {
-        d->n_faults += (int64_t)mrd_count(rows);
-        if (mrd_next(rows) == MRD_OK)
-            (void)printf(
-                "inconsistent: table %s in database %s, faults: %zu, the first in %s: %s\n", table,
-                mrd_database(c), mrd_count(rows), mrd_get_text(rows, 0), mrd_get_text(rows, 1));
+        print_faults(d, c, table, rows);
         mrd_rows_close(rows);
     } else { /* a check that cannot be run says nothing about the backup */
         (void)printf("not checked: table %s in database %s: %s\n", table, mrd_database(c),
