@@ -131,7 +131,9 @@ enum status restore_guard_outcome(struct restore_run *run, enum status st,
 /* table_restore_staged.c: new tables, or a new database. Continues from the checkpoint. */
 enum status restore_staged(struct restore_run *run, struct err *err) MRD_CHECKED;
 
-/* table_restore_script.c. Is this object of the source a table or materialized view that the staging area has? */
+/* table_restore_script.c */
+
+/* Is this object of the source a table or materialized view that the staging area has? */
 bool restore_stages_table(const struct restore_run *run, const struct object *o);
 /* How the script is printed. The caller adds the catalog and `emit`. */
 struct dump_options restore_dump_options(struct restore_run *run);

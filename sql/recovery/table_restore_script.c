@@ -127,7 +127,7 @@ enum status script_print(struct staged *g, struct err *err)
     if (r->kind == RESTORE_DATABASE)
         run->named = catalog_ref(run->then);
     else
-        TRY(staging_catalog(run->source->all, r, run->job, &run->named, err));
+        TRY(staging_catalog(run->source->all, r, run->job, g->today, &run->named, err));
     o.catalog = run->named;
     o.emit = add_statement;
     o.may_execute = may_execute;

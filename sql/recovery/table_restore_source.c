@@ -71,8 +71,7 @@ out:
     return st;
 }
 
-/* Returns the position in the ancestry of the session's database of the one that the catalog has, or
- * of->n. */
+/* Returns the position of the newest database of the ancestry that the catalog has, or of->n. */
 static size_t generation_in(const struct planning *p, const struct ancestry *of,
                             const struct catalog *all)
 {
@@ -279,24 +278,37 @@ static tstamp primary_since(struct planning *p)
     return 0;
 }
 
-/* Returns false, with the request as it was, unless the former cluster's backups have the time and
- * it was the primary from `since` on or later. */
-static bool open_former(struct planning *p, const char *former, tstamp ts, tstamp since)
+enum choice { FORMER_IS_TAKEN, FORMER_WAS_NOT_PRIMARY, FORMER_LACKS_TIME };
+
+/* Takes the former cluster's backups if it was the primary from `since` on or later. Otherwise the
+ * request stays as it was. */
+static enum choice open_former(struct planning *p, const char *former, tstamp ts, tstamp since)
 {
     const struct restore_spec request = p->request;
     struct restore_source *own = p->source;
     struct err why;
+    bool has_time;
 
     p->source = NULL;
     p->request.ts = ts;
-    if (open_backups(p, former, &why) == ST_OK && (since == 0 || primary_since(p) >= since)) {
+    has_time = open_backups(p, former, &why) == ST_OK;
+    if (has_time && (since == 0 || primary_since(p) >= since)) {
         restore_source_close(own);
-        return true;
+        return FORMER_IS_TAKEN;
     }
     restore_source_close(p->source);
     p->source = own;
     p->request = request;
-    return false;
+    return has_time ? FORMER_WAS_NOT_PRIMARY : FORMER_LACKS_TIME;
+}
+
+static void warn_of_abandoned_branch(struct planning *p, const char *former)
+{
+    if (former != NULL && !cluster_mode_is_loading(catalog_mode(p->source->all).kind))
+        session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                       "this cluster has since been restored from cluster %s; if that was the "
+                       "primary at that time, clients saw other rows",
+                       former);
 }
 
 /* After a switch back, this cluster's own backups from before its rejoin may hold a branch that was
@@ -306,27 +318,19 @@ static enum status open_any_backups(struct planning *p, struct err *err)
     const struct restore_status own = former_cluster(p);
     const struct restore_spec *r = &p->request;
     enum status st = open_backups(p, NULL, err);
+    enum choice choice;
 
     if (own.source == NULL ||
         (st == ST_OK && strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.source) == 0))
         return st;
-    if (r->ts != BACKUP_NEWEST)
-        return open_former(p, own.source, r->ts, st == ST_OK ? primary_since(p) : 0) ? ST_OK : st;
-    if (st == ST_OK && p->source->ts < own.restored_to)
-        (void)open_former(p, own.source, own.restored_to, 0);
-    return st;
-}
-
-static void warn_of_abandoned_history(struct planning *p)
-{
-    const char *former = former_cluster(p).source;
-
-    if (former != NULL && !cluster_mode_is_loading(catalog_mode(p->source->all).kind))
-        session_notice(
-            p->s, SQLSTATE_WARNING, "WARNING",
-            "this cluster has since been restored from cluster %s, which may have been "
-            "the primary at that time; a restore from the backups takes the primary's rows",
-            former);
+    if (r->ts == BACKUP_NEWEST && (st != ST_OK || p->source->ts >= own.restored_to))
+        return st;
+    choice = r->ts == BACKUP_NEWEST
+                 ? open_former(p, own.source, own.restored_to, 0)
+                 : open_former(p, own.source, r->ts, st == ST_OK ? primary_since(p) : 0);
+    if (st == ST_OK && choice == FORMER_LACKS_TIME)
+        warn_of_abandoned_branch(p, own.source);
+    return choice == FORMER_IS_TAKEN ? ST_OK : st;
 }
 
 enum status planning_open_source(struct planning *p, struct err *err)
@@ -340,7 +344,7 @@ enum status planning_open_source(struct planning *p, struct err *err)
         if (r->ts == 0)
             TRY(find_time_of_drop(p, err));
         TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
-        warn_of_abandoned_history(p);
+        warn_of_abandoned_branch(p, former_cluster(p).source);
     } else {
         TRY(open_any_backups(p, err));
     }

@@ -13,8 +13,8 @@
 /* ddl_run() for any change outside a transaction block. A shorter lock_timeout ends it first. */
 enum status eviction_run(struct session *s, const struct ddl_env *env, const struct stmt *stmt,
                          tstamp *out_ts, struct err *err) MRD_CHECKED;
-/* Ends the session (57P01) if its database was renamed or dropped, and another has the name. Otherwise
- * a pooled connection would go on using the retired one. `all` has all databases. */
+/* Ends the session (57P01) if its database was renamed or dropped, and another has the name. A
+ * pooled connection would otherwise go on using the retired one. `all` has all databases. */
 enum status eviction_check_database(struct session *s, const struct catalog *all,
                                     struct err *err) MRD_CHECKED;
 

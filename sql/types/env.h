@@ -357,8 +357,8 @@ struct func_env {
     const bool *cancel;       /* the statement shall end; NULL: nobody asks */
     int64_t deadline_mono_ns; /* statement_timeout; 0 none */
     uint32_t collation;       /* of the call in progress: see func.collation */
-    /* Constant calls of users' functions are not computed ahead. Even an expression of built-ins can
-     * be made slow for just the operator who lists, drops or restores a definition. */
+    /* Constant calls of users' functions are not computed ahead. Even an expression of built-ins
+     * can be made slow for just the operator who lists, drops or restores a definition. */
     bool defers_calls;
 };
 

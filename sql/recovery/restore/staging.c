@@ -162,10 +162,31 @@ static bool follow_indexes(struct naming n, struct object *io)
            ddl_rename_literals(n.then, n.object, staged_literal, &n, n.mem, io);
 }
 
-enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
-                            struct catalog **out, struct err *err)
+/* An extension that is not restored is named by the schema that it has today. That gets the id
+ * *io_id. Returns false for any other object. */
+static bool follow_extension(struct edits *edits, const struct naming *n,
+                             const struct catalog *today, struct object o, uint32_t *io_id)
 {
-    uint32_t first_id = first_unused_id(source_all);
+    const struct object *is = o.extension != NULL && catalog_object_by_id(n->then, o.id) != NULL &&
+                                      !restore_creates(n->request, n->then, &o)
+                                  ? extension_installed(today, o.extension->of)
+                                  : NULL;
+    struct installation moved;
+
+    if (is == NULL || is->extension->schema == 0 ||
+        strcmp(extension_schema_name(today, is), extension_schema_name(n->then, &o)) == 0)
+        return false;
+    moved = (struct installation){o.extension->of, o.extension->database, (*io_id)++};
+    o.extension = &moved;
+    add_edit(edits, &o, n->mem);
+    add_schema(edits, n->request, moved.schema, extension_schema_name(today, is), n->mem);
+    return true;
+}
+
+enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
+                            const struct catalog *today, struct catalog **out, struct err *err)
+{
+    uint32_t first_id = first_unused_id(source_all), next_id;
     const uint32_t *schemas;
     struct edits edits = {0};
     struct arena mem;
@@ -176,12 +197,15 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
 
     arena_init(&mem, 0);
     schemas = staging_schemas(source_all, r, &mem, &n);
+    next_id = first_id + (uint32_t)n;
     for (size_t i = 0; i < source_all->n_objects; i++) {
         struct object o = source_all->objects[i];
         bool is_restated = follow_indexes(naming, &o);
         struct installation moved;
         uint32_t schema;
 
+        if (follow_extension(&edits, &naming, today, o, &next_id))
+            continue;
         /* A restored schema itself gets the staging name, so that literals name it. Its old
          * name goes to a new one, for an extension that stays. */
         if (restore_has_schema(r, schema_of(&o))

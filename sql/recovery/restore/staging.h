@@ -19,7 +19,8 @@ const char *staging_schema(uint64_t job, uint32_t schema, struct arena *mem);
 /* Returns a reference to the source's catalog of the request's database, in which the restored
  * objects have moved to the staging schemas. */
 enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
-                            struct catalog **out, struct err *err) MRD_CHECKED;
+                            const struct catalog *today, struct catalog **out,
+                            struct err *err) MRD_CHECKED;
 /* The same for the catalog in which one relation has another name and schema. */
 enum status staging_renamed_catalog(struct catalog *source_all, const struct restore_spec *r,
                                     uint32_t id, const struct qual_name *name, struct catalog **out,

@@ -103,8 +103,17 @@ static enum status check_extension(const struct need *n, struct err *err)
     const char *schema = catalog_schema_name(c->then->catalog, n->was->extension->schema);
     const struct object *is = extension_installed(c->now, n->was->extension->of);
 
-    if (catalog_schema(c->now, schema) == 0 ||
-        (is != NULL && strcmp(catalog_schema_name(c->now, is->extension->schema), schema) == 0))
+    if (catalog_schema(c->now, schema) == 0 &&
+        restore_creates(c->request, c->then->catalog, n->was))
+        return ST_OK;
+    if (is != NULL && catalog_schema(c->now, schema) == 0) { /* the script names today's schema */
+        const struct object *before =
+            c->before != NULL ? extension_installed(c->before, n->was->extension->of) : NULL;
+
+        schema = before != NULL ? extension_schema_name(c->before, before)
+                                : extension_schema_name(c->now, is);
+    }
+    if (is != NULL && strcmp(catalog_schema_name(c->now, is->extension->schema), schema) == 0)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                   "extension %s is not installed in schema %s", n->was->name, schema);
