@@ -162,7 +162,7 @@ static void warn_of_generated(const struct restore_check *c, const struct row_ma
     }
 }
 
-/* Dropping the original would take the copy's columns of its types along. */
+/* Dropping the schema that has it today would take the restored columns of its types along. */
 static void warn_of_shared_extensions(const struct restore_check *c)
 {
     const struct catalog *then = c->then->catalog;
@@ -174,7 +174,7 @@ static void warn_of_shared_extensions(const struct restore_check *c)
                     arena_printf(
                         c->then->mem,
                         "extension %s is not copied, so keep its schema: dropping that would drop "
-                        "the copy's columns and indexes that use it",
+                        "the restored columns and indexes that use it",
                         o->name));
     }
 }
@@ -403,7 +403,7 @@ void check_warn(const struct restore_check *c)
         warn_of_builtin_names(c);
     if (r->kind == RESTORE_TABLES)
         warn_of_captures(c);
-    if (r->n_schemas > 0 && r->new_schema[0] != '\0' && !r->inert)
+    if (r->n_schemas > 0 && !r->inert)
         warn_of_shared_extensions(c);
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         if (o->table == NULL || !restore_includes(r, then, o))
