@@ -299,8 +299,7 @@ void dump_create_database(const struct dump_options *o, const char *name)
               dump_role(&d, rights_database(o->catalog).owner));
 }
 
-/* `target` is what follows ALTER. */
-/* It is stored as a list of quoted names, but an empty name can only be written as a string. */
+/* A path is stored as a list of quoted names, but an empty name can only be written as a string. */
 static const char *path_as_written(const char *path, struct arena *mem)
 {
     char *text = arena_strdup(mem, path);
@@ -319,6 +318,7 @@ static const char *path_as_written(const char *path, struct arena *mem)
     return text;
 }
 
+/* `target` is what follows ALTER. */
 static void put_setting(const struct dumper *d, const char *target, const struct object *o)
 {
     const char *name = strchr(o->name, ':') + 1, *value = dump_literal(o->comment, d->mem);
