@@ -492,6 +492,8 @@ struct bind_rights {
     uint32_t role;
     bool all;                          /* which is a superuser */
     const struct bind_rights *invoker; /* within a view: those of the statement; else NULL */
+    /* For a relation that was dropped since the transaction began; or NULL. */
+    const struct bind_rights *at_begin;
 };
 
 /* Where a value without columns stands: in errors. */

@@ -93,6 +93,8 @@ static enum status note_access(struct binder *b, struct bind_access a, int pos, 
     a.next = b->accesses;
     if (a.whose == NULL)
         return ST_OK;
+    if (a.whose->at_begin != NULL && today(a.whose, a.object) == NULL)
+        a.whose = a.whose->at_begin;
     if (!a.whose->all && !b->in_policy && !catalog_is_temp(a.object->id) &&
         !is_restored_along(b, a.object) && check_schemas(a.whose, a.object, err) != ST_OK)
         return err_position(err, pos);
@@ -140,8 +142,9 @@ const struct bind_rights *bind_rights_of_view(struct binder *b, const struct obj
     if (now->view->invoker)
         return asks;
     own = arena_alloc(b->mem, sizeof *own);
-    *own = (struct bind_rights){asks->catalog, asks->bound, now->owner,
-                                roles_is_superuser(asks->catalog, now->owner), asks};
+    *own = (struct bind_rights){asks->catalog, asks->bound,
+                                now->owner,    roles_is_superuser(asks->catalog, now->owner),
+                                asks,          NULL};
     return own;
 }
 

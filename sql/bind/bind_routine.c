@@ -30,7 +30,11 @@ static const struct bind_rights *callers_rights(const struct binder *b)
     if (user == NULL)
         return NULL;
     *rights = (struct bind_rights){opts->rights != NULL ? opts->rights->catalog : opts->catalog,
-                                   opts->catalog, user->role, user->superuser, NULL};
+                                   opts->catalog,
+                                   user->role,
+                                   user->superuser,
+                                   NULL,
+                                   NULL};
     return rights;
 }
 

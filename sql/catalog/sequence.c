@@ -194,3 +194,11 @@ enum status sequence_reset(const struct object *seq, struct sequence_state *io, 
     sequence_clear_taker(&io->leases);
     return ST_OK;
 }
+
+bool sequence_is_ahead(const struct sequence *s, const struct sequence_state *a,
+                       const struct sequence_state *b)
+{
+    if (a->last == b->last)
+        return a->called && !b->called;
+    return (a->last > b->last) == (s->increment > 0);
+}

@@ -42,6 +42,10 @@ enum status sequence_put(struct txn *t, uint32_t id, const struct sequence_state
                          struct err *err) MRD_CHECKED;
 enum status sequence_delete(struct txn *t, uint32_t id, struct err *err) MRD_CHECKED;
 
+/* Would nextval() at position `a` return a later value than at `b`? */
+bool sequence_is_ahead(const struct sequence *s, const struct sequence_state *a,
+                       const struct sequence_state *b);
+
 /* The following calls change a state in memory only. Those that take or set a value clear
  * leases.taker, and count its block among the others. */
 

@@ -14,9 +14,10 @@
 #include "sql/types/charset.h"
 
 enum {
-    COPY_ROW_MAX = 32 * 1024 * 1024, /* bytes of one row as it comes; more is 54000 */
-    COPY_KEEP_MIN = 512 * 1024,      /* bytes that are kept even if memory is short */
-    COPY_KEEP_MAX = 16 * 1024 * 1024 /* bytes that are kept to be read again */
+    COPY_ROW_MAX = 32 * 1024 * 1024,       /* bytes of one row as it comes; more is 54000 */
+    COPY_DUMP_ROW_MAX = 256 * 1024 * 1024, /* in a dump, since text can far exceed a stored value */
+    COPY_KEEP_MIN = 512 * 1024,            /* bytes that are kept even if memory is short */
+    COPY_KEEP_MAX = 16 * 1024 * 1024       /* bytes that are kept to be read again */
 };
 
 enum copy_form { COPY_TEXT, COPY_CSV, COPY_BINARY };
@@ -75,7 +76,7 @@ struct copy_reader {
     bool dry;            /* the source has no more */
     bool ended;          /* the data have said that they end */
     bool begun;          /* what stands before the first row has been read */
-    bool mark_is_data;   /* set by the caller: a leading U+FEFF is part of the first value */
+    bool is_dump;        /* set by the caller; a leading U+FEFF is then part of the first value */
     bool source_replays; /* set by the caller: it can repeat input beyond COPY_KEEP_MIN itself */
     bool skipped_byte_order_mark;
     struct memory_charge charge; /* for the buffers */

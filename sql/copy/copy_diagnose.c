@@ -35,7 +35,7 @@ enum status copy_take_byte_order_mark(struct copy_reader *r, struct err *err)
                       "COPY data is encoded in UTF-16, which is not supported");
         return err_hint(err, "Save the file as UTF-8, or convert it: iconv -f UTF-16 -t UTF-8.");
     }
-    if (r->mark_is_data || !begins_with(head, COPY_BYTE_ORDER_MARK))
+    if (r->is_dump || !begins_with(head, COPY_BYTE_ORDER_MARK))
         return ST_OK;
     if (charset_converts(charset)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_BAD_COPY_FILE_FORMAT,

@@ -108,9 +108,11 @@ static enum status append_input(struct copy_reader *r, struct bytes more, struct
 
 enum status copy_fill(struct copy_reader *r, size_t len, struct err *err)
 {
-    if (len > COPY_ROW_MAX)
+    size_t limit = r->is_dump ? COPY_DUMP_ROW_MAX : COPY_ROW_MAX;
+
+    if (len > limit)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "row longer than %d bytes in COPY data", COPY_ROW_MAX);
+                       "row longer than %zu bytes in COPY data", limit);
     while (r->in.len - r->at < len && !r->dry) {
         struct bytes more;
         enum status st = r->source.read(r->source.arg, &more, err);

@@ -19,6 +19,7 @@
 #include "sql/services/locks/advisory.h"
 #include "sql/services/sequence_peers.h"
 #include "sql/services/session_analyze.h"
+#include "sql/session/eviction.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -151,6 +152,7 @@ int64_t sql_database_lock_round(struct sql_database *db)
 
 int64_t sql_database_quota_round(struct sql_database *db, const bool *stop)
 {
+    eviction_round(db);
     return quotas_round(db->quotas, stop);
 }
 

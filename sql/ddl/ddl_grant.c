@@ -612,14 +612,14 @@ static size_t count_elsewhere(const struct change *c, const struct object *role)
 
     for (size_t i = 0; i < all->n_objects; i++) {
         const struct object *o = &all->objects[i];
-        /* In the catalog of another database, the id of the first one is taken. */
-        bool is_here = o->id == CATALOG_THE_DATABASE
-                           ? c->env->database == 0 || c->env->database == o->id
-                           : catalog_object_by_id(c->catalog, o->id) != NULL;
 
-        n += (o->owner == role->id || mentions(o, role->id) ||
-              (o->policy != NULL && row_policy_lists(o->policy, role->id))) &&
-             !is_here;
+        /* A lookup locks the object, which would wait for other tenants' schema changes. */
+        if (o->owner != role->id && !mentions(o, role->id) &&
+            (o->policy == NULL || !row_policy_lists(o->policy, role->id)))
+            continue;
+        /* In the catalog of another database, the id of the first one is taken. */
+        n += o->id == CATALOG_THE_DATABASE ? c->env->database != 0 && c->env->database != o->id
+                                           : catalog_object_by_id(c->catalog, o->id) == NULL;
     }
     catalog_unref(all);
     return n;

@@ -91,6 +91,26 @@ static bool may_take(void *db, const struct job *job)
     return may;
 }
 
+/* The job drops whatever has its name, and release 0.2.0 let users create such a database. */
+static enum status check_staging_name(struct sql_database *db, uint64_t job, struct err *err)
+{
+    struct catalog *all = catalog_cache_last(db->cache);
+    enum status st = ST_OK;
+    struct arena mem;
+    const char *name;
+
+    arena_init(&mem, 0);
+    name = staging_database(job, &mem);
+    if (all != NULL && catalog_database(all, name) != 0) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_DATABASE,
+                      "database \"%s\" has the name that this restore needs for its work", name);
+        st = err_hint(err, "Rename that database.");
+    }
+    arena_fini(&mem);
+    catalog_unref(all);
+    return st;
+}
+
 enum status table_restore_create_job(struct sql_database *db, struct txn *t,
                                      const struct restore_spec *r, const char *description,
                                      uint64_t *out_job, struct err *err)
@@ -106,6 +126,8 @@ enum status table_restore_create_job(struct sql_database *db, struct txn *t,
                                        .args = buf_bytes(&args),
                                        .unowned = !may_run_here(db, r)},
                    out_job, err));
+    if (r->kind == RESTORE_DATABASE)
+        TRY(check_staging_name(db, *out_job, err));
     if (r->destination[0] == '\0') /* RT3 */
         st = protection_set(
             t,
@@ -164,7 +186,7 @@ static void warn_of_shared(struct restore_run *run, const struct later_position 
 
     if (is != NULL && p->is_known &&
         (restore_sequence_read(run->source, p->of.sequence, &was, &why) != ST_OK ||
-         restore_sequence_is_ahead(is->sequence, &p->furthest, &was)) &&
+         sequence_is_ahead(is->sequence, &p->furthest, &was)) &&
         restore_sequence_is_behind(run->db->opts.space, is, &p->furthest))
         restore_warn(run,
                      "sequence %s is behind the values that were issued since, up to %" PRId64

@@ -171,12 +171,12 @@ static enum status advance_sequence(struct restore_run *run, struct sequence_sta
     enum status st;
 
     TRY(sequence_get(run->session->txn, is->id, TXN_LOCK_EXCLUSIVE, &now, err));
-    if (restore_sequence_is_ahead(s, &then, &now) && (then.last < s->min || then.last > s->max))
+    if (sequence_is_ahead(s, &then, &now) && (then.last < s->min || then.last > s->max))
         restore_warn(run,
                      "sequence %s may repeat values, because its position at the source, %" PRId64
                      ", is beyond its bound",
                      names_show_full(run->session->catalog, is, &run->mem), then.last);
-    if (!restore_sequence_is_ahead(s, &then, &now) || then.last < s->min || then.last > s->max)
+    if (!sequence_is_ahead(s, &then, &now) || then.last < s->min || then.last > s->max)
         then = now;
     /* Also if the position stays: nodes may hold blocks with values of the restored rows, and ALTER
      * SEQUENCE voids those. */
@@ -240,8 +240,8 @@ static enum status check_shared_sequence(struct restore_run *run, const struct c
                                          const struct row_mapping *m, size_t column,
                                          struct err *err)
 {
-    const struct object *is = sequence_of_default(now, m->to, column);
-    const struct object *was = sequence_of_default(run->then, m->from, (size_t)m->sources[column]);
+    const struct object *is = sequence_of_column(now, m->to, column);
+    const struct object *was = sequence_of_column(run->then, m->from, (size_t)m->sources[column]);
     struct sequence_state needed;
     enum status st;
 
@@ -275,7 +275,7 @@ static enum status advance_sequences(struct restore_run *run, size_t i, struct e
 
         if (m.sources[c] < 0)
             continue;
-        if (is != sequence_of_default(catalog, to, c))
+        if (is != sequence_of_column(catalog, to, c))
             TRY(check_shared_sequence(run, catalog, &m, c, err));
         if (is == NULL)
             continue;

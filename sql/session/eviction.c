@@ -1,5 +1,7 @@
 #include "sql/session/eviction.h"
 
+#include <stdio.h>
+
 #include "base/clock.h"
 #include "sql/catalog/roles.h"
 #include "txn/core/conflict.h"
@@ -100,13 +102,38 @@ enum status eviction_run(struct session *s, const struct ddl_env *env, const str
     return ddl_run(env, stmt, out_ts, err);
 }
 
-enum status eviction_check_database(struct session *s, const struct catalog *all, struct err *err)
+static bool is_displaced(const struct session *s, const struct catalog *all)
 {
     const struct object *own = catalog_object_by_id(all, s->database);
 
-    if (s->database == CATALOG_THE_DATABASE ||
-        (own != NULL && strcmp(own->name, s->database_name) == 0) ||
-        catalog_database(all, s->database_name) == 0)
+    return s->database != CATALOG_THE_DATABASE &&
+           (own == NULL || strcmp(own->name, s->database_name) != 0) &&
+           catalog_database(all, s->database_name) != 0;
+}
+
+/* The catalog is taken for each session, so that it is never older than the session's login. */
+static bool is_displaced_now(const void *session)
+{
+    const struct session *s = session;
+    struct catalog *all = catalog_cache_last(s->db->cache);
+    bool is = all != NULL && is_displaced(s, all);
+
+    catalog_unref(all);
+    return is;
+}
+
+void eviction_round(struct sql_database *db)
+{
+    activities_end_if(db->activities, is_displaced_now);
+}
+
+enum status eviction_follow_database(struct session *s, const struct catalog *all, struct err *err)
+{
+    const struct object *own = catalog_object_by_id(all, s->database);
+
+    if (own != NULL && s->database != CATALOG_THE_DATABASE)
+        (void)snprintf(s->database_today, sizeof s->database_today, "%s", own->name);
+    if (!is_displaced(s, all))
         return ST_OK;
     activity_end_session(s->activity);
     (void)err_set(err, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN,

@@ -13,9 +13,12 @@
 /* ddl_run() for any change outside a transaction block. A shorter lock_timeout ends it first. */
 enum status eviction_run(struct session *s, const struct ddl_env *env, const struct stmt *stmt,
                          tstamp *out_ts, struct err *err) MRD_CHECKED;
-/* Ends the session (57P01) if its database was renamed or dropped, and another has the name. A
- * pooled connection would otherwise go on using the retired one. `all` has all databases. */
-enum status eviction_check_database(struct session *s, const struct catalog *all,
-                                    struct err *err) MRD_CHECKED;
+/* Notes the name of the session's database, and ends the session (57P01) if another has taken the
+ * name that it connected to. A pooled connection would otherwise go on using the retired one. `all`
+ * has all databases. */
+enum status eviction_follow_database(struct session *s, const struct catalog *all,
+                                     struct err *err) MRD_CHECKED;
+/* Ends those of such sessions that start no statement, such as listeners. Any thread. */
+void eviction_round(struct sql_database *db);
 
 #endif

@@ -30,7 +30,6 @@ void routine_assume_role(struct session *s, struct routine_frame *frame, uint32_
     s->who.definer = role;
     s->env.user = &s->who.shown;
     session_know_roles(s);
-    settings_act_as(s->settings, s->who.shown.current);
 }
 
 void routine_resume_role(struct session *s, const struct routine_frame *frame)
@@ -41,7 +40,6 @@ void routine_resume_role(struct session *s, const struct routine_frame *frame)
     s->who.definer = frame->definer;
     s->env.user = frame->user;
     session_know_roles(s);
-    settings_act_as(s->settings, s->who.definer != 0 ? s->who.shown.current : NULL);
 }
 
 /* A read of the past must not revive code that runs with another role's privileges. */

@@ -119,7 +119,8 @@ static void open_env(struct session *s, const struct session_options *opts)
     path->usable_arg = s;
     s->env.path = path;
     s->env.user = &s->who.shown;
-    s->env.database = s->database_name;
+    (void)snprintf(s->database_today, sizeof s->database_today, "%s", s->database_name);
+    s->env.database = s->database_today;
     s->env.client = s->client;
     s->env.server = s->server;
     s->env.pid = (int32_t)opts->pid;

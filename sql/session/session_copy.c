@@ -182,7 +182,7 @@ static void open_reader(struct copy_in *in)
 {
     copy_reader_init(&in->reader, &in->o.format,
                      &(struct copy_source){copy_replay_read, &in->replay});
-    in->reader.mark_is_data = is_from_dump(in);
+    in->reader.is_dump = is_from_dump(in);
 }
 
 static bool feed_again(void *arg)

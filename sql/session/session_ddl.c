@@ -574,7 +574,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
         return err_set(
             err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
             "permission denied: role \"%s\" no longer exists or is no longer granted to you",
-            s->who.as_role.id != 0 ? s->who.as_role.name : s->who.as_session.name);
+            session_chosen_role(s));
     if (in_block && stmt->kind == STMT_DATABASE && stmt->database->act <= DATABASE_DROP)
         return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                        "%s cannot run inside a transaction block", stmt_tag(stmt));

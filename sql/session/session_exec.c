@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "sql/bind/routine.h"
 #include "sql/session/currvals.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/linked_loan.h"
@@ -393,6 +394,9 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
     if (s->routines.frame != NULL)
         return open_in_routine(s, &opts, out, err);
     session_limit_waits(s);
+    /* The rows of a dump, like those of a restore, include the defaults of added columns. */
+    if (s->feed != NULL && !routine_bodies_are_checked(&s->env))
+        txn_allow_slack(s->txn);
     return run_open(&opts, out, err);
 }
 

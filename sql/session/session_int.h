@@ -103,6 +103,7 @@ struct prepared {
     uint64_t settings_version, stats_version;
     struct uses uses;       /* what the plan rests on */
     tstamp rights_from;     /* of the catalog that said what its role may do */
+    tstamp rights_at_begin; /* likewise of who.at_begin; or 0 */
     int64_t cache_lease_ns; /* for which a client cache may keep its result; 0: it may not */
     const char *audited;    /* what the log shall say when it runs; or NULL */
     struct bound bound;
@@ -194,8 +195,9 @@ struct batch {
 struct session {
     struct given_params given;
     struct sql_database *db;
-    uint32_t database; /* id, and name */
-    char *database_name;
+    uint32_t database;                         /* id, and name */
+    char *database_name;                       /* that the client has connected to */
+    char database_today[CATALOG_NAME_MAX + 1]; /* differs after a rename */
     bool database_missing; /* the client named another one, and has not been warned yet */
     char *user;
     char *client, *server; /* addresses */
@@ -282,16 +284,7 @@ struct session {
     size_t n_on_commit;
     struct func_catalog facts;
 
-    struct {
-        struct catalog *by; /* the newest that it has seen, for roles; a reference, or NULL */
-        struct chosen_role as_session, as_role; /* of the two settings */
-        uint64_t version;                       /* of the settings that it goes by */
-        uint32_t login;         /* the role that has connected; 0: no catalog has said it yet */
-        bool trusted;           /* there is no role of its name: it is the first superuser */
-        uint32_t definer;       /* the owner of the running SECURITY DEFINER function; or 0 */
-        uint32_t job_owner;     /* in a job's session, the session_user of its routines; or 0 */
-        struct func_user shown; /* names: heap */
-    } who;
+    struct session_roles who;
     struct sql_login stale_login; /* valid while .stale is set: see login_confirm() */
 
     bool has_committed_part; /* see session_has_committed_part() */

@@ -409,12 +409,16 @@ enum status session_split_name(const struct session *s, struct bytes text, struc
 enum status session_check_right(const struct session *s, const struct object *o, unsigned rights,
                                 struct err *err)
 {
-    const struct object *now = catalog_is_temp(o->id) ? o : catalog_object_by_id(s->who.by, o->id);
+    const struct catalog *c = s->who.by;
+    const struct object *now = catalog_is_temp(o->id) ? o : catalog_object_by_id(c, o->id);
 
     if (s->env.user->superuser)
         return ST_OK;
-    return now == NULL ? rights_deny(o, err)
-                       : rights_check(s->who.by, s->env.user->role, now, rights, err);
+    if (now == NULL && s->who.at_begin != NULL) {
+        c = s->who.at_begin;
+        now = catalog_object_by_id(c, o->id);
+    }
+    return now == NULL ? rights_deny(o, err) : rights_check(c, s->env.user->role, now, rights, err);
 }
 
 enum status session_refuse_policies(const struct session *s, const struct object *table,

@@ -1,6 +1,7 @@
 /* Whose rights the session uses: who has connected, SET SESSION AUTHORIZATION, SET ROLE. */
 #include "sql/session/session_role.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -17,6 +18,9 @@
 enum { SUPERUSER_QUORUM_WAIT_S = 2 };
 
 static const char role_setting[] = "role", session_setting[] = "session_authorization";
+/* Beside each of the two, a hidden setting holds "ID NAME" for the role that was chosen. It ends
+ * and is rolled back with the choice, so a session keeps its role when that is renamed. */
+static const char role_id_setting[] = "role id", session_id_setting[] = "session_authorization id";
 
 void session_use_catalog(struct session *s, struct catalog *c)
 {
@@ -33,6 +37,7 @@ void session_use_catalog(struct session *s, struct catalog *c)
 void session_forget_roles(struct session *s)
 {
     catalog_unref(s->who.by);
+    catalog_unref(s->who.at_begin);
     free((char *)(uintptr_t)s->who.shown.current); /* ours, const only for those who read them */
     free((char *)(uintptr_t)s->who.shown.session);
 }
@@ -66,26 +71,38 @@ static void know_login(struct session *s)
         s->who.trusted && roles_find(s->who.by, NULL, s->user) == NULL ? s->user : NULL;
 }
 
-static uint32_t id_of_chosen(const struct session *s, const struct chosen_role *known,
-                             const char *name)
+/* Returns 0 if SET has not chosen this name. */
+static uint32_t chosen_id(const struct session *s, const char *id_setting, const char *name)
 {
-    return known->id != 0 && strcmp(known->name, name) == 0 ? known->id : id_of(s, name);
+    char *end;
+    uint32_t id = (uint32_t)strtoul(settings_get(s->settings, id_setting, NULL), &end, 10);
+
+    return *end == ' ' && strcmp(end + 1, name) == 0 ? id : 0;
 }
 
 static struct role_chain chain_of(const struct session *s, const char *session, const char *role)
 {
-    uint32_t session_id =
-        strcmp(session, s->user) == 0 ? s->who.login : id_of_chosen(s, &s->who.as_session, session);
+    struct role_chain chain = {s->who.login, chosen_id(s, session_id_setting, session), 0};
 
-    return (struct role_chain){s->who.login, session_id,
-                               strcmp(role, "none") == 0 ? session_id
-                                                         : id_of_chosen(s, &s->who.as_role, role)};
+    if (chain.session == 0)
+        chain.session = strcmp(session, s->user) == 0 ? s->who.login : id_of(s, session);
+    chain.current = strcmp(role, "none") == 0 ? chain.session : chosen_id(s, role_id_setting, role);
+    if (chain.current == 0 && strcmp(role, "none") != 0)
+        chain.current = id_of(s, role);
+    return chain;
 }
 
 struct role_chain session_role_chain(const struct session *s)
 {
     return chain_of(s, settings_get(s->settings, session_setting, NULL),
                     settings_get(s->settings, role_setting, NULL));
+}
+
+const char *session_chosen_role(const struct session *s)
+{
+    const char *role = settings_get(s->settings, role_setting, NULL);
+
+    return strcmp(role, "none") != 0 ? role : settings_get(s->settings, session_setting, NULL);
 }
 
 static void know_definer(struct session *s)
@@ -95,17 +112,11 @@ static void know_definer(struct session *s)
     set_name(&s->who.shown.current, role != 0 ? roles_name(s->who.by, &s->who.shown, role) : "");
     s->who.shown.role = role;
     s->who.shown.superuser = roles_is_superuser(s->who.by, role);
+    settings_act_as(s->settings, s->who.shown.current);
     if (roles_by_id(s->who.by, s->who.job_owner) != NULL) {
         set_name(&s->who.shown.session, roles_name(s->who.by, NULL, s->who.job_owner));
         settings_tell_superuser(s->settings, roles_is_superuser(s->who.by, s->who.job_owner));
     }
-}
-
-static void remember(struct chosen_role *out, const char *name, uint32_t id)
-{
-    out->id = strlen(name) < sizeof out->name ? id : 0;
-    if (out->id != 0)
-        memcpy(out->name, name, strlen(name) + 1);
 }
 
 /* Policies compare current_user with stored names, so a session must not keep a name that another
@@ -122,7 +133,7 @@ void session_know_roles(struct session *s)
 {
     const char *session = settings_get(s->settings, session_setting, NULL);
     const char *role = settings_get(s->settings, role_setting, NULL);
-    bool has_role = strcmp(role, "none") != 0;
+    bool has_role = strcmp(role, "none") != 0, is_renamed;
     struct role_chain chain;
 
     s->who.version = settings_role_version(s->settings);
@@ -133,18 +144,19 @@ void session_know_roles(struct session *s)
     if (s->who.by == NULL) {
         set_name(&s->who.shown.session, session);
         set_name(&s->who.shown.current, has_role ? role : session);
+        settings_act_as(s->settings, NULL);
         return;
     }
     know_login(s);
     chain = chain_of(s, session, role);
-    remember(&s->who.as_session, session, chain.session);
-    remember(&s->who.as_role, role, has_role ? chain.current : 0);
     /* A session that has left a role, or lost it, does not go on with its rights. */
     s->who.shown.role = role_chain_holds(s->who.by, chain) ? chain.current : 0;
     set_name(&s->who.shown.session, name_today(s, chain.session, session));
     set_name(&s->who.shown.current, name_today(s, s->who.shown.role, has_role ? role : session));
     s->who.shown.superuser = roles_is_superuser(s->who.by, s->who.shown.role);
     settings_tell_superuser(s->settings, s->who.shown.superuser);
+    is_renamed = strcmp(s->who.shown.current, has_role ? role : session) != 0;
+    settings_act_as(s->settings, is_renamed ? s->who.shown.current : NULL);
 }
 
 /* The bootstrap superuser can neither be dropped nor lose the attribute. */
@@ -173,7 +185,10 @@ static void use_roles_if_newer(struct session *s, struct catalog *c_take)
         return;
     }
     session_see_database(s, &c_take);
-    catalog_unref(s->who.by);
+    if (s->txn != NULL && s->who.at_begin == NULL)
+        s->who.at_begin = s->who.by;
+    else
+        catalog_unref(s->who.by);
     s->who.by = c_take;
     session_know_roles(s);
 }
@@ -216,7 +231,8 @@ struct catalog *session_last_catalog_for_superuser(struct session *s,
 }
 
 /* 22023 as in PostgreSQL: it is the value of a setting that is wrong. */
-static enum status check_role(struct session *s, const char *name, bool session, struct err *err)
+static enum status check_role(struct session *s, const char *name, bool session, uint32_t *out_id,
+                              struct err *err)
 {
     uint32_t id, from;
     enum status st = ST_OK;
@@ -230,12 +246,11 @@ static enum status check_role(struct session *s, const char *name, bool session,
     if (session && id != from && !roles_is_superuser(s->who.by, from))
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "permission denied to set session authorization");
-    if (strcmp(s->who.shown.session, s->user) != 0)
-        from = id_of(s, s->who.shown.session);
+    from = session_role_chain(s).session;
     if (!session && !roles_is_superuser(s->who.by, from) && !roles_is_member(s->who.by, from, id))
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "permission denied to set role \"%s\"", name);
-    remember(session ? &s->who.as_session : &s->who.as_role, name, id);
+    *out_id = id;
 out:
     return st;
 }
@@ -260,8 +275,11 @@ enum status session_start_value(struct session *s, const char *name, const char 
 
     if (strcasecmp(name, session_setting) == 0)
         return session_set_value(s, name, value, false, err);
-    if (strcasecmp(name, role_setting) == 0)
+    if (strcasecmp(name, role_setting) == 0) {
         TRY(session_set_value(s, name, value, false, err)); /* asks whether it is allowed */
+        TRY(settings_start(s->settings, role_id_setting,
+                           settings_get(s->settings, role_id_setting, NULL), err));
+    }
     TRY(settings_start(s->settings, name, value, err));
 out:
     return st;
@@ -286,10 +304,14 @@ static enum status set_value(struct session *s, const char *name, const char *va
                              bool in_block, struct err *err)
 {
     bool session = strcasecmp(name, session_setting) == 0;
+    char choice[sizeof "4294967295 " + CATALOG_NAME_MAX];
+    uint32_t id = 0;
     enum status st = ST_OK;
 
     if (quota_kind_of(name) != QUOTA_KINDS)
         return quota_misplaced(name, err);
+    if (strcasecmp(name, role_id_setting) == 0 || strcasecmp(name, session_id_setting) == 0)
+        return settings_deny(name, err);
     TRY(check_restricted(s, name, err));
     if (!session && strcasecmp(name, role_setting) != 0) {
         TRY(restriction_save_setting(s, name, value, err));
@@ -300,11 +322,16 @@ static enum status set_value(struct session *s, const char *name, const char *va
                        "cannot set parameter \"%s\" within security-definer function",
                        session ? session_setting : role_setting);
     if (value != NULL && (session || strcmp(value, "none") != 0))
-        TRY(check_role(s, value, session, err));
+        TRY(check_role(s, value, session, &id, err));
+    (void)snprintf(choice, sizeof choice, "%u %s", id, id != 0 ? value : "");
     TRY(settings_set(s->settings, name, value, local, in_block, err));
-    if (session)
+    TRY(settings_set(s->settings, session ? session_id_setting : role_id_setting,
+                     id != 0 ? choice : NULL, local, in_block, err));
+    if (session) {
         TRY(settings_set(s->settings, role_setting, value != NULL ? "none" : NULL, local, in_block,
                          err));
+        TRY(settings_set(s->settings, role_id_setting, NULL, local, in_block, err));
+    }
     session_know_roles(s);
 out:
     return st;

@@ -6,18 +6,27 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/role_chain.h"
+#include "sql/func/func.h"
 
 struct session;
 struct txn_patience;
 
-/* The role that a setting has meant since it was set, whatever that is called today. */
-struct chosen_role {
-    char name[CATALOG_NAME_MAX + 1];
-    uint32_t id; /* 0: none is known */
+struct session_roles {
+    struct catalog *by; /* the newest that it has seen, for roles; a reference, or NULL */
+    /* The one that it had when its snapshot transaction began, if that is another; likewise. */
+    struct catalog *at_begin;
+    uint64_t version;       /* of the settings that it goes by */
+    uint32_t login;         /* the role that has connected; 0: no catalog has said it yet */
+    bool trusted;           /* there is no role of its name: it is the first superuser */
+    uint32_t definer;       /* the owner of the running SECURITY DEFINER function; or 0 */
+    uint32_t job_owner;     /* in a job's session, the session_user of its routines; or 0 */
+    struct func_user shown; /* names: heap */
 };
 
 /* Returns the roles that the client has chosen. SECURITY DEFINER does not change them. */
 struct role_chain session_role_chain(const struct session *s);
+/* Returns the name by which the client has chosen the current one. */
+const char *session_chosen_role(const struct session *s);
 /* Returns a reference to the last catalog that the node saw, if no leader confirms one in time and
  * it makes the current role a superuser. Otherwise NULL: other roles need current privileges. */
 struct catalog *session_last_catalog_for_superuser(struct session *s,

@@ -241,6 +241,25 @@ out:
     return st;
 }
 
+/* The session's transaction may be one that would read the newest version. */
+static enum status read_in_snapshot(struct session *s, uint32_t id, struct sequence_state *out,
+                                    struct err *err)
+{
+    const struct txn_options opts = {.mode = TXN_READ_ONLY,
+                                     .read_ts = s->mode == TXN_READ_ONLY ? txn_read_ts(s->txn)
+                                                                         : txn_snapshot_ts(s->txn),
+                                     .cancel = &s->cancel};
+    struct txn *t = NULL;
+    enum status st;
+
+    TRY(txn_begin(s->db->opts.space, &opts, &t, err));
+    txn_set_deadline(t, session_deadline(s));
+    st = sequence_get(t, id, TXN_LOCK_NONE, out, err);
+out:
+    txn_free(t);
+    return st;
+}
+
 /* Schema changes do not wait for a snapshot, such as that of pg_dump. If one has dropped or
  * restarted the sequence, only its position in the snapshot covers the rows there. */
 static enum status read_shared(struct session *s, const struct object *o,
@@ -248,15 +267,19 @@ static enum status read_shared(struct session *s, const struct object *o,
 {
     const struct txn_patience how = session_patience(s);
     enum status st = sequence_read(s->db->sequences, o, &how, out, err);
-    bool is_unaltered = false;
+    bool is_dropped = st == ST_ABORT, is_unaltered = false;
+    struct sequence_state then;
 
-    if ((st != ST_OK && st != ST_ABORT) || s->txn == NULL || s->mode != TXN_READ_ONLY ||
+    if ((st != ST_OK && !is_dropped) || s->txn == NULL || !session_keeps_catalog(s) ||
         s->state == SESSION_IDLE)
         return st;
-    if (st == ST_OK)
+    if (!is_dropped)
         TRY(check_unaltered(s, o, &is_unaltered, err));
-    if (!is_unaltered)
-        st = sequence_get(s->txn, o->id, TXN_LOCK_NONE, out, err);
+    if (is_unaltered)
+        return ST_OK;
+    TRY(read_in_snapshot(s, o->id, &then, err));
+    if (is_dropped || sequence_is_ahead(o->sequence, &then, out))
+        *out = then;
 out:
     return st;
 }

@@ -142,7 +142,7 @@ enum status session_read_catalog(struct session *s, struct txn_schema_lease *out
     enum status st;
 
     TRY(catalog_cache_for(s->db->cache, &how, session_uses(s), out_lease, &fresh, err));
-    TRY(eviction_check_database(s, fresh, err));
+    TRY(eviction_follow_database(s, fresh, err));
     arena = long_lived_begin(); /* an idle session keeps its view of the catalog */
     session_see_database(s, &fresh);
     long_lived_end(arena);
@@ -326,6 +326,8 @@ static void forget_txn(struct session *s)
     catch_up_clear(&s->catch_up);
     catalog_unref(s->snapped);
     s->snapped = NULL;
+    catalog_unref(s->who.at_begin);
+    s->who.at_begin = NULL;
     uses_clear(&s->uses);
     if (s->txn != NULL)
         activity_end_txn(s->activity);

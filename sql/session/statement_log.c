@@ -13,7 +13,7 @@
 #include "sql/types/utf8.h"
 
 #define SESSION_FORMAT  "session=%d client=%s user=\"%s\" database=\"%s\" "
-#define SESSION_ARGS(s) (int)(s)->env.pid, (s)->client, (s)->who.shown.session, (s)->database_name
+#define SESSION_ARGS(s) (int)(s)->env.pid, (s)->client, (s)->who.shown.session, (s)->env.database
 
 char *statement_log_text(const struct stmt *stmt, const char *source)
 {

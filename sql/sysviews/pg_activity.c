@@ -1,6 +1,7 @@
 /* pg_stat_activity and pg_locks, on all nodes. A warning names a node that does not answer. */
 #include "base/arena_array.h"
 #include "base/clock.h"
+#include "sql/catalog/roles.h"
 #include "sql/services/locks/advisory.h"
 #include <stdlib.h>
 #include <string.h>
@@ -134,6 +135,10 @@ static enum status fill_activity(const struct virtual_source *from, struct virtu
     for (size_t i = 0; i < v.n_sessions; i++) {
         const struct activity_session *s = &v.sessions[i];
         struct datum *row = PG_ROW(out, stat_activity);
+        /* A trusted client calls the first superuser as it likes. */
+        const char *user = s->role == 0 || s->role == CATALOG_SUPERUSER
+                               ? s->user
+                               : roles_name(from->catalog, NULL, s->role);
 
         for (size_t k = 0; k < out->n_columns; k++)
             row[k].null = true;
@@ -142,7 +147,8 @@ static enum status fill_activity(const struct virtual_source *from, struct virtu
         row[pg_stat_activity_pid] = (struct datum){.type = TYPE_INT4, .i = s->id};
         row[pg_stat_activity_usesysid] =
             (struct datum){.type = TYPE_OID, .i = pg_role_oid(s->role)};
-        row[pg_stat_activity_usename] = (struct datum){.type = TYPE_NAME, .s = bytes_str(s->user)};
+        if (user != NULL)
+            row[pg_stat_activity_usename] = (struct datum){.type = TYPE_NAME, .s = bytes_str(user)};
         pg_put_text(&row[pg_stat_activity_application_name], s->application);
         if (virtual_shows_session(from, s->role))
             put_doing(&v, s, row, out->mem);

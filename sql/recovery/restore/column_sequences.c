@@ -3,6 +3,7 @@
 #include "sql/bind/refs.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/uses.h"
 #include "sql/parse/lex.h"
 
@@ -33,11 +34,28 @@ const struct object *sequence_of_default(const struct catalog *c, const struct t
     return sequence_among(c, refs_of_default(c, t, at));
 }
 
+bool default_names_sequence(const struct catalog *c, const struct table *t, size_t at,
+                            const struct object *sequence)
+{
+    const struct refs named = refs_of_default(c, t, at);
+
+    for (size_t i = 0; i < named.n; i++) {
+        if (named.items[i].id == sequence->id)
+            return true;
+    }
+    return false;
+}
+
 const struct object *sequence_of_column(const struct catalog *c, const struct table *t, size_t at)
 {
     const struct object *o = sequence_of_default(c, t, at);
+    const struct table *parent = partition_parent(c, t);
+    int above = parent != NULL ? table_column(parent, t->columns[at].name) : -1;
 
-    return o != NULL ? o : catalog_sequence_of(c, t->id, t->columns[at].id);
+    if (o == NULL)
+        o = catalog_sequence_of(c, t->id, t->columns[at].id);
+    /* A partition does not inherit an identity, but its rows get their values from it. */
+    return o != NULL || above < 0 ? o : sequence_of_column(c, parent, (size_t)above);
 }
 
 /* The callers' search path is unknown, so the function's own schema is tried first. */

@@ -16,5 +16,7 @@ const struct object *sequence_of_column(const struct catalog *c, const struct ta
  * only nextval() of a literal. */
 const struct object *sequence_below_default(const struct catalog *c, const struct table *t,
                                             size_t at);
+bool default_names_sequence(const struct catalog *c, const struct table *t, size_t at,
+                            const struct object *sequence);
 
 #endif

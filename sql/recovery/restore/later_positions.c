@@ -35,7 +35,7 @@ static void note_state(struct later_position *p, const struct sequence *heir,
     /* One that has begun within the bounds and left them has used up the rest. */
     if (!is_within(s, state->last) && (s->cycle || !is_within(s, heir->start)))
         return;
-    if (!p->is_known || restore_sequence_is_ahead(s, state, &p->furthest))
+    if (!p->is_known || sequence_is_ahead(s, state, &p->furthest))
         p->furthest = *state;
     p->is_known = true;
 }
@@ -313,7 +313,7 @@ bool later_positions_apply(const struct later_positions *p, uint32_t sequence,
 
     for (const struct later_position *k = p->items; k < p->items + p->n; k++) {
         if (k->of.sequence->id != sequence || !k->is_known ||
-            !restore_sequence_is_ahead(k->of.sequence->sequence, &k->furthest, io))
+            !sequence_is_ahead(k->of.sequence->sequence, &k->furthest, io))
             continue;
         *io = k->furthest;
         if (!is_within(target, io->last) && !is_within(k->of.sequence->sequence, io->last))

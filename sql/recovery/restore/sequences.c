@@ -30,14 +30,6 @@ out:
     return st;
 }
 
-bool restore_sequence_is_ahead(const struct sequence *s, const struct sequence_state *a,
-                               const struct sequence_state *b)
-{
-    if (a->last == b->last)
-        return a->called && !b->called;
-    return (a->last > b->last) == (s->increment > 0);
-}
-
 bool restore_sequence_is_behind(struct txn_space *space, const struct object *today,
                                 const struct sequence_state *position)
 {
@@ -47,7 +39,7 @@ bool restore_sequence_is_behind(struct txn_space *space, const struct object *to
     bool is_behind =
         txn_begin(space, &(struct txn_options){.mode = TXN_READ_ONLY}, &t, &why) == ST_OK &&
         sequence_get(t, today->id, TXN_LOCK_NONE, &state, &why) == ST_OK &&
-        restore_sequence_is_ahead(today->sequence, position, &state);
+        sequence_is_ahead(today->sequence, position, &state);
 
     txn_free(t);
     return is_behind;
@@ -58,7 +50,7 @@ static void advance_to_value(const struct sequence *s, int64_t value, struct seq
     /* Reversing the bits of a value gives its counter back. */
     const struct sequence_state used = {.last = sequence_value(s, value), .called = true};
 
-    if (used.last >= s->min && used.last <= s->max && restore_sequence_is_ahead(s, &used, io))
+    if (used.last >= s->min && used.last <= s->max && sequence_is_ahead(s, &used, io))
         *io = used;
 }
 
@@ -106,7 +98,7 @@ static enum status advance_past_table(struct restore_source *s, const struct cat
     enum status st = ST_OK;
 
     for (size_t i = 0; i < t->n_columns; i++) {
-        if (sequence_of_default(c, t, i) == sequence)
+        if (default_names_sequence(c, t, i, sequence))
             TRY(restore_sequence_pass_column(s, t, i, sequence->sequence, io, err));
     }
 out:

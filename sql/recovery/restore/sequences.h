@@ -27,8 +27,5 @@ enum status restore_sequence_pass_column(struct restore_source *s, const struct 
 /* Is a sequence of this cluster behind the position? False if it cannot be read. */
 bool restore_sequence_is_behind(struct txn_space *space, const struct object *today,
                                 const struct sequence_state *position);
-/* Would nextval() at position `a` return a later value than at `b`? */
-bool restore_sequence_is_ahead(const struct sequence *s, const struct sequence_state *a,
-                               const struct sequence_state *b);
 
 #endif

@@ -215,6 +215,18 @@ void activity_end_session(struct activity *a)
         a->o.end(a->o.end_arg);
 }
 
+void activities_end_if(struct activities *as, bool (*is_due)(const void *session))
+{
+    pthread_mutex_lock(&as->mu);
+    for (struct activity *a = as->first; a != NULL; a = a->next) {
+        if (a->o.end != NULL && is_due(a->o.session)) {
+            a->o.end(a->o.end_arg);
+            a->o.cancel(a->o.session);
+        }
+    }
+    pthread_mutex_unlock(&as->mu);
+}
+
 bool activities_stop(struct activities *as, const struct activity_question *q)
 {
     bool done = false;
