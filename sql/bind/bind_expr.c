@@ -314,6 +314,11 @@ static enum status bind_between(struct binder *b, struct block *k, const struct 
         TRY(bind_within(b, arg, high, low, e, &either[1], err));
         *out = bx_list(b, e->between.negated ? BX_AND : BX_OR, either, 2, e->pos);
     }
+    if (b->opts->as_written && ((*out)->kind == BX_AND || (*out)->kind == BX_OR)) {
+        const struct bx_between whole = {arg, low, high, e->between.negated, e->between.symmetric};
+
+        (*out)->list.between = memcpy(arena_alloc(b->mem, sizeof whole), &whole, sizeof whole);
+    }
 out:
     return st;
 }

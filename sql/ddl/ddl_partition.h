@@ -59,8 +59,8 @@ enum status ddl_inherit(struct building *b, const struct table *parent, uint32_t
 /* Returns whether each NOT NULL column of the parent is one of `t` too. */
 bool ddl_has_not_nulls_of(const struct table *t, const struct table *parent);
 /* Returns whether `ix` of `t` can be attached to the index `of_parent`. */
-bool ddl_index_matches(const struct table *t, const struct index *ix, const struct table *parent,
-                       const struct index *of_parent);
+bool ddl_index_matches(const struct change *c, const struct table *t, const struct index *ix,
+                       const struct table *parent, const struct index *of_parent);
 
 /* ddl_partition_referenced.c: foreign keys that refer to a partitioned table (PT4). */
 /* Replaces the inherited references of the table's copy by those of its parent, if it has one. */
@@ -101,5 +101,9 @@ enum status ddl_drop_attached(struct change *c, const struct table *t, const str
 /* Returns the constraint of the partition that was inherited from `k`, or NULL. */
 const struct constraint *ddl_inherited_constraint(const struct table *partition,
                                                   const struct constraint *k);
+/* Do two stored expressions, or NULLs, mean the same over the columns of t? A dump or a restore
+ * changes how one is written. */
+bool ddl_same_expr(const struct change *c, const struct table *t, const char *a, const char *b,
+                   enum sql_type type, int32_t typmod);
 
 #endif

@@ -1,5 +1,4 @@
 /* ATTACH PARTITION, of tables and of indexes, and DETACH PARTITION. */
-#include "base/text.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -15,7 +14,8 @@ static enum status mismatch(const char *format, const char *name, const struct t
                    format, name);
 }
 
-static enum status check_column(const struct table *t, const struct column *wanted, struct err *err)
+static enum status check_column(const struct change *c, const struct table *t,
+                                const struct column *wanted, struct err *err)
 {
     int at = table_column(t, wanted->name);
     const struct column *own = at >= 0 ? &t->columns[at] : NULL;
@@ -31,13 +31,14 @@ static enum status check_column(const struct table *t, const struct column *want
         return mismatch("has a different collation for column", wanted->name, t, err);
     if (wanted->not_null && !own->not_null)
         return mismatch("must have NOT NULL for column", wanted->name, t, err);
-    if (!same_text(own->generated_sql, wanted->generated_sql))
+    if (!ddl_same_expr(c, t, own->generated_sql, wanted->generated_sql, own->type, own->typmod))
         return mismatch("has a different generation expression for column", wanted->name, t, err);
     return ST_OK;
 }
 
 /* PT1. The definitions of checks are compared when they are inherited. */
-static enum status check_shape(const struct table *parent, const struct table *t, struct err *err)
+static enum status check_shape(const struct change *change, const struct table *parent,
+                               const struct table *t, struct err *err)
 {
     enum status st = ST_OK;
 
@@ -47,7 +48,7 @@ static enum status check_shape(const struct table *parent, const struct table *t
     }
     for (size_t i = 0; i < parent->n_columns; i++) {
         if (!parent->columns[i].hidden)
-            TRY(check_column(t, &parent->columns[i], err));
+            TRY(check_column(change, t, &parent->columns[i], err));
     }
     for (size_t i = 0; i < parent->n_constraints; i++) {
         const struct constraint *k = &parent->constraints[i];
@@ -128,7 +129,7 @@ static enum status attach(struct change *c, const struct table *parent, const st
         if (key_runs_code(c->catalog, up))
             TRY(check_owner_below(c, t, err));
     }
-    TRY(check_shape(parent, t, err));
+    TRY(check_shape(c, parent, t, err));
     TRY(ddl_add_member(c, parent, t, bound, err));
     c->defers_foreign_keys = refers_to_own_tree(c->catalog, parent);
     TRY(ddl_inherit_tree(c, ddl_latest(c, t), ddl_latest(c, parent), 0, err));
@@ -239,7 +240,7 @@ static enum status link_index(struct change *c, const struct named_index *parent
         return cannot_attach(state, parent, own, "One of them has such a partner already.", err);
     if (!ddl_index_counts(c, own->table, own->index))
         return cannot_attach(state, parent, own, "It is still being built.", err);
-    if (!ddl_index_matches(own->table, own->index, parent->table, parent->index))
+    if (!ddl_index_matches(c, own->table, own->index, parent->table, parent->index))
         return cannot_attach(SQLSTATE_INVALID_OBJECT_DEFINITION, parent, own,
                              "The index definitions do not match.", err);
     indexes[own->index - own->table->indexes].parent_link = parent->index->link;

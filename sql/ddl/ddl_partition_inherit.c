@@ -1,18 +1,41 @@
 /* The indexes and constraints that a partition has because its parent has them. */
+#include "base/text.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/parse/parse.h"
 
+bool ddl_same_expr(const struct change *c, const struct table *t, const char *a, const char *b,
+                   enum sql_type type, int32_t typmod)
+{
+    const struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    const char *texts[] = {a, b};
+    struct bx *bound[2];
+
+    if (a == NULL || b == NULL || strcmp(a, b) == 0)
+        return same_text(a, b);
+    for (size_t i = 0; i < 2; i++) {
+        struct expr *e;
+
+        if (sql_parse_kept_expr(texts[i], c->mem, &e, NULL) != ST_OK ||
+            bind_over_row(&opts, t, e, type, typmod, &bound[i], NULL) != ST_OK)
+            return false;
+    }
+    return bx_equal(bound[0], bound[1]);
+}
+
 /* Indexes */
 
-static bool same_column(const struct column *a, const struct column *b)
+static bool same_column(const struct change *c, const struct table *t, size_t at,
+                        const struct column *b)
 {
+    const struct column *a = &t->columns[at];
+
     if (a->computed_sql != NULL && b->computed_sql != NULL)
-        return strcmp(a->computed_sql, b->computed_sql) == 0;
+        return ddl_same_expr(c, t, a->computed_sql, b->computed_sql, TYPE_UNKNOWN, -1);
     return !a->hidden && !b->hidden && strcmp(a->name, b->name) == 0;
 }
 
-bool ddl_index_matches(const struct table *t, const struct index *ix, const struct table *parent,
-                       const struct index *of_parent)
+bool ddl_index_matches(const struct change *c, const struct table *t, const struct index *ix,
+                       const struct table *parent, const struct index *of_parent)
 {
     const struct index *want = of_parent;
     bool same = ix->n_parts == want->n_parts && ix->n_included == want->n_included &&
@@ -22,12 +45,10 @@ bool ddl_index_matches(const struct table *t, const struct index *ix, const stru
                 (want == table_primary_key(parent)) == (ix == table_primary_key(t));
 
     for (size_t i = 0; same && i < ix->n_parts + ix->n_included; i++)
-        same =
-            (i >= ix->n_parts ||
-             (ix->parts[i].dir == want->parts[i].dir && ix->classes[i] == want->classes[i])) &&
-            same_column(&t->columns[index_column(ix, i)], &parent->columns[index_column(want, i)]);
-    return same &&
-           (!ix->partial || same_column(&t->columns[ix->where], &parent->columns[want->where]));
+        same = (i >= ix->n_parts ||
+                (ix->parts[i].dir == want->parts[i].dir && ix->classes[i] == want->classes[i])) &&
+               same_column(c, t, index_column(ix, i), &parent->columns[index_column(want, i)]);
+    return same && (!ix->partial || same_column(c, t, ix->where, &parent->columns[want->where]));
 }
 
 static enum status inherit_index(struct building *b, const struct table *parent,
@@ -40,7 +61,7 @@ static enum status inherit_index(struct building *b, const struct table *parent,
         struct index *ix = &b->indexes[i];
 
         if (ix->parent_link == 0 && ix->state == INDEX_PUBLIC &&
-            ddl_index_matches(b->t, ix, parent, wanted))
+            ddl_index_matches(b->c, b->t, ix, parent, wanted))
             own = ix;
     }
     if (own == NULL)
@@ -57,30 +78,11 @@ static struct constraint *own_constraint(const struct constraint *k)
     return (struct constraint *)(uintptr_t)k; /* of the table that is being built */
 }
 
-static enum status bind_text(const struct building *b, const char *sql, struct bx **out,
-                             struct err *err)
-{
-    const struct bind_options opts = {
-        .catalog = b->c->catalog, .env = b->c->env->env, .mem = b->c->mem};
-    struct expr *e;
-    enum status st = sql_parse_kept_expr(sql, opts.mem, &e, err);
-
-    return st == ST_OK ? bind_check(&opts, b->t, e, NULL, out, err) : st;
-}
-
 static enum status merge_check(const struct building *b, const struct constraint *own,
                                const struct constraint *wanted, struct err *err)
 {
-    bool same = own->kind == CONSTRAINT_CHECK && strcmp(own->check_sql, wanted->check_sql) == 0;
-    struct bx *x, *y;
-    enum status st = ST_OK;
-
-    if (!same && own->kind == CONSTRAINT_CHECK) {
-        TRY(bind_text(b, own->check_sql, &x, err));
-        TRY(bind_text(b, wanted->check_sql, &y, err));
-        same = bx_equal(x, y);
-    }
-    if (!same)
+    if (own->kind != CONSTRAINT_CHECK ||
+        !ddl_same_expr(b->c, b->t, own->check_sql, wanted->check_sql, TYPE_BOOL, -1))
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "table \"%s\" has a different definition for check constraint \"%s\"",
                        b->t->name, own->name);
@@ -89,8 +91,7 @@ static enum status merge_check(const struct building *b, const struct constraint
                        "constraint \"%s\" conflicts with NOT VALID constraint on table \"%s\"",
                        own->name, b->t->name);
     own_constraint(own)->parent_id = wanted->id;
-out:
-    return st;
+    return ST_OK;
 }
 
 static enum status inherit_check(struct building *b, const struct constraint *wanted,

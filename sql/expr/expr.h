@@ -143,6 +143,11 @@ struct bx_when {
     struct bx *then;
 };
 
+struct bx_between {
+    struct bx *arg, *low, *high;
+    bool negated, symmetric;
+};
+
 struct bx {
     enum bx_kind kind;
     enum sql_type type;
@@ -174,6 +179,7 @@ struct bx {
         struct {
             struct bx **items;
             size_t n;
+            const struct bx_between *between; /* that it spells out, if it is to be printed */
         } list;
         struct bx *unary;
         struct {

@@ -19,6 +19,7 @@ struct printer {
     struct rule_text text;
     struct arena *mem;
     int depth; /* of CASE */
+    bool in_nested_between;
 };
 
 static void print(struct printer *p, const struct bx *e, bool implicit);
@@ -401,8 +402,45 @@ static void print_func(struct printer *p, const struct bx *e)
     }
 }
 
+static bool lacks_between(void *arg, struct bx **child)
+{
+    const struct bx *e = *child;
+
+    return ((e->kind != BX_AND && e->kind != BX_OR) || e->list.between == NULL) &&
+           bx_each(e, lacks_between, arg);
+}
+
+static void print_operand(struct printer *p, const char *before, const struct bx *e)
+{
+    put(p, before);
+    put(p, "(");
+    print(p, e, false);
+    put(p, ")");
+}
+
+/* PostgreSQL spells BETWEEN out, which repeats its operands. If it is nested, the text would grow
+ * exponentially and could not be read back. */
+static bool print_nested_between(struct printer *p, struct bx_between b)
+{
+    const bool is_inner = p->in_nested_between;
+
+    if (!is_inner && lacks_between(NULL, &b.arg) && lacks_between(NULL, &b.low) &&
+        lacks_between(NULL, &b.high))
+        return false;
+    p->in_nested_between = true;
+    print_operand(p, "(", b.arg);
+    put(p, b.negated ? " NOT BETWEEN " : " BETWEEN ");
+    print_operand(p, b.symmetric ? "SYMMETRIC " : "", b.low);
+    print_operand(p, " AND ", b.high);
+    put(p, ")");
+    p->in_nested_between = is_inner;
+    return true;
+}
+
 static void print_logic(struct printer *p, const struct bx *e)
 {
+    if (e->list.between != NULL && print_nested_between(p, *e->list.between))
+        return;
     open(p);
     for (size_t i = 0; i < e->list.n; i++) {
         put(p, i == 0 ? "" : e->kind == BX_AND ? " AND " : " OR ");
@@ -717,7 +755,7 @@ bool rule_is_call(const struct bx *e)
 void rule_print(const struct bx *e, const struct rule_text *out)
 {
     struct arena mem;
-    struct printer p = {*out, &mem, 0};
+    struct printer p = {.text = *out, .mem = &mem};
 
     arena_init(&mem, 0);
     print(&p, e, out->implicit);

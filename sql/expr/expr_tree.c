@@ -5,6 +5,7 @@
 #include "sql/expr/expr_match.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
+#include "sql/types/array.h"
 #include "sql/types/type_ops.h"
 
 static bool each_item(struct bx **items, size_t n, bool (*fn)(void *arg, struct bx **child),
@@ -201,12 +202,44 @@ static bool same_node(const struct bx *a, const struct bx *b, enum sameness how)
     return true;
 }
 
+static bool same_tree(const struct bx *a, const struct bx *b, enum sameness how);
+
+/* x IN (1, 2) is printed as x = ANY (ARRAY[1, 2]), so a dump or a restore turns one into the other. */
+static bool same_list(const struct bx *in, const struct bx *any, enum sameness how)
+{
+    const struct bx *array = any->any.array;
+    struct array_iter it;
+    struct arena mem;
+    struct datum v;
+    bool same;
+
+    if (any->any.all != in->in.negated || any->any.op->cmp != (any->any.all ? CMP_NE : CMP_EQ) ||
+        any->any.op->args[0] != in->in.eq->args[0] || any->any.op->args[1] != in->in.eq->args[1] ||
+        array->kind != BX_CONST || array->konst.null)
+        return false;
+    array_open(&array->konst, &it);
+    same = (size_t)it.n == in->in.n && same_tree(in->in.arg, any->any.arg, how);
+    arena_init(&mem, 0);
+    for (size_t i = 0; same && array_next(&it, &mem, &v); i++) {
+        const struct bx *item = in->in.items[i];
+
+        same = item->kind == BX_CONST && item->type == type_item_of(array->type) &&
+               same_const(&item->konst, &v);
+    }
+    arena_fini(&mem);
+    return same;
+}
+
 static bool same_tree(const struct bx *a, const struct bx *b, enum sameness how)
 {
     struct children ca = {.n = 0}, cb = {.n = 0};
 
     if (a == b)
         return true;
+    if (a->kind == BX_IN && b->kind == BX_ANY)
+        return same_list(a, b, how);
+    if (a->kind == BX_ANY && b->kind == BX_IN)
+        return same_list(b, a, how);
     if (a->kind != b->kind || a->type != b->type || !same_node(a, b, how))
         return false;
     (void)bx_each(a, collect, &ca);
