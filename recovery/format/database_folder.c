@@ -197,3 +197,36 @@ enum status database_folder_choose(struct backup_folder *io_own,
 out:
     return st;
 }
+
+static enum status raise_to_time_in(struct backup_folder folder, uint32_t database, tstamp until,
+                                    struct arena *mem, tstamp *io, struct err *err)
+{
+    struct backup_listing l;
+    enum status st;
+
+    folder.cluster_id = database_folder_name(folder.cluster_id, database, mem);
+    TRY(backup_list(&folder, mem, &l, err));
+    for (size_t i = 0; i < l.n_intervals && l.intervals[i].from <= until; i++) {
+        tstamp t = l.intervals[i].to < until ? l.intervals[i].to : until;
+
+        *io = t > *io ? t : *io;
+    }
+out:
+    return st;
+}
+
+enum status database_folder_inherited_time(const struct backup_folder *own,
+                                           const struct database_search *search, struct arena *mem,
+                                           tstamp *out, struct err *err)
+{
+    enum status st = ST_OK;
+
+    *out = BACKUP_NEWEST;
+    if (search->or_cluster && search->n_ids > 1)
+        TRY(raise_to_time_in(*own, 0, search->until[1], mem, out, err));
+    for (size_t i = 0; i < search->n_ids; i++)
+        if (search->until[i] != TSTAMP_MAX)
+            TRY(raise_to_time_in(*own, search->ids[i], search->until[i], mem, out, err));
+out:
+    return st;
+}

@@ -42,5 +42,10 @@ struct database_search {
 enum status database_folder_choose(struct backup_folder *io_own,
                                    const struct database_search *search, struct arena *mem,
                                    struct err *err) MRD_CHECKED;
+/* Finds the newest time that a folder of own->cluster_id has for any of the ids that no longer
+ * count, and at which that id did. *out is BACKUP_NEWEST if there is none. */
+enum status database_folder_inherited_time(const struct backup_folder *own,
+                                           const struct database_search *search, struct arena *mem,
+                                           tstamp *out, struct err *err) MRD_CHECKED;
 
 #endif

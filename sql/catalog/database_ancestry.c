@@ -20,15 +20,15 @@ static struct ancestry recorded(const struct catalog *c, uint32_t database, tsta
 struct ancestry database_ancestry(const struct catalog *c, uint32_t database)
 {
     const struct ancestry all = recorded(c, database, TSTAMP_MAX);
-    struct ancestry gone = {{database}, {TSTAMP_MAX}, 1};
+    struct ancestry line = {{database}, {TSTAMP_MAX}, 1};
 
     for (size_t i = 1; i < all.n; i++) {
-        if (all.ids[i] == CATALOG_THE_DATABASE || catalog_object_by_id(c, all.ids[i]) != NULL)
+        if (all.ids[i] == CATALOG_THE_DATABASE)
             continue;
-        gone.ids[gone.n] = all.ids[i];
-        gone.until[gone.n++] = all.until[i];
+        line.ids[line.n] = all.ids[i];
+        line.until[line.n++] = all.until[i];
     }
-    return gone;
+    return line;
 }
 
 const char *database_ancestry_text(const struct catalog *source, uint32_t database, tstamp ts,

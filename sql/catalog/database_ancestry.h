@@ -1,5 +1,5 @@
 /*
- * database_ancestry.h - the dropped databases whose place a restored one has taken.
+ * database_ancestry.h - the databases whose past a restored one shares.
  *
  * A restored database has a new id, while its earlier backups are filed under the old ones. It
  * records those in a hidden comment, from FEATURE_SELECTIVE_RECOVERY on. Thread: any.
@@ -20,8 +20,8 @@ struct ancestry {
     size_t n;
 };
 
-/* Returns the database itself, and then those that it was restored from, newest first. One that
- * still exists is left out, because its backups are its own. */
+/* Returns the database itself, and then those that it was restored from, newest first. The first
+ * database is left out, because its id means another one in each database's catalog. */
 struct ancestry database_ancestry(const struct catalog *c, uint32_t database);
 /* Returns the comment for a database that is restored from this one of the source, at `ts`. */
 const char *database_ancestry_text(const struct catalog *source, uint32_t database, tstamp ts,

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/types/env.h"
 
@@ -44,6 +45,11 @@ bool schema_is_staged(const struct catalog *c, uint32_t schema)
 {
     return is_staging_name(catalog_schema_name(c, schema)) ||
            is_staging_name(rights_database(c).name);
+}
+
+bool extension_is_staged(const struct catalog *c, const struct object *installed)
+{
+    return is_staging_name(extension_schema_name(c, installed));
 }
 
 bool dump_is_reading(const struct func_env *env)

@@ -58,6 +58,8 @@ static inline bool is_staging_name(const char *name)
 }
 /* Is a restore building this schema, or the whole database of the catalog? */
 bool schema_is_staged(const struct catalog *c, uint32_t schema);
+/* Is the extension installed in a schema that a restore is building? */
+bool extension_is_staged(const struct catalog *c, const struct object *installed);
 
 /* Is the session making a dump? pg_dump empties search_path, as hardly another client does. */
 bool dump_is_reading(const struct func_env *env);

@@ -28,25 +28,25 @@ static void add_target(const struct catalog *c, const struct object *from, const
         uses_add(io, target->id);
 }
 
-static bool needs_own_table(const struct change *c, const struct table *t, size_t column)
+bool generated_needs_own_table(const struct catalog *c, const struct table *t, size_t column,
+                               struct arena *mem)
 {
     const struct object own = object_of_table(t);
-    const struct refs first =
-        refs_of_part(refs_derive(c->catalog, &own, c->mem), PART_GENERATED, column);
+    const struct refs first = refs_of_part(refs_derive(c, &own, mem), PART_GENERATED, column);
     struct uses found = {.lists = true};
     bool is_needed;
 
     /* CREATE TABLE knows the table's own columns and its name. */
     for (const struct ref *r = first.items; r < first.items + first.n; r++) {
         if (r->id != t->id || (r->form != REF_OBJECT && r->form != REF_OID))
-            add_target(c->catalog, &own, r, &found);
+            add_target(c, &own, r, &found);
     }
     for (size_t at = 0; at < found.n && !uses_has(&found, t->id); at++) {
-        const struct object *o = catalog_object_by_id(c->catalog, (uint32_t)found.rows[at]);
-        const struct refs all = o != NULL ? refs_of(c->catalog, o) : (struct refs){0};
+        const struct object *o = catalog_object_by_id(c, (uint32_t)found.rows[at]);
+        const struct refs all = o != NULL ? refs_of(c, o) : (struct refs){0};
 
         for (size_t i = 0; i < all.n; i++)
-            add_target(c->catalog, o, &all.items[i], &found);
+            add_target(c, o, &all.items[i], &found);
     }
     is_needed = uses_has(&found, t->id);
     uses_fini(&found);
@@ -56,7 +56,8 @@ static bool needs_own_table(const struct change *c, const struct table *t, size_
 enum status ddl_check_generated_cycle(const struct change *c, const struct table *t,
                                       const struct column *column, struct err *err)
 {
-    if (column->generated_sql == NULL || !needs_own_table(c, t, (size_t)(column - t->columns)))
+    if (column->generated_sql == NULL ||
+        !generated_needs_own_table(c->catalog, t, (size_t)(column - t->columns), c->mem))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                   "generated column \"%s\" cannot depend on the row type or an index of its table",

@@ -7,7 +7,10 @@
 
 #include "sql/ddl/ddl_int.h"
 
-/* 42P17 if the new generated column needs something that can be created only after its table. */
+/* Does the generated column need something that can be created only after its table? */
+bool generated_needs_own_table(const struct catalog *c, const struct table *t, size_t column,
+                               struct arena *mem);
+/* 42P17 if a new one does. */
 enum status ddl_check_generated_cycle(const struct change *c, const struct table *t,
                                       const struct column *column, struct err *err) MRD_CHECKED;
 /* Call it once the change has stored the domain or function. 42P17 if binding its checks, or the

@@ -218,12 +218,49 @@ out:
 
 /* VERIFY BACKUP */
 
-/* The owner of a database sees only its folders, whatever other databases had its name. */
-static enum status choose_database_folder(struct session *s, const struct backup_stmt *t, tstamp at,
-                                          struct arena *mem, struct backup_folder *out,
-                                          struct err *err)
+/* If the cluster's folders have no newest backup of the database, takes the last that it shares
+ * with a database that it was restored from. */
+static enum status choose_in_cluster(struct database_search *io, struct arena *mem,
+                                     struct backup_folder *io_folder, struct err *err)
 {
-    struct database_search search = {.t = at};
+    enum status st = database_folder_choose(io_folder, io, mem, err);
+
+    if (st == ST_OK || io->t != BACKUP_NEWEST ||
+        strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0)
+        return st;
+    TRY(database_folder_inherited_time(io_folder, io, mem, &io->t, err));
+    st = database_folder_choose(io_folder, io, mem, err);
+out:
+    return st;
+}
+
+/* After a failover, the database has the same ids in the former cluster, up to the takeover. */
+static enum status choose_in_former_cluster(struct session *s, struct database_search *io,
+                                            struct ancestry *io_ancestry, struct arena *mem,
+                                            struct backup_folder *io_folder, struct err *err)
+{
+    const struct txn_patience how = session_patience(s);
+    struct restore_status former;
+    enum status st;
+
+    TRY(cluster_restore_status(s->db->restore, &how, mem, &former, err));
+    for (size_t i = 0; former.source[0] != '\0' && i < io_ancestry->n; i++) {
+        if (io_ancestry->until[i] > former.restored_to)
+            io_ancestry->until[i] = former.restored_to;
+    }
+    if (former.source[0] != '\0')
+        io_folder->cluster_id = former.source;
+    st = choose_in_cluster(io, mem, io_folder, err);
+out:
+    return st;
+}
+
+/* The owner of a database sees only its folders, whatever other databases had its name. */
+static enum status choose_database_folder(struct session *s, const struct backup_stmt *t,
+                                          tstamp *io_at, struct arena *mem,
+                                          struct backup_folder *out, struct err *err)
+{
+    struct database_search search = {.t = *io_at};
     struct ancestry ancestry;
     enum status st;
 
@@ -236,7 +273,11 @@ static enum status choose_database_folder(struct session *s, const struct backup
     search.n_ids = ancestry.n;
     search.only_by_id = !session_has_role(s, ROLES_BACKUP_CLUSTER_ID);
     TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, mem, out, err));
-    TRY(database_folder_choose(out, &search, mem, err));
+    st = choose_in_cluster(&search, mem, out, err);
+    if (st != ST_OK && s->db->restore != NULL &&
+        strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0)
+        st = choose_in_former_cluster(s, &search, &ancestry, mem, out, err);
+    *io_at = search.t;
 out:
     return st;
 }
@@ -286,7 +327,7 @@ enum status session_verify_backup(struct session *s, const struct backup_stmt *t
     TRY(backup_stmt_boolean(t, "detached", &detached, err));
     TRY(backup_stmt_as_of(s, t, &at, err));
     TRY(backup_stmt_boolean(t, "schemas", &schemas, err));
-    TRY(t->database.name != NULL ? choose_database_folder(s, t, at, &mem, &folder, err)
+    TRY(t->database.name != NULL ? choose_database_folder(s, t, &at, &mem, &folder, err)
                                  : choose_folder(s, b, t, &mem, &folder, err));
     TRY(backup_verify_start(b, &folder, at != 0 ? at : BACKUP_NEWEST, &job.id, err));
     if (detached) {
@@ -389,7 +430,8 @@ static enum status show_database(struct session *s, const struct backup_stmt *t,
     struct restore_status former = {.source = ""};
     struct ancestry ancestry;
     struct err why;
-    enum status st = choose_database_folder(s, t, BACKUP_NEWEST, &all->mem, &chosen, &why);
+    tstamp at = BACKUP_NEWEST;
+    enum status st = choose_database_folder(s, t, &at, &all->mem, &chosen, &why);
     const char *newest = st == ST_OK ? chosen.cluster_id : "";
 
     if (backup_stmt_option(t, "cluster") == NULL &&
@@ -404,7 +446,7 @@ static enum status show_database(struct session *s, const struct backup_stmt *t,
         TRY(show_ancestry(all, &ancestry, own.cluster_id, TSTAMP_MAX, newest, err));
     }
     if (newest[0] != '\0')
-        return show_folder(all, newest, TSTAMP_MAX, err);
+        return show_folder(all, newest, at != BACKUP_NEWEST ? at : TSTAMP_MAX, err);
     if (all->n_sent > 0)
         return ST_OK;
     *err = why;

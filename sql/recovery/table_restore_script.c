@@ -128,6 +128,7 @@ enum status script_print(struct staged *g, struct err *err)
         run->named = catalog_ref(run->then);
     else
         TRY(staging_catalog(run->source->all, r, run->job, g->today, &run->named, err));
+    TRY(staging_break_cycles(&run->named, r, err));
     o.catalog = run->named;
     o.emit = add_statement;
     o.may_execute = may_execute;
@@ -208,7 +209,8 @@ bool script_omit_index(const struct staged *g, const struct dump_statement *stat
 
     if (statement->index == NULL || strncmp(statement->sql, "CREATE", strlen("CREATE")) != 0 ||
         (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
-         strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 && !statements_fail &&
+         strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
+         strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) != 0 && !statements_fail &&
          !(lacks_name && g->run->request.n_schemas > 0)))
         return false;
     g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);

@@ -30,20 +30,42 @@ static enum status refuse_other_cluster(struct err *err)
     return err_hint(err, "After a failover, give a time before it with AS OF SYSTEM TIME.");
 }
 
+/* RESTORE DATABASE goes by the name first, and then by the database that has it today. */
+static struct ancestry ancestry_of(const struct planning *p)
+{
+    struct ancestry of = {.n = 0};
+    struct catalog *all;
+    uint32_t id;
+
+    if (p->request.kind != RESTORE_DATABASE)
+        return database_ancestry(p->now, p->s->database);
+    all = catalog_of_database(p->now, 0);
+    id = catalog_database(all, planning_database_name(p));
+    if (id != 0)
+        of = database_ancestry(all, id);
+    catalog_unref(all);
+    return of;
+}
+
+static struct database_search search_of(const struct planning *p, const struct ancestry *of)
+{
+    return (struct database_search){.name = planning_database_name(p),
+                                    .ids = of->ids,
+                                    .until = of->until,
+                                    .n_ids = of->n,
+                                    .only_by_id = p->limited,
+                                    .cluster = p->request.cluster_id,
+                                    .t = p->request.ts,
+                                    .or_cluster = true};
+}
+
 /* By default this cluster's backups, or else those of the only other cluster. If `former` is not
  * NULL, that cluster stands in for this one. */
 static enum status choose_folder(struct planning *p, const char *former, struct err *err)
 {
     struct restore_spec *r = &p->request;
-    const struct ancestry ancestry = database_ancestry(p->now, p->s->database);
-    const struct database_search search = {.name = planning_database_name(p),
-                                           .ids = ancestry.ids,
-                                           .until = ancestry.until,
-                                           .n_ids = r->kind == RESTORE_DATABASE ? 0 : ancestry.n,
-                                           .only_by_id = p->limited,
-                                           .cluster = former != NULL ? former : r->cluster_id,
-                                           .t = r->ts,
-                                           .or_cluster = true};
+    const struct ancestry ancestry = ancestry_of(p);
+    struct database_search search = search_of(p, &ancestry);
     struct backup_folder own, source;
     enum status st;
 
@@ -55,6 +77,7 @@ static enum status choose_folder(struct planning *p, const char *former, struct 
     if (p->limited)
         TRY(restore_require_keys(&own, err));
     source = own;
+    search.cluster = former != NULL ? former : search.cluster;
     source.cluster_id = former != NULL ? former : own.cluster_id;
     if (r->latest) /* only a lost cluster has salvaged versions */
         TRY(backup_choose_cluster(own.destination, r->cluster_id, own.cluster_id, p->how.cancel,
@@ -75,7 +98,7 @@ out:
 static size_t generation_in(const struct planning *p, const struct ancestry *of,
                             const struct catalog *all)
 {
-    size_t i = p->request.kind != RESTORE_DATABASE && p->request.same_cluster ? 0 : of->n;
+    size_t i = p->request.same_cluster ? 0 : of->n;
 
     while (i < of->n && catalog_object_by_id(all, of->ids[i]) == NULL)
         i++;
@@ -86,14 +109,17 @@ static size_t generation_in(const struct planning *p, const struct ancestry *of,
  * restored from. 0: there is none. */
 static uint32_t database_at(const struct planning *p, const struct catalog *all, tstamp ts)
 {
-    const struct ancestry ancestry = database_ancestry(p->now, p->s->database);
+    const struct ancestry ancestry = ancestry_of(p);
     size_t i = generation_in(p, &ancestry, all);
+    uint32_t named = catalog_database(all, planning_database_name(p));
 
+    if (p->request.kind == RESTORE_DATABASE && named != 0)
+        return named;
     if (i < ancestry.n && ts <= ancestry.until[i])
         return ancestry.ids[i];
     if (p->limited && p->s->database != CATALOG_THE_DATABASE)
         return 0; /* another tenant may have had the name */
-    return catalog_database(all, planning_database_name(p));
+    return named;
 }
 
 struct dropped {
@@ -111,7 +137,7 @@ static bool follow_ancestry(struct dropped *d, const struct ancestry *of, struct
 {
     size_t i = generation_in(d->p, of, all);
 
-    if (i == of->n || i == d->generation)
+    if (i == of->n || i == d->generation || d->p->request.kind == RESTORE_DATABASE)
         return true;
     if (all->version <= of->until[i]) {
         catalog_unref(d->all_now);
@@ -242,64 +268,73 @@ out:
 
 /* Describes the cluster whose place this one has taken. `source` is NULL if there is none, or if
  * the request asks for a later time or another cluster. */
-static struct restore_status former_cluster(struct planning *p)
+static enum status find_former_cluster(struct planning *p, struct restore_status *out,
+                                       struct err *err)
 {
     const char *wanted = p->request.cluster_id;
     struct restore_status own;
-    struct err why;
+    enum status st;
 
-    if (p->request.latest || p->s->db->restore == NULL ||
-        cluster_restore_status(p->s->db->restore, &p->how, &p->mem, &own, &why) != ST_OK ||
-        own.source[0] == '\0' || p->request.ts > own.restored_to ||
-        (wanted != NULL && strncasecmp(own.source, wanted, strlen(wanted)) != 0))
-        return (struct restore_status){0};
-    return own;
+    *out = (struct restore_status){0};
+    if (p->request.latest || p->s->db->restore == NULL)
+        return ST_OK;
+    TRY(cluster_restore_status(p->s->db->restore, &p->how, &p->mem, &own, err));
+    if (own.source[0] != '\0' && p->request.ts <= own.restored_to &&
+        (wanted == NULL || strncasecmp(own.source, wanted, strlen(wanted)) == 0))
+        *out = own;
+out:
+    return st;
 }
 
-/* Returns when the restorable interval around the source's time begins. A promotion begins one, so
+/* Finds when the restorable interval around the source's time begins. A promotion begins one, so
  * of two clusters that both have that time, the later interval is the primary's. */
-static tstamp primary_since(struct planning *p)
+static enum status primary_since(struct planning *p, tstamp *out, struct err *err)
 {
     struct backup_folder folder;
     struct backup_listing l;
-    struct err why;
+    enum status st;
 
-    if (catalog_mode(p->source->all).kind == CLUSTER_MODE_FENCED ||
-        backups_own_folder(p->s->db->opts.backups, p->request.destination, p->how.cancel, &p->mem,
-                           &folder, &why) != ST_OK)
-        return 0;
+    *out = 0;
+    if (catalog_mode(p->source->all).kind == CLUSTER_MODE_FENCED)
+        return ST_OK;
+    TRY(backups_own_folder(p->s->db->opts.backups, p->request.destination, p->how.cancel, &p->mem,
+                           &folder, err));
     folder.cluster_id = p->request.cluster_id;
-    if (backup_list(&folder, &p->mem, &l, &why) != ST_OK)
-        return 0;
-    for (size_t i = 0; i < l.n_intervals; i++) {
-        if (p->source->ts <= l.intervals[i].to)
-            return l.intervals[i].from;
-    }
-    return 0;
+    TRY(backup_list(&folder, &p->mem, &l, err));
+    for (size_t i = l.n_intervals; i-- > 0 && p->source->ts <= l.intervals[i].to;)
+        *out = l.intervals[i].from;
+out:
+    return st;
 }
 
 enum choice { FORMER_IS_TAKEN, FORMER_WAS_NOT_PRIMARY, FORMER_LACKS_TIME };
 
 /* Takes the former cluster's backups if it was the primary from `since` on or later. Otherwise the
  * request stays as it was. */
-static enum choice open_former(struct planning *p, const char *former, tstamp ts, tstamp since)
+static enum status open_former(struct planning *p, const char *former, tstamp ts, tstamp since,
+                               enum choice *out, struct err *err)
 {
     const struct restore_spec request = p->request;
     struct restore_source *own = p->source;
+    tstamp former_since = 0;
+    enum status st = ST_OK;
     struct err why;
-    bool has_time;
 
     p->source = NULL;
     p->request.ts = ts;
-    has_time = open_backups(p, former, &why) == ST_OK;
-    if (has_time && (since == 0 || primary_since(p) >= since)) {
+    *out = FORMER_LACKS_TIME;
+    if (open_backups(p, former, &why) == ST_OK) {
+        st = since != 0 ? primary_since(p, &former_since, err) : ST_OK;
+        *out = st == ST_OK && former_since >= since ? FORMER_IS_TAKEN : FORMER_WAS_NOT_PRIMARY;
+    }
+    if (*out == FORMER_IS_TAKEN) {
         restore_source_close(own);
-        return FORMER_IS_TAKEN;
+        return ST_OK;
     }
     restore_source_close(p->source);
     p->source = own;
     p->request = request;
-    return has_time ? FORMER_WAS_NOT_PRIMARY : FORMER_LACKS_TIME;
+    return st;
 }
 
 static void warn_of_abandoned_branch(struct planning *p, const char *former)
@@ -315,27 +350,91 @@ static void warn_of_abandoned_branch(struct planning *p, const char *former)
  * abandoned. */
 static enum status open_any_backups(struct planning *p, struct err *err)
 {
-    const struct restore_status own = former_cluster(p);
     const struct restore_spec *r = &p->request;
-    enum status st = open_backups(p, NULL, err);
+    struct restore_status own;
     enum choice choice;
+    tstamp since = 0;
+    enum status st, opened;
 
+    TRY(find_former_cluster(p, &own, err));
+    opened = open_backups(p, NULL, err);
     if (own.source == NULL ||
-        (st == ST_OK && strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.source) == 0))
-        return st;
-    if (r->ts == BACKUP_NEWEST && (st != ST_OK || p->source->ts >= own.restored_to))
-        return st;
-    choice = r->ts == BACKUP_NEWEST
-                 ? open_former(p, own.source, own.restored_to, 0)
-                 : open_former(p, own.source, r->ts, st == ST_OK ? primary_since(p) : 0);
-    if (st == ST_OK && choice == FORMER_LACKS_TIME)
+        (opened == ST_OK &&
+         strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.source) == 0))
+        return opened;
+    if (r->ts == BACKUP_NEWEST && (opened != ST_OK || p->source->ts >= own.restored_to))
+        return opened;
+    if (r->ts != BACKUP_NEWEST && opened == ST_OK)
+        TRY(primary_since(p, &since, err));
+    TRY(open_former(p, own.source, r->ts == BACKUP_NEWEST ? own.restored_to : r->ts, since, &choice,
+                    err));
+    if (opened == ST_OK && choice == FORMER_LACKS_TIME)
         warn_of_abandoned_branch(p, own.source);
-    return choice == FORMER_IS_TAKEN ? ST_OK : st;
+    st = choice == FORMER_IS_TAKEN ? ST_OK : opened;
+out:
+    return st;
+}
+
+/* Does the source hold a state of the original that the restored database has never had? */
+static bool is_abandoned(const struct planning *p, const struct ancestry *of)
+{
+    size_t i = generation_in(p, of, p->source->all);
+
+    if (p->request.kind == RESTORE_DATABASE &&
+        catalog_database(p->source->all, planning_database_name(p)) != 0)
+        return false;
+    return p->request.same_cluster && (i == of->n || p->source->ts > of->until[i]);
+}
+
+/* Without a time, a restored database that has no backup of its own yet gets the newest state of
+ * the past that it shares with its original. */
+static enum status open_newest_backups(struct planning *p, struct err *err)
+{
+    const struct restore_spec request = p->request;
+    const struct ancestry ancestry = ancestry_of(p);
+    const struct database_search search = search_of(p, &ancestry);
+    enum status st, opened = open_any_backups(p, err);
+    struct backup_folder own;
+    tstamp ts;
+
+    if (ancestry.n < 2 || request.latest || request.cluster_id != NULL ||
+        (opened == ST_OK ? !is_abandoned(p, &ancestry)
+                         : strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0))
+        return opened;
+    TRY(backups_own_folder(p->s->db->opts.backups, request.destination, p->how.cancel, &p->mem,
+                           &own, err));
+    TRY(database_folder_inherited_time(&own, &search, &p->mem, &ts, err));
+    if (ts == BACKUP_NEWEST)
+        return opened;
+    restore_source_close(p->source);
+    p->source = NULL;
+    p->request = request;
+    p->request.ts = ts;
+    st = open_any_backups(p, err);
+out:
+    return st;
+}
+
+static enum status refuse_missing_database(const struct planning *p, struct err *err)
+{
+    const struct ancestry ancestry = ancestry_of(p);
+    size_t i = generation_in(p, &ancestry, p->source->all);
+    char time[BACKUP_TIME_TEXT];
+
+    (void)planning_missing_at_source(p, SQLSTATE_INVALID_CATALOG_NAME, "database",
+                                     planning_database_name(p), err);
+    if (i == ancestry.n)
+        return ST_REJECT;
+    return err_hint(err,
+                    "Today's database of that name was restored from the state at %s. The later "
+                    "states belong to its original, from which a superuser can restore them.",
+                    backup_time_text(ancestry.until[i], time));
 }
 
 enum status planning_open_source(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
+    struct restore_status former;
     enum status st;
 
     if (p->t->from_history) {
@@ -344,15 +443,15 @@ enum status planning_open_source(struct planning *p, struct err *err)
         if (r->ts == 0)
             TRY(find_time_of_drop(p, err));
         TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
-        warn_of_abandoned_branch(p, former_cluster(p).source);
+        TRY(find_former_cluster(p, &former, err));
+        warn_of_abandoned_branch(p, former.source);
     } else {
-        TRY(open_any_backups(p, err));
+        TRY(r->ts == BACKUP_NEWEST ? open_newest_backups(p, err) : open_any_backups(p, err));
     }
     r->ts = p->as_of = p->source->ts;
     r->source_database = database_at(p, p->source->all, r->ts);
     if (r->source_database == 0)
-        return planning_missing_at_source(p, SQLSTATE_INVALID_CATALOG_NAME, "database",
-                                          planning_database_name(p), err);
+        return refuse_missing_database(p, err);
     p->then = catalog_of_database(p->source->all, r->source_database);
 out:
     return st;

@@ -39,8 +39,7 @@ static enum status follow_original(struct restore_run *run, const struct object 
     if (!exists)
         return ST_OK;
     st = sequence_get(run->session->txn, was->id, TXN_LOCK_SHARED, &now, err);
-    if (st == ST_OK && now.last >= s->min && now.last <= s->max &&
-        restore_sequence_is_ahead(s, &now, io))
+    if (st == ST_OK && now.last >= s->min && now.last <= s->max && sequence_is_ahead(s, &now, io))
         *io = now;
     return st;
 }

@@ -308,7 +308,7 @@ static void put_extensions(struct virtual_rows *out, const struct catalog *c)
     for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
         const struct object *o = extension_installed(c, e);
 
-        if (o != NULL && e->type != TYPE_UNKNOWN) {
+        if (o != NULL && e->type != TYPE_UNKNOWN && !extension_is_staged(c, o)) {
             put(out, type_address(e->type), object_address(o), MEMBER);
             put(out, type_address(type_array_of(e->type)), type_address(e->type), INTERNAL);
         }

@@ -1,4 +1,5 @@
 /* pg_extension, pg_available_extensions and pg_available_extension_versions. */
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/sysviews/pg_int.h"
 
@@ -22,7 +23,7 @@ static enum status fill_extension(const struct virtual_source *from, struct virt
         const struct object *o = extension_installed(from->catalog, e);
         struct datum *row;
 
-        if (o == NULL && !extension_is_built_in(e))
+        if (o == NULL ? !extension_is_built_in(e) : extension_is_staged(from->catalog, o))
             continue;
         row = PG_ROW(out, extension);
         row[pg_extension_oid].i = o == NULL ? e->id : pg_oid(o->id);

@@ -3,6 +3,7 @@
  * one B-tree class and one hash class for each type, and the classes of inverted indexes, under
  * PostgreSQL's names. Those of hash indexes and of extensions have oids of their own.
  */
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/term_class.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/range.h"
@@ -157,10 +158,10 @@ void pg_each_extension_class(const struct catalog *c,
     const struct object *trgm = extension_installed(c, term_class_extension(TERMS_TRIGRAM));
     const struct object *scalar = extension_installed(c, term_class_extension(TERMS_SCALAR));
 
-    if (trgm != NULL)
+    if (trgm != NULL && !extension_is_staged(c, trgm))
         fn(arg, term_class_oid(TERMS_TRIGRAM), trgm);
     for (uint32_t k = 0; scalar != NULL && k < N_CLASSES; k++)
-        if (is_scalar(classes[k].type))
+        if (is_scalar(classes[k].type) && !extension_is_staged(c, scalar))
             fn(arg, BTREE_GIN_FIRST_OID + k, scalar);
 }
 

@@ -42,8 +42,8 @@ proc clusters::new {name args} {
     lappend names $name
 }
 
-proc clusters::connect {name i {user test}} {
-    return [mrd::connect meridian://$user@127.0.0.1:[${name}::pg $i]/meridian]
+proc clusters::connect {name i {user test} {database meridian}} {
+    return [mrd::connect meridian://$user@127.0.0.1:[${name}::pg $i]/$database]
 }
 
 proc clusters::drop {name} {

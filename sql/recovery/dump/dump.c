@@ -370,7 +370,7 @@ bool dump_is_content(const struct catalog *c, const struct object *o)
     if (catalog_is_temp(o->id))
         return false;
     if (o->extension != NULL)
-        return true;
+        return !extension_is_staged(c, o);
     if (o->kind == OBJECT_SCHEMA) /* without a name it marks that "public" was dropped */
         return o->name[0] != '\0' && !is_staging_name(o->name);
     return object_has(o, OBJECT_IS_DUMPED) && !is_staging_name(catalog_schema_name(c, o->schema));

@@ -11,7 +11,9 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
 #include "sql/catalog/snapshot.h"
+#include "sql/ddl/ddl_cycles.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_restate.h"
 #include "sql/parse/parse.h"
@@ -261,6 +263,47 @@ enum status staging_renamed_catalog(struct catalog *source_all, const struct res
     return st;
 }
 
+enum status staging_break_cycles(struct catalog **io_named, const struct restore_spec *r,
+                                 struct err *err)
+{
+    struct catalog *named = *io_named, *all = catalog_of_database(named, 0);
+    struct edits edits = {0};
+    enum status st = ST_OK;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    for (const struct object *o = named->objects; o < named->objects + named->n_objects; o++) {
+        struct column *columns = NULL;
+        struct object edited;
+        struct table t;
+
+        if (o->table == NULL || !restore_includes(r, named, o))
+            continue;
+        t = *o->table;
+        for (size_t i = 0; i < t.n_columns; i++) {
+            if (t.columns[i].generated_sql == NULL ||
+                !generated_needs_own_table(named, o->table, i, &mem))
+                continue;
+            if (columns == NULL)
+                t.columns = columns = memcpy(arena_alloc(&mem, t.n_columns * sizeof *columns),
+                                             t.columns, t.n_columns * sizeof *columns);
+            columns[i].generated_sql = NULL;
+        }
+        edited = *catalog_object_by_id(all, o->id);
+        edited.table = &t;
+        if (columns != NULL)
+            add_edit(&edits, &edited, &mem);
+    }
+    if (edits.n > 0) {
+        TRY(apply_edits(all, r, &edits, io_named, err));
+        catalog_unref(named);
+    }
+out:
+    catalog_unref(all);
+    arena_fini(&mem);
+    return st;
+}
+
 /* An enum that was renamed or moved is not the one that the script names. */
 static bool is_same_enum(const struct catalog *then, const struct object *was,
                          const struct catalog *now, const struct object *is)
@@ -420,6 +463,17 @@ struct origins {
     const struct restore_spec *request;
 };
 
+/* No statement can name the owner of an extension, so the script has left it to the superuser. */
+static enum status return_extension(struct change *c, const struct catalog *named,
+                                    const struct object *was, struct err *err)
+{
+    const struct object *is = extension_installed(c->catalog, was->extension->of);
+    const char *name = roles_name(named, NULL, was->owner);
+    const struct object *owner = name != NULL ? roles_find(c->catalog, NULL, name) : NULL;
+
+    return is == NULL || owner == NULL ? ST_OK : ddl_give_to(c, is, owner->id, err);
+}
+
 static enum status put_origins(struct change *c, const void *arg, struct err *err)
 {
     const struct origins *all = arg;
@@ -434,6 +488,9 @@ static enum status put_origins(struct change *c, const void *arg, struct err *er
         if (staged != NULL)
             TRY(ddl_put_text(c, OBJECT_COMMENT, staged->id, ORIGIN_OBJECT,
                              arena_printf(c->mem, "%u", restore_origin(named, o->id)), err));
+        if (o->extension != NULL &&
+            (all->request->kind == RESTORE_DATABASE || restore_spec_has(all->request, o->id)))
+            TRY(return_extension(c, named, o, err));
     }
     if (all->request->kind == RESTORE_DATABASE &&
         version_allows(txn_cluster_version(c->env->space), FEATURE_SELECTIVE_RECOVERY))

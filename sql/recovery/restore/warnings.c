@@ -10,6 +10,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
+#include "sql/ddl/ddl_cycles.h"
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
@@ -55,13 +56,23 @@ static bool is_listed(struct dependents all, const struct dependent *d)
     return false;
 }
 
+/* It may have been dropped and restored since the restored time, and then has another id. */
+static bool has_restored_namesake(const struct restore_check *c, const struct catalog *later,
+                                  const struct object *o)
+{
+    const struct object *was = restore_namesake(later, o, c->then->catalog, c->then->mem);
+
+    return was != NULL && was->id != o->id && restore_creates(c->request, c->then->catalog, was);
+}
+
 static void warn_of_later_partitions(const struct restore_check *c, const struct catalog *before)
 {
     for (size_t i = 0; i < before->n_tables; i++) {
         const struct table *t = before->tables[i];
 
         if (restore_spec_has(c->request, t->partition_of) && !restore_spec_has(c->request, t->id) &&
-            catalog_object_by_id(c->now, t->id) == NULL)
+            catalog_object_by_id(c->now, t->id) == NULL &&
+            !has_restored_namesake(c, before, catalog_object_by_id(before, t->id)))
             c->warn(c->arg, arena_printf(c->then->mem,
                                          "partition %s.%s is not restored: it is newer than the "
                                          "restored time",
@@ -88,7 +99,7 @@ enum status restore_warn_of_later_dependents(const struct restore_check *c,
     then = restore_find_dependents(r, c->then->catalog, c->now, c->then->mem);
     later = restore_find_dependents(r, s.before, c->now, c->then->mem);
     for (const struct dependent *d = later.items; d < later.items + later.n; d++) {
-        if (!is_listed(then, d))
+        if (!is_listed(then, d) && !has_restored_namesake(c, s.before, d->object))
             c->warn(c->arg, arena_printf(c->then->mem,
                                          "%s is not restored: it is newer than the restored time",
                                          d->shown));
@@ -109,6 +120,21 @@ static void warn_of_indexes(const struct restore_check *c, const struct object *
                                          "index %s of table %s is not restored, because some "
                                          "partitions lack it",
                                          ix->name, check_shown(c, o)));
+    }
+}
+
+/* See staging_break_cycles(). */
+static void warn_of_cycles(const struct restore_check *c, const struct object *o)
+{
+    const struct table *t = o->table;
+
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].generated_sql != NULL &&
+            generated_needs_own_table(c->then->catalog, t, i, c->then->mem))
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "column \"%s\" of table %s keeps its values but is no "
+                                         "longer generated, because it depends on that table",
+                                         t->columns[i].name, check_shown(c, o)));
     }
 }
 
@@ -409,8 +435,10 @@ void check_warn(const struct restore_check *c)
         if (o->table == NULL || !restore_includes(r, then, o))
             continue;
         warn_of_oids(c, o);
-        if (r->kind != RESTORE_REPLACE)
+        if (r->kind != RESTORE_REPLACE) {
             warn_of_indexes(c, o);
+            warn_of_cycles(c, o);
+        }
         if (c->warns_of_foreign_keys)
             warn_of_foreign_keys(c, o);
     }

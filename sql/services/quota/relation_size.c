@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/array.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
 #include "txn/admin/span_size.h"
 
@@ -58,6 +59,24 @@ enum status size_of_indexes(struct size_meter *m, const struct table *t, size_t 
     return measure_and_free(m, &spans, err);
 }
 
+/* A role can neither use nor drop its tables in an operator's copy of its database. */
+static bool is_in_closed_database(const struct catalog *all, const struct object *o)
+{
+    const struct object *database = catalog_object_by_id(all, catalog_home(all, o));
+
+    if (database == NULL || database->kind != OBJECT_DATABASE)
+        return false;
+    if (is_staging_name(database->name))
+        return true;
+    if (database->owner != CATALOG_SUPERUSER || database->acl == NULL)
+        return false;
+    for (size_t i = 0; i < database->acl->n; i++) {
+        if (database->acl->items[i].grantee != CATALOG_SUPERUSER)
+            return false;
+    }
+    return true;
+}
+
 enum status size_of_tenant(struct size_meter *m, const struct catalog *all, uint32_t id,
                            struct err *err)
 {
@@ -67,7 +86,8 @@ enum status size_of_tenant(struct size_meter *m, const struct catalog *all, uint
     for (size_t i = 0; i < all->n_objects; i++) {
         const struct object *o = &all->objects[i];
 
-        if (o->table != NULL && (o->owner == id || catalog_home(all, o) == id))
+        if (o->table != NULL &&
+            ((o->owner == id && !is_in_closed_database(all, o)) || catalog_home(all, o) == id))
             collect(m, o->table, 0, o->table->n_indexes, &spans);
     }
     return measure_and_free(m, &spans, err);
