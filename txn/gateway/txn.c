@@ -361,7 +361,7 @@ static bool renews(struct txn *t, struct op *op, const struct err *why)
     if (t->renew == NULL || !err_is_abort(why, REASON_SCHEMA_CHANGED) ||
         t->renew(t->renew_arg, NULL) != ST_OK || t->ref.schema_from == before)
         return false;
-    op->rq.ref.schema_from = t->ref.schema_from;
+    op->rq.ref.schema_from = -1; /* it may never catch up with changes; the commit is checked */
     return true;
 }
 

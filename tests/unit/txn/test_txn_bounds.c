@@ -143,6 +143,30 @@ static void schema_change_outwaits_a_slow_commit(void **state)
     }
 }
 
+/* Another change commits before the transaction can use its new lease. */
+static enum status take_outdated_lease(void *arg, struct err *err)
+{
+    struct txn *t = arg;
+    enum status st = take_lease(t, err);
+
+    change_schema_at_first_attempt(t->s, false);
+    return st;
+}
+
+static void lock_is_granted_while_the_schema_keeps_changing(void **state)
+{
+    struct txn_space *s = world_space(&w, 0);
+    struct txn *t;
+
+    (void)state;
+    (void)put_surely(s, "near", "0");
+    t = begin_leased(s, TXN_SERIALIZABLE);
+    txn_on_schema(t, take_outdated_lease, t);
+    change_schema_at_first_attempt(s, false);
+    assert_reads(t, "near", TXN_LOCK_EXCLUSIVE, "0");
+    txn_free(t);
+}
+
 static bool knows_the_distance(void *arg)
 {
     (void)arg;
@@ -173,6 +197,7 @@ int main(void)
         WORLD_TEST(commit_of_an_idle_session_holds_no_schema_change),
         WORLD_TEST(commit_that_waits_for_a_lock_gets_a_new_bound),
         WORLD_TEST(schema_change_outwaits_a_slow_commit),
+        WORLD_TEST(lock_is_granted_while_the_schema_keeps_changing),
         WORLD_TEST(schema_change_commits_between_continents),
     };
 
