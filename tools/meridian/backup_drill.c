@@ -18,6 +18,7 @@
 
 enum { EXIT_DAMAGED = 1, EXIT_USAGE = 64, EXIT_FAILED = 70 };
 enum { SPECS_MAX = 24, SPECS_BYTES_MAX = 2000, LOG_PATH_MAX = 512 };
+enum { CHECK_TIMEOUT_S = 60, CHECK_MS_PER_ROW = 10 };
 
 struct drill {
     struct arena mem;
@@ -26,7 +27,7 @@ struct drill {
     const char *name; /* of the destination */
     bool several_names;
     const char *cluster_id, *as_of, *dir;
-    int64_t n_nodes;
+    int64_t n_nodes, check_timeout_ns;
     bool help;
 
     struct local_cluster *cluster;
@@ -74,6 +75,8 @@ static void print_help(void)
         "  --cluster-id ID     The cluster, or the beginning of its id, if there are several.\n"
         "  --as-of TIME        The time to restore to, such as \"2026-01-31 12:00:00+00\"\n"
         "                      (default: the newest one).\n"
+        "  --check-timeout D   Give up the check of a table after this time and 10 ms for each\n"
+        "                      of its rows (default 60s).\n"
         "  --nodes N           Nodes of the scratch cluster, 1 to 9 (default 1).\n"
         "  --dir DIRECTORY     Keep the stores and logs in this new or empty directory (default:\n"
         "                      a directory under $TMPDIR or /var/tmp that is removed).\n\n"
@@ -115,6 +118,8 @@ static enum status take_flag(struct drill *d, int flag, const char *word, struct
         return add_destination(d, optarg, err);
     case 'n':
         return units_number("--nodes", optarg, 1, LOCAL_NODES_MAX, &d->n_nodes, err);
+    case 'T':
+        return units_duration(optarg, 0, &d->check_timeout_ns, err);
     case 'i':
         d->cluster_id = optarg;
         return ST_OK;
@@ -155,6 +160,7 @@ static enum status parse(struct drill *d, int argc, char **argv, struct err *err
                                           {"destination", required_argument, NULL, 'd'},
                                           {"cluster-id", required_argument, NULL, 'i'},
                                           {"as-of", required_argument, NULL, 't'},
+                                          {"check-timeout", required_argument, NULL, 'T'},
                                           {"nodes", required_argument, NULL, 'n'},
                                           {"dir", required_argument, NULL, 'D'},
                                           {"help", no_argument, NULL, 'h'},
@@ -329,44 +335,96 @@ static int query_names(struct drill *d, struct mrd_conn *c, const char *query, s
     return EXIT_SUCCESS;
 }
 
-/* Prints only the index and the kind of a fault: the other columns hold row values. An outdated
- * generated value is the source's own, as after a wider type, and says nothing about the backup. */
-static void print_faults(struct drill *d, struct mrd_conn *c, const char *table,
-                         struct mrd_rows *rows)
+static bool is_check_constraint(struct drill *d, struct mrd_conn *c, const char *table,
+                                const char *name)
 {
-    const char *first = NULL;
+    struct names found = {0};
+    const char *query =
+        arena_printf(&d->mem,
+                     "SELECT conname FROM pg_catalog.pg_constraint WHERE contype = 'c' AND "
+                     "conrelid = %s::pg_catalog.regclass AND conname = %s",
+                     quoted(d, table, '\'', false), quoted(d, name, '\'', false));
+    bool is = query_names(d, c, query, &found) == EXIT_SUCCESS && found.n > 0;
+
+    ARRAY_FINI(&found);
+    return is;
+}
+
+/* Prints only the index and the kind of a fault: the other columns hold row values. The digests
+ * were equal, so an outdated generated value or a check that has ceased to hold, as one on now()
+ * does, is the source's own and says nothing about the backup. */
+static void print_faults(struct drill *d, struct mrd_conn *c, const char *table,
+                         struct mrd_rows *rows_take)
+{
+    struct names violated = {0};
+    const char *first = NULL, *warned = "";
     size_t n = 0;
 
-    while (mrd_next(rows) == MRD_OK) {
-        if (strcmp(mrd_get_text(rows, 1), "outdated") != 0 && n++ == 0)
-            first = arena_printf(&d->mem, "%s: %s", mrd_get_text(rows, 0), mrd_get_text(rows, 1));
+    while (mrd_next(rows_take) == MRD_OK) {
+        const char *name = mrd_get_text(rows_take, 0), *kind = mrd_get_text(rows_take, 1);
+
+        if (strcmp(kind, "violated") == 0)
+            *ARRAY_PUSH(&violated) = arena_strdup(&d->mem, name);
+        else if (strcmp(kind, "outdated") != 0 && n++ == 0)
+            first = arena_printf(&d->mem, "%s: %s", name, kind);
     }
+    mrd_rows_close(rows_take);
+    for (size_t i = 0; i < violated.n; i++) {
+        const char *name = violated.items[i];
+
+        if (strcmp(name, warned) == 0)
+            continue;
+        if (is_check_constraint(d, c, table, name)) {
+            (void)printf("warning: rows of table %s in database %s violate check %s\n", table,
+                         mrd_database(c), name);
+            warned = name;
+        } else if (n++ == 0) {
+            first = arena_printf(&d->mem, "%s: violated", name);
+        }
+    }
+    ARRAY_FINI(&violated);
     d->n_faults += (int64_t)n;
     if (n > 0)
         (void)printf("inconsistent: table %s in database %s, faults: %zu, the first in %s\n", table,
                      mrd_database(c), n, first);
 }
 
+/* Any owner's function can fail or take for ever, which says nothing about the backup. */
+static bool is_owners_failure(const struct mrd_error *e)
+{
+    return !interrupted && strncmp(e->sqlstate, "08", 2) != 0 &&
+           strncmp(e->sqlstate, "57P", 3) != 0 && strncmp(e->sqlstate, "XX", 2) != 0 &&
+           strcmp(e->sqlstate, SQLSTATE_DISK_FULL) != 0;
+}
+
 static int check_table(struct drill *d, struct mrd_conn *c, const char *table)
 {
     struct mrd_rows *rows;
+    int64_t n_rows = 0, timeout_ms;
 
-    if (mrd_query(c, arena_printf(&d->mem, "CHECK TABLE %s", table), &rows) == MRD_OK) {
-        print_faults(d, c, table, rows);
-        mrd_rows_close(rows);
-    } else { /* a check that cannot be run says nothing about the backup */
-        (void)printf("not checked: table %s in database %s: %s\n", table, mrd_database(c),
-                     mrd_error(c)->message);
-        if (strcmp(mrd_error(c)->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
-            return complain(d, mrd_error(c));
-    }
     if (mrd_query(c, arena_printf(&d->mem, "SELECT count(*) FROM %s", table), &rows) != MRD_OK)
         return complain(d, mrd_error(c));
     if (mrd_next(rows) == MRD_OK)
-        d->n_rows += mrd_get_int64(rows, 0);
+        n_rows = mrd_get_int64(rows, 0);
     mrd_rows_close(rows);
+    timeout_ms = d->check_timeout_ns / NS_PER_MS + n_rows * CHECK_MS_PER_ROW;
+    if (mrd_run(c,
+                arena_printf(&d->mem, "SET statement_timeout = %" PRId64,
+                             timeout_ms < INT32_MAX ? timeout_ms : 0),
+                NULL) != MRD_OK)
+        return complain(d, mrd_error(c));
+    if (mrd_query(c, arena_printf(&d->mem, "CHECK TABLE %s", table), &rows) == MRD_OK) {
+        print_faults(d, c, table, rows);
+    } else {
+        (void)printf("not checked: table %s in database %s: %s\n", table, mrd_database(c),
+                     mrd_error(c)->message);
+        if (!is_owners_failure(mrd_error(c)))
+            return complain(d, mrd_error(c));
+    }
+    d->n_rows += n_rows;
     d->n_tables++;
-    return EXIT_SUCCESS;
+    return mrd_run(c, "SET statement_timeout = 0", NULL) == MRD_OK ? EXIT_SUCCESS
+                                                                   : complain(d, mrd_error(c));
 }
 
 static int check_database(struct drill *d, const char *database)
@@ -460,7 +518,7 @@ static int run(struct drill *d)
 
 int cmd_backup_drill(int argc, char **argv)
 {
-    struct drill d = {.n_nodes = 1};
+    struct drill d = {.n_nodes = 1, .check_timeout_ns = CHECK_TIMEOUT_S * (int64_t)NS_PER_S};
     struct err err;
     int code = EXIT_SUCCESS;
 
