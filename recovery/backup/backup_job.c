@@ -523,3 +523,15 @@ enum status backup_start(struct backups *b, const struct backup_order *order,
 out:
     return st;
 }
+
+uint32_t backup_job_database(const char *kind, struct bytes args)
+{
+    struct job_args decoded;
+    struct arena mem;
+    bool is_backup;
+
+    arena_init(&mem, 0);
+    is_backup = strcmp(kind, backup_kind) == 0 && decode_args(args, &mem, &decoded);
+    arena_fini(&mem);
+    return is_backup ? decoded.order.database : 0;
+}

@@ -118,6 +118,8 @@ struct backup_result {
 enum status backup_start(struct backups *b, const struct backup_order *order,
                          const struct txn_patience *how, uint64_t *out_job,
                          struct err *err) MRD_CHECKED;
+/* Returns the database that a job backs up by itself, or 0 for any other job. */
+uint32_t backup_job_database(const char *kind, struct bytes args);
 /* Decodes job.at of a backup job that is done. */
 struct backup_result backup_result_of(const struct job *job);
 

@@ -492,8 +492,9 @@ struct bind_rights {
     uint32_t role;
     bool all;                          /* which is a superuser */
     const struct bind_rights *invoker; /* within a view: those of the statement; else NULL */
-    /* For a relation that was dropped since the transaction began; or NULL. */
-    const struct bind_rights *at_begin;
+    /* Returns the catalog that decides on a relation that is gone, or NULL. May be NULL. */
+    const struct catalog *(*before_drop)(void *arg, uint32_t relation);
+    void *arg;
 };
 
 /* Where a value without columns stands: in errors. */

@@ -87,14 +87,24 @@ static enum status check_schemas(const struct bind_rights *whose, const struct o
     return rights_check(whose->catalog, whose->role, &schema, RIGHT_USAGE, err);
 }
 
+static const struct bind_rights *
+rights_before_drop(struct binder *b, const struct bind_rights *whose, const struct object *o)
+{
+    const struct bind_rights then = {whose->before_drop(whose->arg, o->id), whose->bound,
+                                     .role = whose->role};
+
+    return then.catalog == NULL ? whose
+                                : memcpy(arena_alloc(b->mem, sizeof then), &then, sizeof then);
+}
+
 static enum status note_access(struct binder *b, struct bind_access a, int pos, struct err *err)
 {
     a.whose = b->opts->rights;
     a.next = b->accesses;
     if (a.whose == NULL)
         return ST_OK;
-    if (a.whose->at_begin != NULL && today(a.whose, a.object) == NULL)
-        a.whose = a.whose->at_begin;
+    if (!a.whose->all && a.whose->before_drop != NULL && today(a.whose, a.object) == NULL)
+        a.whose = rights_before_drop(b, a.whose, a.object);
     if (!a.whose->all && !b->in_policy && !catalog_is_temp(a.object->id) &&
         !is_restored_along(b, a.object) && check_schemas(a.whose, a.object, err) != ST_OK)
         return err_position(err, pos);
@@ -142,9 +152,8 @@ const struct bind_rights *bind_rights_of_view(struct binder *b, const struct obj
     if (now->view->invoker)
         return asks;
     own = arena_alloc(b->mem, sizeof *own);
-    *own = (struct bind_rights){asks->catalog, asks->bound,
-                                now->owner,    roles_is_superuser(asks->catalog, now->owner),
-                                asks,          NULL};
+    *own = (struct bind_rights){asks->catalog, asks->bound, now->owner,
+                                roles_is_superuser(asks->catalog, now->owner), .invoker = asks};
     return own;
 }
 

@@ -30,11 +30,7 @@ static const struct bind_rights *callers_rights(const struct binder *b)
     if (user == NULL)
         return NULL;
     *rights = (struct bind_rights){opts->rights != NULL ? opts->rights->catalog : opts->catalog,
-                                   opts->catalog,
-                                   user->role,
-                                   user->superuser,
-                                   NULL,
-                                   NULL};
+                                   opts->catalog, user->role, user->superuser, .invoker = NULL};
     return rights;
 }
 

@@ -5,6 +5,7 @@
 #include "sql/ddl/ddl_alter.h"
 #include "base/arena_array.h"
 #include "base/check.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_cycles.h"
@@ -308,6 +309,11 @@ static enum status set_not_null(struct alter *a, const struct alter_action *x, s
     if (!want && pk != NULL && index_has_part(pk, (uint16_t)(c - a->b.columns)))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                        "column \"%s\" is in a primary key", c->name);
+    if (!want && a->b.t->replica_identity == REPLICA_INDEX &&
+        table_identity_index(a->b.t) != NULL &&
+        index_has_part(table_identity_index(a->b.t), (uint16_t)(c - a->b.columns)))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                       "column \"%s\" is in index used as replica identity", c->name);
     if (!want && c->identity != IDENTITY_NONE)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                        "column \"%s\" of relation \"%s\" is an identity column", c->name,
@@ -424,6 +430,8 @@ static enum status use_index(struct alter *a, const struct alter_action *x, stru
                    ix->name, x->name.name);
         ix->name = x->name.name;
     }
+    if (ddl_constraint_name_free(a->b.t, ix->name, err) != ST_OK)
+        return ST_REJECT;
     ix->constraint = true;
     return x->constraint.kind == TABLE_PRIMARY_KEY ? be_primary(a, ix, err) : ST_OK;
 }

@@ -27,6 +27,8 @@ static enum status rename_index(struct change *c, const struct table *t, const s
 
     if (name_taken(c, NULL, name))
         return duplicate(name, err);
+    if (ix->constraint && ddl_constraint_name_free(t, name, err) != ST_OK)
+        return ST_REJECT;
     ((struct index *)(uintptr_t)&copy->indexes[ix - t->indexes])->name = name; /* our own copy */
     st = put_table(c, copy, err);
     return st == ST_OK ? ddl_follow_index_names(c, move, err) : st;

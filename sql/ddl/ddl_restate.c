@@ -234,10 +234,40 @@ static void rename_literals(void *arg, const char *sql, const struct bind_uses *
     note_text(r, sql, kept_rename_literals(sql, uses, rename_literal, r, r->c->mem));
 }
 
+/* A name with other characters may be escaped in a literal. */
+static bool may_spell(const char *sql, const char *name)
+{
+    return sql != NULL && (name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_")] != '\0' ||
+                           strcasestr(sql, name) != NULL);
+}
+
+/* A transaction that moves many partitions would otherwise bind the expressions of all tables
+ * again for each. */
+static bool may_name_index_of(const struct table *t, const struct table *indexed)
+{
+    for (const struct index *ix = indexed->indexes; ix < indexed->indexes + indexed->n_indexes;
+         ix++) {
+        for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
+            if (may_spell(c->default_sql, ix->name) || may_spell(c->generated_sql, ix->name) ||
+                may_spell(c->computed_sql, ix->name))
+                return true;
+        }
+        for (size_t i = 0; i < t->n_constraints; i++) {
+            if (may_spell(t->constraints[i].check_sql, ix->name))
+                return true;
+        }
+    }
+    return t->query != NULL || t->partitioning != NULL;
+}
+
 static bool names_moved_index(const struct restatement *r)
 {
     struct uses *watching = ddl_begin_search(r->c);
-    struct refs all = refs_of(r->c->catalog, r->object);
+    const struct table *t = r->object->table;
+    const struct table *indexed = catalog_table_by_id(r->c->catalog, r->move->table);
+    struct refs all = t == NULL || indexed == NULL || may_name_index_of(t, indexed)
+                          ? refs_of(r->c->catalog, r->object)
+                          : (struct refs){0};
     bool found = false;
 
     for (size_t i = 0; !found && i < all.n; i++)

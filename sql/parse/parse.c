@@ -37,6 +37,8 @@ void parser_syntax_error(struct parser *p, const struct token *t)
                     (const char *)p->text.ptr + t->begin);
 }
 
+enum { DEFINITION_NESTING = 4 };
+
 void parser_check_nesting(struct parser *p, const struct token *t, int *nesting)
 {
     if (t->kind == TK_LP || t->kind == TK_LB || t->kind == TK_CASE)
@@ -188,6 +190,8 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
         if (n == 0) {
             *out_first = t;
             p->begin = t.begin;
+            /* A dump puts an expression that is at the limit into a few more parentheses. */
+            nesting = t.kind == TK_CREATE || t.kind == TK_ALTER ? -DEFINITION_NESTING : 0;
         }
         *out_last = t;
         parser_check_nesting(p, &t, &nesting);

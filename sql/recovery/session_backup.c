@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/units.h"
+#include "recovery/backup/backups.h"
 #include "sql/catalog/rights.h"
 #include "sql/parse/parse.h"
 #include "sql/recovery/session_cluster_restore.h"
@@ -302,4 +303,20 @@ enum status backup_stmt_wait(struct session *s, uint64_t job, struct err *err)
         .cancel = &s->cancel, .leave = &s->left, .deadline_mono_ns = session_deadline(s)};
 
     return job_wait(s->db->opts.jobs, job, &how, err);
+}
+
+bool session_is_own_job(void *session, const char *kind, struct bytes args)
+{
+    const struct session *s = session;
+    struct restore_spec r;
+    struct arena mem;
+    bool is_own;
+
+    if (strcmp(kind, TABLE_RESTORE_JOB_KIND) != 0)
+        return backup_job_database(kind, args) == s->database;
+    arena_init(&mem, 0);
+    is_own = restore_spec_decode(args, &mem, &r, NULL) == ST_OK && r.kind != RESTORE_DATABASE &&
+             r.database == s->database;
+    arena_fini(&mem);
+    return is_own;
 }

@@ -52,5 +52,7 @@ enum status backup_stmt_as_of(struct session *s, const struct backup_stmt *t, ts
 /* Waits until the job has ended, and returns its error. Cancelling the statement cancels the job;
  * a client that disconnects leaves it running. */
 enum status backup_stmt_wait(struct session *s, uint64_t job, struct err *err) MRD_CHECKED;
+/* Implements func_catalog.is_own_job. */
+bool session_is_own_job(void *session, const char *kind, struct bytes args);
 
 #endif

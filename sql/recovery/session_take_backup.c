@@ -3,10 +3,12 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "placement/core/topology.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backups.h"
 #include "recovery/format/database_folder.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/recovery/table_restore.h"
@@ -579,13 +581,45 @@ out:
     return final(st, err);
 }
 
+static bool survives_a_node(const struct policy *p)
+{
+    return policy_count(&p->voters) >= 2 &&
+           policy_count(&p->voters) + policy_count(&p->witnesses) >= 3;
+}
+
+/* A backup of the cluster waits for every tablet. */
+static enum status check_survival(struct session *s, const struct policy *policy, struct err *err)
+{
+    const struct topology_source *nodes = s->db->opts.topology;
+    const char *text = place_own(s->catalog, &(struct place){.table = NULL});
+    struct topology topology;
+    struct policy inherited;
+    struct arena mem;
+
+    if (survives_a_node(policy) || nodes == NULL ||
+        (text != NULL && policy_parse(bytes_str(text), &inherited, NULL) == ST_OK &&
+         !survives_a_node(&inherited)))
+        return ST_OK;
+    arena_init(&mem, 0);
+    nodes->look(nodes->arg, &mem, &topology);
+    arena_fini(&mem);
+    if (topology.n < 3)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "permission denied to set a policy that does not survive the loss of a node");
+    (void)err_detail(err, "That loss would stop the backups of the whole cluster.");
+    return err_hint(err, "Use three votes and at least two voters, or ask an operator.");
+}
+
 enum status session_check_backed_up(struct session *s, const struct policy *policy, struct err *err)
 {
     const struct backups *b = s->db->opts.backups;
 
-    if (b == NULL || policy == NULL || policy->residency.n == 0 || s->env.user->superuser)
+    if (b == NULL || policy == NULL || s->env.user->superuser ||
+        destinations_count(backups_destinations(b)) == 0)
         return ST_OK;
-    for (size_t i = 0; i < destinations_count(backups_destinations(b)); i++) {
+    for (size_t i = 0; policy->residency.n > 0 && i < destinations_count(backups_destinations(b));
+         i++) {
         const struct destination *d = destinations_at(backups_destinations(b), i);
 
         if (backup_entry_inside(d, policy) != NULL)
@@ -598,7 +632,7 @@ enum status session_check_backed_up(struct session *s, const struct policy *poli
                         "Ask an operator to add an entry with region=%s, or to set the policy.",
                         policy->residency.at[0].name);
     }
-    return ST_OK;
+    return check_survival(s, policy, err);
 }
 
 void session_warn_of_schedules(struct session *s, const struct policy *policy)

@@ -236,7 +236,7 @@ enum status restore_find_later_positions(struct restore_run *run, struct err *er
     enum status st = ST_OK;
 
     run->later = later_positions_of(r, run->source->all, run->then, &run->mem);
-    TRY(later_positions_from_history(&run->later, r, run->db->opts.space, &how, err));
+    TRY(later_positions_from_history(&run->later, r, run->source, run->db->opts.space, &how, err));
     for (size_t i = 0; i < run->later.n; i++)
         is_complete &= run->later.items[i].is_complete || !run->later.items[i].is_restored;
     if (!is_complete && r->destination[0] != '\0' && !r->latest)

@@ -209,7 +209,8 @@ static enum status complete_partitions(struct restore_run *run, const struct dep
     enum status st;
 
     TRY(session_catalog(run->session, err));
-    sql = dependent_partitions_sql(d, &run->request, run->then, run->session->catalog, &run->mem);
+    sql = dependent_partitions_sql(d, &run->request, run->then, run->session->catalog,
+                                   session_env(run->session), &run->mem);
     if (sql[0] != '\0')
         st = restore_sql(run, sql, err);
 out:

@@ -128,7 +128,7 @@ enum status script_print(struct staged *g, struct err *err)
         run->named = catalog_ref(run->then);
     else
         TRY(staging_catalog(run->source->all, r, run->job, g->today, &run->named, err));
-    TRY(staging_break_cycles(&run->named, r, err));
+    TRY(staging_mend(&run->named, r, err));
     o.catalog = run->named;
     o.emit = add_statement;
     o.may_execute = may_execute;

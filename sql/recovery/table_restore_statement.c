@@ -158,12 +158,23 @@ static enum status ambiguous_name(const char *name, const struct object *same, s
     return err_hint(err, "Restore the table that you want AS another name, and copy its rows.");
 }
 
+static enum status refuse_other_schema(struct planning *p, const struct object *then,
+                                       const struct object *now, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "\"%s\" meant %s at that time, but means %s today", now->name,
+                  names_show_full(p->then, then, &p->mem), names_show_full(p->now, now, &p->mem));
+    return err_hint(err, "Write the name with its schema.");
+}
+
 static enum status find_table(struct planning *p, const struct qual_name *name,
                               struct restore_table *out, struct err *err)
 {
     const struct object *then = names_find(p->then, &p->path, name), *now = NULL;
 
     if (p->request.kind == RESTORE_REPLACE) {
+        const struct object *on_path = then;
+
         now = names_find(p->now, &p->path, name);
         if (now == NULL) {
             (void)names_missing(name, err);
@@ -182,6 +193,8 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
                 return ambiguous_name(name->name, same, err);
             then = same; /* it may have had another name */
         }
+        if (then != NULL && on_path != NULL && on_path != then)
+            return refuse_other_schema(p, on_path, now, err);
     }
     if (then == NULL)
         return planning_missing_at_source(p, SQLSTATE_UNDEFINED_TABLE, "table", name->name, err);

@@ -103,7 +103,7 @@ struct prepared {
     uint64_t settings_version, stats_version;
     struct uses uses;       /* what the plan rests on */
     tstamp rights_from;     /* of the catalog that said what its role may do */
-    tstamp rights_at_begin; /* likewise of who.at_begin; or 0 */
+    tstamp dropped_since;   /* who.dropped.since, when it was planned */
     int64_t cache_lease_ns; /* for which a client cache may keep its result; 0: it may not */
     const char *audited;    /* what the log shall say when it runs; or NULL */
     struct bound bound;

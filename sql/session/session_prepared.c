@@ -494,30 +494,23 @@ static bool is_outdated(const struct session *s, const struct prepared *p)
            !is_being_read(s, p);
 }
 
-static tstamp rights_at_begin(const struct session *s)
-{
-    return s->who.at_begin != NULL ? s->who.at_begin->from : 0;
-}
-
 bool prepared_is_current(const struct session *s, const struct prepared *p,
                          const struct catalog *catalog)
 {
     return p->planned && p->past == NULL && stmt_cursor(p->stmt) == NULL &&
            p->catalog->from == catalog->from &&
            p->settings_version == settings_plan_version(s->settings) && !is_outdated(s, p) &&
-           p->rights_from == s->who.by->from && p->rights_at_begin == rights_at_begin(s);
+           p->rights_from == s->who.by->from && p->dropped_since == s->who.dropped.since;
 }
 
-static const struct bind_rights *fill_rights(const struct session *s, const struct catalog *bound,
-                                             struct bind_rights room[2])
+static struct bind_rights rights_of(struct session *s, const struct catalog *bound)
 {
-    room[0] = room[1] = (struct bind_rights){.catalog = s->who.by,
-                                             .bound = bound,
-                                             .role = s->who.shown.role,
-                                             .all = s->who.shown.superuser};
-    room[1].catalog = s->who.at_begin;
-    room[0].at_begin = s->who.at_begin != NULL ? &room[1] : NULL;
-    return &room[0];
+    return (struct bind_rights){.catalog = s->who.by,
+                                .bound = bound,
+                                .role = s->who.shown.role,
+                                .all = s->who.shown.superuser,
+                                .before_drop = dropped_access_catalog,
+                                .arg = s};
 }
 
 /* values NULL: a generic plan. */
@@ -541,14 +534,14 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
                                 .params = values};
     uint64_t stats_version = stats_cache_version(s->db->stats);
     struct time_span planning = time_span_begin();
-    struct bind_rights rights[2];
+    const struct bind_rights rights = rights_of(s, catalog);
     const struct stmt *stmt = p->stmt;
     struct uses *watching;
     struct at_cursor found;
     struct func_env pinned;
     enum status st = ST_OK;
 
-    bind.rights = fill_rights(s, catalog, rights);
+    bind.rights = &rights;
     if (p->literal_pin != NULL && literal_pin_use(s, p, catalog, &pinned))
         params.literal_env = &pinned;
     bind.past_source = past_source_of_insert(s, p);
@@ -575,7 +568,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     TRY(check_columns(p, err));
     p->settings_version = settings_plan_version(s->settings);
     p->rights_from = s->who.by->from;
-    p->rights_at_begin = rights_at_begin(s);
+    p->dropped_since = s->who.dropped.since;
     p->audited = NULL;
     if (s->db->opts.audit != NULL)
         session_note_audit(s, p);

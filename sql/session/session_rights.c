@@ -414,9 +414,9 @@ enum status session_check_right(const struct session *s, const struct object *o,
 
     if (s->env.user->superuser)
         return ST_OK;
-    if (now == NULL && s->who.at_begin != NULL) {
-        c = s->who.at_begin;
-        now = catalog_object_by_id(c, o->id);
+    if (now == NULL) { /* the session only remembers what this finds */
+        c = dropped_access_catalog((struct session *)(uintptr_t)s, o->id);
+        now = c != NULL ? catalog_object_by_id(c, o->id) : NULL;
     }
     return now == NULL ? rights_deny(o, err) : rights_check(c, s->env.user->role, now, rights, err);
 }

@@ -37,7 +37,7 @@ void session_use_catalog(struct session *s, struct catalog *c)
 void session_forget_roles(struct session *s)
 {
     catalog_unref(s->who.by);
-    catalog_unref(s->who.at_begin);
+    dropped_access_end_txn(&s->who.dropped);
     free((char *)(uintptr_t)s->who.shown.current); /* ours, const only for those who read them */
     free((char *)(uintptr_t)s->who.shown.session);
 }
@@ -185,10 +185,9 @@ static void use_roles_if_newer(struct session *s, struct catalog *c_take)
         return;
     }
     session_see_database(s, &c_take);
-    if (s->txn != NULL && s->who.at_begin == NULL)
-        s->who.at_begin = s->who.by;
-    else
-        catalog_unref(s->who.by);
+    if (s->txn != NULL && s->who.by != NULL && s->who.dropped.since == 0)
+        s->who.dropped.since = s->who.by->version;
+    catalog_unref(s->who.by);
     s->who.by = c_take;
     session_know_roles(s);
 }

@@ -7,14 +7,14 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/role_chain.h"
 #include "sql/func/func.h"
+#include "sql/session/dropped_access.h"
 
 struct session;
 struct txn_patience;
 
 struct session_roles {
     struct catalog *by; /* the newest that it has seen, for roles; a reference, or NULL */
-    /* The one that it had when its snapshot transaction began, if that is another; likewise. */
-    struct catalog *at_begin;
+    struct dropped_access dropped;
     uint64_t version;       /* of the settings that it goes by */
     uint32_t login;         /* the role that has connected; 0: no catalog has said it yet */
     bool trusted;           /* there is no role of its name: it is the first superuser */

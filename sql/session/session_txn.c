@@ -326,8 +326,7 @@ static void forget_txn(struct session *s)
     catch_up_clear(&s->catch_up);
     catalog_unref(s->snapped);
     s->snapped = NULL;
-    catalog_unref(s->who.at_begin);
-    s->who.at_begin = NULL;
+    dropped_access_end_txn(&s->who.dropped);
     uses_clear(&s->uses);
     if (s->txn != NULL)
         activity_end_txn(s->activity);

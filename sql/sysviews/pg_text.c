@@ -8,6 +8,7 @@
 #include "sql/expr/expr_rule.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/index_options.h"
+#include "sql/parse/internal_names.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -53,7 +54,22 @@ static void respell_for_dump(const struct pg_text_source *from, const struct tab
         citext_respell(uses.citext, false);
 }
 
-/* A kept text that cannot be read is shown as it is kept. */
+/* The casts and parentheses that printing adds may take an expression beyond the parser's limit. */
+static bool can_be_read_back(const char *text, struct arena *mem)
+{
+    const struct arena_mark mark = arena_mark(mem);
+    struct expr *e;
+    struct err why;
+    bool can = strlen(text) < 2 * SQL_NESTING_MAX ||
+               sql_parse_expr(bytes_str(text), mem, &e, &why) == ST_OK ||
+               strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) != 0;
+
+    arena_cut(mem, &mark);
+    return can;
+}
+
+/* A kept text that cannot be read is shown as it is kept. If its function went with a column under
+ * release 0.2.0, a dump gets NULL, which is no default and passes as a check. */
 static const char *print_noting(const struct pg_text_source *from, const struct table *t,
                                 const char *sql, enum sql_type want, int32_t typmod, bool *out_call)
 {
@@ -64,7 +80,10 @@ static const char *print_noting(const struct pg_text_source *from, const struct 
         respell_for_dump(from, t, e, want);
         text = print_tree(from, t, e, want, typmod, out_call);
     }
-    return text != NULL ? text : names_show_types(from->catalog, from->env->path, sql, from->mem);
+    if (text != NULL && can_be_read_back(text, from->mem))
+        return text;
+    text = names_show_types(from->catalog, from->env->path, sql, from->mem);
+    return dump_is_reading(from->env) && strstr(text, "\"" NAMES_FUNCTION) != NULL ? "NULL" : text;
 }
 
 static const char *print(const struct pg_text_source *from, const struct table *t, const char *sql,

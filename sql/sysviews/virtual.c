@@ -289,6 +289,15 @@ static bool sees_all_jobs(const struct virtual_source *from)
     return true;
 }
 
+static bool is_job_of_database(const struct virtual_source *from, const struct job *j)
+{
+    const struct func_catalog *session = from->env->catalog;
+
+    return catalog_table_by_id(from->catalog, table_job_table(j)) != NULL ||
+           (session != NULL && session->is_own_job != NULL &&
+            session->is_own_job(session->arg, j->kind, j->args));
+}
+
 /* In a transaction of its own: locks on these rows would stop the jobs. */
 static enum status fill_jobs(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
@@ -310,7 +319,7 @@ static enum status fill_jobs(const struct virtual_source *from, struct virtual_r
         const struct job *j = &jobs[i];
         struct datum *row;
 
-        if (!sees_all && catalog_table_by_id(from->catalog, table_job_table(j)) == NULL)
+        if (!sees_all && !is_job_of_database(from, j))
             continue;
         row = virtual_row(out);
         row[0] = virtual_number((int64_t)j->id);

@@ -282,6 +282,8 @@ struct func_catalog {
     /* The rows of meridian.streams. */
     void (*each_stream)(void *arg, void (*fn)(void *fn_arg, const struct func_stream *s),
                         void *fn_arg);
+    /* Is this a job that backs up the session's database, or restores tables in it? */
+    bool (*is_own_job)(void *arg, const char *kind, struct bytes args);
     const struct func_replication *replication; /* its calls take `arg` too */
     /* A table or index that is partitioned or a partition, and then all those below it level by
      * level, or else all those above it. Empty for other relations. */

@@ -129,3 +129,10 @@ proc release {holder} {
     $holder run ROLLBACK
     $holder close
 }
+
+# The sorted texts of the warnings in an output.
+proc warnings {output} {
+    return [lsort [lmap {line text} [regexp -all -inline -line {WARNING:  01000: (.*)} $output] {
+        set text
+    }]]
+}

@@ -55,10 +55,15 @@ bool dependent_holds(const struct dependent *d, const struct restore_spec *r,
  * catalog. NULL for DEPENDENT_OBJECT and DEPENDENT_LOST. */
 const char *dependent_sql(const struct dependent *d, const struct dump_options *o);
 /* Once those have run, partitions have inherited triggers and indexes anew. Returns the statements
- * that give these their own states and names again, in mem. */
+ * that give these their own states and names again, and an attached partition the defaults
+ * of today, in mem. `env` resolves names in `now`. */
 const char *dependent_partitions_sql(const struct dependent *d, const struct restore_spec *r,
                                      const struct catalog *then, const struct catalog *now,
-                                     struct arena *mem);
+                                     const struct func_env *env, struct arena *mem);
+/* Returns the object of today to which the parts of `was` are added, or NULL. */
+const struct object *dependent_counterpart(const struct restore_spec *r, const struct catalog *then,
+                                           const struct catalog *now, const struct object *was,
+                                           struct arena *mem);
 
 /* Returns today's object with the name and kind of one at the source, or NULL. A function must also
  * have the same arguments. */

@@ -221,9 +221,11 @@ static bool mark_complete(struct later_positions *all, const struct restore_sour
 /* setval() is no schema change, but it begins a new generation. This finds the last moment of each
  * generation since `from` by bisection. */
 static enum status note_before_resets(struct later_position *p, const struct past *past,
-                                      tstamp from, struct err *err)
+                                      struct restore_source *source, struct err *err)
 {
-    struct sighting first = {.ts = from}, late = {.ts = p->seen_at};
+    struct sequence_state then;
+    struct err why;
+    struct sighting first = {.ts = source->ts}, late = {.ts = p->seen_at};
     enum status st;
 
     TRY(look(past, &first, err));
@@ -240,6 +242,10 @@ static enum status note_before_resets(struct later_position *p, const struct pas
         TRY(bisect(past, &early, &late, err));
         if (early.is_found)
             note_state(p, p->of.sequence->sequence, &early.state);
+        else if (p->is_complete &&
+                 restore_sequence_read(source, p->of.sequence, &then, &why) == ST_OK &&
+                 then.generation != late.state.generation)
+            p->doubt = "the history does not reach the time of a setval()";
         late = early;
     }
 out:
@@ -288,14 +294,14 @@ out:
 }
 
 enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
-                                         struct txn_space *space, const struct txn_patience *how,
-                                         struct err *err)
+                                         struct restore_source *source, struct txn_space *space,
+                                         const struct txn_patience *how, struct err *err)
 {
     enum status st = note_schema_changes(p, r, space, how, err);
 
     for (struct later_position *k = p->items; st == ST_OK && k < p->items + p->n; k++) {
         if (k->is_seen)
-            st = note_before_resets(k, &(struct past){space, how, k->of.sequence->id}, r->ts, err);
+            st = note_before_resets(k, &(struct past){space, how, k->of.sequence->id}, source, err);
     }
     return st;
 }

@@ -35,7 +35,8 @@ struct later_positions later_positions_of(const struct restore_spec *r, const st
 /* Adds what the retained history knows of them and their heirs. The source may be another
  * cluster, such as the one that this has replaced. */
 enum status later_positions_from_history(struct later_positions *p, const struct restore_spec *r,
-                                         struct txn_space *space, const struct txn_patience *how,
+                                         struct restore_source *source, struct txn_space *space,
+                                         const struct txn_patience *how,
                                          struct err *err) MRD_CHECKED;
 /* Adds their positions in a later state of the source's cluster. */
 enum status later_positions_from(struct later_positions *p, struct restore_source *later,

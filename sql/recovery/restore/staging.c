@@ -263,8 +263,41 @@ enum status staging_renamed_catalog(struct catalog *source_all, const struct res
     return st;
 }
 
-enum status staging_break_cycles(struct catalog **io_named, const struct restore_spec *r,
-                                 struct err *err)
+bool staging_shares_name(const struct table *t, const struct constraint *k)
+{
+    const struct index *ix = table_index(t, k->name);
+
+    return ix != NULL && ix->constraint;
+}
+
+/* Returns whether *io differs from the table. */
+static bool mend(const struct catalog *c, const struct table *t, struct arena *mem,
+                 struct table *io)
+{
+    struct column *columns = arena_alloc(mem, (t->n_columns + 1) * sizeof *columns);
+    struct constraint *constraints = arena_alloc(mem, (t->n_constraints + 1) * sizeof *constraints);
+    bool differs = false;
+
+    for (size_t i = 0; i < t->n_columns; i++) {
+        columns[i] = t->columns[i];
+        if (columns[i].generated_sql != NULL && generated_needs_own_table(c, t, i, mem)) {
+            columns[i].generated_sql = NULL;
+            differs = true;
+        }
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        constraints[i] = t->constraints[i];
+        if (staging_shares_name(t, &constraints[i])) {
+            constraints[i].name = names_with_suffix(constraints[i].name, "_restored", mem);
+            differs = true;
+        }
+    }
+    io->columns = columns;
+    io->constraints = constraints;
+    return differs;
+}
+
+enum status staging_mend(struct catalog **io_named, const struct restore_spec *r, struct err *err)
 {
     struct catalog *named = *io_named, *all = catalog_of_database(named, 0);
     struct edits edits = {0};
@@ -273,25 +306,15 @@ enum status staging_break_cycles(struct catalog **io_named, const struct restore
 
     arena_init(&mem, 0);
     for (const struct object *o = named->objects; o < named->objects + named->n_objects; o++) {
-        struct column *columns = NULL;
         struct object edited;
         struct table t;
 
         if (o->table == NULL || !restore_includes(r, named, o))
             continue;
         t = *o->table;
-        for (size_t i = 0; i < t.n_columns; i++) {
-            if (t.columns[i].generated_sql == NULL ||
-                !generated_needs_own_table(named, o->table, i, &mem))
-                continue;
-            if (columns == NULL)
-                t.columns = columns = memcpy(arena_alloc(&mem, t.n_columns * sizeof *columns),
-                                             t.columns, t.n_columns * sizeof *columns);
-            columns[i].generated_sql = NULL;
-        }
         edited = *catalog_object_by_id(all, o->id);
         edited.table = &t;
-        if (columns != NULL)
+        if (mend(named, o->table, &mem, &t))
             add_edit(&edits, &edited, &mem);
     }
     if (edits.n > 0) {

@@ -21,10 +21,12 @@ const char *staging_schema(uint64_t job, uint32_t schema, struct arena *mem);
 enum status staging_catalog(struct catalog *source_all, const struct restore_spec *r, uint64_t job,
                             const struct catalog *today, struct catalog **out,
                             struct err *err) MRD_CHECKED;
-/* Release 0.2.0 accepted generated columns that need their own table, which no script can create.
- * Makes them ordinary columns in the catalog that is printed, so that their values come back. */
-enum status staging_break_cycles(struct catalog **io_named, const struct restore_spec *r,
-                                 struct err *err) MRD_CHECKED;
+/* Release 0.2.0 accepted tables that no script can create. In the catalog that is printed, this
+ * makes a generated column that needs its own table an ordinary one, so that its values come back,
+ * and renames a constraint that has the name of a key. */
+enum status staging_mend(struct catalog **io_named, const struct restore_spec *r,
+                         struct err *err) MRD_CHECKED;
+bool staging_shares_name(const struct table *t, const struct constraint *k);
 /* The same for the catalog in which one relation has another name and schema. */
 enum status staging_renamed_catalog(struct catalog *source_all, const struct restore_spec *r,
                                     uint32_t id, const struct qual_name *name, struct catalog **out,

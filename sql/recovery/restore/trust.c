@@ -3,6 +3,7 @@
  * code run as the restored object's owner, or get a hold on its rows.
  */
 #include "sql/bind/refs.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
@@ -106,6 +107,13 @@ static enum status check_extension(const struct need *n, struct err *err)
     if (catalog_schema(c->now, schema) == 0 &&
         restore_creates(c->request, c->then->catalog, n->was))
         return ST_OK;
+    if (is != NULL &&
+        extension_is_staged(c->now, is)) { /* it may yet be dropped with its columns */
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "extension %s belongs to a restore that has not ended", n->was->name);
+        return err_hint(err, "Wait for it. If SHOW JOBS has none, drop its schema %s.",
+                        extension_schema_name(c->now, is));
+    }
     if (is != NULL && catalog_schema(c->now, schema) == 0) { /* the script names today's schema */
         const struct object *before =
             c->before != NULL ? extension_installed(c->before, n->was->extension->of) : NULL;

@@ -17,6 +17,7 @@
 #include "sql/recovery/restore/heirs.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
+#include "sql/recovery/restore/staging.h"
 
 static void warn_of_dependents(const struct restore_check *c)
 {
@@ -123,8 +124,8 @@ static void warn_of_indexes(const struct restore_check *c, const struct object *
     }
 }
 
-/* See staging_break_cycles(). */
-static void warn_of_cycles(const struct restore_check *c, const struct object *o)
+/* See staging_mend(). */
+static void warn_of_mending(const struct restore_check *c, const struct object *o)
 {
     const struct table *t = o->table;
 
@@ -135,6 +136,13 @@ static void warn_of_cycles(const struct restore_check *c, const struct object *o
                                          "column \"%s\" of table %s keeps its values but is no "
                                          "longer generated, because it depends on that table",
                                          t->columns[i].name, check_shown(c, o)));
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (staging_shares_name(t, &t->constraints[i]))
+            c->warn(c->arg,
+                    arena_printf(c->then->mem,
+                                 "constraint %s of table %s is renamed, because a key has its name",
+                                 t->constraints[i].name, check_shown(c, o)));
     }
 }
 
@@ -437,7 +445,7 @@ void check_warn(const struct restore_check *c)
         warn_of_oids(c, o);
         if (r->kind != RESTORE_REPLACE) {
             warn_of_indexes(c, o);
-            warn_of_cycles(c, o);
+            warn_of_mending(c, o);
         }
         if (c->warns_of_foreign_keys)
             warn_of_foreign_keys(c, o);
