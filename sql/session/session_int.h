@@ -36,7 +36,7 @@ enum {
     /* What a named statement or portal counts for its struct and its partly used arena pages. */
     SESSION_OBJECT_BYTES = 8 * 1024,
     SESSION_RECENT_STATEMENTS = 64,
-    LEASE_TRIES = 20,         /* of a lease of the schema that holds for a moment */
+    LEASE_TRIES = 100,        /* of a lease of the schema that holds for a moment */
     RESULT_COLUMNS_MAX = 1664 /* as in PostgreSQL; a row description counts in 16 bits */
 };
 

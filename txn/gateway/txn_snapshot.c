@@ -5,7 +5,10 @@
 #include "txn/gateway/isolation.h"
 #include "txn/gateway/late_reads.h"
 #include "txn/gateway/unchanged.h"
+#include "txn/run.h"
 #include "txn/space_int.h"
+
+enum { RENEWALS_MAX = 100, RENEWAL_PAUSE_MS = 1 };
 
 /* Reads at this moment will go by the schema that is set. */
 static enum status take_moment(struct txn *t, struct err *err)
@@ -29,7 +32,14 @@ enum status txn_look(struct txn *t, struct err *err)
     enum status st;
 
     TRY(txn_validate(t, err));
-    TRY(take_moment(t, err));
+    st = take_moment(t, err);
+    /* A change of other objects, even in another database, has replaced the lease. */
+    for (int i = 0; st == ST_RETRY && t->renew != NULL && i < RENEWALS_MAX; i++) {
+        if (i > 1)
+            txn_sleep_until(t->s, space_mono(t->s) + RENEWAL_PAUSE_MS * (int64_t)NS_PER_MS);
+        TRY(t->renew(t->renew_arg, err));
+        st = take_moment(t, err);
+    }
 out:
     return st;
 }

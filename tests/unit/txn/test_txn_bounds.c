@@ -167,6 +167,19 @@ static void lock_is_granted_while_the_schema_keeps_changing(void **state)
     txn_free(t);
 }
 
+static void look_follows_a_schema_change(void **state)
+{
+    struct txn_space *s = world_space(&w, 0);
+    struct txn *t = begin_leased(s, TXN_SERIALIZABLE);
+    struct err err;
+
+    (void)state;
+    change_schema_at_first_attempt(s, false);
+    must(txn_look(t, &err), &err);
+    assert_reads(t, "row", TXN_LOCK_LOOSE, "0");
+    txn_free(t);
+}
+
 static bool knows_the_distance(void *arg)
 {
     (void)arg;
@@ -198,6 +211,7 @@ int main(void)
         WORLD_TEST(commit_that_waits_for_a_lock_gets_a_new_bound),
         WORLD_TEST(schema_change_outwaits_a_slow_commit),
         WORLD_TEST(lock_is_granted_while_the_schema_keeps_changing),
+        WORLD_TEST(look_follows_a_schema_change),
         WORLD_TEST(schema_change_commits_between_continents),
     };
 
