@@ -24,8 +24,8 @@ enum status sql_database_learn_histories(struct sql_database *db, const struct t
                                          struct err *err) MRD_CHECKED;
 /* Updates the metrics of replication slots. Call it now and then, from one thread. */
 void sql_database_slot_round(struct sql_database *db, const struct txn_patience *how);
-/* Deletes one expired row that takes too long for the row expiry job: likewise, by a third thread.
- * sql_database_stop_expiry(), from any thread, cancels the current round and all later ones. */
+/* Starts threads for expired rows that take too long for the row expiry job: likewise, by a third
+ * thread. sql_database_stop_expiry(), from any thread, cancels and joins them for good. */
 int64_t sql_database_expiry_round(struct sql_database *db);
 void sql_database_stop_expiry(struct sql_database *db);
 /* For a node that stops: see sequence_blocks_release(). */

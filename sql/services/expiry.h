@@ -62,7 +62,7 @@ void expiry_log_failure(struct sql_database *db, const struct catalog *c, const 
                         const struct err *why);
 
 /* This node's queue of rows whose DELETE needs more time than a turn has. Thread: any. */
-enum { SLOW_ROWS_MAX = 64 };
+enum { SLOW_ROWS_MAX = 256, SLOW_ROWS_OF_DATABASE_MAX = 64 };
 enum slow_row_state { SLOW_ROW_UNKNOWN, SLOW_ROW_PENDING, SLOW_ROW_FAILED };
 
 struct slow_rows *slow_rows_new(void);
@@ -71,11 +71,11 @@ void slow_rows_free(struct slow_rows *q);
 int64_t slow_rows_round(struct sql_database *db);
 void slow_rows_stop(struct sql_database *db);
 /* Returns false if the queue is full. */
-bool slow_rows_add(struct slow_rows *q, uint32_t table, const char *key);
+bool slow_rows_add(struct slow_rows *q, uint32_t database, uint32_t table, const char *key);
 /* A row stays SLOW_ROW_FAILED, with its error in *out_why, until it may be tried again. */
 enum slow_row_state slow_rows_state(struct slow_rows *q, uint32_t table, const char *key,
                                     struct err *out_why);
-/* Cancels the running DELETE if its table has been altered or dropped. */
+/* Cancels each running DELETE whose table has been altered or dropped. */
 void slow_rows_cancel_outdated(struct slow_rows *q, const struct catalog *c);
 /* Returns whether the job should pause for the queued rows (expiry_head_start.h). */
 bool slow_rows_have_head_start(struct slow_rows *q);

@@ -26,7 +26,7 @@ struct head_start {
 
 /* Begins a head start, unless one is running or the last one ended too recently. */
 void head_start_begin(struct head_start *h, int64_t now_ns);
-/* Reports the CPU time of the deleting thread. A DELETE that waits, for a lock or anything else,
+/* Reports the CPU time of the deleting threads. A DELETE that waits, for a lock or anything else,
  * uses almost none, which does not count as progress. */
 void head_start_note_cpu(struct head_start *h, int64_t now_ns, int64_t cpu_ns);
 /* Returns whether the head start continues. Ends it if it has stalled or used up its time. */

@@ -1,7 +1,8 @@
 /*
  * Deletes expired rows that need more time than the job can spare, typically because of a large
  * cascade. Each is one DELETE with a long time limit, so the row and its children still go
- * atomically. The queue is in memory: after a restart the job finds the rows again.
+ * atomically. Each database with such rows has a thread, so that one tenant's trigger holds up no
+ * other's rows. The queue is in memory: after a restart the job finds the rows again.
  */
 #include <pthread.h>
 #include <stdlib.h>
@@ -13,7 +14,7 @@
 #include "sql/services/expiry_head_start.h"
 
 enum {
-    IDLE_PAUSE_MS = 500,
+    PAUSE_MS = 500,
     CANCEL_AGAIN_MS = 10,
     CATALOG_WAIT_S = 5,
     /* A row that failed is tried again after this long, plus a multiple of the time it took. */
@@ -22,20 +23,29 @@ enum {
 };
 
 struct slow_row {
-    uint32_t table;
+    uint32_t database, table;
     char *key;             /* owned; NULL: the slot is free */
     uint64_t number;       /* position in the queue */
     int64_t retry_mono_ns; /* 0: pending; else it has failed, and is forgotten then */
     struct err why;
 };
 
+struct worker {
+    struct sql_database *db; /* NULL: the slot is free */
+    uint32_t database;
+    pthread_t thread;
+    clockid_t clock;         /* its CPU time */
+    bool is_done;            /* it has only to be joined */
+    struct session *running; /* borrowed, for cancelling */
+    uint32_t table, version; /* of the running DELETE */
+};
+
 struct slow_rows {
     pthread_mutex_t mu; /* a leaf lock; guards all fields */
     struct slow_row rows[SLOW_ROWS_MAX];
     uint64_t n_added, n_deleted;
-    struct session *running; /* borrowed, for cancelling */
-    uint32_t running_table, running_version;
-    clockid_t running_clock; /* CPU time of the thread that runs it */
+    struct worker workers[SLOW_ROWS_MAX];
+    int64_t ended_cpu_ns; /* of the workers that are done */
     struct head_start head_start;
     bool stopping;
 };
@@ -62,19 +72,25 @@ void slow_rows_free(struct slow_rows *q)
     free(q);
 }
 
-bool slow_rows_add(struct slow_rows *q, uint32_t table, const char *key)
+bool slow_rows_add(struct slow_rows *q, uint32_t database, uint32_t table, const char *key)
 {
-    size_t i = 0;
+    struct slow_row *free_slot = NULL;
+    size_t n_own = 0;
+    bool has_room;
 
     pthread_mutex_lock(&q->mu);
-    while (i < SLOW_ROWS_MAX && q->rows[i].key != NULL)
-        i++;
-    if (i < SLOW_ROWS_MAX) {
-        q->rows[i] = (struct slow_row){.table = table, .key = xstrdup(key), .number = q->n_added++};
+    for (struct slow_row *row = q->rows; row < q->rows + SLOW_ROWS_MAX; row++) {
+        n_own += row->key != NULL && row->database == database;
+        free_slot = row->key == NULL ? row : free_slot;
+    }
+    has_room = free_slot != NULL && n_own < SLOW_ROWS_OF_DATABASE_MAX;
+    if (has_room) {
+        *free_slot = (struct slow_row){
+            .database = database, .table = table, .key = xstrdup(key), .number = q->n_added++};
         head_start_begin(&q->head_start, mono_now());
     }
     pthread_mutex_unlock(&q->mu);
-    return i < SLOW_ROWS_MAX;
+    return has_room;
 }
 
 enum slow_row_state slow_rows_state(struct slow_rows *q, uint32_t table, const char *key,
@@ -106,69 +122,72 @@ uint64_t slow_rows_take_deleted(struct slow_rows *q)
 
 void slow_rows_cancel_outdated(struct slow_rows *q, const struct catalog *c)
 {
-    const struct table *t;
-
     pthread_mutex_lock(&q->mu);
-    t = catalog_table_by_id(c, q->running_table);
-    if (q->running != NULL && (t == NULL || t->version > q->running_version))
-        session_cancel(q->running);
+    for (const struct worker *w = q->workers; w < q->workers + SLOW_ROWS_MAX; w++) {
+        const struct table *t = w->running != NULL ? catalog_table_by_id(c, w->table) : NULL;
+
+        if (w->running != NULL && (t == NULL || t->version > w->version))
+            session_cancel(w->running);
+    }
     pthread_mutex_unlock(&q->mu);
+}
+
+static int64_t cpu_ns(clockid_t clock)
+{
+    struct timespec cpu;
+
+    return clock_gettime(clock, &cpu) == 0 ? cpu.tv_sec * (int64_t)NS_PER_S + cpu.tv_nsec : 0;
 }
 
 bool slow_rows_have_head_start(struct slow_rows *q)
 {
-    struct timespec cpu;
+    int64_t cpu;
     bool continues;
 
     pthread_mutex_lock(&q->mu);
-    if (q->running != NULL && clock_gettime(q->running_clock, &cpu) == 0)
-        head_start_note_cpu(&q->head_start, mono_now(),
-                            cpu.tv_sec * (int64_t)NS_PER_S + cpu.tv_nsec);
+    cpu = q->ended_cpu_ns;
+    for (const struct worker *w = q->workers; w < q->workers + SLOW_ROWS_MAX; w++)
+        cpu += w->db != NULL && !w->is_done ? cpu_ns(w->clock) : 0;
+    head_start_note_cpu(&q->head_start, mono_now(), cpu);
     continues = head_start_continues(&q->head_start, mono_now());
     pthread_mutex_unlock(&q->mu);
     return continues;
 }
 
-/* Returns the oldest pending row, or NULL. Only this thread frees slots, so the row stays valid. */
-static struct slow_row *next_row(struct slow_rows *q)
+/* Returns the oldest pending row of the database, or of any if that is 0; or NULL. Only the
+ * database's worker frees the slot of a pending row, so the row stays valid for it. */
+static struct slow_row *next_row_locked(struct slow_rows *q, uint32_t database)
 {
     struct slow_row *next = NULL;
 
-    pthread_mutex_lock(&q->mu);
     for (struct slow_row *row = q->rows; !q->stopping && row < q->rows + SLOW_ROWS_MAX; row++) {
-        if (row->retry_mono_ns != 0 && row->retry_mono_ns <= mono_now())
-            forget(row);
         if (row->key != NULL && row->retry_mono_ns == 0 &&
+            (database == 0 || row->database == database) &&
             (next == NULL || row->number < next->number))
             next = row;
     }
-    if (next == NULL)
-        head_start_end(&q->head_start, mono_now());
-    pthread_mutex_unlock(&q->mu);
     return next;
 }
 
 /* Returns false if the node is stopping. */
-static bool set_running(struct slow_rows *q, struct session *s, const struct table *t)
+static bool set_running(struct worker *w, struct session *s, const struct table *t)
 {
-    clockid_t clock;
-    int failure = pthread_getcpuclockid(pthread_self(), &clock);
+    struct slow_rows *q = w->db->slow_rows;
     bool stopping;
 
-    ASSERT(failure == 0);
     pthread_mutex_lock(&q->mu);
-    q->running = s;
-    q->running_clock = clock;
-    q->running_table = t->id;
-    q->running_version = t->version;
+    w->running = s;
+    w->table = t->id;
+    w->version = t->version;
     stopping = q->stopping;
     pthread_mutex_unlock(&q->mu);
     return !stopping;
 }
 
-static enum status delete_row(struct sql_database *db, const struct slow_row *row,
-                              uint64_t *io_deleted, struct err *err)
+static enum status delete_row(struct worker *w, const struct slow_row *row, uint64_t *io_deleted,
+                              struct err *err)
 {
+    struct sql_database *db = w->db;
     struct txn_patience how = {.deadline_mono_ns = mono_now() + CATALOG_WAIT_S * (int64_t)NS_PER_S};
     struct expiry_session e = {0};
     struct txn_schema_lease lease;
@@ -182,9 +201,9 @@ static enum status delete_row(struct sql_database *db, const struct slow_row *ro
     if (e.table == NULL || e.table->ttl_column == 0 || expiry_key(e.table) == NULL)
         goto out;
     TRY(expiry_open(&e, db, (struct expiry_timeouts){.statement = "10min", .lock = "10s"}, err));
-    if (set_running(db->slow_rows, e.session, e.table))
+    if (set_running(w, e.session, e.table))
         st = expiry_delete(&e, &key, 1, io_deleted, err);
-    if (set_running(db->slow_rows, NULL, e.table) && st != ST_OK)
+    if (set_running(w, NULL, e.table) && st != ST_OK)
         expiry_log_failure(db, catalog, e.table, err);
 out:
     expiry_close(&e);
@@ -192,29 +211,88 @@ out:
     return st;
 }
 
-int64_t slow_rows_round(struct sql_database *db)
+static void *work(void *arg)
 {
-    struct slow_rows *q = db->slow_rows;
-    struct slow_row *row = next_row(q);
-    int64_t began = mono_now();
-    uint64_t n_deleted = 0;
-    struct err why;
-    enum status st;
+    struct worker *w = arg;
+    struct slow_rows *q = w->db->slow_rows;
+    struct slow_row *row;
 
-    if (row == NULL)
-        return IDLE_PAUSE_MS * (int64_t)NS_PER_MS;
-    st = delete_row(db, row, &n_deleted, &why);
     pthread_mutex_lock(&q->mu);
-    q->n_deleted += n_deleted;
-    if (st == ST_OK) {
-        forget(row);
-    } else {
+    while ((row = next_row_locked(q, w->database)) != NULL) {
+        int64_t began = mono_now();
+        uint64_t n_deleted = 0;
+        struct err why;
+        enum status st;
+
+        pthread_mutex_unlock(&q->mu);
+        st = delete_row(w, row, &n_deleted, &why);
+        pthread_mutex_lock(&q->mu);
+        q->n_deleted += n_deleted;
+        if (st == ST_OK) {
+            forget(row);
+            continue;
+        }
         row->why = why;
         row->retry_mono_ns =
             mono_now() + RETRY_MIN_S * (int64_t)NS_PER_S + RETRY_FACTOR * (mono_now() - began);
     }
+    if (next_row_locked(q, 0) == NULL)
+        head_start_end(&q->head_start, mono_now());
+    q->ended_cpu_ns += cpu_ns(w->clock);
+    w->is_done = true;
     pthread_mutex_unlock(&q->mu);
-    return 0;
+    return NULL;
+}
+
+/* A thread that cannot be started is tried again in the next round. */
+static void provide_worker_locked(struct sql_database *db, uint32_t database)
+{
+    struct slow_rows *q = db->slow_rows;
+    struct worker *spare = NULL;
+
+    for (struct worker *w = q->workers; w < q->workers + SLOW_ROWS_MAX; w++) {
+        if (w->db != NULL && w->database == database)
+            return;
+        spare = w->db == NULL ? w : spare;
+    }
+    if (spare == NULL)
+        return;
+    *spare = (struct worker){.db = db, .database = database};
+    if (pthread_create(&spare->thread, NULL, work, spare) != 0)
+        spare->db = NULL;
+    else /* it cannot fail, since the thread is waiting for the lock */
+        (void)pthread_getcpuclockid(spare->thread, &spare->clock);
+}
+
+/* Returns whether any worker is left. One that is done no longer needs the lock. */
+static bool join_workers_locked(struct slow_rows *q)
+{
+    bool any = false;
+
+    for (struct worker *w = q->workers; w < q->workers + SLOW_ROWS_MAX; w++) {
+        if (w->is_done) {
+            pthread_join(w->thread, NULL);
+            *w = (struct worker){0};
+        }
+        any |= w->db != NULL;
+    }
+    return any;
+}
+
+int64_t slow_rows_round(struct sql_database *db)
+{
+    struct slow_rows *q = db->slow_rows;
+
+    pthread_mutex_lock(&q->mu);
+    (void)join_workers_locked(q);
+    for (struct slow_row *row = q->rows; !q->stopping && row < q->rows + SLOW_ROWS_MAX; row++) {
+        if (row->retry_mono_ns != 0 && row->retry_mono_ns <= mono_now())
+            forget(row);
+        if (row->key != NULL && row->retry_mono_ns == 0)
+            provide_worker_locked(db, row->database);
+    }
+    pthread_mutex_unlock(&q->mu);
+    return PAUSE_MS * (int64_t)NS_PER_MS;
 }
 
 void slow_rows_stop(struct sql_database *db)
@@ -223,8 +301,11 @@ void slow_rows_stop(struct sql_database *db)
 
     pthread_mutex_lock(&q->mu);
     q->stopping = true;
-    while (q->running != NULL) { /* a cancel that arrives before its statement has no effect */
-        session_cancel(q->running);
+    while (join_workers_locked(q)) { /* a cancel that arrives before its statement has no effect */
+        for (const struct worker *w = q->workers; w < q->workers + SLOW_ROWS_MAX; w++) {
+            if (w->running != NULL)
+                session_cancel(w->running);
+        }
         pthread_mutex_unlock(&q->mu);
         mono_sleep_until(mono_now() + CANCEL_AGAIN_MS * (int64_t)NS_PER_MS);
         pthread_mutex_lock(&q->mu);

@@ -215,12 +215,17 @@ static void skip_slow_rows(const struct expiry *x, struct progress *p, struct ex
     scan->n_due = n;
 }
 
+static uint32_t database_of(const struct expiry *x, const struct progress *p)
+{
+    return catalog_home(x->catalog, catalog_object_by_id(x->catalog, p->table->id));
+}
+
 /* The DELETE of a single row has failed. The next pass tries it again. */
 static void leave_row(const struct expiry *x, struct progress *p, const char *key,
                       const struct err *why)
 {
     if (is_state(why, SQLSTATE_QUERY_CANCELED) &&
-        slow_rows_add(x->db->slow_rows, p->table->id, key)) {
+        slow_rows_add(x->db->slow_rows, database_of(x, p), p->table->id, key)) {
         p->flags |= PASS_SLOW_ROW;
         return;
     }
@@ -381,11 +386,6 @@ static tstamp next_due(const struct expiry *x)
         next = due < next ? due : next;
     }
     return next;
-}
-
-static uint32_t database_of(const struct expiry *x, const struct progress *p)
-{
-    return catalog_home(x->catalog, catalog_object_by_id(x->catalog, p->table->id));
 }
 
 struct database_turn {
