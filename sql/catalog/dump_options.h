@@ -58,6 +58,11 @@ static inline bool is_staging_name(const char *name)
 }
 /* Is a restore building this schema, or the whole database of the catalog? */
 bool schema_is_staged(const struct catalog *c, uint32_t schema);
+/* Is a restore building this database? Until it gets its name, it grants nothing to anybody. */
+static inline bool database_is_staged(const struct object *database)
+{
+    return is_staging_name(database->name) && database->acl != NULL && database->acl->n == 0;
+}
 /* Is the extension installed in a schema that a restore is building? */
 bool extension_is_staged(const struct catalog *c, const struct object *installed);
 

@@ -171,6 +171,15 @@ static enum status missing(const char *name, struct err *err)
                    name);
 }
 
+/* Its owner is that of the restored time, who may have no access to the rows today. */
+static enum status check_not_staged(const struct change *c, const struct object *o, struct err *err)
+{
+    if (!database_is_staged(o) || ddl_is_free(c) || roles_is_superuser(c->catalog, c->owner))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "permission denied for database %s, which a restore is building", o->name);
+}
+
 static enum status drop_it(struct change *c, const struct database_stmt *s, struct err *err)
 {
     uint32_t id = catalog_database(c->catalog, s->name.name);
@@ -191,6 +200,7 @@ static enum status drop_it(struct change *c, const struct database_stmt *s, stru
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "database \"%s\" cannot be dropped", s->name.name);
     TRY(ddl_check_owner(c, o, err));
+    TRY(check_not_staged(c, o, err));
     c->changed = true;
     TRY(empty(c, id, err));
     TRY(ddl_forget_settings(c, o, err));
@@ -219,7 +229,7 @@ enum status ddl_find_database(const struct change *c, const char *name, struct o
     }
     *out = id == CATALOG_THE_DATABASE ? rights_database(c->catalog)
                                       : *catalog_object_by_id(c->catalog, id);
-    return ST_OK;
+    return check_not_staged(c, out, err);
 }
 
 /* pg_dumpall sets the owner of the first database while it is connected to another one. The rest of

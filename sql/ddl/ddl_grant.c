@@ -1,6 +1,7 @@
 /* GRANT and REVOKE on objects, and to whom they belong: ALTER ... OWNER TO, REASSIGN OWNED, DROP OWNED. */
 #include "base/arena_array.h"
 #include "sql/catalog/change.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/grant_chains.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
@@ -483,7 +484,8 @@ static enum status reassign(struct change *c, uint32_t from, uint32_t to, struct
         if (o.kind == OBJECT_DEFAULTS) /* they are about the role, not its own */
             continue;
 
-        if (o.name == NULL || o.owner != from || follows)
+        if (o.name == NULL || o.owner != from || follows ||
+            (o.kind == OBJECT_DATABASE && database_is_staged(&o)))
             continue;
         if (o.kind == OBJECT_DATABASE && from != to)
             st = ddl_check_database_owner(c, to, err);

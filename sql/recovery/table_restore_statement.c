@@ -6,6 +6,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/placement.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/regions.h"
@@ -92,6 +93,12 @@ static enum status check_combination(const struct planning *p, struct err *err)
     return err_hint(err, "Specify a time before the mistake, such as AS OF SYSTEM TIME '-10min'.");
 }
 
+static enum status refuse_transit(struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "must be superuser to restore rows outside their residency");
+}
+
 static enum status read_options(struct planning *p, struct err *err)
 {
     const struct backup_stmt *t = p->t;
@@ -128,9 +135,8 @@ static enum status read_options(struct planning *p, struct err *err)
         r->new_name = "";
     }
     TRY(check_combination(p, err));
-    if (p->limited && (p->allow_transit || r->drop_placement))
-        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                       "must be superuser to restore rows outside their residency");
+    if (p->limited && p->allow_transit)
+        return refuse_transit(err);
     TRY(backup_stmt_text(t, "skip", &p->skip, err));
     /* A node of release 0.2.0 that took the job over would ignore these. */
     if (p->skip != NULL || r->trial || r->dependents || r->skip_check || t->schemas.n > 0)
@@ -432,11 +438,23 @@ out:
     return st;
 }
 
+static bool has_any_residency(const struct catalog *c)
+{
+    for (size_t i = 0; i < c->n_tables; i++) {
+        if (place_has_residency(c, c->tables[i]))
+            return true;
+    }
+    return false;
+}
+
 static enum status check_policies(const struct planning *p, struct err *err)
 {
     const struct restore_spec *r = &p->request;
     enum status st = ST_OK;
 
+    if (r->drop_placement)
+        return has_any_residency(p->then) || has_any_residency(p->now) ? refuse_transit(err)
+                                                                       : ST_OK;
     for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
         TRY(copied_placement_check(p->s, p->then, catalog_table_by_id(p->then, r->tables[i].source),
                                    err));

@@ -528,7 +528,7 @@ static struct ddl_env statement_env(struct session *s, bool in_block, bool *chan
                             .deadline_mono_ns = session_deadline(s),
                             .lock_timeout_ns = session_lock_timeout(s),
                             .tablets = s->db->opts.tablets,
-                            .tablets_max = s->db->opts.tablets_max,
+                            .tablets_max = session_tablets_for_owners(s),
                             .notice = session_pass_notice,
                             .notice_arg = s,
                             .show_txn = s->txn == NULL ? show_txn : NULL,

@@ -188,3 +188,8 @@ enum status session_size(void *session, enum func_size what, const struct func_n
     *out_bytes = (int64_t)m.bytes;
     return st;
 }
+
+size_t session_tablets_for_owners(const struct session *s)
+{
+    return s->db->opts.tablets_max - s->db->opts.tablets_max / 10;
+}

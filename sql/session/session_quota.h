@@ -26,5 +26,8 @@ void session_throttle(void *session);
 /* Implements func_catalog.size. */
 enum status session_size(void *session, enum func_size what, const struct func_named *of,
                          int64_t *out_bytes, struct err *err) MRD_CHECKED;
+/* The number of tablets at which an owner's splits and policies stop; 0: none. The last tenth is
+ * kept for automatic splits and restores, which other tenants depend on. */
+size_t session_tablets_for_owners(const struct session *s);
 
 #endif

@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "base/mutant.h"
+#include "base/text.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/role_setting.h"
@@ -254,6 +255,12 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
     }
 }
 
+/* The owner of a database must not be able to break it by a default such as role. */
+static bool is_operators_dump(const struct session *s, const char *application_name)
+{
+    return s->env.user->superuser && same_text(application_name, "pg_dump");
+}
+
 void session_begin_settings(struct session *s, const char *application_name)
 {
     struct catalog *c = catalog_cache_last(s->db->cache); /* who asked for the login has read it */
@@ -262,7 +269,8 @@ void session_begin_settings(struct session *s, const char *application_name)
 
     if (c != NULL) {
         begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL);
-        begin_with(s, c, s->database, SETTING_PLAIN);
+        if (!is_operators_dump(s, application_name))
+            begin_with(s, c, s->database, SETTING_PLAIN);
     }
     if (role != NULL) {
         begin_with(s, c, role->id, SETTING_PLAIN);

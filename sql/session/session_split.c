@@ -165,7 +165,7 @@ static enum status check_room(struct session *s, const struct bytes *keys, size_
                               struct arena *mem, struct err *err)
 {
     struct txn_patience how = {.cancel = &s->cancel, .deadline_mono_ns = session_deadline(s)};
-    size_t max = s->db->opts.tablets_max, n_new = 0;
+    size_t max = session_tablets_for_owners(s), n_new = 0;
     struct txn_tablet tablet = {0};
     enum status st = ST_OK;
     bool exceeds = false;

@@ -1,4 +1,5 @@
 /* pg_database, pg_am and their like: what is the same for everybody, or not there at all. */
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
 #include "sql/parse/collation.h"
 #include "sql/sysviews/pg_int.h"
@@ -34,7 +35,7 @@ static void put_database(const struct virtual_source *from, struct virtual_rows 
     pg_put_acl(&row[pg_database_datacl], from, o, out->mem);
     row[pg_database_encoding].i = 6; /* UTF8 */
     row[pg_database_datlocprovider].s = bytes_str("c");
-    row[pg_database_datallowconn].b = true;
+    row[pg_database_datallowconn].b = !database_is_staged(o); /* or pg_dumpall would dump it */
     row[pg_database_datconnlimit].i = -1;
     row[pg_database_dattablespace].i = PG_OID_TABLESPACE;
     pg_put_text(&row[pg_database_datcollate], "C.UTF-8");

@@ -146,5 +146,7 @@ static inline uint32_t pg_column_collation(const struct column *c)
 
 /* pg_extension.c: the oid of the schema that an extension is installed in. */
 uint32_t pg_extension_schema(const struct object *installed);
+/* The casts and parentheses that printing adds may take a definition beyond the parser's limit. */
+bool pg_text_is_too_deep(const char *text, bool is_query, struct arena *mem);
 
 #endif

@@ -12,6 +12,7 @@
 #include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
+#include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_pg.h"
 
 enum { DEEPER = 8 }; /* blanks before the lines of an inner query */
@@ -583,7 +584,7 @@ const char *pg_view_text(const struct pg_text_source *from, const struct view_de
 {
     struct view_def unnamed = *v;
     struct buf out = {0};
-    const char *text, *sql;
+    const char *text = NULL, *sql;
 
     unnamed.n_columns = 0; /* their names are put where they belong */
     sql = kept_query_show(from->catalog, from->env, &unnamed, from->mem);
@@ -591,7 +592,7 @@ const char *pg_view_text(const struct pg_text_source *from, const struct view_de
         text = names_show_types(
             from->catalog, from->env->path,
             arena_printf(from->mem, "%.*s;", (int)out.len, (const char *)out.ptr), from->mem);
-    else /* pg_dump cuts the last character off */
+    if (text == NULL || pg_text_is_too_deep(text, true, from->mem)) /* pg_dump cuts the ; off */
         text = arena_printf(from->mem, " %s;", view_as_written(from, v));
     buf_fini(&out);
     return text;

@@ -54,18 +54,19 @@ static void respell_for_dump(const struct pg_text_source *from, const struct tab
         citext_respell(uses.citext, false);
 }
 
-/* The casts and parentheses that printing adds may take an expression beyond the parser's limit. */
-static bool can_be_read_back(const char *text, struct arena *mem)
+bool pg_text_is_too_deep(const char *text, bool is_query, struct arena *mem)
 {
     const struct arena_mark mark = arena_mark(mem);
+    struct stmt_list list;
     struct expr *e;
     struct err why;
-    bool can = strlen(text) < 2 * SQL_NESTING_MAX ||
-               sql_parse_expr(bytes_str(text), mem, &e, &why) == ST_OK ||
-               strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) != 0;
+    bool is = strlen(text) >= 2 * SQL_NESTING_MAX &&
+              (is_query ? sql_parse(bytes_str(text), mem, &list, &why)
+                        : sql_parse_expr(bytes_str(text), mem, &e, &why)) != ST_OK &&
+              strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;
 
     arena_cut(mem, &mark);
-    return can;
+    return is;
 }
 
 /* A kept text that cannot be read is shown as it is kept. If its function went with a column under
@@ -80,7 +81,7 @@ static const char *print_noting(const struct pg_text_source *from, const struct 
         respell_for_dump(from, t, e, want);
         text = print_tree(from, t, e, want, typmod, out_call);
     }
-    if (text != NULL && can_be_read_back(text, from->mem))
+    if (text != NULL && !pg_text_is_too_deep(text, false, from->mem))
         return text;
     text = names_show_types(from->catalog, from->env->path, sql, from->mem);
     return dump_is_reading(from->env) && strstr(text, "\"" NAMES_FUNCTION) != NULL ? "NULL" : text;

@@ -335,13 +335,12 @@ static int query_names(struct drill *d, struct mrd_conn *c, const char *query, s
     return EXIT_SUCCESS;
 }
 
-static bool is_check_constraint(struct drill *d, struct mrd_conn *c, const char *table,
-                                const char *name)
+static bool is_foreign_key(struct drill *d, struct mrd_conn *c, const char *table, const char *name)
 {
     struct names found = {0};
     const char *query =
         arena_printf(&d->mem,
-                     "SELECT conname FROM pg_catalog.pg_constraint WHERE contype = 'c' AND "
+                     "SELECT conname FROM pg_catalog.pg_constraint WHERE contype = 'f' AND "
                      "conrelid = %s::pg_catalog.regclass AND conname = %s",
                      quoted(d, table, '\'', false), quoted(d, name, '\'', false));
     bool is = query_names(d, c, query, &found) == EXIT_SUCCESS && found.n > 0;
@@ -351,8 +350,8 @@ static bool is_check_constraint(struct drill *d, struct mrd_conn *c, const char 
 }
 
 /* Prints only the index and the kind of a fault: the other columns hold row values. The digests
- * were equal, so an outdated generated value or a check that has ceased to hold, as one on now()
- * does, is the source's own and says nothing about the backup. */
+ * were equal, so an outdated generated value, or a check or partition bound that has ceased to
+ * hold, as one on now() does, is the source's own and says nothing about the backup. */
 static void print_faults(struct drill *d, struct mrd_conn *c, const char *table,
                          struct mrd_rows *rows_take)
 {
@@ -374,8 +373,8 @@ static void print_faults(struct drill *d, struct mrd_conn *c, const char *table,
 
         if (strcmp(name, warned) == 0)
             continue;
-        if (is_check_constraint(d, c, table, name)) {
-            (void)printf("warning: rows of table %s in database %s violate check %s\n", table,
+        if (!is_foreign_key(d, c, table, name)) {
+            (void)printf("warning: rows of table %s in database %s violate %s\n", table,
                          mrd_database(c), name);
             warned = name;
         } else if (n++ == 0) {
@@ -439,7 +438,9 @@ static int check_database(struct drill *d, const char *database)
                            "pg_catalog.quote_ident(table_name) FROM meridian.tables "
                            "WHERE (schema_name::text, table_name::text) NOT IN (SELECT "
                            "schemaname::text, matviewname::text "
-                           "FROM pg_catalog.pg_matviews WHERE NOT ispopulated)",
+                           "FROM pg_catalog.pg_matviews WHERE NOT ispopulated UNION ALL "
+                           "SELECT nspname::text, relname::text FROM pg_catalog.pg_class c JOIN "
+                           "pg_catalog.pg_namespace n ON n.oid = relnamespace WHERE relkind = 'p')",
                            &tables);
     for (size_t i = 0; code == EXIT_SUCCESS && i < tables.n; i++)
         code = check_table(d, c, tables.items[i]);

@@ -25,14 +25,22 @@ static void put_trigger_states(const struct catalogs *s, const struct object *wa
 {
     const struct object *is = counterpart(s, was);
     const struct object *then = catalog_object(s->then, was->id, root->name);
-    const struct object *now = is != NULL ? catalog_object(s->now, is->id, root->name) : NULL;
+    const struct object *same =
+        s->request->same_cluster ? catalog_object_by_id(s->now, root->id) : NULL;
+    const struct object *now =
+        is != NULL ? catalog_object(s->now, is->id, (same != NULL ? same : root)->name) : NULL;
     const struct table *t = was->table;
 
     if (then == NULL || now == NULL || t == NULL)
         return;
     if (then->trigger->inherited && now->trigger->inherited &&
-        then->trigger->state != root->trigger->state && then->trigger->state != now->trigger->state)
-        buf_printf(out, "%s;", dump_trigger_state(s->now, is, then, s->mem));
+        then->trigger->state != root->trigger->state &&
+        then->trigger->state != now->trigger->state) {
+        struct object renamed = *then;
+
+        renamed.name = now->name;
+        buf_printf(out, "%s;", dump_trigger_state(s->now, is, &renamed, s->mem));
+    }
     for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++)
         put_trigger_states(s, catalog_object_by_id(s->then, t->partitioning->items[i].table), root,
                            out);

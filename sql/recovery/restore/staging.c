@@ -453,6 +453,7 @@ static void put_database(struct change_script *s, struct catalog *source_all,
     const char *name = staging_database(job, &s->mem);
 
     buf_printf(&s->sql, "CREATE DATABASE %s OWNER %s;", name, owner);
+    buf_printf(&s->sql, "REVOKE ALL ON DATABASE %s FROM PUBLIC, %s;", name, owner);
     catalog_unref(c);
 }
 

@@ -18,6 +18,7 @@
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
+#include "sql/recovery/restore/successors.h"
 
 static void warn_of_dependents(const struct restore_check *c)
 {
@@ -463,6 +464,13 @@ void check_warn(const struct restore_check *c)
         warn_of_expiry(c, &m);
         if (restore_spec_has(r, o->table->partition_of))
             continue;
+        if (m.to->id != o->id && r->same_cluster &&
+            restore_origin(c->now, m.to->id) == restore_origin(then, o->id))
+            c->warn(c->arg,
+                    arena_printf(c->then->mem,
+                                 "table \"%s\" was itself restored since, so its columns are "
+                                 "matched by name; check that none was converted with USING",
+                                 m.to->name));
         warn_of_columns(c, &m);
         warn_of_generated(c, &m);
     }

@@ -66,7 +66,7 @@ static bool is_in_closed_database(const struct catalog *all, const struct object
 
     if (database == NULL || database->kind != OBJECT_DATABASE)
         return false;
-    if (is_staging_name(database->name))
+    if (database_is_staged(database))
         return true;
     if (database->owner != CATALOG_SUPERUSER || database->acl == NULL)
         return false;
