@@ -518,24 +518,26 @@ static void add_memberships(struct search *s, const struct object *member)
 
     for (size_t i = 0; i < n; i++) {
         for (size_t k = 0; publication_lists(all[i]->publication, member->id) && k < n_now; k++) {
-            bool is_foreign =
-                now[k]->id != all[i]->id && !same_text(roles_name(s->then, NULL, all[i]->owner),
-                                                       roles_name(s->now, NULL, now[k]->owner));
+            /* In another cluster, or in a restored database, all publications have other ids. */
+            bool is_new = now[k]->id != all[i]->id &&
+                          ((s->r->same_cluster && s->r->source_database == s->r->database) ||
+                           !same_text(roles_name(s->then, NULL, all[i]->owner),
+                                      roles_name(s->now, NULL, now[k]->owner)));
 
             if (s->r->same_cluster && catalog_object_by_id(s->now, all[i]->id) != NULL
                     ? now[k]->id != all[i]->id
                     : strcmp(all[i]->name, now[k]->name) != 0)
                 continue;
-            add(s, (struct dependent){
-                       .kind = is_foreign ? DEPENDENT_LOST : DEPENDENT_MEMBERSHIP,
-                       .why_lost = is_foreign ? "another role has created that anew" : NULL,
-                       .object = all[i],
-                       .now = now[k],
-                       .item = member,
-                       .renamed.name = arena_strdup(s->mem, now[k]->name),
-                       .shown = arena_printf(
-                           s->mem, "the membership of %s in publication %s",
-                           member->table != NULL ? shown(s, member) : "the schema", all[i]->name)});
+            add(s, (struct dependent){.kind = is_new ? DEPENDENT_LOST : DEPENDENT_MEMBERSHIP,
+                                      .why_lost = is_new ? "that has been created anew" : NULL,
+                                      .object = all[i],
+                                      .now = now[k],
+                                      .item = member,
+                                      .renamed.name = arena_strdup(s->mem, now[k]->name),
+                                      .shown = arena_printf(
+                                          s->mem, "the membership of %s in publication %s",
+                                          member->table != NULL ? shown(s, member) : "the schema",
+                                          all[i]->name)});
         }
     }
 }
