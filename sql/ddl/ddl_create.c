@@ -135,6 +135,10 @@ enum status ddl_set_default(struct building *b, struct column *c, struct expr *e
     if (expr_names_column(e, NULL))
         return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
                          "cannot use column reference in DEFAULT expression");
+    if (e->kind == EXPR_CONST && e->konst.value.null && c->domain == 0) { /* as in PostgreSQL */
+        c->default_sql = NULL;
+        return ST_OK;
+    }
     return kept_value(&opts, e, c->type, c->typmod, &c->default_sql, err);
 }
 

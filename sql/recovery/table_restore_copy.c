@@ -130,12 +130,17 @@ static bool runs_code(const struct copy *c)
 static enum status give_to(const struct copy *c, const char *owner, const char *warning,
                            struct err *err)
 {
+    enum status st;
+
     if (runs_code(c) && !roles_is_superuser(c->run->then, c->was->owner)) {
         owner = ROLES_UNOWNED;
         warning = "belongs to " ROLES_UNOWNED ", because it runs code of its former owner";
     }
     warn(c, warning);
-    return alter(c, arena_printf(&c->run->mem, "OWNER TO %s", owner), err);
+    st = alter(c, arena_printf(&c->run->mem, "OWNER TO %s", owner), err);
+    if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
+        return err_hint(err, "Before the upgrade is finalized, add WITH (live) to keep its owner.");
+    return st;
 }
 
 /* In another cluster, such as a promoted standby, only the name tells. */

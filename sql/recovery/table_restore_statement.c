@@ -494,6 +494,8 @@ static enum status check_request(struct planning *p, struct err *err)
     session_leave_catalog(p->s, &saved);
     if (st == ST_OK && check.keeps_names)
         st = restore_warn_of_later_dependents(&check, &p->how, err);
+    if (st == ST_OK && p->request.kind == RESTORE_REPLACE)
+        st = restore_warn_of_lost_conversions(&check, &p->how, err);
 out:
     return st;
 }

@@ -115,9 +115,17 @@ static void put_acl(const struct dumper *d, const struct grant_target *t)
             granted[i] = progress = true;
         }
     }
-    for (size_t i = 0; i < t->wanted.n; i++) { /* on a column, by an option on its table */
+    /* On a column, these were made by an option on its table. On a database, they are those of an
+     * owner whom release 0.2.0 has replaced without passing them on. */
+    for (size_t i = 0; i < t->wanted.n; i++) {
+        struct acl_item item = t->wanted.items[i];
+
+        if (t->part == DUMP_DATABASE) {
+            item.grantee = item.grantee == item.grantor ? t->owner : item.grantee;
+            item.grantor = t->owner;
+        }
         if (!granted[i])
-            put_grant(d, t, &t->wanted.items[i]);
+            put_grant(d, t, &item);
     }
 }
 

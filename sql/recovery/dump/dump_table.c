@@ -14,6 +14,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/index_options.h"
 #include "sql/recovery/dump/dump_int.h"
+#include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/types/interval.h"
 
@@ -115,7 +116,7 @@ static void put_column(const struct dumper *d, struct buf *out, const struct obj
     }
     if (c->generated_sql != NULL) {
         buf_printf(out, " GENERATED ALWAYS AS (%s) STORED", pg_default_text(&d->text, t, c));
-    } else if (c->default_sql != NULL && !is_lost(d, o, PART_DEFAULT, i)) {
+    } else if (pg_has_default(c) && !is_lost(d, o, PART_DEFAULT, i)) {
         *postponed = !dump_is_ready(d, o, PART_DEFAULT, i);
         if (!*postponed)
             buf_printf(out, " DEFAULT %s", pg_default_text(&d->text, t, c));

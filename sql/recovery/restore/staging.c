@@ -449,7 +449,9 @@ static void put_database(struct change_script *s, struct catalog *source_all,
                          const struct restore_spec *r, uint64_t job)
 {
     struct catalog *c = catalog_of_database(source_all, r->source_database);
-    const char *owner = dump_role_name(c, rights_database(c).owner, &s->mem);
+    uint32_t id = rights_database(c).owner; /* release 0.2.0 allowed pg_database_owner */
+    const char *owner =
+        dump_role_name(c, id != ROLES_DATABASE_OWNER_ID ? id : CATALOG_SUPERUSER, &s->mem);
     const char *name = staging_database(job, &s->mem);
 
     buf_printf(&s->sql, "CREATE DATABASE %s OWNER %s;", name, owner);

@@ -1,8 +1,12 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
+#include <ctype.h>
+#include <strings.h>
+
 #include "sql/bind/bind.h"
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/later_builtins.h"
@@ -111,6 +115,63 @@ enum status restore_warn_of_later_dependents(const struct restore_check *c,
     return ST_OK;
 }
 
+struct conversion_search {
+    const struct restore_check *c;
+    const struct table *was;
+    bool is_found;
+};
+
+/* Looks at the table and its restored successors that are gone. Those start without conversions. */
+static bool has_conversion(void *arg, struct catalog *all)
+{
+    struct conversion_search *s = arg;
+    uint32_t origin = restore_origin(s->c->then->catalog, s->was->id);
+
+    if (all->version <= s->c->request->ts)
+        return true;
+    for (size_t i = 0; i < all->n_tables; i++) {
+        const struct table *t = all->tables[i];
+        bool counts = restore_origin(all, t->id) == origin && t->id >= s->was->id &&
+                      catalog_table_by_id(s->c->now, t->id) == NULL;
+
+        for (const struct column *k = t->columns; counts && k < t->columns + t->n_columns; k++) {
+            const struct column *then =
+                t->id == s->was->id ? table_find_column(s->was, k->id) : NULL;
+
+            s->is_found |= k->n_conversions > (then != NULL ? then->n_conversions : 0);
+        }
+    }
+    return s->is_found;
+}
+
+enum status restore_warn_of_lost_conversions(const struct restore_check *c,
+                                             const struct txn_patience *how, struct err *err)
+{
+    const struct restore_spec *r = c->request;
+
+    for (const struct restore_table *t = r->tables; r->same_cluster && t < r->tables + r->n_tables;
+         t++) {
+        struct conversion_search s = {.c = c,
+                                      .was = catalog_table_by_id(c->then->catalog, t->source)};
+        enum status st;
+        tstamp ts;
+
+        if (t->current == t->source || restore_spec_has(r, s.was->partition_of) ||
+            restore_origin(c->now, t->current) != restore_origin(c->then->catalog, t->source))
+            continue;
+        st = restore_search_history(c->space, how, has_conversion, &s, &ts, err);
+        if (st != ST_OK && st != ST_NOTFOUND)
+            return st;
+        if (s.is_found || st == ST_NOTFOUND)
+            c->warn(c->arg,
+                    arena_printf(c->then->mem,
+                                 "table \"%s\" was restored since, and a column %s converted with "
+                                 "USING before that; the rows get their values of then",
+                                 s.was->name, s.is_found ? "was" : "may have been"));
+    }
+    return ST_OK;
+}
+
 /* The script leaves them out: see is_finished(). */
 static void warn_of_indexes(const struct restore_check *c, const struct object *o)
 {
@@ -194,6 +255,44 @@ static void warn_of_generated(const struct restore_check *c, const struct row_ma
                                  "with today's functions and this session's time zone; a "
                                  "copy keeps the stored values",
                                  m->to->columns[i].name, m->to->name));
+    }
+}
+
+static bool has_word(const char *text, const char *word, const char *followers)
+{
+    for (const char *at = text; (at = strcasestr(at, word)) != NULL; at++) {
+        const char *end = at + strlen(word);
+
+        end += *end == '"';
+        if ((at == text || (!isalnum((unsigned char)at[-1]) && at[-1] != '_')) &&
+            memchr(followers, *end, strlen(followers) + 1) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* Strings stay as they are, which is right if the schema is to get its old name back. */
+static void warn_of_old_schema_name(const struct restore_check *c)
+{
+    const struct catalog *then = c->then->catalog;
+    const char *old = catalog_schema_name(then, c->request->schemas[0]);
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        const struct function_def *f = o->function;
+        bool names_it;
+
+        if (f == NULL || o->schema != c->request->schemas[0])
+            continue;
+        names_it = f->form == BODY_STRING && has_word(f->body.sql, old, ".");
+        for (size_t i = 0; i < f->n_settings; i++)
+            names_it |= strcasecmp(f->settings[i].name, "search_path") == 0 &&
+                        has_word(f->settings[i].value, old, ", ");
+        if (names_it)
+            c->warn(c->arg,
+                    arena_printf(c->then->mem,
+                                 "the copy of function %s still uses schema %s, by its body or "
+                                 "its search_path",
+                                 check_shown(c, o), old));
     }
 }
 
@@ -440,6 +539,8 @@ void check_warn(const struct restore_check *c)
         warn_of_captures(c);
     if (r->n_schemas > 0 && !r->inert)
         warn_of_shared_extensions(c);
+    if (r->n_schemas > 0 && !r->inert && r->new_schema[0] != '\0')
+        warn_of_old_schema_name(c);
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         if (o->table == NULL || !restore_includes(r, then, o))
             continue;
@@ -464,13 +565,6 @@ void check_warn(const struct restore_check *c)
         warn_of_expiry(c, &m);
         if (restore_spec_has(r, o->table->partition_of))
             continue;
-        if (m.to->id != o->id && r->same_cluster &&
-            restore_origin(c->now, m.to->id) == restore_origin(then, o->id))
-            c->warn(c->arg,
-                    arena_printf(c->then->mem,
-                                 "table \"%s\" was itself restored since, so its columns are "
-                                 "matched by name; check that none was converted with USING",
-                                 m.to->name));
         warn_of_columns(c, &m);
         warn_of_generated(c, &m);
     }
