@@ -72,7 +72,7 @@ static const struct handler handlers[] = {
                                     .run = table_restore_statement,
                                     .options = {"foreign_keys", "cluster", "placement", "latest",
                                                 "partial", "allow_transit", "live", "dependents",
-                                                "skip_check"},
+                                                "skip", "skip_check"},
                                     .role = ROLES_RESTORE_OWN_DATA_ID,
                                     .columns = table_restore_columns},
     [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE",

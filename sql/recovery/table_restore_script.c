@@ -72,7 +72,7 @@ struct dump_options restore_dump_options(struct restore_run *run)
                                  .detach_partitions = true,
                                  .omit_privileges = r->inert && r->kind == RESTORE_TABLES,
                                  .omit_placement = r->drop_placement,
-                                 .omit_outside_parents = r->drop_foreign_keys || r->n_skipped > 0};
+                                 .omit_outside_parents = r->drop_foreign_keys};
 }
 
 const struct object **restore_named_objects(struct restore_run *run, size_t *out_n)

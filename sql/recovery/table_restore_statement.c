@@ -478,14 +478,14 @@ static enum status check_request(struct planning *p, struct err *err)
 
     check.keeps_names = p->t->new_name.name == NULL;
     check.warns_of_foreign_keys = choose_inert(p);
+    if (p->skip != NULL)
+        TRY(restore_choose_skipped(&check, p->skip, &p->request, err));
     if (p->limited) {
         TRY(restore_check_rights(&check, err));
         TRY(check_quotas(p, err));
         TRY(check_policies(p, err));
         TRY(table_restore_check_tablets(p->s, p->then, &p->request, err));
     }
-    if (p->skip != NULL)
-        TRY(restore_choose_skipped(&check, p->skip, &p->request, err));
     if (!p->allow_transit)
         TRY(restore_choose_regions(&p->request, p->then, p->now, db->topology, &p->mem, err));
     check.may_read_rows = restore_may_run_on(&p->request, db->topology, txn_node(db->space));

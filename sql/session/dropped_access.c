@@ -38,6 +38,23 @@ static struct catalog *find_last(struct session *s, uint32_t relation)
     return NULL;
 }
 
+/* The workers of a parallel dump import the snapshot late. They get what their leader has. */
+static bool has_open_exporter(struct session *s)
+{
+    struct activity_view all;
+    struct arena mem;
+    bool found = false;
+
+    arena_init(&mem, 0);
+    activities_ask(s->db->activities, 0, &(struct activity_question){.what = ACTIVITY_SESSIONS},
+                   &mem, &all);
+    for (const struct activity_session *o = all.sessions; o < all.sessions + all.n_sessions; o++)
+        found |= o->role == s->who.login && o->database == s->database && o->txn.start != 0 &&
+                 o->txn.start <= s->as_of && !o->txn_reads;
+    arena_fini(&mem);
+    return found;
+}
+
 const struct catalog *dropped_access_catalog(void *session, uint32_t relation)
 {
     struct session *s = session;
@@ -46,6 +63,8 @@ const struct catalog *dropped_access_catalog(void *session, uint32_t relation)
 
     for (size_t i = 0; c == NULL && i < found->n; i++)
         c = found->items[i].relation == relation ? found->items[i].catalog : NULL;
+    if (c == NULL && s->as_of != 0 && s->state == SESSION_IN_TXN && has_open_exporter(s))
+        s->who.dropped.since = s->as_of;
     if (c == NULL && s->who.dropped.since != 0 && (c = find_last(s, relation)) != NULL)
         *ARRAY_PUSH(found) = (struct last_catalog){relation, c};
     /* The role may have left a group since. */

@@ -1,5 +1,6 @@
 /* A script: the objects, and then passes for their other parts. */
 #include "sql/recovery/dump/dump.h"
+#include "base/arena_array.h"
 #include "sql/parse/collation.h"
 
 #include <stdarg.h>
@@ -245,12 +246,19 @@ static void print_selected(const struct dumper *d)
         complete,         dump_attach, dump_foreign_keys, put_triggers, complete_triggers,
         put_row_security, dump_expiry, put_comments,      dump_owner,   dump_privileges};
     const struct catalog *c = d->catalog;
+    const struct object **last = NULL;
+    size_t n_last = 0;
 
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct sequence *s = c->objects[i].sequence;
 
         if (s != NULL && s->owner != 0 && dump_is_printed(d, s->owner))
             d->states[i] = DUMP_WAITING;
+        if (d->states[i] == DUMP_WAITING && dump_comes_last(d, &c->objects[i])) {
+            d->states[i] = DUMP_OUTSIDE;
+            ARENA_EXTEND(d->mem, last, n_last);
+            last[n_last++] = &c->objects[i];
+        }
     }
     dump_create_all(d);
     for (size_t k = 0; k < sizeof passes / sizeof passes[0]; k++) {
@@ -262,6 +270,8 @@ static void print_selected(const struct dumper *d)
         }
     }
     *d->current = NULL;
+    if (n_last > 0)
+        dump_objects(d->o, last, n_last);
 }
 
 void dump_objects(const struct dump_options *o, const struct object *const *objects, size_t n)

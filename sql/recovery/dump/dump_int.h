@@ -65,6 +65,8 @@ const char *dump_comment(const struct dumper *d, uint32_t id, const char *key);
 
 /* dump_order.c */
 void dump_create_all(const struct dumper *d);
+/* Is it an unused overload that could take calls which are printed after all objects exist? */
+bool dump_comes_last(const struct dumper *d, const struct object *o);
 /* Does everything exist by now that a default or a check of the table or domain names? */
 bool dump_is_ready(const struct dumper *d, const struct object *of, enum ref_part part, size_t at);
 /* Creates the indexes that the references name; `only_early`: those of a CREATE statement. */

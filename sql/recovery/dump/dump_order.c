@@ -246,6 +246,31 @@ static void each_earlier_call(struct walk *w, const struct object *o,
     }
 }
 
+static bool is_late_call(const struct dumper *d, const struct ref_link *l)
+{
+    if (l->from->trigger != NULL || l->from->policy != NULL)
+        return dump_is_printed(d, l->from->schema);
+    return l->ref->part == PART_CONSTRAINT && l->from->table != NULL &&
+           l->from->table->constraints[l->ref->at].not_valid && dump_is_printed(d, l->from->id);
+}
+
+bool dump_comes_last(const struct dumper *d, const struct object *o)
+{
+    size_t n = 0;
+    const struct object *const *all =
+        o->function != NULL ? catalog_functions(d->catalog, o->schema, o->name, &n) : NULL;
+
+    for (size_t i = 0; i < n; i++) {
+        if (all[i]->id >= o->id || !may_take_calls(o->function, all[i]->function))
+            continue;
+        for (const struct ref_link *l = refs_to(d->catalog, all[i]->id); l != NULL; l = l->next) {
+            if (is_late_call(d, l))
+                return refs_to(d->catalog, o->id) == NULL;
+        }
+    }
+    return false;
+}
+
 static void push_need(void *walk, const struct object *needed)
 {
     push(walk, needed);

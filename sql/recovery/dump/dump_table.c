@@ -39,7 +39,11 @@ static bool is_printed_whole(const struct dumper *d, uint32_t table)
 
 static bool is_omitted(const struct dumper *d, const struct foreign_key *key)
 {
-    return d->o->omit_outside_parents && !is_printed_whole(d, key->parent);
+    bool is_skipped = d->o->n_skipped > 0 && dump_is_printed(d, key->parent); /* or a part of it */
+
+    for (size_t i = 0; i < d->o->n_skipped; i++)
+        is_skipped |= d->o->skipped[i] == key->parent;
+    return (d->o->omit_outside_parents || is_skipped) && !is_printed_whole(d, key->parent);
 }
 
 /* Returns the constraint that interleaves the table as it is printed, or NULL. */

@@ -230,7 +230,8 @@ static enum status check_parents(const struct restore_check *c, const struct obj
         const struct object *parent, *now;
 
         if (k->kind != CONSTRAINT_FOREIGN_KEY || c->request->drop_foreign_keys ||
-            restore_spec_has(c->request, k->foreign->parent))
+            restore_spec_has(c->request, k->foreign->parent) ||
+            restore_skips(c->request, k->foreign->parent))
             continue;
         parent = catalog_object_by_id(c->then->catalog, k->foreign->parent);
         now = check_counterpart(c, parent);
@@ -325,6 +326,12 @@ static enum status probe_rows(const struct restore_check *c, const struct table 
 
     if (st == ST_OK)
         st = c->source->ops->next(c->source, &key, &value, err);
+    if (restore_is_too_old(st, err) && t->history_ns != 0 &&
+        (c->request->kind == RESTORE_DATABASE || c->request->n_schemas > 0))
+        return err_hint(err,
+                        "Table %s has a history of its own. Restore the others WITH (skip = ...), "
+                        "or use a backup.",
+                        check_shown(c, catalog_object_by_id(c->then->catalog, t->id)));
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 

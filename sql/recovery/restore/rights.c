@@ -95,7 +95,8 @@ static void require_parents(struct applicant *a, const struct table *t)
         const struct foreign_key *key = t->constraints[i].foreign;
         const struct object *parent;
 
-        if (key == NULL || restore_spec_has(c->request, key->parent))
+        if (key == NULL || restore_spec_has(c->request, key->parent) ||
+            restore_skips(c->request, key->parent))
             continue;
         parent = check_counterpart(c, catalog_object_by_id(c->then->catalog, key->parent));
         if (key->interleaved)

@@ -4,6 +4,12 @@
 #include "sql/catalog/matview.h"
 #include "sql/recovery/restore/check_int.h"
 
+static bool is_restored(const struct restore_check *c, const struct object *o)
+{
+    return c->request->kind == RESTORE_DATABASE ? dump_is_content(c->then->catalog, o)
+                                                : restore_creates(c->request, c->then->catalog, o);
+}
+
 static void add(const struct catalog *then, struct restore_spec *r, const struct object *o)
 {
     if (restore_skips(r, o->id))
@@ -25,8 +31,7 @@ static size_t add_named(const struct restore_check *c, struct restore_spec *r, c
         const char *name;
         size_t len;
 
-        if ((o->table == NULL && o->view == NULL && o->function == NULL) ||
-            !dump_is_content(then, o))
+        if ((o->table == NULL && o->view == NULL && o->function == NULL) || !is_restored(c, o))
             continue;
         name = check_shown(c, o);
         len = strlen(name);
@@ -46,7 +51,7 @@ static void add_dependents(const struct restore_check *c, struct restore_spec *r
         const struct object *o = l->from;
 
         if ((object_query(o) == NULL && o->function == NULL) || restore_skips(r, o->id) ||
-            !dump_is_content(then, o))
+            !is_restored(c, o))
             continue;
         add(then, r, o);
         c->warn(c->arg, arena_printf(c->then->mem, "%s %s is skipped too", object_noun(o),
@@ -68,7 +73,7 @@ static enum status check_unneeded(const struct restore_check *c, const struct ob
         if (o->policy != NULL || o->trigger != NULL)
             o = catalog_object_by_id(then, o->schema);
         if (l->ref->strength == REF_OWNER || is_foreign_key || restore_skips(c->request, o->id) ||
-            !dump_is_content(then, o))
+            !is_restored(c, o))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                       "cannot skip %s %s, because %s %s needs it", object_noun(skipped),
@@ -85,10 +90,27 @@ static void warn_of_references(const struct restore_check *c, const struct table
         const struct constraint *k =
             table_constraint_by_id(child->table, t->references[i].constraint);
 
-        if (!restore_skips(c->request, child->id))
+        if (!restore_skips(c->request, child->id) && is_restored(c, child))
             c->warn(c->arg, arena_printf(c->then->mem, "foreign key %s of table %s is skipped too",
                                          k->name, check_shown(c, child)));
     }
+}
+
+/* The restore of a schema lists its objects. */
+static void remove_skipped(struct restore_spec *r)
+{
+    size_t n_tables = 0, n_objects = 0;
+
+    for (size_t i = 0; i < r->n_tables; i++) {
+        if (!restore_skips(r, r->tables[i].source))
+            r->tables[n_tables++] = r->tables[i];
+    }
+    for (size_t i = 0; i < r->n_objects; i++) {
+        if (!restore_skips(r, r->objects[i]))
+            r->objects[n_objects++] = r->objects[i];
+    }
+    r->n_tables = n_tables;
+    r->n_objects = n_objects;
 }
 
 enum status restore_choose_skipped(const struct restore_check *c, const char *names,
@@ -103,7 +125,7 @@ enum status restore_choose_skipped(const struct restore_check *c, const char *na
 
         if (len == 0) {
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                          "the database had no table, view or function %.*s to skip",
+                          "the restore has no table, view or function %.*s to skip",
                           (int)strcspn(names, ","), names);
             return err_hint(err, "Write its schema and name as SHOW CREATE prints them.");
         }
@@ -117,6 +139,7 @@ enum status restore_choose_skipped(const struct restore_check *c, const char *na
         TRY(check_unneeded(c, o, err));
         warn_of_references(c, o->table);
     }
+    remove_skipped(io);
 out:
     return st;
 }
