@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/version.h"
 #include "recovery/backup/backup_pieces.h"
 #include "recovery/backup/backup_scope.h"
 #include "txn/admin/replica_export.h"
@@ -177,6 +178,17 @@ static struct replica_export *open_span(struct exporter *x, struct key_span span
     return replica_export_open(x->b->o.space, &what, span.start, x->cancel);
 }
 
+/* Release 0.2.0 cannot take a backup in parts. 72000 makes it take a full one instead. */
+static enum status too_many_versions(const struct exporter *x, struct err *err)
+{
+    bool has_parts = version_allows(txn_cluster_version(x->b->o.space), FEATURE_SELECTIVE_RECOVERY);
+
+    return err_set(err, ST_REJECT,
+                   has_parts ? SQLSTATE_PROGRAM_LIMIT_EXCEEDED : SQLSTATE_SNAPSHOT_TOO_OLD,
+                   "one key has more than %d MiB of versions since the last backup",
+                   BACKUP_KEY_VERSIONS_BYTES >> 20);
+}
+
 /* Exports as much of the span as the request has room for. What was done is covered also after an
  * error. */
 static enum status export_span(struct exporter *x, struct key_span span, struct err *err)
@@ -205,9 +217,7 @@ static enum status export_span(struct exporter *x, struct key_span span, struct 
         }
         x->n_complete += replica_export_done(source);
         if (key_bytes > BACKUP_KEY_VERSIONS_BYTES)
-            TRY(err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
-                        "one key has more than %d MiB of versions since the last backup",
-                        BACKUP_KEY_VERSIONS_BYTES >> 20));
+            TRY(too_many_versions(x, err));
         TRY(pace(x, x->slice_bytes + (replica_export_examined(source) - examined) * EXAMINED_BYTES,
                  err));
     }

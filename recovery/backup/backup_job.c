@@ -293,6 +293,21 @@ out:
     return st;
 }
 
+/* The parts end just before the plan does. The rest is the job's own backup, with its digests. */
+static enum status take_in_parts(struct attempt *a, struct backup_result *out, struct err *err)
+{
+    const struct backup_run_options parts = {
+        .folder = &a->folder, .task = a->task, .from = a->plan.from, .to = a->plan.to - NS_PER_US};
+    enum status st;
+
+    TRY(backup_run_in_parts(a->b, &parts, err));
+    a->args.from = parts.to;
+    TRY(make_plan(a, false, err));
+    st = carry_out_plan(a, out, err);
+out:
+    return st;
+}
+
 static enum status take_backup(struct attempt *a, struct backup_result *out, struct err *err)
 {
     enum status st;
@@ -306,6 +321,8 @@ static enum status take_backup(struct attempt *a, struct backup_result *out, str
     if (a->plan.number == 0)
         TRY(make_plan(a, a->args.order.full, err));
     st = carry_out_plan(a, out, err);
+    if (backup_is_too_long(st, err) && a->plan.from != 0)
+        st = take_in_parts(a, out, err);
     if (!backup_history_is_gone(st, err) || a->plan.from == 0 || a->plan.publishing)
         return st;
     log_event(a->b->o.log, LOG_WARN, "backup.history_lost", "destination=\"%s\" error=\"%s\"",

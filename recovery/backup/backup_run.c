@@ -9,6 +9,8 @@
 #include "recovery/backup/backup_assign.h"
 #include "recovery/backup/backup_export.h"
 #include "recovery/backup/backup_pieces.h"
+#include "recovery/backup/backup_scope.h"
+#include "recovery/format/database_folder.h"
 #include "recovery/format/stored_file.h"
 
 enum {
@@ -490,4 +492,66 @@ void backup_run_discard(struct backup_run *run)
         if (backup_file_discard(run->o.folder, &run->files.items[i], &ignored) != ST_OK)
             break;
     }
+}
+
+bool backup_is_too_long(enum status st, const struct err *err)
+{
+    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) == 0;
+}
+
+enum status backup_run_once(struct backups *b, const struct backup_run_options *o, struct err *err)
+{
+    struct backup_run *run = backup_run_new(b, o);
+    struct backup_result result;
+    enum status st;
+
+    TRY(backup_run_collect(run, err));
+    TRY(backup_run_publish(run, &result, err));
+    ASSERT(result.to == o->to); /* BK2: the end is what gets protected */
+out:
+    if (st != ST_OK)
+        backup_run_discard(run);
+    backup_run_free(run);
+    return st;
+}
+
+static enum status take_part(struct backups *b, const struct backup_run_options *o, struct err *err)
+{
+    tstamp base = o->from;
+    enum status st;
+
+    if (database_folder_id(o->folder->cluster_id) != 0)
+        TRY(backup_scope_check_base(b, o->folder, o->to, &base, err));
+    st = base != 0 ? backup_run_once(b, o, err)
+                   : err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
+                             "the database has tables that its earlier backups lack");
+out:
+    return st;
+}
+
+/* A part that is too long is halved. The next is twice as long, to pass quiet times quickly. */
+enum status backup_run_in_parts(struct backups *b, const struct backup_run_options *whole,
+                                struct err *err)
+{
+    struct backup_run_options part = *whole;
+    int64_t length = (whole->to - whole->from + 1) / 2;
+
+    ASSERT(whole->from != 0 && whole->on_piece == NULL);
+    while (part.from < whole->to) {
+        enum status st;
+
+        if (length > whole->to - part.from)
+            length = whole->to - part.from;
+        part.to = part.from + length;
+        st = take_part(b, &part, err);
+        if (st == ST_OK) {
+            part.from = part.to;
+            length *= 2;
+        } else if (backup_is_too_long(st, err) && length > 1) {
+            length /= 2;
+        } else {
+            return st;
+        }
+    }
+    return ST_OK;
 }

@@ -56,6 +56,15 @@ enum status backup_run_publish(struct backup_run *run, struct backup_result *out
 /* Tries to delete the files, unless backup_run_publish() was called. */
 void backup_run_discard(struct backup_run *run);
 
+/* Collects and publishes a backup that no later attempt continues. */
+enum status backup_run_once(struct backups *b, const struct backup_run_options *o,
+                            struct err *err) MRD_CHECKED;
+/* Did backup_run_collect() fail because one key's versions do not fit into a file? */
+bool backup_is_too_long(enum status st, const struct err *err);
+/* Takes such an incremental backup as several consecutive ones, each with its own manifest. */
+enum status backup_run_in_parts(struct backups *b, const struct backup_run_options *whole,
+                                struct err *err) MRD_CHECKED;
+
 static inline bool backup_history_is_gone(enum status st, const struct err *err)
 {
     return st != ST_OK && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;

@@ -250,26 +250,21 @@ static void plan_retention(struct scheduler *s)
 
 static enum status take_incremental(struct scheduler *s, tstamp from, struct err *err)
 {
-    struct backup_run *run = backup_run_new(
-        s->b, &(struct backup_run_options){.folder = &s->folder,
-                                           .task = s->task,
-                                           .from = from,
-                                           .to = s->now,
-                                           .urgent = true,
-                                           .track_ns = TRACK_PERIODS * s->schedule.every_ns +
-                                                       TRACK_SLACK_S * (int64_t)NS_PER_S});
-    struct backup_result result;
+    const struct backup_run_options o = {.folder = &s->folder,
+                                         .task = s->task,
+                                         .from = from,
+                                         .to = s->now,
+                                         .urgent = true,
+                                         .track_ns = TRACK_PERIODS * s->schedule.every_ns +
+                                                     TRACK_SLACK_S * (int64_t)NS_PER_S};
     enum status st;
 
     ASSERT(from != 0);
-    TRY(backup_run_collect(run, err));
-    TRY(backup_run_publish(run, &result, err));
-    ASSERT(result.to == s->now); /* BK2: the end is what gets protected */
-    s->state.backed_up_to = s->changes.protect = result.to;
-out:
-    if (st != ST_OK)
-        backup_run_discard(run);
-    backup_run_free(run);
+    st = backup_run_once(s->b, &o, err);
+    if (backup_is_too_long(st, err))
+        st = backup_run_in_parts(s->b, &o, err);
+    if (st == ST_OK)
+        s->state.backed_up_to = s->changes.protect = o.to;
     return st;
 }
 

@@ -88,7 +88,11 @@ const struct wbuf_value *local_get(const struct txn_local *l, struct bytes key, 
 enum status local_put(struct txn_local *l, struct bytes key, struct bytes value, bool tombstone,
                       struct err *err)
 {
-    if (!tombstone && !memory_pool_admits(l->w.mem.used, key.len + value.len))
+    const size_t more = key.len + value.len;
+
+    /* Idle sessions keep these rows, so they must leave the pool's last part to statements. */
+    if (!tombstone && l->w.mem.used + more > MEMORY_POOL_EXEMPT &&
+        memory_pool_spill_room() < (int64_t)more)
         return memory_pool_refuse(err);
     if (wbuf_put(&l->w, key, value, tombstone, l->bytes_max, NULL) == ST_OK)
         return ST_OK;
