@@ -24,6 +24,17 @@ static enum status changed_meanwhile(const char *name, struct err *err)
                    name);
 }
 
+static bool has_same_types(const struct view_def *a, const struct view_def *b)
+{
+    bool same = a->n_columns == b->n_columns;
+
+    for (size_t i = 0; same && i < a->n_columns; i++)
+        same = a->columns[i].type == b->columns[i].type &&
+               a->columns[i].typmod == b->columns[i].typmod &&
+               a->columns[i].domain == b->columns[i].domain;
+    return same;
+}
+
 enum status ddl_define_matview(struct change *c, const struct create_as_stmt *s, struct table *t,
                                struct err *err)
 {
@@ -37,7 +48,7 @@ enum status ddl_define_matview(struct change *c, const struct create_as_stmt *s,
                        "materialized views cannot be temporary");
     TRY(cluster_require(c->env->space, FEATURE_MATERIALIZED_VIEWS, &how, err));
     TRY(kept_query(&opts, s->query->select, &s->columns, query, err));
-    if (query->n_columns != c->env->rows->n_columns)
+    if (query->n_columns != c->env->rows->n_columns || !has_same_types(query, c->env->rows->query))
         return changed_meanwhile(t->name, err);
     t->query = query;
     t->unpopulated = s->no_data && !rows_follow(&s->options);

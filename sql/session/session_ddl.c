@@ -246,7 +246,8 @@ static enum status gather(struct session *s, const struct stmt *stmt, struct gat
 
     if (t->kind == CREATE_AS_REFRESH)
         return gather_refreshed(s, t, g, err);
-    if (t->kind == CREATE_AS_MATVIEW && (st = session_check_matview(s, stmt, err)) != ST_OK)
+    if (t->kind == CREATE_AS_MATVIEW &&
+        (st = session_check_matview(s, stmt, &g->mem, &g->rows.query, err)) != ST_OK)
         return st;
     if (t->query->kind == STMT_EXECUTE)
         return gather_executed(s, t, g, err);

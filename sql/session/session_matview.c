@@ -5,26 +5,25 @@
 #include "sql/catalog/rights.h"
 #include "txn/tables/table_locks.h"
 
-enum status session_check_matview(struct session *s, const struct stmt *stmt, struct err *err)
+enum status session_check_matview(struct session *s, const struct stmt *stmt, struct arena *mem,
+                                  const struct view_def **out, struct err *err)
 {
     const struct create_as_stmt *t = stmt->create_as;
-    struct arena mem;
-    struct bind_options opts = {.catalog = s->catalog, .env = &s->env, .mem = &mem};
-    struct view_def query = {0};
+    struct bind_options opts = {.catalog = s->catalog, .env = &s->env, .mem = mem};
+    struct view_def *query = arena_zalloc(mem, sizeof *query);
     enum status st = ST_OK;
 
     if (stmt->max_param > 0)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "materialized views may not be defined using bound parameters");
-    arena_init(&mem, s->pool.budget);
-    TRY(kept_query(&opts, t->query->select, &t->columns, &query, err));
-    for (size_t i = 0; i < query.n_needs; i++) {
-        if (catalog_is_temp(query.needs[i].object))
+    TRY(kept_query(&opts, t->query->select, &t->columns, query, err));
+    for (size_t i = 0; i < query->n_needs; i++) {
+        if (catalog_is_temp(query->needs[i].object))
             TRY(err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                         "materialized views must not use temporary tables or views"));
     }
+    *out = query;
 out:
-    arena_fini(&mem);
     return st;
 }
 

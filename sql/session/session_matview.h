@@ -8,9 +8,10 @@
 
 #include "sql/session/session_int.h"
 
-/* CREATE: 0A000 if the query has parameters, changes data or uses temporary objects. */
-enum status session_check_matview(struct session *s, const struct stmt *stmt,
-                                  struct err *err) MRD_CHECKED;
+/* CREATE: 0A000 if the query has parameters, changes data or uses temporary objects. Returns
+ * the query in `mem`. */
+enum status session_check_matview(struct session *s, const struct stmt *stmt, struct arena *mem,
+                                  const struct view_def **out, struct err *err) MRD_CHECKED;
 /* REFRESH: finds the view, and checks that the session's role may refresh it in this way. The
  * result points into the session's catalog. */
 enum status session_find_refreshed(struct session *s, const struct create_as_stmt *refresh,
