@@ -18,6 +18,7 @@ static enum status open_session(struct session *s, struct err *err)
     s->facts.listening = session_listening;
     s->facts.each_stream = session_each_stream;
     s->facts.is_own_job = session_is_own_job;
+    s->facts.job_warnings = session_job_warnings;
     s->facts.replication = &session_replication_functions;
     return s->replication ? session_check_replication(s, "start walsender", err) : ST_OK;
 }

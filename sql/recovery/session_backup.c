@@ -320,3 +320,37 @@ bool session_is_own_job(void *session, const char *kind, struct bytes args)
     arena_fini(&mem);
     return is_own;
 }
+
+static char *copy_text(struct bytes text, struct arena *mem)
+{
+    return arena_strndup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
+}
+
+const char *session_job_warnings(void *session, const struct job *job, bool may_read,
+                                 struct arena *mem)
+{
+    const struct session *s = session;
+    struct restore_spec r;
+    const char *all;
+    char *later;
+    size_t n = 0;
+
+    if (strcmp(job->kind, TABLE_RESTORE_JOB_KIND) != 0 || job->state != JOB_DONE ||
+        restore_spec_decode(job->args, mem, &r, NULL) != ST_OK)
+        return NULL;
+    /* With a newline on both sides of each line, a search finds only whole ones. */
+    all = arena_printf(mem, "\n%s", copy_text(r.warnings, mem));
+    later = copy_text(table_restore_result_of(job).warnings, mem);
+    while (later != NULL && *later != '\0') {
+        const char *line = arena_printf(mem, "\n%s\n", strsep(&later, "\n"));
+
+        if (strstr(all, line) == NULL)
+            all = arena_printf(mem, "%s%s", all, line + 1);
+    }
+    for (const char *at = all + 1; *at != '\0'; at++)
+        n += *at == '\n';
+    if (n == 0)
+        return NULL;
+    return may_read || r.role == s->env.user->role ? arena_strndup(mem, all + 1, strlen(all) - 2)
+                                                   : arena_printf(mem, "%zu not shown", n);
+}

@@ -54,5 +54,8 @@ enum status backup_stmt_as_of(struct session *s, const struct backup_stmt *t, ts
 enum status backup_stmt_wait(struct session *s, uint64_t job, struct err *err) MRD_CHECKED;
 /* Implements func_catalog.is_own_job. */
 bool session_is_own_job(void *session, const char *kind, struct bytes args);
+/* Implements func_catalog.job_warnings. */
+const char *session_job_warnings(void *session, const struct job *job, bool may_read,
+                                 struct arena *mem);
 
 #endif

@@ -39,6 +39,15 @@ enum status table_restore_follow_renames(struct sql_database *db, const struct r
                                          const struct txn_patience *how,
                                          struct restore_source *source,
                                          struct err *err) MRD_CHECKED;
+struct restore_result {
+    uint64_t n_rows;
+    struct bytes warnings; /* lines; they point into the job */
+};
+
+/* Returns the lines with one more, as far as a job has room for it. */
+struct bytes restore_add_warning(struct bytes lines, const char *line, struct arena *mem);
+/* The job must be done. */
+struct restore_result table_restore_result_of(const struct job *job);
 /* Creates the job, and protects the history that it reads. */
 enum status table_restore_create_job(struct sql_database *db, struct txn *t,
                                      const struct restore_spec *r, const char *description,

@@ -297,6 +297,15 @@ out:
     return classify(st, err);
 }
 
+struct restore_result table_restore_result_of(const struct job *job)
+{
+    struct rd in = rd_of(job->at);
+    struct restore_result result = {.n_rows = rd_varint(&in)};
+
+    result.warnings = rd_bytes(&in);
+    return result;
+}
+
 /* RT4: the transaction that ends the job drops whatever has not been published. */
 static enum status end_job(void *arg, const struct job *job, struct txn *t, struct err *err)
 {

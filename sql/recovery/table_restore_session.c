@@ -7,7 +7,7 @@
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore.h"
 
-enum { CHECKPOINT_FORMAT = 1, TRANSACTION_TRIES = 20, WARNINGS_BYTES = 4096 };
+enum { CHECKPOINT_FORMAT = 1, TRANSACTION_TRIES = 20, WARNING_BYTES = 1024, WARNINGS_BYTES = 4096 };
 
 static void cancel_statement(void *session)
 {
@@ -98,22 +98,28 @@ enum status restore_sql(struct restore_run *run, const char *sql, struct err *er
     return st;
 }
 
+struct bytes restore_add_warning(struct bytes lines, const char *line, struct arena *mem)
+{
+    const char *all;
+
+    if (lines.len > WARNINGS_BYTES)
+        return lines;
+    all = arena_printf(mem, "%.*s%.*s\n", (int)lines.len,
+                       lines.len > 0 ? (const char *)lines.ptr : "", WARNING_BYTES, line);
+    if (strlen(all) > WARNINGS_BYTES)
+        all = arena_printf(mem, "%sfurther warnings are not listed\n", all);
+    return bytes_str(all);
+}
+
 void restore_warn(struct restore_run *run, const char *fmt, ...)
 {
-    char line[WARNINGS_BYTES / 4];
-    const char *all;
+    char line[WARNING_BYTES];
     va_list args;
 
-    if (run->warnings.len > WARNINGS_BYTES)
-        return;
     va_start(args, fmt);
     (void)vsnprintf(line, sizeof line, fmt, args); /* a long one is cut */
     va_end(args);
-    all = arena_printf(&run->mem, "%.*s%s\n", (int)run->warnings.len,
-                       run->warnings.len > 0 ? (const char *)run->warnings.ptr : "", line);
-    if (strlen(all) > WARNINGS_BYTES)
-        all = arena_printf(&run->mem, "%sfurther warnings are not listed\n", all);
-    run->warnings = bytes_str(all);
+    run->warnings = restore_add_warning(run->warnings, line, &run->mem);
 }
 
 void restore_warn_of_oids(struct restore_run *run, const struct table *t)

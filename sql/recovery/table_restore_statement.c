@@ -494,8 +494,6 @@ static enum status check_request(struct planning *p, struct err *err)
     session_leave_catalog(p->s, &saved);
     if (st == ST_OK && check.keeps_names)
         st = restore_warn_of_later_dependents(&check, &p->how, err);
-    if (st == ST_OK && p->request.kind == RESTORE_REPLACE)
-        st = restore_warn_of_lost_conversions(&check, &p->how, err);
 out:
     return st;
 }
@@ -580,6 +578,8 @@ static enum status create_job(struct planning *p, uint64_t *out_job, struct err 
 {
     struct creation c = {p, describe(p), out_job};
 
+    for (size_t i = 0; i < p->n_warnings; i++)
+        p->request.warnings = restore_add_warning(p->request.warnings, p->warnings[i], &p->mem);
     return txn_run(p->s->db->opts.space, (struct txn_work){write_job, .arg = &c}, &p->how, err);
 }
 
@@ -617,14 +617,14 @@ static enum status await_job(struct planning *p, uint64_t id, uint64_t *out_n_ro
                                    .notice = pass_progress,
                                    .notice_arg = p->s};
     struct job job;
-    struct rd result;
+    struct restore_result result;
     enum status st;
 
     TRY(ddl_wait(&waiter, id, err));
     TRY(job_get(p->s->db->opts.jobs, id, NULL, &p->mem, &job, err));
-    result = rd_of(job.at);
-    *out_n_rows = rd_varint(&result);
-    pass_warnings(p, rd_bytes(&result));
+    result = table_restore_result_of(&job);
+    *out_n_rows = result.n_rows;
+    pass_warnings(p, result.warnings);
 out:
     return st;
 }

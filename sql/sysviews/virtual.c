@@ -264,7 +264,7 @@ static const struct virtual_column jobs_columns[] = {
     {"state", TYPE_TEXT},         {"done", TYPE_INT8},           {"waits_for", TYPE_TEXT},
     {"node", TYPE_INT8},          {"created", TYPE_TIMESTAMPTZ}, {"ended", TYPE_TIMESTAMPTZ},
     {"error", TYPE_TEXT},         {"steps_left", TYPE_INT8},     {"bytes_copied", TYPE_INT8},
-    {"bytes_to_copy", TYPE_INT8},
+    {"bytes_to_copy", TYPE_INT8}, {"warnings", TYPE_TEXT},
 };
 
 static struct datum moment(tstamp t)
@@ -296,6 +296,16 @@ static bool is_job_of_database(const struct virtual_source *from, const struct j
     return catalog_table_by_id(from->catalog, table_job_table(j)) != NULL ||
            (session != NULL && session->is_own_job != NULL &&
             session->is_own_job(session->arg, j->kind, j->args));
+}
+
+static const char *warnings_of(const struct virtual_source *from, const struct job *j,
+                               struct arena *mem)
+{
+    const struct func_catalog *session = from->env->catalog;
+
+    return session == NULL || session->job_warnings == NULL
+               ? NULL
+               : session->job_warnings(session->arg, j, virtual_shows_session(from, 0), mem);
 }
 
 /* In a transaction of its own: locks on these rows would stop the jobs. */
@@ -337,6 +347,7 @@ static enum status fill_jobs(const struct virtual_source *from, struct virtual_r
                                   ? job_error_message(j, out->mem)
                                   : arena_printf(out->mem, "SQLSTATE %s", j->error.sqlstate));
         row[10] = row[11] = row[12] = datum_null(TYPE_INT8);
+        row[13] = virtual_text(warnings_of(from, j, out->mem));
         if (!driver_progress(j, &p))
             continue;
         row[10] = virtual_number((int64_t)p.n_left);

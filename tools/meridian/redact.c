@@ -30,7 +30,8 @@ static size_t before_values(const char *text)
 
 void redact_value(const char *column, const char *value, struct buf *out)
 {
-    static const char *const free_texts[] = {"statement", "query", "rows_where", "error"};
+    static const char *const free_texts[] = {"statement", "query", "rows_where", "error",
+                                             "warnings"};
     static const char *const with_values[] = {"key", "start_key", "end_key", "what", "waits_for"};
 
     if (is_among(column, free_texts, N_OF(free_texts)))

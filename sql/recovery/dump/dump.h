@@ -52,7 +52,7 @@ struct dump_options {
     bool (*may_execute)(void *arg, uint32_t role, const struct object *function);
     /* Leaves out foreign keys to tables that are not printed, and interleaving in such tables. */
     bool omit_outside_parents;
-    /* Ids of objects that are left out, with the foreign keys to them. Nothing else may need them. */
+    /* Ids of objects that are left out, with the foreign keys to them. Nothing may need them. */
     const uint32_t *skipped;
     size_t n_skipped;
 };

@@ -234,9 +234,12 @@ static void complete_sequence(const struct dumper *d, const struct object *o)
         const struct object *owner = catalog_object_by_id(d->catalog, s->owner);
         const struct table *t = owner->table;
 
-        dump_emit(d, DUMP_DEFINITION, "ALTER SEQUENCE %s OWNED BY %s.%s", dump_name(d, o),
-                  dump_name(d, owner),
-                  dump_ident(t->columns[table_column_of_id(t, s->owner_column)].name, d->mem));
+        /* Release 0.2.0 could drop a partition's column and leave its sequence. */
+        for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
+            if (c->id == s->owner_column)
+                dump_emit(d, DUMP_DEFINITION, "ALTER SEQUENCE %s OWNED BY %s.%s", dump_name(d, o),
+                          dump_name(d, owner), dump_ident(c->name, d->mem));
+        }
     }
 }
 

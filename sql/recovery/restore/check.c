@@ -405,7 +405,7 @@ static enum status check_partitions(const struct restore_check *c, size_t i, str
     for (size_t k = 0; t->partitioning != NULL && k < t->partitioning->n; k++) {
         uint32_t id = t->partitioning->items[k].table;
 
-        if (restore_spec_has(r, id))
+        if (restore_spec_has(r, id) || restore_skips(r, id))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "partitioned table \"%s\" cannot be restored without its partition %s",

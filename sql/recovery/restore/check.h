@@ -44,10 +44,6 @@ struct dependent;
 enum status restore_check_trust_of_part(const struct restore_check *c, const struct dependent *d,
                                         struct err *err) MRD_CHECKED;
 
-/* For WITH (replace): warns of conversions that a drop and a restore of the table have hidden. */
-enum status restore_warn_of_lost_conversions(const struct restore_check *c,
-                                             const struct txn_patience *how,
-                                             struct err *err) MRD_CHECKED;
 /* Warns of what came to depend on the restored tables after the source's time, and was dropped with
  * them. Only the history knows that. */
 enum status restore_warn_of_later_dependents(const struct restore_check *c,

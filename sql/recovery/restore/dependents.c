@@ -422,7 +422,7 @@ static void add_referrer(struct search *s, const struct ref_link *l)
 
     /* A constraint trigger is dropped with the table that its FROM names. */
     if ((l->ref->strength != REF_NORMAL && l->from->trigger == NULL) ||
-        restore_spec_has(s->r, o->id) || !dump_is_content(s->then, o))
+        restore_spec_has(s->r, o->id) || restore_skips(s->r, o->id) || !dump_is_content(s->then, o))
         return;
     d = dependent_in(s, o);
     if (is_rule && d.now != NULL) {
@@ -549,6 +549,12 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
     struct object *schemas = arena_alloc(mem, (r->n_schemas + 1) * sizeof *schemas);
     struct dependents all;
 
+    for (size_t i = 0; r->n_schemas > 0 && i < r->n_skipped; i++)
+        add_referrers(&s, r->skipped[i]);
+    for (struct dependent *d = s.found.items; d < s.found.items + s.found.n; d++) {
+        d->kind = DEPENDENT_LOST;
+        d->why_lost = "it needs an object that is skipped";
+    }
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         if (!restore_creates(r, then, o))
             continue;

@@ -72,6 +72,7 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
     buf_put_varint(out, r->role);
     buf_put_bytes(out, bytes_str(r->time_zone));
     buf_put_bytes(out, bytes_str(r->requester));
+    buf_put_bytes(out, r->warnings);
 }
 
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
@@ -113,6 +114,8 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     r.role = rd_left(&rd) > 0 ? (uint32_t)rd_varint(&rd) : 0;
     r.time_zone = rd_left(&rd) > 0 ? rd_text(&rd, mem) : "";
     r.requester = rd_left(&rd) > 0 ? rd_text(&rd, mem) : "";
+    if (rd_left(&rd) > 0)
+        r.warnings = arena_copy(mem, rd_bytes(&rd));
     if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
         r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,

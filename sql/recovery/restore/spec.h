@@ -50,6 +50,7 @@ struct restore_spec {
     size_t n_objects;
     const char *time_zone; /* of the session that asked for it */
     const char *requester; /* the user of that session */
+    struct bytes warnings; /* lines: what the statement said before the job began */
 };
 
 void restore_spec_encode(struct buf *out, const struct restore_spec *r);

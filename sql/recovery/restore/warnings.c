@@ -6,7 +6,6 @@
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/cluster_mode.h"
-#include "sql/catalog/compatible.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/later_builtins.h"
@@ -112,63 +111,6 @@ enum status restore_warn_of_later_dependents(const struct restore_check *c,
     }
     warn_of_later_partitions(c, s.before);
     catalog_unref(s.before);
-    return ST_OK;
-}
-
-struct conversion_search {
-    const struct restore_check *c;
-    const struct table *was;
-    bool is_found;
-};
-
-/* Looks at the table and its restored successors that are gone. Those start without conversions. */
-static bool has_conversion(void *arg, struct catalog *all)
-{
-    struct conversion_search *s = arg;
-    uint32_t origin = restore_origin(s->c->then->catalog, s->was->id);
-
-    if (all->version <= s->c->request->ts)
-        return true;
-    for (size_t i = 0; i < all->n_tables; i++) {
-        const struct table *t = all->tables[i];
-        bool counts = restore_origin(all, t->id) == origin && t->id >= s->was->id &&
-                      catalog_table_by_id(s->c->now, t->id) == NULL;
-
-        for (const struct column *k = t->columns; counts && k < t->columns + t->n_columns; k++) {
-            const struct column *then =
-                t->id == s->was->id ? table_find_column(s->was, k->id) : NULL;
-
-            s->is_found |= k->n_conversions > (then != NULL ? then->n_conversions : 0);
-        }
-    }
-    return s->is_found;
-}
-
-enum status restore_warn_of_lost_conversions(const struct restore_check *c,
-                                             const struct txn_patience *how, struct err *err)
-{
-    const struct restore_spec *r = c->request;
-
-    for (const struct restore_table *t = r->tables; r->same_cluster && t < r->tables + r->n_tables;
-         t++) {
-        struct conversion_search s = {.c = c,
-                                      .was = catalog_table_by_id(c->then->catalog, t->source)};
-        enum status st;
-        tstamp ts;
-
-        if (t->current == t->source || restore_spec_has(r, s.was->partition_of) ||
-            restore_origin(c->now, t->current) != restore_origin(c->then->catalog, t->source))
-            continue;
-        st = restore_search_history(c->space, how, has_conversion, &s, &ts, err);
-        if (st != ST_OK && st != ST_NOTFOUND)
-            return st;
-        if (s.is_found || st == ST_NOTFOUND)
-            c->warn(c->arg,
-                    arena_printf(c->then->mem,
-                                 "table \"%s\" was restored since, and a column %s converted with "
-                                 "USING before that; the rows get their values of then",
-                                 s.was->name, s.is_found ? "was" : "may have been"));
-    }
     return ST_OK;
 }
 
@@ -524,6 +466,48 @@ static void warn_of_captures(const struct restore_check *c)
     }
 }
 
+static bool is_restored_from(const struct restore_check *c, uint32_t is, uint32_t was)
+{
+    return is != was && restore_origin(c->now, is) == restore_origin(c->then->catalog, was);
+}
+
+static bool has_restored_schema(const struct restore_check *c, const struct table *was)
+{
+    const struct catalog *then = c->then->catalog;
+
+    if (catalog_schema(c->now, was->schema_name) == was->schema)
+        return false;
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        const struct object *is =
+            o->table != NULL && o->schema == was->schema ? check_counterpart(c, o) : NULL;
+
+        if (is != NULL && is_restored_from(c, is->id, o->id))
+            return true;
+    }
+    return false;
+}
+
+/* Restored objects have new ids, so the rules that go by identity cannot see past a restore. */
+static void warn_of_earlier_restore(const struct restore_check *c)
+{
+    const struct restore_spec *r = c->request;
+    const struct dependents all =
+        r->dependents ? restore_find_dependents(r, c->then->catalog, c->now, c->then->mem)
+                      : (struct dependents){0};
+    bool has_new_ids =
+        has_restored_schema(c, catalog_table_by_id(c->then->catalog, r->tables[0].source));
+
+    for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
+        has_new_ids |= r->tables[i].current != r->tables[i].source;
+    for (const struct dependent *d = all.items; d < all.items + all.n; d++)
+        has_new_ids |= d->now != NULL && d->object->table != NULL &&
+                       is_restored_from(c, d->now->id, d->object->id);
+    if (has_new_ids)
+        c->warn(c->arg,
+                "tables were restored or created anew since that time, so they, their columns and "
+                "labels are matched by name; check for renames and conversions in between");
+}
+
 void check_warn(const struct restore_check *c)
 {
     const struct restore_spec *r = c->request;
@@ -535,6 +519,8 @@ void check_warn(const struct restore_check *c)
                         "have later rows; restore from their destination to get those");
     if (r->kind == RESTORE_DATABASE)
         warn_of_builtin_names(c);
+    else if (r->same_cluster && r->n_schemas == 0)
+        warn_of_earlier_restore(c);
     if (r->kind == RESTORE_TABLES)
         warn_of_captures(c);
     if (r->n_schemas > 0 && !r->inert)
