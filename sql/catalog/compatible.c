@@ -3,9 +3,11 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/trigger.h"
 #include "sql/types/type_enum.h"
+#include "sql/types/type_name.h"
 
 bool objects_are_equal(const struct object *a, const struct object *b)
 {
@@ -160,6 +162,46 @@ bool table_may_hold_type(const struct catalog *c, const struct table *t, uint32_
         if (may_hold_type(c, &t->columns[i], type))
             return true;
     return false;
+}
+
+static bool fields_are_compatible(const struct catalog *was, const struct catalog *is,
+                                  const struct object *old, const struct object *now)
+{
+    size_t n, n_now;
+    const struct column *a = object_columns(old, &n), *b = object_columns(now, &n_now);
+    size_t i = 0, k = 0;
+
+    for (;; i++, k++) {
+        while (i < n && a[i].hidden)
+            i++;
+        while (k < n_now && b[k].hidden)
+            k++;
+        if (i == n || k == n_now)
+            return i == n && k == n_now;
+        if (a[i].id != b[k].id || a[i].type != b[k].type || a[i].typmod != b[k].typmod ||
+            a[i].domain != b[k].domain || !values_are_compatible(was, is, a[i].type, a[i].domain))
+            return false;
+    }
+}
+
+bool values_are_compatible(const struct catalog *was, const struct catalog *is, enum sql_type type,
+                           uint32_t domain)
+{
+    const uint32_t id = domain != 0 ? domain : type_user_id(type);
+    const struct extension *e = extension_by_id(type_mark_id(type));
+    const struct object *old =
+        id != 0 && !catalog_is_temp(id) ? catalog_object_by_id(was, id) : NULL;
+    const struct object *now = old != NULL ? catalog_object_by_id(is, id) : NULL;
+
+    if (old == NULL)
+        return extension_installed(was, e) == NULL || extension_installed(is, e) != NULL;
+    if (now == NULL)
+        return false;
+    if (old->domain != NULL)
+        return old->version == now->version &&
+               values_are_compatible(was, is, old->domain->base, old->domain->over);
+    return old->labels != NULL ? enum_is_compatible(old->labels, now->labels)
+                               : fields_are_compatible(was, is, old, now);
 }
 
 bool partition_has_left(const struct table *was, const struct table *is)

@@ -22,6 +22,9 @@ bool enum_is_compatible(const struct enum_def *was, const struct enum_def *is);
 bool table_is_compatible(const struct table *was, const struct table *is);
 /* Tells whether values of this enum, domain or composite type may stand in the table's rows. */
 bool table_may_hold_type(const struct catalog *c, const struct table *t, uint32_t type);
+/* Tells whether a column's values from `was` are valid in `is`, and mean the same. */
+bool values_are_compatible(const struct catalog *was, const struct catalog *is, enum sql_type type,
+                           uint32_t domain);
 /* Tells whether `was` is a partition with rows that has been dropped (`is` NULL), or is not
  * compatible: it was detached or truncated, say. */
 bool partition_has_left(const struct table *was, const struct table *is);

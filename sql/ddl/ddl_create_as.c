@@ -1,5 +1,6 @@
 /* CREATE TABLE AS: the table and its rows in one transaction, so that nobody sees a part of them. */
 #include "sql/bind/declared.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
@@ -75,6 +76,23 @@ out:
     return st;
 }
 
+enum status ddl_check_query_types(const struct change *c, struct err *err)
+{
+    const struct ddl_rows *r = c->env->rows;
+
+    for (size_t i = 0; r->catalog != NULL && i < r->n_columns; i++) {
+        const struct column_desc *column = &r->columns[i];
+
+        if (!values_are_compatible(r->catalog, c->catalog, column->type, column->decl.domain))
+            return err_set(
+                err, ST_REJECT, SQLSTATE_SERIALIZATION_FAILURE,
+                "could not serialize access: the type of column \"%s\" has changed since "
+                "the query began",
+                column->name);
+    }
+    return ST_OK;
+}
+
 enum status ddl_put_query_rows(struct change *c, const struct table *t, struct err *err)
 {
     const struct ddl_rows *r = c->env->rows;
@@ -144,6 +162,7 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
     if (r->n_columns > CATALOG_COLUMNS_MAX - 1)
         return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
                        "tables can have at most %d columns", CATALOG_COLUMNS_MAX - 1);
+    TRY(ddl_check_query_types(c, err));
     TRY(make_columns(c->catalog, s, r, columns, err));
     TRY(ddl_check_column_types(c, columns, r->n_columns, err));
     t.schema = c->schema;

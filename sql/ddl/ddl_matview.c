@@ -77,6 +77,7 @@ enum status ddl_refresh_matview(struct change *c, const void *stmt, struct err *
 
     if (o == NULL || !object_is_matview(o) || !rows_fit(o->table, c->env->rows))
         return changed_meanwhile(s->name.name, err);
+    TRY(ddl_check_query_types(c, err));
     t = table_copy(c, o->table, 0);
     indexes = (struct index *)(uintptr_t)t->indexes; /* table_copy() has copied them */
     TRY(ddl_absorb_builds(c, t, err));

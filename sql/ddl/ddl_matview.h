@@ -22,5 +22,7 @@ enum status ddl_follow_matview(struct change *c, struct table *t, struct err *er
 /* ddl_create_as.c: writes the rows of c->env->rows into a table whose indexes are all empty. */
 enum status ddl_put_query_rows(struct change *c, const struct table *t,
                                struct err *err) MRD_CHECKED;
+/* 40001 if the type of one of those rows' columns has changed: the query holds no lock. */
+enum status ddl_check_query_types(const struct change *c, struct err *err) MRD_CHECKED;
 
 #endif

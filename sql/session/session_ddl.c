@@ -36,8 +36,9 @@ struct gathered {
     struct arena mem;
     struct ddl_rows rows;
     size_t cap;
-    bool skip;             /* IF NOT EXISTS, and it does: the query has not run */
-    bool writes;           /* the query has changed data, in the session's transaction */
+    bool skip;   /* IF NOT EXISTS, and it does: the query has not run */
+    bool writes; /* the query has changed data, in the session's transaction */
+    bool in_block;
     const char *spill_dir; /* NULL: all have to fit in memory */
     enum status st;        /* of the file, and why */
     struct err why;
@@ -118,8 +119,8 @@ static bool domain_has_changed(const struct catalog *then, const struct catalog 
 }
 
 /* The query p has ended with st: takes its columns, or reports why its rows were not all taken. */
-static enum status end_gathering(const struct prepared *p, const struct catalog *now,
-                                 enum status st, struct gathered *g, struct err *err)
+static enum status end_gathering(const struct prepared *p, struct catalog *now, enum status st,
+                                 struct gathered *g, struct err *err)
 {
     struct column_desc *columns;
 
@@ -137,6 +138,8 @@ static enum status end_gathering(const struct prepared *p, const struct catalog 
     }
     g->rows.columns = columns;
     g->rows.n_columns = p->n_cols;
+    if (!g->in_block)
+        g->rows.catalog = catalog_ref(now);
 out:
     return st;
 }
@@ -590,6 +593,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
         TRY(session_join_batch(s, err));
     TRY(session_drops_nothing(s, stmt, &nothing, err)); /* by the catalog of the transaction */
     if (stmt->kind == STMT_CREATE_TABLE_AS) {
+        rows.in_block = in_block;
         TRY(gather(s, stmt, &rows, err));
         env.rows = &rows.rows;
         if (!in_block && !rows.writes && s->txn != NULL)
@@ -622,6 +626,7 @@ out:
     if (st == ST_REJECT && may_show_values(err))
         session_audit_change(s, stmt);
     catalog_unref(with_temp);
+    catalog_unref(rows.rows.catalog);
     spill_free(rows.rows.more);
     free(rows.rows.rows);
     arena_fini(&rows.mem);
