@@ -326,8 +326,7 @@ static char *copy_text(struct bytes text, struct arena *mem)
     return arena_strndup(mem, text.len > 0 ? (const char *)text.ptr : "", text.len);
 }
 
-const char *session_job_warnings(void *session, const struct job *job, bool may_read,
-                                 struct arena *mem)
+const char *session_job_warnings(void *session, const struct job *job, struct arena *mem)
 {
     const struct session *s = session;
     struct restore_spec r;
@@ -351,6 +350,7 @@ const char *session_job_warnings(void *session, const struct job *job, bool may_
         n += *at == '\n';
     if (n == 0)
         return NULL;
-    return may_read || r.role == s->env.user->role ? arena_strndup(mem, all + 1, strlen(all) - 2)
-                                                   : arena_printf(mem, "%zu not shown", n);
+    return s->env.user->superuser || r.role == s->env.user->role
+               ? arena_strndup(mem, all + 1, strlen(all) - 2)
+               : arena_printf(mem, "%zu not shown", n);
 }

@@ -55,7 +55,6 @@ enum status backup_stmt_wait(struct session *s, uint64_t job, struct err *err) M
 /* Implements func_catalog.is_own_job. */
 bool session_is_own_job(void *session, const char *kind, struct bytes args);
 /* Implements func_catalog.job_warnings. */
-const char *session_job_warnings(void *session, const struct job *job, bool may_read,
-                                 struct arena *mem);
+const char *session_job_warnings(void *session, const struct job *job, struct arena *mem);
 
 #endif

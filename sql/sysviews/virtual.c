@@ -305,7 +305,7 @@ static const char *warnings_of(const struct virtual_source *from, const struct j
 
     return session == NULL || session->job_warnings == NULL
                ? NULL
-               : session->job_warnings(session->arg, j, virtual_shows_session(from, 0), mem);
+               : session->job_warnings(session->arg, j, mem);
 }
 
 /* In a transaction of its own: locks on these rows would stop the jobs. */

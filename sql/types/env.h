@@ -286,8 +286,8 @@ struct func_catalog {
     /* Is this a job that backs up the session's database, or restores tables in it? */
     bool (*is_own_job)(void *arg, const char *kind, struct bytes args);
     /* The warnings of a restore that is done, a line each, or NULL. Unless the session's role has
-     * asked for it or `may_read` is set, they are only counted: they can quote rows. */
-    const char *(*job_warnings)(void *arg, const struct job *job, bool may_read, struct arena *mem);
+     * asked for it or is a superuser, they are only counted: they can quote rows. */
+    const char *(*job_warnings)(void *arg, const struct job *job, struct arena *mem);
     const struct func_replication *replication; /* its calls take `arg` too */
     /* A table or index that is partitioned or a partition, and then all those below it level by
      * level, or else all those above it. Empty for other relations. */
