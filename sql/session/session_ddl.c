@@ -44,6 +44,14 @@ struct gathered {
     struct err why;
 };
 
+static void gathered_fini(struct gathered *g)
+{
+    catalog_unref(g->rows.catalog);
+    spill_free(g->rows.more);
+    free(g->rows.rows);
+    arena_fini(&g->mem);
+}
+
 static size_t count_gathered(const struct gathered *g)
 {
     return g->rows.n + (g->rows.more == NULL ? 0 : (size_t)spill_count(g->rows.more));
@@ -626,10 +634,7 @@ out:
     if (st == ST_REJECT && may_show_values(err))
         session_audit_change(s, stmt);
     catalog_unref(with_temp);
-    catalog_unref(rows.rows.catalog);
-    spill_free(rows.rows.more);
-    free(rows.rows.rows);
-    arena_fini(&rows.mem);
+    gathered_fini(&rows);
     return st;
 }
 
