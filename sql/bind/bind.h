@@ -296,6 +296,7 @@ struct row_domain {
 struct table_rules {
     struct row_domain *domains;
     size_t n_domains;
+    bool has_user_types;      /* in any column */
     struct row_check *checks; /* by name: so they are looked at */
     size_t n_checks;
     struct row_value *generated;
@@ -411,6 +412,8 @@ struct bind_params {
     /* In the body of a function: its name, and those of its parameters (NULL each where there is none). Otherwise NULL. */
     const char *function;
     const char *const *names;
+    /* Set at the position of each name that `function` qualifies; may be NULL. */
+    bool *qualified;
     const int32_t *typmods;
     const struct bind_variables *variables; /* of a PL/pgSQL function (variables.h); or NULL */
     const enum sql_type *declared; /* may name domains, whose base types are in `types`; or NULL */

@@ -98,6 +98,9 @@ static struct datum kept_name(const struct binder *b, const struct datum *v)
 
     if (v->null)
         return datum_null(TYPE_TEXT);
+    if (v->type == TYPE_REGTYPE && type_mark_id(type_by_oid((uint32_t)v->i)) == CITEXT_MARK_ID)
+        return (struct datum){.type = TYPE_TEXT,
+                              .s = bytes_str(arena_printf(b->mem, "%u", (uint32_t)v->i))};
     ix = v->type == TYPE_REGCLASS ? pg_index(b->opts->catalog, v->i, &t) : NULL;
     if (ix != NULL) /* with its schema, so that it is found under any search_path */
         return (struct datum){.type = TYPE_TEXT, .s = bytes_str(names_show_index(t, ix, b->mem))};
@@ -130,14 +133,51 @@ static void guard_relations(const struct binder *b, const struct expr *at, const
 
     if (b->opts->env == NULL || (at->kind == EXPR_CONST && at->konst.stored))
         return;
-    if (v->type == TYPE_REGCLASS)
-        temp_guard_note_oid(b->opts->env->path, v->i);
-    if (v->type != TYPE_ARRAY_OF(REGCLASS))
+    if (v->type == TYPE_REGTYPE || v->type == TYPE_ARRAY_OF(REGTYPE))
         return;
+    if (!type_is_array(v->type)) {
+        temp_guard_note_oid(b->opts->env->path, v->i);
+        return;
+    }
     for (array_open(v, &it); array_next(&it, b->mem, &item);) {
         if (!item.null)
             temp_guard_note_oid(b->opts->env->path, item.i);
     }
+}
+
+/* Names are looked up in the session's catalog, which may be older than that of a schema change. */
+static enum status check_not_dropped(const struct binder *b, const struct datum *v, struct err *err)
+{
+    const struct func_env *env = b->opts->env;
+    uint32_t id = v->type == TYPE_REGTYPE ? type_user_id(type_by_oid((uint32_t)v->i)) : pg_id(v->i);
+    struct bytes name;
+
+    if (v->null || id < CATALOG_FIRST_ID || catalog_is_temp(id) ||
+        catalog_object_by_id(b->opts->catalog, id) != NULL ||
+        (env->new_table != NULL && pg_id(env->new_table->oid) == id))
+        return ST_OK;
+    name = datum_output(v, env, b->mem);
+    if (bytes_eq(name, datum_output(v, NULL, b->mem))) /* it was written as a number */
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: %.*s was dropped while the statement ran",
+                   (int)name.len, name.ptr);
+}
+
+static enum status check_none_dropped(const struct binder *b, const struct expr *at,
+                                      const struct datum *v, struct err *err)
+{
+    struct array_iter it;
+    struct datum item;
+    enum status st = ST_OK;
+
+    if (b->opts->env == NULL || (at->kind == EXPR_CONST && at->konst.stored))
+        return ST_OK;
+    if (!type_is_array(v->type))
+        return check_not_dropped(b, v, err);
+    for (array_open(v, &it); st == ST_OK && array_next(&it, b->mem, &item);)
+        st = check_not_dropped(b, &item, err);
+    return st;
 }
 
 /* 'name'::regclass and its like go on to mean their object, under any name. A relation that is named by itself is needed, too. */
@@ -151,6 +191,7 @@ static enum status note_names(struct binder *b, const struct expr *at, const str
     if (v->type == TYPE_REGROLE) /* a dump does not have the roles */
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "constant of the type regrole cannot be used here");
+    TRY(check_none_dropped(b, at, v, err));
     guard_relations(b, at, v);
     if (o != NULL && o->composite == NULL) {
         bind_note_use(b, (struct bind_use){.object = o, .name = at, .as_oid = true});

@@ -765,6 +765,8 @@ enum status bind_param_name(struct binder *b, const struct expr *e, struct bx **
         return bind_variable(b, e, out, err);
     if (n > 1 && strcmp(names[0], p->function) == 0)
         *out = param_called(b, names[1], e->pos);
+    if (*out != NULL && p->qualified != NULL)
+        p->qualified[e->pos] = true;
     if (*out == NULL) {
         *out = param_called(b, names[0], e->pos);
         used = 1;

@@ -2,6 +2,7 @@
 #include "sql/bind/routine.h"
 
 #include "base/arena_array.h"
+#include "base/text.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
 #include "sql/bind/kept.h"
@@ -9,6 +10,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/rights.h"
 #include "sql/parse/collation.h"
+#include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/parse/stmt_kinds.h"
 
@@ -88,8 +90,8 @@ static void body_init(struct body *body, struct binder *b, const struct routine_
         if (use->collation != COLLATION_NONE && type_is_collatable(use->types[i]))
             decls[i].collation = use->collation;
     }
-    *body = (struct body){
-        .params = {use->types, n, use->object->name, names, use->typmods, .decls = decls}};
+    *body = (struct body){.params = {use->types, n, use->object->name, names,
+                                     .typmods = use->typmods, .decls = decls}};
     body->opts = (struct bind_options){.rights = callers_rights(b),
                                        .catalog = b->opts->catalog,
                                        .env = body_env(b, use),
@@ -673,8 +675,8 @@ out:
     return st == ST_OK ? ST_OK : err_position(err, 0);
 }
 
-enum status routine_bind_query(const struct bind_options *opts, const struct object *o,
-                               struct err *err)
+static enum status bind_kept_body(const struct bind_options *opts, const struct object *o,
+                                  bool *out_qualified, struct err *err)
 {
     struct bind_options own = *opts;
     struct declared d;
@@ -683,12 +685,45 @@ enum status routine_bind_query(const struct bind_options *opts, const struct obj
 
     TRY(declared_init(&d, opts, o, err));
     TRY(parse_body(o->function, opts->mem, &list, err));
+    d.body.params.qualified = out_qualified;
     own.params = &d.body.params;
     own.shared = d.body.opts.shared;
     for (size_t i = 0; i < list.n; i++)
         TRY(bind_stmt(&own, list.items[i], &d.body.scratch, err));
 out:
     return st;
+}
+
+enum status routine_bind_query(const struct bind_options *opts, const struct object *o,
+                               struct err *err)
+{
+    return bind_kept_body(opts, o, NULL, err);
+}
+
+const char *routine_body_renamed(const struct bind_options *opts, const struct object *o,
+                                 const char *name)
+{
+    const char *sql = o->function->body.sql;
+    bool *qualified = arena_zalloc(opts->mem, strlen(sql) + 2);
+    struct buf old = {0}, text = {0};
+
+    if (bind_kept_body(opts, o, qualified, NULL) != ST_OK)
+        return sql; /* it names something that an earlier release has dropped */
+    deparse_ident(&old, o->name);
+    for (size_t pos = 0; *sql != '\0';) {
+        bool begins_character = (*sql & 0xc0) != 0x80;
+
+        pos += begins_character;
+        if (begins_character && qualified[pos]) {
+            deparse_ident(&text, name);
+            for (size_t i = 0; i < old.len; i++, sql++)
+                pos += i > 0 && (*sql & 0xc0) != 0x80;
+        } else {
+            buf_put_u8(&text, (uint8_t)*sql++);
+        }
+    }
+    buf_fini(&old);
+    return buf_finish(&text, opts->mem);
 }
 
 const char *routine_query_text(const struct catalog *c, const struct func_env *session,

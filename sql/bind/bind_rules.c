@@ -485,6 +485,7 @@ enum status bind_column_domains(const struct bind_options *opts, const struct ta
         struct row_domain *d;
         enum status st;
 
+        out->has_user_types |= type_user_id(t->columns[i].type) != 0;
         if (t->columns[i].domain == 0 && !row_type_has_domain(opts->catalog, t->columns[i].type))
             continue;
         if (out->domains == NULL)

@@ -178,8 +178,9 @@ static bool fields_are_compatible(const struct catalog *was, const struct catalo
             k++;
         if (i == n || k == n_now)
             return i == n && k == n_now;
-        if (a[i].id != b[k].id || a[i].type != b[k].type || a[i].typmod != b[k].typmod ||
-            a[i].domain != b[k].domain || !values_are_compatible(was, is, a[i].type, a[i].domain))
+        if (a[i].id != b[k].id || strcmp(a[i].name, b[k].name) != 0 || a[i].type != b[k].type ||
+            a[i].typmod != b[k].typmod || a[i].domain != b[k].domain ||
+            !values_are_compatible(was, is, a[i].type, a[i].domain))
             return false;
     }
 }

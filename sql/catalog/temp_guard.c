@@ -106,9 +106,9 @@ void temp_guard_note_oid(const struct search_path *path, int64_t oid)
         return;
     ix = pg_index(g->catalog, oid, &t);
     o = catalog_object_by_id(g->catalog, ix != NULL ? t->id : pg_id(oid));
-    if (o == NULL || !catalog_is_temp(o->id))
+    if (o == NULL ? pg_id(oid) != CATALOG_TEMP : !catalog_is_temp(o->id))
         return;
-    g->name = ix != NULL ? ix->name : o->name;
+    g->name = ix != NULL ? ix->name : o != NULL ? o->name : CATALOG_TEMP_SCHEMA;
     g->has_hidden = true;
 }
 

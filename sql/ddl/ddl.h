@@ -31,7 +31,7 @@ struct ddl_rows {
     struct spill *more; /* those behind them, which did not fit in memory; or NULL */
     /* REFRESH: the ids of the view and of its primary index when the query began. */
     uint32_t view_id, index_id;
-    /* Defines the types of the values; a reference. NULL if a transaction block guards them. */
+    /* Defines the types of the values; a reference. */
     struct catalog *catalog;
     const struct view_def *query; /* CREATE MATERIALIZED VIEW: as it was bound then */
 };

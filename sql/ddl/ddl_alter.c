@@ -379,6 +379,9 @@ static const char *why_not(const struct table *t, const struct index *ix)
             return "contains expressions";
         if (ix->parts[i].dir != KEY_ASC)
             return "does not have default sorting behavior";
+        for (size_t k = 0; k < i; k++)
+            if (ix->parts[k].column == ix->parts[i].column)
+                return "has a column twice";
     }
     return NULL;
 }

@@ -7,6 +7,7 @@
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_restate.h"
+#include "sql/parse/find_word.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
 #include "txn/admin/version.h"
@@ -232,29 +233,66 @@ static const struct object *caller_with_fields(const struct catalog *c, const st
     return NULL;
 }
 
+/* A row that is written out has one value for each field. */
+static bool has_row_literal(const struct function_def *f, uint32_t type)
+{
+    for (size_t i = 0; i < f->n_args; i++) {
+        if (type_user_id(f->args[i].type.type) == type && f->args[i].default_sql != NULL &&
+            strpbrk(f->args[i].default_sql, ",'") != NULL)
+            return true;
+    }
+    return f->aggregate != NULL && f->aggregate->initial != NULL &&
+           type_user_id(f->aggregate->state.type) == type;
+}
+
+/* A stored body lists only the fields of relations, so for a composite type its text must do. */
+static bool may_select_field(const struct function_def *f, const struct object *type,
+                             const struct object *now)
+{
+    for (size_t i = 0; f->form != BODY_STRING && i < type->composite->n_columns; i++) {
+        const struct column *old = &type->composite->columns[i];
+        bool stays = false;
+
+        for (size_t k = 0; k < now->composite->n_columns; k++) {
+            const struct column *c = &now->composite->columns[k];
+
+            stays |= c->id == old->id && c->type == old->type && strcmp(c->name, old->name) == 0;
+        }
+        if (!stays &&
+            (sql_text_has_word(f->body.sql, old->name, NULL) || strstr(f->body.sql, ".*") != NULL))
+            return true;
+    }
+    return false;
+}
+
 /* Returns an object that keeps the fields from changing by this reference, or NULL. `appends`: the
  * fields that there were stay as they are. */
 static const struct object *pinned_by(const struct catalog *c, const struct ref_link *l,
-                                      const struct object *type, bool appends)
+                                      const struct object *type, const struct object *now,
+                                      bool appends)
 {
+    const struct function_def *f = l->from->function;
     const struct object *user = NULL;
 
     if (l->ref->form == REF_CAST || l->ref->part == PART_COLUMN)
         return l->from;
-    if (l->from->function != NULL && !appends)
+    if (f != NULL && (has_row_literal(f, type->id) ||
+                      (type->composite != NULL && may_select_field(f, type, now))))
+        return l->from;
+    if (f != NULL && !appends)
         return caller_with_fields(c, l->from, type);
     if (l->from->domain == NULL || l->ref->form != REF_TYPE)
         return NULL;
     for (l = refs_to(c, l->from->id); l != NULL && user == NULL; l = l->next)
-        user = pinned_by(c, l, type, appends);
+        user = pinned_by(c, l, type, now, appends);
     return user;
 }
 
-static enum status check_unused(const struct change *c, const struct object *type, bool appends,
-                                struct err *err)
+static enum status check_unused(const struct change *c, const struct object *type,
+                                const struct object *now, bool appends, struct err *err)
 {
     for (const struct ref_link *l = refs_to(c->catalog, type->id); l != NULL; l = l->next) {
-        const struct object *user = pinned_by(c->catalog, l, type, appends);
+        const struct object *user = pinned_by(c->catalog, l, type, now, appends);
 
         if (user == NULL)
             continue;
@@ -284,7 +322,7 @@ enum status ddl_check_row_types(const struct change *c, const struct object *o, 
         return ST_OK;
     n_same = row_type_common_fields(was, o);
     if (n_same < row_type_count_fields(was) || n_same < row_type_count_fields(o))
-        TRY(check_unused(c, was, n_same == row_type_count_fields(was), err));
+        TRY(check_unused(c, was, o, n_same == row_type_count_fields(was), err));
 out:
     return st;
 }

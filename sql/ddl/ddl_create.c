@@ -16,9 +16,13 @@
 #include "sql/types/text_rules.h"
 #include "sql/types/type_name.h"
 
-static enum status check_key_columns(const struct building *b, const struct ident_list *names,
+static enum status check_key_columns(const struct building *b, const struct key_def *def,
                                      struct index_part *out, struct err *err)
 {
+    const struct ident_list *names = &def->columns;
+    /* Release 0.2.0 could add such a constraint, so its restore must work. */
+    bool may_repeat = !def->primary && !ddl_checks_bodies(b->c);
+
     for (size_t i = 0; i < names->n; i++) {
         int col = table_column(b->t, names->items[i].name);
 
@@ -26,10 +30,10 @@ static enum status check_key_columns(const struct building *b, const struct iden
             return reject_at(err, names->items[i].pos, SQLSTATE_UNDEFINED_COLUMN,
                              "column \"%s\" named in key does not exist", names->items[i].name);
         for (size_t j = 0; j < i; j++) {
-            if (out[j].column == col)
+            if (out[j].column == col && !may_repeat)
                 return reject_at(err, names->items[i].pos, SQLSTATE_DUPLICATE_COLUMN,
-                                 "column \"%s\" appears twice in primary key constraint",
-                                 names->items[i].name);
+                                 "column \"%s\" appears twice in %s constraint",
+                                 names->items[i].name, def->primary ? "primary key" : "unique");
         }
         if (row_check_key_type(&b->t->columns[col], err) != ST_OK)
             return err_position(err, names->items[i].pos);
@@ -101,7 +105,7 @@ enum status ddl_add_key(struct building *b, const struct key_def *def, struct er
                          CATALOG_INDEXES_MAX, CATALOG_KEY_PARTS_MAX);
     if (b->t->version == 0) /* a new table */
         TRY(check_one_key(b, def->primary, def->pos, err));
-    TRY(check_key_columns(b, &def->columns, parts, err));
+    TRY(check_key_columns(b, def, parts, err));
     TRY(check_one_key(b, def->primary, def->pos, err));
     TRY(included_columns(b, &def->include, &included, err));
     TRY(name_key(b, def, &name, err));

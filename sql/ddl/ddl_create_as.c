@@ -1,6 +1,7 @@
 /* CREATE TABLE AS: the table and its rows in one transaction, so that nobody sees a part of them. */
 #include "sql/bind/declared.h"
 #include "sql/catalog/compatible.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
@@ -11,6 +12,8 @@
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
+#include "sql/types/current_value.h"
+#include "sql/types/type_name.h"
 
 enum { ROWS_PER_LOOK = 256 }; /* at whether the statement is cancelled */
 
@@ -76,19 +79,33 @@ out:
     return st;
 }
 
+/* A variable, a prepared statement or a temporary table can outlive a type. */
+static bool has_type(const struct catalog *c, enum sql_type type)
+{
+    uint32_t id = type_mark_id(type);
+
+    if (id != type_user_id(type))
+        return extension_installed(c, extension_by_id(id)) != NULL;
+    return id == 0 || catalog_is_temp(id) || catalog_object_by_id(c, id) != NULL;
+}
+
 enum status ddl_check_query_types(const struct change *c, struct err *err)
 {
     const struct ddl_rows *r = c->env->rows;
 
-    for (size_t i = 0; r->catalog != NULL && i < r->n_columns; i++) {
+    for (size_t i = 0; i < r->n_columns; i++) {
         const struct column_desc *column = &r->columns[i];
 
-        if (!values_are_compatible(r->catalog, c->catalog, column->type, column->decl.domain))
+        if (r->catalog != NULL &&
+            !values_are_compatible(r->catalog, c->catalog, column->type, column->decl.domain))
             return err_set(
                 err, ST_REJECT, SQLSTATE_SERIALIZATION_FAILURE,
                 "could not serialize access: the type of column \"%s\" has changed since "
                 "the query began",
                 column->name);
+        if (!has_type(c->catalog, column->type))
+            return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                           "the type of column \"%s\" has been dropped", column->name);
     }
     return ST_OK;
 }
@@ -120,6 +137,8 @@ enum status ddl_put_query_rows(struct change *c, const struct table *t, struct e
         }
         if (i % ROWS_PER_LOOK == 0)
             TRY(limit_time(w.env, err));
+        for (size_t k = 0; k < r->n_columns; k++)
+            TRY(value_check_current(&row[k], t->columns[k].name, w.env, &row_mem, err));
         row[r->n_columns] = ddl_row_id(c, &row_mem);
         if (t->n_indexes > 1)
             TRY(check_keys(&w, &rules, row, err));

@@ -10,7 +10,9 @@
 #include "sql/catalog/temp_guard.h"
 #include "sql/ddl/ddl_aggregate.h"
 #include "sql/ddl/ddl_cycles.h"
+#include "sql/ddl/ddl_function_replace.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/parse/find_word.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/reject.h"
 #include "sql/settings/settings.h"
@@ -492,53 +494,6 @@ static enum status set_options(const struct change *c, const struct function_stm
     return set_settings(c, s, io, err) == ST_OK ? check_form(c, io, err) : ST_REJECT;
 }
 
-static bool same_outputs(const struct function_def *a, const struct function_def *b)
-{
-    size_t n = function_count(a, function_arg_goes_out), k = 0;
-
-    if (n <= 1 && function_count(b, function_arg_goes_out) <= 1 && !a->procedure)
-        return true;
-    if (n != function_count(b, function_arg_goes_out))
-        return false;
-    for (size_t i = 0; i < a->n_args; i++) {
-        if (!function_arg_goes_out(&a->args[i]))
-            continue;
-        while (!function_arg_goes_out(&b->args[k]))
-            k++;
-        if (!same_text(a->args[i].name, b->args[k].name) ||
-            !function_types_equal(&a->args[i].type, &b->args[k++].type))
-            return false;
-    }
-    return true;
-}
-
-/* OR REPLACE: whoever calls it can go on doing so. */
-static enum status check_replacement(const struct change *c, const struct object *old,
-                                     const struct function_def *f, struct err *err)
-{
-    const struct function_def *was = old->function;
-    const struct function_arg *a;
-
-    if (was->procedure != f->procedure || (was->aggregate == NULL) != (f->aggregate == NULL)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change routine kind");
-        return err_detail(err, "\"%s\" is %s %s.", old->name, was->aggregate != NULL ? "an" : "a",
-                          function_kind_name(was));
-    }
-    if (!function_types_equal(&was->result, &f->result) || was->gives_rows != f->gives_rows ||
-        was->returns_trigger != f->returns_trigger || was->returns_void != f->returns_void ||
-        !same_outputs(was, f))
-        return invalid("cannot change return type of existing function", err);
-    for (size_t i = 0; (a = function_input(was, i)) != NULL; i++) {
-        if (a->name != NULL && !same_text(a->name, function_input(f, i)->name))
-            return err_set(err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION,
-                           "cannot change name of input parameter \"%s\"", a->name);
-        if (a->default_sql != NULL && function_input(f, i)->default_sql == NULL)
-            return invalid("cannot remove parameter defaults from existing function", err);
-    }
-    return function_computes_the_same(was, f) ? ST_OK
-                                              : ddl_check_not_stored(c, old, REACH_BY_ID, err);
-}
-
 bool ddl_checks_bodies(const struct change *c)
 {
     return routine_bodies_are_checked(c->env->env);
@@ -621,7 +576,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
     old = function_find(c->catalog, o.schema, o.name, &f);
     if (old != NULL) {
         TRY(s->replace ? check_owner(c, old, err) : taken(old, err));
-        TRY(check_replacement(c, old, &f, err));
+        TRY(ddl_check_replacement(c, old, &f, err));
         o = *old;
         o.function = &f;
     } else {
@@ -700,6 +655,22 @@ out:
     return st;
 }
 
+static enum status rename_in_body(const struct change *c, const struct object *old,
+                                  const char *name, struct function_def *io, struct err *err)
+{
+    const struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    const char *was = io->body.sql;
+
+    if (io->form == BODY_STRING || io->aggregate != NULL)
+        return ST_OK;
+    io->body.sql = routine_body_renamed(&opts, old, name);
+    if (strcmp(was, io->body.sql) == 0 || !sql_text_has_word(was, name, NULL))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_ALIAS,
+                  "the body of function \"%s\" already uses the name \"%s\"", old->name, name);
+    return err_hint(err, "It qualifies a parameter by the function's name. Write $1 there first.");
+}
+
 static enum status alter(struct change *c, const struct function_stmt *s, const struct object *old,
                          struct err *err)
 {
@@ -717,6 +688,7 @@ static enum status alter(struct change *c, const struct function_stmt *s, const 
     if (s->act == FUNCTION_RENAME) {
         TRY(ddl_check_create_in(c, c->owner, o.schema, err));
         o.name = s->text;
+        TRY(rename_in_body(c, old, o.name, &f, err));
     }
     if (s->act == FUNCTION_MOVE) {
         TRY(enter_schema(c, &(struct qual_name){.schema = s->text}, err));

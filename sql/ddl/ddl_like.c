@@ -286,6 +286,7 @@ static enum status check_copied_refs(struct change *c, const struct object *mode
     const struct object made = {
         .kind = OBJECT_TABLE, .id = t->id, .schema = t->schema, .name = t->name, .table = t};
     struct refs all = refs_derive(c->catalog, &made, c->mem);
+    struct refs of_model = refs_derive(c->catalog, model, c->mem);
 
     for (size_t i = 0; i < all.n; i++) {
         const struct ref *r = &all.items[i];
@@ -295,6 +296,11 @@ static enum status check_copied_refs(struct change *c, const struct object *mode
                       names_split(bytes_str(r->name), c->mem, &name, NULL) == ST_OK &&
                       index_pin_is_name(&name);
 
+        if (target == NULL && r->form != REF_INDEX_NAME && r->id != CATALOG_PUBLIC &&
+            r->strength == REF_NORMAL && refs_include(of_model, r->id, r->column))
+            return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                           "temporary table \"%s\" uses an object that has been dropped",
+                           model->name);
         if (!is_pin && (target == NULL || !catalog_is_temp(target->id)))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

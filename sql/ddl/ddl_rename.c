@@ -407,6 +407,17 @@ out:
     return st;
 }
 
+static bool repeats_name(const struct ident_list *names)
+{
+    for (size_t i = 0; i < names->n; i++) {
+        for (size_t k = 0; k < i; k++) {
+            if (strcmp(names->items[k].name, names->items[i].name) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
 enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_stmt *s,
                             tstamp *out_ts, struct err *err)
 {
@@ -417,7 +428,8 @@ enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_
     if (s->actions[0].kind == ALTER_REINDEX)
         return ddl_reindex(env, s, out_ts, err);
     if (s->view || s->matview || s->n_actions > 1 || s->actions[0].kind != ALTER_ADD_CONSTRAINT ||
-        con->kind != TABLE_UNIQUE || con->columns.n > CATALOG_KEY_PARTS_MAX)
+        con->kind != TABLE_UNIQUE || con->columns.n > CATALOG_KEY_PARTS_MAX ||
+        repeats_name(&con->columns))
         return change_or_verify(env, s, out_ts, err);
     TRY(ddl_check_options("UNIQUE", &con->options, err));
     st = add_key(env, s, INDEX_UNIQUE, out_ts, &why);

@@ -1,4 +1,5 @@
 /* CREATE TYPE ... AS ENUM, ALTER TYPE, and what domains have in common with enums. */
+#include "base/arena_array.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_int.h"
@@ -180,6 +181,49 @@ out:
     return st;
 }
 
+static enum status put_initial(struct change *c, const struct object *old, const char *initial,
+                               struct err *err)
+{
+    struct aggregate_def a = *old->function->aggregate;
+    struct function_def f = *old->function;
+    struct object o = *old;
+
+    a.initial = initial;
+    f.aggregate = &a;
+    o.function = &f;
+    o.version++;
+    return ddl_put_object(c, &o, err);
+}
+
+/* An aggregate's first state is stored as text, which spells labels out. */
+static enum status follow_label(struct change *c, const struct enum_def *renamed, struct err *err)
+{
+    const struct catalog *all = c->catalog;
+    struct enum_defs defs = all->enums;
+    struct enum_def *items = ARENA_COPY(c->mem, defs.items, defs.n, 0);
+    const struct func_env before = {.enums = &all->enums}, after = {.enums = &defs};
+    enum status st = ST_OK;
+
+    items[enum_find(&defs, type_user(TYPE_ENUM, renamed->id)) - defs.items] = *renamed;
+    defs.items = items;
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        const struct aggregate_def *a = o->function != NULL ? o->function->aggregate : NULL;
+        struct datum state;
+        struct bytes text;
+
+        if (a == NULL || a->initial == NULL || type_user_id(a->state.type) == 0 ||
+            catalog_is_temp(o->id) ||
+            datum_input(a->state.type, bytes_str(a->initial), &before, c->mem, &state, NULL) !=
+                ST_OK)
+            continue;
+        text = datum_output(&state, &after, c->mem);
+        if (!bytes_eq(text, datum_output(&state, &before, c->mem)))
+            TRY(put_initial(c, o, arena_strndup(c->mem, (const char *)text.ptr, text.len), err));
+    }
+out:
+    return st;
+}
+
 static enum status alter_enum(struct change *c, const struct type_stmt *s, struct err *err)
 {
     const struct object *old;
@@ -208,6 +252,8 @@ static enum status alter_enum(struct change *c, const struct type_stmt *s, struc
         return ST_OK;
     o = *old;
     o.labels = &e;
+    if (s->change == TYPE_RENAME_VALUE)
+        TRY(follow_label(c, &e, err));
     TRY(ddl_put_type(c, old, &o, err));
 out:
     return st;

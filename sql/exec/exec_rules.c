@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "sql/catalog/rights.h"
+#include "sql/types/current_value.h"
 #include "sql/types/utf8.h"
 
 enum { SHOWN_VALUE_MAX = 64 };
@@ -358,11 +359,27 @@ enum status rules_check(const struct rules_env *e, const struct datum *row, stru
     return rules_check_update(e, NULL, row, err);
 }
 
+static enum status check_types(const struct rules_env *e, const struct dml *update,
+                               const struct datum *row, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < e->table->n_columns; i++) {
+        const struct column *c = &e->table->columns[i];
+
+        if (!c->hidden && (update == NULL || may_assign(update, i)))
+            st = value_check_current(&row[i], c->name, e->env, e->mem, err);
+    }
+    return st;
+}
+
 enum status rules_check_update(const struct rules_env *e, const struct dml *update,
                                const struct datum *row, struct err *err)
 {
-    enum status st = e->rules->n_domains > 0 ? rules_check_assigned(e, update, row, err) : ST_OK;
+    enum status st = e->rules->has_user_types ? check_types(e, update, row, err) : ST_OK;
 
+    if (st == ST_OK && e->rules->n_domains > 0)
+        st = rules_check_assigned(e, update, row, err);
     return st == ST_OK ? rules_check_table(e, row, err) : st;
 }
 

@@ -15,6 +15,10 @@
 #include "sql/types/type_name.h"
 
 /* A print under way. */
+/* Comparisons of rows are spelled out, which repeats their operands. Nested, the text grows
+ * exponentially, so beyond this size the caller shows the definition as it was written. */
+enum { RULE_TEXT_MAX = 256 * 1024 };
+
 struct printer {
     struct rule_text text;
     struct arena *mem;
@@ -728,6 +732,10 @@ static void print(struct printer *p, const struct bx *e, bool implicit)
 {
     bool bare = !p->text.pretty || bx_shape(e) == SHAPE_CLOSED || bx_shape(e) == SHAPE_CAST;
 
+    if (p->text.failed != NULL && p->text.buf->len > RULE_TEXT_MAX) {
+        *p->text.failed = true;
+        return;
+    }
     if (!e->decl.is_written) {
         print_node(p, e, implicit);
         return;

@@ -36,9 +36,8 @@ struct gathered {
     struct arena mem;
     struct ddl_rows rows;
     size_t cap;
-    bool skip;   /* IF NOT EXISTS, and it does: the query has not run */
-    bool writes; /* the query has changed data, in the session's transaction */
-    bool in_block;
+    bool skip;             /* IF NOT EXISTS, and it does: the query has not run */
+    bool writes;           /* the query has changed data, in the session's transaction */
     const char *spill_dir; /* NULL: all have to fit in memory */
     enum status st;        /* of the file, and why */
     struct err why;
@@ -146,8 +145,7 @@ static enum status end_gathering(const struct prepared *p, struct catalog *now, 
     }
     g->rows.columns = columns;
     g->rows.n_columns = p->n_cols;
-    if (!g->in_block)
-        g->rows.catalog = catalog_ref(now);
+    g->rows.catalog = catalog_ref(now);
 out:
     return st;
 }
@@ -601,7 +599,6 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
         TRY(session_join_batch(s, err));
     TRY(session_drops_nothing(s, stmt, &nothing, err)); /* by the catalog of the transaction */
     if (stmt->kind == STMT_CREATE_TABLE_AS) {
-        rows.in_block = in_block;
         TRY(gather(s, stmt, &rows, err));
         env.rows = &rows.rows;
         if (!in_block && !rows.writes && s->txn != NULL)

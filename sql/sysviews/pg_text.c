@@ -22,8 +22,12 @@ static const char *print_tree(const struct pg_text_source *from, const struct ta
         .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
     struct func_env env = *from->env;
     struct buf out = {0};
-    struct rule_text text = {
-        .buf = &out, .env = &env, .pretty = from->pretty, .word = t->name[0] == 0 ? "VALUE" : NULL};
+    bool failed = false;
+    struct rule_text text = {.buf = &out,
+                             .env = &env,
+                             .failed = &failed,
+                             .pretty = from->pretty,
+                             .word = t->name[0] == 0 ? "VALUE" : NULL};
     const struct arena_mark unbound = arena_mark(from->mem);
     struct bx *bound;
 
@@ -34,6 +38,10 @@ static const char *print_tree(const struct pg_text_source *from, const struct ta
     *out_call = rule_is_call(bound) || bound->kind == BX_COALESCE || bound->kind == BX_NULLIF ||
                 bound->kind == BX_MINMAX;
     arena_cut(from->mem, &unbound); /* binding takes memory for every column of the table */
+    if (failed) {
+        buf_fini(&out);
+        return NULL;
+    }
     return names_show_types(from->catalog, from->env->path, buf_finish(&out, from->mem), from->mem);
 }
 

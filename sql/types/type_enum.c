@@ -73,7 +73,7 @@ bool enum_new_code(const struct enum_def *e, size_t at, bool after, int64_t *out
     return above - below > 1;
 }
 
-static const struct enum_label *label_of(const struct enum_def *e, int64_t code)
+const struct enum_label *enum_label_of(const struct enum_def *e, int64_t code)
 {
     size_t lo = 0, hi = e == NULL ? 0 : e->n_labels;
 
@@ -122,7 +122,7 @@ static enum status enum_in(const struct type_input *in, struct datum *out, struc
 /* The number, where nobody knows the label. */
 static struct bytes enum_out(const struct datum *d, const struct func_env *env, struct arena *mem)
 {
-    const struct enum_label *l = label_of(enum_find(enum_defs_of(env), d->type), d->i);
+    const struct enum_label *l = enum_label_of(enum_find(enum_defs_of(env), d->type), d->i);
 
     /* A copy: the text may outlive the catalog. */
     return bytes_str(l != NULL ? arena_strdup(mem, l->name)

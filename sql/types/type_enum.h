@@ -44,6 +44,7 @@ const struct enum_defs *enum_defs_of(const struct func_env *env);
 /* NULL: there is none; `type` may be an array of it. */
 const struct enum_def *enum_find(const struct enum_defs *all, enum sql_type type);
 const struct enum_label *enum_label(const struct enum_def *e, struct bytes name);
+const struct enum_label *enum_label_of(const struct enum_def *e, int64_t code); /* e may be NULL */
 /* *out: a code for a new label before labels[at], or behind the last; `after`: it was asked for behind labels[at - 1]. False: no
  * number is left between the two. */
 bool enum_new_code(const struct enum_def *e, size_t at, bool after, int64_t *out);

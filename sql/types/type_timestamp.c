@@ -333,7 +333,10 @@ static enum status timetz_unpack(struct bytes in, struct arena *mem, struct datu
 {
     if (in.len != 12)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "a time with zone is damaged");
-    return timetz_receive(in, mem, out, err);
+    (void)mem; /* AT TIME ZONE can give a larger offset than a client may send */
+    out->tz = (struct time_tz){(int64_t)get_be(bytes_of(in.ptr, 8)),
+                               -(int32_t)get_be(bytes_of(in.ptr + 8, 4))};
+    return ST_OK;
 }
 
 /* 12 bytes: the point in UTC, then how far west. */
