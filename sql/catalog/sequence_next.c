@@ -38,10 +38,14 @@ static bool needs_lease(const struct refill *r)
     return r->taken.n == 0 || r->taken.n > r->n_waiting;
 }
 
-static bool can_renew(const struct block *k, const struct sequence_state *row)
+/* A rejoin replaces the row by one that knows nothing of this block. It changes the catalog's
+ * version, so after any such change the row must show that the block is still its own. */
+static bool can_renew(const struct block *k, const struct row_change *c)
 {
-    return k->left > 0 && k->generation == row->generation &&
-           (!k->ordered || sequence_took_last(k, row));
+    bool may_have_rejoined = c->schema != NULL && c->schema->version != k->schema_version;
+
+    return k->left > 0 && k->generation == c->state.generation &&
+           ((!k->ordered && !may_have_rejoined) || sequence_took_last(k, &c->state));
 }
 
 static enum status apply_refill(struct row_change *c, struct txn_id txn, struct err *err)
@@ -59,7 +63,7 @@ static enum status apply_refill(struct row_change *c, struct txn_id txn, struct 
         if (c->skip)
             return ST_OK;
     }
-    if (can_renew(&r->old, &c->state)) {
+    if (can_renew(&r->old, c)) {
         tstamp *recorded =
             sequence_took_last(&r->old, &c->state) ? &leases->taker_until : &leases->others_until;
 
@@ -182,6 +186,7 @@ static void accept_commit(struct block *k, const struct refill *r, const struct 
 {
     k->expires_ns = needs_lease(r) ? c->began_ns + r->lease_ns : 0;
     k->cost_ns = mono_now() - c->began_ns;
+    k->schema_version = c->schema != NULL ? c->schema->version : 0;
     if (r->taken.n == 0)
         return;
     set_values(k, c->seq, r->taken, c->state.generation);
@@ -203,17 +208,21 @@ static enum status refill_locked(struct sequence_blocks *b, struct block *k,
                            .known_generation = seq->version == k->version ? k->generation : 0,
                            .began_ns = mono_now()};
     enum status st;
-    bool borrowed;
+    bool borrowed, has_read_row;
 
     k->busy = true;
     k->revoked = false;
     k->holder_until_ns = 0;
     pthread_mutex_unlock(&b->mu);
-    st = borrow_again(&r, seq) ? ST_OK : sequence_change_row(b->space, &c, &call->how, err);
+    has_read_row = !borrow_again(&r, seq);
+    st = has_read_row ? sequence_change_row(b->space, &c, &call->how, err) : ST_OK;
     pthread_mutex_lock(&b->mu);
     k->busy = false;
     pthread_cond_broadcast(&b->done);
     borrowed = r.loan.values.n > 0;
+    if (st == ST_OK && has_read_row && c.state.generation < r.old.generation &&
+        k->generation == r.old.generation)
+        k->generation = c.state.generation; /* a rejoin has taken back a setval() */
     if (st != ST_OK || (borrowed ? r.loan.generation : c.state.generation) < k->generation)
         return st; /* failed, or overtaken by setval() */
     if (borrowed)
