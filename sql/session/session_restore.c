@@ -19,6 +19,7 @@ enum { TAG_MAX = 64 };
 struct placed_table {
     struct stmt stmt; /* the CREATE TABLE without the options below */
     struct create_table_stmt create;
+    struct create_as_stmt view; /* of a materialized one; `create` then has its name and options */
     const struct table_option *own, *inherited, *setup, *parent;
     struct qual_name name; /* with its schema */
     struct arena *mem;
@@ -86,6 +87,29 @@ static bool database_has(const struct catalog *c, const struct policy *policy)
            policy_same(&own, policy);
 }
 
+static bool has_option(const struct table_options *all, const char *name)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        if (strcmp(all->items[i].name.name, name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Without the policy, changes = on has given the table a history that would override it. */
+static enum status reset_history(struct session *s, const struct placed_table *t, struct err *err)
+{
+    struct table_option history = {.name.name = "history"};
+    struct alter_action reset = {
+        .kind = ALTER_SET_OPTIONS, .resets = true, .options = {&history, 1}};
+    struct alter_table_stmt alter = {.table = t->name, .actions = &reset, .n_actions = 1};
+
+    if (!has_option(&t->create.options, "changes") || has_option(&t->create.options, "history"))
+        return ST_OK;
+    return run_inside(s, &t->stmt, (struct stmt){.kind = STMT_ALTER_TABLE, .alter_table = &alter},
+                      err);
+}
+
 static enum status set_table_policy(struct session *s, const struct placed_table *t,
                                     struct err *err)
 {
@@ -98,6 +122,8 @@ static enum status set_table_policy(struct session *s, const struct placed_table
     st = policy_of(o->name.name, o->value, &policy, err);
     if (st == ST_OK && (o == t->own || !database_has(s->catalog, &policy)))
         st = set_policy(s, &t->stmt, (struct placed_name){PLACED_TABLE, t->name}, &policy, err);
+    if (st == ST_OK && policy.history_s != 0)
+        st = reset_history(s, t, err);
     return blame_option(st, o->name.name, err);
 }
 
@@ -210,6 +236,18 @@ static void interleave(struct placed_table *t, struct references *parent, struct
     setup->n = n;
 }
 
+static enum status run_create(struct session *s, struct placed_table *t, struct err *err)
+{
+    struct stmt stmt = t->stmt;
+
+    t->view.options = t->create.options;
+    if (stmt.kind == STMT_CREATE_TABLE)
+        stmt.create_table = &t->create;
+    else
+        stmt.create_as = &t->view;
+    return run_inside(s, &t->stmt, stmt, err);
+}
+
 static enum status create_placed(struct session *s, const void *arg, struct err *err)
 {
     struct placed_table copy = *(const struct placed_table *)arg, *t = &copy;
@@ -217,13 +255,12 @@ static enum status create_placed(struct session *s, const void *arg, struct err 
     struct references *parent = NULL;
     enum status st;
 
-    t->stmt.create_table = &t->create;
     TRY(parse_setup(t, &setup, err));
     if (t->parent != NULL)
         TRY(find_parent(s, t, &parent, err));
     if (parent != NULL)
         interleave(t, parent, &setup);
-    TRY(run_inside(s, &t->stmt, t->stmt, err));
+    TRY(run_create(s, t, err));
     for (size_t i = 0; i < setup.n; i++) {
         if (setup.items[i]->kind != STMT_PLACEMENT)
             TRY(blame_option(run_inside(s, &t->stmt, *setup.items[i], err), OPTION_PLACEMENT_SETUP,
@@ -253,7 +290,8 @@ static void take_options(struct placed_table *t, const struct table_options *all
             t->inherited = o;
         else if (strcmp(o->name.name, OPTION_PLACEMENT_SETUP) == 0)
             t->setup = o;
-        else if (strcmp(o->name.name, OPTION_INTERLEAVE_IN_PARENT) == 0)
+        else if (strcmp(o->name.name, OPTION_INTERLEAVE_IN_PARENT) == 0 &&
+                 t->stmt.kind == STMT_CREATE_TABLE)
             t->parent = o;
         else
             rest->items[rest->n++] = *o;
@@ -287,14 +325,21 @@ static void report_ignored(struct session *s, const char *kind, const char *name
 
 static enum status create_table(struct session *s, const struct stmt *stmt, struct err *err)
 {
-    const struct table_options *options = &stmt->create_table->options;
+    const struct table_options *options =
+        stmt->kind == STMT_CREATE_TABLE ? &stmt->create_table->options : &stmt->create_as->options;
     struct arena mem;
-    struct placed_table t = {.stmt = *stmt, .create = *stmt->create_table, .mem = &mem};
+    struct placed_table t = {.stmt = *stmt, .mem = &mem};
     bool placed;
     enum status st = ST_OK;
 
     arena_init(&mem, s->pool.budget);
-    t.stmt.create_table = &t.create;
+    if (stmt->kind == STMT_CREATE_TABLE) {
+        t.create = *stmt->create_table;
+    } else {
+        t.view = *stmt->create_as;
+        t.create.table = t.view.name;
+        t.create.if_not_exists = t.view.if_not_exists;
+    }
     take_options(&t, options);
     placed = t.create.options.n < options->n;
     if (placed && !dump_includes_placement(&s->env)) {
@@ -306,7 +351,7 @@ static enum status create_table(struct session *s, const struct stmt *stmt, stru
     if (placed)
         TRY(session_catalog(s, err));
     st = placed && name_is_free(s, &t) ? session_atomic_ddl(s, create_placed, &t, err)
-                                       : run_inside(s, stmt, t.stmt, err);
+                                       : run_create(s, &t, err);
 out:
     arena_fini(&mem);
     return st;
@@ -440,6 +485,9 @@ bool session_is_restore_ddl(const struct stmt *stmt)
 {
     if (stmt->kind == STMT_CREATE_TABLE)
         return stmt->create_table->options.n > 0;
+    if (stmt->kind == STMT_CREATE_TABLE_AS) /* a dump's has no rows, and so no count to report */
+        return stmt->create_as->kind == CREATE_AS_MATVIEW && stmt->create_as->no_data &&
+               stmt->create_as->options.n > 0;
     if (stmt->kind == STMT_CREATE_INDEX)
         return stmt->create_index->name != NULL && stmt->create_index->options.created_with_table;
     if (stmt->kind == STMT_ALTER_TABLE) {
@@ -455,7 +503,7 @@ bool session_is_restore_ddl(const struct stmt *stmt)
 
 enum status session_restore_ddl(struct session *s, const struct stmt *stmt, struct err *err)
 {
-    if (stmt->kind == STMT_CREATE_TABLE)
+    if (stmt->kind == STMT_CREATE_TABLE || stmt->kind == STMT_CREATE_TABLE_AS)
         return create_table(s, stmt, err);
     return stmt->kind == STMT_ROLE ? place_database(s, stmt, err) : add_index(s, stmt, err);
 }

@@ -485,6 +485,9 @@ static void put_placement(const struct dumper *d, const struct object *o)
     if (own != NULL && !follows_parent)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s SET PLACEMENT (%s)", dump_name(d, o),
                   placement_on_one_line(own, d->mem));
+    /* Without the policy, changes = on has given the table a history of its own. */
+    if (!follows_parent && t->changes && t->history_ns == 0 && place_history_ns(own) != 0)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s RESET (history)", dump_name(d, o));
     for (const struct index *ix = t->indexes + 1; ix < t->indexes + t->n_indexes; ix++) {
         const struct place place = {.table = t, .index = ix};
 
@@ -499,6 +502,16 @@ static void put_placement(const struct dumper *d, const struct object *o)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s SET PLACEMENT (%s) WHERE %s", dump_name(d, o),
                   placement_on_one_line(rows->values[i].policy, d->mem),
                   place_rows_text(t, &rows->values[i], d->o->env, d->mem));
+}
+
+static void put_deferred_interleaving(const struct dumper *d, const struct object *o)
+{
+    const struct constraint *k = interleaving(d, o->table);
+
+    if (k != NULL && k->foreign->deferrable)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ALTER CONSTRAINT %s DEFERRABLE%s",
+                  dump_name(d, o), dump_ident(k->name, d->mem),
+                  k->foreign->deferred ? " INITIALLY DEFERRED" : "");
 }
 
 static void put_replica_identity(const struct dumper *d, const struct object *o)
@@ -567,6 +580,7 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
             put_constraint_comment(d, o, k->id, k->name, about_part(d, o, PART_CONSTRAINT, i));
     }
     put_indexes(d, o);
+    put_deferred_interleaving(d, o);
     put_replica_identity(d, o);
     if (!d->o->omit_placement)
         put_placement(d, o);
