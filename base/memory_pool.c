@@ -12,6 +12,7 @@ struct attachment {
     struct memory_pool *pool;
     int64_t published, unpublished;
     bool overdrew; /* one of this thread's charges ended above the limit */
+    bool may_overdraw;
 };
 
 static struct attachment *this_thread(void)
@@ -42,6 +43,11 @@ void memory_pool_attach(struct memory_pool *pool)
     *t = (struct attachment){.pool = pool};
 }
 
+void memory_pool_allow_overdraft(void)
+{
+    this_thread()->may_overdraw = true;
+}
+
 size_t memory_statement_limit(void)
 {
     const struct memory_pool *pool = this_thread()->pool;
@@ -58,7 +64,7 @@ struct memory_pool *memory_pool_charge(size_t bytes)
     t->unpublished += (int64_t)bytes;
     if (t->unpublished > BATCH_BYTES) {
         publish(t);
-        t->overdrew = room(t) < 0;
+        t->overdrew = room(t) < 0 && !t->may_overdraw;
     }
     return t->pool;
 }
@@ -84,7 +90,8 @@ bool memory_pool_admits(size_t held, size_t more)
 {
     const struct attachment *t = this_thread();
 
-    return held + more <= MEMORY_POOL_EXEMPT || t->pool == NULL || room(t) >= (int64_t)more;
+    return held + more <= MEMORY_POOL_EXEMPT || t->pool == NULL || t->may_overdraw ||
+           room(t) >= (int64_t)more;
 }
 
 bool memory_pool_overdrawn(void)

@@ -37,6 +37,9 @@ struct memory_pool {
 
 /* Attaches the calling thread to a pool, or detaches it if the pool is NULL. */
 void memory_pool_attach(struct memory_pool *pool);
+/* Until it detaches, the thread is refused nothing because of other threads. It still spills early,
+ * and each of its statements keeps its own limit. */
+void memory_pool_allow_overdraft(void);
 size_t memory_statement_limit(void);
 
 /* Charges bytes, and returns the pool to release them to later (NULL if there is none). */

@@ -10,6 +10,7 @@
 #include "sql/catalog/temp_guard.h"
 #include "sql/catalog/temp_pins.h"
 #include "sql/parse/deparse.h"
+#include "sql/parse/qualifier.h"
 #include "sql/reject.h"
 #include "sql/types/utf8.h"
 
@@ -266,9 +267,11 @@ enum status names_split(struct bytes text, struct arena *mem, struct qual_name *
     if (n > 1 && schema_is_internal(parts[n - 2]))
         return err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
                        "qualifier \"%s\" is reserved for internal use", parts[n - 2]);
-    *out = (struct qual_name){.name = parts[n - 1],
-                              .schema = n > 1 ? parts[n - 2] : NULL,
-                              .catalog = n > 2 ? parts[0] : NULL};
+    if (n > 2 && !qualifier_is_own(parts[0]))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "cross-database references are not implemented: \"%s.%s.%s\"", parts[0],
+                       parts[1], parts[2]);
+    *out = (struct qual_name){.name = parts[n - 1], .schema = n > 1 ? parts[n - 2] : NULL};
     return ST_OK;
 }
 

@@ -11,6 +11,7 @@
 #include "sql/database/features.h"
 #include "sql/ddl/ddl_job_share.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
+#include "sql/recovery/dump/dump_protection.h"
 #include "sql/recovery/session_backup.h"
 #include "sql/recovery/table_restore.h"
 #include "sql/services/activity/statement_cluster.h"
@@ -41,6 +42,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->advisory = advisory_new(opts->space, 0);
     db->stats = stats_cache_new(opts->space);
     db->slow_rows = slow_rows_new();
+    db->dumps = dump_protection_new(opts->space);
     db->activities = activities_new(opts->space, opts->peers);
     db->statement_stats = statement_stats_new(opts->peers);
     db->usage = usage_new(opts->peers);
@@ -113,6 +115,7 @@ void sql_database_close(struct sql_database *db)
     advisory_free(db->advisory);
     stats_cache_free(db->stats);
     slow_rows_free(db->slow_rows);
+    dump_protection_free(db->dumps);
     catalog_cache_free(db->cache);
     activities_free(db->activities);
     statement_stats_free(db->statement_stats);
@@ -153,6 +156,7 @@ int64_t sql_database_lock_round(struct sql_database *db)
 int64_t sql_database_quota_round(struct sql_database *db, const bool *stop)
 {
     eviction_round(db);
+    dump_protection_round(db->dumps, stop);
     return quotas_round(db->quotas, stop);
 }
 

@@ -37,9 +37,8 @@ struct expr_list {
     size_t n;
 };
 
-/* catalog.schema.name; catalog and schema are NULL when not written. */
+/* schema.name; schema is NULL when not written. For a database before it, see qualifier.h. */
 struct qual_name {
-    const char *catalog;
     const char *schema;
     const char *name;
     int pos;

@@ -75,10 +75,6 @@ void deparse_literal(struct buf *out, const struct datum *v)
 
 static void put_qual_name(struct buf *out, const struct qual_name *n)
 {
-    if (n->catalog != NULL) {
-        deparse_ident(out, n->catalog);
-        put(out, ".");
-    }
     if (n->schema != NULL) {
         deparse_ident(out, n->schema);
         put(out, ".");

@@ -170,6 +170,11 @@ struct expr *expr_column(struct parser *p, struct ident_list names)
                     "improper qualified name (too many dotted names): %s", dotted_text(p, names));
         names.n = EXPR_COLUMN_NAMES_MAX;
     }
+    if (names.n == EXPR_COLUMN_NAMES_MAX) {
+        check_database(p, names);
+        names.items++;
+        names.n--;
+    }
     e->column.n_names = (int)names.n;
     for (size_t i = 0; i < names.n; i++)
         e->column.names[i] = names.items[i].name;
@@ -182,6 +187,11 @@ struct expr *expr_star(struct parser *p, struct ident_list names, int pos)
 
     if (names.n == 0)
         return expr_new(p, EXPR_STAR, pos);
+    if (names.n == EXPR_COLUMN_NAMES_MAX - 1) {
+        check_database(p, names);
+        names.items++;
+        names.n--;
+    }
     e = expr_column(p, names);
     e->kind = EXPR_STAR;
     return e;

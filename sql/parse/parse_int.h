@@ -140,6 +140,8 @@ void *vec_grow(struct parser *p, void *items, size_t n, size_t size);
 /* ---- names and lists ---- */
 struct ident ident_of(struct token t);
 struct ident_list ident_add(struct parser *p, struct ident_list l, struct ident id);
+/* qualifier.c: fails unless the first part is the session's database. */
+void check_database(struct parser *p, struct ident_list parts);
 /* a.b.c to a qualified name; 42601 if there are too many parts. */
 struct qual_name qual_of(struct parser *p, struct ident_list parts);
 struct qual_name_list qual_add(struct parser *p, struct qual_name_list l, struct qual_name q);

@@ -50,11 +50,7 @@ struct qual_name qual_of(struct parser *p, struct ident_list parts)
     if (parts.n > 1)
         q.schema = parts.items[parts.n - 2].name;
     if (parts.n > 2)
-        q.catalog = parts.items[parts.n - 3].name;
-    if (q.catalog != NULL && strcmp(q.catalog, "meridian") != 0 &&
-        strcmp(q.catalog, "postgres") != 0)
-        parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, q.pos,
-                    "cross-database references are not implemented: %s", dotted_text(p, parts));
+        check_database(p, parts);
     return q;
 }
 

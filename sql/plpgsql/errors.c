@@ -2,6 +2,7 @@
 #include <strings.h>
 
 #include "base/err_text.h"
+#include "base/reason.h"
 #include "sql/plpgsql/interpreter.h"
 
 /* Context */
@@ -142,7 +143,8 @@ static enum status make_report(struct pl_frame *f, const struct pl_stmt *s, stru
                                                   : SQLSTATE_OK;
     if (fields[ITEM_MESSAGE] == NULL)
         fields[ITEM_MESSAGE] = condition != NULL ? condition : code;
-    (void)err_set(report, severity == NULL ? ST_REJECT : ST_OK, code, "%s", fields[ITEM_MESSAGE]);
+    (void)err_set_for(report, REASON_RAISED_BY_ROUTINE, severity == NULL ? ST_REJECT : ST_OK, code,
+                      "%s", fields[ITEM_MESSAGE]);
     if (fields[ITEM_DETAIL] != NULL)
         (void)err_detail(report, "%s", fields[ITEM_DETAIL]);
     if (fields[ITEM_HINT] != NULL)

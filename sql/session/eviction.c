@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "sql/catalog/roles.h"
+#include "sql/parse/qualifier.h"
 #include "txn/core/conflict.h"
 #include "txn/core/idmap.h"
 
@@ -84,6 +85,8 @@ enum status eviction_run(struct session *s, const struct ddl_env *env, const str
 {
     struct ddl_env brief = *env;
 
+    if (stmt->kind == STMT_DATABASE) /* it knows where it is */
+        __atomic_store_n(&s->awaits_database, false, __ATOMIC_RELAXED);
     brief.lock_timeout_ns = GRACE_MS * (int64_t)NS_PER_MS;
     if ((!drops_database(stmt) && losers_of(stmt) == NULL) || err == NULL ||
         (env->lock_timeout_ns != 0 && env->lock_timeout_ns <= brief.lock_timeout_ns))
@@ -106,6 +109,8 @@ static bool is_displaced(const struct session *s, const struct catalog *all)
 {
     const struct object *own = catalog_object_by_id(all, s->database);
 
+    if (__atomic_load_n(&s->awaits_database, __ATOMIC_RELAXED))
+        return catalog_database(all, s->user) != 0;
     return s->database != CATALOG_THE_DATABASE &&
            (own == NULL || strcmp(own->name, s->database_name) != 0) &&
            catalog_database(all, s->database_name) != 0;
@@ -122,22 +127,37 @@ static bool is_displaced_now(const void *session)
     return is;
 }
 
+static bool predates_restore(const void *session)
+{
+    return !cluster_mode_is_loading(((const struct session *)session)->cluster_mode);
+}
+
+/* A rejoin replaces the rows that an open transaction has read or locked. Its client would notice
+ * only by running a statement before the cluster is promoted again. */
 void eviction_round(struct sql_database *db)
 {
-    activities_end_if(db->activities, is_displaced_now);
+    struct catalog *all = catalog_cache_last(db->cache);
+
+    activities_end_if(db->activities, is_displaced_now, false);
+    if (all != NULL && cluster_mode_is_loading(catalog_mode(all).kind))
+        activities_end_if(db->activities, predates_restore, true);
+    catalog_unref(all);
 }
 
 enum status eviction_follow_database(struct session *s, const struct catalog *all, struct err *err)
 {
     const struct object *own = catalog_object_by_id(all, s->database);
 
-    if (own != NULL && s->database != CATALOG_THE_DATABASE)
+    if (own != NULL && s->database != CATALOG_THE_DATABASE) {
         (void)snprintf(s->database_today, sizeof s->database_today, "%s", own->name);
+        if (s->serves_client)
+            qualifier_use_database(own->name);
+    }
     if (!is_displaced(s, all))
         return ST_OK;
     activity_end_session(s->activity);
     (void)err_set(err, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN,
                   "terminating connection because another database is now called \"%s\"",
-                  s->database_name);
+                  s->database == CATALOG_THE_DATABASE ? s->user : s->database_name);
     return err_hint(err, "Connect again.");
 }

@@ -7,12 +7,14 @@
 #include "base/clock.h"
 #include "base/err_text.h"
 #include "base/rng.h"
+#include "base/text.h"
 #include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/replication/command.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/func/func_ctid.h"
+#include "sql/recovery/dump/dump_protection.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/resend_protocol.h"
 #include "sql/session/session_cache.h"
@@ -21,6 +23,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_route.h"
+#include "txn/admin/shown.h"
 
 #define DATABASE CATALOG_DATABASE_NAME
 
@@ -182,6 +185,23 @@ static enum status open_admitted(struct sql_database *db, const struct session_o
     return st;
 }
 
+/* A tenant whose database has its name gets the first database while its own is gone. Its dump must
+ * fail instead of saving that one, and its sessions end when its own is back. */
+static bool may_be_tenant(const struct session_options *o)
+{
+    return o->login != NULL && o->login->role != 0 && !o->login->superuser;
+}
+
+static void protect_dump(struct session *s)
+{
+    struct catalog *all = catalog_cache_last(s->db->cache);
+    tstamp of_standby = all != NULL ? catalog_mode(all).read_ts : 0;
+
+    catalog_unref(all);
+    s->protected_ts = of_standby != 0 ? of_standby : txn_earliest(s->db->opts.space);
+    dump_protection_begin(s->db->dumps, s->protected_ts);
+}
+
 enum status session_open(struct sql_database *db, const struct session_options *opts,
                          struct session **out, struct err *err)
 {
@@ -190,6 +210,10 @@ enum status session_open(struct sql_database *db, const struct session_options *
     bool missing = false;
     enum status st = find_database(db, opts, &database, &missing, err);
 
+    if (st == ST_OK && missing && may_be_tenant(opts) &&
+        same_text(opts->application_name, "pg_dump"))
+        st = err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
+                     "database \"%s\" does not exist", opts->database);
     if (st == ST_OK && database == CATALOG_THE_DATABASE)
         st = check_first_database(opts->login, err);
     if (st == ST_OK)
@@ -198,8 +222,13 @@ enum status session_open(struct sql_database *db, const struct session_options *
         st = admit_client(db, opts->login, database, &tenancy, err);
     if (st == ST_OK)
         st = open_admitted(db, opts, database, &tenancy, out, err);
-    if (st == ST_OK)
+    if (st == ST_OK && (*out)->is_operators_dump)
+        protect_dump(*out);
+    if (st == ST_OK) {
         (*out)->database_missing = missing;
+        __atomic_store_n(&(*out)->awaits_database, missing && may_be_tenant(opts),
+                         __ATOMIC_RELAXED);
+    }
     return st;
 }
 
@@ -228,6 +257,8 @@ void session_close(struct session *s)
     catalog_unref(s->catalog);
     session_forget_roles(s);
     run_pool_fini(&s->pool);
+    if (s->protected_ts != 0)
+        dump_protection_end(s->db->dumps, s->protected_ts);
     session_close_sequences(s);
     session_close_locks(s);
     s->db->hooks->close(s);

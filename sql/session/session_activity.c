@@ -1,9 +1,12 @@
 /* What others see of a session, what it may do to others, and errors that name who was in the way. */
 #include "base/clock.h"
+#include "base/memory_pool.h"
 #include "sql/catalog/roles.h"
 #include "sql/limits.h"
+#include "sql/parse/qualifier.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
+#include "sql/session/session_text_rules.h"
 #include "sql/sysviews/virtual.h"
 
 enum { IDLE_PORTAL_BYTES = 64 * 1024 }; /* an ended portal that holds more is not reused */
@@ -249,4 +252,13 @@ void session_shrink(struct session *s)
         s->used = NULL;
         s->n_used = s->cap_used = 0;
     }
+}
+
+void session_resume(struct session *s)
+{
+    session_use_text_rules(s);
+    s->serves_client = true;
+    qualifier_use_database(s->database_today);
+    if (s->is_operators_dump)
+        memory_pool_allow_overdraft();
 }

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
@@ -437,7 +438,8 @@ void session_log_denied(const struct session *s, const struct err *err)
 {
     if (err == NULL || strcmp(err->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0)
         return;
-    (s->db->opts.audit != NULL ? log_audit : log_event)(s->db->opts.log, LOG_WARN, "sql.denied",
-                                                        WHO_FORMAT "error=\"%s\"" WHERE_FORMAT,
-                                                        WHO_ARGS(s), err->msg, s->env.database);
+    (s->db->opts.audit != NULL ? log_audit : log_event)(
+        s->db->opts.log, LOG_WARN, "sql.denied", WHO_FORMAT "error=\"%s\"" WHERE_FORMAT,
+        WHO_ARGS(s), err->reason == REASON_RAISED_BY_ROUTINE ? "raised by a routine" : err->msg,
+        s->env.database);
 }

@@ -59,6 +59,7 @@ struct sql_database {
     struct conflict_throttle *throttle;
     struct cpu_load *cpu_load;
     struct watch_hub *watches;
+    struct dump_protection *dumps;
     struct cluster_restore *restore; /* owned; NULL in a server without backups */
     bool fence_pending;              /* atomic; see struct cluster_restore_options */
     struct ddl_env job_env;          /* of jobs, which belong to no session */
@@ -198,6 +199,7 @@ struct session {
     uint32_t database;                         /* id, and name */
     char *database_name;                       /* that the client has connected to */
     char database_today[CATALOG_NAME_MAX + 1]; /* differs after a rename */
+    bool awaits_database;  /* atomic: it ends when a database gets the name of its user */
     bool database_missing; /* the client named another one, and has not been warned yet */
     char *user;
     char *client, *server; /* addresses */
@@ -227,10 +229,14 @@ struct session {
     struct uses called; /* called_routines.h */
     struct watch watch; /* of all its catalogs */
     bool uncovered;     /* the plan that was asked for last rests on rows that `lease` lacks */
-    bool no_writes;     /* what is open, or comes next, was declared READ ONLY late */
-    bool never_writes;  /* the open transaction was READ ONLY from its start, and stays so */
-    bool named;         /* the client knows the id of txn, and may ask how it ended */
-    int64_t txn_number; /* txid_current(); 0: nobody has asked */
+    /* The owner of its database must not be able to break it, by a default, by using up memory or by a short history. */
+    bool is_operators_dump;
+    tstamp protected_ts; /* of such a dump; otherwise 0 */
+    bool serves_client;  /* session_resume() has been called */
+    bool no_writes;      /* what is open, or comes next, was declared READ ONLY late */
+    bool never_writes;   /* the open transaction was READ ONLY from its start, and stays so */
+    bool named;          /* the client knows the id of txn, and may ask how it ended */
+    int64_t txn_number;  /* txid_current(); 0: nobody has asked */
     struct savepoint *savepoints; /* of the block; number i of txn is [i - 1] */
     size_t n_savepoints, cap_savepoints;
     struct deferred_checks deferred; /* of txn */

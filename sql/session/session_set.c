@@ -255,10 +255,12 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
     }
 }
 
-/* The owner of a database must not be able to break it by a default such as role. */
-static bool is_operators_dump(const struct session *s, const char *application_name)
+static bool is_operators_dump(const struct session *s, const struct catalog *c,
+                              const struct object *role, const char *application_name)
 {
-    return s->env.user->superuser && same_text(application_name, "pg_dump");
+    return same_text(application_name, "pg_dump") &&
+           (s->env.user->superuser ||
+            (role != NULL && roles_has_rights_of(c, role->id, ROLES_READ_ALL_DATA_ID)));
 }
 
 void session_begin_settings(struct session *s, const char *application_name)
@@ -269,7 +271,8 @@ void session_begin_settings(struct session *s, const char *application_name)
 
     if (c != NULL) {
         begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL);
-        if (!is_operators_dump(s, application_name))
+        s->is_operators_dump = is_operators_dump(s, c, role, application_name);
+        if (!s->is_operators_dump)
             begin_with(s, c, s->database, SETTING_PLAIN);
     }
     if (role != NULL) {

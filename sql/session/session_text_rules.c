@@ -19,11 +19,6 @@ void session_use_text_rules(const struct session *s)
         (void)text_rules_use(catalog_expected_text_rules(s->catalog, s->db->opts.space));
 }
 
-void session_resume(struct session *s)
-{
-    session_use_text_rules(s);
-}
-
 /* The change of the rules gives a new version to each table that depends on them. */
 static bool is_rebuilt(const struct catalog *older, const struct catalog *newer, uint32_t id)
 {

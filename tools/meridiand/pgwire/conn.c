@@ -94,8 +94,6 @@ void *conn_resume(void *conn_take)
 
     attach_thread(c);
     wire_restore_buffers(&c->w);
-    if (c->f->opts.backend->resume != NULL)
-        c->f->opts.backend->resume(c->s);
     serve_until_parked(c);
     return NULL;
 }
@@ -557,6 +555,8 @@ static bool conn_serve(struct conn *c)
     enum wire_result r = WIRE_OK;
     bool alive = true;
 
+    if (c->f->opts.backend->resume != NULL)
+        c->f->opts.backend->resume(c->s);
     while (alive) {
         size_t at = 0;
 
