@@ -23,6 +23,8 @@
 extern const struct backup_column table_restore_columns[];
 enum status table_restore_statement(struct session *s, const struct backup_stmt *t,
                                     const struct row_out *out, struct err *err) MRD_CHECKED;
+
+/* table_restore_trial.c */
 /* Tries to restore the schema of each database in the backups at `ts`, and warns of what fails. */
 enum status table_restore_try_schemas(struct session *s, const char *destination,
                                       const char *cluster_id, tstamp ts,

@@ -48,4 +48,9 @@ enum status planning_open_source(struct planning *p, struct err *err) MRD_CHECKE
 enum status planning_missing_at_source(const struct planning *p, const char *sqlstate,
                                        const char *kind, const char *name, struct err *err);
 
+/* table_restore_statement.c */
+void planning_make_trial(struct restore_spec *r);
+/* Checks the request, and waits for its job. */
+enum status planning_run_trial(struct planning *p, struct err *err) MRD_CHECKED;
+
 #endif

@@ -9,9 +9,11 @@
 #include "sql/catalog/placement.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/pedigree.h"
 #include "sql/recovery/restore/regions.h"
 #include "sql/recovery/restore/rights.h"
 #include "sql/recovery/restore/skip.h"
+#include "sql/recovery/restore/successors.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore_planning.h"
 #include "sql/reject.h"
@@ -49,13 +51,8 @@ static enum status conflicting(const char *a, const char *b, struct err *err)
     return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "%s cannot be used with %s", a, b);
 }
 
-static bool has_later_options(const struct session *s)
-{
-    return version_allows(txn_cluster_version(s->db->opts.space), FEATURE_SELECTIVE_RECOVERY);
-}
-
 /* A trial stores no rows, so it needs no placement. */
-static void make_trial(struct restore_spec *r)
+void planning_make_trial(struct restore_spec *r)
 {
     r->trial = r->drop_placement = true;
     r->new_name = "";
@@ -142,7 +139,7 @@ static enum status read_options(struct planning *p, struct err *err)
     if (p->skip != NULL || r->trial || r->dependents || r->skip_check || t->schemas.n > 0)
         TRY(cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err));
     if (r->trial)
-        make_trial(r);
+        planning_make_trial(r);
     TRY(backup_stmt_as_of(p->s, t, &r->ts, err));
 out:
     return st;
@@ -173,13 +170,39 @@ static enum status refuse_other_schema(struct planning *p, const struct object *
     return err_hint(err, "Write the name with its schema.");
 }
 
+/* Returns the source's table that today's is, or the only one that it can have been restored from,
+ * or NULL. A restored namesake needs no search, and a copy does not stand for its original. */
+static const struct object *former_self(const struct planning *p, const struct object *now,
+                                        const struct object *namesake)
+{
+    const struct pedigree is = pedigree_of(p->now, now->id);
+    const struct object *found = NULL;
+
+    if (catalog_table_by_id(p->then, now->id) != NULL)
+        return catalog_object_by_id(p->then, now->id);
+    if (restore_origin(p->now, now->id) == now->id ||
+        (namesake != NULL && pedigree_meets(pedigree_of(p->then, namesake->id), is)))
+        return NULL;
+    for (size_t i = 0; i < p->then->n_tables; i++) {
+        uint32_t id = p->then->tables[i]->id;
+
+        if (catalog_object_by_id(p->now, id) != NULL ||
+            !pedigree_meets(pedigree_of(p->then, id), is))
+            continue;
+        if (found != NULL)
+            return NULL;
+        found = catalog_object_by_id(p->then, id);
+    }
+    return found;
+}
+
 static enum status find_table(struct planning *p, const struct qual_name *name,
                               struct restore_table *out, struct err *err)
 {
     const struct object *then = names_find(p->then, &p->path, name), *now = NULL;
 
     if (p->request.kind == RESTORE_REPLACE) {
-        const struct object *on_path = then;
+        const struct object *on_path = then, *same;
 
         now = names_find(p->now, &p->path, name);
         if (now == NULL) {
@@ -192,9 +215,8 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
         then =
             names_find(p->then, NULL,
                        &(struct qual_name){.schema = now->table->schema_name, .name = now->name});
-        if (p->request.same_cluster && catalog_table_by_id(p->then, now->id) != NULL) {
-            const struct object *same = catalog_object_by_id(p->then, now->id);
-
+        same = p->request.same_cluster ? former_self(p, now, then) : NULL;
+        if (same != NULL) {
             if (then != NULL && then != same)
                 return ambiguous_name(name->name, same, err);
             then = same; /* it may have had another name */
@@ -679,86 +701,14 @@ out:
     return st;
 }
 
-/* The trials of VERIFY BACKUP */
-
-static bool is_empty(const struct catalog *c)
+enum status planning_run_trial(struct planning *p, struct err *err)
 {
-    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
-        if (o->kind != OBJECT_SCHEMA && dump_is_content(c, o))
-            return false;
-    }
-    return true;
-}
-
-/* A refusal is only a warning: the backup is intact, and no owner may fail its verification. */
-static enum status try_database(const struct planning *common, uint32_t id, const char *name,
-                                struct err *err)
-{
-    const struct backup_stmt t = {.verb = BACKUP_STMT_RESTORE_DATABASE, .database = {.name = name}};
-    struct planning p = *common;
     uint64_t job = 0, n_rows;
-    enum status st = ST_OK;
-
-    arena_init(&p.mem, 0);
-    p.t = &t;
-    p.tried = name;
-    p.request.source_database = id;
-    p.then = catalog_of_database(p.source->all, id);
-    if (is_empty(p.then))
-        goto out;
-    TRY(check_request(&p, err));
-    TRY(create_job(&p, &job, err));
-    TRY(await_job(&p, job, &n_rows, err));
-out:
-    if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
-        session_notice(p.s, SQLSTATE_WARNING, "WARNING",
-                       "RESTORE DATABASE \"%s\" would fail: %s%s%s", name, err->msg,
-                       err->detail[0] != '\0' ? ". " : "", err->detail);
-        st = ST_OK;
-    }
-    catalog_unref(p.then);
-    arena_fini(&p.mem);
-    return st;
-}
-
-enum status table_restore_try_schemas(struct session *s, const char *destination,
-                                      const char *cluster_id, tstamp ts, struct err *err)
-{
-    struct planning p = {.s = s, .how = session_patience(s), .as_of = ts};
-    const struct catalog *all;
     enum status st;
 
-    p.request = (struct restore_spec){.kind = RESTORE_DATABASE,
-                                      .destination = destination,
-                                      .cluster_id = cluster_id,
-                                      .ts = ts,
-                                      .database = s->database,
-                                      .new_schema = "",
-                                      .regions = "",
-                                      .time_zone = "",
-                                      .requester = s->env.user->session};
-    make_trial(&p.request);
-    s->batch.kept = true;
-    TRY(session_catalog(s, err));
-    if (s->no_writes || settings_read_only(s->settings) || !session_cluster_is_writable(s) ||
-        !has_later_options(s) || !s->env.user->superuser) {
-        session_notice(s, SQLSTATE_OK, "NOTICE", "the restore of the schemas was not tried: %s",
-                       !s->env.user->superuser ? "that needs a superuser"
-                       : has_later_options(s)  ? "that needs writes"
-                                               : "the upgrade is not finalized");
-        return ST_OK;
-    }
-    p.now = catalog_ref(s->catalog);
-    TRY(table_restore_open_source(s->db, &p.request, &p.how, &p.source, err));
-    all = p.source->all;
-    TRY(try_database(&p, CATALOG_THE_DATABASE, CATALOG_DATABASE_NAME, err));
-    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
-        if (o->kind == OBJECT_DATABASE && o->id != CATALOG_THE_DATABASE &&
-            !is_staging_name(o->name))
-            TRY(try_database(&p, o->id, o->name, err));
-    }
+    TRY(check_request(p, err));
+    TRY(create_job(p, &job, err));
+    TRY(await_job(p, job, &n_rows, err));
 out:
-    catalog_unref(p.now);
-    restore_source_close(p.source);
     return st;
 }

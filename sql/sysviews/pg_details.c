@@ -226,7 +226,7 @@ static bool place_of(const struct catalog *c, const struct object *comment, stru
     }
     if (object_is_type(o) && part == 0) {
         *out = (struct pg_place){PG_OID_TYPE, type_oid(object_type(o)), 0};
-        return true;
+        return comment->name[0] == '\0';
     }
     if (of_constraint) {
         *out = (struct pg_place){PG_OID_CONSTRAINT, 0, 0};

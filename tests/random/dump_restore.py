@@ -35,6 +35,7 @@ UNRESTORABLE = {
     "partitions_owners.sql": "it leaves an index invalid",
     "partitions_referenced.sql": "it leaves an index invalid",
     "plpgsql_basics.sql": "its check calls a function that needs the search path",
+    "regclass_own_table.sql": "a generated column holds its table's OID as a plain number",
     "row_security.sql": "its materialized view needs row security, which a dump turns off",
     "text_round_trip.sql": "its check calls currval()",
     "volatile_sees_writes.sql": "its check calls a function that needs the search path",

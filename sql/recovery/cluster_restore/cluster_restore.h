@@ -78,6 +78,10 @@ enum status cluster_set_read_only(struct cluster_restore *r, const struct txn_pa
 enum status cluster_set_read_write(struct cluster_restore *r, const struct txn_patience *how,
                                    struct err *out_warning, struct err *err) MRD_CHECKED;
 
+/* Sets *out if a destination holds a fence for this cluster, whether or not it obeys it yet. */
+enum status cluster_restore_may_follow(struct cluster_restore *r, const struct txn_patience *how,
+                                       bool *out, struct err *err) MRD_CHECKED;
+
 /* To be called before each backup of this cluster. Refuses (55000) while the cluster is being
  * restored or is a standby. Makes the cluster read-only if its folder holds a fence. Returns the
  * time of its last promotion, or 0. */

@@ -120,6 +120,16 @@ out:
     return st;
 }
 
+enum status cluster_restore_may_follow(struct cluster_restore *r, const struct txn_patience *how,
+                                       bool *out, struct err *err)
+{
+    struct fence_search search;
+    enum status st = search_fence(r, how, &search, err);
+
+    *out = st == ST_OK && search.found != NULL;
+    return st;
+}
+
 void fence_check_after_start(struct cluster_restore *r)
 {
     const struct txn_patience how = {.cancel = &r->stop};

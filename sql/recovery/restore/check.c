@@ -9,6 +9,7 @@
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_database.h"
 #include "sql/recovery/restore/check_int.h"
+#include "sql/recovery/restore/pedigree.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/successors.h"
 #include "sql/reject.h"
@@ -365,16 +366,29 @@ void check_map_columns(const struct restore_check *c, size_t i, struct row_mappi
     row_mapping_init(out, &o, c->then->mem);
 }
 
+static bool is_converted(const struct restore_check *c, const struct row_mapping *m, size_t column)
+{
+    const struct column *to = &m->to->columns[column],
+                        *from = &m->from->columns[m->sources[column]];
+    const struct pedigree was = pedigree_of(c->then->catalog, m->from->id);
+    const struct pedigree is = pedigree_of(c->now, m->to->id);
+
+    if (!c->request->same_cluster)
+        return to->n_conversions > from->n_conversions;
+    if (pedigree_find(was, from->id, is) == to->id)
+        return pedigree_is_converted(was, from, is, to);
+    /* A restored table starts without conversions. */
+    if (restore_origin(c->now, m->to->id) == restore_origin(c->then->catalog, m->from->id))
+        return to->n_conversions > 0;
+    return to->n_conversions > from->n_conversions;
+}
+
 /* The catalog only counts the USING clauses of ALTER COLUMN TYPE, so none can be applied again. */
 enum status restore_check_types(const struct restore_check *c, size_t table, struct err *err)
 {
     struct row_mapping m;
-    bool is_descendant; /* a restored table starts without conversions */
 
     check_map_columns(c, table, &m);
-    is_descendant =
-        c->request->same_cluster && m.to->id != m.from->id &&
-        restore_origin(c->now, m.to->id) == restore_origin(c->then->catalog, m.from->id);
     for (size_t i = 0; i < m.to->n_columns; i++) {
         const struct column *to = &m.to->columns[i], *from;
         bool same_values;
@@ -384,7 +398,7 @@ enum status restore_check_types(const struct restore_check *c, size_t table, str
         from = &m.from->columns[m.sources[i]];
         same_values = keeps_values(from->type, from->typmod, to->type, to->typmod) &&
                       same_row_types(c, from->type, to->type);
-        if (same_values && to->n_conversions <= (is_descendant ? 0 : from->n_conversions))
+        if (same_values && !is_converted(c, &m, i))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                       "column \"%s\" of table \"%s\" %s", to->name, m.to->name,

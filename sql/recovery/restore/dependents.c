@@ -14,6 +14,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_cascade.h"
+#include "sql/recovery/restore/pedigree.h"
 #include "sql/recovery/restore/successors.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -49,6 +50,18 @@ const struct object *restore_namesake(const struct catalog *then, const struct o
             return overloads[i];
     }
     return NULL;
+}
+
+const struct object *restore_continuation(const struct catalog *then, const struct object *o,
+                                          const struct catalog *now, struct arena *mem)
+{
+    const struct object *is = catalog_object_by_id(now, o->id);
+
+    if (is != NULL || o->table == NULL)
+        return is;
+    is = restore_namesake(then, o, now, mem);
+    return is != NULL && pedigree_meets(pedigree_of(then, o->id), pedigree_of(now, is->id)) ? is
+                                                                                            : NULL;
 }
 
 /* Finding */
@@ -157,23 +170,39 @@ static const struct column *column_by_id(const struct object *o, uint32_t id)
     return NULL;
 }
 
+/* A column of the source, and what has become of it. */
+struct column_fate {
+    const struct column *was, *is; /* either may be NULL */
+    const struct object *owner;    /* of today; NULL if it is gone or restored */
+};
+
+static struct column_fate fate_of(const struct search *s, uint32_t object, uint32_t column)
+{
+    const struct object *was = catalog_object_by_id(s->then, object);
+    struct column_fate f = {.was = column_by_id(was, column)};
+
+    if (f.was != NULL && s->r->same_cluster && !restore_spec_has(s->r, object))
+        f.owner = restore_continuation(s->then, was, s->now, s->mem);
+    if (f.owner != NULL)
+        f.is = column_by_id(f.owner, pedigree_find(pedigree_of(s->then, object), column,
+                                                   pedigree_of(s->now, f.owner->id)));
+    return f;
+}
+
 static bool is_renamed_column(const struct search *s, uint32_t table, uint32_t column)
 {
-    const struct column *was = column_by_id(catalog_object_by_id(s->then, table), column);
-    const struct column *is = column_by_id(catalog_object_by_id(s->now, table), column);
+    const struct column_fate f = fate_of(s, table, column);
 
-    return s->r->same_cluster && !restore_spec_has(s->r, table) && was != NULL && is != NULL &&
-           strcmp(was->name, is->name) != 0;
+    return f.is != NULL && strcmp(f.was->name, f.is->name) != 0;
 }
 
 static bool is_replaced_column(const struct search *s, uint32_t table, uint32_t column)
 {
-    const struct column *was = column_by_id(catalog_object_by_id(s->then, table), column);
-    const struct table *is = catalog_table_by_id(s->now, table);
-    int at = was != NULL && is != NULL ? table_column(is, was->name) : -1;
+    const struct column_fate f = fate_of(s, table, column);
+    const struct table *is = f.owner != NULL ? f.owner->table : NULL;
+    int at = is != NULL ? table_column(is, f.was->name) : -1;
 
-    return s->r->same_cluster && !restore_spec_has(s->r, table) && at >= 0 &&
-           is->columns[at].id != column;
+    return at >= 0 && &is->columns[at] != f.is;
 }
 
 /* Its text would then name a missing column, or another one. A view or function comes back on a
@@ -444,27 +473,21 @@ static void add_referrer(struct search *s, const struct ref_link *l)
 }
 
 /* ATTACH matches columns by name, and takes the values as they are. */
-static bool has_migrated_column(const struct object *was, const struct object *is)
+static bool has_migrated_column(const struct catalog *then, const struct object *was,
+                                const struct catalog *now, const struct object *is)
 {
-    for (size_t i = 0; was->table != NULL && i < was->table->n_columns; i++) {
-        const struct column *then = &was->table->columns[i], *now = column_by_id(is, then->id);
+    const struct pedigree from = pedigree_of(then, was->id), to = pedigree_of(now, is->id);
 
-        if (!then->hidden && (now == NULL || strcmp(now->name, then->name) != 0 ||
-                              now->n_conversions > then->n_conversions))
+    for (size_t i = 0; was->table != NULL && pedigree_meets(from, to) && i < was->table->n_columns;
+         i++) {
+        const struct column *old = &was->table->columns[i];
+        const struct column *new = column_by_id(is, pedigree_find(from, old->id, to));
+
+        if (!old->hidden && (new == NULL || strcmp(new->name, old->name) != 0 ||
+                             pedigree_is_converted(from, old, to, new)))
             return true;
     }
     return false;
-}
-
-/* A restored table starts without conversions, so any that it has were made since. */
-static bool is_converted_descendant(const struct search *s, const struct object *was,
-                                    const struct object *is)
-{
-    bool is_converted = false;
-
-    for (size_t i = 0; i < is->table->n_columns; i++)
-        is_converted |= is->table->columns[i].n_conversions > 0;
-    return is_converted && restore_origin(s->now, is->id) == restore_origin(s->then, was->id);
 }
 
 static void add_attachment(struct search *s, const struct object *partition)
@@ -481,9 +504,7 @@ static void add_attachment(struct search *s, const struct object *partition)
                            names_show_full(s->then, partition, s->mem), shown(s, parent));
     if (d.now == NULL)
         return;
-    if (s->r->same_cluster &&
-        (d.now->id == parent->id ? has_migrated_column(parent, d.now)
-                                 : is_converted_descendant(s, parent, d.now))) {
+    if (s->r->same_cluster && has_migrated_column(s->then, parent, s->now, d.now)) {
         d.kind = DEPENDENT_LOST;
         d.why_lost = "a column of that table was renamed, dropped or converted since";
     }
@@ -615,7 +636,8 @@ bool dependent_holds(const struct dependent *d, const struct restore_spec *r,
     later.now = catalog_object_by_id(now, d->now->id);
     return later.now != NULL && later.now->schema == d->now->schema &&
            strcmp(later.now->name, d->now->name) == 0 && !has_replaced_schema(d->found_in, now) &&
-           !has_migrated_column(d->now, later.now) && why_not_added(&s, &later) == NULL;
+           !has_migrated_column(d->found_in, d->now, now, later.now) &&
+           why_not_added(&s, &later) == NULL;
 }
 
 /* Printing */

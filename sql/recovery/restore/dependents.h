@@ -69,5 +69,8 @@ const struct object *dependent_counterpart(const struct restore_spec *r, const s
  * have the same arguments. */
 const struct object *restore_namesake(const struct catalog *then, const struct object *o,
                                       const struct catalog *now, struct arena *mem);
+/* In one cluster: the object itself, or else its namesake if that is of its pedigree, or NULL. */
+const struct object *restore_continuation(const struct catalog *then, const struct object *o,
+                                          const struct catalog *now, struct arena *mem);
 
 #endif

@@ -5,6 +5,7 @@
 #include "sql/bind/bind.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
+#include "sql/recovery/restore/pedigree.h"
 #include "sql/types/cast.h"
 
 enum status restore_rows_seek(struct restore_source *s, const struct table *t, struct bytes after,
@@ -52,11 +53,15 @@ static int source_in(const struct mapping_options *o, const struct table *from,
 {
     const struct table *from_parent = partition_parent(o->from_catalog, from);
     const struct table *to_parent = partition_parent(o->to_catalog, to);
+    const struct pedigree was = pedigree_of(o->from_catalog, from->id);
+    const struct pedigree is = pedigree_of(o->to_catalog, to->id);
+    bool are_partitions = from_parent != NULL && to_parent != NULL;
     int at;
 
-    if (o->request->same_cluster && from->id == to->id)
-        return position_of_id(from, to->columns[table_column(to, name)].id);
-    if (from_parent == NULL || to_parent == NULL)
+    if (o->request->same_cluster && pedigree_meets(was, is) &&
+        (from->id == to->id || !are_partitions))
+        return position_of_id(from, pedigree_find(is, to->columns[table_column(to, name)].id, was));
+    if (!are_partitions)
         return table_column(from, name);
     at = source_in(o, from_parent, to_parent, name);
     return at < 0 ? -1 : table_column(from, from_parent->columns[at].name);

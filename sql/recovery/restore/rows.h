@@ -33,7 +33,7 @@ struct row_mapping {
     struct datum *decoded;
 };
 
-/* Matches columns by id if both descriptors are of the same table, else by name. Hidden row ids
+/* Matches columns by identity if the tables are of one pedigree, else by name. Hidden row ids
  * match each other. Everything is borrowed; the arrays are in mem. *m must not move. */
 struct mapping_options {
     const struct catalog *from_catalog, *to_catalog;

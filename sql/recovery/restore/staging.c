@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/change.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/database_ancestry.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
@@ -19,6 +20,7 @@
 #include "sql/parse/parse.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/pedigree.h"
 #include "sql/recovery/restore/successors.h"
 #include "txn/admin/version.h"
 
@@ -335,10 +337,54 @@ static bool is_same_enum(const struct catalog *then, const struct object *was,
                                                       catalog_schema_name(then, was->schema)) == 0;
 }
 
-enum status staging_follow_renames(struct catalog **io_source_all, const struct restore_spec *r,
-                                   const struct catalog *now_all, struct err *err)
+/* Returns another enum of its pedigree that the restored rows will have, or NULL. */
+static const struct object *enum_heir(const struct catalog *then, const struct object *was,
+                                      const struct restore_spec *r, const struct catalog *now,
+                                      struct arena *mem)
 {
-    struct catalog *then = *io_source_all;
+    const struct object *namesake = restore_namesake(then, was, now, mem);
+
+    for (size_t i = 0; i < now->enums.n; i++) {
+        uint32_t id = now->enums.items[i].id;
+        bool is_used = r->kind == RESTORE_TABLES && namesake != NULL && namesake->id == id;
+
+        if (id == was->id || !pedigree_meets(pedigree_of(then, was->id), pedigree_of(now, id)))
+            continue;
+        for (size_t k = 0; r->kind == RESTORE_REPLACE && k < r->n_tables; k++) {
+            const struct table *t = catalog_table_by_id(now, r->tables[k].current);
+
+            is_used |= t != NULL && table_may_hold_type(now, t, id);
+        }
+        if (is_used)
+            return catalog_object_by_id(now, id);
+    }
+    return NULL;
+}
+
+/* Returns today's labels of an enum that the request uses and does not restore, or NULL. */
+static const struct enum_def *labels_today(const struct catalog *then, const struct object *was,
+                                           const struct restore_spec *r, const struct catalog *now,
+                                           struct arena *mem)
+{
+    const struct object *is;
+
+    if (r->kind == RESTORE_DATABASE || r->n_tables + r->n_objects == 0 ||
+        restore_spec_has(r, was->id))
+        return NULL;
+    is = enum_heir(then, was, r, now, mem);
+    if (is != NULL)
+        return pedigree_labels(pedigree_of(then, was->id), was->labels, pedigree_of(now, is->id),
+                               is->labels, mem);
+    is = catalog_object_by_id(now, was->id);
+    return r->kind == RESTORE_TABLES && is != NULL && is_same_enum(then, was, now, is) ? is->labels
+                                                                                       : NULL;
+}
+
+enum status staging_follow_renames(struct catalog **io_source_all, const struct restore_spec *r,
+                                   struct catalog *now_all, struct err *err)
+{
+    struct catalog *then = *io_source_all, *now = catalog_of_database(now_all, r->database);
+    struct catalog *used = catalog_of_database(then, r->source_database);
     struct edits edits = {0};
     struct arena mem;
     enum status st = ST_OK;
@@ -348,14 +394,10 @@ enum status staging_follow_renames(struct catalog **io_source_all, const struct 
         struct object o = then->objects[i];
         const struct object *is = catalog_object_by_id(now_all, o.id);
 
-        if (is == NULL)
-            continue;
-        if (o.role != NULL && strcmp(o.name, is->name) != 0)
+        if (o.role != NULL && is != NULL && strcmp(o.name, is->name) != 0)
             o.name = is->name;
-        else if (o.labels != NULL && r->kind == RESTORE_TABLES && r->n_tables + r->n_objects > 0 &&
-                 !restore_spec_has(r, o.id) && is_same_enum(then, &o, now_all, is))
-            o.labels = is->labels;
-        else
+        else if (o.labels == NULL || catalog_object_by_id(used, o.id) == NULL ||
+                 (o.labels = labels_today(then, &o, r, now, &mem)) == NULL)
             continue;
         add_edit(&edits, &o, &mem);
     }
@@ -364,6 +406,8 @@ enum status staging_follow_renames(struct catalog **io_source_all, const struct 
         catalog_unref(then);
     }
 out:
+    catalog_unref(used);
+    catalog_unref(now);
     ARRAY_FINI(&edits);
     arena_fini(&mem);
     return st;
@@ -500,26 +544,40 @@ static enum status return_extension(struct change *c, const struct catalog *name
     return is == NULL || owner == NULL ? ST_OK : ddl_give_to(c, is, owner->id, err);
 }
 
+static bool has_pedigree(const struct restore_spec *r, const struct catalog *named,
+                         const struct object *o)
+{
+    if (o->labels != NULL)
+        return r->kind == RESTORE_DATABASE || restore_spec_has(r, o->id);
+    return o->table != NULL && restore_includes(r, named, o);
+}
+
 static enum status put_origins(struct change *c, const void *arg, struct err *err)
 {
     const struct origins *all = arg;
     const struct catalog *named = all->named;
+    bool is_current =
+        version_allows(txn_cluster_version(c->env->space), FEATURE_SELECTIVE_RECOVERY);
     enum status st = ST_OK;
 
     for (const struct object *o = named->objects; o < named->objects + named->n_objects; o++) {
-        const struct object *staged = o->table != NULL && restore_includes(all->request, named, o)
+        const struct object *staged = has_pedigree(all->request, named, o)
                                           ? restore_namesake(named, o, c->catalog, c->mem)
                                           : NULL;
 
-        if (staged != NULL)
+        if (staged != NULL && is_current)
+            TRY(ddl_put_text(c, OBJECT_COMMENT, staged->id, PEDIGREE_OBJECT,
+                             pedigree_text(named, o, staged, c->mem), err));
+        if (all->request->inert)
+            continue;
+        if (staged != NULL && o->table != NULL)
             TRY(ddl_put_text(c, OBJECT_COMMENT, staged->id, ORIGIN_OBJECT,
                              arena_printf(c->mem, "%u", restore_origin(named, o->id)), err));
         if (o->extension != NULL &&
             (all->request->kind == RESTORE_DATABASE || restore_spec_has(all->request, o->id)))
             TRY(return_extension(c, named, o, err));
     }
-    if (all->request->kind == RESTORE_DATABASE &&
-        version_allows(txn_cluster_version(c->env->space), FEATURE_SELECTIVE_RECOVERY))
+    if (all->request->kind == RESTORE_DATABASE && !all->request->inert && is_current)
         TRY(ddl_put_text(
             c, OBJECT_COMMENT, c->env->database, ANCESTRY_OBJECT,
             database_ancestry_text(named, all->request->source_database, all->request->ts, c->mem),

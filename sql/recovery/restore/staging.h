@@ -35,7 +35,7 @@ enum status staging_renamed_catalog(struct catalog *source_all, const struct res
  * and privileges stay with the same roles. The enums that the request's tables will use get today's
  * labels: a renamed label keeps its code, so constants then mean what the rows do. */
 enum status staging_follow_renames(struct catalog **io_source_all, const struct restore_spec *r,
-                                   const struct catalog *now_all, struct err *err) MRD_CHECKED;
+                                   struct catalog *now_all, struct err *err) MRD_CHECKED;
 /* Returns the ids of the source's schemas that have a staging schema, in mem. Those that are
  * restored as a whole come first. */
 const uint32_t *staging_schemas(const struct catalog *source, const struct restore_spec *r,
@@ -47,8 +47,8 @@ const uint32_t *staging_schemas(const struct catalog *source, const struct resto
 /* Drops what an earlier attempt has left, and creates the empty staging schemas or database. */
 enum status staging_create(const struct ddl_env *env, struct txn *t, struct catalog *source_all,
                            const struct restore_spec *r, uint64_t job, struct err *err) MRD_CHECKED;
-/* Records the origins of the staged tables (successors.h). `named` is the source's catalog with
- * the staged names, and `database` is the one that has them. */
+/* Records where the staged objects come from (successors.h, pedigree.h). `named` is the source's
+ * catalog with the staged names, and `database` is the one that has them. */
 enum status staging_record_origins(const struct ddl_env *env, struct txn *t,
                                    const struct catalog *named, const struct restore_spec *r,
                                    uint32_t database, struct err *err) MRD_CHECKED;

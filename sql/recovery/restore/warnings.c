@@ -1,5 +1,4 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
-#include <ctype.h>
 #include <strings.h>
 
 #include "sql/bind/bind.h"
@@ -14,10 +13,12 @@
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
 #include "sql/ddl/ddl_cycles.h"
+#include "sql/parse/find_word.h"
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/heirs.h"
+#include "sql/recovery/restore/pedigree.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
@@ -200,19 +201,6 @@ static void warn_of_generated(const struct restore_check *c, const struct row_ma
     }
 }
 
-static bool has_word(const char *text, const char *word, const char *followers)
-{
-    for (const char *at = text; (at = strcasestr(at, word)) != NULL; at++) {
-        const char *end = at + strlen(word);
-
-        end += *end == '"';
-        if ((at == text || (!isalnum((unsigned char)at[-1]) && at[-1] != '_')) &&
-            memchr(followers, *end, strlen(followers) + 1) != NULL)
-            return true;
-    }
-    return false;
-}
-
 /* Strings stay as they are, which is right if the schema is to get its old name back. */
 static void warn_of_old_schema_name(const struct restore_check *c)
 {
@@ -225,10 +213,10 @@ static void warn_of_old_schema_name(const struct restore_check *c)
 
         if (f == NULL || o->schema != c->request->schemas[0])
             continue;
-        names_it = f->form == BODY_STRING && has_word(f->body.sql, old, ".");
+        names_it = f->form == BODY_STRING && sql_text_has_word(f->body.sql, old, ".");
         for (size_t i = 0; i < f->n_settings; i++)
             names_it |= strcasecmp(f->settings[i].name, "search_path") == 0 &&
-                        has_word(f->settings[i].value, old, ", ");
+                        sql_text_has_word(f->settings[i].value, old, ", ");
         if (names_it)
             c->warn(c->arg,
                     arena_printf(c->then->mem,
@@ -487,25 +475,33 @@ static bool has_restored_schema(const struct restore_check *c, const struct tabl
     return false;
 }
 
-/* Restored objects have new ids, so the rules that go by identity cannot see past a restore. */
-static void warn_of_earlier_restore(const struct restore_check *c)
+static bool has_pedigree(const struct restore_check *c, uint32_t is, uint32_t was)
+{
+    return pedigree_meets(pedigree_of(c->now, is), pedigree_of(c->then->catalog, was));
+}
+
+/* Only tables and enums have a pedigree, and only if they were restored at cluster version 3. */
+static void warn_of_matching_by_name(const struct restore_check *c)
 {
     const struct restore_spec *r = c->request;
     const struct dependents all =
         r->dependents ? restore_find_dependents(r, c->then->catalog, c->now, c->then->mem)
                       : (struct dependents){0};
-    bool has_new_ids =
-        has_restored_schema(c, catalog_table_by_id(c->then->catalog, r->tables[0].source));
+    bool is_unrelated = false;
 
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
-        has_new_ids |= r->tables[i].current != r->tables[i].source;
+        is_unrelated |= !has_pedigree(c, r->tables[i].current, r->tables[i].source);
     for (const struct dependent *d = all.items; d < all.items + all.n; d++)
-        has_new_ids |= d->now != NULL && d->object->table != NULL &&
-                       is_restored_from(c, d->now->id, d->object->id);
-    if (has_new_ids)
-        c->warn(c->arg,
-                "tables were restored or created anew since that time, so they, their columns and "
-                "labels are matched by name; check for renames and conversions in between");
+        is_unrelated |= d->now != NULL && d->object->table != NULL &&
+                        is_restored_from(c, d->now->id, d->object->id) &&
+                        !has_pedigree(c, d->now->id, d->object->id);
+    if (is_unrelated)
+        c->warn(c->arg, "tables were created anew since that time, so their columns are matched by "
+                        "name; check for renames and conversions in between");
+    if (r->kind == RESTORE_TABLES &&
+        has_restored_schema(c, catalog_table_by_id(c->then->catalog, r->tables[0].source)))
+        c->warn(c->arg, "the schema was restored since that time, so what the definitions use is "
+                        "found by name; check for renames in between");
 }
 
 void check_warn(const struct restore_check *c)
@@ -520,7 +516,7 @@ void check_warn(const struct restore_check *c)
     if (r->kind == RESTORE_DATABASE)
         warn_of_builtin_names(c);
     else if (r->same_cluster && r->n_schemas == 0)
-        warn_of_earlier_restore(c);
+        warn_of_matching_by_name(c);
     if (r->kind == RESTORE_TABLES)
         warn_of_captures(c);
     if (r->n_schemas > 0 && !r->inert)
