@@ -485,9 +485,13 @@ static void show_join(const struct bind_use *u, struct spare_names *spare, struc
 
 static bool is_overloaded(const struct catalog *c, const struct object *f)
 {
+    const struct extension *e;
     size_t n;
 
     (void)catalog_functions(c, f->schema, f->name, &n); /* only how many */
+    for (size_t i = 0; (e = extension_at(i)) != NULL; i++)
+        n += !extension_is_built_in(e) && extension_next_function(e, f->name, NULL) != NULL &&
+             extension_installed(c, e) != NULL;
     return n > 1;
 }
 

@@ -26,7 +26,7 @@ struct block {
     uint32_t id;
     uint32_t version;      /* of the newest descriptor seen */
     uint64_t generation;   /* newest one known */
-    tstamp schema_version; /* of the catalog under which it was last taken or renewed */
+    tstamp schema_version; /* of the newest catalog under which it was taken or renewed */
     struct txn_id taker;   /* the transaction that took the block */
     /* The values not handed out yet: `left` of them from `next` on, `step` apart. */
     int64_t next, left, step;

@@ -40,12 +40,15 @@ static bool needs_lease(const struct refill *r)
 
 /* A rejoin replaces the row by one that knows nothing of this block. It changes the catalog's
  * version, so after any such change the row must show that the block is still its own. */
+static bool may_have_rejoined(const struct block *k, const struct sequence_schema *schema)
+{
+    return schema != NULL && schema->version > k->schema_version;
+}
+
 static bool can_renew(const struct block *k, const struct row_change *c)
 {
-    bool may_have_rejoined = c->schema != NULL && c->schema->version != k->schema_version;
-
     return k->left > 0 && k->generation == c->state.generation &&
-           ((!k->ordered && !may_have_rejoined) || sequence_took_last(k, &c->state));
+           ((!k->ordered && !may_have_rejoined(k, c->schema)) || sequence_took_last(k, &c->state));
 }
 
 static enum status apply_refill(struct row_change *c, struct txn_id txn, struct err *err)
@@ -186,7 +189,6 @@ static void accept_commit(struct block *k, const struct refill *r, const struct 
 {
     k->expires_ns = needs_lease(r) ? c->began_ns + r->lease_ns : 0;
     k->cost_ns = mono_now() - c->began_ns;
-    k->schema_version = c->schema != NULL ? c->schema->version : 0;
     if (r->taken.n == 0)
         return;
     set_values(k, c->seq, r->taken, c->state.generation);
@@ -231,6 +233,8 @@ static enum status refill_locked(struct sequence_blocks *b, struct block *k,
         accept_commit(k, &r, &c);
     if (k->revoked)
         k->expires_ns = 0;
+    if (may_have_rejoined(k, call->schema))
+        k->schema_version = call->schema->version;
     k->asked_ns = c.began_ns;
     serve_requests(k, r.taken.n > 0);
     return ST_OK;
@@ -257,7 +261,7 @@ static bool has_leased_values(const struct block *k, int64_t now)
 
 static bool is_usable(const struct block *k, const struct sequence_call *call, int64_t now)
 {
-    return has_leased_values(k, now) && !call->uncached &&
+    return has_leased_values(k, now) && !call->uncached && !may_have_rejoined(k, call->schema) &&
            (!k->borrowed || k->asked_ns >= call->demand->first_mono_ns ||
             MUTATED(sequence_loan_served_late));
 }

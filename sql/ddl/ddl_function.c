@@ -580,6 +580,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
         o = *old;
         o.function = &f;
     } else {
+        TRY(ddl_check_hidden_function(c, &o, err));
         TRY(ddl_take_id(c, &o.id, err));
         o.acl = ddl_new_acl(c, OBJECT_FUNCTION, o.schema);
         c->changed = true;
@@ -698,6 +699,7 @@ static enum status alter(struct change *c, const struct function_stmt *s, const 
         function_find(c->catalog, o.schema, o.name, &f) != NULL)
         return taken(&o, err);
     if (s->act == FUNCTION_RENAME || o.schema != old->schema) {
+        TRY(ddl_check_hidden_function(c, &o, err));
         TRY(ddl_check_not_stored(c, old, REACH_BY_NAME, err));
         TRY(ddl_check_not_stored(c, &o, REACH_BY_NAME, err));
     }

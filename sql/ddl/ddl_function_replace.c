@@ -2,8 +2,10 @@
 
 #include "base/text.h"
 #include "sql/bind/refs.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
+#include "sql/parse/find_word.h"
 
 static bool same_outputs(const struct function_def *a, const struct function_def *b)
 {
@@ -91,4 +93,68 @@ enum status ddl_check_replacement(const struct change *c, const struct object *o
         return ST_REJECT;
     return function_computes_the_same(was, f) ? ST_OK
                                               : ddl_check_not_stored(c, old, REACH_BY_ID, err);
+}
+
+static bool has_same_inputs(const struct func *of_extension, const struct function_def *f)
+{
+    const struct function_arg *a;
+    size_t i = 0;
+
+    for (; (a = function_input(f, i)) != NULL; i++) {
+        if (i == (size_t)of_extension->n_args || a->type.domain != 0 ||
+            a->type.type != of_extension->args[i])
+            return false;
+    }
+    return i == (size_t)of_extension->n_args;
+}
+
+static bool hides_function(const struct catalog *c, const struct object *o,
+                           const struct extension *e)
+{
+    const struct object *installed = extension_installed(c, e);
+    const struct func *f = NULL;
+
+    if (installed == NULL || installed->extension->schema != o->schema)
+        return false;
+    while ((f = extension_next_function(e, o->name, f)) != NULL) {
+        if (has_same_inputs(f, o->function))
+            return true;
+    }
+    return false;
+}
+
+struct name_search {
+    const char *name;
+    bool found;
+};
+
+static void search_text(void *arg, const char *sql, const struct bind_uses *uses)
+{
+    struct name_search *s = arg;
+
+    (void)uses;
+    s->found |= sql_text_has_word(sql, s->name, "(");
+}
+
+enum status ddl_check_hidden_function(const struct change *c, const struct object *o,
+                                      struct err *err)
+{
+    struct name_search search = {o->name, false};
+    const struct extension *e;
+
+    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
+        if (!hides_function(c->catalog, o, e))
+            continue;
+        for (const struct ref_link *l = refs_to(c->catalog, extension_installed(c->catalog, e)->id);
+             l != NULL; l = l->next) {
+            refs_each_text(c->catalog, l->from, search_text, &search);
+            if (!search.found)
+                continue;
+            (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_FUNCTION,
+                          "function \"%s\" already exists with same argument types", o->name);
+            return err_detail(err, "It belongs to extension \"%s\", and %s \"%s\" calls it.",
+                              e->name, object_noun(l->from), l->from->name);
+        }
+    }
+    return ST_OK;
 }

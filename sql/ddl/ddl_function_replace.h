@@ -1,4 +1,4 @@
-/* ddl_function_replace.h - what CREATE OR REPLACE FUNCTION may change. Thread: the change's. */
+/* ddl_function_replace.h - when a function may take the place of another. Thread: the change's. */
 #ifndef MRD_SQL_DDL_FUNCTION_REPLACE_H
 #define MRD_SQL_DDL_FUNCTION_REPLACE_H
 
@@ -7,5 +7,9 @@
 /* Fails unless all that calls `old` can go on doing so when it has the definition `f`. */
 enum status ddl_check_replacement(const struct change *c, const struct object *old,
                                   const struct function_def *f, struct err *err) MRD_CHECKED;
+/* Fails if a new, renamed or moved function has the name and arguments of an extension's that
+ * stored SQL calls. No dump could tell the two apart. */
+enum status ddl_check_hidden_function(const struct change *c, const struct object *o,
+                                      struct err *err) MRD_CHECKED;
 
 #endif

@@ -1,5 +1,6 @@
 /* CREATE TYPE ... AS ENUM, ALTER TYPE, and what domains have in common with enums. */
 #include "base/arena_array.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_int.h"
@@ -296,7 +297,10 @@ enum status ddl_rename_type(struct change *c, const struct rename_stmt *s, struc
         return reject_no_schema(s->to, 0, err);
     if (s->to_schema && o.schema == old->schema)
         return ST_OK;
-    if (catalog_object(c->catalog, o.schema, o.name) != NULL)
+    if (catalog_object(c->catalog, o.schema, o.name) != NULL ||
+        (s->to_schema &&
+         extension_find_type(c->catalog, c->env->env->path,
+                             &(struct qual_name){.schema = s->to, .name = o.name}) != TYPE_UNKNOWN))
         return s->to_schema ? err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT,
                                       "type \"%s\" already exists in schema \"%s\"", o.name, s->to)
                             : taken(o.name, err);

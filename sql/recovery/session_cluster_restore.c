@@ -5,7 +5,9 @@
 #include "sql/catalog/names.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/reject.h"
+#include "sql/session/eviction.h"
 #include "sql/session/session_mode.h"
+#include "txn/admin/shown.h"
 
 enum { KEEP_DROPPED_S = 3600 }; /* the default of the option */
 
@@ -150,6 +152,10 @@ enum status session_restore_cluster(struct session *s, const struct backup_stmt 
     TRY(read_options(t, &request, err));
     TRY(backup_stmt_as_of(s, t, &request.as_of, err));
     TRY(cluster_restore_start(s->db->restore, &request, &how, &job, err));
+    /* It replaces the rows that they have read or locked. Their clients would notice that only by
+     * running a statement before the cluster is promoted again. */
+    if (request.rejoin)
+        eviction_end_transactions(s, txn_now(s->db->opts.space));
     if (job != 0)
         TRY(backup_stmt_wait(s, job, err));
     TRY(report_result(s, request.as_of != 0 && backup_stmt_option(t, "skip_sequences") == NULL, out,

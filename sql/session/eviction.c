@@ -51,11 +51,22 @@ static bool is_in_the_way(const struct catalog *c, const struct stmt *stmt, stru
     return txn_id_eq(other->txn, holder) && is_loser(c, losers_of(stmt), other->role);
 }
 
+static void end_session(struct session *s, const struct activity_session *other, struct arena *mem)
+{
+    struct activity_view answer;
+
+    activities_ask(s->db->activities, other->node,
+                   &(struct activity_question){.what = ACTIVITY_END, .id = other->id}, mem,
+                   &answer);
+    session_notice(s, SQLSTATE_OK, "NOTICE", "ending session %u, which has an open transaction",
+                   other->id);
+}
+
 /* Returns whether it has ended a session. */
 static bool evict(struct session *s, const struct stmt *stmt, const struct err *timeout)
 {
     struct conflict conflict = {0};
-    struct activity_view all, answer;
+    struct activity_view all;
     struct arena mem;
     bool any = false;
 
@@ -69,11 +80,7 @@ static bool evict(struct session *s, const struct stmt *stmt, const struct err *
         if (!is_in_the_way(s->catalog, stmt, conflict.by, other) ||
             session_check_signal(s, other, true, NULL) != ST_OK)
             continue;
-        activities_ask(s->db->activities, other->node,
-                       &(struct activity_question){.what = ACTIVITY_END, .id = other->id}, &mem,
-                       &answer);
-        session_notice(s, SQLSTATE_OK, "NOTICE", "ending session %u, which has an open transaction",
-                       other->id);
+        end_session(s, other, &mem);
         any = true;
     }
     arena_fini(&mem);
@@ -127,21 +134,25 @@ static bool is_displaced_now(const void *session)
     return is;
 }
 
-static bool predates_restore(const void *session)
-{
-    return !cluster_mode_is_loading(((const struct session *)session)->cluster_mode);
-}
-
-/* A rejoin replaces the rows that an open transaction has read or locked. Its client would notice
- * only by running a statement before the cluster is promoted again. */
 void eviction_round(struct sql_database *db)
 {
-    struct catalog *all = catalog_cache_last(db->cache);
+    activities_end_if(db->activities, is_displaced_now);
+}
 
-    activities_end_if(db->activities, is_displaced_now, false);
-    if (all != NULL && cluster_mode_is_loading(catalog_mode(all).kind))
-        activities_end_if(db->activities, predates_restore, true);
-    catalog_unref(all);
+void eviction_end_transactions(struct session *s, tstamp before)
+{
+    struct activity_view all;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    activities_ask(s->db->activities, 0, &(struct activity_question){.what = ACTIVITY_SESSIONS},
+                   &mem, &all);
+    for (const struct activity_session *other = all.sessions; other < all.sessions + all.n_sessions;
+         other++) {
+        if (other->state == ACTIVITY_IN_TXN && other->txn.start != 0 && other->txn.start < before)
+            end_session(s, other, &mem);
+    }
+    arena_fini(&mem);
 }
 
 enum status eviction_follow_database(struct session *s, const struct catalog *all, struct err *err)

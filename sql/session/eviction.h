@@ -18,8 +18,9 @@ enum status eviction_run(struct session *s, const struct ddl_env *env, const str
  * has all databases. */
 enum status eviction_follow_database(struct session *s, const struct catalog *all,
                                      struct err *err) MRD_CHECKED;
-/* Ends those of such sessions that start no statement, such as listeners. Also ends sessions
- * that are idle in a transaction from before a restore of the cluster. Any thread. */
+/* Ends those of such sessions that start no statement, such as listeners. Any thread. */
 void eviction_round(struct sql_database *db);
+/* Ends the sessions of all nodes that are idle in a transaction which began before that time. */
+void eviction_end_transactions(struct session *s, tstamp before);
 
 #endif

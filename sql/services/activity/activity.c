@@ -215,21 +215,11 @@ void activity_end_session(struct activity *a)
         a->o.end(a->o.end_arg);
 }
 
-static bool holds_while_idle(struct activity *a, bool (*is_due)(const void *session))
-{
-    bool holds;
-
-    pthread_mutex_lock(&a->mu);
-    holds = a->state == ACTIVITY_IN_TXN && is_due(a->o.session);
-    pthread_mutex_unlock(&a->mu);
-    return holds;
-}
-
-void activities_end_if(struct activities *as, bool (*is_due)(const void *session), bool only_idle)
+void activities_end_if(struct activities *as, bool (*is_due)(const void *session))
 {
     pthread_mutex_lock(&as->mu);
     for (struct activity *a = as->first; a != NULL; a = a->next) {
-        if (a->o.end != NULL && (only_idle ? holds_while_idle(a, is_due) : is_due(a->o.session))) {
+        if (a->o.end != NULL && is_due(a->o.session)) {
             a->o.end(a->o.end_arg);
             a->o.cancel(a->o.session);
         }

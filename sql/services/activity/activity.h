@@ -70,9 +70,8 @@ struct activity *activity_open(struct activities *as, const struct activity_opti
 void activity_close(struct activity *a); /* none of its callbacks runs afterwards */
 
 void activity_end_session(struct activity *a); /* as pg_terminate_backend() does, but no cancel */
-/* Terminates this node's sessions for which `is_due` holds. That runs under a lock. With
- * `only_idle`, it is asked of those that are idle in a transaction, and they stay so meanwhile. */
-void activities_end_if(struct activities *as, bool (*is_due)(const void *session), bool only_idle);
+/* Terminates this node's sessions for which `is_due` holds. That runs under a lock. */
+void activities_end_if(struct activities *as, bool (*is_due)(const void *session));
 
 void activity_work(struct activity *a, const char *statement);
 struct activity_rest {
