@@ -274,7 +274,8 @@ void txn_unbound(struct txn *t, enum status st, tstamp s, bool left);
 enum status txn_schema_until(struct txn *t, group_id group, tstamp latest, tstamp *out_until,
                              struct err *err) MRD_CHECKED;
 void txn_let_go(struct txn *t); /* of all locks; a commit that is on its way is not touched by it */
-enum status txn_check_key(struct bytes key, struct err *err) MRD_CHECKED; /* may a row have it? */
+enum status txn_check_key(struct txn_space *s, struct bytes key,
+                          struct err *err) MRD_CHECKED; /* may a row have it? */
 /* Checks a finished read of [start, end) on the local replica of g; start == end means one key.
  * False if versions that it needed were collected, or the rows were replaced since `epoch`
  * (tablet_epoch). The caller then discards the result and sends a request. */

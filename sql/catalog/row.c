@@ -322,13 +322,30 @@ struct term row_get_term(struct rd *r, struct arena *mem)
     return term;
 }
 
+/* The bytes that the ids in a key take beyond one each: see txn/key_slack.h. */
+static size_t id_excess(const struct table *t, const struct index *ix)
+{
+    size_t n_levels = ix->primary ? t->n_levels : 0, n;
+    struct buf ids = {0};
+
+    for (size_t i = 0; i < n_levels; i++) {
+        key_put_id(&ids, t->levels[i].table);
+        key_put_id(&ids, t->levels[i].index);
+    }
+    key_put_id(&ids, t->id);
+    key_put_id(&ids, ix->id);
+    n = ids.len - 2 * (n_levels + 1);
+    buf_fini(&ids);
+    return n;
+}
+
 /* Appends the primary key where the entry has it, and checks the length. */
 static enum status finish_key(struct buf *out, const struct table *t, const struct index *ix,
                               const struct datum *row, struct err *err)
 {
     if (row_key_has_pk(ix, row))
         put_parts(out, &t->indexes[0], row);
-    if (out->len > TXN_KEY_MAX)
+    if (out->len > TXN_KEY_MAX && out->len - id_excess(t, ix) > TXN_KEY_MAX)
         return err_set_for(err, REASON_INDEX_ROW_TOO_LARGE, ST_REJECT,
                            SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                            "index row size %zu exceeds maximum %d for index \"%s\"", out->len,

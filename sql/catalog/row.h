@@ -55,7 +55,7 @@ void row_skip_levels(struct rd *r, const struct table *t, const struct index *ix
 void row_get_part(struct rd *r, enum sql_type type, enum key_dir dir, struct datum *out,
                   struct arena *mem);
 /* Whole key of an index entry (the primary row: index is the primary one). `row` has a datum for every column
- * of the table. 54000 if it is longer than TXN_KEY_MAX. */
+ * of the table. 54000 if it is longer than TXN_KEY_MAX, with one byte for each id. */
 enum status row_key(struct buf *out, const struct table *t, const struct index *ix,
                     const struct datum *row, struct err *err) MRD_CHECKED;
 struct term; /* terms.h */

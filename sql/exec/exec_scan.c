@@ -17,6 +17,7 @@
 #include "sql/types/interval.h"
 #include "txn/gateway/near.h"
 #include "txn/gateway/prefetch.h"
+#include "txn/key_slack.h"
 
 /* Spans: the stretches of the index that the path's values name. */
 
@@ -72,11 +73,16 @@ static void range_bounds(struct span_build *b, struct buf *start, struct buf *en
     }
 }
 
-/* No stored key is longer than TXN_KEY_MAX, so one more byte decides every comparison with one. */
-static void shorten_bound(struct buf *bound)
+static bool exceeds_all_keys(const struct span_build *b, const struct buf *key)
 {
-    if (bound->len > TXN_KEY_MAX + 1)
-        bound->len = TXN_KEY_MAX + 1;
+    return key->len > TXN_KEY_MAX && key->len > txn_key_max(b->n->run->o.txn);
+}
+
+/* One byte more than the longest key has decides every comparison with a stored key. */
+static void shorten_bound(const struct span_build *b, struct buf *bound)
+{
+    if (exceeds_all_keys(b, bound))
+        bound->len = txn_key_max(b->n->run->o.txn) + 1;
 }
 
 static enum status emit_span(struct span_build *b)
@@ -84,7 +90,7 @@ static enum status emit_span(struct span_build *b)
     struct buf start = {0}, end = {0};
     enum status st = ST_OK;
 
-    if (b->n->plan->scan.point && b->key->len > TXN_KEY_MAX)
+    if (b->n->plan->scan.point && exceeds_all_keys(b, b->key))
         return ST_OK;             /* there can be no such row */
     if (b->n->plan->scan.point) { /* whole keys never touch, so each remains a span of its own */
         *buf_reserve(b->key, 1) = 0;
@@ -99,8 +105,8 @@ static enum status emit_span(struct span_build *b)
         buf_put(&end, b->key->ptr, b->key->len);
         ASSERT(key_prefix_end(&end));
     }
-    shorten_bound(&start);
-    shorten_bound(&end);
+    shorten_bound(b, &start);
+    shorten_bound(b, &end);
     if (bytes_cmp(buf_bytes(&start), buf_bytes(&end)) < 0)
         st = spans_add(b->n, b->out, (struct key_span){buf_bytes(&start), buf_bytes(&end)}, b->err);
     buf_fini(&start);

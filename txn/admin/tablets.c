@@ -255,7 +255,7 @@ enum status txn_merge(struct txn_space *s, struct bytes at, const struct txn_pat
     int64_t until = space_mono(s) + s->o.op_timeout_ns;
     enum status st;
 
-    TRY(txn_check_key(at, err));
+    TRY(txn_check_key(s, at, err));
     do
         st = try_merge(s, at, how, err);
     while (st == ST_ABORT && space_mono(s) < until);
@@ -602,7 +602,7 @@ enum status txn_split(struct txn_space *s, struct bytes at, bool stays,
         st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                      "the catalog tablet cannot be split");
     else
-        st = txn_check_key(at, err);
+        st = txn_check_key(s, at, err);
     buf_fini(&users);
     TRY(st);
     for (int i = 0; i < TRIES_MAX; i++) {

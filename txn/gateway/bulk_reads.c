@@ -219,7 +219,7 @@ enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum t
     TRY(txn_usable(t, err));
     for (size_t i = 0; i < n; i++) {
         ASSERT(i == 0 || bytes_cmp(items[i - 1].key, items[i].key) <= 0);
-        TRY(txn_check_key(items[i].key, err));
+        TRY(txn_check_key(t->s, items[i].key, err));
         TRY(txn_take_wanted(t, items[i].key, lock, err));
         if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_ROW_AND_KEY || lock == TXN_LOCK_NEW_KEY)
             txn_want(t, items[i].key);

@@ -51,7 +51,7 @@ enum status txn_fence_keys(struct txn *t, struct mvcc_item *keys, size_t n, stru
     TRY(txn_usable(t, err));
     TRY(txn_validate(t, err));
     for (size_t i = 0; i < n; i++) {
-        TRY(txn_check_key(keys[i].key, err));
+        TRY(txn_check_key(t->s, keys[i].key, err));
         if (needs_lock(t, keys[i].key) && !MUTATED(fence_without_lock))
             keys[n_shared++] = keys[i];
     }

@@ -176,7 +176,7 @@ static struct entry *find(struct prefetch *p, const struct read_kind *kind, stru
 static bool is_batchable(struct txn *t, const struct read_kind *kind, struct bytes start,
                          struct bytes end)
 {
-    if (txn_check_key(start, NULL) != ST_OK || local_has(t->local, start) ||
+    if (txn_check_key(t->s, start, NULL) != ST_OK || local_has(t->local, start) ||
         txn_is_private(t, start))
         return false;
     if (kind->scan && (end.len > TXN_KEY_MAX || bytes_cmp(start, end) >= 0 ||

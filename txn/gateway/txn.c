@@ -1,6 +1,8 @@
 #include "txn/txn.h"
 #include "base/reason.h"
 #include "storage/mvcc/mvcc_changes.h"
+#include "txn/admin/version.h"
+#include "txn/key_slack.h"
 
 #include <stdlib.h>
 
@@ -459,9 +461,21 @@ static enum status own_value(const struct wbuf_value *v, struct arena *mem, stru
     return ST_OK;
 }
 
-enum status txn_check_key(struct bytes key, struct err *err)
+static size_t key_max(struct txn_space *s)
 {
-    if (key.len == 0 || key.len > TXN_KEY_MAX || key.ptr[0] == 0)
+    return version_allows(txn_cluster_version(s), FEATURE_SELECTIVE_RECOVERY)
+               ? TXN_KEY_WITH_SLACK_MAX
+               : TXN_KEY_MAX;
+}
+
+size_t txn_key_max(const struct txn *t)
+{
+    return t != NULL ? key_max(t->s) : TXN_KEY_WITH_SLACK_MAX;
+}
+
+enum status txn_check_key(struct txn_space *s, struct bytes key, struct err *err)
+{
+    if (key.len == 0 || (key.len > TXN_KEY_MAX && key.len > key_max(s)) || key.ptr[0] == 0)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "a key of %zu bytes exceeds the limit of %d or is not a valid row key",
                        key.len, TXN_KEY_MAX);
@@ -605,7 +619,7 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
     enum status st;
 
     TRY(txn_usable(t, err));
-    TRY(txn_check_key(key, err));
+    TRY(txn_check_key(t->s, key, err));
     if (txn_is_private(t, key))
         return get_private(t, key, mem, out_value, out_ts, err);
     if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_NEW_KEY)
@@ -651,7 +665,7 @@ static enum status lock_key(struct txn *t, struct bytes key, enum txn_lock lock,
     if (local_has(t->local, key) || txn_is_private(t, key))
         return txn_usable(t, err);
     TRY(check_writable(t, err));
-    TRY(txn_check_key(key, err));
+    TRY(txn_check_key(t->s, key, err));
     TRY(lock_any(t, key, txn_lock_mode(t, lock), savepoint, err));
 out:
     return st;
@@ -701,7 +715,7 @@ enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *
     struct private_range *range = private_find(t, key);
     enum status st;
 
-    TRY(txn_check_key(key, err));
+    TRY(txn_check_key(t->s, key, err));
     if (local_has(t->local, key)) {
         TRY(txn_usable(t, err));
         return local_put(t->local, key, value, w->tombstone, err);
@@ -742,7 +756,7 @@ enum status txn_move(struct txn *t, struct bytes key, struct bytes to, struct er
 {
     enum status st;
 
-    TRY(txn_check_key(to, err));
+    TRY(txn_check_key(t->s, to, err));
     st = txn_buffer(t, &(struct record_write){.key = key, .tombstone = true, .moved = to}, err);
 out:
     return st;
@@ -762,7 +776,7 @@ enum status txn_delete_tracked(struct txn *t, struct bytes key, struct err *err)
 enum status txn_move_tracked(struct txn *t, struct bytes key, struct bytes to, struct err *err)
 {
     const struct record_write w = {.key = key, .tombstone = true, .moved = to, .tracked = true};
-    enum status st = txn_check_key(to, err);
+    enum status st = txn_check_key(t->s, to, err);
 
     return st != ST_OK ? st : txn_buffer(t, &w, err);
 }

@@ -237,7 +237,7 @@ static enum status get_many(struct txn *t, struct mvcc_item *items, size_t n, en
         n = count_alike(t, range, items, n);
     for (size_t i = 0; i < n; i++) {
         ASSERT(i == 0 || bytes_cmp(items[i - 1].key, items[i].key) <= 0);
-        TRY(txn_check_key(items[i].key, err));
+        TRY(txn_check_key(t->s, items[i].key, err));
         if (way.wait != TXN_WAITS || range != NULL)
             continue;
         TRY(txn_take_wanted(t, items[i].key, lock, err));

@@ -6,6 +6,7 @@
 #include "txn/gateway/private.h"
 #include "txn/gateway/read_ahead.h"
 #include "txn/gateway/row_locks.h"
+#include "txn/key_slack.h"
 #include "txn/space_int.h"
 
 /* Above every key: a key begins with the code of an id, which is never all ones. */
@@ -109,7 +110,8 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *o, struc
     enum status st;
 
     TRY(txn_usable(t, err));
-    if (o->start.len > TXN_KEY_MAX + MVCC_SUFFIX || o->end.len > TXN_KEY_MAX + MVCC_SUFFIX) {
+    if (o->start.len > TXN_KEY_WITH_SLACK_MAX + MVCC_SUFFIX ||
+        o->end.len > TXN_KEY_WITH_SLACK_MAX + MVCC_SUFFIX) {
         st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                      "a scan bound exceeds the limit of %d bytes", TXN_KEY_MAX);
         goto out;

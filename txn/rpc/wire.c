@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "txn/admin/admin.h"
 #include "txn/gateway/bulk_reads.h"
+#include "txn/key_slack.h"
 #include "txn/rpc/wire_int.h"
 
 enum {
@@ -158,7 +159,7 @@ static void put_commit(struct buf *b, const struct leader_commit *c)
 
 static bool key_is_good(struct bytes key)
 {
-    return key.len > 0 && key.len <= TXN_KEY_MAX && key.ptr[0] != 0;
+    return key.len > 0 && key.len <= TXN_KEY_WITH_SLACK_MAX && key.ptr[0] != 0;
 }
 
 /* In order, each key once: the record and the locks rely on it. */
@@ -313,8 +314,9 @@ static void put_spans(struct buf *b, const struct request *rq)
 
 static bool span_is_good(struct key_span s)
 {
-    return s.start.len <= TXN_KEY_MAX + MVCC_SUFFIX && s.end.len <= TXN_KEY_MAX + MVCC_SUFFIX &&
-           s.end.ptr[0] != 0 && !key_span_is_empty(s);
+    return s.start.len <= TXN_KEY_WITH_SLACK_MAX + MVCC_SUFFIX &&
+           s.end.len <= TXN_KEY_WITH_SLACK_MAX + MVCC_SUFFIX && s.end.ptr[0] != 0 &&
+           !key_span_is_empty(s);
 }
 
 static bool get_spans(struct rd *rd, struct arena *mem, struct request *rq)
@@ -501,8 +503,9 @@ static bool mode_is_sound(const struct request *rq)
 
 static bool is_in_range(const struct request *rq)
 {
-    return rq->start.len <= TXN_KEY_MAX + MVCC_SUFFIX && rq->end.len <= TXN_KEY_MAX + MVCC_SUFFIX &&
-           rq->ref.age >= 0 && rq->ref.id.start >= 0 && rq->t >= 0;
+    return rq->start.len <= TXN_KEY_WITH_SLACK_MAX + MVCC_SUFFIX &&
+           rq->end.len <= TXN_KEY_WITH_SLACK_MAX + MVCC_SUFFIX && rq->ref.age >= 0 &&
+           rq->ref.id.start >= 0 && rq->t >= 0;
 }
 
 static bool is_sound(const struct request *rq)
@@ -582,7 +585,7 @@ static void get_changes(struct rd *rd, struct request *rq)
 {
     rq->changes.key = rd_bytes(rd);
     rq->changes.want = (tstamp)rd_u64(rd);
-    rd->bad |= rq->changes.key.len > TXN_KEY_MAX || rq->changes.want < 0;
+    rd->bad |= rq->changes.key.len > TXN_KEY_WITH_SLACK_MAX || rq->changes.want < 0;
 }
 
 static bool get_filter(struct rd *rd, struct request *rq)

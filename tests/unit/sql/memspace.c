@@ -23,6 +23,7 @@
 #include "txn/gateway/near.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/unchanged.h"
+#include "txn/key_slack.h"
 #include "txn/rpc/op_time.h"
 #include "txn/run.h"
 
@@ -765,7 +766,7 @@ static enum status add_write(struct txn *t, struct bytes key, struct bytes value
 
     if (st != ST_OK)
         return st;
-    ASSERT(key.len <= TXN_KEY_MAX);
+    ASSERT(key.len <= TXN_KEY_WITH_SLACK_MAX);
     if (local_has(t->local, key))
         return local_put(t->local, key, value, tombstone, err);
     ASSERT(t->mode == TXN_READ_WRITE);
@@ -1222,6 +1223,12 @@ bool txn_show_holders(struct txn_space *s, size_t n_max, struct arena *mem,
 uint64_t txn_n_writes(const struct txn *t)
 {
     return t->n_writes;
+}
+
+size_t txn_key_max(const struct txn *t)
+{
+    (void)t;
+    return TXN_KEY_WITH_SLACK_MAX;
 }
 
 const struct cluster_version *txn_cluster_version(struct txn_space *s)

@@ -1,4 +1,5 @@
 #include "txn/admin/admin.h"
+#include "txn/key_slack.h"
 #include "txn_fixture.h"
 
 static struct txn_space *leader_space(void)
@@ -385,7 +386,7 @@ static void limits_exceeded_are_named(void **state)
     assert_int_equal(put_str(ro, "k", "v"), ST_REJECT);
     assert_int_equal(txn_put(t, bytes_str("k"), bytes_of(big, sizeof big), &err), ST_REJECT);
     assert_string_equal(err.sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED);
-    assert_int_equal(txn_put(t, bytes_of(big, TXN_KEY_MAX + 1), bytes_str(""), &err), ST_REJECT);
+    assert_int_equal(txn_put(t, bytes_of(big, txn_key_max(t) + 1), bytes_str(""), &err), ST_REJECT);
     assert_int_equal(txn_put(t, bytes_of("\0k", 2), bytes_str(""), &err), ST_REJECT);
     assert_int_equal(txn_put(t, bytes_str(""), bytes_str(""), &err), ST_REJECT);
     txn_free(t);

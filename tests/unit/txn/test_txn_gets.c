@@ -1,3 +1,4 @@
+#include "txn/key_slack.h"
 #include "txn_fixture.h"
 
 /* Many reads at once against a model: committed rows, own writes on top, every node, with and without locks. Values are
@@ -145,7 +146,7 @@ static void gets_lock_what_they_read(void **state)
 
 static void gets_key_too_long_is_rejected(void **state)
 {
-    static const uint8_t long_key[TXN_KEY_MAX + 1] = {1};
+    static const uint8_t long_key[TXN_KEY_WITH_SLACK_MAX + 1] = {1};
     struct mvcc_item items[] = {{.key = bytes_of(long_key, sizeof long_key)}};
     struct txn *t = begin_ro(world_space(&w, 0), 0);
     struct arena mem;
