@@ -90,6 +90,25 @@ static struct function_type result_of(const struct bx *final)
     return (struct function_type){.type = declared_type(final->type)};
 }
 
+/* Other sessions and restores read the text too, so it must not depend on this one's DateStyle. */
+static enum status settle_initial(const struct change *c, struct aggregate_def *io, struct err *err)
+{
+    struct func_env plain = *c->env->env;
+    struct datum meant, other;
+    struct bytes text;
+    enum status st;
+
+    plain.style = NULL;
+    TRY(datum_input(io->state.type, bytes_str(io->initial), c->env->env, c->mem, &meant, err));
+    text = datum_output(&meant, &plain, c->mem);
+    if (datum_input(io->state.type, bytes_str(io->initial), &plain, c->mem, &other, NULL) !=
+            ST_OK ||
+        !bytes_eq(datum_output(&other, &plain, c->mem), text))
+        io->initial = arena_strndup(c->mem, (const char *)text.ptr, text.len);
+out:
+    return st;
+}
+
 enum status ddl_define_aggregate(struct change *c, const struct aggregate_options *options,
                                  const struct function_type *state, struct function_def *io,
                                  struct err *err)
@@ -97,7 +116,6 @@ enum status ddl_define_aggregate(struct change *c, const struct aggregate_option
     struct aggregate_def *a = arena_zalloc(c->mem, sizeof *a);
     const struct func_types settled = stand_ins();
     enum sql_type types[AGG_ARGS_MAX + 1] = {func_type_in(&settled, state->type)};
-    struct datum initial;
     struct bx *call;
     enum status st = ST_OK;
 
@@ -112,7 +130,7 @@ enum status ddl_define_aggregate(struct change *c, const struct aggregate_option
         types[i + 1] = func_type_in(&settled, io->args[i].type.type);
     *a = (struct aggregate_def){.state = *state, .initial = options->initial};
     if (a->initial != NULL && !function_type_is_polymorphic(state->type))
-        TRY(datum_input(state->type, bytes_str(a->initial), c->env->env, c->mem, &initial, err));
+        TRY(settle_initial(c, a, err));
     TRY(find_call(c, &options->step, types, io->n_args + 1, &a->step, &call, err));
     TRY(aggregate_check_step(a, call, types, io->n_args + 1, err));
     io->result = *state;

@@ -21,7 +21,7 @@ static enum status check_key_columns(const struct building *b, const struct key_
 {
     const struct ident_list *names = &def->columns;
     /* Release 0.2.0 could add such a constraint, so its restore must work. */
-    bool may_repeat = !def->primary && !ddl_checks_bodies(b->c);
+    bool may_repeat = !ddl_checks_bodies(b->c);
 
     for (size_t i = 0; i < names->n; i++) {
         int col = table_column(b->t, names->items[i].name);

@@ -69,6 +69,21 @@ static bool may_be_skipped(const struct extension_stmt *s, const struct extensio
             strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0);
 }
 
+/* Its functions may take the place of others in the bodies on which stored values depend. */
+static enum status check_shadowed(const struct change *c, const struct extension *e,
+                                  struct err *err)
+{
+    const struct catalog *all = c->catalog;
+    enum status st = ST_OK;
+
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        if (o->function != NULL && extension_next_function(e, o->name, NULL) != NULL)
+            TRY(ddl_check_not_stored(c, o, REACH_BY_NAME, err));
+    }
+out:
+    return st;
+}
+
 static enum status install(struct change *c, const struct extension_stmt *s,
                            const struct extension *e, struct err *err)
 {
@@ -92,6 +107,7 @@ static enum status install(struct change *c, const struct extension_stmt *s,
     if (st != ST_OK && err != NULL)
         *err = why;
     TRY(st);
+    TRY(check_shadowed(c, e, err));
     TRY(ddl_take_id(c, &o.id, err));
     TRY(ddl_put_object(c, &o, err));
     st = ddl_put_text(c, OBJECT_COMMENT, o.id, "", e->comment, err);

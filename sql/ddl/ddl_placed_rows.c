@@ -134,7 +134,9 @@ static enum status take_value(struct change *c, const struct placement_stmt *s,
                          "column \"%s\" is of type %s but expression is of type %s", column->name,
                          type_called(column->type).s, type_called(bound->type).s);
     }
-    TRY(bind_value(&opts, s->value, column->type, column->typmod, &bound, err));
+    /* A dump may have a value that was placed before the column was shortened. */
+    TRY(bind_value(&opts, s->value, column->type, ddl_checks_bodies(c) ? column->typmod : -1,
+                   &bound, err));
     TRY(bx_eval(bound, &ev, &v, err));
     if (v.null)
         return reject_at(err, s->value->pos, SQLSTATE_NULL_VALUE_NOT_ALLOWED,

@@ -189,7 +189,7 @@ static enum status open_admitted(struct sql_database *db, const struct session_o
  * fail instead of saving that one, and its sessions end when its own is back. */
 static bool may_be_tenant(const struct session_options *o)
 {
-    return o->login != NULL && o->login->role != 0 && !o->login->superuser;
+    return o->login != NULL && o->login->role != 0 && o->login->role != CATALOG_SUPERUSER;
 }
 
 static void protect_dump(struct session *s)
