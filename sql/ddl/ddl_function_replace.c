@@ -136,17 +136,22 @@ static void search_text(void *arg, const char *sql, const struct bind_uses *uses
     s->found |= sql_text_has_word(sql, s->name, "(");
 }
 
-enum status ddl_check_hidden_function(const struct change *c, const struct object *o,
-                                      struct err *err)
+enum status ddl_check_hidden_function(struct change *c, const struct object *o, struct err *err)
 {
     struct name_search search = {o->name, false};
     const struct extension *e;
+    enum status st = ST_OK;
 
     for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
+        struct object installed;
+
         if (!hides_function(c->catalog, o, e))
             continue;
-        for (const struct ref_link *l = refs_to(c->catalog, extension_installed(c->catalog, e)->id);
-             l != NULL; l = l->next) {
+        /* Writing it orders this change with those that are adding a call. */
+        installed = *extension_installed(c->catalog, e);
+        installed.version++;
+        TRY(ddl_put_object(c, &installed, err));
+        for (const struct ref_link *l = refs_to(c->catalog, installed.id); l != NULL; l = l->next) {
             refs_each_text(c->catalog, l->from, search_text, &search);
             if (!search.found)
                 continue;
@@ -156,5 +161,6 @@ enum status ddl_check_hidden_function(const struct change *c, const struct objec
                               e->name, object_noun(l->from), l->from->name);
         }
     }
-    return ST_OK;
+out:
+    return st;
 }

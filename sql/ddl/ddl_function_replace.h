@@ -9,7 +9,7 @@ enum status ddl_check_replacement(const struct change *c, const struct object *o
                                   const struct function_def *f, struct err *err) MRD_CHECKED;
 /* Fails if a new, renamed or moved function has the name and arguments of an extension's that
  * stored SQL calls. No dump could tell the two apart. */
-enum status ddl_check_hidden_function(const struct change *c, const struct object *o,
+enum status ddl_check_hidden_function(struct change *c, const struct object *o,
                                       struct err *err) MRD_CHECKED;
 
 #endif

@@ -2,6 +2,7 @@
 #include "base/err_text.h"
 #include "base/text.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
@@ -457,6 +458,9 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
     }
     if (reg == TYPE_REGTYPE) {
         if (type_user_id(type) != 0 && catalog_object_by_id(s->catalog, type_user_id(type)) == NULL)
+            return ST_NOTFOUND;
+        if (type_mark_id(type) != type_user_id(type) &&
+            extension_installed(s->catalog, extension_by_id(type_mark_id(type))) == NULL)
             return ST_NOTFOUND;
         *out = bytes_str(
             names_show_types(s->catalog, s->env.path, arena_strdup(mem, type_called(type).s), mem));
