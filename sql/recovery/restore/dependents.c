@@ -517,14 +517,41 @@ static void add_referrers(struct search *s, uint32_t id)
         add_referrer(s, l);
 }
 
+/* The script leaves out a partition's own key to a table above it, which holds only once the
+ * partition is attached. */
+static void add_own_key(struct search *s, const struct ref_link *l)
+{
+    const struct constraint *k = &l->from->table->constraints[l->ref->at];
+    struct dependent d = dependent_in(s, l->from);
+
+    if (k->parent_id != 0 || s->r->drop_foreign_keys)
+        return;
+    d.kind = DEPENDENT_CONSTRAINT;
+    d.at = l->ref->at;
+    d.shown = arena_printf(s->mem, "foreign key %s of %s", k->name, shown(s, l->from));
+    if (d.now != NULL && s->r->same_cluster &&
+        (d.now->id == l->from->id ||
+         restore_origin(s->now, d.now->id) != restore_origin(s->then, l->from->id))) {
+        d.kind = DEPENDENT_LOST;
+        d.why_lost = "another table has that name";
+    }
+    add(s, d);
+}
+
 /* A partition takes along the foreign keys to the tables above it. */
 static void add_keys_to_ancestors(struct search *s, const struct table *partition)
 {
-    for (const struct table *t = partition_parent(s->then, partition);
-         t != NULL && !restore_spec_has(s->r, t->id); t = partition_parent(s->then, t)) {
+    for (const struct table *t = partition_parent(s->then, partition); t != NULL;
+         t = partition_parent(s->then, t)) {
+        if (restore_spec_has(s->r, t->id))
+            continue;
         for (const struct ref_link *l = refs_to(s->then, t->id); l != NULL; l = l->next) {
-            if (l->ref->part == PART_CONSTRAINT && l->from->table != NULL &&
-                l->from->table->constraints[l->ref->at].foreign != NULL)
+            if (l->ref->part != PART_CONSTRAINT || l->from->table == NULL ||
+                l->from->table->constraints[l->ref->at].foreign == NULL)
+                continue;
+            if (l->from->table == partition)
+                add_own_key(s, l);
+            else
                 add_referrer(s, l);
         }
     }
@@ -633,6 +660,8 @@ bool dependent_holds(const struct dependent *d, const struct restore_spec *r,
     const struct search s = {r, then, now, mem, {0}};
     struct dependent later = *d;
 
+    if (d->now == NULL)
+        return false;
     later.now = catalog_object_by_id(now, d->now->id);
     return later.now != NULL && later.now->schema == d->now->schema &&
            strcmp(later.now->name, d->now->name) == 0 && !has_replaced_schema(d->found_in, now) &&
