@@ -2,6 +2,7 @@
 #include "base/err_text.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/interpreter.h"
+#include "sql/types/current_value.h"
 
 enum { STEPS_PER_CLOCK = 64 };
 
@@ -66,10 +67,29 @@ out:
     return st;
 }
 
+/* Variables survive a rollback, and the next new label gets the code of one that it took back.
+ * So a variable gets a code that no label has, and can then not be stored. */
+static enum status forget_lost_labels(struct pl_frame *f, const struct enum_defs *before,
+                                      struct err *err)
+{
+    for (size_t i = 0; f->host->env->enums != before && i < f->program->n_variables; i++) {
+        struct datum *v = &f->values[i];
+
+        if (!value_has_lost_label(v, f->host->env, f->scratch))
+            continue;
+        if (type_is_array(v->type) || type_is_record(v->type))
+            return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                           "a variable holds an enum label that has been rolled back");
+        v->i = INT64_MIN;
+    }
+    return ST_OK;
+}
+
 static enum status run_protected(struct pl_frame *f, const struct pl_stmt *block, struct err *err)
 {
     const struct pl_host *host = f->host;
     const struct pl_branch *handler;
+    const struct enum_defs *enums;
     enum status st = host->begin_subtxn(host->arg, err);
 
     if (st != ST_OK)
@@ -79,7 +99,10 @@ static enum status run_protected(struct pl_frame *f, const struct pl_stmt *block
         host->release_subtxn(host->arg);
         return ST_OK;
     }
+    enums = host->env->enums;
     st = host->rollback_subtxn(host->arg, st, err);
+    if (st == ST_OK)
+        st = forget_lost_labels(f, enums, err);
     if (st != ST_OK)
         return st;
     handler = handler_for(block, err->sqlstate);
@@ -146,7 +169,10 @@ static enum status exec_exit(struct pl_frame *f, const struct pl_stmt *s, struct
 static enum status exec_end_transaction(struct pl_frame *f, const struct pl_stmt *s,
                                         struct err *err)
 {
-    return f->host->end_transaction(f->host->arg, &s->txn, err);
+    const struct enum_defs *enums = f->host->env->enums;
+    enum status st = f->host->end_transaction(f->host->arg, &s->txn, err);
+
+    return st == ST_OK && s->txn.txn == TXN_ROLLBACK ? forget_lost_labels(f, enums, err) : st;
 }
 
 static enum status (*const executors[])(struct pl_frame *, const struct pl_stmt *, struct err *) = {

@@ -50,3 +50,25 @@ enum status value_check_current(const struct datum *v, const char *column,
                   "the type of column \"%s\" has changed since its new value was made", column);
     return err_hint(err, "Compute the value again after the schema change.");
 }
+
+bool value_has_lost_label(const struct datum *v, const struct func_env *env, struct arena *mem)
+{
+    const struct enum_def *e = enum_find(enum_defs_of(env), v->type);
+    struct record_field field;
+    struct record_iter fields;
+    struct array_iter items;
+    bool found = false;
+
+    if (v->null || (e == NULL && !type_is_record(v->type)))
+        return false;
+    if (type_is_array(v->type)) {
+        for (array_open(v, &items); !found && array_next(&items, mem, &field.value);)
+            found = value_has_lost_label(&field.value, env, mem);
+    } else if (e == NULL) {
+        for (record_open(v, &fields); !found && record_next(&fields, mem, &field);)
+            found = value_has_lost_label(&field.value, env, mem);
+    } else {
+        found = enum_label_of(e, v->i) == NULL;
+    }
+    return found;
+}

@@ -14,5 +14,7 @@
 enum status value_check_current(const struct datum *v, const char *column,
                                 const struct func_env *env, struct arena *mem,
                                 struct err *err) MRD_CHECKED;
+/* Does `v`, or a value inside it, belong to an enum that exists and lacks its label? */
+bool value_has_lost_label(const struct datum *v, const struct func_env *env, struct arena *mem);
 
 #endif
