@@ -52,9 +52,4 @@ bool routine_may_write(const struct catalog *c, const struct object *o, struct a
 /* Returns the session's check_function_bodies. Dumps and restores turn it off. */
 bool routine_bodies_are_checked(const struct func_env *env);
 
-/* A stored body may qualify a parameter by the function's name. Returns it for a new name, or
- * if that is NULL, with numbers for those parameters that have the name of a column. */
-const char *routine_body_renamed(const struct bind_options *opts, const struct object *o,
-                                 const char *name);
-
 #endif

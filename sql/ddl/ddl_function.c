@@ -5,6 +5,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/routine.h"
+#include "sql/bind/routine_qualifiers.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/temp_guard.h"
