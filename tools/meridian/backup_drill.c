@@ -271,11 +271,14 @@ static const char *quoted(struct drill *d, const char *text, char quote, bool by
     return out;
 }
 
-/* A node on loopback takes a user that is no role for the superuser, whatever roles it restores. */
+/* A node on loopback takes a user that is no role for the superuser, whatever roles it restores.
+ * For this application it ignores the defaults that owners have given their databases. */
 static int connect_to(struct drill *d, const char *database, struct mrd_conn **out)
 {
     const char *where = arena_printf(
-        &d->mem, "host=127.0.0.1 port=%d user='meridian backup drill' sslmode=disable dbname=%s",
+        &d->mem,
+        "host=127.0.0.1 port=%d user='meridian backup drill' sslmode=disable dbname=%s "
+        "application_name='meridian backup drill'",
         local_cluster_port(d->cluster, 1), quoted(d, database, '\'', true));
     struct mrd_error e;
 
@@ -335,53 +338,68 @@ static int query_names(struct drill *d, struct mrd_conn *c, const char *query, s
     return EXIT_SUCCESS;
 }
 
-static bool is_foreign_key(struct drill *d, struct mrd_conn *c, const char *table, const char *name)
+/* Is it a check or partition bound, or an index that calls a user's function? */
+static bool runs_owners_code(struct drill *d, struct mrd_conn *c, const char *table,
+                             const char *name, bool is_index)
 {
-    struct names found = {0};
     const char *query =
-        arena_printf(&d->mem,
-                     "SELECT conname FROM pg_catalog.pg_constraint WHERE contype = 'f' AND "
-                     "conrelid = %s::pg_catalog.regclass AND conname = %s",
-                     quoted(d, table, '\'', false), quoted(d, name, '\'', false));
-    bool is = query_names(d, c, query, &found) == EXIT_SUCCESS && found.n > 0;
+        is_index ? "SELECT relname FROM pg_catalog.pg_index JOIN pg_catalog.pg_class i ON i.oid = "
+                   "indexrelid JOIN pg_catalog.pg_depend ON objid = i.oid AND refclassid = "
+                   "'pg_catalog.pg_proc'::pg_catalog.regclass WHERE indrelid"
+                 : "SELECT conname FROM pg_catalog.pg_constraint WHERE contype = 'f' AND conrelid";
+    struct names found = {0};
+    bool is_found;
 
+    query = arena_printf(&d->mem, "%s = %s::pg_catalog.regclass AND %s = %s", query,
+                         quoted(d, table, '\'', false), is_index ? "relname" : "conname",
+                         quoted(d, name, '\'', false));
+    is_found = query_names(d, c, query, &found) == EXIT_SUCCESS && found.n > 0;
     ARRAY_FINI(&found);
-    return is;
+    return is_found == is_index;
 }
 
+/* Neighbouring faults of one index or constraint. */
+struct faults {
+    const char *name, *kind;
+    size_t n;
+};
+
 /* Prints only the index and the kind of a fault: the other columns hold row values. The digests
- * were equal, so an outdated generated value, or a check or partition bound that has ceased to
- * hold, as one on now() does, is the source's own and says nothing about the backup. */
+ * were equal, so an outdated generated value or index entry, or a check or partition bound that has
+ * ceased to hold, as one on now() does, is the source's own and says nothing about the backup. */
 static void print_faults(struct drill *d, struct mrd_conn *c, const char *table,
                          struct mrd_rows *rows_take)
 {
-    struct names violated = {0};
-    const char *first = NULL, *warned = "";
+    struct {
+        ARRAY_OF(struct faults)
+    } all = {0};
+    const char *first = NULL;
     size_t n = 0;
 
     while (mrd_next(rows_take) == MRD_OK) {
         const char *name = mrd_get_text(rows_take, 0), *kind = mrd_get_text(rows_take, 1);
 
-        if (strcmp(kind, "violated") == 0)
-            *ARRAY_PUSH(&violated) = arena_strdup(&d->mem, name);
-        else if (strcmp(kind, "outdated") != 0 && n++ == 0)
-            first = arena_printf(&d->mem, "%s: %s", name, kind);
+        if (strcmp(kind, "outdated") == 0)
+            continue;
+        if (all.n == 0 || strcmp(all.items[all.n - 1].name, name) != 0)
+            *ARRAY_PUSH(&all) =
+                (struct faults){arena_strdup(&d->mem, name), arena_strdup(&d->mem, kind), 0};
+        all.items[all.n - 1].n++;
     }
     mrd_rows_close(rows_take);
-    for (size_t i = 0; i < violated.n; i++) {
-        const char *name = violated.items[i];
+    for (size_t i = 0; i < all.n; i++) {
+        const struct faults *f = &all.items[i];
+        bool is_index = strcmp(f->kind, "violated") != 0;
 
-        if (strcmp(name, warned) == 0)
+        if (runs_owners_code(d, c, table, f->name, is_index)) {
+            (void)printf("warning: rows of table %s in database %s %s %s\n", table, mrd_database(c),
+                         is_index ? "disagree with index" : "violate", f->name);
             continue;
-        if (!is_foreign_key(d, c, table, name)) {
-            (void)printf("warning: rows of table %s in database %s violate %s\n", table,
-                         mrd_database(c), name);
-            warned = name;
-        } else if (n++ == 0) {
-            first = arena_printf(&d->mem, "%s: violated", name);
         }
+        first = n == 0 ? arena_printf(&d->mem, "%s: %s", f->name, f->kind) : first;
+        n += f->n;
     }
-    ARRAY_FINI(&violated);
+    ARRAY_FINI(&all);
     d->n_faults += (int64_t)n;
     if (n > 0)
         (void)printf("inconsistent: table %s in database %s, faults: %zu, the first in %s\n", table,
