@@ -2,8 +2,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "sql/catalog/policy.h"
 #include "sql/changes/session_changes.h"
 #include "sql/changes/slots.h"
+#include "sql/changes/stream/stream_privileges.h"
+#include "sql/session/session_audit.h"
 #include "sql/types/lsn.h"
 
 enum { AHEAD_MAX_S = 1 }; /* an LSN from another node may be so far ahead of this node's clock */
@@ -64,9 +67,28 @@ static struct slot_row with_publications(struct held_slot *h, const struct outpu
     return row;
 }
 
-static enum status refuse_policies(void *session, const struct object *table, struct err *err)
+/* As for a stream, policies of then count too if the table no longer shows what they have hidden. */
+static enum status refuse_policies(void *session, const struct catalog *then,
+                                   const struct object *table, struct err *err)
 {
-    return session_refuse_policies(session, table, "a replication slot", err);
+    static const char reader[] = "a replication slot";
+    const struct session *s = session;
+    const struct table *now = catalog_table_by_id(s->who.by, table->id);
+    enum status st = session_refuse_policies(s, table, reader, err);
+
+    if (st != ST_OK || s->env.user->superuser || now == NULL ||
+        !table_showed_more(table->table, now))
+        return st;
+    return row_security_refuse(then, s->env.user->role, table, reader, err);
+}
+
+static void audit_table(void *session, const struct catalog *then, uint32_t id)
+{
+    const struct session *s = session;
+    struct audit_trail *t = audit_trail_new(s);
+
+    audit_trail_note(t, catalog_object_by_id(s->who.by, id) != NULL ? s->who.by : then, id);
+    audit_trail_free(t);
 }
 
 enum status slots_open_decoder(struct session *s, struct held_slot *h,
@@ -96,7 +118,7 @@ enum status slots_open_decoder(struct session *s, struct held_slot *h,
     o.source.publications = row.publications;
     o.source.publications.ids = ids;
     o.binary = output->binary;
-    o.on_table = session_audit_changes;
+    o.on_table = audit_table;
     o.check_table = refuse_policies;
     o.on_table_arg = s;
     TRY(decoder_open(&o, out, err));

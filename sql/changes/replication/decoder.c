@@ -111,7 +111,7 @@ static void describe(struct decoder *d, const struct applied_change *change, con
 
     if (!note_described(d, change, t->id))
         return;
-    d->o.on_table(d->o.on_table_arg, t->id);
+    d->o.on_table(d->o.on_table_arg, c, t->id);
     for (size_t i = 0; i < t->n_columns; i++) {
         /* A truncation needs no type, and its catalog may lack one that the commit drops. */
         if (!pgoutput_needs_type(&t->columns[i]) ||
@@ -134,9 +134,9 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
         const struct object earlier = object_of_table(c->tables[i]);
 
         if (stored != NULL)
-            TRY(d->o.check_table(d->o.on_table_arg, stored, err));
+            TRY(d->o.check_table(d->o.on_table_arg, c->catalog, stored, err));
         if (c->definition != 0)
-            TRY(d->o.check_table(d->o.on_table_arg, &earlier, err));
+            TRY(d->o.check_table(d->o.on_table_arg, c->catalog, &earlier, err));
     }
     if (d->tick <= d->position) {
         d->tick = tick_end(c->ts);

@@ -15,9 +15,11 @@ struct decoder;
 struct decoder_options {
     struct apply_order_options source; /* `after` is the LSN at which to start */
     bool binary;
-    void (*on_table)(void *arg, uint32_t id); /* runs when a table is described */
+    /* Runs when a table is described. `then` is the catalog of the change. */
+    void (*on_table)(void *arg, const struct catalog *then, uint32_t id);
     /* Runs before each change of a table, as of that change. An error ends the call. */
-    enum status (*check_table)(void *arg, const struct object *table, struct err *err);
+    enum status (*check_table)(void *arg, const struct catalog *then, const struct object *table,
+                               struct err *err);
     void *on_table_arg; /* of both */
 };
 

@@ -39,7 +39,7 @@ out:
     return st;
 }
 
-static bool showed_more(const struct table *then, const struct table *now)
+bool table_showed_more(const struct table *then, const struct table *now)
 {
     if (then->version == now->version)
         return false;
@@ -71,7 +71,7 @@ enum status stream_check_history(const struct catalog *now, uint32_t database, u
         now->from == e->catalog->from ? NULL : catalog_object_by_id(now, e->table->id);
 
     if (o == NULL ||
-        (!showed_more(e->table, o->table) && !was_out_of_reach(now, role, e->table, o)) ||
+        (!table_showed_more(e->table, o->table) && !was_out_of_reach(now, role, e->table, o)) ||
         (rights_owns(now, role, o) &&
          rights_owns(now, role, catalog_object_by_id(e->catalog, o->id))))
         return ST_OK;
