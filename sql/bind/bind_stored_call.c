@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
+#include "sql/bind/session_calls.h"
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
@@ -38,7 +39,10 @@ uint64_t resolution_of(const struct bx *value, uint64_t calls)
 struct called {
     const struct routine *items[ROUTINES_MAX];
     size_t n;
+    bool enters_domains; /* a cast to one runs its checks */
 };
+
+static void add_calls_of_domain(struct called *all, const struct domain_rules *d);
 
 static bool add_called(void *arg, struct bx **e)
 {
@@ -50,6 +54,8 @@ static bool add_called(void *arg, struct bx **e)
         i++;
     if (r != NULL && i == all->n && i < ROUTINES_MAX)
         all->items[all->n++] = r;
+    if (all->enters_domains && (*e)->kind == BX_TYPMOD)
+        add_calls_of_domain(all, (*e)->typmodded.domain);
     return bx_each(*e, add_called, all);
 }
 
@@ -60,6 +66,7 @@ static const struct routine *callee_with_statements(struct binder *b, const stru
 
     all->items[0] = r;
     all->n = 1;
+    all->enters_domains = false;
     for (size_t i = 0; i < all->n; i++) {
         struct bx *value = all->items[i]->value;
 
@@ -77,28 +84,49 @@ static void add_calls_of(struct called *all, struct bx *e)
     (void)add_called(all, &e); /* it never stops the walk */
 }
 
+static void add_calls_of_domain(struct called *all, const struct domain_rules *d)
+{
+    for (; d != NULL; d = d->inner) {
+        for (size_t k = 0; k < d->n; k++)
+            add_calls_of(all, d->items[k].cond);
+    }
+}
+
+/* An IMMUTABLE function may read settings or the catalog all the same. */
+static bool any_needs_session(struct called *all, bool or_statements)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        struct bx *value = all->items[i]->value;
+
+        if (value == NULL ? or_statements : bind_needs_session(value))
+            return true;
+        if (value != NULL)
+            add_calls_of(all, value);
+    }
+    return false;
+}
+
+bool calls_need_session(struct bx *e)
+{
+    struct called all = {.enters_domains = true};
+
+    add_calls_of(&all, e);
+    return any_needs_session(&all, false);
+}
+
 bool rules_run_statements(const struct table_rules *rules)
 {
-    struct called all = {0};
+    struct called all = {.enters_domains = true};
 
-    for (size_t i = 0; i < rules->n_domains; i++) {
-        for (const struct domain_rules *d = rules->domains[i].domain; d != NULL; d = d->inner) {
-            for (size_t k = 0; k < d->n; k++)
-                add_calls_of(&all, d->items[k].cond);
-        }
-    }
+    for (size_t i = 0; i < rules->n_domains; i++)
+        add_calls_of_domain(&all, rules->domains[i].domain);
     for (size_t i = 0; i < rules->n_checks; i++)
         add_calls_of(&all, rules->checks[i].cond);
     for (size_t i = 0; i < rules->n_generated; i++)
         add_calls_of(&all, rules->generated[i].value);
     for (size_t i = 0; i < rules->n_computed; i++)
         add_calls_of(&all, rules->computed[i].value);
-    for (size_t i = 0; i < all.n; i++) {
-        if (all.items[i]->value == NULL)
-            return true;
-        add_calls_of(&all, all.items[i]->value);
-    }
-    return false;
+    return any_needs_session(&all, true);
 }
 
 /* The session that defines the object would compute other values than the object will have. */

@@ -26,7 +26,8 @@ const struct routine *bind_index_routines(const struct bind_options *opts, const
 const struct routine *bind_column_routines(const struct bind_options *opts, const struct table *t,
                                            const struct column *c);
 
-/* bind_stored_call.c: returns whether any bound rule comes to call one that runs statements. */
+/* bind_stored_call.c: returns whether any bound rule comes to call one that runs statements,
+ * or that depends on the session. */
 bool rules_run_statements(const struct table_rules *rules);
 
 /* Raises shared->calls to the routine's volatility, or to that of what its body calls. */

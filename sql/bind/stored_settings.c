@@ -94,7 +94,7 @@ static enum walk_step stop_at_setting(void *arg, const struct bx *e, unsigned le
     return found ? WALK_STOP : WALK_ON;
 }
 
-static bool differs_in_style(const struct bx *e, const struct text_style *style)
+bool stored_differs_in_style(const struct bx *e, const struct text_style *style)
 {
     return style != NULL && bx_visit(e, stop_at_setting, &(struct search){.style = style});
 }
@@ -155,7 +155,7 @@ const char *stored_partition_zone(const struct bind_options *opts, const struct 
 
 bool stored_differs_in_query(const struct column *c, const struct bx *e, const struct func_env *env)
 {
-    return differs_in_style(e, env->style) ||
+    return stored_differs_in_style(e, env->style) ||
            (c->zone != NULL && !zone_same(c->zone, env->zone) && stored_reads_zone(e));
 }
 
@@ -174,7 +174,7 @@ bool stored_reads_time_settings(const struct bx *e)
 {
     static const struct text_style other = {.date_form = DATE_FORM_SQL, .interval = INTERVAL_ISO};
 
-    return differs_in_style(e, &other) || stored_reads_zone(e);
+    return stored_differs_in_style(e, &other) || stored_reads_zone(e);
 }
 
 bool stored_may_depend_on_writer(const struct bx *e)

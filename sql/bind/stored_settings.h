@@ -27,6 +27,8 @@ const char *stored_partition_zone(const struct bind_options *opts, const struct 
 /* Returns whether a query may get another value for `e` than the computed column has. */
 bool stored_differs_in_query(const struct column *c, const struct bx *e,
                              const struct func_env *env);
+/* Returns whether the value may differ between `style`, which may be NULL, and the defaults. */
+bool stored_differs_in_style(const struct bx *e, const struct text_style *style);
 /* Returns whether the value may depend on TimeZone, DateStyle or IntervalStyle. */
 bool stored_reads_time_settings(const struct bx *e);
 /* Returns whether a generated value may depend on any setting of the session that has written it.

@@ -145,6 +145,10 @@ enum status ddl_add_computed(struct change *c, struct table *t, struct computed_
             c->env, SQLSTATE_WARNING, "WARNING",
             "the index expression depends on the time zone, and is always computed in \"%s\"",
             new.zone->name[0] != '\0' ? new.zone->name : "UTC");
+    if (ddl_checks_bodies(c) && stored_differs_in_style(bound, c->env->env->style))
+        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+                   "the expression is always computed with the default DateStyle (ISO, MDY) and "
+                   "output formats, not with this session's");
     new.id = t->next_column_id++;
     new.name = "";
     *out = (uint16_t)t->n_columns;

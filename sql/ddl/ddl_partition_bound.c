@@ -1,4 +1,5 @@
 /* The bounds of partitions: their values, their conflicts, and the rows that they must fit. */
+#include "sql/bind/routine.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
@@ -32,8 +33,8 @@ static enum bound_kind kind_of(const struct expr *e)
                                            : BOUND_VALUE;
 }
 
-/* The checks are not part of the statement, so they run as the table's owner. A restore skips them,
- * because a bound stays valid whatever becomes of its domain. */
+/* The checks are not part of the statement, so they run as the table's owner. A bound stays valid
+ * whatever becomes of its domain, so a restore skips them, and so does a check that runs statements. */
 static enum status check_domain(const struct joining *j, const struct column *key,
                                 const struct datum *value, struct err *err)
 {
@@ -41,14 +42,17 @@ static enum status check_domain(const struct joining *j, const struct column *ke
     struct owner_env as_owner;
     const struct bind_options opts = {.catalog = c->named, .env = &as_owner.env, .mem = c->mem};
     const struct domain_rules *domain;
+    struct table_rules rules = {.n_domains = 1};
     enum status st;
 
-    if (key->domain == 0 || schema_is_staged(c->catalog, j->table->schema))
+    if (key->domain == 0 || !ddl_checks_bodies(c) || schema_is_staged(c->catalog, j->table->schema))
         return ST_OK;
     owner_env_init(&as_owner, c->catalog, j->parent, c->env->env);
     owner_env_enter(&as_owner);
     TRY(bind_domain(&opts, key->domain, key->domain_items, &domain, err));
-    TRY(domain_check(domain, value, opts.env, opts.mem, err));
+    rules.domains = &(struct row_domain){.domain = domain};
+    if (!rules_run_statements(&rules))
+        TRY(domain_check(domain, value, opts.env, opts.mem, err));
 out:
     owner_env_leave(&as_owner);
     return st;

@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "sql/bind/kept.h"
+#include "sql/bind/session_calls.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/table_job.h"
@@ -122,8 +123,8 @@ static enum status job_fits(struct alter *a, uint16_t at, bool *out, struct err 
     if (c->domain != 0 || type_user_id(c->type) != 0 || c->generated_sql != NULL ||
         c->identity != IDENTITY_NONE || c->no_new_null || c->id == a->old->ttl_column ||
         a->old->n_columns >= CATALOG_COLUMNS_MAX || !bind_is_immutable(a->values[0].value) ||
-        depends_on_style(a) || stored_reads_time_settings(a->values[0].value) ||
-        !indexes_allow(a->b.c->catalog, a->old))
+        calls_need_session(a->values[0].value) || depends_on_style(a) ||
+        stored_reads_time_settings(a->values[0].value) || !indexes_allow(a->b.c->catalog, a->old))
         return ST_OK;
     TRY(is_mentioned(a, c, &mentioned, err));
     if (!mentioned)

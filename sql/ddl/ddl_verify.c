@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "base/mutant.h"
+#include "sql/bind/session_calls.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/placement.h"
@@ -98,7 +99,8 @@ bool ddl_job_can_verify(struct change *c, const struct table *t, const struct al
         return false;
     if (check == NULL)
         return true;
-    if (bind_check(&opts, t, check, NULL, &bound, NULL) != ST_OK || bind_needs_session(bound))
+    if (bind_check(&opts, t, check, NULL, &bound, NULL) != ST_OK || bind_needs_session(bound) ||
+        calls_need_session(bound))
         return false;
     opts.as_written = false; /* which binds the bodies of functions too */
     return bind_check(&opts, t, check, NULL, &bound, NULL) == ST_OK &&

@@ -34,10 +34,17 @@ out:
 
 void guest_serve(const struct guest *g, struct func_env *io)
 {
+    const struct func_env *own = g->caller.o.env;
+
     io->runs = g->caller.o.pool;
     io->executor = &executor;
-    if (io->catalog == NULL)
-        io->catalog = g->caller.o.env->catalog;
+    if (io->catalog != NULL)
+        return;
+    /* A job computes with the settings that the database gives its sessions. */
+    io->catalog = own->catalog;
+    io->style = own->style;
+    io->search = own->search;
+    io->database = own->database;
 }
 
 void guest_close(struct guest *g)

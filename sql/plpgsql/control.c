@@ -67,20 +67,13 @@ out:
     return st;
 }
 
-/* Variables survive a rollback, and the next new label gets the code of one that it took back.
- * So a variable gets a code that no label has, and can then not be stored. */
-static enum status forget_lost_labels(struct pl_frame *f, const struct enum_defs *before,
-                                      struct err *err)
+/* Variables survive a rollback, and the next new label gets the code of one that it took back. */
+static enum status check_labels(struct pl_frame *f, const struct enum_defs *before, struct err *err)
 {
     for (size_t i = 0; f->host->env->enums != before && i < f->program->n_variables; i++) {
-        struct datum *v = &f->values[i];
-
-        if (!value_has_lost_label(v, f->host->env, f->scratch))
-            continue;
-        if (type_is_array(v->type) || type_is_record(v->type))
+        if (value_has_lost_label(&f->values[i], f->host->env, f->scratch))
             return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                            "a variable holds an enum label that has been rolled back");
-        v->i = INT64_MIN;
     }
     return ST_OK;
 }
@@ -102,7 +95,7 @@ static enum status run_protected(struct pl_frame *f, const struct pl_stmt *block
     enums = host->env->enums;
     st = host->rollback_subtxn(host->arg, st, err);
     if (st == ST_OK)
-        st = forget_lost_labels(f, enums, err);
+        st = check_labels(f, enums, err);
     if (st != ST_OK)
         return st;
     handler = handler_for(block, err->sqlstate);
@@ -172,7 +165,7 @@ static enum status exec_end_transaction(struct pl_frame *f, const struct pl_stmt
     const struct enum_defs *enums = f->host->env->enums;
     enum status st = f->host->end_transaction(f->host->arg, &s->txn, err);
 
-    return st == ST_OK && s->txn.txn == TXN_ROLLBACK ? forget_lost_labels(f, enums, err) : st;
+    return st == ST_OK && s->txn.txn == TXN_ROLLBACK ? check_labels(f, enums, err) : st;
 }
 
 static enum status (*const executors[])(struct pl_frame *, const struct pl_stmt *, struct err *) = {

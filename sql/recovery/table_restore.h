@@ -159,6 +159,8 @@ enum status restore_verify_definitions(struct restore_run *run, restore_omitted_
                                        const void *arg, struct err *err) MRD_CHECKED;
 /* XX001 if the loaded rows or index entries differ from the source. */
 enum status restore_verify_digests(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* Constraints may read the time zone. They get the database's, or else that of the statement. */
+const char *restore_zone_of_checks(const struct restore_run *run);
 /* Warns of the faults that CHECK TABLE finds. 23514 for a row in the wrong partition. */
 enum status restore_verify_constraints(struct restore_run *run, struct err *err) MRD_CHECKED;
 

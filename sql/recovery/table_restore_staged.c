@@ -192,7 +192,7 @@ static enum status load_table(const struct staged *g, const struct object *from,
     struct restore_load_options o = {.space = run->db->opts.space,
                                      .cache = run->db->cache,
                                      .faults = run->db->opts.faults,
-                                     .guests = guest_sessions(run->db, run->request.database),
+                                     .guests = guest_sessions(run->db, run->session->database),
                                      .stop = job_task_stop_flag(run->task),
                                      .request = &run->request,
                                      .source = run->source,
@@ -251,6 +251,15 @@ static enum status run_one(struct restore_run *run, void *sql, struct err *err)
     return restore_sql(run, sql, err);
 }
 
+static enum status validate(struct restore_run *run, const char *sql, struct err *err)
+{
+    enum status st = session_set(run->session, "TimeZone", restore_zone_of_checks(run), err);
+
+    if (st == ST_OK)
+        st = restore_sql(run, sql, err);
+    return session_set(run->session, "TimeZone", "UTC", err) == ST_OK ? st : err->st;
+}
+
 static enum status add_constraint(const struct staged *g, const struct dump_statement *statement,
                                   struct err *err)
 {
@@ -276,7 +285,7 @@ static enum status add_constraint(const struct staged *g, const struct dump_stat
                       arena_printf(&run->mem, "the validation of %s %s",
                                    k->foreign != NULL ? "foreign key" : "check", k->name));
     /* It needs no fence: it names a staged table, and changes no row. */
-    TRY(restore_sql(
+    TRY(validate(
         run,
         arena_printf(&run->mem, "ALTER TABLE %s VALIDATE CONSTRAINT %s",
                      names_show_full(run->named,

@@ -322,8 +322,7 @@ static const char *zone_of_bounds(struct restore_run *run, const struct table *t
     return zone;
 }
 
-/* Checks may read the time zone. They get the database's, or else that of the statement. */
-static const char *zone_of_checks(const struct restore_run *run)
+const char *restore_zone_of_checks(const struct restore_run *run)
 {
     size_t n;
     const struct object *const *all =
@@ -348,8 +347,8 @@ static enum status check_table(struct restore_run *run, const char *staged, cons
     const char *zone = zone_of_bounds(run, o->table);
     struct faults_found found = {0};
     const struct sql_sink sink = {.arg = &found, .row = note_fault};
-    enum status st =
-        session_set(run->session, "TimeZone", zone != NULL ? zone : zone_of_checks(run), err);
+    enum status st = session_set(run->session, "TimeZone",
+                                 zone != NULL ? zone : restore_zone_of_checks(run), err);
 
     if (st == ST_OK)
         st = session_run(run->session, arena_printf(&run->mem, "CHECK TABLE %s", staged), &sink,

@@ -732,6 +732,7 @@ const char *dependent_sql(const struct dependent *d, const struct dump_options *
                    names_show_full(o->catalog, d->object, o->mem), name,
                    pg_constraint_text(&text, t, &t->constraints[d->at]));
         p.comment = arena_printf(o->mem, "COMMENT ON CONSTRAINT %s ON ", name);
+        picking.detach_partitions = false; /* that omits a partition's key to its own tree */
         break;
     case DEPENDENT_RULE:
         name = dump_ident(rule_name(d->item), o->mem);

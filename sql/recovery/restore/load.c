@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/fault.h"
+#include "sql/bind/routine.h"
 #include "sql/bind/stored_values.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/dump_options.h"
@@ -232,10 +233,10 @@ out:
     return l->at_end ? ST_OK : st;
 }
 
-static enum status make_row(struct loader *l, struct txn *t, size_t i, struct datum **out,
+static enum status make_row(struct loader *l, const struct rules_env *rules,
+                            struct rules_source source, size_t i, struct datum **out,
                             struct err *err)
 {
-    const struct rules_env rules = {l->to, &l->rules, &l->env, &l->rows_mem};
     struct datum *row = arena_alloc(&l->rows_mem, l->to->n_columns * sizeof *row);
     int row_id = table_row_id(l->to);
     enum status st;
@@ -245,14 +246,36 @@ static enum status make_row(struct loader *l, struct txn *t, size_t i, struct da
     for (size_t c = 0; c < l->to->n_columns; c++)
         TRY(row_mapping_value(&l->mapping, c, &l->rows_mem, &row[c], err));
     if (row_id >= 0 && row[row_id].null)
-        row[row_id] = write_row_id(t, i, &l->rows_mem);
-    TRY(l->has_other_rules
-            ? rules_apply_alone(rules_redo, &rules,
-                                (struct rules_source){l->catalog, t, TXN_READ_WRITE, NULL}, row,
-                                err)
-            : rules_compute(&rules, row, err));
+        row[row_id] = write_row_id(source.txn, i, &l->rows_mem);
+    TRY(l->has_other_rules     ? rules_apply_alone(rules_redo, rules, source, row, err)
+        : source.guest != NULL ? rules_apply_alone(rules_compute, rules, source, row, err)
+                               : rules_compute(rules, row, err));
     *out = row;
 out:
+    return st;
+}
+
+/* A function in an index may read settings or run statements, which takes a session. */
+static enum status make_rows(struct loader *l, struct txn *t, struct datum **out, struct err *err)
+{
+    struct func_env env = l->env;
+    struct table_rules bound = l->rules;
+    const struct rules_env rules = {l->to, &bound, &env, &l->rows_mem};
+    const struct bind_options opts = {.catalog = l->catalog, .env = &env, .mem = &l->rows_mem};
+    const struct guest_request request = {l->catalog, l->to, t, TXN_READ_WRITE, &env, {0, l->stop}};
+    struct rules_source source = {l->catalog, t, TXN_READ_WRITE, NULL};
+    enum status st = ST_OK;
+
+    if (rules_run_statements(&bound))
+        TRY(guest_open(&l->o->guests, &request, &source.guest, err));
+    if (source.guest != NULL) {
+        guest_serve(source.guest, &env);
+        TRY(bind_computed(&opts, l->to, 0, &bound.computed, &bound.n_computed, err));
+    }
+    for (size_t i = 0; i < l->batch.n; i++)
+        TRY(make_row(l, &rules, source, i, &out[i], err));
+out:
+    guest_close(source.guest);
     return st;
 }
 
@@ -334,8 +357,7 @@ static enum status insert_batch(struct txn *t, void *arg, struct err *err)
     txn_in_background(t);
     txn_allow_slack(t);
     l->env.txn_us = l->env.stmt_us = txn_id_of(t).start / NS_PER_US;
-    for (size_t i = 0; i < l->batch.n; i++)
-        TRY(make_row(l, t, i, &rows[i], err));
+    TRY(make_rows(l, t, rows, err));
     l->has_stale_oids |= l->mapping.oids.has_missed;
     TRY(insert_rows(l, t, rows, err));
     if (l->checks_rows)

@@ -489,6 +489,24 @@ enum status staging_drop(const struct ddl_env *env, struct txn *t, const struct 
     return script_finish(&s, put_drops(&s, r, job, err), err);
 }
 
+/* Functions in indexes and checks may read these. Others could disturb the job, and are set last. */
+static void put_early_settings(struct change_script *s, const struct catalog *c, uint32_t id,
+                               const char *database)
+{
+    size_t n;
+    const struct object *const *all = catalog_children(c, id, SETTING_PLAIN, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        const char *name = all[i]->name + strlen(SETTING_PLAIN);
+
+        if (all[i]->kind == OBJECT_SETTING &&
+            (strchr(name, '.') != NULL ? strncasecmp(name, "quota.", strlen("quota.")) != 0
+                                       : strcasecmp(name, "default_text_search_config") == 0))
+            buf_printf(&s->sql, "ALTER DATABASE %s SET %s = %s;", database,
+                       dump_ident(name, &s->mem), dump_literal(all[i]->comment, &s->mem));
+    }
+}
+
 static void put_database(struct change_script *s, struct catalog *source_all,
                          const struct restore_spec *r, uint64_t job)
 {
@@ -500,6 +518,7 @@ static void put_database(struct change_script *s, struct catalog *source_all,
 
     buf_printf(&s->sql, "CREATE DATABASE %s OWNER %s;", name, owner);
     buf_printf(&s->sql, "REVOKE ALL ON DATABASE %s FROM PUBLIC, %s;", name, owner);
+    put_early_settings(s, c, r->source_database, name);
     catalog_unref(c);
 }
 
