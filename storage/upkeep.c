@@ -728,10 +728,10 @@ static bool reports_size(const struct upkeep *u, struct group *g)
 
     if (atomic_load(&g->term) != 0)
         return true;
-    if (group_leader(g) != 0 || atomic_load(&g->over))
-        return false;
+    /* group_leader() may name a node that only announced itself and then died. */
     group_describe(g, &r);
-    return r.is_listed && store_mono(u->store) - r.led_mono > ELECTION_S * (int64_t)NS_PER_S;
+    return r.leader == 0 && r.is_listed && !atomic_load(&g->over) &&
+           store_mono(u->store) - r.led_mono > ELECTION_S * (int64_t)NS_PER_S;
 }
 
 /* True: there is more to do. */
