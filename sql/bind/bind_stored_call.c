@@ -7,6 +7,7 @@
 #include "base/arena_array.h"
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/partition_key.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/session_calls.h"
 #include "sql/bind/stored_names.h"
@@ -126,6 +127,10 @@ bool rules_run_statements(const struct table_rules *rules)
         add_calls_of(&all, rules->generated[i].value);
     for (size_t i = 0; i < rules->n_computed; i++)
         add_calls_of(&all, rules->computed[i].value);
+    for (const struct partition_rule *r = rules->partition; r != NULL; r = r->above) {
+        for (size_t i = 0; i < r->key.table->partitioning->n_columns; i++)
+            add_calls_of(&all, r->key.values[i]);
+    }
     return any_needs_session(&all, true);
 }
 

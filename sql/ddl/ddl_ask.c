@@ -60,6 +60,16 @@ struct rules_source ask_source(const struct ask *a)
                                  a->guest};
 }
 
+enum status ddl_open_guest(const struct change *c, const struct table *t,
+                           const struct table_rules *rules, const struct func_env *env,
+                           struct guest **io, struct err *err)
+{
+    const struct guest_request request = {
+        c->catalog, t, c->txn, TXN_READ_WRITE, env, {c->env->deadline_mono_ns, c->env->cancel}};
+
+    return rules_run_statements(rules) ? guest_open(&c->env->guests, &request, io, err) : ST_OK;
+}
+
 static enum status bind_as_owner(struct ask *a, struct err *err)
 {
     struct bind_options opts = {.catalog = a->o.catalog, .env = &a->as_owner.env, .mem = &a->mem};

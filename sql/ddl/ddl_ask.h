@@ -65,6 +65,11 @@ enum status ask_row(struct ask *a, const struct datum *row, struct err *err) MRD
 enum status ask_end(struct ask *a, struct err *err) MRD_CHECKED;
 void ask_fini(struct ask *a); /* after ask_init(), whatever it said */
 
+/* Opens a guest for the role of `env` in the change's transaction, if the rules of `t` need one. */
+enum status ddl_open_guest(const struct change *c, const struct table *t,
+                           const struct table_rules *rules, const struct func_env *env,
+                           struct guest **io, struct err *err) MRD_CHECKED;
+
 /* ddl_rows.c: checks that each row of `child` has a parent by the foreign key `k`. Of `how`, only
  * `altered`, `change`, `broken` and `arg` are used. */
 enum status ddl_ask_children(struct change *c, const struct table *child,

@@ -4,6 +4,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/wanted.h"
+#include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_matview.h"
 #include "sql/ddl/ddl_replication.h"
@@ -65,13 +66,15 @@ static enum status next_row(const struct ddl_rows *r, size_t i, struct arena *me
 
 /* For a table with secondary indexes: computes their expressions, and checks the unique ones. */
 static enum status check_keys(struct write_env *w, const struct table_rules *rules,
-                              struct datum *row, struct err *err)
+                              struct guest *guest, struct datum *row, struct err *err)
 {
     struct rules_env env = {.table = w->table, .rules = rules, .env = w->env, .mem = w->mem};
     struct write_conflict conflict;
     enum status st = ST_OK;
 
-    TRY(rules_complete(&env, row, err));
+    TRY(rules_apply_alone(rules_complete, &env,
+                          (struct rules_source){w->catalog, w->txn, TXN_READ_WRITE, guest}, row,
+                          err));
     TRY(write_find_conflict(w, row, 0, false, &conflict, err));
     if (conflict.index != NULL)
         return ddl_duplicated(w, conflict.index, row, err);
@@ -114,6 +117,7 @@ enum status ddl_put_query_rows(struct change *c, const struct table *t, struct e
 {
     const struct ddl_rows *r = c->env->rows;
     struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct guest *guest = NULL;
     struct table_rules rules = {0};
     struct run_pool pool; /* its buffers alone */
     struct arena row_mem;
@@ -130,6 +134,7 @@ enum status ddl_put_query_rows(struct change *c, const struct table *t, struct e
     arena_init(&row_mem, 0);
     if (t->n_indexes > 1)
         TRY(bind_rules(&opts, t, &rules, err));
+    TRY(ddl_open_guest(c, t, &rules, w.env, &guest, err));
     for (size_t i = 0; (st = next_row(r, i, &row_mem, row, err)) == ST_OK; i++) {
         if (i == 0) {
             TRY(residency_check_new(c->env->space, c->catalog, w.env, t, err));
@@ -141,12 +146,13 @@ enum status ddl_put_query_rows(struct change *c, const struct table *t, struct e
             TRY(value_check_current(&row[k], t->columns[k].name, w.env, &row_mem, err));
         row[r->n_columns] = ddl_row_id(c, &row_mem);
         if (t->n_indexes > 1)
-            TRY(check_keys(&w, &rules, row, err));
+            TRY(check_keys(&w, &rules, guest, row, err));
         TRY(write_insert(&w, row, err));
         arena_reset(&row_mem);
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
 out:
+    guest_close(guest);
     arena_fini(&row_mem);
     run_pool_fini(&pool);
     return st;

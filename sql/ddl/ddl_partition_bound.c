@@ -242,6 +242,7 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
     struct partition_rule rule = {.member = member};
     struct arena row_mem;
     const struct rules_env e = {t, &(struct table_rules){.partition = &rule}, opts.env, &row_mem};
+    struct guest *guest = NULL;
     struct txn_scan *scan = NULL;
     struct bytes key, value;
     enum status st;
@@ -251,6 +252,9 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
     owner_env_enter(&as_owner);
     TRY(bind_partition_key(&opts, j->parent, t, &rule.key, err));
     TRY(bind_partition_rule(&opts, j->parent, t, &rule.above, err));
+    TRY(ddl_open_guest(c, j->parent, e.rules, opts.env, &guest, err));
+    if (guest != NULL)
+        guest_serve(guest, &as_owner.env);
     TRY(ddl_open_rows(c, t, TABLE_EXCLUSIVE, &scan, err));
     while (fits && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(&row_mem);
@@ -261,6 +265,7 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
 out:
     owner_env_leave(&as_owner);
     txn_scan_close(scan);
+    guest_close(guest);
     arena_fini(&row_mem);
     return st;
 }

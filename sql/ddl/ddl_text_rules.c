@@ -278,17 +278,12 @@ static enum status check_no_job(const struct change *c, const struct table *t, s
 static enum status bind_edition(struct rebuild *r, struct edition *e, struct err *err)
 {
     const struct bind_options opts = {.catalog = r->c->catalog, .env = &r->env, .mem = &r->mem};
-    const struct guest_request request = {
-        r->c->catalog,  r->t,    r->c->txn,
-        TXN_READ_WRITE, &r->env, {r->c->env->deadline_mono_ns, r->c->env->cancel}};
     enum status st;
 
     (void)text_rules_use(e->id);
     e->row = arena_alloc(&r->mem, r->t->n_columns * sizeof *e->row);
     st = bind_stored_values(&opts, r->t, &e->rules, err);
-    if (st == ST_OK && rules_run_statements(&e->rules))
-        st = guest_open(&r->c->env->guests, &request, &e->guest, err);
-    return st;
+    return st != ST_OK ? st : ddl_open_guest(r->c, r->t, &e->rules, &r->env, &e->guest, err);
 }
 
 /* The catalog has encoded the bounds under the original rules. The depth of the rule is bounded. */
