@@ -145,13 +145,16 @@ enum status session_restore_cluster(struct session *s, const struct backup_stmt 
 {
     const struct txn_patience how = session_patience(s);
     struct restore_request request = {.destination = t->destination.name};
+    struct err warning = {.st = ST_OK};
     uint64_t job = 0;
     enum status st;
 
     TRY(check_supported(s, err));
     TRY(read_options(t, &request, err));
     TRY(backup_stmt_as_of(s, t, &request.as_of, err));
-    TRY(cluster_restore_start(s->db->restore, &request, &how, &job, err));
+    TRY(cluster_restore_start(s->db->restore, &request, &how, &job, &warning, err));
+    if (warning.st != ST_OK)
+        session_pass_notice(s, &warning, "WARNING");
     /* It replaces the rows that they have read or locked. Their clients would notice that only by
      * running a statement before the cluster is promoted again. */
     if (request.rejoin)

@@ -284,7 +284,7 @@ static int connect_to(struct drill *d, const char *database, struct mrd_conn **o
 
     if (mrd_connect(where, out, &e) != MRD_OK)
         return complain(d, &e);
-    if (mrd_run(*out, "SET statement_timeout = 0; SET TIME ZONE 'UTC'", NULL) != MRD_OK)
+    if (mrd_run(*out, "SET statement_timeout = 0", NULL) != MRD_OK)
         return complain(d, mrd_error(*out));
     return EXIT_SUCCESS;
 }
@@ -292,6 +292,18 @@ static int connect_to(struct drill *d, const char *database, struct mrd_conn **o
 static double seconds_since(int64_t mono_ns)
 {
     return (double)(mono_now() - mono_ns) / NS_PER_S;
+}
+
+/* `database` points to the name of the one whose schema is tried, or is NULL. */
+static void print_warning(void *database, const struct mrd_error *notice)
+{
+    if (strcmp(notice->severity, "WARNING") != 0)
+        return;
+    if (database != NULL)
+        (void)printf("warning: in a restore of database %s: %s\n", *(const char **)database,
+                     notice->message);
+    else
+        (void)printf("warning: %s\n", notice->message);
 }
 
 static int restore(struct drill *d, struct mrd_conn *c, int64_t *out_restored_ns)
@@ -304,6 +316,7 @@ static int restore(struct drill *d, struct mrd_conn *c, int64_t *out_restored_ns
         as_of = arena_printf(&d->mem, " AS OF SYSTEM TIME %s", quoted(d, d->as_of, '\'', false));
     if (d->cluster_id != NULL)
         cluster = arena_printf(&d->mem, ", cluster = %s", quoted(d, d->cluster_id, '\'', false));
+    mrd_on_notice(c, print_warning, NULL);
     if (mrd_query(c,
                   arena_printf(&d->mem, "RESTORE CLUSTER FROM %s%s WITH (placement = 'drop'%s)",
                                quoted(d, d->name, '"', false), as_of, cluster),
@@ -466,13 +479,6 @@ static int check_database(struct drill *d, const char *database)
     ARRAY_FINI(&tables);
     mrd_close(c);
     return code;
-}
-
-static void print_warning(void *database, const struct mrd_error *notice)
-{
-    if (strcmp(notice->severity, "WARNING") == 0)
-        (void)printf("warning: in a restore of database %s: %s\n", *(const char **)database,
-                     notice->message);
 }
 
 /* The cluster was restored key by key. A single database is restored by running its schema. */

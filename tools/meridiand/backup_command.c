@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/standard_streams.h"
 #include "recovery/destination/keyring.h"
+#include "recovery/format/fence.h"
 #include "recovery/format/verify.h"
 #include "tools/meridiand/config_file.h"
 
@@ -49,6 +50,8 @@ static void print_listing(const struct backup_folder *folder, const struct backu
     char from[BACKUP_TIME_TEXT], to[BACKUP_TIME_TEXT];
     const struct backup_listing sound = backup_listing_sound(l, mem);
     struct backup_manifest newest;
+    struct backup_fence fence;
+    struct err no_fence;
 
     (void)printf("cluster %s", l->cluster_id);
     /* The name is a courtesy: listing must work without the key. */
@@ -64,6 +67,10 @@ static void print_listing(const struct backup_folder *folder, const struct backu
                      backup_time_text(sound.intervals[i].to, to));
     if (sound.n_intervals == 0)
         (void)puts("nothing is restorable: there is no sound full backup");
+    if (backup_fence_read(folder, mem, &fence, &no_fence) == ST_OK && fence.successor != NULL &&
+        fence.successor[0] != '\0')
+        (void)printf("fenced: cluster %s took over as of %s\n", fence.successor,
+                     backup_time_text(fence.restored_to, to));
 }
 
 static enum status choose_folder(struct request *rq, struct backup_folder *out, struct err *err)

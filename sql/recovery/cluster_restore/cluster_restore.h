@@ -61,10 +61,11 @@ struct promote_request {
 };
 
 /* Checks the request and creates the job that ends when the restore is complete. *out_job is 0 if
- * the cluster is a standby of that source already, which now follows it again. */
+ * the cluster is a standby of that source already, which now follows it again. If another cluster
+ * has taken over from the source, *out_warning says so; otherwise it is left alone. */
 enum status cluster_restore_start(struct cluster_restore *r, const struct restore_request *request,
                                   const struct txn_patience *how, uint64_t *out_job,
-                                  struct err *err) MRD_CHECKED;
+                                  struct err *out_warning, struct err *err) MRD_CHECKED;
 /* Requests the promotion of a standby. *out_job ends when the cluster accepts writes. */
 enum status cluster_promote(struct cluster_restore *r, const struct promote_request *request,
                             const struct txn_patience *how, uint64_t *out_job,

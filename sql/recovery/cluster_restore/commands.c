@@ -4,6 +4,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "placement/upgrade/upgrade.h"
 #include "recovery/format/database_folder.h"
+#include "recovery/format/fence.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "sql/recovery/restore/backup_catalog.h"
 
@@ -122,9 +123,24 @@ static enum status check_name(const struct cluster_restore *r, const struct back
     return err_hint(err, "Start the new cluster on empty stores with another --cluster name.");
 }
 
+/* A fenced cluster may go on making backups, which then look newer than those of its successor. */
+static void warn_of_successor(struct command *cmd, const struct backup_folder *source,
+                              struct err *out_warning)
+{
+    struct backup_fence fence;
+    char time[BACKUP_TIME_TEXT];
+
+    if (!fence_names_other(cmd->r, source, &cmd->mem, &fence))
+        return;
+    (void)err_set(out_warning, ST_REJECT, SQLSTATE_WARNING,
+                  "cluster \"%s\" took over from the source of this backup as of %s",
+                  fence.successor, backup_time_text(fence.restored_to, time));
+    (void)err_hint(out_warning, "What it has committed since is only in its own backups.");
+}
+
 /* Resolves the source cluster and the timestamp. */
 static enum status choose_backup(struct command *cmd, const struct restore_request *request,
-                                 struct err *err)
+                                 struct err *out_warning, struct err *err)
 {
     struct cluster_restore *r = cmd->r;
     struct backup_folder folder = {.cancel = cmd->how->cancel};
@@ -146,6 +162,8 @@ static enum status choose_backup(struct command *cmd, const struct restore_reque
     TRY(restore_check_version(r, reader, cmd->how, err));
     if (request->rejoin)
         TRY(rejoin_find_fence(r, reader, cmd->how, &cmd->wanted.own_fence, err));
+    if (!request->standby) /* the job of a standby reports it */
+        warn_of_successor(cmd, &folder, out_warning);
     cmd->wanted.source = folder.cluster_id;
     cmd->wanted.requested = backup_reader_time(reader);
 out:
@@ -255,7 +273,7 @@ out:
 
 enum status cluster_restore_start(struct cluster_restore *r, const struct restore_request *request,
                                   const struct txn_patience *how, uint64_t *out_job,
-                                  struct err *err)
+                                  struct err *out_warning, struct err *err)
 {
     struct command cmd = {.r = r,
                           .how = how,
@@ -274,7 +292,7 @@ enum status cluster_restore_start(struct cluster_restore *r, const struct restor
     if (request->rejoin)
         TRY(cluster_require(r->o.space, FEATURE_STANDBY_REWIND, how, err));
     TRY(check_releases(&cmd, err));
-    TRY(choose_backup(&cmd, request, err));
+    TRY(choose_backup(&cmd, request, out_warning, err));
     TRY(restore_transact(r, TXN_READ_WRITE, start_restore, &cmd, how, err));
     jobs_kick(r->o.jobs);
     *out_job = cmd.resumed ? 0 : cmd.job;

@@ -30,6 +30,16 @@ bool fence_counts(const struct cluster_restore *r, const struct backup_fence *fe
            !version_allows(txn_cluster_version(r->o.space), FEATURE_BACKUP_SIGNATURES);
 }
 
+bool fence_names_other(const struct cluster_restore *r, const struct backup_folder *folder,
+                       struct arena *mem, struct backup_fence *out)
+{
+    struct err ignored; /* reading the backups reports a destination that fails */
+
+    return backup_fence_read(folder, mem, out, &ignored) == ST_OK && fence_counts(r, out) &&
+           out->successor != NULL && out->successor[0] != '\0' &&
+           strcmp(out->successor, r->o.cluster_name) != 0;
+}
+
 enum status fence_probe(const struct cluster_restore *r, struct backup_folder folder,
                         struct err *err)
 {

@@ -100,6 +100,9 @@ struct backup_fence;
 
 /* Whether this cluster obeys a fence that it has read (BF10). */
 bool fence_counts(const struct cluster_restore *r, const struct backup_fence *fence);
+/* Has a cluster other than this one taken over from that of the folder? Then *out is the fence. */
+bool fence_names_other(const struct cluster_restore *r, const struct backup_folder *folder,
+                       struct arena *mem, struct backup_fence *out);
 /* Looks for the folder's fence, for ten seconds at most. ST_OK: there is one. ST_NOTFOUND: there is
  * none that counts. ST_RETRY: the destination does not answer. */
 enum status fence_probe(const struct cluster_restore *r, struct backup_folder folder,

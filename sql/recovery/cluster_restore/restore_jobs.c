@@ -66,11 +66,8 @@ enum status restore_check_successor(const struct cluster_restore *r,
                                     tstamp *out_end, struct err *err)
 {
     struct backup_fence fence;
-    struct err ignored; /* reading the backups reports a destination that fails */
 
-    if (backup_fence_read(source, mem, &fence, &ignored) != ST_OK || !fence_counts(r, &fence) ||
-        fence.successor == NULL || fence.successor[0] == '\0' ||
-        strcmp(fence.successor, r->o.cluster_name) == 0 || MUTATED(standby_ignores_successor))
+    if (!fence_names_other(r, source, mem, &fence) || MUTATED(standby_ignores_successor))
         return ST_OK;
     *out_end = fence.restored_to;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
