@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "sql/catalog/catalog.h"
 
@@ -19,4 +20,12 @@ uint32_t role_setting_database(const char *name)
     if (strncmp(name, "db", 2) != 0)
         return 0;
     return name[2] == ':' ? CATALOG_THE_DATABASE : (uint32_t)strtoul(name + 2, NULL, 10);
+}
+
+bool setting_affects_values(const char *name)
+{
+    if (strchr(name, '.') != NULL)
+        return strncasecmp(name, "quota.", strlen("quota.")) != 0;
+    return strcasecmp(name, "default_text_search_config") == 0 ||
+           strcasecmp(name, "timezone") == 0 || strcasecmp(name, "datestyle") == 0;
 }

@@ -240,6 +240,9 @@ enum status session_check_setting(struct session *s, const struct set_stmt *t, s
 
 static void begin_with(struct session *s, const struct catalog *c, uint32_t of, const char *prefix)
 {
+    /* The owner of a database must not disturb a dump or a drill, yet its checks need their zone. */
+    bool is_guarded =
+        s->is_operators_dump && of == s->database && strcmp(prefix, SETTING_PLAIN) == 0;
     size_t n = strlen(prefix);
 
     for (size_t i = 0; i < c->n_objects; i++) {
@@ -248,6 +251,8 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
         if (o->kind != OBJECT_SETTING || o->schema != of || strncmp(o->name, prefix, n) != 0)
             continue;
         if (strcasecmp(o->name + n, "session_authorization") == 0) /* as in PostgreSQL */
+            continue;
+        if (is_guarded && !setting_affects_values(o->name + n))
             continue;
         session_note_default(s, o->name + n);
         if (session_start_value(s, o->name + n, o->comment, NULL) != ST_OK)
@@ -273,8 +278,7 @@ void session_begin_settings(struct session *s, const char *application_name)
     if (c != NULL) {
         begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL);
         s->is_operators_dump = is_operators_dump(s, c, role, application_name);
-        if (!s->is_operators_dump)
-            begin_with(s, c, s->database, SETTING_PLAIN);
+        begin_with(s, c, s->database, SETTING_PLAIN);
     }
     if (role != NULL) {
         begin_with(s, c, role->id, SETTING_PLAIN);

@@ -12,6 +12,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/ddl/ddl_cycles.h"
@@ -489,7 +490,7 @@ enum status staging_drop(const struct ddl_env *env, struct txn *t, const struct 
     return script_finish(&s, put_drops(&s, r, job, err), err);
 }
 
-/* Functions in indexes and checks may read these. Others could disturb the job, and are set last. */
+/* Other settings could disturb the job, and are set last. */
 static void put_early_settings(struct change_script *s, const struct catalog *c, uint32_t id,
                                const char *database)
 {
@@ -499,9 +500,7 @@ static void put_early_settings(struct change_script *s, const struct catalog *c,
     for (size_t i = 0; i < n; i++) {
         const char *name = all[i]->name + strlen(SETTING_PLAIN);
 
-        if (all[i]->kind == OBJECT_SETTING &&
-            (strchr(name, '.') != NULL ? strncasecmp(name, "quota.", strlen("quota.")) != 0
-                                       : strcasecmp(name, "default_text_search_config") == 0))
+        if (all[i]->kind == OBJECT_SETTING && setting_affects_values(name))
             buf_printf(&s->sql, "ALTER DATABASE %s SET %s = %s;", database,
                        dump_ident(name, &s->mem), dump_literal(all[i]->comment, &s->mem));
     }
