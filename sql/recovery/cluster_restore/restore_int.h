@@ -145,6 +145,8 @@ struct coordinator {
     int64_t renewed_mono; /* when the standby's read timestamp was last renewed */
     bool unreadable;      /* the standby's last round met a damaged backup, or a lost key */
     tstamp tried_full;    /* the newest full backup by which it has tried to pass that */
+    tstamp tried_to;      /* where its last round was to lead */
+    tstamp damaged_by;    /* in a promotion: a backup up to then cannot be read; or 0 */
 };
 
 /* round.c */

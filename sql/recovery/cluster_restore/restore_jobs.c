@@ -94,6 +94,16 @@ static bool may_pass_damage(struct coordinator *c, const struct backup_listing *
     return false;
 }
 
+/* Returns the end of the middle one of the backups that may be intact, or `applied`. */
+static tstamp halfway_to_damage(const struct coordinator *c, const struct backup_chain *changes)
+{
+    size_t n = 0;
+
+    while (n < changes->n_entries && changes->entries[n]->to < c->damaged_by)
+        n++;
+    return n > 0 ? changes->entries[n / 2]->to : c->view.state.applied;
+}
+
 /* Sets *out_to to the newest timestamp that can be applied, which may be the applied one. Sets
  * *out_gap if later backups lie beyond a missing one, or belong to a source that was replaced. */
 static enum status find_newest(struct coordinator *c, enum round_method *out_method, tstamp *out_to,
@@ -117,9 +127,11 @@ static enum status find_newest(struct coordinator *c, enum round_method *out_met
     *out_to = changes.n_entries > 0 ? changes.to : applied;
     /* Only a full backup leads past a gap. An incremental one may yet close it, unless this is the
      * last look. */
-    if (may_pass_damage(c, &listing) ||
-        (newest > *out_to &&
-         (changes.n_entries == 0 || c->view.state.promotion == PROMOTION_REQUESTED))) {
+    if (c->damaged_by != 0) {
+        *out_to = halfway_to_damage(c, &changes);
+    } else if (may_pass_damage(c, &listing) ||
+               (newest > *out_to &&
+                (changes.n_entries == 0 || c->view.state.promotion == PROMOTION_REQUESTED))) {
         *out_method = ROUND_COMPARE;
         *out_to = newest;
     }
@@ -141,10 +153,12 @@ static enum status catch_up(struct coordinator *c, struct err *err)
     if (c->view.state.warning[0] != '\0')
         return err_set(err, ST_RETRY, SQLSTATE_IO_ERROR, "%s", c->view.state.warning);
     if (c->view.state.round.phase != ROUND_NONE) {
+        c->tried_to = c->view.state.round.to;
         TRY(round_finish(c, err));
         TRY(coordinator_refresh(c, err));
     }
     TRY(find_newest(c, &method, &to, &gap, err));
+    c->tried_to = to;
     if (to > c->view.state.applied) {
         TRY(round_begin(c, method, to, err));
         TRY(round_finish(c, err));
@@ -308,6 +322,25 @@ out:
     return st;
 }
 
+/* A round fails as a whole, so bisection finds how far the backups before a damaged one reach. */
+static enum status apply_intact(struct coordinator *c, struct err *err)
+{
+    struct err missed;
+    enum status st = ST_OK;
+
+    for (bool goes_on = c->unreadable; goes_on;) {
+        tstamp applied = c->view.state.applied;
+
+        if (c->unreadable)
+            c->damaged_by = c->tried_to;
+        TRY(try_catch_up(c, &missed, err));
+        goes_on = c->view.state.applied > applied ||
+                  (c->unreadable && c->tried_to > applied && c->tried_to < c->damaged_by);
+    }
+out:
+    return st;
+}
+
 static enum status follow(struct coordinator *c, struct err *err)
 {
     struct err missed;
@@ -323,8 +356,10 @@ static enum status follow(struct coordinator *c, struct err *err)
         if (last && MUTATED(promotion_skips_last_backup))
             return promote(c, &(struct err){0}, err);
         TRY(try_catch_up(c, &missed, err));
-        if (last)
+        if (last) {
+            TRY(apply_intact(c, err));
             return promote(c, &missed, err);
+        }
         if (missed.st != ST_OK && !failing)
             log_err(c->r->o.log, LOG_WARN, "standby.stalled", &missed);
         failing = missed.st != ST_OK;
