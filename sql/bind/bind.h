@@ -539,6 +539,7 @@ struct bind_options {
     const char *staging; /* in the body of a function that is being restored: its schema; or NULL */
     bool by_names;       /* the body of a function that is kept as a string */
     bool stored;     /* the body of a function whose result an index or a generated column holds */
+    bool as_in_job;  /* the bodies of functions resolve names without the search path */
     bool as_written; /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
     bool lenient;    /* only `uses` are needed: an expression that fails counts as NULL */
 };

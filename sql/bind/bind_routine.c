@@ -63,12 +63,13 @@ static const struct func_env *body_env(const struct binder *b, const struct rout
     struct search_path *path;
     struct func_env *env;
 
-    if (schema == NULL || schema->schema == 0)
+    if (!b->opts->as_in_job && (schema == NULL || schema->schema == 0))
         return outer;
     path = arena_alloc(b->mem, sizeof *path);
-    *path =
-        outer->path != NULL ? *outer->path : (struct search_path){.schemas = public_alone, .n = 1};
-    path->database = schema->schema;
+    *path = outer->path != NULL && (use->stored || !b->opts->as_in_job)
+                ? *outer->path
+                : (struct search_path){.schemas = public_alone, .n = 1};
+    path->database = schema != NULL ? schema->schema : 0;
     env = arena_alloc(b->mem, sizeof *env);
     *env = *outer;
     env->path = path;

@@ -115,6 +115,22 @@ bool calls_need_session(struct bx *e)
     return any_needs_session(&all, false);
 }
 
+static uint64_t resolution_of_calls(struct bx *e)
+{
+    struct called all = {.enters_domains = true};
+    uint64_t sum = 0;
+
+    add_calls_of(&all, e);
+    for (size_t i = 0; i < all.n; i++)
+        sum = hash_add(sum, all.items[i]->func.resolution);
+    return sum;
+}
+
+bool calls_resolve_alike(struct bx *a, struct bx *b)
+{
+    return resolution_of_calls(a) == resolution_of_calls(b);
+}
+
 bool rules_run_statements(const struct table_rules *rules)
 {
     struct called all = {.enters_domains = true};

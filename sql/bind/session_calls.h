@@ -6,5 +6,7 @@
 
 /* Does `e` call a SQL function whose expression depends on the session, whatever it declares? */
 bool calls_need_session(struct bx *e);
+/* Given two bindings of an expression, do the names in its functions' bodies mean the same? */
+bool calls_resolve_alike(struct bx *a, struct bx *b);
 
 #endif

@@ -113,6 +113,18 @@ static bool depends_on_style(const struct alter *a)
     return s.has_styled_value && s.has_text;
 }
 
+static bool depends_on_path(const struct alter *a, uint16_t at)
+{
+    const struct change *c = a->b.c;
+    const struct bind_options opts = {
+        .catalog = c->catalog, .env = c->env->env, .mem = c->mem, .as_in_job = true};
+    struct bx *in_job;
+
+    return bind_conversion(&opts, a->old, &a->old->columns[at], &a->b.columns[at],
+                           a->s->actions[0].expr, &in_job, NULL) != ST_OK ||
+           !calls_resolve_alike(a->values[0].value, in_job);
+}
+
 static enum status job_fits(struct alter *a, uint16_t at, bool *out, struct err *err)
 {
     const struct column *c = &a->b.columns[at];
@@ -123,7 +135,7 @@ static enum status job_fits(struct alter *a, uint16_t at, bool *out, struct err 
     if (c->domain != 0 || type_user_id(c->type) != 0 || c->generated_sql != NULL ||
         c->identity != IDENTITY_NONE || c->no_new_null || c->id == a->old->ttl_column ||
         a->old->n_columns >= CATALOG_COLUMNS_MAX || !bind_is_immutable(a->values[0].value) ||
-        calls_need_session(a->values[0].value) || depends_on_style(a) ||
+        calls_need_session(a->values[0].value) || depends_on_style(a) || depends_on_path(a, at) ||
         stored_reads_time_settings(a->values[0].value) || !indexes_allow(a->b.c->catalog, a->old))
         return ST_OK;
     TRY(is_mentioned(a, c, &mentioned, err));

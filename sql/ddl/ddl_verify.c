@@ -92,7 +92,7 @@ bool ddl_job_can_verify(struct change *c, const struct table *t, const struct al
     const struct constraint *k =
         x->kind == ALTER_VALIDATE_CONSTRAINT ? table_constraint(t, x->name.name) : NULL;
     struct expr *check = x->kind == ALTER_ADD_CONSTRAINT ? x->constraint.expr : NULL;
-    struct bx *bound;
+    struct bx *bound, *in_job;
 
     if (k != NULL && k->check_sql != NULL &&
         sql_parse_kept_expr(k->check_sql, c->mem, &check, NULL) != ST_OK)
@@ -103,8 +103,12 @@ bool ddl_job_can_verify(struct change *c, const struct table *t, const struct al
         calls_need_session(bound))
         return false;
     opts.as_written = false; /* which binds the bodies of functions too */
-    return bind_check(&opts, t, check, NULL, &bound, NULL) == ST_OK &&
-           !stored_reads_time_settings(bound);
+    if (bind_check(&opts, t, check, NULL, &bound, NULL) != ST_OK ||
+        stored_reads_time_settings(bound))
+        return false;
+    opts.as_in_job = true;
+    return bind_check(&opts, t, check, NULL, &in_job, NULL) == ST_OK &&
+           calls_resolve_alike(bound, in_job);
 }
 
 /* Copies of the new constraint would stay if the job then removed it, and so would the changes that
