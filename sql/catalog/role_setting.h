@@ -1,8 +1,8 @@
 /*
  * role_setting.h - the names of the settings of ALTER ROLE and ALTER DATABASE.
  *
- * Those of ALTER ROLE ... IN DATABASE stand in the role. Their prefix is SETTING_HERE for the database meridian, and "db105:" for
- * the database with id 105. Pure functions.
+ * Those of ALTER ROLE ... IN DATABASE stand in the role. Their prefix is SETTING_HERE for the
+ * database meridian, and "db105:" for the database with id 105. Pure functions.
  */
 #ifndef MRD_SQL_CATALOG_ROLE_SETTING_H
 #define MRD_SQL_CATALOG_ROLE_SETTING_H

@@ -67,7 +67,7 @@ static struct slot_row with_publications(struct held_slot *h, const struct outpu
     return row;
 }
 
-/* As for a stream, policies of then count too if the table no longer shows what they have hidden. */
+/* As for a stream, policies of then count too if the table no longer shows what they hid. */
 static enum status refuse_policies(void *session, const struct catalog *then,
                                    const struct object *table, struct err *err)
 {

@@ -34,7 +34,7 @@ static enum bound_kind kind_of(const struct expr *e)
 }
 
 /* The checks are not part of the statement, so they run as the table's owner. A bound stays valid
- * whatever becomes of its domain, so a restore skips them, and so does a check that runs statements. */
+ * whatever becomes of its domain, so they are skipped in a restore, or if they run statements. */
 static enum status check_domain(const struct joining *j, const struct column *key,
                                 const struct datum *value, struct err *err)
 {
