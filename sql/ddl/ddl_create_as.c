@@ -65,16 +65,17 @@ static enum status next_row(const struct ddl_rows *r, size_t i, struct arena *me
 }
 
 /* For a table with secondary indexes: computes their expressions, and checks the unique ones. */
-static enum status check_keys(struct write_env *w, const struct table_rules *rules,
-                              struct guest *guest, struct datum *row, struct err *err)
+static enum status check_keys(struct write_env *w, struct ask *indexes, struct datum *row,
+                              struct err *err)
 {
-    struct rules_env env = {.table = w->table, .rules = rules, .env = w->env, .mem = w->mem};
+    const struct rules_env env = {w->table, &indexes->rules, &indexes->as_owner.env, w->mem};
     struct write_conflict conflict;
-    enum status st = ST_OK;
+    enum status st;
 
-    TRY(rules_apply_alone(rules_complete, &env,
-                          (struct rules_source){w->catalog, w->txn, TXN_READ_WRITE, guest}, row,
-                          err));
+    owner_env_enter(&indexes->as_owner);
+    st = rules_apply_alone(rules_complete, &env, ask_source(indexes), row, err);
+    owner_env_leave(&indexes->as_owner);
+    TRY(st);
     TRY(write_find_conflict(w, row, 0, false, &conflict, err));
     if (conflict.index != NULL)
         return ddl_duplicated(w, conflict.index, row, err);
@@ -116,9 +117,14 @@ enum status ddl_check_query_types(const struct change *c, struct err *err)
 enum status ddl_put_query_rows(struct change *c, const struct table *t, struct err *err)
 {
     const struct ddl_rows *r = c->env->rows;
-    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
-    struct guest *guest = NULL;
-    struct table_rules rules = {0};
+    const struct ask_options how = {.catalog = c->catalog,
+                                    .table = t,
+                                    .txn = c->txn,
+                                    .env = c->env->env,
+                                    .guests = &c->env->guests,
+                                    .lock = TXN_LOCK_SHARED,
+                                    .memory = c->env->memory};
+    struct ask indexes;   /* computes their expressions as the view's owner */
     struct run_pool pool; /* its buffers alone */
     struct arena row_mem;
     struct write_env w = {.txn = c->txn,
@@ -133,8 +139,7 @@ enum status ddl_put_query_rows(struct change *c, const struct table *t, struct e
     run_pool_init(&pool, c->env->memory);
     arena_init(&row_mem, 0);
     if (t->n_indexes > 1)
-        TRY(bind_rules(&opts, t, &rules, err));
-    TRY(ddl_open_guest(c, t, &rules, w.env, &guest, err));
+        TRY(ask_init(&indexes, &how, err));
     for (size_t i = 0; (st = next_row(r, i, &row_mem, row, err)) == ST_OK; i++) {
         if (i == 0) {
             TRY(residency_check_new(c->env->space, c->catalog, w.env, t, err));
@@ -146,13 +151,14 @@ enum status ddl_put_query_rows(struct change *c, const struct table *t, struct e
             TRY(value_check_current(&row[k], t->columns[k].name, w.env, &row_mem, err));
         row[r->n_columns] = ddl_row_id(c, &row_mem);
         if (t->n_indexes > 1)
-            TRY(check_keys(&w, &rules, guest, row, err));
+            TRY(check_keys(&w, &indexes, row, err));
         TRY(write_insert(&w, row, err));
         arena_reset(&row_mem);
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
 out:
-    guest_close(guest);
+    if (t->n_indexes > 1)
+        ask_fini(&indexes);
     arena_fini(&row_mem);
     run_pool_fini(&pool);
     return st;
