@@ -33,8 +33,10 @@ struct gray {
     struct gray_verdict worst;             /* when something was slow last */
     struct gray_verdict parts[GRAY_PARTS]; /* then */
     int64_t worst_mono;
-    int64_t since_mono; /* something is slow since then, or was a moment ago; 0: nothing */
-    int64_t slow_ns;    /* for so much of that time it was measured to be */
+    struct gray_verdict named; /* what is reported as the cause */
+    int64_t unrivalled_mono;   /* when no other part was the worst last */
+    int64_t since_mono;        /* something is slow since then, or was a moment ago; 0: nothing */
+    int64_t slow_ns;           /* for so much of that time it was measured to be */
     int64_t stepped_mono;
     int64_t good_ns;        /* slow, and for so long all was good; a slow moment takes some back */
     int64_t recover_ns;     /* so much of that is wanted */
@@ -353,6 +355,18 @@ static void recover(struct gray *g, int64_t mono, enum state is)
     g->recovered_mono = mono;
 }
 
+/* A moment's noise in another part must not send the operator after the wrong cause. */
+static void name_cause(struct gray *g, int64_t mono, enum state is,
+                       const struct gray_verdict *worst)
+{
+    if (is == SLOW && g->slow && worst->part != g->named.part &&
+        mono - g->unrivalled_mono < GRAY_SURE_MS * (int64_t)NS_PER_MS)
+        return;
+    g->unrivalled_mono = mono;
+    if (is == SLOW)
+        g->named = *worst;
+}
+
 static void look_at_itself(struct gray *g, int64_t mono)
 {
     struct gray_verdict parts[GRAY_PARTS], worst;
@@ -360,6 +374,7 @@ static void look_at_itself(struct gray *g, int64_t mono)
 
     if (g->slow)
         recover(g, mono, is);
+    name_cause(g, mono, is, &worst);
     if (is == SLOW)
         on_slow(g, mono, parts, &worst);
     else if (!g->slow && is_cleared(g, mono))
@@ -371,7 +386,7 @@ static void look_at_itself(struct gray *g, int64_t mono)
 
 static struct gray_verdict own_verdict(const struct gray *g, int64_t mono)
 {
-    struct gray_verdict v = g->worst;
+    struct gray_verdict v = g->named;
 
     v.slow = true;
     v.for_ns = mono - g->since_mono;

@@ -127,6 +127,25 @@ static void slow_disk_is_seen_in_two_seconds_and_named(void **state)
     close_world(&w);
 }
 
+static void named_cause_changes_only_for_one_that_lasts(void **state)
+{
+    struct world w;
+
+    (void)state;
+    open_world(&w, 5);
+    run_for(&w, 60000);
+    w.nodes[1].sync_ns = 40 * MS;
+    run_for(&w, 5000);
+    w.nodes[1].sync_ns = -1; /* it has handed over, and writes nothing */
+    run_for(&w, 5000);
+    w.nodes[1].slower = 20;
+    step(&w);
+    assert_int_equal(gray_verdict_of(w.nodes[0].gray, 2, w.mono).part, GRAY_DISK);
+    run_for(&w, GRAY_SURE_MS);
+    assert_int_equal(gray_verdict_of(w.nodes[0].gray, 2, w.mono).part, GRAY_NETWORK);
+    close_world(&w);
+}
+
 static void slow_processor_is_to_blame_for_what_it_holds_up(void **state)
 {
     struct world w;
@@ -571,6 +590,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_disk_is_seen_in_two_seconds_and_named),
+        cmocka_unit_test(named_cause_changes_only_for_one_that_lasts),
         cmocka_unit_test(slow_processor_is_to_blame_for_what_it_holds_up),
         cmocka_unit_test(slow_network_is_that_of_the_node_whose_ways_are_all_slow),
         cmocka_unit_test(nobody_is_slow_where_most_are),
