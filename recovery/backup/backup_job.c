@@ -535,6 +535,8 @@ enum status backup_start(struct backups *b, const struct backup_order *order,
     TRY(backup_check_start(b, order->destination, order->database, how, err));
     if (order->as_of != 0)
         TRY(check_cluster_existed(b, order, how, err));
+    else if (order->ends_now) /* the commit below waits until that time has passed */
+        TRY(backups_now(b, &c.args.order.as_of, err));
     TRY(backups_transact(b, how, create, &c, err));
     *out_job = c.job;
 out:

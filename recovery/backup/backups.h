@@ -101,8 +101,9 @@ enum backup_digests {
 
 struct backup_order {
     const char *destination;
-    bool full;    /* false: incremental if an earlier backup can be continued */
-    tstamp as_of; /* 0: when the job starts */
+    bool full;     /* false: incremental if an earlier backup can be continued */
+    tstamp as_of;  /* 0: when the job starts */
+    bool ends_now; /* backup_start() sets `as_of` if that is 0 */
     enum backup_digests digests;
     uint32_t database; /* the id of the only one to back up; 0: the whole cluster */
 };

@@ -206,6 +206,8 @@ enum status session_take_backup(struct session *s, const struct backup_stmt *t,
         TRY(find_database(s, t, &order.database, err));
     TRY(backup_stmt_as_of(s, t, &order.as_of, err));
     TRY(check_not_loading(s, order.as_of, &how, err));
+    /* The client goes on at once, and these backups restore only to their end. */
+    order.ends_now = detached && (order.full || order.database != 0);
     TRY(backup_start(b, &order, &how, &job.id, err));
     if (detached) {
         send_detached(out, job.id, take_backup_columns);
