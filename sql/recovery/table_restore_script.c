@@ -57,6 +57,10 @@ static void print_database(struct staged *g, const struct dump_options *o)
     if (run->request.source_database != CATALOG_THE_DATABASE) /* its policy is the cluster's */
         dump_database_placement(o, run->request.source_database, name);
     dump_database_contents(o);
+    /* Some settings were made early, and a dump lists them all in the order of their making. */
+    add_statement(g, &(struct dump_statement){
+                         .sql = arena_printf(o->mem, "ALTER DATABASE %s RESET ALL", name),
+                         .part = DUMP_DATABASE});
     dump_database_properties(&of_database, run->request.source_database, name);
 }
 

@@ -167,7 +167,8 @@ static void crash_or_restart(void)
 
 static enum status start_manual_backup(struct err *err)
 {
-    const struct backup_order order = {"main", rng_chance(&rng, 0.5), 0, BACKUP_DIGESTS_ALWAYS, 0};
+    const struct backup_order order = {
+        .destination = "main", .full = rng_chance(&rng, 0.5), .digests = BACKUP_DIGESTS_ALWAYS};
     const struct txn_patience how = briefly();
     uint64_t job;
 
