@@ -456,8 +456,13 @@ out:
 enum status backup_job_for_schedule(struct backups *b, struct txn *t, const char *destination,
                                     tstamp from, tstamp to, uint64_t *out_job, struct err *err)
 {
-    struct creation c = {
-        .b = b, .args = {{destination, from == 0, to, BACKUP_DIGESTS_ALWAYS, 0}, true, from}};
+    struct creation c = {.b = b,
+                         .args = {{.destination = destination,
+                                   .full = from == 0,
+                                   .as_of = to,
+                                   .digests = BACKUP_DIGESTS_ALWAYS},
+                                  true,
+                                  from}};
     enum status st = create(t, &c, err);
 
     *out_job = c.job;
