@@ -394,10 +394,18 @@ out:
     return st;
 }
 
+/* The owners of databases must not keep the cluster's backup waiting for a thread. */
+static bool is_of_cluster(const struct job *job)
+{
+    return backup_job_database(job->kind, job->args) == 0;
+}
+
 void backup_job_register(struct backups *b)
 {
-    jobs_register(b->o.jobs,
-                  &(struct job_kind){.name = backup_kind, .arg = b, .run = run, .end = end});
+    jobs_register(
+        b->o.jobs,
+        &(struct job_kind){
+            .name = backup_kind, .arg = b, .run = run, .end = end, .uses_reserve = is_of_cluster});
 }
 
 /* Creating */

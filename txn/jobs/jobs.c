@@ -241,13 +241,13 @@ static bool review_tasks(struct jobs *j, const struct job *job)
     return has_task;
 }
 
-static bool has_room(struct jobs *j, const struct job_kind *kind)
+static bool has_room(struct jobs *j, const struct job_kind *kind, const struct job *job)
 {
-    size_t n = 0;
+    size_t n = 0, max = kind->tasks_max != 0 ? kind->tasks_max : JOBS_TASKS_PER_KIND;
 
     for (const struct job_task *task = j->tasks; task != NULL; task = task->next)
         n += task->kind == kind;
-    if (n < (kind->tasks_max != 0 ? kind->tasks_max : JOBS_TASKS_PER_KIND))
+    if (n < max || (n < 2 * max && kind->uses_reserve != NULL && kind->uses_reserve(job)))
         return true;
     j->has_backlog = true;
     return false;
@@ -288,7 +288,7 @@ static void consider(struct jobs *j, const struct job *job, struct tt_interval n
         return;
     }
     /* Undoing is short, and a job that waits for a thread must be able to end. */
-    if (!is_free(j, job, now) || (!undoes && !has_room(j, kind)))
+    if (!is_free(j, job, now) || (!undoes && !has_room(j, kind, job)))
         return;
     if (jobs_owns(j, job))
         add_task(j, job);

@@ -115,6 +115,8 @@ struct job_kind {
     enum status (*wanted)(void *arg, struct txn *t, bool *out, struct err *err);
     /* Whether this node may take the job. Any node may undo a cancelled one. NULL: it may. */
     bool (*may_take)(void *arg, const struct job *job);
+    /* Whether the job may start until twice `tasks_max` are running. NULL: none may. */
+    bool (*uses_reserve)(const struct job *job);
     const char *wanted_what; /* of such a job */
     size_t tasks_max;        /* 0: JOBS_TASKS_PER_KIND */
     bool changes_data;       /* it writes rows or the schema, so it must pass the gate */
