@@ -14,11 +14,11 @@
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
 
-/* A print under way. */
 /* Comparisons of rows are spelled out, which repeats their operands. Nested, the text grows
  * exponentially, so beyond this size the caller shows the definition as it was written. */
 enum { RULE_TEXT_MAX = 256 * 1024 };
 
+/* A print under way. */
 struct printer {
     struct rule_text text;
     struct arena *mem;

@@ -272,7 +272,7 @@ static const char *quoted(struct drill *d, const char *text, char quote, bool by
 }
 
 /* A node on loopback takes a user that is no role for the superuser, whatever roles it restores.
- * For this application it ignores the defaults that owners have given their databases. */
+ * For this application it applies only those defaults of a database that affect values. */
 static int connect_to(struct drill *d, const char *database, struct mrd_conn **out)
 {
     const char *where = arena_printf(
