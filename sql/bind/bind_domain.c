@@ -47,7 +47,7 @@ static int by_name(const void *a, const void *b)
 
 /* Those of one domain, in the order in which PostgreSQL looks at them. */
 static enum status add_rules(const struct bind_options *opts, const struct domain *d,
-                             struct domain_rules *out, struct err *err)
+                             struct author author, struct domain_rules *out, struct err *err)
 {
     /* In its checks, the value has the collation of the type below the domain. */
     const struct domain *over = domain_of(opts->catalog, d->over);
@@ -60,12 +60,32 @@ static enum status add_rules(const struct bind_options *opts, const struct domai
 
         r->name = d->checks[i].name;
         r->not_valid = d->checks[i].not_valid;
+        r->author = author;
         TRY(sql_parse_kept_expr(d->checks[i].sql, opts->mem, &e, err));
         TRY(bind_collated_check(opts, d->base, over != NULL ? over->collation : COLLATION_NONE, e,
                                 &r->cond, err));
     }
     qsort(&out->items[first], out->n - first, sizeof *out->items, by_name);
 out:
+    return st;
+}
+
+static enum status add_rules_of(const struct bind_options *opts, const struct object *o,
+                                struct domain_rules *out, struct err *err)
+{
+    struct author author =
+        author_of(opts->catalog, o, opts->env != NULL ? opts->env->user : NULL, opts->mem);
+    struct bind_options own = *opts;
+    struct author_scope *scope;
+    enum status st;
+
+    if (author.role == 0)
+        return add_rules(opts, o->domain, author, out, err);
+    scope = arena_alloc(opts->mem, sizeof *scope);
+    author_enter(scope, opts->env, author);
+    own.env = &scope->env;
+    st = add_rules(&own, o->domain, author, out, err);
+    author_leave(scope);
     return st;
 }
 
@@ -88,7 +108,8 @@ enum status bind_domain(const struct bind_options *opts, uint32_t id, bool of_it
     for (int i = 0; d != NULL && i < DOMAIN_DEPTH_MAX; i++, d = domain_of(opts->catalog, d->over)) {
         r->not_null |= d->not_null;
         if (!opts->as_written) /* checks that cast to domains can take exponential time */
-            TRY(add_rules(opts, d, r, err));
+            TRY(add_rules_of(opts, catalog_object_by_id(opts->catalog, id), r, err));
+        id = d->over;
         if (domain_is_over_items(opts->catalog, d)) {
             TRY(bind_domain(opts, d->over, true, &r->inner, err));
             break;

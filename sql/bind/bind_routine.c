@@ -404,6 +404,11 @@ static void leave_to_interpreter(struct binder *b, struct routine *r)
     }
 }
 
+static uint32_t role_of(const struct binder *b)
+{
+    return b->opts->env->user != NULL ? b->opts->env->user->role : 0;
+}
+
 static enum status routine_new(struct binder *b, const struct routine_use *use,
                                struct routine **out, struct err *err)
 {
@@ -420,7 +425,9 @@ static enum status routine_new(struct binder *b, const struct routine_use *use,
                           .decls = use->decls,
                           .collation = use->collation,
                           .asked_shape = use->shape,
-                          .stored = use->stored};
+                          .stored = use->stored,
+                          .caller = role_of(b),
+                          .author = author_of(b->opts->catalog, o, b->opts->env->user, b->mem)};
     r->func = (struct func){.name = o->name,
                             .n_args = (int)function_count(f, function_arg_comes_in),
                             .user_args = use->types,
@@ -472,27 +479,52 @@ static bool ends_statement(const struct err *e)
     return e->st != ST_REJECT || e->sqlstate[0] == '5';
 }
 
+static enum status bind_for(struct binder *b, const struct routine_use *use, struct routine *r,
+                            struct err *err)
+{
+    struct body body;
+
+    body_init(&body, b, use);
+    return bind_body(&body, r, err);
+}
+
+static enum status bind_as_author(struct binder *b, const struct routine_use *use,
+                                  struct routine *r, struct err *err)
+{
+    const struct bind_options *callers = b->opts;
+    struct bind_options *own = ARENA_COPY(b->mem, callers, 1, 0);
+    struct author_scope *scope = arena_alloc(b->mem, sizeof *scope);
+    enum status st;
+
+    own->shared = binder_shared(b);
+    author_enter(scope, callers->env, r->author);
+    own->env = &scope->env;
+    b->opts = own;
+    st = bind_for(b, use, r, err);
+    b->opts = callers;
+    author_leave(scope);
+    return st;
+}
+
 enum status routine_for(struct binder *b, const struct routine_use *use, struct routine **out,
                         struct err *err)
 {
-    struct body body;
     struct err *why;
     enum status st = ST_OK;
 
     for (*out = binder_shared(b)->routines; *out != NULL; *out = (*out)->next) {
-        if (is_for(*out, use))
+        if (is_for(*out, use) && (*out)->caller == role_of(b))
             return ST_OK;
     }
     TRY(routine_new(b, use, out, err));
     if (b->opts->as_written)
         return ST_OK;
-    body_init(&body, b, use);
     why = arena_alloc(b->mem, sizeof *why);
-    st = check_execute(body.opts.rights, use->object, why);
+    st = routine_check_execute(b, use->object, why);
     if (st == ST_OK && function_is_interpreted(use->object->function))
         leave_to_interpreter(b, *out);
     else if (st == ST_OK)
-        st = bind_body(&body, *out, why);
+        st = ((*out)->author.role != 0 ? bind_as_author : bind_for)(b, use, *out, why);
     if (st == ST_OK)
         return ST_OK;
     (*out)->failure = why;
@@ -538,10 +570,11 @@ static bool can_inline(const struct rte *r, const struct bx *call)
     const struct routine *f = call->func.func->routine;
     const struct bound *body = f->ready && f->n_steps == 1 ? &f->steps[0].bound : NULL;
 
-    if (body == NULL || f->failure != NULL || f->stored || f->func.volatility == FUNC_VOLATILE ||
-        f->object->function->result.domain != 0 || body->query == NULL || body->with_writes ||
-        body->locks || body->impure || body->query->n_visible != r->n_columns ||
-        call->func.spread || call->func.n != (size_t)f->func.n_args)
+    if (body == NULL || f->failure != NULL || f->stored || f->author.role != 0 ||
+        f->func.volatility == FUNC_VOLATILE || f->object->function->result.domain != 0 ||
+        body->query == NULL || body->with_writes || body->locks || body->impure ||
+        body->query->n_visible != r->n_columns || call->func.spread ||
+        call->func.n != (size_t)f->func.n_args)
         return false;
     for (size_t i = 0; i < r->n_columns; i++) {
         const struct bx *column = body->query->out_vars[i];

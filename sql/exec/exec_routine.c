@@ -12,6 +12,7 @@ struct invocation {
     struct run *caller;
     const struct datum *args;
     struct row_buffer *results;
+    const struct func_env *env; /* of its statements; NULL: the caller's */
 };
 
 static const struct dml *writer_at(const struct bound *b, unsigned i)
@@ -156,6 +157,7 @@ static enum status run_step(struct invocation *v, const struct routine_step *ste
 
     plan.views |= v->caller->calls_write && view == 0; /* what it calls may write while it reads */
     opts.plan = &plan;
+    opts.env = v->env != NULL ? v->env : opts.env;
     opts.bound = &step->bound;
     opts.params = v->args;
     opts.feed = NULL;
@@ -217,13 +219,38 @@ static bool can_run(const struct routine *r, const struct run *caller)
                           : r->n_steps == 0 || r->steps[0].plan != NULL;
 }
 
+static __attribute__((noinline)) enum status run_as(struct invocation v, struct author author,
+                                                    struct err *err)
+{
+    struct author_scope scope;
+    enum status st;
+
+    author_enter(&scope, v.caller->o.env, author);
+    v.env = &scope.env;
+    st = run_body(&v, err);
+    author_leave(&scope);
+    return st;
+}
+
 enum status routine_rows(const struct func *f, const struct func_env *env, const struct datum *args,
                          struct row_buffer *out, struct err *err)
 {
-    struct invocation v = {f->routine, env->runs != NULL ? env->runs->running : NULL, args, out};
+    struct invocation v = {.routine = f->routine,
+                           .caller = env->runs != NULL ? env->runs->running : NULL,
+                           .args = args,
+                           .results = out};
     enum status st = routine_check_call(v.routine, env, can_run(v.routine, v.caller), err);
+    const struct func_user *runner;
 
-    return st == ST_OK ? run_body(&v, err) : st;
+    if (st != ST_OK)
+        return st;
+    if (v.routine->author.role != 0)
+        return run_as(v, v.routine->author, err);
+    /* A guest is not told when the expression of its host enters an author's code. */
+    runner = v.caller->o.env->user;
+    if (runner != NULL && runner->superuser && env->user != NULL && !env->user->superuser)
+        return run_as(v, (struct author){env->user->role, env->user->current}, err);
+    return run_body(&v, err);
 }
 
 static enum status call_body(const struct func *f, const struct func_env *env,

@@ -11,6 +11,7 @@
 #ifndef MRD_SQL_EXPR_H
 #define MRD_SQL_EXPR_H
 
+#include "sql/expr/author.h"
 #include "sql/func/agg.h"
 #include "sql/func/func.h"
 #include "sql/parse/ast.h"
@@ -96,6 +97,7 @@ struct domain_rules {
         const char *name;
         bool not_valid; /* what is there already may break it */
         struct bx *cond;
+        struct author author;
     } * items;
     size_t n;
     /* If its base is an array of a domain, the rules of the elements; else NULL. */

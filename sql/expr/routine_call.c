@@ -24,6 +24,19 @@ out:
     return st;
 }
 
+static __attribute__((noinline)) enum status call_as_author(const struct routine *r, struct eval ev,
+                                                            struct datum *out, struct err *err)
+{
+    struct author_scope scope;
+    enum status st;
+
+    author_enter(&scope, ev.env, r->author);
+    ev.env = &scope.env;
+    st = bx_eval_typed(r->value, &ev, out, err);
+    author_leave(&scope);
+    return st;
+}
+
 enum status routine_call(const struct func *f, const struct func_env *env, const struct datum *args,
                          struct arena *mem, struct datum *out, struct err *err)
 {
@@ -39,5 +52,7 @@ enum status routine_call(const struct func *f, const struct func_env *env, const
     if (r->value == NULL && env->executor != NULL)
         return env->executor->call(f, env, args, mem, out, err);
     st = routine_check_call(r, env, r->value != NULL, err);
+    if (st == ST_OK && r->author.role != 0)
+        return call_as_author(r, ev, out, err);
     return st == ST_OK ? bx_eval_typed(r->value, &ev, out, err) : st;
 }

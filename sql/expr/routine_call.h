@@ -25,6 +25,8 @@ struct routine {
     int32_t shape;       /* of the result; or -1 */
     bool stored;         /* see bind_options */
     bool named;          /* a call has found it by its name, not by its id */
+    uint32_t caller;     /* the role that it was bound for; or 0 */
+    struct author author;
     struct routine *next;
 
     const struct err *failure; /* why it cannot be called; or NULL */

@@ -23,8 +23,9 @@ bool qualifier_is_own(const char *name)
 {
     const char *own = own_database();
 
-    return own[0] == '\0' || strcmp(name, own) == 0 ||
-           (strcmp(own, "meridian") == 0 && strcmp(name, "postgres") == 0);
+    /* Since release 0.1.0 the first database's two names mean the session's own, whichever it is. */
+    return own[0] == '\0' || strcmp(name, own) == 0 || strcmp(name, "meridian") == 0 ||
+           strcmp(name, "postgres") == 0;
 }
 
 void check_database(struct parser *p, struct ident_list parts)

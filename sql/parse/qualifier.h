@@ -1,7 +1,7 @@
 /*
  * qualifier.h - the database in a name such as db.schema.table.
  *
- * Only the session's own database may be named, so the parser checks the qualifier and drops it.
+ * Only the session's own database can be meant, so the parser checks the qualifier and drops it.
  * The name to compare with is the calling thread's. A thread that serves no client accepts any,
  * because a restore runs a database's code under another name.
  */

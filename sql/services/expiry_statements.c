@@ -144,6 +144,7 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
     e->owner = roles_owner_of(e->catalog, e->table, &e->session->who.shown);
     TRY(guest_guard_path(e->session, e->catalog, &e->owner, err));
     e->owner.session = e->owner.current;
+    e->owner.is_job = true;
     e->session->who.job_owner = e->owner.role;
     e->session->env.user = &e->owner;
     if (!e->owner.superuser)

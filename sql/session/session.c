@@ -185,8 +185,8 @@ static enum status open_admitted(struct sql_database *db, const struct session_o
     return st;
 }
 
-/* A tenant whose database has its name gets the first database while its own is gone. Its dump must
- * fail instead of saving that one, and its sessions end when its own is back. */
+/* A tenant whose database has its name gets the first database while its own is gone. Its
+ * sessions end when its own is back. */
 static bool may_be_tenant(const struct session_options *o)
 {
     return o->login != NULL && o->login->role != 0 && o->login->role != CATALOG_SUPERUSER;
@@ -210,10 +210,6 @@ enum status session_open(struct sql_database *db, const struct session_options *
     bool missing = false;
     enum status st = find_database(db, opts, &database, &missing, err);
 
-    if (st == ST_OK && missing && may_be_tenant(opts) &&
-        same_text(opts->application_name, "pg_dump"))
-        st = err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
-                     "database \"%s\" does not exist", opts->database);
     if (st == ST_OK && database == CATALOG_THE_DATABASE)
         st = check_first_database(opts->login, err);
     if (st == ST_OK)

@@ -531,11 +531,13 @@ static bool builds_at_commit(void *arg, uint32_t table, uint32_t index)
     return pending_builds_has_new(&s->pending_builds, table, index);
 }
 
-static void act_as(void *arg, const struct func_user *user)
+static const struct func_user *act_as(void *arg, const struct func_user *user)
 {
     struct session *s = arg;
+    const struct func_user *before = s->env.user;
 
     s->env.user = user;
+    return before;
 }
 
 static void warn(void *arg, const char *text)

@@ -43,6 +43,19 @@ static uint32_t role_for(const struct session *s, const struct trigger_call *cal
     return role;
 }
 
+/* Another role can have put its function on a superuser's table, whose rows a job deletes. */
+static uint32_t role_of_call(const struct session *s, const struct trigger_call *call,
+                             const struct object *function)
+{
+    uint32_t role = role_for(s, call);
+
+    return s->who.job_owner != 0 && function->owner != 0 &&
+                   roles_is_superuser(call->catalog, role) &&
+                   !roles_is_superuser(call->catalog, function->owner)
+               ? function->owner
+               : role;
+}
+
 static enum status fire(struct session *s, const struct trigger_call *call, struct err *err)
 {
     const struct object *function =
@@ -58,8 +71,9 @@ static enum status fire(struct session *s, const struct trigger_call *call, stru
     if (mem != NULL)
         err = arena_alloc(mem, sizeof *err);
     uses_add_all(&s->uses);
-    if ((call->role != 0 || s->who.job_owner != 0) && role_for(s, call) != s->env.user->role)
-        routine_assume_role(s, &as_role, role_for(s, call));
+    if ((call->role != 0 || s->who.job_owner != 0) &&
+        role_of_call(s, call, function) != s->env.user->role)
+        routine_assume_role(s, &as_role, role_of_call(s, call, function));
     s->env.trigger_depth++;
     st = routine_enter(s, &frame, function, call->caller, err);
     if (st == ST_OK) {

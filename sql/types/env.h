@@ -254,8 +254,8 @@ struct func_catalog {
     /* False, with a warning: there is no such session, or it has not ended in time. 42501 */
     enum status (*stop)(void *arg, const struct func_stop *what, bool *out, struct err *err);
     void (*warn)(void *arg, const char *text); /* the client hears of it */
-    /* The session's func_env.user from now on; borrowed until another one is. */
-    void (*act_as)(void *arg, const struct func_user *user);
+    /* The session's func_env.user from now on; borrowed until another one is. Returns the last. */
+    const struct func_user *(*act_as)(void *arg, const struct func_user *user);
     /* Has the open block created this index, and left its backfill to its COMMIT? */
     bool (*builds_at_commit)(void *arg, uint32_t table, uint32_t index);
     /* For the audit log: pg_stats is about to show values of this column, by ids. */
@@ -308,6 +308,7 @@ struct func_user {
         *superuser_name; /* what the catalog's first role is called here; NULL: by its own name */
     uint32_t role;       /* the current one's id */
     bool superuser;      /* it is one */
+    bool is_job;         /* no client has asked for the statement */
     /* The owner of the innermost interpreted function, if that computes a stored value; or 0. */
     uint32_t stored_author;
     const struct func_user *

@@ -1,0 +1,35 @@
+/*
+ * author.h - runs an ordinary role's code as that role where a superuser would run it unasked.
+ *
+ * A superuser's table can come to use another role's function or domain, as a copy or a detached
+ * partition does. Its author can change that code at any time. So wherever the server evaluates
+ * such a table's expressions for the superuser, the code gets only its author's privileges.
+ * Thread: the statement's.
+ */
+#ifndef MRD_SQL_EXPR_AUTHOR_H
+#define MRD_SQL_EXPR_AUTHOR_H
+
+#include "sql/types/env.h"
+
+struct catalog;
+
+struct author {
+    uint32_t role; /* 0: the code runs as its caller */
+    const char *name;
+};
+
+/* Returns the role that the code of `o` runs as when `caller` comes to evaluate it. */
+struct author author_of(const struct catalog *c, const struct object *o,
+                        const struct func_user *caller, struct arena *mem);
+
+struct author_scope {
+    struct func_env env;
+    struct func_user user;
+    const struct func_user *outer; /* the session's user before */
+};
+
+/* Makes scope->env a copy of `env` with the author as its user, and the session's user too. */
+void author_enter(struct author_scope *scope, const struct func_env *env, struct author who);
+void author_leave(const struct author_scope *scope);
+
+#endif
