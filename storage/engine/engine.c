@@ -25,6 +25,12 @@ static void txn_free(struct engine_txn *x)
     free(x);
 }
 
+void engine_init(struct engine *e)
+{
+    voids_init(&e->voids);
+    write_behind_init(&e->behind);
+}
+
 void engine_close(struct engine *e)
 {
     if (e == NULL)
@@ -32,6 +38,7 @@ void engine_close(struct engine *e)
     for (int i = 0; i < ENGINE_SPARES; i++)
         txn_free(atomic_load(&e->spares[i]));
     voids_fini(&e->voids);
+    write_behind_fini(&e->behind);
     e->ops->close(e);
 }
 
@@ -58,6 +65,11 @@ enum status engine_begin(struct engine *e, struct engine_txn **out, struct err *
     }
     *out = x;
     return ST_OK;
+}
+
+const struct engine_batch *engine_batch_of(const struct engine_txn *x)
+{
+    return &x->batch;
 }
 
 static enum status check_sizes(size_t key_len, size_t value_len, struct err *err)
@@ -272,7 +284,10 @@ enum status engine_checkpoint(struct engine *e, struct err *err)
 
     TRY(check_alive(e, err));
     TRY(engine_fault(e, "engine.checkpoint", ENOSPC, err));
-    TRY(e->ops->checkpoint(e, err));
+    st = write_behind_suspend(e, err);
+    if (st == ST_OK)
+        st = e->ops->checkpoint(e, err);
+    write_behind_resume(e);
 out:
     return note_failure(e, st);
 }
@@ -288,7 +303,10 @@ enum status engine_compact(struct engine *e, enum engine_table t, struct err *er
 
     if (e->ops->compact == NULL || atomic_load(&e->failed))
         return ST_OK;
-    st = e->ops->compact(e, t, err);
+    st = write_behind_suspend(e, err);
+    if (st == ST_OK)
+        st = e->ops->compact(e, t, err);
+    write_behind_resume(e);
     if (st == ST_FATAL)
         atomic_store(&e->failed, true); /* E4 */
     return st;
@@ -329,8 +347,12 @@ enum status engine_start_compressing(struct engine *e, struct err *err)
     enum status st;
 
     TRY(check_alive(e, err));
-    if (e->ops->start_compressing != NULL)
-        TRY(e->ops->start_compressing(e, err));
+    if (e->ops->start_compressing == NULL)
+        return ST_OK;
+    st = write_behind_suspend(e, err);
+    if (st == ST_OK)
+        st = e->ops->start_compressing(e, err);
+    write_behind_resume(e);
 out:
     return note_failure(e, st);
 }

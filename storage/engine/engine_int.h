@@ -13,6 +13,7 @@
 #include "storage/engine/engine.h"
 #include "storage/engine/engine_compact.h"
 #include "storage/engine/voids.h"
+#include "storage/engine/write_behind.h"
 
 enum engine_move { ENGINE_SEEK, ENGINE_SEEK_BEFORE, ENGINE_NEXT, ENGINE_PREV };
 
@@ -69,6 +70,7 @@ struct engine {
     struct reserve *reserve; /* owned; NULL: the disk is never full */
     atomic_bool failed;      /* a write returned ST_FATAL: no later one may seem to succeed */
     struct voids voids;      /* of DATA */
+    struct write_behind behind;
     struct engine_txn *_Atomic spares[ENGINE_SPARES]; /* owned */
 };
 
@@ -77,6 +79,9 @@ struct engine_cursor {
     struct bytes key, value; /* of the engine; good until the next move */
     bool placed;             /* stands on a row */
 };
+
+void engine_init(struct engine *e); /* the shared part of an implementation, zeroed before */
+const struct engine_batch *engine_batch_of(const struct engine_txn *x);
 
 /* Makes room for one put in the transaction and says where key and value go: for callers that build
  * both in place. The pointers are good until the next call on x. */

@@ -326,7 +326,7 @@ struct engine *engine_mem_open(struct memdisk *d, struct faults *faults)
 {
     struct mem_engine *e = xcalloc(1, sizeof *e);
 
-    voids_init(&e->base.voids);
+    engine_init(&e->base);
     e->base.ops = &mem_ops;
     e->base.faults = faults;
     e->disk = d;

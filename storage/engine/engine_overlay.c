@@ -226,7 +226,7 @@ struct engine *engine_overlay_open(struct engine *base)
 {
     struct overlay *o = xcalloc(1, sizeof *o);
 
-    voids_init(&o->engine.voids);
+    engine_init(&o->engine);
     o->engine.ops = &overlay_ops;
     o->base = base;
     return &o->engine;

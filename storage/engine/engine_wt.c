@@ -886,12 +886,12 @@ static enum status wt_start_compressing(struct engine *base, struct err *err)
 static void wt_close(struct engine *base)
 {
     struct wt_engine *e = wt(base);
-    int ret;
 
+    if (e->base.behind.is_incomplete) /* A2: it stays open, and is recovered as after a crash */
+        return;
     if (e->base.reserve != NULL)
         reserve_wait(e->base.reserve, false);
-    ret = e->conn == NULL ? 0 : e->conn->close(e->conn, NULL);
-
+    int ret = e->conn == NULL ? 0 : e->conn->close(e->conn, NULL);
     if (ret != 0)
         log_event(e->log, LOG_ERROR, "engine.close", "error=\"%s\"", wiredtiger_strerror(ret));
     log_mark_close(e->mark);
@@ -1137,7 +1137,7 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
     enum status st;
     struct wt_engine *e = xcalloc(1, sizeof *e);
 
-    voids_init(&e->base.voids);
+    engine_init(&e->base);
     e->dir_fd = -1;
     e->base.ops = &wt_ops;
     e->base.faults = opts->faults;

@@ -82,7 +82,7 @@ struct snapshot_reader *snapshot_take_for_witness(struct tablet *t, slot_no slot
                                                   struct ballot ballot, struct bytes config);
 const struct snapshot_head *snapshot_reader_head(const struct snapshot_reader *r);
 /* Chunk `seq`: the one after the last that was read, or that one again (it may hold fewer rows then). ST_NOTFOUND:
- * neither. Bytes of the chunk are good until the next call. */
+ * neither, or the snapshot could not be taken. Bytes of the chunk are good until the next call. */
 enum status snapshot_read(struct snapshot_reader *r, uint64_t seq,
                           const struct snapshot_limits *limits, struct snapshot_chunk *out,
                           struct err *err) MRD_CHECKED;

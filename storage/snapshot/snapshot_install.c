@@ -53,9 +53,11 @@ static enum status put_mark(struct tablet *t, const struct snapshot_head *h,
     buf_put_u8(&row, TABLET_MARK_FORMAT);
     buf_put_u64(&row, h->slot);
     range_encode(&row, claimed);
+    if (!MUTATED(state_behind_at_install))
+        TRY(tablet_store_state(t, err));
     TRY(engine_begin(t->engine, &x, err));
     TRY(engine_put(x, ENGINE_DATA, state_key_bytes(&key), buf_bytes(&row), err));
-    for (const struct tablet *over = t->ceded; over != NULL; over = over->next_ceded)
+    for (struct tablet *over = t->ceded; over != NULL; over = over->next_ceded)
         TRY(tablet_bury(over, x, err));
     st = engine_commit(x, ENGINE_NOSYNC, err);
     x = NULL;

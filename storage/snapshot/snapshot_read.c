@@ -29,6 +29,7 @@ struct snapshot_reader {
     struct snapshot_walk walk;
     struct snapshot_sum sum;
     struct buf rows, horizons;
+    bool is_lost; /* the outcomes of its slot could not be stored, so it cannot be read */
 };
 
 /* One slice. */
@@ -358,6 +359,7 @@ static struct snapshot_reader *reader_new(struct tablet *t, const struct tablet_
     };
     r->walk = snapshot_walk_of(t, &r->head);
     if (!witness) {
+        r->is_lost = !MUTATED(state_behind_at_snapshot) && tablet_store_state(t, NULL) != ST_OK;
         copy_xacts(r, t);
         copy_intents(r, t);
     }
@@ -429,6 +431,8 @@ enum status snapshot_read(struct snapshot_reader *r, uint64_t seq,
     enum status st;
 
     if (seq == 0 || (seq != r->seq && seq != r->seq + 1) || (seq == r->seq + 1 && r->walk.done))
+        return ST_NOTFOUND;
+    if (r->is_lost)
         return ST_NOTFOUND;
     if (seq == r->seq)
         back_to_point(r);

@@ -58,7 +58,7 @@ struct state_key tablet_intents_key(group_id group, struct txn_id id, uint32_t n
     return k;
 }
 
-const struct xact *tablet_xact_of_key(const struct tablet *t, const struct state_key *key)
+struct xact *tablet_xact_of_key(const struct tablet *t, const struct state_key *key)
 {
     const uint8_t *at = key->b + STATE_KEY_GROUP + 8;
     uint64_t who = be64_get(at + 8);
@@ -89,19 +89,6 @@ tstamp tablet_keep_from(tstamp s_max)
 const struct outcome *tablet_find_outcome(const struct outcomes *o, struct txn_id id, tstamp s_max)
 {
     return outcomes_find(o, id, tablet_keep_from(s_max));
-}
-
-void tablet_keep_slot(struct tablet *t, slot_no slot, tstamp ts)
-{
-    if (t->kept_end == t->kept_cap && t->kept_first > t->kept_cap / 2) {
-        memmove(t->kept, t->kept + t->kept_first, (t->kept_end - t->kept_first) * sizeof *t->kept);
-        t->kept_end -= t->kept_first;
-        t->kept_first = 0;
-    } else if (t->kept_end == t->kept_cap) {
-        t->kept_cap = t->kept_cap == 0 ? 8 : t->kept_cap * 2;
-        t->kept = xrealloc(t->kept, t->kept_cap * sizeof *t->kept);
-    }
-    t->kept[t->kept_end++] = (struct kept_slot){slot, ts};
 }
 
 enum status tablet_malformed(struct tablet *t, const char *what, slot_no slot, struct err *err)
@@ -246,7 +233,7 @@ static enum status load_row(struct tablet *t, struct bytes key, struct bytes val
     case STATE_OUTCOMES:
         if (!tablet_parse_outcomes(value, &ts, &t->outcomes))
             return tablet_malformed(t, "malformed outcomes", slot, err);
-        tablet_keep_slot(t, slot, ts);
+        unstored_keep_row(&t->unstored, (struct kept_slot){slot, ts});
         return ST_OK;
     case STATE_HORIZON:
         free(t->horizons);
@@ -300,7 +287,7 @@ void tablet_trim(struct tablet *t)
     outcomes_fini(&t->fresh);
     arena_fini(&t->mem);
     buf_fini(&t->row);
-    buf_fini(&t->slot_row);
+    state_changes_fini(&t->staged);
 }
 
 static void fini(struct tablet *t)
@@ -309,7 +296,7 @@ static void fini(struct tablet *t)
     outcomes_fini(&t->outcomes);
     xacts_fini(&t->xacts);
     intents_fini(&t->intents);
-    free(t->kept);
+    unstored_fini(&t->unstored);
     free(t->horizons);
     buf_fini(&t->base.config);
     for (struct held_range *h = atomic_load(&t->range), *before; h != NULL; h = before) {
@@ -368,7 +355,6 @@ static void take_loaded(struct tablet *t, struct tablet *f)
     struct outcomes outcomes = t->outcomes;
     struct xacts xacts = t->xacts;
     struct intents_table intents = t->intents;
-    struct kept_slot *kept = t->kept;
     struct buf config = t->base.config;
 
     pthread_mutex_lock(&t->mu);
@@ -379,11 +365,6 @@ static void take_loaded(struct tablet *t, struct tablet *f)
     f->outcomes = outcomes;
     f->xacts = xacts;
     f->intents = intents;
-    t->kept = f->kept;
-    t->kept_first = f->kept_first;
-    t->kept_end = f->kept_end;
-    t->kept_cap = f->kept_cap;
-    f->kept = kept;
     t->base = f->base;
     f->base.config = config;
     t->state = f->state;
@@ -400,7 +381,12 @@ enum status tablet_load(struct tablet *t, struct err *err)
 
     arena_init(&f.mem, 0);
     tablet_set_range(&f, made ? tablet_range(t) : &initial);
-    TRY(load_rows(&f, err));
+    write_behind_enter(t->engine);
+    st = load_rows(&f, err);
+    if (st == ST_OK)
+        unstored_complete(t, &f);
+    write_behind_leave(t->engine);
+    TRY(st);
     take_loaded(t, &f);
     changed_keys_invalidate(&t->changed_keys, t->state.s_max);
     usable = atomic_load(&f.usable);
@@ -431,6 +417,7 @@ enum status tablet_open(struct engine *e, group_id group, struct tablet **out, s
     t->group = group;
     pthread_mutex_init(&t->mu, NULL);
     pthread_mutex_init(&t->sweep_mu, NULL);
+    unstored_init(t);
     sizing_init(&t->sizing);
     changed_keys_init(&t->changed_keys);
     arena_init(&t->mem, 0);
@@ -446,6 +433,7 @@ void tablet_close(struct tablet *t)
 {
     if (t == NULL)
         return;
+    write_behind_detach(t->engine, &t->unstored.owner);
     fini(t);
     sizing_fini(&t->sizing);
     changed_keys_fini(&t->changed_keys);

@@ -1,8 +1,8 @@
 /*
  * tablet.h - the state machine of a group: rows, and what the group knows besides, as of a slot.
  *
- * Hides how entries become versions. Applying writes the rows, the outcomes and the applied slot in one
- * engine transaction, so that a checkpoint is some exact slot. Group state stands in ENGINE_DATA under keys
+ * Hides how entries become versions. A checkpoint holds the rows, the outcomes and the applied slot
+ * of some exact slot (M2, A2). Group state stands in ENGINE_DATA under keys
  * 0x00, group id, kind. In memory: applied slot, s_max, schema state, outcomes within the retention.
  *
  * Thread: tablet_apply on the group's worker. Reads (tablet_applied_ts, tablet_outcome ...) from any
@@ -29,7 +29,7 @@ struct tablet;
 /* Loads what the engine's DATA table holds for the group, or begins empty at slot 0. */
 enum status tablet_open(struct engine *e, group_id group, struct tablet **out,
                         struct err *err) MRD_CHECKED;
-void tablet_close(struct tablet *t);
+void tablet_close(struct tablet *t); /* before its engine is closed */
 /* Gives back the memory that only applying needs. The worker's. */
 void tablet_trim(struct tablet *t);
 

@@ -21,22 +21,19 @@ bool tablet_settle(struct tablet *t, struct apply *a, const struct outcome *o, b
 {
     const struct outcome *known = tablet_find_outcome(&t->outcomes, o->id, now);
     const struct outcome *fresh = tablet_find_outcome(&t->fresh, o->id, now);
+    struct buf *row = &t->staged.outcomes;
 
     if (joins ? stands(known, o) || stands(fresh, o) : known != NULL || fresh != NULL) {
         a->n_duplicates++;
         return false;
     }
     outcomes_add(&t->fresh, o);
-    if (a->n_outcomes++ == 0) {
-        buf_reset(&t->slot_row);
-        buf_put_u8(&t->slot_row, OUTCOMES_FORMAT);
-        buf_put_u64(&t->slot_row, 0); /* s_max after the slot, set when the slot ends */
-    }
-    buf_put_u64(&t->slot_row, (uint64_t)o->id.start);
-    buf_put_u32(&t->slot_row, o->id.gateway);
-    buf_put_u32(&t->slot_row, o->id.counter);
-    buf_put_u64(&t->slot_row, (uint64_t)outcome_ts(o));
-    buf_put_u8(&t->slot_row, outcome_aborted(o));
+    a->n_outcomes++;
+    buf_put_u64(row, (uint64_t)o->id.start);
+    buf_put_u32(row, o->id.gateway);
+    buf_put_u32(row, o->id.counter);
+    buf_put_u64(row, (uint64_t)outcome_ts(o));
+    buf_put_u8(row, outcome_aborted(o));
     return true;
 }
 
@@ -81,18 +78,7 @@ out:
 
 /* Parts of transactions over several groups. */
 
-static enum status put_xact(struct tablet *t, struct apply *a, const struct xact *x,
-                            struct err *err)
-{
-    struct state_key key = tablet_xact_key(t->group, x);
-
-    buf_reset(&t->row);
-    xact_encode(&t->row, x);
-    return engine_put(a->x, ENGINE_DATA, state_key_bytes(&key), buf_bytes(&t->row), err);
-}
-
-enum status tablet_add_xact(struct tablet *t, struct apply *a, const struct xact *add,
-                            struct err *err)
+void tablet_add_xact(struct tablet *t, struct apply *a, const struct xact *add)
 {
     const struct xact *x;
 
@@ -100,7 +86,7 @@ enum status tablet_add_xact(struct tablet *t, struct apply *a, const struct xact
     pthread_mutex_lock(&t->mu);
     x = xacts_add(&t->xacts, add);
     pthread_mutex_unlock(&t->mu);
-    return put_xact(t, a, x, err);
+    state_changes_put_xact(&t->staged, t->group, x);
 }
 
 /* The first one stands: a repetition changes nothing. */
@@ -123,7 +109,7 @@ static enum status apply_prepare(struct tablet *t, struct apply *a, const struct
         return ST_OK;
     }
     TRY(tablet_end_intents(t, a, &rec->ahead, INTENTS_PREPARED, 0, err));
-    st = tablet_add_xact(t, a, &add, err);
+    tablet_add_xact(t, a, &add);
 out:
     return st;
 }
@@ -140,8 +126,10 @@ static enum status apply_decide(struct tablet *t, struct apply *a, const struct 
     struct record prepared;
     enum status st = ST_OK;
 
-    if (x == NULL && rec->ts_arg == 0)
-        return tablet_add_xact(t, a, &buried, err);
+    if (x == NULL && rec->ts_arg == 0) {
+        tablet_add_xact(t, a, &buried);
+        return ST_OK;
+    }
     if (x == NULL || x->state != XACT_PREPARED) {
         a->n_duplicates++;
         return ST_OK;
@@ -167,41 +155,36 @@ static enum status apply_decide(struct tablet *t, struct apply *a, const struct 
     pthread_mutex_lock(&t->mu);
     x = xacts_end(&t->xacts, x, rec->ts_arg != 0 ? XACT_COMMITTED : XACT_ABORTED, rec->ts_arg);
     pthread_mutex_unlock(&t->mu);
-    TRY(put_xact(t, a, x, err));
+    state_changes_put_xact(&t->staged, t->group, x);
 out:
     return st;
 }
 
-enum status tablet_mark_known(struct tablet *t, struct apply *a, struct xact *x, struct err *err)
+void tablet_mark_known(struct tablet *t, struct apply *a, struct xact *x)
 {
     if (x == NULL || x->state != XACT_COMMITTED || x->logged_by_all)
-        return ST_OK;
+        return;
     a->touched = true;
     pthread_mutex_lock(&t->mu);
     xacts_logged_by_all(&t->xacts, x);
     pthread_mutex_unlock(&t->mu);
-    return put_xact(t, a, x, err);
+    state_changes_put_xact(&t->staged, t->group, x);
 }
 
 /* Nobody asks for them any more. A few with each slot, the same on every replica. */
-static enum status forget_xacts(struct tablet *t, struct apply *a, struct err *err)
+static void forget_xacts(struct tablet *t, struct apply *a)
 {
     struct xact *x;
-    enum status st = ST_OK;
 
     for (int i = 0;
          i < FORGET_MAX && (x = xacts_expired(&t->xacts, tablet_keep_from(a->state.s_max))) != NULL;
          i++) {
-        struct state_key key = tablet_xact_key(t->group, x);
-
-        TRY(engine_delete(a->x, ENGINE_DATA, state_key_bytes(&key), err));
+        state_changes_delete_xact(&t->staged, t->group, x);
         a->touched = true;
         pthread_mutex_lock(&t->mu);
         xacts_remove(&t->xacts, x);
         pthread_mutex_unlock(&t->mu);
     }
-out:
-    return st;
 }
 
 static enum status apply_commit(struct tablet *t, struct apply *a, const struct record *rec,
@@ -246,7 +229,8 @@ static enum status apply_record(struct tablet *t, struct apply *a, const struct 
     case RECORD_DECIDE:
         return apply_decide(t, a, rec, err);
     case RECORD_KNOWN:
-        return tablet_mark_known(t, a, xacts_find(&t->xacts, rec->id, rec->part), err);
+        tablet_mark_known(t, a, xacts_find(&t->xacts, rec->id, rec->part));
+        return ST_OK;
     case RECORD_SPLIT:
     case RECORD_SPLIT_ASKED:
         return tablet_apply_split(t, a, rec, err);
@@ -276,33 +260,13 @@ static enum status pass_record(struct tablet *t, struct apply *a, struct bytes b
     return ST_OK;
 }
 
-/* The slot's outcomes go in, those that are older than anybody may ask for go out. */
-static enum status end_slot(struct tablet *t, struct apply *a, struct err *err)
+static void end_slot(struct tablet *t, struct apply *a)
 {
-    enum status st = ST_OK;
-
-    if (a->n_outcomes > 0) {
-        struct state_key key = tablet_outcomes_key(t->group, a->slot);
-
-        buf_set_u32(&t->slot_row, 1, (uint32_t)a->state.s_max);
-        buf_set_u32(&t->slot_row, 5, (uint32_t)((uint64_t)a->state.s_max >> 32));
-        TRY(engine_put(a->x, ENGINE_DATA, state_key_bytes(&key), buf_bytes(&t->slot_row), err));
-        tablet_keep_slot(t, a->slot, a->state.s_max);
-        a->n_kept++;
-    }
-    for (size_t i = t->kept_first + a->n_dropped; atomic_load(&t->holds) == 0 && i < t->kept_end &&
-                                                  t->kept[i].ts < tablet_keep_from(a->state.s_max);
-         i++) {
-        struct state_key key = tablet_outcomes_key(t->group, t->kept[i].slot);
-
-        TRY(engine_delete(a->x, ENGINE_DATA, state_key_bytes(&key), err));
-        a->n_dropped++;
-    }
-    TRY(forget_xacts(t, a, err));
+    if (a->n_outcomes > 0)
+        t->staged.last = (struct kept_slot){a->slot, a->state.s_max};
+    forget_xacts(t, a);
     a->state.applied = a->slot;
     a->n_outcomes = 0;
-out:
-    return st;
 }
 
 static enum status apply_slot(struct tablet *t, struct apply *a, struct bytes payload,
@@ -326,19 +290,12 @@ static enum status apply_slot(struct tablet *t, struct apply *a, struct bytes pa
         }
         TRY(apply_record(t, a, &rec, body, err));
     }
-    if (st == ST_NOTFOUND)
-        st = end_slot(t, a, err);
+    if (st == ST_NOTFOUND) {
+        end_slot(t, a);
+        st = ST_OK;
+    }
 out:
     return st;
-}
-
-static enum status put_state(struct tablet *t, struct apply *a, struct err *err)
-{
-    struct state_key key = tablet_state_key(t->group, STATE_ROW);
-
-    buf_reset(&t->row);
-    tablet_encode_state(&t->row, &a->state);
-    return engine_put(a->x, ENGINE_DATA, state_key_bytes(&key), buf_bytes(&t->row), err);
 }
 
 /* What was said of it when it was made. */
@@ -368,7 +325,6 @@ static void accept(struct tablet *t, struct apply *a)
     }
     outcomes_forget(&t->outcomes, tablet_keep_from(a->state.s_max));
     pthread_mutex_unlock(&t->mu);
-    t->kept_first += a->n_dropped;
     t->state = a->state;
     if (a->right != NULL)
         tablet_take_right(t, a);
@@ -395,6 +351,7 @@ static enum status lose_state(struct tablet *t, const struct tablet_range *held,
     buf_put_u8(&row, TABLET_MARK_FORMAT);
     buf_put_u64(&row, t->state.applied);
     range_encode(&row, held);
+    TRY(tablet_store_state(t, err));
     TRY(tablet_put_state(t, STATE_MARK, buf_bytes(&row), err));
     st = tablet_load(t, err);
 out:
@@ -428,7 +385,7 @@ static enum status stage(struct tablet *t, struct apply *a, const struct bytes *
                          struct err *err)
 {
     slot_no first = t->state.applied + 1;
-    enum status st;
+    enum status st = ST_OK;
 
     ASSERT(atomic_load(&t->usable)); /* M2 */
     for (size_t i = 0; i < n && !a->moves; i++) {
@@ -437,7 +394,6 @@ static enum status stage(struct tablet *t, struct apply *a, const struct bytes *
         a->slot = first + i;
         TRY(apply_slot(t, a, payloads[i], err));
     }
-    TRY(put_state(t, a, err));
     if (first == 1)
         st = put_first_state(t, a->x, err);
 out:
@@ -453,8 +409,7 @@ static enum status conclude(struct tablet *t, struct apply *a, enum status st, s
         pthread_mutex_unlock(&a->right->sweep_mu);
     buf_fini(&a->at);
     free(a->horizons);
-    if (st != ST_OK)
-        t->kept_end -= a->n_kept;
+    state_changes_reset(&t->staged);
     outcomes_clear(&t->fresh);
     /* What was changed in memory is not so after all. */
     if (st != ST_OK && a->touched && tablet_load(t, err) != ST_OK)
@@ -465,13 +420,13 @@ static enum status conclude(struct tablet *t, struct apply *a, enum status st, s
 enum status tablet_apply(struct tablet *t, slot_no first, const struct bytes *payloads, size_t n,
                          struct err *err)
 {
-    struct apply a = {.state = t->state};
+    struct apply a = {.tablet = t, .state = t->state};
     enum status st;
 
     ASSERT(first == t->state.applied + 1); /* M2 */
     TRY(engine_begin(t->engine, &a.x, err));
     TRY(stage(t, &a, payloads, n, err));
-    st = engine_commit(a.x, ENGINE_NOSYNC, err);
+    st = unstored_commit(a.x, &a, 1, err);
     a.x = NULL;
     if (st == ST_OK)
         accept(t, &a);
@@ -498,12 +453,12 @@ enum status tablet_apply_together(const struct tablet_batch *batches, size_t n, 
         const struct tablet_batch *b = &batches[n_staged];
         struct apply *a = &applies[n_staged];
 
-        *a = (struct apply){.x = x, .state = b->tablet->state};
+        *a = (struct apply){.tablet = b->tablet, .x = x, .state = b->tablet->state};
         st = stage(b->tablet, a, b->payloads, b->n, err);
         ASSERT(!a->moves && a->right == NULL && st != ST_NOTFOUND); /* M19 */
     }
     if (st == ST_OK)
-        st = engine_commit(x, ENGINE_NOSYNC, err);
+        st = unstored_commit(x, applies, n, err);
     else
         engine_abort(x);
     for (size_t i = 0; i < n_staged; i++) {

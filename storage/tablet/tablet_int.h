@@ -16,6 +16,7 @@
 #include "storage/tablet/sizing.h"
 #include "storage/tablet/tablet.h"
 #include "storage/tablet/tablet_outcomes.h"
+#include "storage/tablet/tablet_unstored.h"
 #include "storage/tablet/xacts.h"
 
 enum state_kind {
@@ -38,20 +39,6 @@ enum { STATE_KEY_GROUP = 10, STATE_KEY_SLOT = 18, STATE_KEY_INTENTS = 30, STATE_
 struct state_key {
     uint8_t b[STATE_KEY_XACT];
     size_t len;
-};
-
-/* A slot whose outcomes stand in the engine. */
-struct kept_slot {
-    slot_no slot;
-    tstamp ts; /* s_max after the slot */
-};
-
-/* What applying changes, besides rows; copied before a batch and published after its commit. */
-struct tablet_state {
-    slot_no applied;
-    tstamp s_max;
-    tstamp schema_from;
-    tstamp schema_cap;
 };
 
 /* Whoever looked may still look at an older one: they stay until the tablet is closed. */
@@ -91,6 +78,7 @@ struct tablet {
         tstamp prepared;       /* as published: the earliest part that is prepared, or TSTAMP_MAX */
     } closed;
 
+    struct unstored unstored;
     struct sizing sizing;
     struct changed_keys changed_keys;
     pthread_mutex_t sweep_mu; /* lock 7: who removes or replaces rows otherwise than by applying */
@@ -106,11 +94,10 @@ struct tablet {
         struct ballot ballot;
         struct buf config;
     } base;
-    struct outcomes fresh;  /* of the batch being applied */
-    struct kept_slot *kept; /* owned; kept[kept_first..kept_end), by slot */
-    size_t kept_first, kept_end, kept_cap;
+    struct outcomes fresh;       /* of the batch being applied */
+    struct state_changes staged; /* by that batch */
     struct arena mem;
-    struct buf row, slot_row;
+    struct buf row;
 };
 
 static inline struct bytes state_key_bytes(const struct state_key *k)
@@ -125,18 +112,26 @@ enum { OUTCOMES_FORMAT = 1 };
 /* Outcomes below it count as forgotten, on every replica alike: it follows from the log alone. */
 tstamp tablet_keep_from(tstamp s_max);
 const struct outcome *tablet_find_outcome(const struct outcomes *o, struct txn_id id, tstamp s_max);
-void tablet_keep_slot(struct tablet *t, slot_no slot, tstamp ts); /* it has a row of outcomes */
 enum status tablet_malformed(struct tablet *t, const char *what, slot_no slot, struct err *err);
 void tablet_publish(struct tablet *t); /* t->state, for other threads */
 
+/* How far a tablet's unstored changes went before a batch. */
+struct unstored_mark {
+    size_t outcomes_len, xacts_len;
+    struct kept_slot last;
+};
+
 /* One call of tablet_apply. */
 struct apply {
+    struct tablet *tablet;
     bool touched; /* in memory, before the engine has committed */
     struct engine_txn *x;
     struct tablet_state state;
     slot_no slot;
-    uint64_t n_outcomes;      /* of the slot */
-    size_t n_kept, n_dropped; /* slots that joined and left t->kept, undone if the batch fails */
+    uint64_t n_outcomes; /* of the slot */
+    size_t n_dropped;    /* rows of outcomes that x deletes */
+    bool stores;         /* x takes the tablet's unstored state along */
+    struct unstored_mark before;
     uint64_t n_commands, n_writes, n_duplicates, n_bytes;
     bool
         moves; /* the slot, which is the whole batch, changes the tablet's range. Holds sweep_mu from then on, also right's */
@@ -157,14 +152,12 @@ enum status tablet_apply_merge(struct tablet *t, struct apply *a, const struct r
                                struct err *err) MRD_CHECKED; /* FREEZE, THAW and VOID, too */
 void tablet_take_right(struct tablet *t, struct apply *a);   /* the engine has committed */
 /* In x, instead of all that it has of the group: it is over. */
-enum status tablet_bury(const struct tablet *t, struct engine_txn *x, struct err *err) MRD_CHECKED;
+enum status tablet_bury(struct tablet *t, struct engine_txn *x, struct err *err) MRD_CHECKED;
 /* Adds to the slot's outcomes. now: the log's time. joins: it comes from a neighbour. False: the id has one already, nothing may change. */
 bool tablet_settle(struct tablet *t, struct apply *a, const struct outcome *o, bool joins,
                    tstamp now);
-enum status tablet_add_xact(struct tablet *t, struct apply *a, const struct xact *add,
-                            struct err *err) MRD_CHECKED;
-enum status tablet_mark_known(struct tablet *t, struct apply *a, struct xact *x,
-                              struct err *err) MRD_CHECKED; /* to all parts */
+void tablet_add_xact(struct tablet *t, struct apply *a, const struct xact *add);
+void tablet_mark_known(struct tablet *t, struct apply *a, struct xact *x); /* to all parts */
 /* tablet_intents.c */
 enum status tablet_apply_intents(struct tablet *t, struct apply *a, const struct record *rec,
                                  struct bytes body, struct err *err) MRD_CHECKED;
@@ -199,7 +192,7 @@ struct state_key tablet_intents_key(group_id group, struct txn_id id,
                                     uint32_t number); /* 0: the transaction's own row */
 bool tablet_intents_of_key(struct bytes key, struct txn_id *out_id, uint32_t *out_number);
 /* The part whose row has that key; the worker's. */
-const struct xact *tablet_xact_of_key(const struct tablet *t, const struct state_key *key);
+struct xact *tablet_xact_of_key(const struct tablet *t, const struct state_key *key);
 /* Values of rows. False: malformed. */
 void tablet_encode_state(struct buf *out, const struct tablet_state *state);
 bool tablet_parse_state(struct bytes row, struct tablet_state *out);

@@ -6,6 +6,7 @@
  * one's. The left log alone decides: VOID, and any other change of its range, gives it another generation, for which nobody is frozen.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/tablet/tablet_int.h"
 
@@ -50,7 +51,7 @@ static bool are_members(struct bytes members, struct bytes config)
 
 /* The end of a replica. */
 
-enum status tablet_bury(const struct tablet *t, struct engine_txn *x, struct err *err)
+enum status tablet_bury(struct tablet *t, struct engine_txn *x, struct err *err)
 {
     struct state_key from = tablet_state_key(t->group, STATE_MARK);
     struct state_key over = tablet_state_key(t->group, STATE_OVER);
@@ -58,6 +59,8 @@ enum status tablet_bury(const struct tablet *t, struct engine_txn *x, struct err
     struct engine_cursor *c = NULL;
     enum status st;
 
+    if (!MUTATED(state_behind_at_removal))
+        TRY(tablet_store_state(t, err));
     TRY(engine_cursor_open(t->engine, ENGINE_DATA, &c, err));
     for (st = engine_seek(c, state_key_bytes(&from), err);
          st == ST_OK && bytes_starts(engine_key(c), bytes_of(from.b, STATE_KEY_GROUP - 1));
@@ -128,6 +131,8 @@ static enum status take_outcomes(struct tablet *t, struct apply *a, struct err *
     struct engine_cursor *c = NULL;
     enum status st;
 
+    if (!MUTATED(state_behind_at_merge))
+        TRY(tablet_store_state(a->right, err));
     TRY(engine_cursor_open(t->engine, ENGINE_DATA, &c, err));
     for (st = engine_seek(c, state_key_bytes(&from), err);
          st == ST_OK && bytes_cmp(engine_key(c), state_key_bytes(&end)) < 0;
@@ -141,10 +146,9 @@ out:
     return st;
 }
 
-static enum status take_xacts(struct tablet *t, struct apply *a, struct err *err)
+static void take_xacts(struct tablet *t, struct apply *a)
 {
     const struct xacts *theirs = &a->right->xacts;
-    enum status st = ST_OK;
 
     for (size_t i = 0; i < theirs->n_buckets; i++) {
         for (const struct xact *x = theirs->buckets[i]; x != NULL; x = x->next) {
@@ -152,13 +156,11 @@ static enum status take_xacts(struct tablet *t, struct apply *a, struct err *err
 
             ASSERT(x->state != XACT_PREPARED); /* M15 */
             if (own == NULL)
-                TRY(tablet_add_xact(t, a, x, err));
+                tablet_add_xact(t, a, x);
             else if (x->logged_by_all)
-                TRY(tablet_mark_known(t, a, own, err));
+                tablet_mark_known(t, a, own);
         }
     }
-out:
-    return st;
 }
 
 static enum status put_horizons(struct tablet *t, struct apply *a, struct bytes border,
@@ -207,7 +209,7 @@ static enum status apply_merge(struct tablet *t, struct apply *a, const struct r
     TRY(tablet_put_range(t, a->x, &a->range, err));
     TRY(put_horizons(t, a, theirs->start, err));
     TRY(take_outcomes(t, a, err));
-    TRY(take_xacts(t, a, err));
+    take_xacts(t, a);
     TRY(tablet_bury(right, a->x, err));
 out:
     return st;

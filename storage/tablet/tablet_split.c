@@ -6,6 +6,7 @@
  * snapshot of it. It has all outcomes, as a commit that is sent again may belong to either part. No row of a user moves.
  */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/tablet/tablet_int.h"
@@ -74,6 +75,8 @@ static enum status copy_outcomes(struct tablet *t, struct gathered *g, struct er
     struct engine_cursor *c = NULL;
     enum status st;
 
+    if (!MUTATED(state_behind_at_split))
+        TRY(tablet_store_state(t, err));
     TRY(engine_cursor_open(t->engine, ENGINE_DATA, &c, err));
     for (st = engine_seek(c, state_key_bytes(&from), err);
          st == ST_OK && bytes_cmp(engine_key(c), state_key_bytes(&end)) < 0;

@@ -123,7 +123,9 @@ static void arm(struct sim_node *n)
     struct err err;
 
     faults_clear(n->faults);
-    if (n->full && faults_arm(n->faults, "engine.commit=1+,engine.checkpoint=1+", &err) != ST_OK)
+    if (n->full &&
+        faults_arm(n->faults, "engine.commit=1+,engine.checkpoint=1+,engine.write_behind=1+",
+                   &err) != ST_OK)
         ASSERT(!"a fault that is spelt wrong");
 }
 

@@ -13,6 +13,7 @@
 #include "storage/mvcc/mvcc.h"
 #include "storage/snapshot/snapshot.h"
 #include "tests/unit/storage/raise.h"
+#include "tests/unit/storage/tablet_dump.h"
 
 enum { SEC = 1000000000, GROUP = 1 };
 
@@ -134,13 +135,14 @@ static void log_random(struct world *w, size_t n)
     }
 }
 
+/* Each slot gets a row of outcomes, so that these take many chunks. */
 static void apply_to(struct world *w, struct replica *r, slot_no upto)
 {
-    slot_no from = tablet_applied(r->t) + 1;
-
     assert_true(upto <= w->n_log);
-    if (from <= upto)
-        assert_int_equal(tablet_apply(r->t, from, &w->log[from - 1], upto - from + 1, NULL), ST_OK);
+    for (slot_no slot = tablet_applied(r->t) + 1; slot <= upto; slot++) {
+        assert_int_equal(tablet_apply(r->t, slot, &w->log[slot - 1], 1, NULL), ST_OK);
+        assert_int_equal(tablet_store_state(r->t, NULL), ST_OK);
+    }
 }
 
 /* Transfers. */
@@ -193,30 +195,12 @@ static void install_all(struct snapshot_reader *from, struct replica *to)
     snapshot_install_free(in);
 }
 
-/* Every row of DATA but where the log begins, which only the target has. */
-static void dump(struct engine *e, struct buf *out)
-{
-    static const uint8_t base[] = {0, 0, 0, 0, 0, 0, 0, 0, GROUP, 4};
-    struct engine_cursor *c;
-    enum status st;
-
-    buf_reset(out);
-    assert_int_equal(engine_cursor_open(e, ENGINE_DATA, &c, NULL), ST_OK);
-    for (st = engine_seek(c, bytes_of("", 0), NULL); st == ST_OK; st = engine_next(c, NULL)) {
-        if (bytes_eq(engine_key(c), bytes_of(base, sizeof base)))
-            continue;
-        buf_put_bytes(out, engine_key(c));
-        buf_put_bytes(out, engine_value(c));
-    }
-    engine_cursor_close(c);
-}
-
 static void assert_same_bytes(struct world *w)
 {
     struct buf a = {0}, b = {0};
 
-    dump(w->source.e, &a);
-    dump(w->target.e, &b);
+    tablet_dump(w->source.t, &a);
+    tablet_dump(w->target.t, &b);
     assert_true(bytes_eq(buf_bytes(&a), buf_bytes(&b)));
     buf_fini(&a);
     buf_fini(&b);

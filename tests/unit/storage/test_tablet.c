@@ -12,6 +12,7 @@
 #include "storage/tablet/tablet.h"
 #include "storage/tablet/tablet_int.h"
 #include "tests/unit/storage/raise.h"
+#include "tests/unit/storage/tablet_dump.h"
 
 enum { SEC = 1000000000 };
 
@@ -340,22 +341,7 @@ static void schema_and_cap_survive_a_restart(void **state)
     assert_int_equal(tablet_horizon(w->t), 77);
 }
 
-/* Every row of DATA, keys and values, as one text. */
-static void dump(struct engine *e, struct buf *out)
-{
-    struct engine_cursor *c;
-    enum status st;
-
-    buf_reset(out);
-    assert_int_equal(engine_cursor_open(e, ENGINE_DATA, &c, NULL), ST_OK);
-    for (st = engine_seek(c, bytes_of("", 0), NULL); st == ST_OK; st = engine_next(c, NULL)) {
-        buf_put_bytes(out, engine_key(c));
-        buf_put_bytes(out, engine_value(c));
-    }
-    engine_cursor_close(c);
-}
-
-/* The same log, cut into batches differently and with crashes on one side, ends in the same bytes. */
+/* The same log, cut into batches differently and with crashes on one side, ends in the same state. */
 static void replicas_of_one_log_are_byte_identical(void **state)
 {
     enum { SLOTS = 400 };
@@ -399,8 +385,8 @@ static void replicas_of_one_log_are_byte_identical(void **state)
         if (rng_chance(&rng, 0.02))
             crash(&b);
     }
-    dump(a->e, &da);
-    dump(b.e, &db);
+    tablet_dump(a->t, &da);
+    tablet_dump(b.t, &db);
     assert_int_equal(da.len, db.len);
     assert_memory_equal(da.ptr, db.ptr, da.len);
     buf_fini(&da);
