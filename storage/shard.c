@@ -28,6 +28,7 @@ void shard_free(struct shard *sh)
         return;
     apply_round_free(sh->apply_round);
     roster_fini(&sh->roster);
+    shard_payloads_fini(&sh->payloads);
     log_batch_fini(&sh->batch);
     arena_fini(&sh->mem);
     arena_fini(&sh->step_mem);

@@ -26,6 +26,7 @@ struct shard {
     struct apply_round *apply_round; /* owned */
     struct roster roster;            /* roster_call: any thread */
     struct election_queue elections;
+    struct shard_payloads payloads;
     struct log_batch batch; /* what its groups want written in this round */
     struct arena mem;       /* used by a group for the length of a call */
     struct arena step_mem;  /* used by Paxos for the length of a step */

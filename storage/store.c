@@ -41,7 +41,7 @@ static void set_defaults(struct store_options *o)
     if (o->keep_slots == 0)
         o->keep_slots = UPKEEP_KEEP_SLOTS;
     if (o->log_cache_bytes == 0)
-        o->log_cache_bytes = GROUP_CACHE_BYTES;
+        o->log_cache_bytes = PAYLOAD_BUDGET_BYTES;
 }
 
 static void make_metrics(struct store *s)
@@ -387,6 +387,7 @@ enum status store_open(const struct store_options *opts, struct store **out, str
     s->spaces_checkpoints =
         s->o.checkpoint_interval_ns == 0 && s->o.checkpoint_log_bytes == 0 && s->o.hand == NULL;
     set_defaults(&s->o);
+    s->payloads.bytes = s->o.log_cache_bytes;
     make_metrics(s);
     s->groups = registry_new();
     TRY(open_engine(s, err));
@@ -488,6 +489,7 @@ void store_close(struct store *s)
     snapshots_free(s->snapshots);
     registry_free(s->groups);
     awake_set_fini(&s->awake);
+    payload_budget_fini(&s->payloads);
     upkeep_free(s->upkeep);
     logwriter_free(s->logwriter);
     worker_free(s->worker);

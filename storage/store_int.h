@@ -11,6 +11,7 @@
 #include "storage/cluster/identities.h"
 #include "storage/log/logwriter.h"
 #include "storage/log/plog.h"
+#include "storage/payload_budget.h"
 #include "storage/registry.h"
 #include "storage/snapshot/snapshot_shell.h"
 #include "storage/store.h"
@@ -55,6 +56,7 @@ struct store {
     enum store_phase phase;   /* the wiring thread's */
     int64_t quiet_until_mono; /* store_quiet_until */
     struct awake_set awake;
+    struct payload_budget payloads;
     struct registry *groups;                  /* owned */
     struct worker *worker;                    /* owned */
     struct waker *waker;                      /* the worker's */

@@ -391,6 +391,7 @@ bool worker_round(struct worker *w, int64_t *out_wake_mono)
     end_phase(w);
     shard_set_work(&w->shards);
     end_phase(w);
+    payload_budget_end_round(&w->store->payloads, &w->shards);
     worker_hear_again(w);
     tell_quiescent(w);
     *out_wake_mono = next_wake_mono(w);

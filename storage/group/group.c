@@ -45,7 +45,6 @@ static struct paxos *make_paxos(struct group *g, const node_id *voters, size_t n
         .resend_ns = o->lease_ns / 20,
         .catch_up_slots = o->keep_slots / 4, /* well within what everybody keeps */
         .lease_cap_ns = o->lease_ns + o->bound_cap_ns,
-        .cache_bytes = o->log_cache_bytes,
         .may_rest = true,
         .mem = &g->shard->step_mem,
         .trace = paxos_line,
@@ -533,6 +532,7 @@ void group_end(struct group *g)
     g->load.node = 0;
     atomic_store(&g->leader, 0);
     registry_displace(g->store->groups, g);
+    payload_budget_recount(g);
     group_trim(g);
     paxos_free(g->paxos);
     g->paxos = NULL;

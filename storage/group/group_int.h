@@ -12,6 +12,7 @@
 #include "storage/election_queue.h"
 #include "storage/group/group.h"
 #include "storage/group/lag.h"
+#include "storage/payload_budget.h"
 #include "storage/registry.h"
 #include "storage/timers.h"
 #include "storage/worker.h"
@@ -25,8 +26,7 @@ enum {
     GROUP_AWAITED_MS = 1000, /* but at once for so long after somebody has waited for one */
     GROUP_APPLY_SLOTS = 256, /* slots of one apply */
     GROUP_APPLY_BYTES =
-        32 * 1024, /* ... and no slot more once it has these: other groups wait meanwhile */
-    GROUP_CACHE_BYTES = 16 * 1024 * 1024 /* payloads that Paxos keeps for laggards */
+        32 * 1024 /* ... and no slot more once it has these: other groups wait meanwhile */
 };
 
 struct command_list {
@@ -156,6 +156,7 @@ struct group {
     struct worker *worker; /* borrowed */
     struct shard *shard;   /* borrowed; constant */
     struct group_view view;
+    struct group_payloads payloads;
     uint64_t durable_seen;
     slot_no log_last;   /* of what was given to the log writer */
     slot_no log_chosen; /* the log says that this is chosen */

@@ -39,6 +39,7 @@ static void release_held(struct group *g, struct tt_interval now)
 static void take_write(struct group *g, const struct paxos_out *out)
 {
     struct log_batch *batch = &g->shard->batch;
+    size_t bytes = 0;
 
     if (out->write_seq == 0)
         return;
@@ -60,11 +61,14 @@ static void take_write(struct group *g, const struct paxos_out *out)
     for (size_t i = 0; i < out->n_append; i++) {
         ASSERT(out->append[i].slot == g->log_last + 1); /* M3 */
         plog_add_entry(&batch->rows, g->number, &out->append[i]);
-        atomic_fetch_add_explicit(&g->bytes_logged, out->append[i].payload.len,
-                                  memory_order_relaxed);
+        bytes += out->append[i].payload.len;
         g->log_last++;
         if (out->append[i].kind != PAXOS_ENTRY_COMMANDS || record_is_alone(out->append[i].payload))
             g->urgent_slot = g->log_last;
+    }
+    if (out->n_append > 0) {
+        atomic_fetch_add_explicit(&g->bytes_logged, bytes, memory_order_relaxed);
+        payload_budget_append(g, out->n_append, bytes);
     }
     if (out->chosen > g->log_chosen) {
         plog_add_chosen(&batch->rows, g->number, out->chosen); /* K11 */
@@ -193,6 +197,7 @@ void group_on_durable(struct group *g)
     }
     release_held(g, store_now(g->store, &mono));
     group_step(g, &in);
+    paxos_evict(g->paxos, g->payloads.evict_through);
     group_settle_role(g);
 }
 
@@ -224,8 +229,10 @@ bool group_may_rest(struct group *g)
 
 void group_trim(struct group *g)
 {
-    if (g->paxos != NULL)
+    if (g->paxos != NULL) {
+        paxos_evict(g->paxos, g->view.last);
         paxos_trim(g->paxos);
+    }
     tablet_trim(g->tablet);
     buf_fini(&g->payload);
     free(g->held);

@@ -160,6 +160,10 @@ static void propose(struct group *g)
     while (g->up_term != 0 && g->stage == GROUP_SERVING && g->view.room && worth_a_slot(g)) {
         struct command_list batch = {0};
 
+        if (!payload_budget_admits(g)) {
+            g->gather_mono = 0; /* a time that has passed would keep the worker spinning */
+            break;
+        }
         take_batch(g, &batch);
         propose_batch(g, &batch);
     }
@@ -413,6 +417,7 @@ int64_t group_end_work(struct group *g)
     group_hand_over(g);
     group_answer_sure(g);
     watch_lag(g);
+    payload_budget_recount(g);
     report(g);
     tell_kept(g);
     wake = earlier(g->view.wake_mono, g->done_wake_mono);

@@ -62,6 +62,7 @@ static void clear(struct log_batch *b)
 {
     buf_reset(&b->rows);
     b->n_marks = 0;
+    b->payload_bytes = 0;
 }
 
 void log_batch_move(struct log_batch *to, struct log_batch *from)
@@ -73,6 +74,7 @@ void log_batch_move(struct log_batch *to, struct log_batch *from)
         return;
     }
     buf_put(&to->rows, from->rows.ptr, from->rows.len);
+    to->payload_bytes += from->payload_bytes;
     for (size_t i = 0; i < from->n_marks; i++)
         log_batch_mark(to, from->marks[i].durable, from->marks[i].seq);
     clear(from);
@@ -134,6 +136,7 @@ static void tell(struct logwriter *lw, int64_t began, int64_t ended)
     metric_add(m->log_bytes, (int64_t)lw->writing.rows.len);
     metric_add(m->log_writer_ns, ended - began);
     hist_add(m->log_sync_ns, ended - began);
+    payload_budget_synced(&lw->store->payloads, lw->writing.payload_bytes);
     publish(&lw->writing);
     atomic_fetch_add(&lw->n_syncs, 1);
     waker_call(lw->done);

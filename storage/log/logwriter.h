@@ -29,6 +29,7 @@ struct log_batch {
     struct buf rows;        /* plog.h */
     struct log_mark *marks; /* owned */
     size_t n_marks, cap_marks;
+    size_t payload_bytes; /* what payload_budget.h counts of the rows */
 };
 
 void log_batch_mark(struct log_batch *b, _Atomic uint64_t *durable, uint64_t seq);

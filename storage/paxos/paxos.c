@@ -343,7 +343,6 @@ static void begin_step(struct paxos *p, const struct paxos_in *in)
     p->append_from = 0;
     p->verdict = PAXOS_NO_VERDICT;
     p->wrote_hard = p->won = p->lost = p->load_out = p->moved_head = false;
-    plog_evict(&p->log, (p->chosen < p->durable ? p->chosen : p->durable) + 1, p->o.cache_bytes);
 }
 
 static void dispatch(struct paxos *p, const struct paxos_in *in)
@@ -535,6 +534,11 @@ void paxos_trim(struct paxos *p)
         p->pending = NULL;
         p->cap_pending = 0;
     }
+}
+
+void paxos_evict(struct paxos *p, slot_no through)
+{
+    plog_evict(&p->log, through < p->durable ? through : p->durable);
 }
 
 void paxos_step(struct paxos *p, const struct paxos_in *in, struct paxos_out *out)

@@ -176,9 +176,7 @@ struct paxos_options {
     int64_t
         lease_cap_ns; /* a lease ends no later than this after the time that a majority of clocks
                              agrees upon: longest lease + bound cap; 0: whatever the own clock says */
-    size_t
-        cache_bytes; /* payloads kept in memory behind `chosen`; older ones are asked of the shell */
-    bool may_rest;   /* an idle group sends no heartbeats; see out.rests */
+    bool may_rest;    /* an idle group sends no heartbeats; see out.rests */
     /* Borrowed memory of a step, which all replicas of a thread may share: `out` is then good until the next step of
      * any of them. NULL: each has its own. */
     struct arena *mem;
@@ -389,6 +387,9 @@ void paxos_defer_election(struct paxos *p, int64_t until_mono);
 void paxos_watch_kept(struct paxos *p, slot_no slot);
 /* Gives back the memory that only a step needs; the last `out` is no longer good. */
 void paxos_trim(struct paxos *p);
+/* Frees the payloads up to this slot that are durable; out.load asks for them if they are needed
+ * again. The last `out` is no longer valid. */
+void paxos_evict(struct paxos *p, slot_no through);
 
 /* What a slot gives to apply, if it is in memory; ptr NULL otherwise. A configuration gives nothing: length 0. */
 struct bytes paxos_payload(const struct paxos *p, slot_no slot);

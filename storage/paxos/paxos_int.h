@@ -41,7 +41,6 @@ struct plog {
     struct log_entry *entries;
     size_t head, n, cap;
     slot_no cached_from; /* slots below it have no payload in memory */
-    size_t cached_bytes;
 };
 
 /* A configuration of the log, and the slot that carries it. */
@@ -401,7 +400,7 @@ void plog_restart(struct plog *l, slot_no slot,
                   struct ballot ballot); /* empty, and behind `slot` */
 void plog_cut(struct plog *l, slot_no from);
 void plog_truncate(struct plog *l, slot_no through);
-void plog_evict(struct plog *l, slot_no below, size_t cache_bytes); /* payloads of slots < below */
+void plog_evict(struct plog *l, slot_no through); /* frees the payloads up to this slot */
 
 /* paxos_check.c */
 void px_check(struct paxos *p, const struct paxos_out *out);

@@ -7,11 +7,10 @@
 /* Payload of every empty entry: in memory, and nobody's to free. */
 static const uint8_t empty_payload[1];
 
-static void drop_payload(struct plog *l, struct log_entry *e)
+static void drop_payload(struct log_entry *e)
 {
     if (e->payload == NULL)
         return;
-    l->cached_bytes -= e->len;
     if (e->payload != empty_payload)
         free((void *)(uintptr_t)e->payload);
     e->payload = NULL;
@@ -45,8 +44,6 @@ static void append_raw(struct plog *l, struct ballot ballot, enum paxos_entry_ki
     l->last++;
     if (payload == NULL)
         l->cached_from = l->last + 1;
-    else
-        l->cached_bytes += len;
 }
 
 void plog_append(struct plog *l, struct ballot ballot, enum paxos_entry_kind kind,
@@ -85,7 +82,7 @@ void plog_init(struct plog *l, const struct paxos_start *start)
 void plog_fini(struct plog *l)
 {
     for (size_t i = 0; i < l->n; i++)
-        drop_payload(l, &l->entries[l->head + i]);
+        drop_payload(&l->entries[l->head + i]);
     free(l->entries);
     l->entries = NULL;
 }
@@ -121,7 +118,7 @@ void plog_cut(struct plog *l, slot_no from)
 {
     ASSERT(from >= l->first);
     while (l->last >= from) {
-        drop_payload(l, at(l, l->last));
+        drop_payload(at(l, l->last));
         l->last--;
         l->n--;
     }
@@ -136,7 +133,7 @@ void plog_truncate(struct plog *l, slot_no through)
     ASSERT(through <= l->last);
     l->before = at(l, through)->ballot;
     while (l->first <= through) {
-        drop_payload(l, at(l, l->first));
+        drop_payload(at(l, l->first));
         l->first++;
         l->head++;
         l->n--;
@@ -155,10 +152,10 @@ void plog_restart(struct plog *l, slot_no slot, struct ballot ballot)
     l->cached_from = l->first;
 }
 
-void plog_evict(struct plog *l, slot_no below, size_t cache_bytes)
+void plog_evict(struct plog *l, slot_no through)
 {
-    while (l->cached_bytes > cache_bytes && l->cached_from < below && l->cached_from <= l->last) {
-        drop_payload(l, at(l, l->cached_from));
+    while (l->cached_from <= through && l->cached_from <= l->last) {
+        drop_payload(at(l, l->cached_from));
         l->cached_from++;
     }
 }

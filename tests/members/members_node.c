@@ -6,7 +6,7 @@
 #include "base/mutant.h"
 #include "tests/members/members.h"
 
-enum { CACHE_BYTES = 64, CATCH_UP = 3 };
+enum { CACHED_SLOTS = 8, CATCH_UP = 3 };
 
 static struct tt_interval now_of(const struct world *w, const struct mnode *n)
 {
@@ -237,6 +237,8 @@ void node_paxos(struct world *w, struct mnode *n, struct paxos_in in)
     in.mono_ns = mono_of(w);
     in.support = n->support;
     in.no_data = n->dropped;
+    if (n->out.last > CACHED_SLOTS)
+        paxos_evict(n->paxos, n->out.last - CACHED_SLOTS);
     paxos_step(n->paxos, &in, out);
     n->config_before = n->config;
     n->config = *out->config;
@@ -285,7 +287,6 @@ static void start_paxos(struct world *w, struct mnode *n)
                               .heartbeat_ns = LEASE_NS * 3 / 8,
                               .resend_ns = LEASE_NS / 20,
                               .catch_up_slots = CATCH_UP,
-                              .cache_bytes = CACHE_BYTES,
                               .trace = w->trace ? trace_line : NULL,
                               .trace_arg = w};
     struct paxos_start st = {.hard = l->hard,

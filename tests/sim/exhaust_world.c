@@ -78,8 +78,7 @@ static void start_cores(struct xworld *w, struct xnode *n, bool fresh)
                                .election_min_ns = 100LL * NS_PER_MS,
                                .election_max_ns = 300LL * NS_PER_MS,
                                .heartbeat_ns = 250LL * NS_PER_MS,
-                               .resend_ns = 100LL * NS_PER_MS,
-                               .cache_bytes = 1 << 20};
+                               .resend_ns = 100LL * NS_PER_MS};
     struct paxos_entry entries[XSLOTS];
     struct paxos_start ps = {
         .hard = n->cur.hard, .first = 1, .entries = entries, .n_entries = n->cur.n};

@@ -124,6 +124,8 @@ void calm_step(struct cluster *c, struct node *n, struct paxos_in in)
     in.support = n->support;
     in.disk = n->disk;
     in.unapplied = n->unapplied;
+    if (c->evicts)
+        paxos_evict(n->paxos, UINT64_MAX);
     paxos_step(n->paxos, &in, &n->out);
     if (n->out.write_seq != 0)
         take_write(c, n);
@@ -168,7 +170,6 @@ void calm_start(struct cluster *c, node_id id)
                               .heartbeat_ns = 250 * MS,
                               .resend_ns = 100 * MS,
                               .lease_cap_ns = LEASE + 500 * MS,
-                              .cache_bytes = c->cache_bytes,
                               .trace = trace_line,
                               .trace_arg = c};
     slot_no first = n->head.first == 0 ? 1 : n->head.first;
@@ -226,7 +227,6 @@ struct cluster *calm_new_of(size_t nodes)
 
     c->n = nodes;
     c->now = T0;
-    c->cache_bytes = 1 << 20;
     for (node_id id = 1; id <= N; id++)
         calm_start(c, id);
     return c;

@@ -76,7 +76,7 @@ struct cluster {
     uint64_t seq;
     int64_t now;
     bool cut[CALM_NODES + 1][CALM_NODES + 1];
-    size_t cache_bytes;
+    bool evicts; /* no durable payload stays in memory */
     char trace[65536];
     size_t trace_len;
 };

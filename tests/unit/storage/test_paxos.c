@@ -286,7 +286,7 @@ static void lagging_voter_catches_up_from_disk(void **state)
     node_id lagging = id % N + 1;
 
     (void)state;
-    c->cache_bytes = 64;
+    c->evicts = true;
     for (node_id n = 1; n <= N; n++) { /* again, with next to no cache and payloads on disk only */
         calm_kill(c, n);
         c->node[n].on_disk_only = true;
@@ -310,7 +310,7 @@ static void leader_may_lose_its_clock_while_old_entries_are_read(void **state)
     node_id id;
 
     (void)state;
-    c->cache_bytes = 64;
+    c->evicts = true;
     for (node_id n = 1; n <= N; n++) {
         calm_kill(c, n);
         c->node[n].on_disk_only = true;

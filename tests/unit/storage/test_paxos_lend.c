@@ -17,7 +17,7 @@ static struct group begin(bool third_votes)
     g.leader = calm_wait_leader(g.c, 400 * MS);
     g.away = g.leader % N + 1;
     g.third = g.away % N + 1;
-    g.c->cache_bytes = 8; /* the witness reads what it lends from its disk */
+    g.c->evicts = true; /* the witness reads what it lends from its disk */
     calm_start(g.c, g.witness);
     want = calm_with(want, g.witness, PAXOS_PART_LEARNER);
     want.members[3].witness = true;

@@ -40,8 +40,7 @@ static struct lone lone_open(const struct paxos_start *st, bool store_is_new)
                               .election_min_ns = 100 * MS,
                               .election_max_ns = 300 * MS,
                               .heartbeat_ns = 250 * MS,
-                              .resend_ns = 100 * MS,
-                              .cache_bytes = 1000};
+                              .resend_ns = 100 * MS};
     struct support_options so = {.self = 1,
                                  .incarnation = 5,
                                  .peers = peers,
