@@ -33,6 +33,7 @@ find_library(UNISTRING_LIB unistring REQUIRED)
 find_library(STEMMER_LIB stemmer REQUIRED)
 find_library(CRYPT_LIB crypt REQUIRED)
 find_library(ZSTD_LIB zstd REQUIRED)
+find_library(LZ4_LIB lz4 REQUIRED)
 find_library(JANSSON_LIB jansson REQUIRED)
 find_package(CURL REQUIRED) # only its header: recovery/destination/http.c loads it on demand
 
@@ -41,7 +42,7 @@ mrd_floor(base USES Threads::Threads nng::nng ${XXHASH_LIB} OpenSSL::Crypto Open
 set_source_files_properties(base/version.c PROPERTIES
   COMPILE_DEFINITIONS MRD_RELEASE="${PROJECT_VERSION}")
 mrd_floor(timesvc BELOW base)
-mrd_floor(storage BELOW timesvc USES ${WIREDTIGER_LIB} ${ZSTD_LIB})
+mrd_floor(storage BELOW timesvc USES ${WIREDTIGER_LIB} ${ZSTD_LIB} ${LZ4_LIB})
 # The engine's library looks for its files by name in the program (storage/engine/engine_wt_files.c).
 target_link_options(mrd_storage PUBLIC LINKER:--undefined=engine_wt_files_init
   LINKER:--export-dynamic-symbol=engine_wt_files_init)

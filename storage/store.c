@@ -360,8 +360,10 @@ static enum status check_refused(struct store *s, struct err *err)
 /* Writes nothing unless this binary can run the store and the store is this node's. */
 static enum status identify(struct store *s, bool *out_fresh, struct err *err)
 {
-    struct store_version_options opts = {
-        .engine = s->engine, .log = s->o.log, .bootstrap = s->o.bootstrap_version};
+    struct store_version_options opts = {.engine = s->engine,
+                                         .log = s->o.log,
+                                         .bootstrap = s->o.bootstrap_version,
+                                         .compression = s->o.compression};
     enum status st;
 
     TRY(store_version_open(&opts, &s->version, err));

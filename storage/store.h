@@ -16,6 +16,7 @@
 #include "base/metrics.h"
 #include "base/rpc.h"
 #include "storage/engine/engine.h"
+#include "storage/engine/page_codec.h"
 #include "storage/group/group.h"
 #include "timesvc/tt.h"
 #include "timesvc/tt_suspect.h"
@@ -51,6 +52,7 @@ struct store_options {
     uint64_t checkpoint_log_bytes;  /* 0: 128 MiB of log since the last one */
     uint64_t cache_bytes;           /* engine cache; 0: 64 MiB */
     uint64_t reserve_bytes;         /* of the disk, for a restart (engine.h); 0: none */
+    enum page_codec compression;    /* of data pages, where the cluster version allows it */
     int64_t gc_retention_ns;        /* history that stays readable; 0: 1 h */
     uint32_t workers;               /* threads that run the groups, up to STORE_WORKERS_MAX; 0: 1 */
     uint64_t keep_slots;            /* of the log's end, never dropped; 0: 1,024 */

@@ -168,12 +168,14 @@ out:
  * is not recorded, so nothing would keep older binaries out. */
 static enum status compress_if_allowed(struct store_version *v, struct err *err)
 {
+    bool may_choose = version_allows(&v->current, FEATURE_LZ4_PAGES);
     struct err cause;
     enum status st;
 
     if (v->o.bootstrap == 0 || !version_allows(&v->current, FEATURE_COMPRESSED_PAGES))
         return ST_OK;
-    st = engine_start_compressing(v->o.engine, &cause);
+    st = engine_start_compressing(v->o.engine, may_choose ? v->o.compression : PAGE_CODEC_ZSTD,
+                                  &cause);
     if (st == ST_FATAL) {
         if (err != NULL)
             *err = cause;

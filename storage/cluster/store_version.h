@@ -14,6 +14,7 @@
 #include "base/cluster_id.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "storage/engine/page_codec.h"
 
 struct engine;
 struct rpc_versions;
@@ -37,7 +38,8 @@ const struct cluster_version *store_cluster_version(struct store *s);
 struct store_version_options {
     struct engine *engine; /* borrowed, as is the logger */
     struct logger *log;
-    uint32_t bootstrap; /* store_options.bootstrap_version */
+    uint32_t bootstrap;          /* store_options.bootstrap_version */
+    enum page_codec compression; /* once FEATURE_LZ4_PAGES is in force; zstd until then */
 };
 
 /* Reads the record and writes nothing. ST_REJECT 0A000: this binary cannot run the store. */

@@ -342,7 +342,7 @@ bool engine_is_warm(struct engine *e)
     return e->ops->is_warm == NULL || e->ops->is_warm(e);
 }
 
-enum status engine_start_compressing(struct engine *e, struct err *err)
+enum status engine_start_compressing(struct engine *e, enum page_codec codec, struct err *err)
 {
     enum status st;
 
@@ -351,7 +351,7 @@ enum status engine_start_compressing(struct engine *e, struct err *err)
         return ST_OK;
     st = write_behind_suspend(e, err);
     if (st == ST_OK)
-        st = e->ops->start_compressing(e, err);
+        st = e->ops->start_compressing(e, codec, err);
     write_behind_resume(e);
 out:
     return note_failure(e, st);

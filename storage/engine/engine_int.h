@@ -12,6 +12,7 @@
 
 #include "storage/engine/engine.h"
 #include "storage/engine/engine_compact.h"
+#include "storage/engine/page_codec.h"
 #include "storage/engine/voids.h"
 #include "storage/engine/write_behind.h"
 
@@ -57,7 +58,7 @@ struct engine_ops {
     struct engine_file (*file_size)(struct engine *e, enum engine_table t);
     enum status (*compact)(struct engine *e, enum engine_table t, struct err *err);
     /* NULL if the engine has no files. */
-    enum status (*start_compressing)(struct engine *e, struct err *err);
+    enum status (*start_compressing)(struct engine *e, enum page_codec codec, struct err *err);
     bool (*is_warm)(struct engine *e); /* NULL if reads never block */
 };
 

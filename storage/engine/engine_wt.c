@@ -12,16 +12,12 @@
 #include "storage/engine/engine.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <pthread.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include <wiredtiger.h>
@@ -33,8 +29,9 @@
 #include "storage/engine/engine_int.h"
 #include "storage/engine/engine_warm.h"
 #include "storage/engine/engine_wt_check.h"
+#include "storage/engine/engine_wt_compressor.h"
 #include "storage/engine/engine_wt_files.h"
-#include "storage/engine/engine_wt_zstd.h"
+#include "storage/engine/store_directory.h"
 
 enum {
     WRITERS_MAX = 24,       /* the most workers, and the other threads that commit */
@@ -63,7 +60,7 @@ _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the b
     "leaf_page_max=16KB,leaf_key_max=16KB,leaf_value_max=64MB,internal_page_max=32KB," \
     "memory_page_max=1MB"
 #define LOG_CONFIG "key_format=u,value_format=u," PAGES
-/* As release 0.1.0 creates it. engine_wt_zstd.c adds compression later (E10). */
+/* As release 0.1.0 creates it. engine_wt_compressor.c adds compression later (E10). */
 #define DATA_CONFIG "key_format=u,value_format=u,log=(enabled=false)," PAGES
 
 /* Per cent of the cache that is dirty. A dirty page is written by the next checkpoint, many versions at once, not by
@@ -114,9 +111,10 @@ struct wt_engine {
     WT_CONNECTION *conn;
     struct log_mark *mark;
     struct damage damage;
-    bool is_compressing; /* DATA; see engine_compress.h for the thread */
-    bool is_refused;     /* by the check before recovery */
-    struct pool readers; /* one for each open cursor */
+    struct page_compressor *compressor; /* owned by conn */
+    bool is_compressing;                /* DATA; see engine_compress.h for the thread */
+    bool is_refused;                    /* by the check before recovery */
+    struct pool readers;                /* one for each open cursor */
     struct pool
         writers; /* for commits, which wait for nothing: a thread with a cursor open can commit */
     pthread_mutex_t upkeep_mu; /* guards upkeep: opening and checkpoints */
@@ -859,12 +857,13 @@ static int switch_to_compression(struct wt_engine *e)
     return ret;
 }
 
-static enum status wt_start_compressing(struct engine *base, struct err *err)
+static enum status wt_start_compressing(struct engine *base, enum page_codec codec, struct err *err)
 {
     struct wt_engine *e = wt(base);
     struct engine_stats stats = {0};
     int ret = EBUSY;
 
+    page_compressor_set_codec(e->compressor, codec);
     if (e->is_compressing)
         return ST_OK;
     wt_stats(base, &stats);
@@ -959,47 +958,6 @@ static int on_message(WT_EVENT_HANDLER *h, WT_SESSION *ws, const char *message)
     return 0;
 }
 
-/* The directory, and its name in the directory above, durable. */
-static enum status make_dir(const char *dir, struct err *err)
-{
-    char *copy = xstrdup(dir);
-    int fd = -1;
-    enum status st = ST_OK;
-
-    if (mkdir(dir, 0750) != 0 && errno != EEXIST) {
-        st = engine_errno(errno, dir, err);
-        goto out;
-    }
-    fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 || fsync(fd) != 0)
-        st = engine_errno(errno, dir, err);
-out:
-    if (fd >= 0)
-        (void)close(fd); /* nothing was written through it */
-    free(copy);
-    return st;
-}
-
-static enum status refuse_in_use(const char *dir, struct err *err)
-{
-    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                  "the store in \"%s\" is in use by another process", dir);
-    return err_hint(err, "Stop the meridiand that runs on it, or use another data directory.");
-}
-
-/* The library's own lock belongs to the process, so it admits a second engine in the same one, which
- * would destroy the store. This one belongs to the descriptor. A file system that cannot lock a
- * directory has only the library's. */
-static enum status lock_dir(struct wt_engine *e, const char *dir, struct err *err)
-{
-    e->dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (e->dir_fd < 0)
-        return engine_errno(errno, dir, err);
-    if (flock(e->dir_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-        return refuse_in_use(dir, err);
-    return ST_OK;
-}
-
 static uint64_t log_file_bytes(const struct engine_options *o)
 {
     return o->log_file_bytes != 0 ? o->log_file_bytes : 16 * MIB;
@@ -1072,7 +1030,7 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
     if (opening.status != ST_OK)
         return opening.status;
     if (ret == EBUSY)
-        return refuse_in_use(o->dir, err);
+        return store_directory_in_use(o->dir, err);
     return ret == 0 ? ST_OK : wt_raise(e, ret, o->dir, err);
 }
 
@@ -1125,7 +1083,7 @@ static enum status open_tables(struct wt_engine *e, struct err *err)
 
 static enum status open_compressor(struct wt_engine *e, struct err *err)
 {
-    int ret = page_compressor_register(e->conn); /* recovery does not open DATA */
+    int ret = page_compressor_register(e->conn, &e->compressor); /* recovery does not open DATA */
 
     if (ret == 0)
         ret = page_compressor_is_used(e->upkeep, data_file_uri, &e->is_compressing);
@@ -1151,8 +1109,7 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
     pool_init(&e->writers, WRITERS_MAX);
     pthread_mutex_init(&e->upkeep_mu, NULL);
     pthread_mutex_init(&e->look_mu, NULL);
-    TRY(make_dir(opts->dir, err));
-    TRY(lock_dir(e, opts->dir, err));
+    TRY(store_directory_lock(opts->dir, &e->dir_fd, err));
     TRY(open_reserve(e, opts, err));
     TRY(open_connection(e, opts, err));
     TRY(open_session(e, &e->upkeep, err));

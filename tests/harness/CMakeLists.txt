@@ -24,7 +24,7 @@ target_link_libraries(alter_rows PRIVATE mrd_storage)
 # Searches the files of a store, compressed pages included.
 add_executable(find_text find_text.c)
 target_compile_options(find_text PRIVATE ${MRD_WARNINGS})
-target_link_libraries(find_text PRIVATE ${ZSTD_LIB})
+target_link_libraries(find_text PRIVATE ${ZSTD_LIB} ${LZ4_LIB})
 
 # Reads through a client cache, or writes, and records a history.
 add_executable(cache_client cache_client.c)

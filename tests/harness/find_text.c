@@ -2,13 +2,17 @@
  * find_text TEXT DIR - exits with 0 if a file under DIR holds the text, with 1 if none does, and
  * with 2 after an error.
  *
- * Unlike grep it also looks into every zstd frame, wherever in a file it starts. So it finds rows
- * in compressed pages, including pages that the store has freed. The file `reserve` is skipped.
+ * Unlike grep it also looks into every zstd frame, wherever in a file it starts, and into every lz4
+ * page. So it finds rows in compressed pages, including pages that the store has freed. The file
+ * `reserve` is skipped.
  */
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <lz4.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +20,11 @@
 #include <zstd.h>
 
 enum { FOUND = 1, FAILED = 2, PAGE_BYTES_MAX = 32 * 1024 * 1024 };
+/* A page starts a sector. Its first bytes stay uncompressed; u8 format and u32 length follow. */
+enum { SECTOR_BYTES = 512, LZ4_MARK_AT = 64, LZ4_MARK = 2, LZ4_BLOCK_AT = LZ4_MARK_AT + 5 };
 
 static const char frame_magic[] = "\x28\xb5\x2f\xfd";
+static char page[PAGE_BYTES_MAX];
 static const char *text; /* nftw passes no argument */
 
 static bool holds_text(const char *data, size_t len)
@@ -27,7 +34,6 @@ static bool holds_text(const char *data, size_t len)
 
 static bool frames_hold_text(const char *data, size_t len)
 {
-    static char page[PAGE_BYTES_MAX];
     const char *end = data + len;
 
     for (const char *at = data; (at = memmem(at, end - at, frame_magic, 4)) != NULL; at++) {
@@ -36,6 +42,24 @@ static bool frames_hold_text(const char *data, size_t len)
         if (!ZSTD_isError(n))
             n = ZSTD_decompress(page, sizeof page, at, n);
         if (!ZSTD_isError(n) && holds_text(page, n))
+            return true;
+    }
+    return false;
+}
+
+static bool lz4_pages_hold_text(const char *data, size_t len)
+{
+    for (size_t at = 0; at + LZ4_BLOCK_AT < len; at += SECTOR_BYTES) {
+        uint32_t block_len;
+        int n;
+
+        memcpy(&block_len, data + at + LZ4_MARK_AT + 1, sizeof block_len);
+        block_len = le32toh(block_len);
+        if (data[at + LZ4_MARK_AT] != LZ4_MARK || block_len > len - at - LZ4_BLOCK_AT ||
+            block_len > PAGE_BYTES_MAX)
+            continue;
+        n = LZ4_decompress_safe(data + at + LZ4_BLOCK_AT, page, (int)block_len, sizeof page);
+        if (n > 0 && holds_text(page, n))
             return true;
     }
     return false;
@@ -58,8 +82,10 @@ static int search_file(const char *path, const struct stat *sb, int kind, struct
     len = data == NULL ? -1 : read(fd, data, sb->st_size);
     if (len < 0)
         result = FAILED;
+    else if (holds_text(data, len) || frames_hold_text(data, len) || lz4_pages_hold_text(data, len))
+        result = FOUND;
     else
-        result = holds_text(data, len) || frames_hold_text(data, len) ? FOUND : 0;
+        result = 0;
     free(data);
     (void)close(fd); /* it was only read */
     return result;

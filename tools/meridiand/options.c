@@ -174,6 +174,11 @@ static enum status set_cache(struct options *o, const char *value, struct err *e
     return set_memory(&o->cache_bytes, "cache", ENGINE_CACHE_MIB_MIN * 1024, value, err);
 }
 
+static enum status set_compression(struct options *o, const char *value, struct err *err)
+{
+    return page_codec_parse(value, &o->compression, err);
+}
+
 static enum status set_history(struct options *o, const char *value, struct err *err)
 {
     enum status st;
@@ -457,6 +462,10 @@ static const struct option_def defs[] = {
      "Memory for cached data pages, at least 32MB (default: a quarter of the machine's or "
      "container's memory; less if nodes share the machine or the disk reserve would not fit).",
      .set = set_cache},
+    {"compression", "CODEC",
+     "Compression of data pages: lz4 (default), or zstd, which needs less disk space and more CPU "
+     "time. Before cluster version 3 it is always zstd.",
+     .set = set_compression},
     {"disk-reserve", "SIZE",
      "Disk space kept free for a restart. Writes are refused when free space falls to 1.25 times "
      "this size (default: 3/4 of --cache plus 64MB).",

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/rpc.h"
 #include "base/status.h"
+#include "storage/engine/page_codec.h"
 #include "tools/meridiand/pgwire/database_alias.h"
 #include "tools/meridiand/pgwire/frontend.h"
 
@@ -55,6 +56,7 @@ struct options {
     struct database_aliases database_aliases;
     int64_t lease_ns;
     int64_t cache_bytes;
+    enum page_codec compression;
     int64_t capacity;     /* 0: any */
     int64_t disk_reserve; /* -1: as the engine has it */
     int64_t checkpoint_ns;

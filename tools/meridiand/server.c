@@ -44,6 +44,7 @@
 #include "tools/meridiand/http/http_server.h"
 #include "tools/meridiand/monitor/monitor.h"
 #include "tools/meridiand/net_fault.h"
+#include "tools/meridiand/node_store.h"
 #include "tools/meridiand/peers.h"
 #include "tools/meridiand/pgwire/frontend.h"
 #include "tools/meridiand/preflight.h"
@@ -188,44 +189,11 @@ static void stop_self(void)
     (void)kill(getpid(), SIGTERM); /* cannot fail for oneself */
 }
 
-/* Sessions need CPUs too, and beyond 8 threads the serial part of a write is the limit. */
-static uint32_t worker_count(const struct options *o)
-{
-    enum { DEFAULT_MAX = 8 };
-    uint32_t half = admission_count_cpus() / 2;
-
-    if (o->workers != 0)
-        return (uint32_t)o->workers;
-    return half < DEFAULT_MAX ? half : DEFAULT_MAX;
-}
-
 static enum status open_store(struct server *sv, const struct options *o, struct logger *log,
                               void (*on_fatal)(void *arg, const struct err *err),
                               void *on_fatal_arg, struct err *err)
 {
-    node_id voters[OPTIONS_PEERS_MAX + 1] = {o->node};
-    size_t n_voters = 1;
-    struct store_options opts = {.dir = o->data,
-                                 .cluster = o->cluster,
-                                 .node = o->node,
-                                 .voters = voters,
-                                 .bootstrap_version = o->cluster_version,
-                                 .lease_ns = o->lease_ns,
-                                 .checkpoint_interval_ns = o->checkpoint_ns,
-                                 .gc_retention_ns = o->history_ns,
-                                 .checkpoint_log_bytes = (uint64_t)o->checkpoint_log_bytes,
-                                 .workers = worker_count(o),
-                                 .keep_slots = (uint64_t)o->keep_slots,
-                                 .lag_slots = (uint64_t)o->lag_slots,
-                                 .lag_bytes = (uint64_t)o->lag_bytes,
-                                 .snapshot_bytes_per_s = (uint64_t)o->snapshot_bytes_per_s,
-                                 .cache_bytes = sv->cache_bytes,
-                                 .reserve_bytes = o->disk_reserve >= 0 ? (uint64_t)o->disk_reserve
-                                                                       : ENGINE_RESERVE_AUTO,
-                                 .fault_nosync = o->no_sync,
-                                 .idle_groups = o->bench_groups,
-                                 .stopped_alone = o->stopped_cleanly,
-                                 .campaign_at_start = o->embedded,
+    struct store_options opts = {.cache_bytes = sv->cache_bytes,
                                  .tt = sv->tt,
                                  .log = log,
                                  .metrics = sv->metrics,
@@ -234,16 +202,7 @@ static enum status open_store(struct server *sv, const struct options *o, struct
                                  .on_fatal = on_fatal,
                                  .on_fatal_arg = on_fatal_arg};
 
-    for (size_t i = 0; i < o->n_peers; i++)
-        if (o->peers[i].node != o->node)
-            voters[n_voters++] = o->peers[i].node;
-    opts.peers = voters;
-    opts.n_peers = n_voters;
-    opts.addr = options_rpc_addr(o);
-    opts.locality = o->locality;
-    /* Of the first start; afterwards the log says, and a peer that was added is only somebody to meet. */
-    opts.n_voters = o->join ? 0 : n_voters;
-    return store_open(&opts, &sv->store, err);
+    return node_store_open(o, &opts, &sv->store, err);
 }
 
 /* Its files may hold rows that must not leave their region, also of replicas that it has no more; and no policy can be read before the node is part of the cluster. */

@@ -35,7 +35,7 @@ static int remove_entry(const char *path, const struct stat *sb, int flag, struc
 
 static int setup(void **state)
 {
-    *state = strdup("/tmp/mrd-zstd-XXXXXX");
+    *state = strdup("/tmp/mrd-pages-XXXXXX");
     return mkdtemp(*state) == NULL;
 }
 
@@ -56,7 +56,7 @@ static struct engine *open_at(const char *dir)
     return e;
 }
 
-/* A row begins with bytes that zstd stores as they are. */
+/* A row begins with bytes that both codecs store as they are. */
 static void make_value(uint64_t row, uint8_t out[static VALUE_BYTES])
 {
     struct rng rng;
@@ -142,7 +142,7 @@ static void add_rows_and_crash(const char *dir, uint64_t first, bool compresses)
         struct engine *e = open_at(dir);
 
         if (compresses)
-            assert_int_equal(engine_start_compressing(e, NULL), ST_OK);
+            assert_int_equal(engine_start_compressing(e, PAGE_CODEC_LZ4, NULL), ST_OK);
         (void)add_rows(e, first);
         _exit(0);
     }
@@ -167,14 +167,64 @@ static void plain_and_compressed_pages_survive_crashes(void **state)
     expect_rows(*state, 3 * ROWS);
 }
 
-static struct store_version *open_version(struct engine *e, uint32_t bootstrap)
+static struct store_version *open_with_codec(struct engine *e, uint32_t bootstrap,
+                                             enum page_codec codec)
 {
-    struct store_version_options opts = {.engine = e, .bootstrap = bootstrap};
+    struct store_version_options opts = {.engine = e, .bootstrap = bootstrap, .compression = codec};
     struct store_version *v;
 
     assert_int_equal(store_version_open(&opts, &v, NULL), ST_OK);
     assert_int_equal(store_version_start(v, 1, false, NULL), ST_OK);
     return v;
+}
+
+static struct store_version *open_version(struct engine *e, uint32_t bootstrap)
+{
+    return open_with_codec(e, bootstrap, PAGE_CODEC_LZ4);
+}
+
+/* Counts the pages of DATA's file whose first compressed byte names this page format. */
+static int count_pages(const char *dir, uint8_t format)
+{
+    enum { BLOCK_BYTES = 4096, FLAGS_AT = 25, IS_COMPRESSED = 1, FORMAT_AT = 64 };
+    uint8_t block[BLOCK_BYTES];
+    char path[64];
+    int fd, n = 0;
+
+    (void)snprintf(path, sizeof path, "%s/data.wt", dir);
+    fd = open(path, O_RDONLY);
+    while (read(fd, block, sizeof block) == sizeof block)
+        n += (block[FLAGS_AT] & IS_COMPRESSED) != 0 && block[FORMAT_AT] == format;
+    assert_int_equal(close(fd), 0);
+    return n;
+}
+
+static void lz4_is_written_only_from_its_version_on_and_if_chosen(void **state)
+{
+    enum { ZSTD = 1, LZ4 = 2, MANY = 100 };
+    struct engine *e = open_at(*state);
+    struct store_version *v = open_version(e, VERSION_OLDEST);
+    int n_lz4;
+
+    assert_int_equal(store_version_activate(v, 2, NULL), ST_OK);
+    assert_int_equal(store_version_raise(v, 7, 3, NULL), ST_OK);
+    (void)add_rows(e, 0);
+    assert_true(count_pages(*state, ZSTD) > MANY);
+    assert_int_equal(count_pages(*state, LZ4), 0);
+    assert_int_equal(store_version_activate(v, 3, NULL), ST_OK);
+    (void)add_rows(e, ROWS);
+    n_lz4 = count_pages(*state, LZ4);
+    assert_true(n_lz4 > MANY);
+    store_version_close(v);
+    engine_close(e);
+
+    e = open_at(*state);
+    v = open_with_codec(e, VERSION_OLDEST, PAGE_CODEC_ZSTD);
+    (void)add_rows(e, 2 * ROWS);
+    assert_true(count_pages(*state, LZ4) <= n_lz4);
+    store_version_close(v);
+    engine_close(e);
+    expect_rows(*state, 3 * ROWS);
 }
 
 static void compression_starts_when_the_version_is_in_force(void **state)
@@ -227,15 +277,15 @@ static void switch_does_not_disturb_an_open_cursor(void **state)
 
     (void)add_rows(e, 0);
     assert_int_equal(engine_cursor_open(e, ENGINE_DATA, &c, NULL), ST_OK);
-    assert_int_equal(engine_start_compressing(e, NULL), ST_RETRY);
+    assert_int_equal(engine_start_compressing(e, PAGE_CODEC_LZ4, NULL), ST_RETRY);
     assert_int_equal(engine_seek(c, bytes_of(NULL, 0), NULL), ST_OK);
     engine_cursor_close(c);
-    assert_int_equal(engine_start_compressing(e, NULL), ST_OK);
+    assert_int_equal(engine_start_compressing(e, PAGE_CODEC_LZ4, NULL), ST_OK);
     engine_close(e);
     expect_rows(*state, ROWS);
 }
 
-/* Flips a bit of a row in the middle of the table, which leaves its zstd frame valid. */
+/* Flips a bit of a row in the middle of the table, which leaves its lz4 block valid. */
 static void damage_row(const char *dir)
 {
     static uint8_t content[PLAIN_BYTES];
@@ -312,7 +362,7 @@ static void flipped_bit_in_a_compressed_page_is_detected(void **state)
     struct err err;
     uint64_t n;
 
-    assert_int_equal(engine_start_compressing(e, NULL), ST_OK);
+    assert_int_equal(engine_start_compressing(e, PAGE_CODEC_LZ4, NULL), ST_OK);
     (void)add_rows(e, 0);
     engine_close(e);
     damage_row(*state);
@@ -338,6 +388,7 @@ int main(void)
         TEST(store_needs_no_compressor_until_it_compresses),
         TEST(plain_and_compressed_pages_survive_crashes),
         TEST(compression_starts_when_the_version_is_in_force),
+        TEST(lz4_is_written_only_from_its_version_on_and_if_chosen),
         TEST(store_with_a_full_cache_switches_at_its_next_start),
         TEST(switch_does_not_disturb_an_open_cursor),
         TEST(engine_is_cold_only_after_it_has_read_from_the_disk),

@@ -1,6 +1,7 @@
-#include "storage/engine/engine_wt_zstd.h"
+#include "storage/engine/engine_wt_compressor.h"
 
 #include <endian.h>
+#include <lz4.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,16 +10,17 @@
 #include "base/bytes.h"
 #include "base/check.h"
 
-/* A compressed page is: u8 format, u32 length of the frame, one zstd frame. The length is needed
- * because the library pads a block to its allocation size. */
-enum { PAGE_ZSTD_FORMAT = 1 };
+/* A compressed page is: u8 format, u32 length, and one zstd frame or lz4 block of that length. The
+ * length is needed because the library pads a block to its allocation size. */
+enum { PAGE_ZSTD_FORMAT = 1, PAGE_LZ4_FORMAT = 2 };
 enum { HEADER_BYTES = 5, LEVEL = 1, SPARE_CONTEXTS = 8 };
 
+/* Existing stores have this name in their metadata, whichever codec they use. */
 #define COMPRESSOR_NAME "meridian_zstd"
 
 /*
- * checksum: by default only the header of a compressed block has one, and zstd does not notice
- * every changed byte.
+ * checksum: by default only the header of a compressed block has one, and neither codec
+ * notices every changed byte.
  * leaf_page_max: a typical page then fits one 4 KiB block. From 16KB on the library enlarges pages
  * until they have that size after compression, and each cache miss costs several times as much.
  * prefix_compression_min: a search must rebuild such keys, which only a long prefix is worth.
@@ -28,7 +30,8 @@ enum { HEADER_BYTES = 5, LEVEL = 1, SPARE_CONTEXTS = 8 };
     "prefix_compression=true,prefix_compression_min=16"
 
 struct page_compressor {
-    WT_COMPRESSOR base; /* first */
+    WT_COMPRESSOR base;            /* first */
+    _Atomic enum page_codec codec; /* of the pages that are written */
     /* Owned contexts that no thread is using. Creating one costs more than a page does. */
     void *_Atomic encoders[SPARE_CONTEXTS];
     void *_Atomic decoders[SPARE_CONTEXTS];
@@ -52,13 +55,61 @@ static void *put_spare(void *_Atomic spares[static SPARE_CONTEXTS], void *contex
     return context;
 }
 
+/* The four codec functions return the length of their output, or 0 if it does not fit or the input
+ * is invalid. */
+
+static size_t encode_zstd(struct page_compressor *c, struct bytes page, uint8_t *dst, size_t room)
+{
+    ZSTD_CCtx *context = take_spare(c->encoders);
+    size_t len;
+
+    if (context == NULL)
+        context = ZSTD_createCCtx();
+    ASSERT(context != NULL); /* running out of memory ends the process */
+    len = ZSTD_compressCCtx(context, dst, room, page.ptr, page.len, LEVEL);
+    ZSTD_freeCCtx(put_spare(c->encoders, context));
+    return ZSTD_isError(len) ? 0 : len;
+}
+
+static size_t decode_zstd(struct page_compressor *c, struct bytes frame, uint8_t *dst, size_t room)
+{
+    ZSTD_DCtx *context = take_spare(c->decoders);
+    size_t len;
+
+    if (context == NULL)
+        context = ZSTD_createDCtx();
+    ASSERT(context != NULL); /* running out of memory ends the process */
+    len = ZSTD_decompressDCtx(context, dst, room, frame.ptr, frame.len);
+    ZSTD_freeDCtx(put_spare(c->decoders, context));
+    return ZSTD_isError(len) ? 0 : len;
+}
+
+static size_t encode_lz4(struct bytes page, uint8_t *dst, size_t room)
+{
+    if (page.len > LZ4_MAX_INPUT_SIZE || room > LZ4_MAX_INPUT_SIZE)
+        return 0;
+    return (size_t)LZ4_compress_default((const char *)page.ptr, (char *)dst, (int)page.len,
+                                        (int)room);
+}
+
+static size_t decode_lz4(struct bytes block, uint8_t *dst, size_t room)
+{
+    int len;
+
+    if (block.len > LZ4_MAX_INPUT_SIZE || room > LZ4_MAX_INPUT_SIZE)
+        return 0;
+    len = LZ4_decompress_safe((const char *)block.ptr, (char *)dst, (int)block.len, (int)room);
+    return len > 0 ? (size_t)len : 0;
+}
+
 /* The library writes the page uncompressed if *out_declined is set. */
 /* NOLINTNEXTLINE(readability-function-size): the library chooses the parameters */
 static int compress_page(WT_COMPRESSOR *base, WT_SESSION *ws, uint8_t *src, size_t src_len,
                          uint8_t *dst, size_t dst_len, size_t *out_len, int *out_declined)
 {
     struct page_compressor *c = (struct page_compressor *)base;
-    ZSTD_CCtx *context;
+    bool is_lz4 = atomic_load(&c->codec) == PAGE_CODEC_LZ4;
+    struct bytes page = bytes_of(src, src_len);
     uint32_t le_len;
     size_t len;
 
@@ -66,16 +117,11 @@ static int compress_page(WT_COMPRESSOR *base, WT_SESSION *ws, uint8_t *src, size
     *out_declined = 1;
     if (dst_len <= HEADER_BYTES)
         return 0;
-    context = take_spare(c->encoders);
-    if (context == NULL)
-        context = ZSTD_createCCtx();
-    ASSERT(context != NULL); /* running out of memory ends the process */
-    len =
-        ZSTD_compressCCtx(context, dst + HEADER_BYTES, dst_len - HEADER_BYTES, src, src_len, LEVEL);
-    ZSTD_freeCCtx(put_spare(c->encoders, context));
-    if (ZSTD_isError(len)) /* the page would grow */
+    len = is_lz4 ? encode_lz4(page, dst + HEADER_BYTES, dst_len - HEADER_BYTES)
+                 : encode_zstd(c, page, dst + HEADER_BYTES, dst_len - HEADER_BYTES);
+    if (len == 0) /* the page would grow */
         return 0;
-    dst[0] = PAGE_ZSTD_FORMAT;
+    dst[0] = is_lz4 ? PAGE_LZ4_FORMAT : PAGE_ZSTD_FORMAT;
     le_len = htole32((uint32_t)len);
     memcpy(dst + 1, &le_len, sizeof le_len);
     *out_len = HEADER_BYTES + len;
@@ -86,26 +132,17 @@ static int compress_page(WT_COMPRESSOR *base, WT_SESSION *ws, uint8_t *src, size
 static int decompress_page(WT_COMPRESSOR *base, WT_SESSION *ws, uint8_t *src, size_t src_len,
                            uint8_t *dst, size_t dst_len, size_t *out_len)
 {
-    struct page_compressor *c = (struct page_compressor *)base;
     struct rd r = rd_of(bytes_of(src, src_len));
     uint8_t format = rd_u8(&r);
-    struct bytes frame = rd_raw(&r, rd_u32(&r));
-    ZSTD_DCtx *context;
-    size_t len;
+    struct bytes packed = rd_raw(&r, rd_u32(&r));
 
     (void)ws;
-    if (r.bad || format != PAGE_ZSTD_FORMAT)
-        return WT_ERROR;
-    context = take_spare(c->decoders);
-    if (context == NULL)
-        context = ZSTD_createDCtx();
-    ASSERT(context != NULL); /* running out of memory ends the process */
-    len = ZSTD_decompressDCtx(context, dst, dst_len, frame.ptr, frame.len);
-    ZSTD_freeDCtx(put_spare(c->decoders, context));
-    if (ZSTD_isError(len))
-        return WT_ERROR;
-    *out_len = len;
-    return 0;
+    *out_len = 0;
+    if (!r.bad && format == PAGE_LZ4_FORMAT)
+        *out_len = decode_lz4(packed, dst, dst_len);
+    else if (!r.bad && format == PAGE_ZSTD_FORMAT)
+        *out_len = decode_zstd((struct page_compressor *)base, packed, dst, dst_len);
+    return *out_len > 0 ? 0 : WT_ERROR;
 }
 
 static int free_compressor(WT_COMPRESSOR *base, WT_SESSION *ws)
@@ -121,17 +158,25 @@ static int free_compressor(WT_COMPRESSOR *base, WT_SESSION *ws)
     return 0;
 }
 
-int page_compressor_register(WT_CONNECTION *conn)
+int page_compressor_register(WT_CONNECTION *conn, struct page_compressor **out)
 {
     struct page_compressor *c = xcalloc(1, sizeof *c);
     int ret;
 
     c->base = (WT_COMPRESSOR){
         .compress = compress_page, .decompress = decompress_page, .terminate = free_compressor};
+    atomic_init(&c->codec, PAGE_CODEC_ZSTD);
     ret = conn->add_compressor(conn, COMPRESSOR_NAME, &c->base, NULL);
-    if (ret != 0)
+    if (ret == 0)
+        *out = c;
+    else
         free(c);
     return ret;
+}
+
+void page_compressor_set_codec(struct page_compressor *c, enum page_codec codec)
+{
+    atomic_store(&c->codec, codec);
 }
 
 /* Reads the file's row of the library's metadata, and appends `addition` to it unless that is NULL.
