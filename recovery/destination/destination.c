@@ -4,9 +4,9 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/keyring.h"
 #include "recovery/destination/destination_int.h"
 #include "recovery/destination/http.h"
-#include "recovery/destination/keyring.h"
 #include "recovery/destination/s3_credentials.h"
 
 struct destination {

@@ -10,11 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/cipher.h"
 #include "base/clock.h"
+#include "base/durable_file.h"
 #include "base/hex.h"
-#include "recovery/destination/cipher.h"
 #include "recovery/destination/destination_int.h"
-#include "recovery/destination/durable_file.h"
 
 /* The limits of a location and of an object's path keep the result below PATH_MAX. */
 static void full_path(const struct destination_call *c, char out[static PATH_MAX])

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/cipher.h"
 #include "base/clock.h"
-#include "recovery/destination/cipher.h"
 #include "recovery/destination/destination_int.h"
 #include "recovery/destination/http.h"
 #include "recovery/destination/s3_xml.h"

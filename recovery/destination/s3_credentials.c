@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "base/check.h"
-#include "recovery/destination/secret_file.h"
+#include "base/secret_file.h"
 
 static char *unquote(char *value)
 {

@@ -4,7 +4,7 @@
 #ifndef MRD_RECOVERY_FORMAT_STORED_FILE_H
 #define MRD_RECOVERY_FORMAT_STORED_FILE_H
 
-#include "recovery/destination/keyring.h"
+#include "base/keyring.h"
 #include "recovery/format/folder.h"
 
 #define BACKUP_DATA      "data"

@@ -6,7 +6,7 @@
 #ifndef MRD_RECOVERY_FORMAT_VERIFICATION_MARK_H
 #define MRD_RECOVERY_FORMAT_VERIFICATION_MARK_H
 
-#include "recovery/destination/keyring.h"
+#include "base/keyring.h"
 #include "recovery/format/folder.h"
 
 struct verification_mark {

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "recovery/destination/durable_file.h"
+#include "base/durable_file.h"
 #include "recovery/scrub/scrub_int.h"
 #include "storage/group/members.h"
 #include "txn/admin/replica_export.h"

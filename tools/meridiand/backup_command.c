@@ -7,8 +7,8 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/keyring.h"
 #include "base/standard_streams.h"
-#include "recovery/destination/keyring.h"
 #include "recovery/format/fence.h"
 #include "recovery/format/verify.h"
 #include "tools/meridiand/config_file.h"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "recovery/destination/keyring.h"
+#include "base/keyring.h"
 #include "storage/mvcc/mvcc_export.h"
 
 enum { EU_FIRST = 100, EU_END = 150, HOT_KEY = 42 };

@@ -4,8 +4,8 @@
  * The file must not be accessible to other users. Blank lines and comments are skipped, and any
  * line ends are accepted. No message quotes the contents. Thread: any.
  */
-#ifndef MRD_RECOVERY_DESTINATION_SECRET_FILE_H
-#define MRD_RECOVERY_DESTINATION_SECRET_FILE_H
+#ifndef MRD_BASE_SECRET_FILE_H
+#define MRD_BASE_SECRET_FILE_H
 
 #include "base/status.h"
 

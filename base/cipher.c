@@ -1,4 +1,4 @@
-#include "recovery/destination/cipher.h"
+#include "base/cipher.h"
 
 #include <limits.h>
 #include <openssl/crypto.h>

@@ -7,10 +7,10 @@
  *
  * Thread: any.
  */
-#ifndef MRD_RECOVERY_DESTINATION_KEYRING_H
-#define MRD_RECOVERY_DESTINATION_KEYRING_H
+#ifndef MRD_BASE_KEYRING_H
+#define MRD_BASE_KEYRING_H
 
-#include "recovery/destination/cipher.h"
+#include "base/cipher.h"
 
 enum {
     KEYRING_KEYS_MAX = 64,

@@ -4,8 +4,8 @@
  * The functions return 0 or an errno value, so that the caller can name its own object in the
  * message. Thread: any; they block.
  */
-#ifndef MRD_RECOVERY_DESTINATION_DURABLE_FILE_H
-#define MRD_RECOVERY_DESTINATION_DURABLE_FILE_H
+#ifndef MRD_BASE_DURABLE_FILE_H
+#define MRD_BASE_DURABLE_FILE_H
 
 #include <sys/types.h>
 

@@ -1,12 +1,12 @@
-#include "recovery/destination/keyring.h"
+#include "base/keyring.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/durable_file.h"
 #include "base/hex.h"
-#include "recovery/destination/durable_file.h"
-#include "recovery/destination/secret_file.h"
+#include "base/secret_file.h"
 
 static void derive_id(struct keyring_key *key)
 {

@@ -1,4 +1,4 @@
-#include "recovery/destination/durable_file.h"
+#include "base/durable_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "recovery/destination/secret_file.h"
+#include "base/secret_file.h"
 
 #include <errno.h>
 #include <string.h>

@@ -4,8 +4,8 @@
  * Each file has its own key, derived from a master key and a random salt, so a counter is a safe
  * nonce. Thread: any.
  */
-#ifndef MRD_RECOVERY_DESTINATION_CIPHER_H
-#define MRD_RECOVERY_DESTINATION_CIPHER_H
+#ifndef MRD_BASE_CIPHER_H
+#define MRD_BASE_CIPHER_H
 
 #include "base/bytes.h"
 
