@@ -6,10 +6,15 @@
 #include <openssl/hmac.h>
 #include <openssl/kdf.h>
 #include <openssl/rand.h>
+#include <stdlib.h>
 
 #include "base/check.h"
 
 enum { NONCE = 12 };
+
+struct cipher {
+    EVP_CIPHER_CTX *gcm;
+};
 
 /* With valid arguments the library fails only for lack of memory or entropy. */
 static void must(int result)
@@ -61,50 +66,90 @@ bool cipher_equal(const void *a, const void *b, size_t len)
     return CRYPTO_memcmp(a, b, len) == 0;
 }
 
-static EVP_CIPHER_CTX *begin(const uint8_t *key, uint64_t nonce, struct bytes associated,
-                             bool encrypt)
+struct cipher *cipher_new(const uint8_t key[static CIPHER_KEY])
 {
-    EVP_CIPHER_CTX *gcm = EVP_CIPHER_CTX_new();
+    struct cipher *c = xmalloc(sizeof *c);
+
+    c->gcm = EVP_CIPHER_CTX_new();
+    ASSERT(c->gcm != NULL);
+    must(EVP_CipherInit_ex(c->gcm, EVP_aes_256_gcm(), NULL, key, NULL, true));
+    return c;
+}
+
+void cipher_free(struct cipher *c)
+{
+    if (c != NULL)
+        EVP_CIPHER_CTX_free(c->gcm);
+    free(c);
+}
+
+void cipher_set_key(struct cipher *c, const uint8_t key[static CIPHER_KEY])
+{
+    must(EVP_CipherInit_ex(c->gcm, NULL, NULL, key, NULL, true));
+}
+
+static void begin(struct cipher *c, uint64_t nonce, struct bytes associated, bool encrypt)
+{
     uint8_t iv[NONCE] = {0};
     int n;
 
-    ASSERT(gcm != NULL);
     be64_put(iv + NONCE - sizeof nonce, nonce);
-    must(EVP_CipherInit_ex(gcm, EVP_aes_256_gcm(), NULL, key, iv, encrypt));
-    must(EVP_CipherUpdate(gcm, NULL, &n, associated.ptr, (int)associated.len));
-    return gcm;
+    must(EVP_CipherInit_ex(c->gcm, NULL, NULL, NULL, iv, encrypt));
+    if (associated.len > 0)
+        must(EVP_CipherUpdate(c->gcm, NULL, &n, associated.ptr, (int)associated.len));
+}
+
+void cipher_encrypt(struct cipher *c, uint64_t nonce, struct bytes associated, struct bytes plain,
+                    uint8_t *out)
+{
+    int n;
+
+    ASSERT(plain.len <= INT_MAX);
+    begin(c, nonce, associated, true);
+    if (plain.len > 0)
+        must(EVP_CipherUpdate(c->gcm, out, &n, plain.ptr, (int)plain.len));
+    must(EVP_CipherFinal_ex(c->gcm, out + plain.len, &n));
+    must(EVP_CIPHER_CTX_ctrl(c->gcm, EVP_CTRL_GCM_GET_TAG, CIPHER_TAG, out + plain.len));
+}
+
+bool cipher_decrypt(struct cipher *c, uint64_t nonce, struct bytes associated, struct bytes sealed,
+                    uint8_t *out)
+{
+    size_t len = sealed.len - CIPHER_TAG;
+    uint8_t tag[CIPHER_TAG];
+    int n;
+
+    if (sealed.len < CIPHER_TAG || sealed.len > INT_MAX)
+        return false;
+    begin(c, nonce, associated, false);
+    memcpy(tag, sealed.ptr + len, sizeof tag);
+    if (len > 0)
+        must(EVP_CipherUpdate(c->gcm, out, &n, sealed.ptr, (int)len));
+    must(EVP_CIPHER_CTX_ctrl(c->gcm, EVP_CTRL_GCM_SET_TAG, sizeof tag, tag));
+    return EVP_CipherFinal_ex(c->gcm, tag, &n) > 0;
 }
 
 void cipher_seal(const uint8_t key[static CIPHER_KEY], uint64_t nonce, struct bytes associated,
                  uint8_t *data, size_t len)
 {
-    EVP_CIPHER_CTX *gcm = begin(key, nonce, associated, true);
-    int n;
+    struct cipher *c = cipher_new(key);
 
-    ASSERT(len <= INT_MAX);
-    must(EVP_CipherUpdate(gcm, data, &n, data, (int)len));
-    must(EVP_CipherFinal_ex(gcm, data + len, &n));
-    must(EVP_CIPHER_CTX_ctrl(gcm, EVP_CTRL_GCM_GET_TAG, CIPHER_TAG, data + len));
-    EVP_CIPHER_CTX_free(gcm);
+    cipher_encrypt(c, nonce, associated, bytes_of(data, len), data);
+    cipher_free(c);
 }
 
 bool cipher_open(const uint8_t key[static CIPHER_KEY], uint64_t nonce, struct bytes associated,
                  struct bytes sealed, struct buf *out)
 {
-    size_t len = sealed.len - CIPHER_TAG;
-    uint8_t tag[CIPHER_TAG];
-    EVP_CIPHER_CTX *gcm;
+    struct cipher *c;
     bool authentic;
-    int n;
 
     if (sealed.len <= CIPHER_TAG || sealed.len > INT_MAX)
         return false;
-    gcm = begin(key, nonce, associated, false);
-    memcpy(tag, sealed.ptr + len, sizeof tag);
+    c = cipher_new(key);
     buf_reset(out);
-    must(EVP_CipherUpdate(gcm, buf_extend(out, len), &n, sealed.ptr, (int)len));
-    must(EVP_CIPHER_CTX_ctrl(gcm, EVP_CTRL_GCM_SET_TAG, sizeof tag, tag));
-    authentic = EVP_CipherFinal_ex(gcm, tag, &n) > 0;
-    EVP_CIPHER_CTX_free(gcm);
+    authentic =
+        cipher_decrypt(c, nonce, associated, sealed, buf_extend(out, sealed.len - CIPHER_TAG));
+    cipher_free(c);
     return authentic;
 }

@@ -1,8 +1,8 @@
 /*
- * cipher.h - the cryptography of backup files, from OpenSSL: HKDF, HMAC and AES-256-GCM.
+ * cipher.h - the cryptography of backups and stores, from OpenSSL: HKDF, HMAC and AES-256-GCM.
  *
- * Each file has its own key, derived from a master key and a random salt, so a counter is a safe
- * nonce. Thread: any.
+ * A nonce must never be used twice with one key. Callers count their nonces, and take a new key
+ * whenever they cannot know the last count. Thread: any; a struct cipher belongs to one at a time.
  */
 #ifndef MRD_BASE_CIPHER_H
 #define MRD_BASE_CIPHER_H
@@ -32,5 +32,18 @@ void cipher_seal(const uint8_t key[static CIPHER_KEY], uint64_t nonce, struct by
 /* Replaces the contents of `out` with the plain text. False if the tag does not match. */
 bool cipher_open(const uint8_t key[static CIPHER_KEY], uint64_t nonce, struct bytes associated,
                  struct bytes sealed, struct buf *out);
+
+/* AES-256-GCM for many blocks. Preparing one costs about as much as encrypting a page. */
+struct cipher;
+
+struct cipher *cipher_new(const uint8_t key[static CIPHER_KEY]);
+void cipher_free(struct cipher *c); /* erases the key; accepts NULL */
+void cipher_set_key(struct cipher *c, const uint8_t key[static CIPHER_KEY]);
+/* Writes plain.len + CIPHER_TAG bytes. `out` is either plain.ptr or does not overlap the input. */
+void cipher_encrypt(struct cipher *c, uint64_t nonce, struct bytes associated, struct bytes plain,
+                    uint8_t *out);
+/* Writes sealed.len - CIPHER_TAG bytes. Returns false if they are not authentic. */
+bool cipher_decrypt(struct cipher *c, uint64_t nonce, struct bytes associated, struct bytes sealed,
+                    uint8_t *out) MRD_CHECKED;
 
 #endif

@@ -31,19 +31,35 @@ static const char *add_line(void *arg, char *line)
 
 enum status keyring_load(const char *path, struct keyring *out, struct err *err)
 {
+    *out = (struct keyring){.admits_unencrypted = path == NULL};
+    return keyring_add(out, (struct key_source){.file = path}, "backup", err);
+}
+
+static enum status refuse_empty(struct key_source source, const char *use, struct err *err)
+{
+    if (source.file == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
+                       "the key command printed no key");
+    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "key file \"%s\" holds no key",
+                  source.file);
+    return err_hint(err, "Create a key file with \"meridian %s keygen FILE\".", use);
+}
+
+enum status keyring_add(struct keyring *ring, struct key_source source, const char *use,
+                        struct err *err)
+{
+    size_t n_before = ring->n_keys;
     enum status st;
 
-    *out = (struct keyring){.path = path, .admits_unencrypted = path == NULL};
-    if (path == NULL)
+    if (source.file == NULL && source.command == NULL)
         return ST_OK;
-    st = secret_file_read("key file", path, add_line, out, err);
-    if (st == ST_OK && out->n_keys == 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "key file \"%s\" holds no key",
-                      path);
-        st = err_hint(err, "Create a key file with \"meridian backup keygen FILE\".");
-    }
+    ring->path = n_before == 0 ? source.file : NULL;
+    st = source.file != NULL ? secret_file_read("key file", source.file, add_line, ring, err)
+                             : secret_command_read(source.command, add_line, ring, err);
+    if (st == ST_OK && ring->n_keys == n_before)
+        st = refuse_empty(source, use, err);
     if (st != ST_OK)
-        keyring_fini(out);
+        keyring_fini(ring);
     return st;
 }
 
@@ -86,7 +102,8 @@ bool keyring_has_signed(const struct keyring *ring, struct bytes text, const cha
     return false;
 }
 
-enum status keyring_create(const char *path, char out_id[static KEYRING_ID_TEXT], struct err *err)
+enum status keyring_create(const char *path, const char *use, char out_id[static KEYRING_ID_TEXT],
+                           struct err *err)
 {
     struct keyring_key key;
     char digits[2 * CIPHER_KEY + 1], text[256];
@@ -94,7 +111,7 @@ enum status keyring_create(const char *path, char out_id[static KEYRING_ID_TEXT]
 
     cipher_random(key.secret, sizeof key.secret);
     derive_id(&key);
-    (void)snprintf(text, sizeof text, "# Meridian backup key %s\n%s\n",
+    (void)snprintf(text, sizeof text, "# Meridian %s key %s\n%s\n", use,
                    hex_encode(bytes_of(key.id, sizeof key.id), out_id),
                    hex_encode(bytes_of(key.secret, sizeof key.secret), digits));
     error = durable_file_create(path, 0600, bytes_str(text));
@@ -108,6 +125,6 @@ enum status keyring_create(const char *path, char out_id[static KEYRING_ID_TEXT]
     (void)err_set(err, ST_REJECT, SQLSTATE_IO_ERROR, "cannot create key file \"%s\": %s", path,
                   strerror(error));
     if (error == EEXIST)
-        (void)err_hint(err, "A key file is never replaced, because backups may depend on it.");
+        (void)err_hint(err, "A key file is never replaced, because %ss may depend on it.", use);
     return ST_REJECT;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/command_output.h"
 #include "base/text_file.h"
 
 static const char no_break_space[] = "\xc2\xa0";
@@ -65,13 +66,36 @@ static void cut_comment(char *line)
         }
 }
 
+/* Returns what is wrong with the first line that fn refuses, or NULL. */
+static const char *take_lines(char *text, secret_line_fn fn, void *arg, size_t *out_line)
+{
+    const char *problem = NULL;
+
+    for (*out_line = 0; text != NULL && problem == NULL; ++*out_line) {
+        char *line = strsep(&text, "\n");
+
+        cut_comment(line);
+        line = secret_trim(line);
+        problem = *line == '\0' ? NULL : fn(arg, line);
+    }
+    return problem;
+}
+
+static void erase(struct buf *text)
+{
+    if (text->ptr != NULL)
+        explicit_bzero(text->ptr, text->cap);
+    buf_fini(text);
+}
+
 enum status secret_file_read(const char *kind, const char *path, secret_line_fn fn, void *arg,
                              struct err *err)
 {
     enum status st;
     struct buf text = {0};
     struct err cause;
-    char *rest;
+    const char *problem;
+    size_t line;
 
     TRY(check_access(kind, path, err));
     if (text_file_read(path, SECRET_FILE_BYTES_MAX, &text, &cause) != ST_OK) {
@@ -79,21 +103,30 @@ enum status secret_file_read(const char *kind, const char *path, secret_line_fn 
                       cause.msg);
         TRY(err_hint(err, "%s", cause.hint));
     }
-    rest = (char *)text.ptr;
-    for (size_t number = 1; rest != NULL && st == ST_OK; number++) {
-        char *line = strsep(&rest, "\n");
-        const char *problem;
-
-        cut_comment(line);
-        line = secret_trim(line);
-        problem = *line == '\0' ? NULL : fn(arg, line);
-        if (problem != NULL)
-            st = err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "%s \"%s\", line %zu: %s",
-                         kind, path, number, problem);
-    }
+    problem = take_lines((char *)text.ptr, fn, arg, &line);
+    if (problem != NULL)
+        st = err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "%s \"%s\", line %zu: %s", kind,
+                     path, line, problem);
 out:
-    if (text.ptr != NULL)
-        explicit_bzero(text.ptr, text.len);
-    buf_fini(&text);
+    erase(&text);
+    return st;
+}
+
+enum status secret_command_read(const char *command, secret_line_fn fn, void *arg, struct err *err)
+{
+    const struct command_limits limits = {SECRET_FILE_BYTES_MAX, SECRET_COMMAND_TIMEOUT_S};
+    struct buf text = {0};
+    const char *problem;
+    enum status st;
+    size_t line;
+
+    TRY(command_output("the key command", command, limits, &text, err));
+    TRY(text_normalize("output of the key command", &text, err));
+    problem = take_lines((char *)text.ptr, fn, arg, &line);
+    if (problem != NULL)
+        st = err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
+                     "output of the key command, line %zu: %s", line, problem);
+out:
+    erase(&text);
     return st;
 }

@@ -9,7 +9,7 @@
 
 #include "base/status.h"
 
-enum { SECRET_FILE_BYTES_MAX = 64 * 1024 };
+enum { SECRET_FILE_BYTES_MAX = 64 * 1024, SECRET_COMMAND_TIMEOUT_S = 30 };
 
 /* Takes a line without surrounding blanks, which it may change. Returns NULL, or what is wrong. */
 typedef const char *(*secret_line_fn)(void *arg, char *line);
@@ -17,6 +17,10 @@ typedef const char *(*secret_line_fn)(void *arg, char *line);
 /* Calls fn for each line. `kind` names the file in errors (F0000): "key file". */
 enum status secret_file_read(const char *kind, const char *path, secret_line_fn fn, void *arg,
                              struct err *err) MRD_CHECKED;
+
+/* Calls fn for each line that a shell command prints. */
+enum status secret_command_read(const char *command, secret_line_fn fn, void *arg,
+                                struct err *err) MRD_CHECKED;
 
 /* Removes blanks, no-break spaces included, from both ends of the text. */
 char *secret_trim(char *text);

@@ -83,33 +83,37 @@ static enum status read_bytes(const char *path, size_t max_bytes, struct buf *ou
 
 enum status text_file_read(const char *path, size_t max_bytes, struct buf *out, struct err *err)
 {
-    struct bytes text;
-    size_t line = 1;
     enum status st;
 
     buf_reset(out);
     st = read_bytes(path, max_bytes, out, err);
-    if (st != ST_OK)
-        return st;
-    if (check_encoding(buf_bytes(out), err) != ST_OK)
-        return name_file(path, 0, err);
+    return st != ST_OK ? st : text_normalize(path, out, err);
+}
+
+enum status text_normalize(const char *name, struct buf *text, struct err *err)
+{
+    struct bytes plain;
+    size_t line = 1;
+
+    if (check_encoding(buf_bytes(text), err) != ST_OK)
+        return name_file(name, 0, err);
 
     /* The text only shrinks, so it is rewritten in place. */
-    text = text_skip_bom(buf_bytes(out));
-    out->len = 0;
-    for (size_t i = 0; i < text.len; i++) {
-        uint8_t c = text.ptr[i];
+    plain = text_skip_bom(buf_bytes(text));
+    text->len = 0;
+    for (size_t i = 0; i < plain.len; i++) {
+        uint8_t c = plain.ptr[i];
 
         if (c == '\0') {
             (void)refuse_zero_byte(err);
-            return name_file(path, line, err);
+            return name_file(name, line, err);
         }
-        if (c == '\r' && i + 1 < text.len && text.ptr[i + 1] == '\n')
+        if (c == '\r' && i + 1 < plain.len && plain.ptr[i + 1] == '\n')
             continue;
         line += c == '\r' || c == '\n';
-        out->ptr[out->len++] = c == '\r' ? '\n' : c;
+        text->ptr[text->len++] = c == '\r' ? '\n' : c;
     }
-    *buf_reserve(out, 1) = '\0';
+    *buf_reserve(text, 1) = '\0';
     return ST_OK;
 }
 

@@ -20,6 +20,9 @@
 enum status text_file_read(const char *path, size_t max_bytes, struct buf *out,
                            struct err *err) MRD_CHECKED;
 
+/* Does to bytes from another source what text_file_read() does to those of a file. */
+enum status text_normalize(const char *name, struct buf *text, struct err *err) MRD_CHECKED;
+
 /* The text without a leading UTF-8 byte order mark. */
 struct bytes text_skip_bom(struct bytes text);
 

@@ -121,6 +121,7 @@ static enum status open_engine(struct store *s, struct err *err)
                                 .cache_bytes = o->cache_bytes,
                                 .reserve_bytes = o->reserve_bytes,
                                 .fault_nosync = o->fault_nosync,
+                                .store_keys = o->store_keys,
                                 .node = o->node,
                                 .log = o->log,
                                 .faults = o->faults};
@@ -419,6 +420,7 @@ enum status store_open(const struct store_options *opts, struct store **out, str
     s->o.locality = NULL;
     s->o.cuts = NULL;
     s->o.dir = NULL;
+    s->o.store_keys = NULL;
     log_event(s->o.log, LOG_INFO, "store.open", "cluster=%s node=%u incarnation=%llu new=%d",
               s->identity.cluster, s->identity.node, (unsigned long long)s->identity.incarnation,
               fresh);

@@ -48,14 +48,15 @@ struct store_options {
     uint32_t bootstrap_version;
     int64_t lease_ns;     /* 0: 2 s */
     int64_t bound_cap_ns; /* 0: 500 ms; an interval wider than twice this counts as void */
-    int64_t checkpoint_interval_ns; /* 0: 30 s */
-    uint64_t checkpoint_log_bytes;  /* 0: 128 MiB of log since the last one */
-    uint64_t cache_bytes;           /* engine cache; 0: 64 MiB */
-    uint64_t reserve_bytes;         /* of the disk, for a restart (engine.h); 0: none */
-    enum page_codec compression;    /* of data pages, where the cluster version allows it */
-    int64_t gc_retention_ns;        /* history that stays readable; 0: 1 h */
-    uint32_t workers;               /* threads that run the groups, up to STORE_WORKERS_MAX; 0: 1 */
-    uint64_t keep_slots;            /* of the log's end, never dropped; 0: 1,024 */
+    int64_t checkpoint_interval_ns;   /* 0: 30 s */
+    uint64_t checkpoint_log_bytes;    /* 0: 128 MiB of log since the last one */
+    uint64_t cache_bytes;             /* engine cache; 0: 64 MiB */
+    uint64_t reserve_bytes;           /* of the disk, for a restart (engine.h); 0: none */
+    enum page_codec compression;      /* of data pages, where the cluster version allows it */
+    const struct keyring *store_keys; /* as in struct engine_options */
+    int64_t gc_retention_ns;          /* history that stays readable; 0: 1 h */
+    uint32_t workers;    /* threads that run the groups, up to STORE_WORKERS_MAX; 0: 1 */
+    uint64_t keep_slots; /* of the log's end, never dropped; 0: 1,024 */
     /* A voter that is absent keeps the others' logs from being cut up to here; beyond, it gets a snapshot. */
     uint64_t lag_slots;            /* 0: 1,000,000 */
     uint64_t lag_bytes;            /* 0: 512 MiB */

@@ -337,7 +337,7 @@ static bool has_peers_version(struct store *s)
 
     if (st == ST_FATAL)
         store_fatal(s, &err);
-    return st == ST_OK;
+    return st == ST_OK && store_version_admits_replicas(s->version);
 }
 
 bool worker_on_bundle(struct worker *w, const struct arrival *a)

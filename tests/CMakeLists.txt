@@ -129,6 +129,17 @@ if(NOT MRD_SANITIZE)
       ENVIRONMENT "${MRD_FAR_ENV};BIN=${CMAKE_BINARY_DIR}/tools")
   endforeach()
 endif()
+# The tests of flipped bits, full disks and spilling once more, on encrypted stores.
+if(NOT MRD_SANITIZE)
+  add_test(NAME encrypted.damage COMMAND unit_storage_engine_wt_damage)
+  foreach(name disk free_disk memory)
+    add_test(NAME encrypted.${name} COMMAND ${TCLSH} ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl
+      ${tcl_file_${name}})
+  endforeach()
+  set_tests_properties(encrypted.damage encrypted.disk encrypted.free_disk encrypted.memory
+    PROPERTIES TIMEOUT 600 LABELS encrypted
+    ENVIRONMENT "ENCRYPTED=1;BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
+endif()
 set_tests_properties(tcl.jobs tcl.residency tcl.meridian tcl.clients tcl.large
   PROPERTIES COST 100) # the longest begin first
 set_tests_properties(tcl.stopped_consumers PROPERTIES TIMEOUT 1800 COST 100)

@@ -45,8 +45,9 @@ struct topology_node {
     node_id node;
     struct locality at;
     enum node_state state;
-    const char *address;              /* for other nodes; empty: not known */
-    const char *problem;              /* what is wrong with it, in words; NULL: nothing */
+    const char *address;   /* for other nodes; empty: not known */
+    const char *problem;   /* what is wrong with it, in words; NULL: nothing */
+    const char *store_key; /* the id of its store key; empty: not encrypted; NULL: not known */
     int64_t replicas, leaders, bytes; /* -1: not known, as below */
     int64_t clock_ns;                 /* bound of its clock's error, to either side */
     struct delay sync;

@@ -10,6 +10,7 @@
 #include "base/keycodec.h"
 #include "base/system_tables.h"
 #include "recovery/scrub/scrub_int.h"
+#include "storage/engine/sealed_file.h"
 #include "txn/run.h"
 
 enum { SCRUB_ROW_FORMAT = 1, LOOK_S = 60 };
@@ -254,7 +255,7 @@ enum status scrub_open(const struct scrub_options *opts, struct scrub **out, str
     s->o = *opts;
     if (s->o.span_bytes == 0)
         s->o.span_bytes = SCRUB_SPAN_BYTES;
-    (void)snprintf(s->save_dir, sizeof s->save_dir, "%s/scrub", opts->data_dir);
+    (void)snprintf(s->save_dir, sizeof s->save_dir, "%s/" SAVED_REPLICAS_DIR, opts->data_dir);
     s->opened_mono = mono_now();
     make_metrics(s);
     st = scrub_service_open(s, &s->service, err);

@@ -1,14 +1,10 @@
 /* What a scrub does with one replica, on the node that holds it. */
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "base/durable_file.h"
 #include "recovery/scrub/scrub_int.h"
+#include "storage/engine/sealed_file.h"
 #include "storage/group/members.h"
 #include "txn/admin/replica_export.h"
 
@@ -70,14 +66,6 @@ static void put_line(void *arg, const struct mvcc_exported *v)
     buf_put_u8(lines, '\n');
 }
 
-static enum status file_error(const char *path, struct err *err)
-{
-    char text[128];
-
-    return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR, "could not write \"%.100s\": %s", path,
-                   strerror_r(errno, text, sizeof text));
-}
-
 static enum status current_time(struct scrub *s, tstamp *out, struct err *err)
 {
     struct txn *t;
@@ -92,7 +80,7 @@ static enum status current_time(struct scrub *s, tstamp *out, struct err *err)
 
 /* A table's history may be shorter than the export, which then goes on at a new timestamp. */
 static enum status write_rows(struct scrub *s, const struct scrub_request *rq, const bool *cancel,
-                              FILE *to, const char *path, struct err *err)
+                              struct sealed_writer *to, struct err *err)
 {
     struct buf lines = {0}, reached = {0};
     struct mvcc_export what = {.end = rq->end, .version = put_line, .arg = &lines};
@@ -117,8 +105,7 @@ static enum status write_rows(struct scrub *s, const struct scrub_request *rq, c
         }
         TRY(st);
         buf_assign(&reached, replica_export_reached(x));
-        if (lines.len > 0 && fwrite(lines.ptr, 1, lines.len, to) != lines.len)
-            TRY(file_error(path, err));
+        TRY(sealed_file_write(to, buf_bytes(&lines), err));
     } while (x == NULL || !replica_export_done(x));
 out:
     replica_export_close(x);
@@ -127,35 +114,12 @@ out:
     return st;
 }
 
-/* Returns false with errno set. */
-static bool sync_file(FILE *file, const char *dir, const char *path)
-{
-    if (fflush(file) != 0 || fsync(fileno(file)) != 0)
-        return false;
-    errno = durable_file_sync_parent(path);
-    if (errno == 0)
-        errno = durable_file_sync_parent(dir);
-    return errno == 0;
-}
-
-static FILE *create_file(const char *dir, const char *path)
-{
-    FILE *file = NULL;
-    int fd = -1;
-
-    if (mkdir(dir, 0700) == 0 || errno == EEXIST)
-        fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd >= 0 && (file = fdopen(fd, "w")) == NULL)
-        (void)close(fd); /* nothing was written */
-    return file;
-}
-
 /* C4: the majority may be wrong, so the rows are durable elsewhere before they are discarded. */
 static enum status save(struct scrub *s, const struct scrub_request *rq, const bool *cancel,
                         struct err *err)
 {
     char path[PATH_MAX];
-    FILE *file;
+    struct sealed_writer file;
     enum status st;
 
     if (store_read_only(s->o.store))
@@ -163,19 +127,12 @@ static enum status save(struct scrub *s, const struct scrub_request *rq, const b
                        "it is too low on disk space for a repair");
     (void)snprintf(path, sizeof path, "%s/tablet-%" PRIu64 "-%" PRId64 ".rows", s->save_dir,
                    rq->tablet, rq->ts);
-    file = create_file(s->save_dir, path);
-    if (file == NULL)
-        return file_error(path, err);
-    st = write_rows(s, rq, cancel, file, path, err);
-    if (st == ST_OK && !sync_file(file, s->save_dir, path))
-        st = file_error(path, err);
-    if (fclose(file) != 0 && st == ST_OK)
-        st = file_error(path, err);
+    st = sealed_file_create(path, engine_data_keys(store_engine(s->o.store)), &file, err);
+    if (st == ST_OK)
+        st = sealed_file_close(&file, write_rows(s, rq, cancel, &file, err), err);
     if (st == ST_OK)
         log_event(s->o.log, LOG_WARN, "scrub.saved", "tablet=%" PRIu64 " file=\"%s\"", rq->tablet,
                   path);
-    else
-        (void)unlink(path); /* the error that matters is set */
     return st;
 }
 

@@ -8,9 +8,11 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/cipher.h"
 #include "base/descriptors.h"
 #include "sql/limits.h"
 #include "sql/types/type_ops.h"
+#include "storage/engine/data_keys.h"
 
 enum {
     BLOCK_BITS = 15,
@@ -33,10 +35,20 @@ enum {
     PAGE_BITS_MIN = 8
 };
 
+/* Beside an encrypted store, each file has a random key that is never stored (X4). A page is then
+ * written as a nonce, its ciphertext and a tag, and a block has room for the most pages. */
+enum {
+    NONCE_BYTES = 8,
+    PAGE_OVERHEAD = NONCE_BYTES + CIPHER_TAG,
+    SEALED_BLOCK = BLOCK + (BLOCK >> PAGE_BITS_MIN) * PAGE_OVERHEAD
+};
+
 struct spill_file {
     int fd;
-    uint64_t n_blocks; /* its length */
-    uint64_t *free;    /* blocks that nobody uses */
+    struct cipher *cipher; /* NULL: the file is not encrypted */
+    uint64_t n_sealed;     /* pages so far; the next nonce */
+    uint64_t n_blocks;     /* its length */
+    uint64_t *free;        /* blocks that nobody uses */
     size_t n_free, cap_free;
     struct memory_charge cached; /* the pages that its spills have in memory */
     TAILQ_HEAD(, page) pages;    /* those pages, in the order in which they were loaded */
@@ -117,6 +129,13 @@ static enum status open_file(const char *dir, struct spill_file **out, struct er
         return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR,
                        "could not create a temporary file in \"%s\": %s", dir, strerror(errno));
     }
+    if (data_keys_exist(dir)) {
+        uint8_t key[CIPHER_KEY];
+
+        cipher_random(key, sizeof key);
+        f->cipher = cipher_new(key);
+        explicit_bzero(key, sizeof key);
+    }
     TAILQ_INIT(&f->pages);
     *out = f;
     return ST_OK;
@@ -127,6 +146,7 @@ void spill_file_close(struct spill_file *f)
     if (f == NULL)
         return;
     (void)close(f->fd); /* it has no name: its content goes */
+    cipher_free(f->cipher);
     buf_fini(&f->row);
     free(f->free);
     free(f);
@@ -286,9 +306,17 @@ size_t spill_cache_max(const struct spill *s)
 
 /* Pages */
 
-static off_t place_in_file(const struct spill *s, uint64_t offset)
+static size_t stored_page_size(const struct spill *s)
 {
-    return (off_t)(s->blocks[offset / BLOCK] * BLOCK + offset % BLOCK);
+    return page_size(s) + (s->file->cipher != NULL ? PAGE_OVERHEAD : 0);
+}
+
+static off_t place_in_file(const struct spill *s, const struct page *p)
+{
+    uint64_t block_size = s->file->cipher != NULL ? SEALED_BLOCK : BLOCK;
+
+    return (off_t)(s->blocks[p->offset / BLOCK] * block_size +
+                   (p->offset % BLOCK >> s->page_bits) * stored_page_size(s));
 }
 
 /* The spill gets blocks up to the one that has this offset. */
@@ -308,28 +336,23 @@ out:
     return st;
 }
 
-static enum status write_page(struct spill *s, struct page *p, struct err *err)
+static enum status write_at(int fd, struct bytes data, off_t place, struct err *err)
 {
-    enum status st = extend(s, p->offset, err);
-
-    for (size_t done = 0; st == ST_OK && done < page_size(s);) {
-        ssize_t n = pwrite(s->file->fd, p->bytes + done, page_size(s) - done,
-                           place_in_file(s, p->offset + done));
+    for (size_t done = 0; done < data.len;) {
+        ssize_t n = pwrite(fd, data.ptr + done, data.len - done, place + (off_t)done);
 
         if (n < 0 && errno != EINTR)
             return err_set(err, ST_REJECT, errno == ENOSPC ? SQLSTATE_DISK_FULL : SQLSTATE_IO_ERROR,
                            "could not write to a temporary file: %s", strerror(errno));
         done += n > 0 ? (size_t)n : 0;
     }
-    p->dirty = st != ST_OK;
-    return st;
+    return ST_OK;
 }
 
-static enum status read_page(const struct spill *s, struct page *p, struct err *err)
+static enum status read_at(int fd, uint8_t *to, size_t len, off_t place, struct err *err)
 {
-    for (size_t done = 0; done < page_size(s);) {
-        ssize_t n = pread(s->file->fd, p->bytes + done, page_size(s) - done,
-                          place_in_file(s, p->offset + done));
+    for (size_t done = 0; done < len;) {
+        ssize_t n = pread(fd, to + done, len - done, place + (off_t)done);
 
         if (n == 0 || (n < 0 && errno != EINTR))
             return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR,
@@ -338,6 +361,49 @@ static enum status read_page(const struct spill *s, struct page *p, struct err *
         done += n > 0 ? (size_t)n : 0;
     }
     return ST_OK;
+}
+
+static enum status write_page(struct spill *s, struct page *p, struct err *err)
+{
+    struct spill_file *f = s->file;
+    uint8_t *sealed = NULL;
+    enum status st;
+    off_t place;
+
+    TRY(extend(s, p->offset, err));
+    place = place_in_file(s, p);
+    if (f->cipher != NULL) {
+        sealed = xmalloc(stored_page_size(s));
+        be64_put(sealed, f->n_sealed);
+        cipher_encrypt(f->cipher, f->n_sealed++, bytes_of(&place, sizeof place),
+                       bytes_of(p->bytes, page_size(s)), sealed + NONCE_BYTES);
+    }
+    TRY(write_at(f->fd, bytes_of(sealed != NULL ? sealed : p->bytes, stored_page_size(s)), place,
+                 err));
+    p->dirty = false;
+out:
+    free(sealed);
+    return st;
+}
+
+static enum status read_page(const struct spill *s, struct page *p, struct err *err)
+{
+    const struct spill_file *f = s->file;
+    off_t place = place_in_file(s, p);
+    uint8_t *sealed;
+    enum status st;
+
+    if (f->cipher == NULL)
+        return read_at(f->fd, p->bytes, page_size(s), place, err);
+    sealed = xmalloc(stored_page_size(s));
+    st = read_at(f->fd, sealed, stored_page_size(s), place, err);
+    if (st == ST_OK &&
+        !cipher_decrypt(f->cipher, be64_get(sealed), bytes_of(&place, sizeof place),
+                        bytes_of(sealed + NONCE_BYTES, page_size(s) + CIPHER_TAG), p->bytes))
+        st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                     "could not read from a temporary file: a page is damaged");
+    free(sealed);
+    return st;
 }
 
 /* Evicts the file's oldest pages until s may have another one. The cache does not grow into the end

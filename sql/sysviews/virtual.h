@@ -48,7 +48,7 @@ enum status virtual_fill_tablets(const struct virtual_source *from, struct virtu
 
 /* virtual_nodes.c: meridian.nodes, .regions, .latencies, .replicas */
 enum {
-    VIRTUAL_NODES_COLUMNS = 13,
+    VIRTUAL_NODES_COLUMNS = 15,
     VIRTUAL_REGIONS_COLUMNS = 8,
     VIRTUAL_LATENCIES_COLUMNS = 5,
     VIRTUAL_REPLICAS_COLUMNS = 7

@@ -21,6 +21,8 @@ const struct virtual_column virtual_nodes_columns[VIRTUAL_NODES_COLUMNS] = {
     {"round_trip_us", TYPE_INT8},  /* from the node that is asked; 0 to itself */
     {"problem", TYPE_TEXT},        /* NULL: nothing is wrong with it */
     {"capacity", TYPE_INT8},       /* bytes, of --capacity; NULL: any */
+    {"encryption", TYPE_TEXT}, /* of all its files: aes-256-gcm or none; NULL: it does not answer */
+    {"store_key", TYPE_TEXT},  /* the key's id; NULL: it has none, or does not answer */
 };
 
 const struct virtual_column virtual_regions_columns[VIRTUAL_REGIONS_COLUMNS] = {
@@ -84,7 +86,9 @@ static void put_node(const struct topology *t, size_t i, struct datum *row)
     *row++ = micros(n->clock_ns);
     *row++ = self == t->n ? datum_null(TYPE_INT8) : micros(topology_rtt(t, self, i)->p50_ns);
     *row++ = virtual_text(n->problem);
-    *row = number(n->capacity == 0 ? -1 : n->capacity);
+    *row++ = number(n->capacity == 0 ? -1 : n->capacity);
+    *row++ = text(n->store_key == NULL ? "" : n->store_key[0] != '\0' ? "aes-256-gcm" : "none");
+    *row = text(n->store_key == NULL ? "" : n->store_key);
 }
 
 enum status virtual_fill_nodes(const struct virtual_source *from, struct virtual_rows *out,

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/rpc.h"
+#include "storage/engine/data_keys.h"
 #include "storage/engine/engine.h"
 #include "storage/engine/engine_compress.h"
 
@@ -22,6 +23,7 @@ struct store_version {
     uint64_t incarnation;
     pthread_mutex_t write_mu; /* serializes changes, and is held during their sync */
     atomic_bool peers_have_news;
+    atomic_bool awaits_version; /* see store_version_admits_replicas() */
 
     pthread_mutex_t mu; /* a leaf; guards what follows */
     struct version_state state;
@@ -79,6 +81,18 @@ static enum status check_supported(uint32_t version, const char *what, struct er
     return err_hint(err, "Start the node with a later release.");
 }
 
+static bool is_encrypted(const struct store_version *v)
+{
+    return engine_data_keys(v->o.engine) != NULL;
+}
+
+static bool is_encrypted_too_early(const struct store_version *v, const struct version_state *state)
+{
+    uint32_t needed = feature_version(FEATURE_ENCRYPTED_STORE);
+
+    return is_encrypted(v) && state->in_force < needed && state->bootstrap < needed;
+}
+
 static void publish(struct store_version *v, const struct version_state *state)
 {
     ASSERT(state->in_force <= state->minimum);
@@ -86,6 +100,7 @@ static void publish(struct store_version *v, const struct version_state *state)
     pthread_mutex_lock(&v->mu);
     v->state = *state;
     pthread_mutex_unlock(&v->mu);
+    atomic_store(&v->awaits_version, is_encrypted_too_early(v, state));
     atomic_store(&v->current.minimum, state->minimum);
     atomic_store(&v->current.in_force, state->in_force);
 }
@@ -203,6 +218,11 @@ static enum status end_change(struct store_version *v, const struct version_stat
     if (st == ST_OK && (was.in_force != next->in_force || was.minimum != next->minimum))
         log_event(v->o.log, LOG_INFO, "version.changed", "in_force=%u minimum=%u job=%llu",
                   next->in_force, next->minimum, (unsigned long long)next->attempt);
+    if (st == ST_OK && is_encrypted_too_early(v, next) && !is_encrypted_too_early(v, &was))
+        log_event(v->o.log, LOG_ERROR, "store.awaits_version",
+                  "version=%u message=\"an encrypted store takes no replicas before this cluster "
+                  "version\" hint=\"Finalize the upgrade with ALTER CLUSTER SET VERSION.\"",
+                  feature_version(FEATURE_ENCRYPTED_STORE));
     if (st == ST_OK && was.in_force != next->in_force)
         st = compress_if_allowed(v, err);
     pthread_mutex_unlock(&v->write_mu);
@@ -233,8 +253,8 @@ enum status store_version_start(struct store_version *v, uint64_t incarnation, b
     if (v->found_format < ENGINE_FORMAT_BASE)
         return convert_oldest_format(v, err);
     /* A start that left no trace in the row may have been one of an older binary, which may have
-     * bootstrapped the cluster. */
-    if (is_new || (was_bootstrapping && v->found_incarnation + 1 == incarnation))
+     * bootstrapped the cluster. No older binary can open an encrypted store. */
+    if (is_new || is_encrypted(v) || (was_bootstrapping && v->found_incarnation + 1 == incarnation))
         state.bootstrap = v->o.bootstrap > state.in_force ? v->o.bootstrap : 0;
     else
         state.bootstrap = 0;
@@ -321,6 +341,11 @@ enum status store_version_set_id(struct store_version *v, const struct cluster_i
 
     state.id = *id;
     return end_change(v, &state, err);
+}
+
+bool store_version_admits_replicas(const struct store_version *v)
+{
+    return !atomic_load_explicit(&v->awaits_version, memory_order_relaxed);
 }
 
 void store_version_note_peer(struct store_version *v, const struct rpc_versions *peer)

@@ -65,6 +65,10 @@ enum status store_version_activate(struct store_version *v, uint32_t version,
 enum status store_version_set_id(struct store_version *v, const struct cluster_id *id,
                                  struct err *err) MRD_CHECKED;
 
+/* Returns false while an encrypted store is in a cluster that may still be rolled back to a release
+ * without encryption. It must then take no part in consensus (X5). Costs one load. */
+bool store_version_admits_replicas(const struct store_version *v);
+
 /* Notes the versions of an admitted peer. They take effect in store_version_catch_up(). */
 void store_version_note_peer(struct store_version *v, const struct rpc_versions *peer);
 /* Records what peers have announced. It must succeed before anything that they sent is stored

@@ -28,6 +28,7 @@
 struct engine;
 struct engine_txn;
 struct engine_cursor;
+struct keyring;
 
 enum {
     ENGINE_VERSION = 9
@@ -53,6 +54,9 @@ struct engine_options {
         reserve_bytes; /* kept free for this store (reserve.h); 0: none. ENGINE_RESERVE_AUTO: enough */
     bool
         fault_nosync; /* test builds: commits with ENGINE_SYNC do not sync (the power-loss test must catch it) */
+    /* The store keys, used only while the store is opened. A new store is encrypted with the first
+     * one (data_keys.h). NULL or empty: the store must not be encrypted. */
+    const struct keyring *store_keys;
     uint32_t node;         /* named in the hint for a damaged store; 0: unknown */
     struct logger *log;    /* borrowed */
     struct faults *faults; /* borrowed, may be NULL; see below */
@@ -65,7 +69,8 @@ struct engine_options {
  *   "engine.low"         engine_room() is DISK_LOW, whatever is free
  *   "engine.nosync"      an ENGINE_SYNC commit skips its sync and says nothing: a lying disk */
 
-/* Recovers what a crash left. ST_FATAL: damaged, or of an unknown version. */
+/* Recovers what a crash left. ST_FATAL: damaged, or of an unknown version.
+ * ST_REJECT F0000: the store keys do not fit. */
 enum status engine_wt_open(const struct engine_options *opts, struct engine **out,
                            struct err *err) MRD_CHECKED;
 

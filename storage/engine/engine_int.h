@@ -69,6 +69,7 @@ struct engine {
     const struct engine_ops *ops;
     struct faults *faults;   /* borrowed, may be NULL */
     struct reserve *reserve; /* owned; NULL: the disk is never full */
+    struct data_keys *keys;  /* owned, except by an overlay; NULL: not encrypted */
     atomic_bool failed;      /* a write returned ST_FATAL: no later one may seem to succeed */
     struct voids voids;      /* of DATA */
     struct write_behind behind;

@@ -30,7 +30,9 @@
 #include "storage/engine/engine_warm.h"
 #include "storage/engine/engine_wt_check.h"
 #include "storage/engine/engine_wt_compressor.h"
+#include "storage/engine/engine_wt_encryptor.h"
 #include "storage/engine/engine_wt_files.h"
+#include "storage/engine/staged_store.h"
 #include "storage/engine/store_directory.h"
 
 enum {
@@ -737,6 +739,8 @@ static enum status wt_checkpoint(struct engine *base, struct err *err)
     struct wt_engine *e = wt(base);
     int ret;
 
+    if (base->keys != NULL)
+        data_keys_renew_if_due(base->keys, mono_now());
     pthread_mutex_lock(&e->upkeep_mu);
     atomic_store(&e->in_checkpoint, true);
     ret = e->upkeep->checkpoint(e->upkeep, NULL);
@@ -894,6 +898,7 @@ static void wt_close(struct engine *base)
     if (ret != 0)
         log_event(e->log, LOG_ERROR, "engine.close", "error=\"%s\"", wiredtiger_strerror(ret));
     log_mark_close(e->mark);
+    data_keys_close(e->base.keys);
     reserve_close(e->base.reserve);
     if (e->dir_fd >= 0)
         (void)close(e->dir_fd); /* nothing was written through it */
@@ -990,6 +995,8 @@ static bool check_before_recovery(void *arg)
                                 .log = e->log};
 
     opening->status = engine_wt_check(&check, opening->err);
+    if (opening->status == ST_OK && e->base.keys != NULL) /* a refused store stays as it is */
+        opening->status = data_keys_start(e->base.keys, e->dir_fd, e->base.reserve, opening->err);
     e->is_refused = opening->status != ST_OK;
     return !e->is_refused;
 }
@@ -1002,10 +1009,11 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
                                         .reserve = e->base.reserve,
                                         .mark = e->mark,
                                         .damage = &e->damage,
+                                        .keys = e->base.keys,
                                         .read_mono = &e->cold_mono,
                                         .on_locked = check_before_recovery,
                                         .arg = &opening};
-    char config[768], files[128];
+    char config[832], files[192];
     uint64_t log_file = log_file_bytes(o);
     int ret;
 
@@ -1110,7 +1118,9 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
     pthread_mutex_init(&e->upkeep_mu, NULL);
     pthread_mutex_init(&e->look_mu, NULL);
     TRY(store_directory_lock(opts->dir, &e->dir_fd, err));
+    TRY(staged_store_settle(opts->dir, opts->faults, err));
     TRY(open_reserve(e, opts, err));
+    TRY(encryptor_open_keys(opts, &e->base.keys, err));
     TRY(open_connection(e, opts, err));
     TRY(open_session(e, &e->upkeep, err));
     TRY(open_statistics(e, err));

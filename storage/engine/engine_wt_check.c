@@ -314,17 +314,46 @@ out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
+/* Returns ST_NOTFOUND if the store has not been created. */
+static enum status load_turtle(const struct store_check *c, struct buf *out, struct err *err)
+{
+    enum status st = load(c, TURTLE_FILE, out, err);
+
+    if (st == ST_NOTFOUND && was_created(c)) /* WiredTiger would create an empty store over it */
+        return damage_raise(c->damage, TURTLE_FILE, err, "it is missing");
+    ASSERT(st != ST_OK || out->ptr != NULL);
+    if (st == ST_OK && !turtle_is_intact(out))
+        return damage_raise(c->damage, TURTLE_FILE, err, "it is incomplete or fails its checksum");
+    return st;
+}
+
+enum status engine_wt_store_kind(const char *dir, uint32_t node, enum store_kind *out,
+                                 struct err *err)
+{
+    struct buf turtle = {0};
+    struct damage damage;
+    enum status st;
+
+    damage_init(&damage, dir, node);
+    st = load_turtle(&(struct store_check){.damage = &damage}, &turtle, err);
+    if (st == ST_NOTFOUND)
+        *out = STORE_ABSENT;
+    else if (st == ST_OK)
+        *out = strstr((const char *)turtle.ptr, TURTLE_ENCRYPTED) != NULL ? STORE_ENCRYPTED
+                                                                          : STORE_PLAIN;
+    damage_fini(&damage);
+    buf_fini(&turtle);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 enum status engine_wt_check(const struct store_check *c, struct err *err)
 {
     struct buf turtle = {0};
     struct log_position start;
-    enum status st = load(c, TURTLE_FILE, &turtle, err);
+    enum status st = load_turtle(c, &turtle, err);
 
-    if (st == ST_NOTFOUND) /* WiredTiger would create an empty store over the old one */
-        return was_created(c) ? damage_raise(c->damage, TURTLE_FILE, err, "it is missing") : ST_OK;
-    ASSERT(st != ST_OK || turtle.ptr != NULL);
-    if (st == ST_OK && !turtle_is_intact(&turtle))
-        st = damage_raise(c->damage, TURTLE_FILE, err, "it is incomplete or fails its checksum");
+    if (st == ST_NOTFOUND)
+        return ST_OK;
     if (st != ST_OK)
         goto out;
     /* A mark before the checkpoint is harmless: an earlier release may have run the store since. */

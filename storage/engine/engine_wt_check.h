@@ -17,6 +17,9 @@
 #include "storage/engine/engine_wt_mark.h"
 
 #define TURTLE_FILE "WiredTiger.turtle"
+/* A key and value that the turtle file of an encrypted store has before its checksum. They tell a
+ * plain store from one that has lost its data keys. */
+#define TURTLE_ENCRYPTED "Meridian encryption\naes-256-gcm\n"
 
 struct store_check {
     const struct damage *damage; /* has the directory */
@@ -27,6 +30,12 @@ struct store_check {
 
 /* Returns ST_FATAL if the store is damaged. The caller holds the lock of the directory. */
 enum status engine_wt_check(const struct store_check *c, struct err *err) MRD_CHECKED;
+
+enum store_kind { STORE_ABSENT, STORE_PLAIN, STORE_ENCRYPTED };
+
+/* Reads only the turtle file. Returns ST_FATAL if that is damaged. `node` is for the hint. */
+enum status engine_wt_store_kind(const char *dir, uint32_t node, enum store_kind *out,
+                                 struct err *err) MRD_CHECKED;
 
 /* Sets `out` to the lines that give a turtle file with this content a checksum when appended.
  * They are one more key and value, which WiredTiger ignores and drops when it rewrites the file. */

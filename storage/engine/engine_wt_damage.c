@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "storage/engine/data_keys.h"
 #include "storage/engine/engine_wt_mark.h"
 
 void damage_init(struct damage *d, const char *dir, uint32_t node)
@@ -23,7 +24,8 @@ void damage_fini(struct damage *d)
 static void find_file(const char *text, char out[static DAMAGE_NAME_MAX])
 {
     static const char *const names[] = {
-        "data.wt", "log.wt", "meta.wt", "WiredTiger.wt", "WiredTiger.turtle", LOG_FILE_PREFIX};
+        "data.wt",           "log.wt",        "meta.wt",     "WiredTiger.wt",
+        "WiredTiger.turtle", LOG_FILE_PREFIX, DATA_KEYS_FILE};
 
     for (const char *at = text; *at != '\0'; at++) {
         for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

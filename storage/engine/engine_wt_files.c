@@ -19,6 +19,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/engine/engine_wt_check.h"
+#include "storage/engine/engine_wt_encryptor.h"
+#include "storage/engine/store_directory.h"
 
 enum {
     NAME_BYTES = 4096,             /* of the reserve, for a directory that has to grow */
@@ -50,10 +52,11 @@ int engine_wt_files_init(WT_CONNECTION *conn, WT_CONFIG_ARG *config);
 
 void engine_wt_files_config(const struct engine_wt_files *env, char *out, size_t size)
 {
-    int n = snprintf(out, size,
-                     "extensions=[local={entry=engine_wt_files_init,early_load=true,"
-                     "config={env=%" PRIdPTR "}}]",
-                     (intptr_t)env);
+    int n =
+        snprintf(out, size,
+                 "extensions=[local={entry=engine_wt_files_init,early_load=true,"
+                 "config={env=%" PRIdPTR "}}]%s",
+                 (intptr_t)env, env->keys != NULL ? ",encryption=(name=" ENCRYPTOR_NAME ")" : "");
 
     ASSERT(n > 0 && (size_t)n < size && engine_wt_files_init != NULL);
 }
@@ -232,11 +235,15 @@ static int add_turtle_checksum(struct file *f, WT_SESSION *ws)
 {
     struct buf content = {0}, trailer = {0};
     int rc = read_whole_file(f->fd, &content);
+    size_t end = content.len;
 
     f->is_new_turtle = false;
     if (rc == 0) {
+        if (env_of(f->fh.file_system)->keys != NULL)
+            buf_put(&content, TURTLE_ENCRYPTED, strlen(TURTLE_ENCRYPTED));
         turtle_trailer(buf_bytes(&content), &trailer);
-        rc = file_write(&f->fh, ws, (wt_off_t)content.len, trailer.len, trailer.ptr);
+        buf_put(&content, trailer.ptr, trailer.len);
+        rc = file_write(&f->fh, ws, (wt_off_t)end, content.len - end, content.ptr + end);
     }
     buf_fini(&content);
     buf_fini(&trailer);
@@ -311,15 +318,9 @@ static int file_truncate(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t size)
 
 /* -- names -- */
 
-/* Returns ESTALE if the path no longer leads to the store's directory. After that was removed or
- * renamed, the path may belong to another store, whose files must not be touched. */
 static int check_directory(WT_FILE_SYSTEM *fs, const char *dir)
 {
-    struct stat own, found;
-
-    if (fstat(env_of(fs)->dir_fd, &own) != 0 || stat(dir, &found) != 0)
-        return errno == ENOENT ? ESTALE : errno;
-    return own.st_dev == found.st_dev && own.st_ino == found.st_ino ? 0 : ESTALE;
+    return store_directory_check(env_of(fs)->dir_fd, dir);
 }
 
 static int check_above(WT_FILE_SYSTEM *fs, const char *name)
@@ -544,8 +545,11 @@ int engine_wt_files_init(WT_CONNECTION *conn, WT_CONFIG_ARG *config)
     if (rc == 0) {
         /* Several stores live in one process, so it is no global, and the library passes on numbers only. */
         f->env = *(const struct engine_wt_files *)(intptr_t)at.val;
-        rc = conn->set_file_system(conn, &f->fs, NULL);
+        if (f->env.keys != NULL)
+            rc = encryptor_register(conn, f->env.keys, f->env.damage);
     }
+    if (rc == 0)
+        rc = conn->set_file_system(conn, &f->fs, NULL);
     if (rc != 0)
         (void)fs_end(&f->fs, NULL); /* cannot fail */
     return rc;

@@ -19,6 +19,7 @@ struct engine_wt_files {
     struct reserve *reserve;
     struct log_mark *mark;
     struct damage *damage;
+    struct data_keys *keys;     /* borrowed; NULL: the store is not encrypted */
     _Atomic int64_t *read_mono; /* borrowed: set when a read has to wait for the disk */
     /* Runs once, when the library has locked the directory and has not yet read or changed the
      * store. Returning false makes wiredtiger_open fail. */

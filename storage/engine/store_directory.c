@@ -59,3 +59,12 @@ enum status store_directory_lock(const char *dir, int *out_fd, struct err *err)
     *out_fd = fd;
     return ST_OK;
 }
+
+int store_directory_check(int dir_fd, const char *dir)
+{
+    struct stat own, found;
+
+    if (fstat(dir_fd, &own) != 0 || stat(dir, &found) != 0)
+        return errno == ENOENT ? ESTALE : errno;
+    return own.st_dev == found.st_dev && own.st_ino == found.st_ino ? 0 : ESTALE;
+}

@@ -12,4 +12,9 @@ enum status store_directory_lock(const char *dir, int *out_fd, struct err *err) 
 /* Raises the error for a directory that another process has locked. */
 enum status store_directory_in_use(const char *dir, struct err *err) MRD_CHECKED;
 
+/* Returns 0 if the path still leads to the locked directory, otherwise ESTALE or another errno.
+ * After that was removed or renamed, the path may belong to another store, whose files must not be
+ * touched. */
+int store_directory_check(int dir_fd, const char *dir);
+
 #endif

@@ -17,6 +17,7 @@ import pages
 DOCS = pages.ROOT / "docs"
 # These pages share one cluster, which the first one deploys. Other pages of their folder follow.
 OPERATIONS_ORDER = ["deploy", "clocks", "security", "placement", "residency", "drills", "nodes"]
+ENCRYPTION = DOCS / "operations/encryption.md"  # last, because it restarts a node
 # These start clusters of their own.
 BACKUP = DOCS / "operations/backup.md"
 RESTORE = DOCS / "operations/restore.md"
@@ -169,8 +170,8 @@ def main():
     else:
         ordered = [DOCS / f"operations/{name}.md" for name in OPERATIONS_ORDER]
         separate = {BACKUP, RESTORE, DISASTER_RECOVERY, LOST_MAJORITY}
-        others = set(DOCS.glob("operations/*.md")) - separate - set(ordered)
-        run_pages(args, ordered + sorted(others))
+        others = set(DOCS.glob("operations/*.md")) - separate - set(ordered) - {ENCRYPTION}
+        run_pages(args, [*ordered, *sorted(others), ENCRYPTION])
 
 
 if __name__ == "__main__":

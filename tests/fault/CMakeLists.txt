@@ -19,6 +19,9 @@ target_link_libraries(test_powerloss PRIVATE mrd_storage ${CMOCKA_LIB})
 add_dependencies(test_powerloss powerloss powerloss-rollback)
 add_test(NAME fault.powerloss COMMAND test_powerloss)
 set_tests_properties(fault.powerloss PROPERTIES TIMEOUT 120 LABELS fault)
+add_test(NAME encrypted.powerloss COMMAND test_powerloss)
+set_tests_properties(encrypted.powerloss PROPERTIES TIMEOUT 120 LABELS encrypted
+  ENVIRONMENT ENCRYPTED=1)
 
 add_library(slowdisk SHARED slowdisk.c)
 target_compile_options(slowdisk PRIVATE ${MRD_WARNINGS} -U_FORTIFY_SOURCE -Wno-missing-prototypes)

@@ -18,6 +18,7 @@
 
 #include "base/rng.h"
 #include "storage/engine/engine.h"
+#include "tests/harness/store_keys.h"
 
 extern char **environ;
 
@@ -299,8 +300,11 @@ struct word {
 
 static struct engine *open_engine(const char *dir, bool nosync, struct err *err)
 {
-    struct engine_options opts = {
-        .dir = dir, .cache_bytes = 32 << 20, .log_file_bytes = 1 << 20, .fault_nosync = nosync};
+    struct engine_options opts = {.dir = dir,
+                                  .cache_bytes = 32 << 20,
+                                  .log_file_bytes = 1 << 20,
+                                  .fault_nosync = nosync,
+                                  .store_keys = test_store_keys()};
     struct engine *e;
 
     return engine_wt_open(&opts, &e, err) == ST_OK ? e : NULL;

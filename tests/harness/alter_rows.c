@@ -1,11 +1,12 @@
 /*
- * alter_rows DIR OLD NEW - replaces text in the rows of a stopped node, bypassing its log.
+ * alter_rows DIR OLD NEW [KEY_FILE] - replaces text in a stopped node's rows, bypassing its log.
  *
  * The two texts have the same length. Prints the number of versions that it changed.
  */
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/keyring.h"
 #include "storage/engine/engine.h"
 
 static enum status alter(struct engine *e, struct bytes old, const char *text, unsigned *out_n,
@@ -43,15 +44,19 @@ out:
 int main(int argc, char **argv)
 {
     struct engine *e = NULL;
+    struct keyring keys;
     struct err err;
     unsigned n = 0;
     enum status st;
 
-    if (argc != 4 || strlen(argv[2]) != strlen(argv[3])) {
-        (void)fputs("usage: alter_rows DIR OLD NEW\n", stderr);
+    if (argc < 4 || argc > 5 || strlen(argv[2]) != strlen(argv[3])) {
+        (void)fputs("usage: alter_rows DIR OLD NEW [KEY_FILE]\n", stderr);
         return EXIT_FAILURE;
     }
-    st = engine_wt_open(&(struct engine_options){.dir = argv[1]}, &e, &err);
+    st = keyring_load(argv[4], &keys, &err);
+    if (st == ST_OK)
+        st =
+            engine_wt_open(&(struct engine_options){.dir = argv[1], .store_keys = &keys}, &e, &err);
     if (st == ST_OK)
         st = alter(e, bytes_str(argv[2]), argv[3], &n, &err);
     engine_close(e);

@@ -23,7 +23,8 @@
 #   cluster::now                   milliseconds that nobody moves, in steps of ten: for limits
 #
 # One cluster per interpreter. Environment: BIN (the build's tools folder), MERIDIAND (another server), KEEP, TEST_TMP (where directories go), TABLETS (of each new
-# table and index), ROUND_TRIP_MS (between nodes), IDLE_POOL (connections of idle_pool.tcl).
+# table and index), ROUND_TRIP_MS (between nodes), IDLE_POOL (connections of idle_pool.tcl),
+# ENCRYPTED (every node gets a store key).
 
 namespace eval cluster {
     variable s
@@ -98,6 +99,9 @@ proc cluster::create {args} {
     }
     if {$s(namespaces)} {
         make_namespaces
+    }
+    if {[info exists ::env(ENCRYPTED)]} {
+        exec $::env(BIN)/meridiand/meridiand store keygen $s(dir)/store.key
     }
     if {[info exists ::env(ROUND_TRIP_MS)]} {
         delay_messages $::env(ROUND_TRIP_MS)
@@ -204,6 +208,9 @@ proc cluster::command {i} {
     }
     if {[info exists ::env(TABLETS)]} {
         lappend cmd --tablets $::env(TABLETS)
+    }
+    if {[info exists ::env(ENCRYPTED)]} {
+        lappend cmd --store-key $s(dir)/store.key
     }
     foreach j $known {
         lappend cmd --peer $j=[host $j]:$s(rpc,$j)

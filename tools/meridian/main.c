@@ -31,6 +31,11 @@ struct subcommand {
     int (*run)(int argc, char **argv); /* argv[0] is the subcommand's name; returns an exit code */
 };
 
+static int cmd_store(int argc, char **argv)
+{
+    return offline_run("store", argc - 1, argv + 1);
+}
+
 static int cmd_recover(int argc, char **argv)
 {
     return offline_run("recover", argc - 1, argv + 1);
@@ -49,6 +54,7 @@ static const struct subcommand subcommands[] = {
     {"debug", "Collect status tables, logs and configuration for a bug report.", cmd_debug},
     {"backup", "List and verify backups without a cluster; create backup keys.", cmd_backup},
     {"recover", "Save the data of a cluster that has lost its majority for good.", cmd_recover},
+    {"store", "Create store keys; encrypt or rewrite the store of a stopped node.", cmd_store},
     {"cert", "Create a certificate authority and certificates for nodes and clients.", cmd_cert},
     {"timed", "Publish this machine's time and error bound for meridiand --time page:FILE.",
      cmd_timed},

@@ -171,7 +171,7 @@ out:
 static enum status keygen(struct request *rq, struct err *err)
 {
     char id[KEYRING_ID_TEXT];
-    enum status st = keyring_create(rq->argument, id, err);
+    enum status st = keyring_create(rq->argument, "backup", id, err);
 
     if (st == ST_OK)
         (void)printf("Wrote key %s to %s.\nKeep a copy outside the cluster: backups cannot be "

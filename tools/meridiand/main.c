@@ -24,6 +24,7 @@
 #include "tools/meridiand/reload.h"
 #include "tools/meridiand/server.h"
 #include "tools/meridiand/status/inspect.h"
+#include "tools/meridiand/store_command.h"
 
 enum { EXIT_BAD_FLAGS = 64, EXIT_CANNOT_GO_ON = 70 };
 enum { UNUSED_POLL_MS = 500 }; /* for shells that are killed; the others send SIGUSR1 */
@@ -155,7 +156,7 @@ static int inspect(const struct options *opts)
 {
     struct err err;
 
-    if (inspect_directory(opts->data, opts->inspect, &err) == ST_OK)
+    if (inspect_directory(opts->data, options_store_key(opts), opts->inspect, &err) == ST_OK)
         return EXIT_SUCCESS;
     print_failure("meridiand", &err);
     return EXIT_CANNOT_GO_ON;
@@ -174,6 +175,8 @@ int main(int argc, char **argv)
         return backup_command(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "recover") == 0)
         return recover_command(argc - 1, argv + 1);
+    if (argc > 1 && strcmp(argv[1], "store") == 0)
+        return store_command(argc - 1, argv + 1);
     long_lived_init();
     block_signals(&process.wait_for);
     descriptors_raise_limit();

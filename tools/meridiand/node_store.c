@@ -1,6 +1,23 @@
 #include "tools/meridiand/node_store.h"
 
 #include "base/admission.h"
+#include "base/version.h"
+#include "storage/engine/data_keys.h"
+
+enum status node_store_check_options(const struct options *o, struct err *err)
+{
+    uint32_t needed = feature_version(FEATURE_ENCRYPTED_STORE);
+
+    if (o->store_key != NULL && o->store_key_command != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "--store-key and --store-key-command exclude each other");
+    if ((o->store_key != NULL || o->store_key_command != NULL) && o->cluster_version < needed)
+        return err_set(
+            err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+            "an encrypted store requires cluster version %u, but --cluster-version is %u", needed,
+            o->cluster_version);
+    return ST_OK;
+}
 
 /* Sessions need CPUs too, and beyond 8 threads the serial part of a write is the limit. */
 static uint32_t worker_count(const struct options *o)
@@ -43,6 +60,10 @@ enum status node_store_open(const struct options *o, const struct store_options 
 {
     node_id nodes[OPTIONS_PEERS_MAX + 1] = {o->node};
     struct store_options opts = *wiring;
+    struct keyring ring = {0};
+    struct data_keys *keys;
+    struct err cause;
+    enum status st;
     size_t n = 1;
 
     apply_flags(o, &opts);
@@ -53,5 +74,42 @@ enum status node_store_open(const struct options *o, const struct store_options 
     opts.n_peers = n;
     /* The voters count only at the first start. Afterwards the log has them. */
     opts.n_voters = o->join ? 0 : n;
-    return store_open(&opts, out, err);
+    opts.store_keys = &ring;
+    TRY(keyring_add(&ring, options_store_key(o), "store", err));
+    TRY(store_open(&opts, out, err));
+    /* The key changes only now, when the store is known to be this node's. If that fails, the keys
+     * still open the store, so the node can run. */
+    keys = engine_data_keys(store_engine(*out));
+    if (keys != NULL && data_keys_rotate(keys, &ring.keys[0], &cause) != ST_OK)
+        log_err(opts.log, LOG_ERROR, "store.key_not_rotated", &cause);
+    if (keys == NULL && ring.n_keys > 0)
+        log_event(opts.log, LOG_WARN, "store.unencrypted",
+                  "message=\"a store key is configured, but the store is not encrypted\" "
+                  "hint=\"Stop the node and run meridian store rewrite.\"");
+out:
+    keyring_fini(&ring);
+    return st;
+}
+
+/* The running node has its data keys, so the new keys need not include the old one. That also saves
+ * a store whose key was lost. Keys that the next start would refuse are reported now. */
+enum status node_store_reload_key(struct store *s, const struct options *o, struct err *err)
+{
+    struct data_keys *keys = engine_data_keys(store_engine(s));
+    struct keyring ring = {0};
+    enum status st;
+
+    TRY(keyring_add(&ring, options_store_key(o), "store", err));
+    if (keys != NULL && ring.n_keys > 0) {
+        st = data_keys_rotate(keys, &ring.keys[0], err);
+    } else if (keys != NULL || (ring.n_keys > 0 && !ring.admits_unencrypted)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
+                      "the store is %sencrypted, but %s store key is configured",
+                      keys != NULL ? "" : "not ", keys != NULL ? "no" : "a");
+        st = err_hint(err, "To turn encryption on or off, stop the node and run \"meridian store "
+                           "rewrite\".");
+    }
+out:
+    keyring_fini(&ring);
+    return st;
 }

@@ -1,5 +1,6 @@
 /*
- * node_store.h - opens a node's store as its flags specify. Thread: the main one.
+ * node_store.h - opens a node's store as its flags specify, and keeps it under the configured
+ * store key. Thread: the main one.
  */
 #ifndef MRD_TOOLS_MERIDIAND_NODE_STORE_H
 #define MRD_TOOLS_MERIDIAND_NODE_STORE_H
@@ -7,9 +8,16 @@
 #include "storage/store.h"
 #include "tools/meridiand/options.h"
 
+/* Refuses flags of the store that contradict each other. */
+enum status node_store_check_options(const struct options *o, struct err *err) MRD_CHECKED;
+
 /* `wiring` has the options that no flag determines: the cache's size, the services and the
  * callbacks. */
 enum status node_store_open(const struct options *o, const struct store_options *wiring,
                             struct store **out, struct err *err) MRD_CHECKED;
+
+/* Reads the store keys that `o` names, and changes the store's key to the first one (X3). */
+enum status node_store_reload_key(struct store *s, const struct options *o,
+                                  struct err *err) MRD_CHECKED;
 
 #endif

@@ -19,6 +19,7 @@
 #include "storage/engine/engine_cache.h"
 #include "storage/store.h"
 #include "timesvc/tt_source.h"
+#include "tools/meridiand/node_store.h"
 #include "tools/meridiand/options_embedded.h"
 #include "tools/meridiand/options_int.h"
 #include "tools/meridiand/pgwire/frontend.h"
@@ -339,7 +340,7 @@ static const struct option_def defs[] = {
      "Directory of this node's store (required). It is created if its parent exists.", TEXT(data)},
     {"config", "FILE",
      "Read settings from FILE, one \"name = value\" per line. The names are those of the flags, "
-     "and flags override the file. SIGHUP reloads the certificates and the log level.",
+     "and flags override the file. SIGHUP reloads certificates, store keys and the log level.",
      .set = options_read_file},
     {"drain", "TIME", "Time that open transactions get to finish after SIGTERM (default 5s).",
      DURATION(drain_ns)},
@@ -466,6 +467,13 @@ static const struct option_def defs[] = {
      "Compression of data pages: lz4 (default), or zstd, which needs less disk space and more CPU "
      "time. Before cluster version 3 it is always zstd.",
      .set = set_compression},
+    {"store-key", "FILE",
+     "Encrypt a new store with the first key in FILE, and open an existing one with any of them "
+     "(default: no encryption). A start or SIGHUP changes the store's key to the first one.",
+     TEXT(store_key)},
+    {"store-key-command", "COMMAND",
+     "Like --store-key, with the keys that a shell command prints within 30s.",
+     TEXT(store_key_command)},
     {"disk-reserve", "SIZE",
      "Disk space kept free for a restart. Writes are refused when free space falls to 1.25 times "
      "this size (default: 3/4 of --cache plus 64MB).",
@@ -740,7 +748,8 @@ static enum options_result check(const struct options *o, struct err *err)
         return OPTIONS_BAD;
     }
     if (is_open(o, "listen-pg", o->listen_pg, err) ||
-        is_open(o, "listen-http", o->listen_http, err) || is_open_to_nodes(o, err))
+        is_open(o, "listen-http", o->listen_http, err) || is_open_to_nodes(o, err) ||
+        node_store_check_options(o, err) != ST_OK)
         return OPTIONS_BAD;
     return OPTIONS_RUN;
 }
@@ -754,6 +763,11 @@ enum options_result options_parse(struct options *o, int argc, char **argv, stru
     if (r == OPTIONS_RUN)
         r = embedded_check_options(o, err) == ST_OK ? check(o, err) : OPTIONS_BAD;
     return r;
+}
+
+struct key_source options_store_key(const struct options *o)
+{
+    return (struct key_source){.file = o->store_key, .command = o->store_key_command};
 }
 
 const char *options_rpc_addr(const struct options *o)

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "base/keyring.h"
 #include "base/log.h"
 #include "base/rpc.h"
 #include "base/status.h"
@@ -34,6 +35,7 @@ struct options {
     char *cluster;            /* all strings: heap */
     uint32_t cluster_version; /* of a cluster that this node bootstraps */
     char *data;
+    char *store_key, *store_key_command; /* at most one; NULL: none */
     char *listen_pg;
     char *listen_http; /* NULL: no HTTP port */
     char *socket_dir;  /* NULL: none */
@@ -112,6 +114,7 @@ void options_fini(struct options *o);
 enum options_result options_parse(struct options *o, int argc, char **argv, struct err *err);
 void options_help(FILE *to);
 void options_help_testing(FILE *to);
+struct key_source options_store_key(const struct options *o);
 /* Where other nodes reach this one; NULL: it does not say, since it listens on every address there is. */
 const char *options_rpc_addr(const struct options *o);
 

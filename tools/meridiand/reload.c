@@ -3,12 +3,14 @@
 #include <string.h>
 
 #include "base/log_level.h"
+#include "tools/meridiand/node_store.h"
 #include "tools/meridiand/options_int.h"
 
 static bool is_reloadable(const char *name)
 {
-    static const char *const names[] = {"log-level", "tls-cert", "tls-key", "tls-ca",
-                                        "rpc-cert",  "rpc-key",  "rpc-ca"};
+    static const char *const names[] = {"log-level", "tls-cert",  "tls-key",
+                                        "tls-ca",    "rpc-cert",  "rpc-key",
+                                        "rpc-ca",    "store-key", "store-key-command"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (strcmp(name, names[i]) == 0)
@@ -75,10 +77,14 @@ void reload_configuration(struct server *sv, const struct options *running, int 
 {
     struct options fresh;
     struct err err;
+    bool is_valid;
 
     options_init(&fresh);
-    if (options_parse(&fresh, argc, argv, &err) == OPTIONS_RUN &&
-        check_same_use_of_tls(running, &fresh, &err) == ST_OK &&
+    is_valid = options_parse(&fresh, argc, argv, &err) == OPTIONS_RUN;
+    /* A key service that is down must not keep a certificate from being renewed, or the reverse. */
+    if (is_valid && node_store_reload_key(server_store(sv), &fresh, &err) != ST_OK)
+        log_err(log, LOG_ERROR, "store.key_not_rotated", &err);
+    if (is_valid && check_same_use_of_tls(running, &fresh, &err) == ST_OK &&
         server_reload_certificates(sv, &fresh, &err) == ST_OK) {
         log_set_level(log, fresh.log_level);
         warn_of_other_changes(running, &fresh, log);

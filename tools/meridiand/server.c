@@ -793,6 +793,11 @@ out:
     return st;
 }
 
+struct store *server_store(const struct server *s)
+{
+    return s->store;
+}
+
 const char *server_pg_addr(const struct server *sv)
 {
     return frontend_addr(sv->frontend);

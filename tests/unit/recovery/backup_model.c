@@ -128,7 +128,7 @@ void model_init(struct model *m, uint64_t seed, bool encrypted)
     made = mkdtemp(m->root) != NULL && mkdir(model_path(m, "home"), 0700) == 0 &&
            mkdir(model_path(m, "eu"), 0700) == 0;
     ASSERT(made);
-    model_expect_ok(keyring_create(model_path(m, "key"), id, &err), &err);
+    model_expect_ok(keyring_create(model_path(m, "key"), "backup", id, &err), &err);
     model_configure(m, encrypted ? "key" : NULL);
     invent_history(m);
 }

@@ -21,6 +21,7 @@
 #include "base/rng.h"
 #include "storage/engine/engine.h"
 #include "storage/engine/engine_wt_check.h"
+#include "tests/harness/store_keys.h"
 
 enum { VALUE_BYTES = 3000, LOG_FILE_BYTES = 100 * 1024, SECTOR = 512, FILES_MAX = 32 };
 enum { CHECKPOINTED = 40, COMMITTED = 110, FLIPS_PER_FILE = 8 };
@@ -258,6 +259,7 @@ static enum status open_store(const struct fixture *f, const char *dir, struct e
     struct engine_options opts = {.dir = dir,
                                   .cache_bytes = 32 << 20,
                                   .log_file_bytes = LOG_FILE_BYTES,
+                                  .store_keys = test_store_keys(),
                                   .node = 7,
                                   .log = f->log};
 
@@ -513,6 +515,8 @@ static void store_survives_a_run_of_an_earlier_release(void **state)
     const struct fixture *f = *state;
     WT_CONNECTION *conn;
 
+    if (test_store_keys() != NULL)
+        skip(); /* no earlier release opens an encrypted store */
     make_image(f);
     copy_store(f->image, f->trial);
     for (int round = 0; round < 2; round++) {
@@ -560,7 +564,10 @@ static void damaged_page_stays_out_of_the_log(void **state)
     make_image(f);
     copy_store(f->image, f->trial);
     data = load(f->trial, "data.wt");
-    *(uint8_t *)memmem(data.ptr, data.len, "secret", strlen("secret")) ^= 1;
+    if (test_store_keys() != NULL)
+        data.ptr[data.len / 2] ^= 1;
+    else
+        *(uint8_t *)memmem(data.ptr, data.len, "secret", strlen("secret")) ^= 1;
     save(f->trial, "data.wt", &data);
     assert_int_equal(read_trial(f, COMMITTED, &err), ST_FATAL);
     expect_names(&err, "data.wt");

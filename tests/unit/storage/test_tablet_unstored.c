@@ -246,7 +246,7 @@ static void batch_beside_a_checkpoint_stores_its_state(void **state)
         commit(n->t, "k", 4 * way + 1, 4 * way + 3);
         assert_int_equal(way == 0   ? engine_checkpoint(n->e, NULL)
                          : way == 1 ? engine_compact(n->e, ENGINE_DATA, NULL)
-                                    : engine_start_compressing(n->e, NULL),
+                                    : engine_start_compressing(n->e, PAGE_CODEC_LZ4, NULL),
                          ST_OK);
         crash(n);
         assert_int_equal(tablet_applied(n->t), 4 * way + 4);

@@ -41,7 +41,9 @@ function nodeTile(node, sample, version) {
     ['CPU', format.percent(perSecond(sample, 'cpu_us') / 1e6)],
     ['Memory', format.bytes(num(sample, 'resident_bytes'))],
     ['Disk used', diskUsage(sample)],
+    ['Encryption', node.encryption || format.UNKNOWN],
   ];
+  if (node.store_key) facts.push(['Store key', node.store_key]);
   return el('article.node',
     el('h3', `Node ${node.node}`, nodeState(node)),
     el('p.muted', [node.zone, node.rack, node.address].filter(Boolean).join(' · ')),

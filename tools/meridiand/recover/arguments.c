@@ -19,7 +19,11 @@ static const char usage[] =
     "\n"
     "Flags:\n"
     "  --data DIR                 The data directory of a stopped survivor. Repeatable.\n"
-    "  --config FILE              Take --data and --destination from a node's configuration file.\n"
+    "  --config FILE              Take --data, --destination and the store keys from a node's\n"
+    "                             configuration file.\n"
+    "  --store-key FILE           The keys of encrypted stores, as for meridiand. Repeatable.\n"
+    "  --store-key-command COMMAND\n"
+    "                             A command that prints such keys. Repeatable.\n"
     "  --out FILE                 With inspect, save the survivor's report to FILE.\n"
     "  --report FILE              The report of a survivor on another machine. Repeatable.\n"
     "  --destination \"NAME LOCATION ...\"\n"
@@ -55,6 +59,10 @@ static enum status take_config_line(void *arg, const struct config_line *line, s
         add_word(a, &a->directories, line->value);
     else if (line->value != NULL && strcmp(line->name, "destination") == 0)
         add_word(a, &a->destinations, line->value);
+    else if (line->value != NULL && strcmp(line->name, "store-key") == 0)
+        add_word(a, &a->key_files, line->value);
+    else if (line->value != NULL && strcmp(line->name, "store-key-command") == 0)
+        add_word(a, &a->key_commands, line->value);
     return ST_OK;
 }
 
@@ -69,6 +77,8 @@ static enum status take_flag(struct recover_arguments *a, const char *name, cons
         const char **single;
     } flags[] = {{"--data", true, &a->directories, NULL},
                  {"--config", true, NULL, NULL},
+                 {"--store-key", true, &a->key_files, NULL},
+                 {"--store-key-command", true, &a->key_commands, NULL},
                  {"--out", inspects, NULL, &a->out},
                  {"--report", true, &a->reports, NULL},
                  {"--destination", true, &a->destinations, NULL},
@@ -149,5 +159,7 @@ void recover_arguments_fini(struct recover_arguments *a)
     ARRAY_FINI(&a->reports);
     ARRAY_FINI(&a->destinations);
     ARRAY_FINI(&a->lose);
+    ARRAY_FINI(&a->key_files);
+    ARRAY_FINI(&a->key_commands);
     arena_fini(&a->mem);
 }

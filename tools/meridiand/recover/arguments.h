@@ -22,6 +22,7 @@ struct recover_arguments {
     struct arena mem;
     enum recover_verb verb;
     struct recover_words directories, reports, destinations, lose; /* without repetitions */
+    struct recover_words key_files, key_commands;                  /* of the store keys */
     const char *to, *out, *plan;                                   /* NULL if absent */
     bool full;
 };

@@ -26,8 +26,16 @@ struct command_state {
 
 static enum status open_survivors(struct command_state *c, struct err *err)
 {
+    struct keyring *keys = &c->survivors.store_keys;
     enum status st = ST_OK;
 
+    keys->admits_unencrypted = true; /* some survivors may not have been encrypted yet */
+    for (size_t i = 0; i < c->args.key_files.n; i++)
+        TRY(keyring_add(keys, (struct key_source){.file = c->args.key_files.items[i]}, "store",
+                        err));
+    for (size_t i = 0; i < c->args.key_commands.n; i++)
+        TRY(keyring_add(keys, (struct key_source){.command = c->args.key_commands.items[i]},
+                        "store", err));
     for (size_t i = 0; i < c->args.reports.n; i++)
         TRY(survivors_add_report(&c->survivors, c->args.reports.items[i], err));
     for (size_t i = 0; i < c->args.directories.n; i++)

@@ -51,7 +51,8 @@ static bool is_open(const struct survivors *set, const struct stat *file)
 
 enum status survivors_add_directory(struct survivors *set, const char *dir, struct err *err)
 {
-    const struct engine_options opts = {.dir = dir, .cache_bytes = CACHE_BYTES};
+    const struct engine_options opts = {
+        .dir = dir, .cache_bytes = CACHE_BYTES, .store_keys = &set->store_keys};
     char path[PATH_MAX];
     struct stat file;
     enum status st;
@@ -112,6 +113,7 @@ void survivors_close(struct survivors *set)
         engine_close(set->disks[i]);
     }
     set->n = 0;
+    keyring_fini(&set->store_keys);
 }
 
 static bool may_overwrite(const char *path)

@@ -4,6 +4,7 @@
 
 #include <sys/stat.h>
 
+#include "base/keyring.h"
 #include "recovery/salvage/report.h"
 
 enum { REPORT_FILE_BYTES_MAX = 1 << 30 };
@@ -15,6 +16,7 @@ struct survivors {
     struct engine *disks[STORE_NODES_MAX];
     struct stat files[STORE_NODES_MAX]; /* of the engines, to recognize a directory */
     size_t n;
+    struct keyring store_keys; /* that open the directories */
 };
 
 /* Errors name the directory or file. The directory stays locked until the set is closed. One that

@@ -33,11 +33,13 @@ enum status inspect_check_directory(const char *dir, struct err *err)
     return ST_OK;
 }
 
-enum status inspect_directory(const char *dir, const char *topic, struct err *err)
+enum status inspect_directory(const char *dir, struct key_source store_key, const char *topic,
+                              struct err *err)
 {
     const char *names[STATUS_COLUMNS_MAX];
     const struct virtual_table *view;
-    struct engine_options opts = {.dir = dir};
+    struct keyring keys = {.admits_unencrypted = true};
+    struct engine_options opts = {.dir = dir, .store_keys = &keys};
     struct engine *engine = NULL;
     enum status st;
 
@@ -45,6 +47,7 @@ enum status inspect_directory(const char *dir, const char *topic, struct err *er
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "unknown topic \"%s\"",
                        topic);
     TRY(inspect_check_directory(dir, err));
+    TRY(keyring_add(&keys, store_key, "store", err));
     TRY(engine_wt_open(&opts, &engine, err));
     view = status_table_by_topic(topic)->view;
     for (size_t i = 0; i < view->n_columns; i++)
@@ -52,6 +55,7 @@ enum status inspect_directory(const char *dir, const char *topic, struct err *er
     print_row(stdout, names, view->n_columns);
     TRY(group_info_offline(engine, topic, print_row, stdout, err));
 out:
+    keyring_fini(&keys);
     if (engine != NULL)
         engine_close(engine);
     return st;

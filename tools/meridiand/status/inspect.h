@@ -7,12 +7,14 @@
 #ifndef MRD_TOOLS_MERIDIAND_INSPECT_H
 #define MRD_TOOLS_MERIDIAND_INSPECT_H
 
+#include "base/keyring.h"
 #include "base/status.h"
 
 /* Checks that a directory holds a store of this user. Opening an engine would create one. */
 enum status inspect_check_directory(const char *dir, struct err *err) MRD_CHECKED;
 
 /* Topics: group_info.h. */
-enum status inspect_directory(const char *dir, const char *topic, struct err *err) MRD_CHECKED;
+enum status inspect_directory(const char *dir, struct key_source store_key, const char *topic,
+                              struct err *err) MRD_CHECKED;
 
 #endif

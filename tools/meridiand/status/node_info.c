@@ -12,20 +12,15 @@
 #include "placement/driver.h"
 #include "placement/health.h"
 #include "storage/clock_limit.h"
+#include "storage/engine/data_keys.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/cert_watch.h"
 #include "tools/meridiand/quorum_watch.h"
+#include "tools/meridiand/status/node_extras.h"
 #include "tools/meridiand/status/node_report.h"
 #include "txn/admin/admin.h"
 
 enum { SYNCS_TURN_S = 30, ASK_AGAIN_MS = 20 };
-
-/* As the second byte of a question, asks for a problem with certificates before the report; as the
- * first byte of an answer, announces one. Release 0.1.0 ignores it in a question and never sends it. */
-enum { WITH_CERTS = 0xce };
-/* The same for the node's locality, as the third byte. It precedes the problem in the answer.
- * Releases before 0.3.0 ignore it in a question and never send it. */
-enum { WITH_LOCALITY = 0xcf };
 
 struct node_info {
     const struct cluster_info *info;
@@ -258,51 +253,12 @@ static void report(struct node_info *ni, struct arena *mem, struct node_report *
     r->sync = recent_syncs(ni);
 }
 
-static void put_cert_problem(const struct node_info *ni, struct buf *out)
+/* Returns an empty text if the store is not encrypted. */
+static const char *own_store_key(const struct node_info *ni, struct arena *mem)
 {
-    struct cert_problem problem = cert_watch_worst(ni->info->certs);
+    struct data_keys *keys = engine_data_keys(store_engine(ni->info->store));
 
-    if (problem.state == CERT_VALID)
-        return;
-    buf_put_u8(out, WITH_CERTS);
-    buf_put_u8(out, (uint8_t)problem.state);
-    buf_put_bytes(out, bytes_str(problem.text));
-}
-
-/* Returns the rest of the answer, which is empty if it is malformed. */
-static struct bytes take_cert_problem(struct bytes answer, struct cert_problem *out)
-{
-    struct rd r = rd_of(answer);
-    struct bytes text;
-    uint8_t state;
-
-    if (rd_u8(&r) != WITH_CERTS)
-        return answer;
-    state = rd_u8(&r);
-    text = rd_bytes(&r);
-    if (r.bad || state > CERT_INVALID || text.len >= sizeof out->text)
-        return bytes_of(answer.ptr, 0);
-    *out = (struct cert_problem){.state = (enum cert_state)state};
-    memcpy(out->text, text.ptr, text.len);
-    return rd_raw(&r, rd_left(&r));
-}
-
-/* A node can answer before the store has heard where it stands, and must not be up in no region.
- * Returns the rest of the answer. */
-static struct bytes take_locality(struct bytes answer, struct arena *mem, struct locality *io)
-{
-    struct rd r = rd_of(answer);
-    struct locality said;
-    struct bytes text;
-
-    if (rd_u8(&r) != WITH_LOCALITY)
-        return answer;
-    text = rd_bytes(&r);
-    if (r.bad)
-        return bytes_of(answer.ptr, 0);
-    if (locality_parse(arena_strndup(mem, (const char *)text.ptr, text.len), &said, NULL) == ST_OK)
-        *io = said;
-    return rd_raw(&r, rd_left(&r));
+    return keys == NULL ? "" : data_keys_store_key_id(keys, arena_alloc(mem, KEYRING_ID_TEXT));
 }
 
 bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *out)
@@ -325,13 +281,8 @@ bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *o
     arena_init(&mem, 0);
     r = arena_alloc(&mem, sizeof *r);
     report(ni, &mem, r);
-    if (question.len > 2 && question.ptr[2] == WITH_LOCALITY &&
-        ni->info->options->locality != NULL) {
-        buf_put_u8(out, WITH_LOCALITY);
-        buf_put_bytes(out, bytes_str(ni->info->options->locality));
-    }
-    if (question.len > 1 && question.ptr[1] == WITH_CERTS)
-        put_cert_problem(ni, out);
+    node_extras_put(question, own_store_key(ni, &mem), ni->info->options->locality,
+                    cert_watch_worst(ni->info->certs), out);
     node_report_put(out, r);
     arena_fini(&mem);
     return true;
@@ -352,13 +303,19 @@ static void take_answer(void *arg, node_id node, enum status st, struct bytes an
 {
     struct gathered *g = arg;
     size_t i = topology_find(g->t, node);
+    struct node_extras extras = {.at = g->t->nodes[i].at};
 
-    if (st == ST_OK)
-        answer = take_cert_problem(take_locality(answer, g->mem, &g->t->nodes[i].at), &g->certs[i]);
-    if (st == ST_OK && node_report_get(answer, g->mem, &g->reports[i]))
+    if (st == ST_OK) {
+        answer = node_extras_take(answer, g->mem, &extras);
+        g->t->nodes[i].at = extras.at;
+        g->certs[i] = extras.certs;
+    }
+    if (st == ST_OK && node_report_get(answer, g->mem, &g->reports[i])) {
         g->states[i] = NODE_UP;
-    else if (st != ST_RETRY)
+        g->t->nodes[i].store_key = extras.store_key;
+    } else if (st != ST_RETRY) {
         g->states[i] = NODE_STUCK;
+    }
 }
 
 static int by_number(const void *a, const void *b)
@@ -383,7 +340,7 @@ static size_t find_unasked(const struct node_info *ni, const struct gathered *g,
 /* Links to a node come up one by one: a question that could not be sent yet is put again. */
 static void ask_all(struct node_info *ni, struct gathered *g)
 {
-    const uint8_t question[] = {NODE_INFO_QUESTION, WITH_CERTS, WITH_LOCALITY};
+    const uint8_t question[] = {NODE_INFO_QUESTION, WITH_CERTS, WITH_LOCALITY, WITH_STORE_KEY};
     const int64_t pause = ASK_AGAIN_MS * (int64_t)NS_PER_MS;
     node_id nodes[STORE_NODES_MAX];
     int64_t until;
@@ -394,6 +351,7 @@ static void ask_all(struct node_info *ni, struct gathered *g)
         if (g->states[i] == NODE_UP) {
             report(ni, g->mem, &g->reports[i]);
             g->certs[i] = cert_watch_worst(ni->info->certs);
+            g->t->nodes[i].store_key = own_store_key(ni, g->mem);
         }
     }
     until = mono_now() + NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS;
