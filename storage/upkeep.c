@@ -603,15 +603,12 @@ static enum status sweep(struct tablet *t, struct maintenance *c, struct tablet_
     bool done;
     enum status st;
 
-    how->start = c->resume.len > 0 ? buf_bytes(&c->resume) : r->start;
+    how->start = r->start;
     how->end = r->end;
     how->horizon = horizons_least(c->pass, r->start, r->end);
     how->dead = true;
     TRY(tablet_collect(t, how, mem, &done, out_resume, out_removed, err));
-    if (done) {
-        c->at_dead++;
-        *out_resume = bytes_of(NULL, 0);
-    }
+    c->at_dead += done;
 out:
     return st;
 }
@@ -624,7 +621,7 @@ static bool next_piece(struct maintenance *c, struct tablet_collect *how)
         bool last = i + 1 == c->pass->n;
         struct bytes end = last ? bytes_of(NULL, 0) : c->pass->at[i + 1].start;
 
-        how->start = c->resume.len > 0 ? buf_bytes(&c->resume) : c->pass->at[i].start;
+        how->start = c->pass->at[i].start;
         how->end = end;
         how->horizon = c->pass->at[i].ts;
         if (how->horizon > horizons_least(c->done, c->pass->at[i].start, end))
@@ -682,6 +679,7 @@ static bool collect(struct upkeep *u, struct group *g)
         return c->collecting = true;
     if (paced)
         how.max_versions = LOW_DISK_VERSIONS;
+    how.resume = buf_bytes(&c->resume);
     arena_init(&mem, 0);
     if (c->at_dead < c->n_dead) {
         done = false;
@@ -697,16 +695,14 @@ static bool collect(struct upkeep *u, struct group *g)
         upkeep_removed(u, removed);
         if (paced && removed > 0)
             want_checkpoint(u);
-        buf_reset(&c->resume);
-        if (!done)
-            buf_put(&c->resume, resume.ptr, resume.len);
+        buf_assign(&c->resume, resume);
         c->collecting = !done;
     }
     arena_fini(&mem);
     return c->collecting;
 }
 
-/* Writes that went ahead of their commit become versions. True: there is more to do. */
+/* Resolves some intents, and saves the size that results. True: there is more to do. */
 static bool move(struct upkeep *u, struct group *g)
 {
     size_t n = atomic_exchange(&g->awaits_move, false) ? MOVED_AT_ONCE : 1;
@@ -714,6 +710,8 @@ static bool move(struct upkeep *u, struct group *g)
     struct err err;
     enum status st = tablet_move(g->tablet, n, &more, &err);
 
+    if (st == ST_OK)
+        st = tablet_save_size(g->tablet, &err);
     if (st != ST_OK)
         judge(u, st, &err);
     return more && st == ST_OK;

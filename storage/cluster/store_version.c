@@ -9,6 +9,7 @@
 #include "storage/engine/data_keys.h"
 #include "storage/engine/engine.h"
 #include "storage/engine/engine_compress.h"
+#include "storage/mvcc/mvcc_layout.h"
 
 /* The row: u8 format, u32 version in force, u32 minimum, u32 bootstrap version, u64 incarnation
  * that wrote it, u64 attempt, u8 whether that was reset, the cluster's id. Later releases may
@@ -202,6 +203,21 @@ static enum status compress_if_allowed(struct store_version *v, struct err *err)
     return ST_OK;
 }
 
+/* A running store that cannot switch now keeps the old form until its next start. */
+static enum status switch_to_heads(struct store_version *v, struct err *err)
+{
+    struct err cause;
+    enum status st = mvcc_enable_heads(v->o.engine, &cause);
+
+    if (st == ST_FATAL && err != NULL)
+        *err = cause;
+    if (st != ST_OK && st != ST_FATAL)
+        log_event(v->o.log, LOG_WARN, "store.heads_deferred",
+                  "reason=\"%s\" message=\"restart the node to separate rows from their history\"",
+                  cause.msg);
+    return st == ST_FATAL ? st : ST_OK;
+}
+
 /* Returns the state to be changed, with write_mu held until end_change(). */
 static struct version_state begin_change(struct store_version *v)
 {
@@ -225,6 +241,8 @@ static enum status end_change(struct store_version *v, const struct version_stat
                   feature_version(FEATURE_ENCRYPTED_STORE));
     if (st == ST_OK && was.in_force != next->in_force)
         st = compress_if_allowed(v, err);
+    if (st == ST_OK && was.in_force != next->in_force && version_allows(&v->current, FEATURE_HEADS))
+        st = switch_to_heads(v, err);
     pthread_mutex_unlock(&v->write_mu);
     return st;
 }
@@ -263,6 +281,8 @@ enum status store_version_start(struct store_version *v, uint64_t incarnation, b
     if (was_bootstrapping || state.bootstrap != 0)
         TRY(write_state(v, &state, err));
     TRY(compress_if_allowed(v, err));
+    if (version_allows(&v->current, FEATURE_HEADS))
+        TRY(mvcc_enable_heads(v->o.engine, err));
 out:
     return st;
 }

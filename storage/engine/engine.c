@@ -14,8 +14,10 @@ struct engine_txn {
     struct engine_batch batch;
 };
 
-/* Encoded write: u8 table, u8 removes, u32 key length, u32 value length, key, value. */
+/* Encoded write: u8 table, u8 flags, u32 key length, u32 value length, key, value, and for an edit
+ * the address of its function. */
 enum { OP_HEAD = 10, FIRST_RESERVE = 4096 };
+enum { OP_REMOVES = 1, OP_EDITS = 2 };
 
 static void txn_free(struct engine_txn *x)
 {
@@ -29,6 +31,7 @@ void engine_init(struct engine *e)
 {
     voids_init(&e->voids);
     write_behind_init(&e->behind);
+    pthread_rwlock_init(&e->layout.lock, NULL);
 }
 
 void engine_close(struct engine *e)
@@ -37,6 +40,8 @@ void engine_close(struct engine *e)
         return;
     for (int i = 0; i < ENGINE_SPARES; i++)
         txn_free(atomic_load(&e->spares[i]));
+    pthread_rwlock_destroy(&e->layout.lock);
+    buf_fini(&e->layout.old_end);
     voids_fini(&e->voids);
     write_behind_fini(&e->behind);
     e->ops->close(e);
@@ -83,7 +88,7 @@ static enum status check_sizes(size_t key_len, size_t value_len, struct err *err
     return ST_OK;
 }
 
-static uint8_t *add_op(struct engine_txn *x, enum engine_table t, bool removes, size_t key_len,
+static uint8_t *add_op(struct engine_txn *x, enum engine_table t, uint8_t flags, size_t key_len,
                        size_t value_len)
 {
     struct buf *ops = &x->batch.ops;
@@ -91,10 +96,11 @@ static uint8_t *add_op(struct engine_txn *x, enum engine_table t, bool removes, 
     x->batch.touches[t] = true;
     buf_reserve(ops, OP_HEAD + key_len + value_len);
     buf_put_u8(ops, (uint8_t)t);
-    buf_put_u8(ops, removes);
+    buf_put_u8(ops, flags);
     buf_put_u32(ops, (uint32_t)key_len);
     buf_put_u32(ops, (uint32_t)value_len);
-    return buf_extend(ops, key_len + value_len);
+    return buf_extend(ops,
+                      key_len + value_len + ((flags & OP_EDITS) ? sizeof(engine_edit_fn *) : 0));
 }
 
 enum status engine_put_room(struct engine_txn *x, enum engine_table t, size_t key_len,
@@ -105,7 +111,7 @@ enum status engine_put_room(struct engine_txn *x, enum engine_table t, size_t ke
 
     if (st != ST_OK)
         return st;
-    *out_key = add_op(x, t, false, key_len, value_len);
+    *out_key = add_op(x, t, 0, key_len, value_len);
     *out_value = *out_key + key_len;
     return ST_OK;
 }
@@ -130,23 +136,53 @@ enum status engine_delete(struct engine_txn *x, enum engine_table t, struct byte
     enum status st = check_sizes(key.len, 0, err);
 
     if (st == ST_OK)
-        memcpy(add_op(x, t, true, key.len, 0), key.ptr, key.len);
+        memcpy(add_op(x, t, OP_REMOVES, key.len, 0), key.ptr, key.len);
     return st;
+}
+
+enum status engine_edit_room(struct engine_txn *x, const struct engine_edit *edit,
+                             uint8_t **out_key, uint8_t **out_value, struct err *err)
+{
+    enum status st = check_sizes(edit->key_len, edit->value_len, err);
+
+    if (st != ST_OK)
+        return st;
+    x->batch.has_edits = true;
+    *out_key = add_op(x, ENGINE_DATA, edit->removes ? OP_EDITS | OP_REMOVES : OP_EDITS,
+                      edit->key_len, edit->value_len);
+    *out_value = *out_key + edit->key_len;
+    memcpy(*out_value + edit->value_len, &edit->fn, sizeof edit->fn);
+    return ST_OK;
+}
+
+void engine_editor_fini(struct engine_editor *ed)
+{
+    buf_fini(&ed->old_value);
+    buf_fini(&ed->new_value);
+    buf_fini(&ed->run.last);
+    buf_fini(&ed->run.end);
 }
 
 bool engine_op_next(struct rd *ops, struct engine_op *out)
 {
-    uint8_t table;
+    uint8_t table, flags;
     uint32_t key_len, value_len;
 
     if (rd_left(ops) == 0)
         return false;
     table = rd_u8(ops);
-    out->removes = rd_u8(ops) != 0;
+    flags = rd_u8(ops);
+    out->removes = (flags & OP_REMOVES) != 0;
     key_len = rd_u32(ops);
     value_len = rd_u32(ops);
     out->key = rd_raw(ops, key_len);
     out->value = rd_raw(ops, value_len);
+    out->edit = NULL;
+    if ((flags & OP_EDITS) != 0) {
+        ASSERT(rd_left(ops) >= sizeof out->edit);
+        memcpy(&out->edit, ops->ptr, sizeof out->edit);
+        ops->ptr += sizeof out->edit;
+    }
     ASSERT(!ops->bad && table < ENGINE_TABLES);
     out->table = (enum engine_table)table;
     return true;
@@ -174,8 +210,24 @@ static void note_writes(struct engine *e, const struct engine_batch *batch)
     struct engine_op op;
 
     while (atomic_load(&e->voids.n) != 0 && engine_op_next(&ops, &op))
-        if (op.table == ENGINE_DATA && !op.removes && op.key.len > ENGINE_VERSION)
+        if (op.table == ENGINE_DATA && !op.removes && op.key.len > ENGINE_VERSION &&
+            op.key.ptr[0] != 0x00)
             voids_wrote(&e->voids, bytes_of(op.key.ptr, op.key.len - ENGINE_VERSION));
+}
+
+/* The layout does not change while edits run, or an old-form version could be written above a head
+ * that another transaction is writing (H4). */
+static enum status apply(struct engine *e, const struct engine_batch *batch, enum engine_sync sync,
+                         struct err *err)
+{
+    enum status st;
+
+    if (!batch->has_edits || atomic_load(&e->layout.has_heads))
+        return e->ops->apply(e, batch, sync, err);
+    pthread_rwlock_rdlock(&e->layout.lock);
+    st = e->ops->apply(e, batch, sync, err);
+    pthread_rwlock_unlock(&e->layout.lock);
+    return st;
 }
 
 enum status engine_commit(struct engine_txn *x, enum engine_sync sync, struct err *err)
@@ -185,7 +237,7 @@ enum status engine_commit(struct engine_txn *x, enum engine_sync sync, struct er
 
     TRY(check_alive(e, err));
     TRY(engine_fault(e, "engine.commit", ENOSPC, err));
-    st = e->ops->apply(e, &x->batch, sync, err);
+    st = apply(e, &x->batch, sync, err);
     if (x->batch.touches[ENGINE_DATA])
         note_writes(e, &x->batch);
 out:
@@ -202,6 +254,7 @@ void engine_abort(struct engine_txn *x)
     e = x->e;
     buf_reset(&x->batch.ops);
     memset(x->batch.touches, 0, sizeof x->batch.touches);
+    x->batch.has_edits = false;
     for (int i = 0; i < ENGINE_SPARES && x->batch.ops.cap <= ENGINE_SPARE_BYTES_MAX; i++) {
         struct engine_txn *none = NULL;
 
@@ -252,6 +305,40 @@ enum status engine_seek(struct engine_cursor *c, struct bytes key, struct err *e
 enum status engine_seek_before(struct engine_cursor *c, struct bytes key, struct err *err)
 {
     return move(c, ENGINE_SEEK_BEFORE, key, err);
+}
+
+enum status engine_find(struct engine_cursor *c, struct bytes key, struct err *err)
+{
+    return move(c, ENGINE_FIND, key, err);
+}
+
+enum status engine_cursor_twin(struct engine_cursor *c, struct engine_cursor **out, struct err *err)
+{
+    enum status st = c->twin != NULL ? ST_OK : c->e->ops->open_twin(c, err);
+
+    if (st == ST_OK)
+        *out = c->twin;
+    return st;
+}
+
+enum status engine_edit_put(struct engine_cursor *c, struct bytes key, struct bytes value,
+                            struct err *err)
+{
+    c->placed = false;
+    return c->e->ops->write(c, ENGINE_PUT, key, value, err);
+}
+
+enum status engine_edit_replace(struct engine_cursor *c, struct bytes value, struct err *err)
+{
+    ASSERT(c->placed);
+    c->placed = false;
+    return c->e->ops->write(c, ENGINE_REPLACE, c->key, value, err);
+}
+
+enum status engine_edit_delete(struct engine_cursor *c, struct bytes key, struct err *err)
+{
+    c->placed = false;
+    return c->e->ops->write(c, ENGINE_DELETE, key, bytes_of(NULL, 0), err);
 }
 
 enum status engine_next(struct engine_cursor *c, struct err *err)

@@ -12,26 +12,32 @@
 
 #include "storage/engine/engine.h"
 #include "storage/engine/engine_compact.h"
+#include "storage/engine/engine_edit.h"
 #include "storage/engine/page_codec.h"
 #include "storage/engine/voids.h"
 #include "storage/engine/write_behind.h"
 
-enum engine_move { ENGINE_SEEK, ENGINE_SEEK_BEFORE, ENGINE_NEXT, ENGINE_PREV };
+enum engine_move { ENGINE_SEEK, ENGINE_SEEK_BEFORE, ENGINE_NEXT, ENGINE_PREV, ENGINE_FIND };
+enum engine_write { ENGINE_PUT, ENGINE_REPLACE, ENGINE_DELETE };
 
 /* One write as apply() meets it. */
 struct engine_op {
     enum engine_table table;
     bool removes;
     struct bytes key, value;
+    engine_edit_fn *edit; /* if not NULL, apply() calls it in place of the write */
 };
 
 struct engine_batch {
     struct buf ops; /* op_next() reads it */
     bool touches[ENGINE_TABLES];
+    bool has_edits;
 };
 
 /* Reads the next write from ops. False at the end. The content is this process's own, so it is asserted. */
 bool engine_op_next(struct rd *ops, struct engine_op *out);
+
+void engine_editor_fini(struct engine_editor *ed);
 
 struct engine_ops {
     void (*close)(struct engine *e);
@@ -45,6 +51,11 @@ struct engine_ops {
     /* Sets c->key and c->value on ST_OK. An empty key: begin of the table (SEEK), its end (SEEK_BEFORE). */
     enum status (*move)(struct engine_cursor *c, enum engine_move how, struct bytes key,
                         struct err *err);
+    /* Sets c->twin, which cursor_close(c) releases. */
+    enum status (*open_twin)(struct engine_cursor *c, struct err *err);
+    /* Writes through the cursor of an edit. */
+    enum status (*write)(struct engine_cursor *c, enum engine_write how, struct bytes key,
+                         struct bytes value, struct err *err);
     enum status (*checkpoint)(struct engine *e, struct err *err);
     void (*sync_log_mark)(struct engine *e); /* NULL if the engine has no mark */
     /* Both are NULL if the engine has no meta table. */
@@ -73,13 +84,15 @@ struct engine {
     atomic_bool failed;      /* a write returned ST_FATAL: no later one may seem to succeed */
     struct voids voids;      /* of DATA */
     struct write_behind behind;
+    struct engine_layout layout;
     struct engine_txn *_Atomic spares[ENGINE_SPARES]; /* owned */
 };
 
 struct engine_cursor {
     struct engine *e;
-    struct bytes key, value; /* of the engine; good until the next move */
-    bool placed;             /* stands on a row */
+    struct bytes key, value;    /* of the engine; good until the next move */
+    bool placed;                /* stands on a row */
+    struct engine_cursor *twin; /* NULL until engine_cursor_twin() */
 };
 
 void engine_init(struct engine *e); /* the shared part of an implementation, zeroed before */

@@ -37,7 +37,7 @@ struct mem_engine {
 
 struct mem_cursor {
     struct engine_cursor base;
-    struct memnode *tree;
+    struct memnode *tree; /* a reference; in an edit, the table itself */
 };
 
 struct memdisk *memdisk_new(uint64_t seed)
@@ -141,19 +141,29 @@ static struct memdisk *lock_disk(struct mem_engine *e, struct err *err)
     return NULL;
 }
 
-static void apply_ops_locked(struct mem_engine *e, const struct engine_batch *batch)
+/* An edit fails here only on damaged rows. That ends the engine (E4), so nothing is undone. */
+static enum status apply_ops_locked(struct mem_engine *e, const struct engine_batch *batch,
+                                    struct err *err)
 {
     struct rd ops = rd_of(buf_bytes(&batch->ops));
+    struct mem_cursor c = {.base.e = &e->base};
+    struct engine_editor editor = {.c = &c.base};
     struct engine_op op;
+    enum status st = ST_OK;
 
-    while (engine_op_next(&ops, &op)) {
-        if (op.removes)
+    while (st == ST_OK && engine_op_next(&ops, &op)) {
+        c.tree = e->disk->now[ENGINE_DATA];
+        if (op.edit != NULL)
+            st = op.edit(&editor, op.key, op.value, err);
+        else if (op.removes)
             memtree_delete(&e->disk->now[op.table], op.key);
         else
             memtree_put(&e->disk->now[op.table], op.key, op.value);
         if (op.table == ENGINE_LOG)
             atomic_fetch_add(&e->log_bytes, op.key.len + op.value.len);
     }
+    engine_editor_fini(&editor);
+    return st;
 }
 
 static enum status mem_apply(struct engine *base, const struct engine_batch *batch,
@@ -166,7 +176,7 @@ static enum status mem_apply(struct engine *base, const struct engine_batch *bat
     if (d == NULL)
         return ST_FATAL;
     ASSERT(!e->durable);
-    apply_ops_locked(e, batch);
+    TRY(apply_ops_locked(e, batch, err));
     if (batch->touches[ENGINE_LOG])
         note_unsynced_locked(d);
     if (sync == ENGINE_SYNC) {
@@ -221,7 +231,34 @@ static struct mem_cursor *mem_cursor(struct engine_cursor *c)
 static void mem_cursor_close(struct engine_cursor *c)
 {
     memtree_unref(mem_cursor(c)->tree);
+    free(c->twin);
     free(c);
+}
+
+static enum status mem_open_twin(struct engine_cursor *c, struct err *err)
+{
+    struct mem_cursor *twin = xcalloc(1, sizeof *twin);
+
+    (void)err;
+    twin->base.e = c->e;
+    twin->tree = mem_cursor(c)->tree; /* under the reference of c */
+    c->twin = &twin->base;
+    return ST_OK;
+}
+
+/* The disk is locked by mem_apply(). */
+static enum status mem_write(struct engine_cursor *c, enum engine_write how, struct bytes key,
+                             struct bytes value, struct err *err)
+{
+    struct memnode **data = &mem(c->e)->disk->now[ENGINE_DATA];
+
+    (void)err;
+    if (how == ENGINE_DELETE)
+        memtree_delete(data, key);
+    else
+        memtree_put(data, key, value);
+    mem_cursor(c)->tree = *data;
+    return ST_OK;
 }
 
 static bool locate(struct engine_cursor *c, enum engine_move how, struct bytes key)
@@ -231,6 +268,8 @@ static bool locate(struct engine_cursor *c, enum engine_move how, struct bytes k
     switch (how) {
     case ENGINE_SEEK:
         return memtree_from(tree, key, &c->key, &c->value);
+    case ENGINE_FIND:
+        return memtree_from(tree, key, &c->key, &c->value) && bytes_eq(c->key, key);
     case ENGINE_SEEK_BEFORE:
         return memtree_below(tree, key, &c->key, &c->value);
     case ENGINE_NEXT:
@@ -316,6 +355,8 @@ static const struct engine_ops mem_ops = {
     .cursor_open = mem_cursor_open,
     .cursor_close = mem_cursor_close,
     .move = mem_move,
+    .open_twin = mem_open_twin,
+    .write = mem_write,
     .checkpoint = mem_checkpoint,
     .meta_read = mem_meta_read,
     .meta_write = mem_meta_write,

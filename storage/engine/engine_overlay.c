@@ -49,12 +49,38 @@ static enum status overlay_apply(struct engine *e, const struct engine_batch *ba
                                  enum engine_sync sync, struct err *err)
 {
     struct rd ops = rd_of(buf_bytes(&batch->ops));
+    struct engine_editor editor = {0};
     struct engine_op op;
+    enum status st = ST_OK;
 
     (void)sync;
+    while (engine_op_next(&ops, &op)) {
+        if (op.edit == NULL) {
+            record_change(overlay_of(e), &op);
+            continue;
+        }
+        TRY(engine_cursor_open(e, ENGINE_DATA, &editor.c, err));
+        st = op.edit(&editor, op.key, op.value, err);
+        engine_cursor_close(editor.c);
+        TRY(st);
+    }
+out:
+    engine_editor_fini(&editor);
+    return st;
+}
+
+static enum status overlay_write(struct engine_cursor *cursor, enum engine_write how,
+                                 struct bytes key, struct bytes value, struct err *err)
+{
+    const struct engine_op op = {
+        .table = ENGINE_DATA, .removes = how == ENGINE_DELETE, .key = key, .value = value};
+    struct overlay *o = overlay_of(cursor->e);
+    struct overlay_cursor *c = cursor_of(cursor);
+
     (void)err;
-    while (engine_op_next(&ops, &op))
-        record_change(overlay_of(e), &op);
+    record_change(o, &op);
+    memtree_unref(c->changes);
+    c->changes = memtree_ref(o->changes[ENGINE_DATA]);
     return ST_OK;
 }
 
@@ -98,10 +124,30 @@ static void overlay_cursor_close(struct engine_cursor *cursor)
 {
     struct overlay_cursor *c = cursor_of(cursor);
 
+    if (cursor->twin != NULL)
+        buf_fini(&cursor_of(cursor->twin)->turn);
+    free(cursor->twin);
     engine_cursor_close(c->base);
     memtree_unref(c->changes);
     buf_fini(&c->turn);
     free(c);
+}
+
+/* The twin borrows the changes of the cursor, and the twin of its base. */
+static enum status overlay_open_twin(struct engine_cursor *cursor, struct err *err)
+{
+    struct overlay_cursor *c = cursor_of(cursor), *twin;
+    struct engine_cursor *base;
+    enum status st = engine_cursor_twin(c->base, &base, err);
+
+    if (st != ST_OK)
+        return st;
+    twin = xcalloc(1, sizeof *twin);
+    twin->cursor.e = cursor->e;
+    twin->base = base;
+    twin->changes = c->changes;
+    cursor->twin = &twin->cursor;
+    return ST_OK;
 }
 
 static enum status base_moved(struct overlay_cursor *c, enum status st)
@@ -169,6 +215,10 @@ static enum status overlay_move(struct engine_cursor *cursor, enum engine_move h
     bool forward = how == ENGINE_SEEK || how == ENGINE_NEXT;
     enum status st;
 
+    if (how == ENGINE_FIND) {
+        st = overlay_move(cursor, ENGINE_SEEK, key, err);
+        return st == ST_OK && !bytes_eq(cursor->key, key) ? ST_NOTFOUND : st;
+    }
     if (how == ENGINE_SEEK || how == ENGINE_SEEK_BEFORE) {
         st = seek_both(c, forward, key, err);
     } else if (forward == c->forward) {
@@ -217,6 +267,8 @@ static const struct engine_ops overlay_ops = {
     .cursor_open = overlay_cursor_open,
     .cursor_close = overlay_cursor_close,
     .move = overlay_move,
+    .open_twin = overlay_open_twin,
+    .write = overlay_write,
     .checkpoint = overlay_checkpoint,
     .meta_read = overlay_meta_read,
     .stats = overlay_stats,

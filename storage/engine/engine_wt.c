@@ -1,4 +1,4 @@
-/* The only file that knows WiredTiger (3.2.1). Its traps, and what guards against each:
+/* The engine on WiredTiger (3.2.1). Its traps, and what guards against each:
  *   - default isolation is read-committed: every session here is opened with isolation=snapshot;
  *   - a mixed transaction of the logged and the unlogged table is torn by a crash: engine.h says so;
  *   - verify, salvage, alter and checkpoints of one table tear transactions: only alter is
@@ -14,7 +14,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <pthread.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,21 +31,19 @@
 #include "storage/engine/engine_wt_compressor.h"
 #include "storage/engine/engine_wt_encryptor.h"
 #include "storage/engine/engine_wt_files.h"
+#include "storage/engine/engine_wt_session.h"
 #include "storage/engine/staged_store.h"
 #include "storage/engine/store_directory.h"
 
 enum {
-    WRITERS_MAX = 24,       /* the most workers, and the other threads that commit */
-    SESSIONS_INTERNAL = 64, /* the library's own, generously */
-    CONFLICT_RETRIES = 1000,
-    CONFLICT_YIELDS = 100
+    WRITERS_MAX = 24,      /* the most workers, and the other threads that commit */
+    SESSIONS_INTERNAL = 64 /* the library's own, generously */
 };
 /* A look at the cache gathers all of the library's statistics. Below half of what counts as tight it can wait longer:
  * the other half is not written in that time. */
 #define LOOK_NS          (5 * NS_PER_MS)
 #define LOOK_CALM_NS     (25 * NS_PER_MS)
 #define SNAPSHOT_WAIT_NS (200 * NS_PER_MS)
-#define STALL_NS         (4 * NS_PER_MS) /* one write: a thousand times what it should take */
 _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the bits of a word");
 
 #define MIB ((uint64_t)1 << 20)
@@ -76,25 +73,11 @@ enum {
     CACHE_CROWDED = 90 /* per cent in use; from 95 on, readers must evict */
 };
 
-static const char *const uris[ENGINE_TABLES] = {"table:log", "table:data"};
 static const char *const configs[ENGINE_TABLES] = {LOG_CONFIG, DATA_CONFIG};
 static const char data_file_uri[] = "file:data.wt";
 static const char meta_uri[] = "table:meta"; /* what the store says of itself; logged */
 static const char format_key[] = "format";
 static const char cluster_key[] = "cluster";
-
-/* A session with its cursors, made at first use and kept. Belongs to whoever took it from the pool; `cursor` is
- * the engine cursor that lives in it meanwhile. */
-struct wt_session {
-    struct engine_cursor cursor;
-    WT_CURSOR *at; /* the table's cursor that `cursor` moves */
-    bool
-        has_delivered; /* a row of this snapshot: it cannot be exchanged for a later one unnoticed */
-    _Atomic uint64_t n_turns; /* odd: holds a snapshot */
-    WT_SESSION *session;
-    WT_CURSOR *tables[ENGINE_TABLES];
-    WT_CURSOR *pins[ENGINE_TABLES]; /* writers; see pin_page */
-};
 
 /* The lowest free session goes first, so that few are ever opened and those stay warm. */
 struct pool {
@@ -139,15 +122,7 @@ static struct wt_engine *wt(struct engine *e)
 
 static enum status wt_raise(struct wt_engine *e, int ret, const char *what, struct err *err)
 {
-    if (ret == WT_ROLLBACK)
-        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                       "could not serialize access: %s: conflict with a concurrent writer", what);
-    if ((ret < 0 || ret == ENOENT) && damage_raise_noted(&e->damage, err) != ST_OK)
-        return ST_FATAL;
-    if (ret > 0)
-        return engine_errno(ret, what, err);
-    return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "%s: %s", what,
-                   wiredtiger_strerror(ret));
+    return wt_error(&e->damage, ret, what, err);
 }
 
 /* -- sessions -- */
@@ -219,162 +194,19 @@ static enum status ready(struct wt_engine *e, struct wt_session *s, struct err *
     enum status st = ST_OK;
     int ret;
 
+    s->engine = &e->base;
+    s->damage = &e->damage;
     if (s->session == NULL)
         TRY(open_session(e, &s->session, err));
     for (int t = 0; t < ENGINE_TABLES; t++) {
         if (s->tables[t] != NULL)
             continue;
-        ret = s->session->open_cursor(s->session, uris[t], NULL, NULL, &s->tables[t]);
+        ret = s->session->open_cursor(s->session, wt_table_uris[t], NULL, NULL, &s->tables[t]);
         if (ret != 0)
-            return wt_raise(e, ret, uris[t], err);
+            return wt_raise(e, ret, wt_table_uris[t], err);
     }
 out:
     return st;
-}
-
-/* -- writes -- */
-
-static WT_ITEM item(struct bytes b)
-{
-    WT_ITEM it;
-
-    memset(&it, 0, sizeof it);
-    it.data = b.ptr;
-    it.size = b.len;
-    return it;
-}
-
-static int write_op(struct wt_session *s, const struct engine_op *op)
-{
-    WT_CURSOR *c = s->tables[op->table];
-    WT_ITEM key = item(op->key), value = item(op->value);
-    int ret;
-
-    c->set_key(c, &key);
-    if (!op->removes) {
-        c->set_value(c, &value);
-        return c->insert(c);
-    }
-    ret = c->remove(c);
-    return ret == WT_NOTFOUND ? 0 : ret;
-}
-
-/* Each write to a page that is too large first tries to evict it, for 20 ms if that cannot be done: somebody reads there, or this transaction
- * has filled it. The library does not try while the session has another cursor on the page. */
-static int pin_page(struct wt_session *s, const struct engine_op *op)
-{
-    WT_CURSOR **c = &s->pins[op->table];
-    WT_ITEM key = item(op->key);
-    int exact, ret = 0;
-
-    if (*c == NULL)
-        ret = s->session->open_cursor(s->session, uris[op->table], NULL, NULL, c);
-    if (ret != 0)
-        return ret;
-    (*c)->set_key(*c, &key);
-    ret = (*c)->search_near(*c, &exact);
-    return ret == WT_NOTFOUND ? 0 : ret;
-}
-
-/* A commit leaves cursors where they are, and a page with a cursor on it is never evicted. */
-static void unpin_pages(struct wt_session *s)
-{
-    for (int t = 0; t < ENGINE_TABLES; t++)
-        if (s->pins[t] != NULL)
-            (void)s->pins[t]->reset(s->pins[t]); /* it has only read */
-}
-
-static int run_op(struct wt_session *s, const struct engine_op *op, int64_t *io_mono)
-{
-    int64_t began = *io_mono;
-    int ret = write_op(s, op);
-
-    *io_mono = mono_now();
-    if (ret == 0 && *io_mono - began > STALL_NS) {
-        ret = pin_page(s, op);
-        *io_mono = mono_now();
-    }
-    return ret;
-}
-
-static int run_in_order(struct wt_session *s, const struct engine_batch *batch)
-{
-    struct rd ops = rd_of(buf_bytes(&batch->ops));
-    struct engine_op op;
-    int64_t mono = mono_now();
-    int ret = 0;
-
-    while (ret == 0 && engine_op_next(&ops, &op))
-        ret = run_op(s, &op, &mono);
-    return ret;
-}
-
-/* Writes of one key keep the order that they have in the batch's buffer. */
-static int by_key_downwards(const void *a, const void *b)
-{
-    const struct engine_op *x = a, *y = b;
-    int order = bytes_cmp(y->key, x->key);
-
-    return order != 0 ? order : (x->key.ptr > y->key.ptr) - (x->key.ptr < y->key.ptr);
-}
-
-/* A checkpoint goes up the keys, and nothing is inserted into a page while it writes that page. Writes that go up as well
- * would wait at every page until it has left their range; going down they meet it once. */
-static int run_downwards(struct wt_session *s, const struct engine_batch *batch)
-{
-    struct rd ops = rd_of(buf_bytes(&batch->ops));
-    struct buf all = {0};
-    struct engine_op op, *sorted;
-    size_t n = 0;
-    int64_t mono;
-    int ret = 0;
-
-    for (; engine_op_next(&ops, &op); n++)
-        buf_put(&all, &op, sizeof op);
-    sorted = (void *)all.ptr;
-    qsort(sorted, n, sizeof op, by_key_downwards);
-    mono = mono_now();
-    for (size_t i = 0; ret == 0 && i < n; i++)
-        ret = run_op(s, &sorted[i], &mono);
-    buf_fini(&all);
-    return ret;
-}
-
-/* One attempt. WT_ROLLBACK: another writer was at the same keys, nothing happened. */
-static int run_batch(struct wt_engine *e, struct wt_session *s, const struct engine_batch *batch,
-                     const char *how)
-{
-    WT_SESSION *ws = s->session;
-    int ret = ws->begin_transaction(ws, NULL);
-
-    if (ret != 0)
-        return ret;
-    if (batch->touches[ENGINE_DATA] &&
-        atomic_load_explicit(&e->in_checkpoint, memory_order_relaxed))
-        ret = run_downwards(s, batch);
-    else
-        ret = run_in_order(s, batch);
-    unpin_pages(s);
-    if (ret == 0)
-        return ws->commit_transaction(ws, how); /* rolls back by itself when it fails */
-    (void)ws->rollback_transaction(ws, NULL);   /* `ret` is what to tell */
-    return ret;
-}
-
-static enum status retry_batch(struct wt_engine *e, struct wt_session *s,
-                               const struct engine_batch *batch, const char *how, struct err *err)
-{
-    int ret = run_batch(e, s, batch, how);
-
-    for (int n = 0; ret == WT_ROLLBACK && n < CONFLICT_RETRIES; n++) {
-        /* The other one is in the middle of a short transaction, perhaps without a processor. */
-        if (n < CONFLICT_YIELDS)
-            sched_yield();
-        else
-            mono_sleep_until(mono_now() + NS_PER_MS / 4);
-        ret = run_batch(e, s, batch, how);
-    }
-    return ret == 0 ? ST_OK : wt_raise(e, ret, "commit", err);
 }
 
 /* -- room in the cache --
@@ -452,7 +284,7 @@ static enum status wt_apply(struct engine *base, const struct engine_batch *batc
     s = pool_take(&e->writers);
     TRY(ready(e, s, err));
     if (batch->ops.len > 0)
-        TRY(retry_batch(e, s, batch, syncs ? "sync=on" : "sync=off", err));
+        TRY(wt_session_commit(s, batch, syncs, &e->in_checkpoint, err));
     if (syncs &&
         !batch->touches[ENGINE_LOG]) { /* nothing of it is in the log; what came before is */
         int ret = s->session->log_flush(s->session, "sync=on");
@@ -468,75 +300,15 @@ out:
     return st;
 }
 
-/* Places c on the first key >= from; on the last one < to. */
-static int place(WT_CURSOR *c, struct bytes key, bool before)
-{
-    WT_ITEM it = item(key);
-    int exact, ret;
-
-    if (key.len == 0) {
-        ret = c->reset(c);
-        if (ret == 0)
-            ret = before ? c->prev(c) : c->next(c);
-        return ret;
-    }
-    c->set_key(c, &it);
-    ret = c->search_near(c, &exact);
-    if (ret == 0 && !before && exact < 0)
-        ret = c->next(c);
-    else if (ret == 0 && before && exact >= 0)
-        ret = c->prev(c);
-    return ret;
-}
-
-static struct bytes key_of(WT_CURSOR *c)
-{
-    WT_ITEM it;
-    int ret = c->get_key(c, &it);
-
-    ASSERT(ret == 0); /* the cursor is positioned */
-    return bytes_of(it.data, it.size);
-}
-
-static int truncate_range(WT_SESSION *ws, WT_CURSOR *first, WT_CURSOR *last, struct bytes from,
-                          struct bytes to)
-{
-    int ret = ws->begin_transaction(ws, NULL);
-
-    if (ret != 0)
-        return ret;
-    ret = place(first, from, false);
-    if (ret == 0)
-        ret = place(last, to, true);
-    if (ret == 0 && bytes_cmp(key_of(first), key_of(last)) <= 0)
-        ret = ws->truncate(ws, NULL, first, last, NULL);
-    if (ret == 0)
-        ret = first->reset(first); /* of an empty range: it would keep its page from eviction */
-    if (ret == 0)
-        return ws->commit_transaction(ws, "sync=off");
-    (void)ws->rollback_transaction(ws, NULL); /* `ret` is what to tell */
-    return ret == WT_NOTFOUND ? 0 : ret;
-}
-
 static enum status wt_truncate(struct engine *base, enum engine_table t, struct bytes from,
                                struct bytes to, struct err *err)
 {
     struct wt_engine *e = wt(base);
     struct wt_session *s = pool_take(&e->writers);
-    WT_CURSOR *last = NULL;
     enum status st;
-    int ret;
 
     TRY(ready(e, s, err));
-    ret = s->session->open_cursor(s->session, uris[t], NULL, NULL, &last);
-    if (ret == 0) {
-        ret = truncate_range(s->session, s->tables[t], last, from, to);
-        for (int n = 0; ret == WT_ROLLBACK && n < CONFLICT_RETRIES; n++)
-            ret = truncate_range(s->session, s->tables[t], last, from, to);
-        (void)last->close(last); /* holds nothing */
-    }
-    if (ret != 0)
-        st = wt_raise(e, ret, "truncate", err);
+    st = wt_session_truncate(s, t, from, to, err);
 out:
     pool_give(&e->writers, s);
     return st;
@@ -559,77 +331,21 @@ static enum status wt_cursor_open(struct engine *base, enum engine_table t,
         goto out;
     }
     atomic_fetch_add(&s->n_turns, 1);
-    s->at = s->tables[t];
-    s->has_delivered = false;
-    s->cursor.e = base;
-    s->cursor.placed = false;
-    *out = &s->cursor;
+    *out = wt_session_cursor(s, t);
     return ST_OK;
 out:
     pool_give(&e->readers, s);
     return st;
 }
 
-static struct wt_session *wt_cursor(struct engine_cursor *c)
-{
-    return (struct wt_session *)c; /* cursor is the first member */
-}
-
 /* Rolling back also resets the session's cursors, so that none pins a page. */
 static void wt_cursor_close(struct engine_cursor *c)
 {
-    struct wt_session *s = wt_cursor(c);
+    struct wt_session *s = wt_session_of(c);
 
     (void)s->session->rollback_transaction(s->session, NULL); /* a read has nothing to lose */
     atomic_fetch_add(&s->n_turns, 1);
     pool_give(&wt(c->e)->readers, s);
-}
-
-static int step(WT_CURSOR *c, enum engine_move how, struct bytes key)
-{
-    switch (how) {
-    case ENGINE_SEEK:
-        return place(c, key, false);
-    case ENGINE_SEEK_BEFORE:
-        return place(c, key, true);
-    case ENGINE_NEXT:
-        return c->next(c);
-    case ENGINE_PREV:
-        return c->prev(c);
-    }
-    return EINVAL;
-}
-
-/* For the format "u", get_key() and get_value() return exactly these fields of the cursor, but each
- * call costs almost as much as the step to the row. */
-static void load(struct wt_session *s)
-{
-    const WT_CURSOR *c = s->at;
-
-    ASSERT((c->flags & WT_CURSTD_KEY_SET) != 0 && (c->flags & WT_CURSTD_VALUE_SET) != 0);
-    s->cursor.key = bytes_of(c->key.data, c->key.size);
-    s->cursor.value = bytes_of(c->value.data, c->value.size);
-    s->has_delivered = true;
-}
-
-static enum status wt_move(struct engine_cursor *c, enum engine_move how, struct bytes key,
-                           struct err *err)
-{
-    struct wt_session *s = wt_cursor(c);
-    WT_SESSION *ws = s->session;
-    int ret = step(s->at, how, key);
-
-    /* Its cache is full of old versions: it wants this snapshot to end. */
-    for (int n = 0; ret == WT_ROLLBACK && !s->has_delivered && n < CONFLICT_RETRIES; n++) {
-        (void)ws->rollback_transaction(ws, NULL); /* a read has nothing to lose */
-        ret = ws->begin_transaction(ws, NULL);
-        if (ret == 0)
-            ret = step(s->at, how, key);
-    }
-    if (ret != 0)
-        return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(wt(c->e), ret, "read", err);
-    load(s);
-    return ST_OK;
 }
 
 static bool wt_is_warm(struct engine *base)
@@ -660,7 +376,7 @@ static void meta_close(WT_SESSION *ws)
 
 static int meta_get(WT_CURSOR *meta, const char *name, struct buf *out)
 {
-    WT_ITEM key = item(bytes_str(name)), value;
+    WT_ITEM key = wt_item(bytes_str(name)), value;
     int ret;
 
     meta->set_key(meta, &key);
@@ -674,7 +390,7 @@ static int meta_get(WT_CURSOR *meta, const char *name, struct buf *out)
 
 static int meta_put(WT_CURSOR *meta, const char *name, struct bytes bytes)
 {
-    WT_ITEM key = item(bytes_str(name)), value = item(bytes);
+    WT_ITEM key = wt_item(bytes_str(name)), value = wt_item(bytes);
 
     meta->set_key(meta, &key);
     meta->set_value(meta, &value);
@@ -782,7 +498,7 @@ static struct engine_file wt_file_size(struct engine *base, enum engine_table t)
     char uri[64];
     struct engine_file file = {0};
 
-    (void)snprintf(uri, sizeof uri, "statistics:%s", uris[t]);
+    (void)snprintf(uri, sizeof uri, "statistics:%s", wt_table_uris[t]);
     pthread_mutex_lock(&e->look_mu);
     if (ws->open_cursor(ws, uri, NULL, "statistics=(fast)", &c) == 0) {
         file.bytes = statistic(c, WT_STAT_DSRC_BLOCK_SIZE);
@@ -807,7 +523,7 @@ static enum status wt_compact(struct engine *base, enum engine_table t, struct e
 
     pthread_mutex_lock(&e->upkeep_mu);
     atomic_store(&e->in_checkpoint, true);
-    ret = e->upkeep->compact(e->upkeep, uris[t], "timeout=2");
+    ret = e->upkeep->compact(e->upkeep, wt_table_uris[t], "timeout=2");
     atomic_store(&e->in_checkpoint, false);
     pthread_mutex_unlock(&e->upkeep_mu);
     if (ret == 0 || ret == ETIMEDOUT || ret == EBUSY) /* EBUSY: the cache is under pressure */
@@ -835,7 +551,7 @@ static bool pool_take_all(struct pool *p, unsigned n)
             (void)s->session->close(s->session, NULL); /* it has no transaction */
         s->session = NULL;
         memset(s->tables, 0, sizeof s->tables);
-        memset(s->pins, 0, sizeof s->pins);
+        memset(s->seconds, 0, sizeof s->seconds);
     }
     return true;
 }
@@ -917,6 +633,8 @@ static const struct engine_ops wt_ops = {
     .cursor_open = wt_cursor_open,
     .cursor_close = wt_cursor_close,
     .move = wt_move,
+    .open_twin = wt_open_twin,
+    .write = wt_write,
     .checkpoint = wt_checkpoint,
     .sync_log_mark = wt_sync_log_mark,
     .meta_read = wt_meta_read,
@@ -1082,9 +800,9 @@ static enum status open_tables(struct wt_engine *e, struct err *err)
     if (st != ST_NOTFOUND)
         return st == ST_OK ? check_format(format, err) : st;
     for (int t = 0; t < ENGINE_TABLES; t++) {
-        ret = ws->create(ws, uris[t], configs[t]);
+        ret = ws->create(ws, wt_table_uris[t], configs[t]);
         if (ret != 0)
-            return wt_raise(e, ret, uris[t], err);
+            return wt_raise(e, ret, wt_table_uris[t], err);
     }
     return wt_meta_write(&e->base, ENGINE_FORMAT_BASE, bytes_of(NULL, 0), err);
 }
@@ -1095,7 +813,7 @@ static enum status open_compressor(struct wt_engine *e, struct err *err)
 
     if (ret == 0)
         ret = page_compressor_is_used(e->upkeep, data_file_uri, &e->is_compressing);
-    return ret == 0 ? ST_OK : wt_raise(e, ret, uris[ENGINE_DATA], err);
+    return ret == 0 ? ST_OK : wt_raise(e, ret, wt_table_uris[ENGINE_DATA], err);
 }
 
 enum status engine_wt_open(const struct engine_options *opts, struct engine **out, struct err *err)

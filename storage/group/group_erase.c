@@ -11,7 +11,7 @@ enum { SLICE_VERSIONS = 2048 };
 
 /* What is left of an erasure. */
 struct sweep {
-    struct buf from, end;
+    struct buf start, end, resume;
     tstamp died;
 };
 
@@ -19,7 +19,8 @@ void sweep_free(struct sweep *s)
 {
     if (s == NULL)
         return;
-    buf_fini(&s->from);
+    buf_fini(&s->start);
+    buf_fini(&s->resume);
     buf_fini(&s->end);
     free(s);
 }
@@ -31,11 +32,12 @@ static enum status rows_are_left(struct err *err)
 
 static enum status sweep_slice(struct group *g, struct sweep *s, bool *out_done, struct err *err)
 {
-    const struct tablet_collect how = {.start = buf_bytes(&s->from),
+    const struct tablet_collect how = {.start = buf_bytes(&s->start),
                                        .end = buf_bytes(&s->end),
                                        .dead = true,
                                        .horizon = s->died,
-                                       .max_versions = SLICE_VERSIONS};
+                                       .max_versions = SLICE_VERSIONS,
+                                       .resume = buf_bytes(&s->resume)};
     struct bytes resume;
     struct arena mem;
     uint64_t removed;
@@ -44,7 +46,7 @@ static enum status sweep_slice(struct group *g, struct sweep *s, bool *out_done,
     arena_init(&mem, 0);
     TRY(tablet_collect(g->tablet, &how, &mem, out_done, &resume, &removed, err));
     upkeep_removed(g->store->upkeep, removed);
-    buf_assign(&s->from, resume);
+    buf_assign(&s->resume, resume);
 out:
     arena_fini(&mem);
     return st == ST_NOTFOUND ? rows_are_left(err) : st;
@@ -78,7 +80,7 @@ enum status group_sweep(struct group *g, const struct group_erasure *what, struc
         return rows_are_left(err);
     TRY(raise_horizon(t, what, err));
     s = xcalloc(1, sizeof *s);
-    buf_assign(&s->from, what->start);
+    buf_assign(&s->start, what->start);
     buf_assign(&s->end, what->end);
     s->died = what->died;
     TRY(sweep_slice(g, s, &done, err));

@@ -5,145 +5,81 @@
 #include <xxhash.h>
 
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/engine/engine_int.h"
 #include "storage/mvcc/mvcc_dead.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "storage/mvcc/mvcc_int.h"
+#include "storage/mvcc/mvcc_past.h"
 
 #define MANY_NS (2 * NS_PER_MS)
-enum {
-    MANY_PER_TICK = 32, /* reads between two looks at the clock */
-    MVCC_NOTE = 3       /* kind and length in front of where a row has gone */
-};
+enum { MANY_PER_TICK = 32 }; /* reads between two looks at the clock */
 
 static const uint8_t first_user_key[] = {0x01};
-
-/* Descending in ts: flipping all but the sign bit of the two's complement does both the sign fix-up
- * and the inversion. */
-static void put_suffix(uint8_t *at, tstamp ts)
-{
-    uint64_t v = htobe64((uint64_t)ts ^ INT64_MAX);
-
-    at[0] = 0x00;
-    memcpy(at + 1, &v, sizeof v);
-}
 
 void mvcc_encode(struct buf *out, struct bytes key, tstamp ts)
 {
     buf_put(out, key.ptr, key.len);
-    put_suffix(buf_extend(out, MVCC_SUFFIX), ts);
+    mvcc_put_suffix(buf_extend(out, MVCC_SUFFIX), ts);
 }
 
 bool mvcc_decode(struct bytes engine_key, struct bytes *out_key, tstamp *out_ts)
 {
-    return mvcc_split_key(engine_key, out_key, out_ts);
-}
+    size_t len = engine_key.len - MVCC_SUFFIX;
 
-static enum status put_version(struct engine_txn *x, struct bytes key, tstamp ts,
-                               enum mvcc_kind kind, struct bytes value, struct err *err)
-{
-    enum status st;
-    uint8_t *k, *v;
-
-    ASSERT(key.len > 0 && key.ptr[0] != 0x00);
-    TRY(engine_put_room(x, ENGINE_DATA, key.len + MVCC_SUFFIX, value.len + 1, &k, &v, err));
-    memcpy(k, key.ptr, key.len);
-    put_suffix(k + key.len, ts);
-    v[0] = (uint8_t)kind;
-    if (value.len > 0)
-        memcpy(v + 1, value.ptr, value.len);
-out:
-    return st;
-}
-
-enum status mvcc_put(struct engine_txn *x, struct bytes key, tstamp ts, struct bytes value,
-                     struct err *err)
-{
-    return put_version(x, key, ts, MVCC_VALUE, value, err);
-}
-
-enum status mvcc_tombstone(struct engine_txn *x, struct bytes key, tstamp ts, struct err *err)
-{
-    return put_version(x, key, ts, MVCC_TOMBSTONE, bytes_of(NULL, 0), err);
-}
-
-static enum status put_annotated(struct engine_txn *x, const struct mvcc_version *version,
-                                 unsigned flags, struct err *err)
-{
-    struct bytes key = version->key, moved = version->moved;
-    size_t head = moved.len > 0 ? MVCC_NOTE + moved.len : 1;
-    size_t len = version->tombstone ? 0 : version->value.len;
-    uint8_t *k, *v;
-    enum status st;
-
-    ASSERT(key.len > 0 && key.ptr[0] != 0x00 && moved.len <= ENGINE_KEY_MAX);
-    TRY(engine_put_room(x, ENGINE_DATA, key.len + MVCC_SUFFIX, head + len, &k, &v, err));
-    memcpy(k, key.ptr, key.len);
-    put_suffix(k + key.len, version->ts);
-    v[0] = (uint8_t)(flags | (version->tombstone ? MVCC_TOMBSTONE : MVCC_VALUE));
-    if (moved.len > 0) {
-        v[0] |= MVCC_MOVED;
-        v[1] = (uint8_t)(moved.len >> 8);
-        v[2] = (uint8_t)moved.len;
-        memcpy(v + MVCC_NOTE, moved.ptr, moved.len);
-    }
-    if (len > 0)
-        memcpy(v + head, version->value.ptr, len);
-out:
-    return st;
-}
-
-enum status mvcc_move(struct engine_txn *x, struct bytes key, tstamp ts, const struct bytes *value,
-                      struct bytes moved, struct err *err)
-{
-    const struct mvcc_version v = {key, ts, value == NULL,
-                                   value != NULL ? *value : bytes_of(NULL, 0), moved};
-
-    ASSERT(moved.len > 0);
-    return put_annotated(x, &v, 0, err);
-}
-
-enum status mvcc_put_flagged(struct engine_txn *x, const struct mvcc_version *v, struct err *err)
-{
-    return put_annotated(x, v, MVCC_TRACKED, err);
-}
-
-/* False: it is no version's. */
-static bool read_value(struct bytes value, struct mvcc_version *out)
-{
-    size_t head = 1, len = 0;
-
-    if (value.len == 0 || value.ptr[0] > (MVCC_TRACKED | MVCC_MOVED | MVCC_TOMBSTONE))
+    if (engine_key.len <= MVCC_SUFFIX || engine_key.ptr[0] == 0x00 || engine_key.ptr[len] != 0x00)
         return false;
-    out->tombstone = (value.ptr[0] & MVCC_TOMBSTONE) != 0;
-    if ((value.ptr[0] & MVCC_MOVED) != 0) {
-        if (value.len < MVCC_NOTE)
-            return false;
-        len = (size_t)value.ptr[1] << 8 | value.ptr[2];
-        if (len == 0 || len > value.len - MVCC_NOTE)
-            return false;
-        head = MVCC_NOTE + len;
-    }
-    out->moved = bytes_of(value.ptr + head - len, len);
-    out->value = bytes_of(value.ptr + head, value.len - head);
+    *out_key = bytes_of(engine_key.ptr, len);
+    *out_ts = (tstamp)(be64_get(engine_key.ptr + len + 1) ^ INT64_MAX);
     return true;
+}
+
+bool mvcc_decode_value(struct bytes value, struct mvcc_version *out)
+{
+    struct rd r = rd_of(value);
+    unsigned known = MVCC_TOMBSTONE | MVCC_MOVED | MVCC_TRACKED;
+    size_t note_len = 0;
+
+    out->kind = rd_u8(&r);
+    out->tombstone = (out->kind & MVCC_TOMBSTONE) != 0;
+    if (mvcc_has_head_form(out)) {
+        known |= MVCC_HEAD | MVCC_LINKED;
+        out->ts = (tstamp)rd_u64(&r);
+    }
+    if ((out->kind & MVCC_MOVED) != 0) {
+        note_len = (size_t)rd_u8(&r) << 8;
+        note_len |= rd_u8(&r);
+        r.bad |= note_len == 0;
+    }
+    out->moved = rd_raw(&r, note_len);
+    out->value = rd_raw(&r, rd_left(&r));
+    return !r.bad && (out->kind & ~known) == 0;
 }
 
 bool mvcc_value_is_good(struct bytes value)
 {
     struct mvcc_version v;
 
-    return read_value(value, &v);
+    return mvcc_decode_value(value, &v) && !mvcc_has_head_form(&v);
+}
+
+static bool decode_head_key(struct bytes stored, struct bytes *out_key)
+{
+    *out_key = bytes_of(stored.ptr, stored.len - 1);
+    return stored.ptr[0] != 0x00 && stored.ptr[stored.len - 1] == 0x00;
 }
 
 enum status mvcc_any_version(struct engine_cursor *c, struct mvcc_version *out, struct err *err)
 {
-    if (!mvcc_decode(engine_key(c), &out->key, &out->ts))
-        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                       "a stored key of %zu bytes is not a valid row version", engine_key(c).len);
-    if (!read_value(engine_value(c), out))
+    struct bytes key = engine_key(c);
+
+    if (!mvcc_decode_value(engine_value(c), out))
         return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
                        "a stored row version has an unknown kind");
+    if (mvcc_has_head_form(out) ? !decode_head_key(key, &out->key)
+                                : !mvcc_decode(key, &out->key, &out->ts))
+        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
+                       "a stored key of %zu bytes is not a valid row version", key.len);
     return ST_OK;
 }
 
@@ -155,27 +91,66 @@ struct bytes mvcc_range_start(struct bytes start)
     return start;
 }
 
-/* The place of a version, built in `at`. */
-static enum status version_key(struct bytes key, tstamp t, uint8_t at[static ENGINE_KEY_MAX],
-                               struct bytes *out, struct err *err)
+static enum status check_key(struct bytes key, struct err *err)
 {
     ASSERT(key.len > 0 && key.ptr[0] != 0x00);
     if (key.len > MVCC_KEY_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "key of %zu bytes is larger than %d bytes", key.len, MVCC_KEY_MAX);
-    memcpy(at, key.ptr, key.len);
-    put_suffix(at + key.len, t);
-    *out = bytes_of(at, key.len + MVCC_SUFFIX);
     return ST_OK;
 }
 
-enum status mvcc_seek_version(struct engine_cursor *c, struct bytes key, tstamp t, struct err *err)
+enum status mvcc_seek_old_form(struct engine_cursor *c, struct bytes key, tstamp t, struct err *err)
 {
     uint8_t at[ENGINE_KEY_MAX];
-    struct bytes target;
-    enum status st = version_key(key, t, at, &target, err);
 
-    return st != ST_OK ? st : engine_seek(c, target, err);
+    ASSERT(key.len <= MVCC_KEY_MAX);
+    memcpy(at, key.ptr, key.len);
+    mvcc_put_suffix(at + key.len, t);
+    return engine_seek(c, bytes_of(at, key.len + MVCC_SUFFIX), err);
+}
+
+enum status mvcc_older_version(struct engine_cursor *c, tstamp t, struct mvcc_version *io,
+                               uint64_t *io_looked, struct err *err)
+{
+    struct past_search search = {.t = t};
+    struct mvcc_version old;
+    enum status st;
+
+    TRY(engine_cursor_twin(c, &search.c, err));
+    st = mvcc_is_linked(io) ? past_search(&search, io, err) : ST_NOTFOUND;
+    *io_looked += search.n_seeks;
+    if (st != ST_NOTFOUND || !mvcc_may_have_old_form(c->e, io->key) ||
+        (mvcc_has_head_form(io) && MUTATED(no_look_at_old_form)))
+        return st;
+    ++*io_looked;
+    TRY(mvcc_seek_old_form(search.c, io->key, t, err));
+    TRY(mvcc_version(search.c, &old, err));
+    if (!bytes_eq(old.key, io->key))
+        return ST_NOTFOUND;
+    old.key = io->key;
+    *io = old;
+out:
+    return st;
+}
+
+/* Reads the version of `key` at t. The cursor is on the first row at or after the key, and stays
+ * there. */
+static enum status read_at(struct engine_cursor *c, struct bytes key, tstamp t,
+                           struct mvcc_version *out, struct mvcc_read *io_seen, struct err *err)
+{
+    uint64_t n_looked = 0;
+    enum status st;
+
+    TRY(mvcc_version(c, out, err));
+    if (!bytes_eq(out->key, key))
+        return ST_NOTFOUND;
+    if (out->ts > t)
+        TRY(mvcc_older_version(c, t, out, &n_looked, err));
+    mvcc_count(io_seen);
+    mvcc_note(io_seen, out->ts);
+out:
+    return st;
 }
 
 enum status mvcc_get(struct engine *e, struct bytes key, tstamp t, struct arena *mem,
@@ -186,12 +161,10 @@ enum status mvcc_get(struct engine *e, struct bytes key, tstamp t, struct arena 
     struct engine_cursor *c = NULL;
     struct mvcc_version v;
 
+    TRY(check_key(key, err));
     TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
-    TRY(mvcc_seek_version(c, key, t, err));
-    TRY(mvcc_version(c, &v, err));
-    TRY(bytes_eq(v.key, key) ? ST_OK : ST_NOTFOUND);
-    mvcc_count(io_seen);
-    mvcc_note(io_seen, v.ts);
+    TRY(engine_seek(c, key, err));
+    TRY(read_at(c, key, t, &v, io_seen, err));
     mvcc_say_moved(io_seen, v.moved, mem);
     TRY(v.tombstone ? ST_NOTFOUND : ST_OK);
     *out_value = arena_copy(mem, v.value);
@@ -204,24 +177,21 @@ out:
 enum status mvcc_first_end(struct engine *e, struct mvcc_item *io, tstamp after, tstamp upto,
                            struct arena *mem, struct err *err)
 {
-    struct engine_cursor *c = NULL;
-    struct mvcc_version v;
+    struct mvcc_iter it = {0};
     enum status st;
 
-    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
-    TRY(mvcc_seek_version(c, io->key, upto, err));
-    for (;;) {
-        TRY(mvcc_version(c, &v, err));
-        if (v.ts <= after || !bytes_eq(v.key, io->key))
-            break;
-        if (v.tombstone || v.moved.len > 0) {
-            io->ts = v.ts;
-            io->moved = arena_copy(mem, v.moved);
+    TRY(check_key(io->key, err));
+    TRY(engine_cursor_open(e, ENGINE_DATA, &it.c, err));
+    TRY(mvcc_iter_seek(&it, io->key, upto, err));
+    while (it.v.ts > after && bytes_eq(it.v.key, io->key)) {
+        if (it.v.tombstone || it.v.moved.len > 0) {
+            io->ts = it.v.ts;
+            io->moved = arena_copy(mem, it.v.moved);
         }
-        TRY(engine_next(c, err));
+        TRY(mvcc_iter_next(&it, err));
     }
 out:
-    engine_cursor_close(c);
+    engine_cursor_close(it.c);
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
@@ -250,15 +220,13 @@ out:
     return st;
 }
 
-static enum status find_version(struct many *m, struct bytes key, tstamp t, struct err *err)
+static enum status find_key(struct many *m, struct bytes key, struct err *err)
 {
-    uint8_t at[ENGINE_KEY_MAX];
-    struct bytes target;
-    enum status st = ST_OK;
+    enum status st;
 
-    TRY(version_key(key, t, at, &target, err));
+    TRY(check_key(key, err));
     TRY(m->at_end ? ST_NOTFOUND : ST_OK);
-    st = m->placed ? go_on(m, target, err) : engine_seek(m->c, target, err);
+    st = m->placed ? go_on(m, key, err) : engine_seek(m->c, key, err);
     m->placed = true;
     m->at_end = st == ST_NOTFOUND; /* so for all keys that come */
 out:
@@ -272,12 +240,8 @@ static enum status get_item(struct many *m, struct mvcc_item *item, tstamp t, st
     enum status st = ST_OK;
 
     item->found = false;
-    TRY(find_version(m, item->key, t, err));
-    TRY(mvcc_version(m->c, &v, err));
-    if (!bytes_eq(v.key, item->key))
-        return ST_OK;
-    mvcc_count(io_seen);
-    mvcc_note(io_seen, v.ts);
+    TRY(find_key(m, item->key, err));
+    TRY(read_at(m->c, item->key, t, &v, io_seen, err));
     if (v.tombstone)
         return ST_OK;
     item->found = true;

@@ -19,15 +19,6 @@ enum {
 
 static const uint8_t index_start[] = {0x00, 0xfd};
 
-static struct bytes table_prefix(struct bytes key)
-{
-    struct rd r = rd_of(key);
-
-    (void)key_get_id(&r);
-    (void)key_get_id(&r);
-    return bytes_of(key.ptr, r.bad ? 0 : key.len - rd_left(&r));
-}
-
 /* Writes the key of the table's floor, with which all its entries begin. */
 static void put_floor_key(struct buf *out, struct bytes prefix)
 {
@@ -53,7 +44,7 @@ static bool parse_entry(struct bytes row, struct bytes floor_key, tstamp *out_ts
 /* Fills HEAD_LEN + key.len + TS_LEN bytes. */
 static inline void encode_entry(uint8_t *k, struct bytes key, tstamp ts)
 {
-    size_t n = table_prefix(key).len;
+    size_t n = mvcc_table_prefix(key).len;
 
     memcpy(k, index_start, sizeof index_start);
     k[HEAD_LEN - 1] = (uint8_t)n;
@@ -75,7 +66,8 @@ static enum status put_entry(struct engine_txn *x, struct bytes key, tstamp ts, 
 enum status mvcc_put_tracked(struct engine_txn *x, const struct record_write *w, tstamp ts,
                              struct err *err)
 {
-    const struct mvcc_version v = {w->key, ts, w->tombstone, w->value, w->moved};
+    const struct mvcc_version v = {
+        .key = w->key, .ts = ts, .tombstone = w->tombstone, .value = w->value, .moved = w->moved};
     enum status st = mvcc_put_flagged(x, &v, err);
 
     return st != ST_OK ? st : put_entry(x, w->key, ts, err);
@@ -95,25 +87,20 @@ enum status mvcc_index_copied(struct engine_txn *x, struct bytes engine_key,
 
 /* Erasing. */
 
-enum status mvcc_unindex(struct engine_txn *x, struct bytes engine_key, struct bytes engine_value,
-                         struct err *err)
+enum status mvcc_unindex(struct engine_txn *x, const struct mvcc_version *v, struct err *err)
 {
     struct buf entry = {0};
-    struct bytes key;
     enum status st;
-    tstamp ts;
 
-    if (engine_value.len == 0 || (engine_value.ptr[0] & MVCC_TRACKED) == 0 ||
-        !mvcc_decode(engine_key, &key, &ts) || MUTATED(entries_outlive_rows))
+    if (MUTATED(entries_outlive_rows))
         return ST_OK;
-    encode_entry(buf_extend(&entry, HEAD_LEN + key.len + TS_LEN), key, ts);
+    encode_entry(buf_extend(&entry, HEAD_LEN + v->key.len + TS_LEN), v->key, v->ts);
     st = engine_delete(x, ENGINE_DATA, buf_bytes(&entry), err);
     buf_fini(&entry);
     return st;
 }
 
-/* ST_NOTFOUND if the store has never had a tracked write. */
-static enum status find_index(struct engine *e, struct err *err)
+enum status mvcc_find_index(struct engine *e, struct err *err)
 {
     const struct bytes first = bytes_of(index_start, sizeof index_start);
     struct engine_cursor *c = NULL;
@@ -125,54 +112,6 @@ static enum status find_index(struct engine *e, struct err *err)
 out:
     engine_cursor_close(c);
     return st;
-}
-
-/* ST_OK or ST_RETRY: the next slice begins at io_from. ST_NOTFOUND: this was the last. */
-static enum status unindex_slice(struct engine *e, struct buf *io_from, struct bytes end,
-                                 struct err *err)
-{
-    struct engine_cursor *c = NULL;
-    struct engine_txn *x = NULL;
-    struct buf next = {0};
-    enum status st, walked;
-
-    buf_assign(&next, buf_bytes(io_from));
-    TRY(engine_begin(e, &x, err));
-    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
-    walked = engine_seek(c, buf_bytes(io_from), err);
-    for (size_t n = 0; walked == ST_OK; n++, walked = engine_next(c, err)) {
-        buf_assign(&next, engine_key(c));
-        if (!key_before_end(engine_key(c), end))
-            walked = ST_NOTFOUND;
-        if (walked != ST_OK || n == TRIM_STEPS_MAX)
-            break;
-        TRY(mvcc_unindex(x, engine_key(c), engine_value(c), err));
-    }
-    engine_cursor_close(c);
-    c = NULL;
-    st = engine_commit(x, ENGINE_NOSYNC, err);
-    x = NULL;
-    TRY(st);
-    buf_assign(io_from, buf_bytes(&next));
-    st = walked;
-out:
-    buf_fini(&next);
-    engine_cursor_close(c);
-    engine_abort(x);
-    return st;
-}
-
-enum status mvcc_unindex_range(struct engine *e, struct bytes start, struct bytes end,
-                               struct err *err)
-{
-    struct buf from = {0};
-    enum status st = find_index(e, err);
-
-    buf_assign(&from, mvcc_range_start(start));
-    while (st == ST_OK || st == ST_RETRY)
-        st = unindex_slice(e, &from, end, err);
-    buf_fini(&from);
-    return st == ST_NOTFOUND ? ST_OK : st;
 }
 
 /* Reading. */
@@ -200,7 +139,7 @@ static enum status list_entries(struct engine_cursor *c, const struct mvcc_chang
                                 struct arena *mem, struct positions *out,
                                 struct change_position *io_next, struct err *err)
 {
-    struct bytes prefix = table_prefix(what->start), from_key = what->from.key;
+    struct bytes prefix = mvcc_table_prefix(what->start), from_key = what->from.key;
     struct buf floor_key = {0}, seek = {0}, key = {0};
     size_t n_examined = 0;
     enum status st;
@@ -245,18 +184,17 @@ static enum status list_versions(struct engine_cursor *c, const struct mvcc_chan
 {
     struct positions all = {0};
     size_t n_examined = 0;
-    struct mvcc_version v;
-    enum status st;
+    struct mvcc_iter it = {.c = c};
+    const struct mvcc_version *v = &it.v;
+    enum status st = mvcc_iter_seek(&it, what->start, TSTAMP_MAX, err);
 
-    for (st = engine_seek(c, what->start, err); st == ST_OK; st = engine_next(c, err)) {
-        TRY(mvcc_version(c, &v, err));
-        if (!key_before_end(v.key, what->end))
-            break;
+    while (st == ST_OK && key_before_end(v->key, what->end)) {
         if (n_examined++ == what->max_examined)
             goto out;
-        if ((engine_value(c).ptr[0] & MVCC_TRACKED) != 0 && v.ts <= what->through &&
-            change_position_cmp((struct change_position){v.ts, v.key}, what->from) >= 0)
-            *ARRAY_PUSH(&all) = (struct change_position){v.ts, arena_copy(mem, v.key)};
+        if (mvcc_is_tracked(v) && v->ts <= what->through &&
+            change_position_cmp((struct change_position){v->ts, v->key}, what->from) >= 0)
+            *ARRAY_PUSH(&all) = (struct change_position){v->ts, arena_copy(mem, v->key)};
+        st = v->ts > what->from.ts ? mvcc_iter_next(&it, err) : mvcc_iter_next_key(&it, err);
     }
     TRY(st == ST_NOTFOUND ? ST_OK : st);
     if (all.n > 1)
@@ -304,23 +242,22 @@ static bool is_notification(struct bytes key)
 static enum status read_versions(struct engine_cursor *c, struct buf *scratch,
                                  struct row_change *io, struct err *err)
 {
-    struct mvcc_version v;
+    struct mvcc_iter it = {.c = c};
+    const struct mvcc_version *v = &it.v;
     enum status st;
 
-    TRY(mvcc_seek_version(c, io->at.key, io->at.ts, err));
-    TRY(mvcc_version(c, &v, err));
-    if (v.ts != io->at.ts || !bytes_eq(v.key, io->at.key))
+    TRY(mvcc_iter_seek(&it, io->at.key, io->at.ts, err));
+    if (v->ts != io->at.ts || !bytes_eq(v->key, io->at.key))
         return ST_NOTFOUND;
-    io->has_new = !v.tombstone || mvcc_note_is_step(v.moved) || is_notification(v.key);
-    buf_assign(scratch, v.tombstone ? v.moved : v.value);
+    io->has_new = !v->tombstone || mvcc_note_is_step(v->moved) || is_notification(v->key);
+    buf_assign(scratch, v->tombstone ? v->moved : v->value);
     io->new_value = buf_bytes(scratch);
-    st = engine_next(c, err);
+    st = mvcc_iter_next(&it, err); /* H11 */
     if (st != ST_OK)
         return st == ST_NOTFOUND ? ST_OK : st;
-    TRY(mvcc_version(c, &v, err));
-    io->has_old = !v.tombstone && bytes_eq(v.key, io->at.key);
+    io->has_old = !v->tombstone && bytes_eq(v->key, io->at.key);
     if (io->has_old)
-        io->old_value = v.value;
+        io->old_value = v->value;
 out:
     return st;
 }

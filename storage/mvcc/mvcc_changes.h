@@ -44,17 +44,9 @@ static inline bool mvcc_note_is_step(struct bytes note)
 /* Stores a tracked write and its index entry. */
 enum status mvcc_put_tracked(struct engine_txn *x, const struct record_write *w, tstamp ts,
                              struct err *err) MRD_CHECKED;
-/* Stores the index entry of an engine row, if that is a tracked version. */
+/* Stores the index entry of a row of a replica snapshot, if that is a tracked version. */
 enum status mvcc_index_copied(struct engine_txn *x, struct bytes engine_key,
                               struct bytes engine_value, struct err *err) MRD_CHECKED;
-
-/* Removes the index entry of an engine row that is being erased, if that is a tracked version. */
-enum status mvcc_unindex(struct engine_txn *x, struct bytes engine_key, struct bytes engine_value,
-                         struct err *err) MRD_CHECKED;
-/* Likewise for all versions in [start, end), before they are truncated. It reads them all, unless
- * the store has no index. */
-enum status mvcc_unindex_range(struct engine *e, struct bytes start, struct bytes end,
-                               struct err *err) MRD_CHECKED;
 
 struct mvcc_changes {
     struct bytes start, end; /* keys with one table prefix */

@@ -4,13 +4,11 @@
 
 #include "base/keycodec.h"
 #include "base/system_tables.h"
-#include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_int.h"
 
 enum {
     ROW_FORMAT = 1,
-    LOAD_SLICE = 1024, /* rows under one cursor */
-    SWEEP_DEFAULT = 1024
+    LOAD_SLICE = 1024 /* rows under one cursor */
 };
 
 static void put_prefix(struct buf *out)
@@ -58,6 +56,7 @@ struct load {
     const struct horizons *after, *h;
     struct key_span *ranges;
     size_t n, cap;
+    tstamp next_ts; /* the newest version still to be read of the key at which a slice begins */
 };
 
 static enum status take(struct load *l, const struct mvcc_version *v, struct err *err)
@@ -85,35 +84,33 @@ static enum status take(struct load *l, const struct mvcc_version *v, struct err
 static enum status load_slice(struct load *l, struct engine *e, struct buf *from, struct bytes end,
                               struct err *err)
 {
-    struct engine_cursor *c = NULL;
-    struct mvcc_version v;
+    struct mvcc_iter it = {0};
     enum status st;
 
-    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
-    st = engine_seek(c, buf_bytes(from), err);
+    TRY(engine_cursor_open(e, ENGINE_DATA, &it.c, err));
+    st = mvcc_iter_seek(&it, buf_bytes(from), l->next_ts, err);
     for (int i = 0; st == ST_OK && i < LOAD_SLICE; i++) {
-        TRY(mvcc_version(c, &v, err));
-        if (!key_before_end(v.key, end)) {
+        if (!key_before_end(it.v.key, end)) {
             st = ST_NOTFOUND;
             break;
         }
-        if (!v.tombstone)
-            TRY(take(l, &v, err));
-        buf_assign(from, engine_key(c));
-        buf_put_u8(from, 0x00); /* just behind this version */
-        st = engine_next(c, err);
+        if (!it.v.tombstone)
+            TRY(take(l, &it.v, err));
+        buf_assign(from, it.v.key);
+        l->next_ts = it.v.ts - 1;
+        st = mvcc_iter_next(&it, err);
     }
     if (st == ST_RETRY)
         st = ST_OK; /* the engine took its snapshot back: what was found stands */
 out:
-    engine_cursor_close(c);
+    engine_cursor_close(it.c);
     return st;
 }
 
 enum status dead_load(struct engine *e, const struct horizons *after, const struct horizons *h,
                       struct arena *mem, struct key_span **out, size_t *out_n, struct err *err)
 {
-    struct load l = {.mem = mem, .after = after, .h = h};
+    struct load l = {.mem = mem, .after = after, .h = h, .next_ts = TSTAMP_MAX};
     struct buf from = {0}, end = {0};
     enum status st;
 
@@ -131,63 +128,5 @@ enum status dead_load(struct engine *e, const struct horizons *after, const stru
     free(l.ranges);
     buf_fini(&from);
     buf_fini(&end);
-    return st;
-}
-
-/* ST_NOTFOUND: nothing is left. ST_OK: *out_resume is where to go on. */
-static enum status sweep(struct engine_cursor *c, struct engine_txn *x, struct bytes end,
-                         size_t max_versions, struct buf *resume, uint64_t *io_removed,
-                         struct err *err)
-{
-    struct mvcc_version v;
-    enum status st = engine_seek(c, buf_bytes(resume), err);
-
-    while (st == ST_OK) {
-        TRY(mvcc_version(c, &v, err));
-        if (!key_before_end(v.key, end))
-            return ST_NOTFOUND;
-        buf_assign(resume, engine_key(c));
-        if (*io_removed >= max_versions)
-            break;
-        TRY(mvcc_unindex(x, engine_key(c), engine_value(c), err)); /* CS13 */
-        TRY(engine_delete(x, ENGINE_DATA, engine_key(c), err));
-        ++*io_removed;
-        st = engine_next(c, err);
-    }
-    if (st == ST_RETRY)
-        st = ST_OK; /* the engine took its snapshot back: the last one is removed twice */
-out:
-    return st;
-}
-
-enum status mvcc_sweep(struct engine *e, struct bytes start, struct bytes end, size_t max_versions,
-                       struct arena *mem, bool *out_done, struct bytes *out_resume,
-                       uint64_t *out_removed, struct err *err)
-{
-    struct engine_txn *x = NULL;
-    struct engine_cursor *c = NULL;
-    struct buf resume = {0};
-    uint64_t removed = 0;
-    enum status st, swept;
-
-    buf_put(&resume, start.ptr, start.len);
-    TRY(engine_begin(e, &x, err));
-    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
-    swept =
-        sweep(c, x, end, max_versions == 0 ? SWEEP_DEFAULT : max_versions, &resume, &removed, err);
-    if (swept != ST_OK && swept != ST_NOTFOUND)
-        TRY(swept);
-    engine_cursor_close(c);
-    c = NULL;
-    st = engine_commit(x, ENGINE_NOSYNC, err);
-    x = NULL;
-    TRY(st);
-    *out_done = swept == ST_NOTFOUND;
-    *out_resume = arena_copy(mem, buf_bytes(&resume));
-    *out_removed = removed;
-out:
-    engine_cursor_close(c);
-    engine_abort(x);
-    buf_fini(&resume);
     return st;
 }

@@ -30,9 +30,4 @@ enum status dead_load(struct engine *e, const struct horizons *after, const stru
                       struct arena *mem, struct key_span **out, size_t *out_n,
                       struct err *err) MRD_CHECKED;
 
-/* Removes every version in [start, end), one slice of about max_versions (0: 1024). *out_resume: where the next begins. */
-enum status mvcc_sweep(struct engine *e, struct bytes start, struct bytes end, size_t max_versions,
-                       struct arena *mem, bool *out_done, struct bytes *out_resume,
-                       uint64_t *out_removed, struct err *err) MRD_CHECKED;
-
 #endif

@@ -8,11 +8,9 @@ enum { SLICE_BYTES = 256 * 1024, SLICE_VERSIONS = 4096 };
 struct slice {
     const struct mvcc_export *x;
     struct mvcc_export_position *at;
-    struct engine_cursor *c;
+    struct mvcc_iter it;
     size_t next_key; /* index of the first of x->keys that is not below the position */
     size_t bytes, max_bytes, n_versions;
-    int steps; /* versions of the current key that were skipped one by one */
-    struct buf target;
 };
 
 static bool is_over(const struct slice *s)
@@ -36,26 +34,20 @@ static bool find_listed(struct slice *s, struct bytes key)
     return s->next_key < s->x->n_keys;
 }
 
-static enum status seek_listed(struct slice *s, struct bytes key, struct err *err)
+static enum status seek_next_listed(struct slice *s, struct err *err)
 {
-    if (!find_listed(s, key))
+    if (s->next_key == s->x->n_keys)
         return ST_NOTFOUND;
-    return mvcc_seek_version(s->c, s->x->keys[s->next_key], s->x->to, err);
+    return mvcc_iter_seek(&s->it, s->x->keys[s->next_key], s->x->to, err);
 }
 
-/* Moves the cursor off a version of the current key that is not to be exported. */
-static enum status skip(struct slice *s, bool rest_of_key, struct err *err)
+/* Leaves the current key, which is listed if there is a list. */
+static enum status leave_key(struct slice *s, struct err *err)
 {
-    struct bytes key = buf_bytes(&s->at->key);
-    bool listed = rest_of_key && s->x->keys != NULL;
-
-    if (!listed && s->steps++ < MVCC_STEPS_MAX)
-        return engine_next(s->c, err);
-    if (!rest_of_key)
-        return mvcc_seek_version(s->c, key, s->at->next_ts, err);
-    mvcc_after(&s->target, key);
-    return listed ? seek_listed(s, buf_bytes(&s->target), err)
-                  : engine_seek(s->c, buf_bytes(&s->target), err);
+    if (s->x->keys == NULL)
+        return mvcc_iter_next_key(&s->it, err);
+    s->next_key++;
+    return seek_next_listed(s, err);
 }
 
 static void deliver(struct slice *s, const struct mvcc_version *v)
@@ -74,30 +66,29 @@ static enum status walk(struct slice *s, struct err *err)
 {
     const struct mvcc_export *x = s->x;
     struct mvcc_export_position *at = s->at;
-    struct mvcc_version v;
+    const struct mvcc_version *v = &s->it.v;
     enum status st;
 
     for (;; s->n_versions++) {
-        TRY(mvcc_version(s->c, &v, err));
-        if (!key_before_end(v.key, x->end))
+        if (!key_before_end(v->key, x->end))
             return ST_NOTFOUND;
-        if (!bytes_eq(v.key, buf_bytes(&at->key))) {
-            mvcc_export_seek(at, x, v.key);
-            s->steps = 0;
+        if (!bytes_eq(v->key, buf_bytes(&at->key))) {
+            mvcc_export_seek(at, x, v->key);
             if (is_over(s))
                 return ST_OK;
         }
-        if (x->keys != NULL && !(find_listed(s, v.key) && bytes_eq(x->keys[s->next_key], v.key))) {
-            TRY(seek_listed(s, v.key, err));
-        } else if (at->next_ts <= x->from || v.ts <= x->from) {
-            TRY(skip(s, true, err));
-        } else if (v.ts > at->next_ts) {
-            TRY(skip(s, false, err));
+        if (x->keys != NULL &&
+            !(find_listed(s, v->key) && bytes_eq(x->keys[s->next_key], v->key))) {
+            TRY(seek_next_listed(s, err));
+        } else if (at->next_ts <= x->from || v->ts <= x->from) {
+            TRY(leave_key(s, err));
+        } else if (v->ts > at->next_ts) {
+            TRY(mvcc_iter_skip_to(&s->it, at->next_ts, err));
         } else if (at->next_ts != x->to && is_over(s)) {
             return ST_OK;
         } else {
-            deliver(s, &v);
-            TRY(engine_next(s->c, err));
+            deliver(s, v);
+            TRY(at->next_ts <= x->from ? leave_key(s, err) : mvcc_iter_next(&s->it, err));
         }
     }
 out:
@@ -116,13 +107,11 @@ enum status mvcc_export_slice(struct engine *e, const struct mvcc_export *x,
                               struct mvcc_export_position *at, struct err *err)
 {
     struct slice s = {.x = x, .at = at, .max_bytes = x->max_bytes ? x->max_bytes : SLICE_BYTES};
-    struct bytes start = mvcc_range_start(buf_bytes(&at->key));
     enum status st;
 
     ASSERT(!at->done && x->from >= 0 && x->from <= x->to);
-    TRY(engine_cursor_open(e, ENGINE_DATA, &s.c, err));
-    st = at->next_ts == x->to ? engine_seek(s.c, start, err)
-                              : mvcc_seek_version(s.c, start, at->next_ts, err);
+    TRY(engine_cursor_open(e, ENGINE_DATA, &s.it.c, err));
+    st = mvcc_iter_seek(&s.it, buf_bytes(&at->key), at->next_ts, err);
     if (st == ST_OK)
         st = walk(&s, err);
     at->n_examined += s.n_versions;
@@ -133,8 +122,7 @@ enum status mvcc_export_slice(struct engine *e, const struct mvcc_export *x,
     if (st == ST_NOTFOUND || st == ST_RETRY) /* the engine ended the snapshot: continue later */
         st = ST_OK;
 out:
-    engine_cursor_close(s.c);
-    buf_fini(&s.target);
+    engine_cursor_close(s.it.c);
     return st;
 }
 

@@ -82,25 +82,18 @@ static inline void show(struct scan *s, tstamp ts, bool tombstone, struct bytes 
         s->over = true;
 }
 
-/* Forward: from a version of the key in `at` that is too new, to one that is not. The cursor may end on
- * the next key: then *v is that, and *out_same false. */
-static enum status to_visible(struct scan *s, struct mvcc_version *v, bool *out_same,
-                              struct err *err)
+/* Replaces *io, the row under the cursor, with the version of its key at the scan's timestamp.
+ * The cursor stays where it is. */
+static enum status find_visible(struct scan *s, struct mvcc_version *io, bool *out_found,
+                                struct err *err)
 {
-    enum status st = ST_OK;
+    uint64_t n_looked = 0;
+    enum status st = mvcc_older_version(s->c, s->slice->t, io, &n_looked, err);
 
-    *out_same = true;
-    for (int step = 0; *out_same && v->ts > s->slice->t; step++) {
+    while (n_looked-- > 0)
         look(s);
-        if (step < MVCC_STEPS_MAX)
-            TRY(engine_next(s->c, err));
-        else
-            TRY(mvcc_seek_version(s->c, scan_key(s), s->slice->t, err));
-        TRY(mvcc_version(s->c, v, err));
-        *out_same = bytes_eq(v->key, scan_key(s));
-    }
-out:
-    return st;
+    *out_found = st == ST_OK;
+    return st == ST_NOTFOUND ? ST_OK : st;
 }
 
 /* Forward: from the version shown to the first one of another key. Hot keys tend to be neighbours,
@@ -225,11 +218,12 @@ static enum status scan_forward(struct scan *s, struct err *err)
             TRY(mvcc_version(s->c, &v, err));
             continue;
         }
-        TRY(to_visible(s, &v, &visible, err));
-        s->finished = true;
+        visible = v.ts <= s->slice->t;
         if (!visible)
-            continue;
-        show(s, v.ts, v.tombstone, v.value);
+            TRY(find_visible(s, &v, &visible, err));
+        s->finished = true;
+        if (visible)
+            show(s, v.ts, v.tombstone, v.value);
         TRY(to_next_key(s, &v, err));
     }
     st = ST_NOTFOUND;
@@ -264,7 +258,7 @@ static enum status climb(struct scan *s, struct mvcc_version *v, struct err *err
     s->best.is_newest = true;
     for (int step = 0; v->ts <= s->slice->t && bytes_eq(v->key, key); step++) {
         if (step == MVCC_STEPS_MAX) {
-            TRY(mvcc_seek_version(s->c, key, s->slice->t, err));
+            TRY(mvcc_seek_old_form(s->c, key, s->slice->t, err));
             TRY(mvcc_version(s->c, v, err));
         }
         look(s);
@@ -273,8 +267,15 @@ static enum status climb(struct scan *s, struct mvcc_version *v, struct err *err
         TRY(version_below(s, v, err));
     }
     if (bytes_eq(v->key, key)) { /* only versions above t are left of it */
+        bool is_head = mvcc_has_head_form(v), found = false;
+
         s->best.is_newest = false;
-        TRY(engine_seek_before(s->c, key, err));
+        look(s);
+        if (mvcc_is_linked(v))
+            TRY(find_visible(s, v, &found, err));
+        if (found)
+            keep(s, v);
+        TRY(is_head ? engine_prev(s->c, err) : engine_seek_before(s->c, key, err));
         TRY(version_below(s, v, err));
     }
 out:

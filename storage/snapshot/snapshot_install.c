@@ -3,7 +3,9 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "storage/mvcc/mvcc_changes.h"
-#include "storage/mvcc/mvcc_int.h"
+#include "storage/mvcc/mvcc_collect.h"
+#include "storage/mvcc/mvcc_import.h"
+#include "storage/mvcc/mvcc_layout.h"
 #include "storage/snapshot/snapshot_int.h"
 
 /* More is no longer in the engine's cache when the last chunk has come: reading it back would take a fifth of the time of the copy. */
@@ -17,6 +19,7 @@ struct snapshot_install {
     struct snapshot_sum sum;
     uint64_t bytes; /* of the rows so far */
     struct buf last_key;
+    bool has_heads; /* the store, when the install began */
 };
 
 static enum status no_sense(const struct tablet *t, const char *what, struct err *err)
@@ -78,12 +81,11 @@ static enum status drop_old(struct tablet *t, const struct tablet_range *next, s
     enum status st;
 
     TRY(engine_truncate(t->engine, ENGINE_DATA, state_key_bytes(&from), state_key_bytes(&to), err));
-    if (!held->none) {
-        TRY(mvcc_unindex_range(t->engine, held->start, held->end, err)); /* CS13 */
-        TRY(engine_truncate(t->engine, ENGINE_DATA, mvcc_range_start(held->start), held->end, err));
-    }
-    if (!next->none && next != held)
-        st = engine_truncate(t->engine, ENGINE_DATA, mvcc_range_start(next->start), next->end, err);
+    if (!held->none)
+        TRY(mvcc_clear(t->engine, KEY_SPAN_OF(held), err));
+    if (!next->none &&
+        (held->none || !bytes_eq(held->start, next->start) || key_end_below(held->end, next->end)))
+        st = mvcc_clear(t->engine, KEY_SPAN_OF(next), err);
 out:
     return st;
 }
@@ -122,6 +124,7 @@ enum status snapshot_begin(struct tablet *t, const struct snapshot_head *head,
 
     in->tablet = t;
     in->next = 1;
+    in->has_heads = mvcc_has_heads(t->engine);
     TRY(check_head(t, head, err));
     snapshot_head_encode(&in->head_bytes, head);
     r = rd_of(buf_bytes(&in->head_bytes));
@@ -188,8 +191,24 @@ static bool good_version(const struct snapshot_install *in, struct bytes key, st
     tstamp ts;
 
     return !in->head.witness && mvcc_decode(key, &user, &ts) && ts <= in->head.ts &&
-           bytes_cmp(user, mvcc_range_start(bytes_of(NULL, 0))) >= 0 &&
            range_holds(&in->head.range, user) && mvcc_value_is_good(value);
+}
+
+/* `rest` holds the rows of the chunk that follow the version. */
+static enum status put_version(const struct snapshot_install *in, struct engine_txn *x,
+                               struct mvcc_import row, struct rd rest, struct err *err)
+{
+    struct bytes unused;
+    enum status st;
+
+    row.has_heads = in->has_heads;
+    if (rd_left(&rest) > 0)
+        (void)snapshot_row_next(&rest, &row.next, &unused); /* it is checked in its turn */
+    TRY(mvcc_import(x, &row, err));
+    if (!MUTATED(stream_snapshot_not_indexed))
+        st = mvcc_index_copied(x, row.key, row.value, err); /* CS2 */
+out:
+    return st;
 }
 
 static enum status put_rows(struct snapshot_install *in, struct engine_txn *x, struct bytes rows,
@@ -202,12 +221,14 @@ static enum status put_rows(struct snapshot_install *in, struct engine_txn *x, s
     while (rd_left(&r) > 0) {
         if (!snapshot_row_next(&r, &key, &value) || bytes_cmp(key, last) <= 0)
             return no_sense(in->tablet, "malformed chunk", err);
-        if (!good_version(in, key, value) && !good_outcomes_row(in, key, value) &&
-            !good_xact_row(in, key, value) && !good_intents_row(in, key, value))
+        if (good_version(in, key, value))
+            TRY(put_version(
+                in, x, (struct mvcc_import){.key = key, .value = value, .previous = last}, r, err));
+        else if (good_outcomes_row(in, key, value) || good_xact_row(in, key, value) ||
+                 good_intents_row(in, key, value))
+            TRY(engine_put(x, ENGINE_DATA, key, value, err));
+        else
             return no_sense(in->tablet, "it contains a row outside the tablet", err);
-        TRY(engine_put(x, ENGINE_DATA, key, value, err));
-        if (!MUTATED(stream_snapshot_not_indexed))
-            TRY(mvcc_index_copied(x, key, value, err)); /* CS2 */
         snapshot_sum_add(sum, key, value);
         last = key;
     }

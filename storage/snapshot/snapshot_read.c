@@ -2,8 +2,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/key_span.h"
 #include "base/mutant.h"
-#include "storage/mvcc/mvcc_int.h"
+#include "storage/mvcc/mvcc_iter.h"
 #include "storage/snapshot/snapshot_int.h"
 
 enum { BYTES_DEFAULT = 256 * 1024, ROWS_DEFAULT = 4096, LOOK_EVERY = 64 };
@@ -164,37 +165,42 @@ static enum status walk_intents(struct snapshot_walk *w, struct slice *s, struct
     return ST_NOTFOUND;
 }
 
+/* Among the versions, w->from is the key of the next one in the form of mvcc_encode(). */
+static void go_on_from_version(struct snapshot_walk *w, struct bytes key, tstamp ts)
+{
+    buf_reset(&w->from);
+    mvcc_encode(&w->from, key, ts);
+}
+
 static enum status walk_versions(struct snapshot_walk *w, struct slice *s, struct err *err)
 {
-    enum status st = engine_seek(s->c, buf_bytes(&w->from), err);
-    struct mvcc_version v;
-    struct buf key = {0};
-    int steps = 0;
+    struct mvcc_iter it = {.c = s->c};
+    struct buf value = {0};
+    struct bytes key;
+    tstamp ts;
+    bool is_position = mvcc_decode(buf_bytes(&w->from), &key, &ts);
+    enum status st;
 
-    while (st == ST_OK) {
-        TRY(mvcc_version(s->c, &v, err));
-        if (!key_before_end(v.key, w->range.end)) {
+    ASSERT(is_position);
+    st = mvcc_iter_seek(&it, key, ts, err);
+    for (; st == ST_OK; s->n_seen++) {
+        if (!key_before_end(it.v.key, w->range.end)) {
             st = ST_NOTFOUND;
             break;
         }
-        go_on_from(w, engine_key(s->c));
+        go_on_from_version(w, it.v.key, it.v.ts < w->ts ? it.v.ts : w->ts);
         if (over(s))
             break;
-        s->n_seen++;
-        if (v.ts <= w->ts) {
-            steps = 0;
-            take_row(s);
-            st = next_row(w, s, err);
-        } else if (++steps < MVCC_STEPS_MAX) {
-            st = engine_next(s->c, err);
-        } else { /* a chain of newer ones */
-            steps = 0;
-            buf_assign(&key, v.key);
-            st = mvcc_seek_version(s->c, buf_bytes(&key), w->ts, err);
+        if (it.v.ts > w->ts) {
+            st = mvcc_iter_skip_to(&it, w->ts, err);
+            continue;
         }
+        mvcc_encode_value(&value, &it.v);
+        take(s, buf_bytes(&w->from), buf_bytes(&value));
+        go_on_from_version(w, it.v.key, it.v.ts - 1); /* the engine may end its snapshot */
+        st = mvcc_iter_next(&it, err);
     }
-out:
-    buf_fini(&key);
+    buf_fini(&value);
     return st;
 }
 
@@ -207,7 +213,7 @@ static void to_state(struct snapshot_walk *w, enum state_kind kind)
 
 static void to_versions(struct snapshot_walk *w)
 {
-    go_on_from(w, mvcc_range_start(w->range.start));
+    go_on_from_version(w, mvcc_range_start(w->range.start), w->ts);
     w->done = w->range.none;
 }
 

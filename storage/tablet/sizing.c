@@ -3,10 +3,13 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "storage/mvcc/mvcc_int.h"
+#include "storage/mvcc/mvcc_iter.h"
 
 enum {
     DEFER_BYTES = 128 * 1024 * 1024, /* written since the last walk */
+    SMALL_BYTES = 64 * 1024,         /* reading so much is not worth avoiding */
+    PAST_STEP = 1024,                /* past records between two checks of that limit */
+    SAVE_PART = 32,                  /* of the bytes have come or gone: the size is saved again */
     DUE_PART = 4,                    /* of the bytes have come or gone: a walk is due */
     STALE_PART = 2,                  /* of the bytes have come: the middle is elsewhere by now */
     LEAST_PART = 8                   /* of the bytes lies on either side of a middle */
@@ -26,6 +29,7 @@ static void free_walk(struct sizing_walk *w)
         buf_fini(&w->marks[i].key);
     buf_fini(&w->at);
     buf_fini(&w->row);
+    buf_fini(&w->past.at);
     free(w);
 }
 
@@ -70,43 +74,79 @@ static void begin_row(struct sizing_walk *w, const struct mvcc_version *v)
     w->marks[w->n_marks++].below = w->bytes;
 }
 
-static enum status walk_slice(struct sizing_walk *w, struct engine *e, struct bytes end,
-                              size_t *io_versions, bool *out_more, struct err *err)
+static enum status walk_rows(struct sizing_walk *w, struct engine *e, struct bytes end,
+                             size_t *io_versions, struct err *err)
 {
-    struct engine_cursor *c = NULL;
-    struct mvcc_version v;
+    struct mvcc_iter it = {.skips_past = true};
     enum status st;
 
-    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
-    for (st = engine_seek(c, buf_bytes(&w->at), err); st == ST_OK && *io_versions > 0;
-         st = engine_next(c, err)) {
-        TRY(mvcc_version(c, &v, err));
-        if (!key_before_end(v.key, end)) {
-            st = ST_NOTFOUND;
-            break;
-        }
-        if (w->versions == 0 || !bytes_eq(v.key, buf_bytes(&w->row)))
-            begin_row(w, &v);
-        w->versions++;
-        w->bytes += engine_key(c).len + engine_value(c).len;
+    TRY(engine_cursor_open(e, ENGINE_DATA, &it.c, err));
+    TRY(mvcc_iter_seek(&it, buf_bytes(&w->at), w->at_ts, err));
+    while (*io_versions > 0 && key_before_end(it.v.key, end)) {
         --*io_versions;
+        if (!bytes_eq(it.v.key, buf_bytes(&w->row)))
+            begin_row(w, &it.v);
+        w->bytes += mvcc_version_size(&it.v);
+        TRY(mvcc_iter_next(&it, err));
     }
-    if (st == ST_OK)
-        set(&w->at, engine_key(c));
-    *out_more = st == ST_OK;
-    if (st == ST_NOTFOUND)
-        st = ST_OK;
+    set(&w->at, it.v.key);
+    w->at_ts = bytes_eq(it.v.key, buf_bytes(&w->row)) ? it.v.ts : TSTAMP_MAX;
+    if (!key_before_end(it.v.key, end))
+        st = ST_NOTFOUND;
 out:
-    engine_cursor_close(c);
+    engine_cursor_close(it.c);
+    w->has_rows = st == ST_NOTFOUND;
+    return w->has_rows ? ST_OK : st;
+}
+
+/* Returns how many bytes of past records a walk reads if it can derive the rest. */
+static uint64_t past_read_max(const struct sizing_walk *w)
+{
+    return w->bytes > SMALL_BYTES ? w->bytes : SMALL_BYTES;
+}
+
+/* Completes the past of w from the total of the walk before, and what has happened since. */
+static void derive_past(struct sizing_walk *w, const struct sizing_walk *before)
+{
+    uint64_t added = before->bytes + before->past.bytes + (w->written - before->written);
+    uint64_t known =
+        w->bytes + w->past.bytes + (w->removed - before->removed) + (w->staged - before->staged);
+
+    if (added > known)
+        w->past.bytes += added - known;
+    w->past.done = true;
+}
+
+static enum status walk_slice(struct sizing *s, struct engine *e, struct key_span span,
+                              size_t *io_versions, struct err *err)
+{
+    struct sizing_walk *w = s->now;
+    enum status st = ST_OK;
+
+    if (!w->has_rows)
+        TRY(walk_rows(w, e, span.end, io_versions, err));
+    while (w->has_rows && !w->past.done && *io_versions > 0) {
+        size_t step = *io_versions < PAST_STEP ? *io_versions : PAST_STEP, left = step;
+
+        TRY(mvcc_measure_past(e, span, &w->past, &left, err));
+        *io_versions -= step - left;
+        if (!w->past.done && w->past.bytes > past_read_max(w) && s->last != NULL &&
+            s->last->epoch == w->epoch)
+            derive_past(w, s->last);
+    }
+out:
     return st;
 }
 
-/* Versions that are gone are taken to be as large as all others. */
 static uint64_t removed_since(const struct sizing *s, const struct sizing_walk *w)
 {
-    uint64_t n = atomic_load_explicit(&s->removed, memory_order_relaxed) - w->removed;
+    return atomic_load_explicit(&s->removed, memory_order_relaxed) - w->removed;
+}
 
-    return w->versions == 0 ? 0 : w->bytes / w->versions * n;
+/* Returns how many bytes the next walk would read, were nothing to change. */
+static uint64_t cost_of(const struct sizing_walk *w)
+{
+    return w->bytes + (w->past.bytes < past_read_max(w) ? w->past.bytes : past_read_max(w));
 }
 
 static uint64_t written_since(const struct sizing *s, const struct sizing_walk *w)
@@ -118,7 +158,7 @@ static uint64_t written_since(const struct sizing *s, const struct sizing_walk *
 static bool is_good(const struct sizing *s, const struct sizing_walk *w, uint64_t epoch)
 {
     return w != NULL && w->epoch == epoch &&
-           written_since(s, w) + removed_since(s, w) <= w->bytes / DUE_PART;
+           written_since(s, w) + removed_since(s, w) <= cost_of(w) / DUE_PART;
 }
 
 static void begin_walk(struct sizing *s, uint64_t epoch, struct bytes start)
@@ -128,7 +168,10 @@ static void begin_walk(struct sizing *s, uint64_t epoch, struct bytes start)
     w->epoch = epoch;
     w->written = atomic_load(&s->written);
     w->removed = atomic_load(&s->removed);
-    set(&w->at, mvcc_range_start(start));
+    w->staged = atomic_load(&s->staged);
+    w->erasures = atomic_load(&s->erasures);
+    set(&w->at, start);
+    w->at_ts = TSTAMP_MAX;
     free_walk(s->now);
     s->now = w;
 }
@@ -141,6 +184,7 @@ static void end_walk(struct sizing *s)
     s->last = s->now;
     pthread_mutex_unlock(&s->mu);
     s->now = NULL;
+    s->n_walks++;
     free_walk(before);
 }
 
@@ -170,7 +214,8 @@ enum status sizing_walk(struct sizing *s, struct engine *e, uint64_t epoch,
         return ST_OK;
     if (s->now == NULL || s->now->epoch != epoch)
         begin_walk(s, epoch, range->start);
-    st = walk_slice(s->now, e, range->end, io_versions, out_more, err);
+    st = walk_slice(s, e, KEY_SPAN_OF(range), io_versions, err);
+    *out_more = st == ST_OK && !s->now->past.done;
     if (st == ST_OK && !*out_more) {
         end_walk(s);
     } else if (st != ST_OK) { /* it begins anew */
@@ -239,12 +284,73 @@ void sizing_tell(struct sizing *s, struct bytes least, struct arena *mem, struct
     w = s->last;
     if (w != NULL && w->epoch == atomic_load(&s->epoch)) {
         out->known = true;
-        out->bytes = w->bytes + written_since(s, w);
+        out->bytes = w->bytes + w->past.bytes + written_since(s, w);
         gone = removed_since(s, w);
         out->bytes -= gone < out->bytes ? gone : out->bytes;
+        out->past_bytes = gone < w->past.bytes ? w->past.bytes - gone : 0;
         out->rows = w->rows;
         if (mem != NULL && written_since(s, w) <= w->bytes / STALE_PART)
             out->middle = arena_copy(mem, middle(w, least));
     }
     pthread_mutex_unlock(&s->mu);
+}
+
+/* Saving. */
+
+static uint64_t changed(const struct sizing *s)
+{
+    return atomic_load(&s->written) + atomic_load(&s->removed);
+}
+
+bool sizing_can_save(struct sizing *s)
+{
+    const struct sizing_walk *w = s->last;
+
+    return is_good(s, w, atomic_load(&s->epoch)) && w->bytes + w->past.bytes > SMALL_BYTES &&
+           w->erasures == atomic_load(&s->erasures);
+}
+
+bool sizing_is_saved(struct sizing *s)
+{
+    return s->saved.exists && s->saved.n_walks == s->n_walks &&
+           changed(s) - s->saved.changed <= cost_of(s->last) / SAVE_PART;
+}
+
+struct sizing_saved sizing_encode(struct sizing *s, struct buf *out)
+{
+    const struct sizing_walk *w = s->last;
+    const struct sizing_saved saved = {true, s->n_walks, w->erasures, changed(s)};
+
+    buf_put_varint(out, w->bytes);
+    buf_put_varint(out, w->past.bytes);
+    buf_put_varint(out, w->rows);
+    buf_put_varint(out, written_since(s, w));
+    buf_put_varint(out, removed_since(s, w));
+    buf_put_varint(out, atomic_load(&s->staged) - w->staged);
+    for (size_t i = 0; i < w->n_marks; i++) {
+        buf_put_bytes(out, buf_bytes(&w->marks[i].key));
+        buf_put_varint(out, w->marks[i].below);
+    }
+    return saved;
+}
+
+bool sizing_decode(struct sizing *s, struct rd *r)
+{
+    struct sizing_walk *w = xcalloc(1, sizeof *w);
+
+    ASSERT(s->last == NULL && changed(s) == 0);
+    s->last = w;
+    w->epoch = atomic_load(&s->epoch);
+    w->bytes = rd_varint(r);
+    w->past.bytes = rd_varint(r);
+    w->rows = rd_varint(r);
+    atomic_store(&s->written, rd_varint(r));
+    atomic_store(&s->removed, rd_varint(r));
+    atomic_store(&s->staged, rd_varint(r));
+    s->saved.changed = changed(s);
+    for (; !r->bad && rd_left(r) > 0 && w->n_marks < SIZING_MARKS; w->n_marks++) {
+        set(&w->marks[w->n_marks].key, rd_bytes(r));
+        w->marks[w->n_marks].below = rd_varint(r);
+    }
+    return !r->bad && rd_left(r) == 0;
 }

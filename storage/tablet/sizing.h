@@ -1,9 +1,13 @@
 /*
  * sizing.h - how many bytes and rows a tablet has, and where its middle lies.
  *
- * Known from a walk over its versions, a slice at a time, and between two walks from what is written and removed. A new walk is due when
- * that comes to a quarter of it, or when the tablet's keys are others than they were: after a start, a split, a snapshot.
- * The walk also marks rows at about equal distances of bytes, among which the middle is found.
+ * Known from a walk over its heads and old-form versions, a slice at a time, and between two walks
+ * from what is written and removed. A new walk is due when that comes to a quarter of what the last
+ * one read, or after a split, merge or snapshot. So walks cost a constant for each write. The walk
+ * also marks rows at about equal distances of bytes, among which the middle is found.
+ *
+ * Past records are measured by the first walk. Later walks read only as many of them as there are
+ * current bytes, and derive a longer history from the counters (H10).
  *
  * Threads: sizing_walk one at a time, all else any. The mutex is a leaf.
  */
@@ -13,29 +17,43 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "storage/mvcc/mvcc_past_size.h"
 #include "storage/tablet/tablet.h"
 
 enum { SIZING_MARKS = 64 };
 
 /* What one walk has found, or has so far. */
 struct sizing_walk {
-    uint64_t epoch;                 /* of the keys that it is about */
-    uint64_t written, removed;      /* the tablet's counters when it began */
-    uint64_t bytes, versions, rows; /* rows: keys that are not deleted */
-    uint64_t step;                  /* at least so many bytes from one mark to the next */
+    uint64_t epoch;                              /* of the keys that it is about */
+    uint64_t written, removed, staged, erasures; /* the tablet's counters when it began */
+    uint64_t bytes, rows; /* without past records; rows: keys that are not deleted */
+    bool has_rows;        /* those two are complete */
+    struct mvcc_past_size past;
+    uint64_t step; /* at least so many bytes from one mark to the next */
     struct {
         struct buf key; /* a row begins there ... */
         uint64_t below; /* ... behind so many bytes */
     } marks[SIZING_MARKS];
     size_t n_marks;
-    struct buf at, row; /* where it goes on, and the key that it met last */
+    struct buf at, row; /* the key at which it goes on, and the key that it met last */
+    tstamp at_ts;
+};
+
+/* What the stored copy of the size reflects. Guarded by the tablet's sweep_mu. */
+struct sizing_saved {
+    bool exists;
+    uint64_t n_walks, erasures, changed; /* changed: bytes written and removed */
 };
 
 struct sizing {
     _Atomic uint64_t epoch;            /* grows when the tablet's keys or rows are replaced */
-    _Atomic uint64_t written, removed; /* bytes, and versions: since the tablet was opened */
-    pthread_mutex_t mu;                /* guards `last` */
-    struct sizing_walk *last, *now;    /* owned; NULL: there is none */
+    _Atomic uint64_t written, removed; /* bytes, since the tablet was opened */
+    _Atomic uint64_t staged;           /* the part of `written` that was intents */
+    _Atomic uint64_t erasures;         /* slices that removed rows of a dropped span */
+    uint64_t n_walks;                  /* completed; owner: the walking thread */
+    struct sizing_saved saved;
+    pthread_mutex_t mu;             /* guards `last` */
+    struct sizing_walk *last, *now; /* owned; NULL: there is none */
 };
 
 void sizing_init(struct sizing *s);
@@ -57,5 +75,13 @@ double sizing_share(struct sizing *s, struct bytes start, struct bytes end);
 bool sizing_is_current(struct sizing *s, uint64_t epoch);
 /* Whether a walk that is due can be deferred until a burst of writes is over. On its thread. */
 bool sizing_can_defer(struct sizing *s, uint64_t epoch);
+
+/* Saving, on the thread that walks. The last walk can be saved if it is current, is worth it, and
+ * has no key that may have been erased. */
+bool sizing_can_save(struct sizing *s);
+bool sizing_is_saved(struct sizing *s);
+struct sizing_saved sizing_encode(struct sizing *s, struct buf *out);
+/* Makes the encoded walk the last one, before any other use of s. False: it is malformed. */
+bool sizing_decode(struct sizing *s, struct rd *r);
 
 #endif

@@ -251,6 +251,8 @@ static enum status load_row(struct tablet *t, struct bytes key, struct bytes val
         return load_xact(t, value, err);
     case STATE_INTENTS:
         return tablet_load_intents(t, key, value, err);
+    case STATE_SIZE:
+        return ST_OK;
     case STATE_OVER:
         break;
     }
@@ -422,6 +424,7 @@ enum status tablet_open(struct engine *e, group_id group, struct tablet **out, s
     changed_keys_init(&t->changed_keys);
     arena_init(&t->mem, 0);
     TRY(tablet_load(t, err));
+    TRY(tablet_restore_size(t, err));
     *out = t;
     t = NULL;
 out:

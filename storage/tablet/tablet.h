@@ -156,13 +156,14 @@ bool tablet_keeps(struct tablet *t, tstamp ts, struct bytes start, struct bytes 
 enum status tablet_raise_horizons(struct tablet *t, const struct horizons *h,
                                   struct err *err) MRD_CHECKED;
 
-/* mvcc_collect of the tablet's rows, or mvcc_sweep, cut to the keys that it holds at that moment, and to their horizon. ST_NOTFOUND: a snapshot is being
+/* mvcc_remove of the tablet's rows, cut to the keys that it holds at that moment, and to their horizon. ST_NOTFOUND: a snapshot is being
  * installed, there is nothing to collect. */
 struct tablet_collect {
     struct bytes start, end;
     bool dead;      /* the range is: all its versions go */
     tstamp horizon; /* ... which this has passed */
     size_t max_versions;
+    struct bytes resume; /* *out_resume of the last slice; empty for the first */
 };
 enum status tablet_collect(struct tablet *t, const struct tablet_collect *how, struct arena *mem,
                            bool *out_done, struct bytes *out_resume, uint64_t *out_removed,
@@ -187,9 +188,10 @@ struct tablet_base tablet_base(struct tablet *t);
 
 /* How much it holds, about: sizing.h. */
 struct tablet_size {
-    bool known;     /* false: nobody has looked since its keys were replaced */
-    uint64_t bytes; /* of all versions that are kept */
-    uint64_t rows;  /* that are not deleted; entries of an index are rows, too */
+    bool known;          /* false: nobody has looked since its keys were replaced */
+    uint64_t bytes;      /* of all versions that are kept */
+    uint64_t past_bytes; /* the part of them that is in past records, which no split reduces */
+    uint64_t rows;       /* that are not deleted; entries of an index are rows, too */
     struct bytes
         middle; /* a row at or above `least`, with about half of the bytes below it; empty: there is none */
 };
@@ -199,6 +201,8 @@ void tablet_size(struct tablet *t, struct bytes least, struct arena *mem, struct
 enum status tablet_walk(struct tablet *t, size_t *io_versions, bool *out_more,
                         struct err *err) MRD_CHECKED;
 bool tablet_needs_walk(struct tablet *t); /* on the same thread */
+/* Keeps the stored copy of its size close to the truth, or removes it. On the same thread. */
+enum status tablet_save_size(struct tablet *t, struct err *err) MRD_CHECKED;
 
 struct tablet_stats {
     uint64_t commands;   /* applied since open */

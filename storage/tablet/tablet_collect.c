@@ -2,8 +2,7 @@
 #include <stdlib.h>
 
 #include "base/mutant.h"
-#include "storage/mvcc/mvcc.h"
-#include "storage/mvcc/mvcc_dead.h"
+#include "storage/mvcc/mvcc_collect.h"
 #include "storage/tablet/tablet_int.h"
 
 /* Whoever found the keys here, and reads them still, must know what their new owner removes. */
@@ -105,27 +104,29 @@ enum status tablet_collect(struct tablet *t, const struct tablet_collect *how, s
                            bool *out_done, struct bytes *out_resume, uint64_t *out_removed,
                            struct err *err)
 {
-    struct bytes start = how->start, end = how->end;
+    struct mvcc_removal what = {.span = KEY_SPAN_OF(how),
+                                .all = how->dead,
+                                .max_rows = how->max_versions,
+                                .resume = how->resume};
+    struct mvcc_removed removed = {.done = true};
     enum status st = ST_NOTFOUND;
 
-    *out_done = true;
-    *out_resume = bytes_of(NULL, 0);
-    *out_removed = 0;
     pthread_mutex_lock(&t->sweep_mu); /* installing, and changes of the range, want it as well */
     if (tablet_usable(t))
         st = ST_OK;
-    if (st == ST_OK && range_cut(tablet_range(t), &start, &end)) {
-        tstamp horizon = allowed(t, how, start, end);
-
-        if (!how->dead)
-            st = mvcc_collect(t->engine, start, end, horizon, how->max_versions, mem, out_done,
-                              out_resume, out_removed, err);
-        else if (horizon == how->horizon) /* else a later pass removes it */
-            st = mvcc_sweep(t->engine, start, end, how->max_versions, mem, out_done, out_resume,
-                            out_removed, err);
+    if (st == ST_OK && range_cut(tablet_range(t), &what.span.start, &what.span.end)) {
+        what.horizon = allowed(t, how, what.span.start, what.span.end);
+        if (!how->dead || what.horizon == how->horizon) /* else a later pass removes it */
+            st = mvcc_remove(t->engine, &what, mem, &removed, err);
     }
-    if (st == ST_OK)
-        atomic_fetch_add(&t->sizing.removed, *out_removed);
+    if (how->dead && removed.n_versions > 0)
+        atomic_fetch_add(&t->sizing.erasures, 1);
+    if (st == ST_OK && how->dead && t->sizing.saved.erasures != atomic_load(&t->sizing.erasures))
+        st = tablet_forget_size_locked(t, err); /* its marks may be keys of the span */
+    atomic_fetch_add(&t->sizing.removed, removed.bytes);
     pthread_mutex_unlock(&t->sweep_mu);
+    *out_done = removed.done;
+    *out_resume = removed.resume;
+    *out_removed = removed.n_versions;
     return st;
 }

@@ -30,7 +30,8 @@ enum state_kind {
     STATE_RANGE,   /* the keys that the tablet holds; without it, range_initial() */
     STATE_XACT,    /* a part of a transaction over several groups: xacts.h */
     STATE_OVER,    /* alone: the group's replica here is over, another tablet has its keys */
-    STATE_INTENTS  /* writes that went ahead of their commit: intents.h */
+    STATE_INTENTS, /* writes that went ahead of their commit: intents.h */
+    STATE_SIZE     /* what this replica has measured: tablet_saved_size.c */
 };
 
 enum { TABLET_MARK_FORMAT = 2 }; /* 1 said nothing of keys */
@@ -158,6 +159,9 @@ bool tablet_settle(struct tablet *t, struct apply *a, const struct outcome *o, b
                    tstamp now);
 void tablet_add_xact(struct tablet *t, struct apply *a, const struct xact *add);
 void tablet_mark_known(struct tablet *t, struct apply *a, struct xact *x); /* to all parts */
+/* tablet_saved_size.c. Restoring follows the first tablet_load(); forgetting requires sweep_mu. */
+enum status tablet_restore_size(struct tablet *t, struct err *err) MRD_CHECKED;
+enum status tablet_forget_size_locked(struct tablet *t, struct err *err) MRD_CHECKED;
 /* tablet_intents.c */
 enum status tablet_apply_intents(struct tablet *t, struct apply *a, const struct record *rec,
                                  struct bytes body, struct err *err) MRD_CHECKED;

@@ -57,6 +57,7 @@ enum status tablet_apply_intents(struct tablet *t, struct apply *a, const struct
     intents_encode_part(&t->row, first, last, body);
     TRY(engine_put(a->x, ENGINE_DATA, state_key_bytes(&key), buf_bytes(&t->row), err));
     a->n_bytes += t->row.len;
+    atomic_fetch_add_explicit(&t->sizing.staged, t->row.len, memory_order_relaxed);
     st = put_row(t, a, x, err);
 out:
     return st;

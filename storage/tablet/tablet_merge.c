@@ -7,7 +7,6 @@
  */
 #include "base/check.h"
 #include "base/mutant.h"
-#include "storage/mvcc/mvcc_int.h"
 #include "storage/tablet/tablet_int.h"
 
 enum { OVER_FORMAT = 1, OUTCOMES_HEAD = 9 };

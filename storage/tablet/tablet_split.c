@@ -7,8 +7,7 @@
  */
 #include "base/check.h"
 #include "base/mutant.h"
-#include "storage/mvcc/mvcc_changes.h"
-#include "storage/mvcc/mvcc_int.h"
+#include "storage/mvcc/mvcc_collect.h"
 #include "storage/tablet/tablet_int.h"
 
 enum { OUTCOMES_ROW_BYTES = 128 * 1024 }; /* those of many slots stand in one row of the child */
@@ -189,11 +188,8 @@ out:
 enum status tablet_drop_right(struct tablet *t, const struct apply *a, struct err *err)
 {
     const struct tablet_range *before = &atomic_load(&t->range)->before->range;
-    enum status st = mvcc_unindex_range(t->engine, buf_bytes(&a->at), before->end, err); /* CS13 */
 
-    if (st != ST_OK)
-        return st;
-    return engine_truncate(t->engine, ENGINE_DATA, buf_bytes(&a->at), before->end, err);
+    return mvcc_clear(t->engine, (struct key_span){buf_bytes(&a->at), before->end}, err);
 }
 
 void tablet_set_host(struct tablet *t, const struct tablet_host *host)

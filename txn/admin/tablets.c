@@ -503,7 +503,7 @@ static bool find_cut(struct group *g, const struct txn_limits *limits, struct by
         tablet_size(group_tablet(g), least, mem, &size);
         out->at = size.middle;
         out->why = TXN_TOO_LARGE;
-        if (size.known && size.bytes > limits->bytes && size.middle.len > 0)
+        if (size.known && size.bytes - size.past_bytes > limits->bytes && size.middle.len > 0)
             return true;
     }
     out->why = TXN_TOO_BUSY;

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "storage/mvcc/mvcc_iter.h"
 #include "storage/tablet/tablet_int.h"
 
 static inline void dump_outcomes(struct tablet *t, struct bytes row, struct buf *out)
@@ -27,7 +28,21 @@ static inline void dump_outcomes(struct tablet *t, struct bytes row, struct buf 
     }
 }
 
-/* Appends every row of DATA, after the tablet has stored its state. Outcomes are listed one by one
+static inline void dump_versions(struct engine_cursor *c, struct buf *out)
+{
+    struct mvcc_iter it = {.c = c};
+    struct buf value = {0};
+
+    for (enum status st = mvcc_iter_seek(&it, bytes_of("", 0), TSTAMP_MAX, NULL); st == ST_OK;
+         st = mvcc_iter_next(&it, NULL)) {
+        mvcc_encode(out, it.v.key, it.v.ts);
+        mvcc_encode_value(&value, &it.v);
+        buf_put_bytes(out, buf_bytes(&value));
+    }
+    buf_fini(&value);
+}
+
+/* Appends all state and all versions in DATA, whatever their layout. Outcomes are listed one by one
  * (A1). The base of the log is left out, because only a replica that had a snapshot has one. */
 static inline void tablet_dump(struct tablet *t, struct buf *out)
 {
@@ -37,8 +52,10 @@ static inline void tablet_dump(struct tablet *t, struct buf *out)
 
     assert_int_equal(tablet_store_state(t, NULL), ST_OK);
     assert_int_equal(engine_cursor_open(t->engine, ENGINE_DATA, &c, NULL), ST_OK);
-    for (enum status st = engine_seek(c, bytes_of("", 0), NULL); st == ST_OK;
-         st = engine_next(c, NULL)) {
+    for (enum status st = engine_seek(c, bytes_of("", 0), NULL);
+         st == ST_OK && engine_key(c).ptr[0] == 0x00; st = engine_next(c, NULL)) {
+        if (bytes_starts(engine_key(c), bytes_of("\x00\xfc", 2)))
+            continue;
         if (bytes_starts(engine_key(c), state_key_bytes(&outcomes))) {
             dump_outcomes(t, engine_value(c), out);
         } else if (!bytes_eq(engine_key(c), state_key_bytes(&base))) {
@@ -46,6 +63,7 @@ static inline void tablet_dump(struct tablet *t, struct buf *out)
             buf_put_bytes(out, engine_value(c));
         }
     }
+    dump_versions(c, out);
     engine_cursor_close(c);
 }
 

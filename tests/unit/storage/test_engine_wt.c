@@ -21,6 +21,7 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "storage/mvcc/mvcc.h"
+#include "storage/mvcc/mvcc_layout.h"
 
 extern char **environ;
 
@@ -398,6 +399,7 @@ static void churn_beyond_the_cache_leaves_lookaside_alone(void **state)
 
     rng_seed(&rng, 3);
     assert_int_equal(engine_wt_open(&opts, &churn.e, NULL), ST_OK);
+    assert_int_equal(mvcc_enable_heads(churn.e, NULL), ST_OK);
     pthread_create(&reader, NULL, scan_again_and_again, &churn);
     pthread_create(&checkpointer, NULL, checkpoint_again_and_again, &churn);
     for (int n = 0; n < 2000; n++) { /* some 40 MB */

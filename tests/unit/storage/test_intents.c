@@ -17,6 +17,7 @@
 #include "base/rng.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/mvcc/mvcc.h"
+#include "storage/mvcc/mvcc_layout.h"
 #include "storage/snapshot/snapshot.h"
 #include "tests/unit/storage/raise.h"
 
@@ -40,6 +41,7 @@ struct large {
 };
 
 struct replica {
+    bool has_heads;
     struct memdisk *disk;
     struct engine *e;
     struct tablet *t;
@@ -65,6 +67,8 @@ struct world {
 static void open_replica(struct replica *r)
 {
     r->e = engine_mem_open(r->disk, NULL);
+    if (r->has_heads)
+        assert_int_equal(mvcc_enable_heads(r->e, NULL), ST_OK);
     assert_int_equal(tablet_open(r->e, 1, &r->t, NULL), ST_OK);
 }
 
@@ -392,8 +396,15 @@ static void replicas_read_what_the_log_says(void **state)
             w.r[i].disk = memdisk_new(seed + (uint64_t)i);
             open_replica(&w.r[i]);
         }
-        for (int i = 0; i < STEPS; i++)
+        for (int i = 0; i < STEPS; i++) {
+            struct replica *r = &w.r[(i + seed) % REPLICAS];
+
+            if (i == (int)(seed * 37 % STEPS) || i == (int)(seed * 101 % STEPS)) {
+                r->has_heads = true;
+                assert_int_equal(mvcc_enable_heads(r->e, NULL), ST_OK);
+            }
             step(&w);
+        }
         finish(&w);
         for (int i = 0; i < REPLICAS; i++) {
             close_replica(&w.r[i]);

@@ -9,7 +9,7 @@
 #include "base/keycodec.h"
 #include "base/rng.h"
 #include "storage/engine/engine_mem.h"
-#include "storage/mvcc/mvcc.h"
+#include "storage/mvcc/mvcc_collect.h"
 
 /* A model that is plainly right: every version in one array. */
 enum { KEYS = 40, TIMES = 60, VERSIONS = 3000 };
@@ -495,18 +495,16 @@ static void collect_any_slices_preserve_reads(void **state)
     fill(w, 1500);
     for (int round = 0; round < 5; round++) {
         tstamp horizon = 10 + 10 * round;
-        uint64_t before = count_versions(w), removed, total = 0;
+        uint64_t before = count_versions(w), total = 0;
         struct mvcc_digest at_horizon = digest(w, horizon), after;
-        struct bytes start = {0};
-        bool done = false;
+        struct mvcc_removal what = {.horizon = horizon, .max_rows = slice_sizes[round]};
+        struct mvcc_removed removed = {0};
 
-        for (int n = 0; !done; n++) {
+        for (int n = 0; !removed.done; n++) {
             assert_true(n < 10000); /* every slice makes progress */
-            assert_int_equal(mvcc_collect(w->e, start, bytes_of(NULL, 0), horizon,
-                                          slice_sizes[round], &w->mem, &done, &start, &removed,
-                                          NULL),
-                             ST_OK);
-            total += removed;
+            assert_int_equal(mvcc_remove(w->e, &what, &w->mem, &removed, NULL), ST_OK);
+            what.resume = removed.resume;
+            total += removed.n_versions;
             if (n % 50 == 0)
                 check_all_from(w, horizon);
         }
@@ -522,18 +520,15 @@ static void collect_any_slices_preserve_reads(void **state)
 static void collect_of_range_leaves_the_rest(void **state)
 {
     struct world *w = *state;
-    struct bytes resume;
-    uint64_t removed;
-    bool done;
+    const struct mvcc_removal what = {.span = {bound(w, 1), bound(w, 2)}, .horizon = 5};
+    struct mvcc_removed removed;
 
     for (int key = 0; key < 3; key++)
         for (int i = 1; i <= 5; i++)
             add_version(w, key, i, false, 0);
-    assert_int_equal(
-        mvcc_collect(w->e, bound(w, 1), bound(w, 2), 5, 0, &w->mem, &done, &resume, &removed, NULL),
-        ST_OK);
-    assert_true(done);
-    assert_int_equal(removed, 4);
+    assert_int_equal(mvcc_remove(w->e, &what, &w->mem, &removed, NULL), ST_OK);
+    assert_true(removed.done);
+    assert_int_equal(removed.n_versions, 4);
     assert_int_equal(count_versions(w), 11);
 }
 

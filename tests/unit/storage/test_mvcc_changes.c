@@ -10,6 +10,7 @@
 #include "base/keycodec.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/mvcc/mvcc_changes.h"
+#include "storage/mvcc/mvcc_collect.h"
 #include "storage/mvcc/mvcc_dead.h"
 
 /* The write at timestamp t goes to row t % ROWS, and has t as its value. */
@@ -238,22 +239,21 @@ static void erased_rows_leave_no_keys_in_the_index(void **state)
     enum { VERSIONS = 300 }; /* of each row, so that ten rows take several slices */
     struct store s = store_of(ROWS, (tstamp)ROWS * VERSIONS);
     struct buf start = {0}, end = {0};
-    struct bytes resume;
+    struct mvcc_removal sweep = {.all = true, .max_rows = SIZE_MAX};
+    struct mvcc_removed removed;
     struct arena mem;
-    uint64_t n_removed;
-    bool done;
 
     (void)state;
     arena_init(&mem, 0);
     put_key(&start, 10);
     put_key(&end, 20);
-    assert_int_equal(mvcc_unindex_range(s.engine, buf_bytes(&start), buf_bytes(&end), NULL), ST_OK);
+    assert_int_equal(
+        mvcc_clear(s.engine, (struct key_span){buf_bytes(&start), buf_bytes(&end)}, NULL), ST_OK);
     assert_int_equal(count_entries(s), (ROWS - 10) * VERSIONS);
     put_key(&start, 30);
     put_key(&end, 35);
-    assert_int_equal(mvcc_sweep(s.engine, buf_bytes(&start), buf_bytes(&end), SIZE_MAX, &mem, &done,
-                                &resume, &n_removed, NULL),
-                     ST_OK);
+    sweep.span = (struct key_span){buf_bytes(&start), buf_bytes(&end)};
+    assert_int_equal(mvcc_remove(s.engine, &sweep, &mem, &removed, NULL), ST_OK);
     assert_int_equal(count_entries(s), (ROWS - 15) * VERSIONS);
     arena_fini(&mem);
     buf_fini(&start);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "storage/engine/engine_mem.h"
+#include "storage/mvcc/mvcc_collect.h"
 #include "storage/mvcc/mvcc_dead.h"
 
 struct world {
@@ -109,16 +110,16 @@ static struct mvcc_digest digest(struct world *w, const char *start, const char 
 
 static uint64_t sweep(struct world *w, const char *start, const char *end, size_t slice)
 {
-    struct bytes at = bytes_str(start);
-    uint64_t removed, sum = 0;
-    bool done = false;
+    struct mvcc_removal what = {
+        .span = {bytes_str(start), bytes_str(end)}, .all = true, .max_rows = slice};
+    struct mvcc_removed removed = {0};
+    uint64_t sum = 0;
 
-    while (!done) {
-        assert_int_equal(
-            mvcc_sweep(w->e, at, bytes_str(end), slice, &w->mem, &done, &at, &removed, NULL),
-            ST_OK);
-        assert_true(removed <= slice);
-        sum += removed;
+    while (!removed.done) {
+        assert_int_equal(mvcc_remove(w->e, &what, &w->mem, &removed, NULL), ST_OK);
+        assert_true(removed.n_versions <= slice);
+        what.resume = removed.resume;
+        sum += removed.n_versions;
     }
     return sum;
 }

@@ -10,6 +10,7 @@
 
 #include "storage/engine/engine_mem.h"
 #include "storage/mvcc/mvcc.h"
+#include "storage/mvcc/mvcc_layout.h"
 #include "storage/tablet/tablet.h"
 #include "storage/tablet/tablet_int.h"
 #include "tests/unit/storage/raise.h"
@@ -270,6 +271,84 @@ static void walk_of_a_large_tablet_waits_until_it_has_grown_by_half(void **state
     assert_int_equal(walk(w), 100);
 }
 
+/* H10 */
+static void past_records_count_apart_and_are_not_read_again(void **state)
+{
+    enum { ROWS = 1000, CURRENT = ROWS * (100 + ROW) };
+    struct world *w = *state;
+
+    assert_int_equal(mvcc_enable_heads(w->e, NULL), ST_OK);
+    for (int i = 0; i < 10; i++)
+        write_rows(w, 0, ROWS, 100);
+    assert_in_range(walk(w), 9 * ROWS, 10 * ROWS);
+    assert_int_equal(size_of(w, "").bytes, 10 * CURRENT);
+    assert_int_equal(size_of(w, "").past_bytes, 9 * CURRENT);
+    assert_in_range(row_of(size_of(w, "").middle), 450, 550);
+    write_rows(w, 0, 2 * ROWS, 100);
+    assert_in_range(walk(w), 2 * ROWS, 4 * ROWS + SLICE);
+    assert_int_equal(size_of(w, "").bytes, 12 * CURRENT);
+    assert_int_equal(size_of(w, "").past_bytes, 10 * CURRENT);
+    assert_int_equal(size_of(w, "").rows, 2 * ROWS);
+}
+
+static void save_and_restart(struct world *w)
+{
+    assert_int_equal(tablet_save_size(w->t, NULL), ST_OK);
+    assert_int_equal(engine_checkpoint(w->e, NULL), ST_OK);
+    tablet_close(w->t);
+    assert_int_equal(tablet_open(w->e, 1, &w->t, NULL), ST_OK);
+}
+
+static void saved_size_spares_the_walk_after_a_restart(void **state)
+{
+    struct world *w = *state;
+
+    write_rows(w, 0, 1000, 100);
+    (void)walk(w);
+    save_and_restart(w);
+    assert_false(size_of(w, "").known); /* an earlier release could not read the row */
+    assert_int_equal(mvcc_enable_heads(w->e, NULL), ST_OK);
+    assert_int_equal(walk(w), 1000);
+    for (int end = 1100; end <= 1200; end += 100) {
+        write_rows(w, end - 100, end, 100);
+        save_and_restart(w);
+        assert_int_equal(walk(w), 0);
+        assert_int_equal(size_of(w, "").bytes, end * (100 + ROW));
+        assert_in_range(row_of(size_of(w, "").middle), 450, 550);
+    }
+    write_rows(w, 1200, 1300, 100); /* as a follower, which does not walk */
+    save_and_restart(w);
+    assert_false(size_of(w, "").known);
+}
+
+static void saved_size_is_dropped_by_a_split_and_by_an_erasure(void **state)
+{
+    struct world *w = *state;
+    struct tablet_host host = {NULL, ballot_of, is_member, NULL};
+    struct record split = {.kind = RECORD_SPLIT, .at = bytes_str("k000900"), .child = 1000};
+    struct tablet_collect how = {
+        .start = bytes_str("k000010"), .end = bytes_str("k000020"), .dead = true};
+    struct bytes resume;
+    uint64_t removed;
+    bool done;
+
+    assert_int_equal(mvcc_enable_heads(w->e, NULL), ST_OK);
+    write_rows(w, 0, 1000, 100);
+    (void)walk(w);
+    save_and_restart(w);
+    tablet_set_host(w->t, &host);
+    apply(w, &split);
+    tablet_close(w->t);
+    assert_int_equal(tablet_open(w->e, 1, &w->t, NULL), ST_OK);
+    assert_int_equal(walk(w), 900);
+    save_and_restart(w);
+    assert_true(size_of(w, "").known);
+    assert_int_equal(tablet_collect(w->t, &how, &w->mem, &done, &resume, &removed, NULL), ST_OK);
+    assert_int_equal(removed, 10);
+    save_and_restart(w);
+    assert_false(size_of(w, "").known);
+}
+
 int main(void)
 {
 #define SIZING_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -282,6 +361,9 @@ int main(void)
         SIZING_TEST(walk_begins_anew_behind_a_split),
         SIZING_TEST(walk_waits_until_intents_are_resolved),
         SIZING_TEST(walk_of_a_large_tablet_waits_until_it_has_grown_by_half),
+        SIZING_TEST(past_records_count_apart_and_are_not_read_again),
+        SIZING_TEST(saved_size_spares_the_walk_after_a_restart),
+        SIZING_TEST(saved_size_is_dropped_by_a_split_and_by_an_erasure),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

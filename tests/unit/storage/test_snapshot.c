@@ -11,6 +11,7 @@
 #include "base/rng.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/mvcc/mvcc.h"
+#include "storage/mvcc/mvcc_layout.h"
 #include "storage/snapshot/snapshot.h"
 #include "tests/unit/storage/raise.h"
 #include "tests/unit/storage/tablet_dump.h"
@@ -20,7 +21,11 @@ enum { SEC = 1000000000, GROUP = 1 };
 static const struct ballot ballot = {7, 3};
 static const struct snapshot_limits small = {.max_bytes = 400, .max_rows = 7, .max_ns = -1};
 
+/* The layouts with which the tests run. */
+static bool source_has_heads, target_has_heads;
+
 struct replica {
+    bool has_heads;
     struct memdisk *disk;
     struct engine *e;
     struct tablet *t;
@@ -36,11 +41,18 @@ struct world {
     tstamp ts;
 };
 
+static void open_engine(struct replica *r)
+{
+    r->e = engine_mem_open(r->disk, NULL);
+    if (r->has_heads)
+        assert_int_equal(mvcc_enable_heads(r->e, NULL), ST_OK);
+    assert_int_equal(tablet_open(r->e, GROUP, &r->t, NULL), ST_OK);
+}
+
 static void open_replica(struct replica *r, uint64_t seed)
 {
     r->disk = memdisk_new(seed);
-    r->e = engine_mem_open(r->disk, NULL);
-    assert_int_equal(tablet_open(r->e, GROUP, &r->t, NULL), ST_OK);
+    open_engine(r);
 }
 
 static void close_replica(struct replica *r)
@@ -55,14 +67,15 @@ static void crash(struct replica *r)
     tablet_close(r->t);
     memdisk_crash(r->disk);
     engine_close(r->e);
-    r->e = engine_mem_open(r->disk, NULL);
-    assert_int_equal(tablet_open(r->e, GROUP, &r->t, NULL), ST_OK);
+    open_engine(r);
 }
 
 static int setup(void **state)
 {
     struct world *w = calloc(1, sizeof *w);
 
+    w->source.has_heads = source_has_heads;
+    w->target.has_heads = target_has_heads;
     open_replica(&w->source, 1);
     open_replica(&w->target, 2);
     arena_init(&w->mem, 0);
@@ -497,6 +510,8 @@ static void row_that_went_missing_in_the_engine_is_seen(void **state)
 
     log_put(w, "a", "v");
     mvcc_encode(&key, bytes_str("a"), w->ts);
+    if (target_has_heads)
+        key.len = 2; /* the key of its head */
     log_random(w, 20);
     apply_to(w, &w->source, 21);
     r = take(&w->source);
@@ -621,6 +636,12 @@ int main(void)
         T(power_cut_at_any_step_leaves_old_state_mark_or_new_state),
         T(older_snapshot_than_the_tablet_is_refused),
     };
+    int n_failed = 0;
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    for (int layouts = 0; layouts < 4; layouts++) {
+        source_has_heads = layouts & 1;
+        target_has_heads = layouts & 2;
+        n_failed += cmocka_run_group_tests(tests, NULL, NULL);
+    }
+    return n_failed;
 }

@@ -1,0 +1,352 @@
+#include "storage/engine/engine_wt_session.h"
+
+#include <errno.h>
+#include <sched.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+
+enum { CONFLICT_RETRIES = 1000, CONFLICT_YIELDS = 100 };
+#define STALL_NS (4 * NS_PER_MS) /* one write: a thousand times what it should take */
+
+const char *const wt_table_uris[ENGINE_TABLES] = {"table:log", "table:data"};
+
+enum status wt_error(struct damage *damage, int ret, const char *what, struct err *err)
+{
+    if (ret == WT_ROLLBACK)
+        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+                       "could not serialize access: %s: conflict with a concurrent writer", what);
+    if ((ret < 0 || ret == ENOENT) && damage_raise_noted(damage, err) != ST_OK)
+        return ST_FATAL;
+    if (ret > 0)
+        return engine_errno(ret, what, err);
+    return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "%s: %s", what,
+                   wiredtiger_strerror(ret));
+}
+
+static enum status check(struct wt_session *s, int ret, const char *what, struct err *err)
+{
+    return ret == 0 ? ST_OK : wt_error(s->damage, ret, what, err);
+}
+
+static struct wt_position *position_of(struct engine_cursor *c)
+{
+    return (struct wt_position *)c; /* cursor is the first member */
+}
+
+struct wt_session *wt_session_of(struct engine_cursor *c)
+{
+    return position_of(c)->session;
+}
+
+static int open_second(struct wt_session *s, enum engine_table t)
+{
+    if (s->seconds[t] != NULL)
+        return 0;
+    return s->session->open_cursor(s->session, wt_table_uris[t], NULL, NULL, &s->seconds[t]);
+}
+
+struct engine_cursor *wt_session_cursor(struct wt_session *s, enum engine_table t)
+{
+    s->table = t;
+    s->has_delivered = false;
+    s->main = (struct wt_position){.cursor.e = s->engine, .at = s->tables[t], .session = s};
+    return &s->main.cursor;
+}
+
+enum status wt_open_twin(struct engine_cursor *c, struct err *err)
+{
+    struct wt_session *s = wt_session_of(c);
+    enum status st = check(s, open_second(s, s->table), "open cursor", err);
+
+    if (st != ST_OK)
+        return st;
+    s->twin = (struct wt_position){.cursor.e = c->e, .at = s->seconds[s->table], .session = s};
+    c->twin = &s->twin.cursor;
+    return ST_OK;
+}
+
+/* Writes */
+
+static int write_row(WT_CURSOR *c, enum engine_write how, struct bytes key_bytes,
+                     struct bytes value_bytes)
+{
+    WT_ITEM key = wt_item(key_bytes), value = wt_item(value_bytes);
+    int ret;
+
+    if (how == ENGINE_REPLACE) { /* on the cursor's row, without a search */
+        c->set_value(c, &value);
+        return c->update(c);
+    }
+    c->set_key(c, &key);
+    if (how == ENGINE_PUT) {
+        c->set_value(c, &value);
+        return c->insert(c);
+    }
+    ret = c->remove(c);
+    return ret == WT_NOTFOUND ? 0 : ret;
+}
+
+enum status wt_write(struct engine_cursor *c, enum engine_write how, struct bytes key,
+                     struct bytes value, struct err *err)
+{
+    return check(wt_session_of(c), write_row(position_of(c)->at, how, key, value), "commit", err);
+}
+
+/* Each write to a page that is too large first tries to evict it, for 20 ms if that cannot be done: somebody reads there, or this transaction
+ * has filled it. The library does not try while the session has another cursor on the page. */
+static int pin_page(struct wt_session *s, const struct engine_op *op)
+{
+    WT_CURSOR **c = &s->seconds[op->table];
+    WT_ITEM key = wt_item(op->key);
+    int exact, ret = open_second(s, op->table);
+
+    if (ret != 0)
+        return ret;
+    (*c)->set_key(*c, &key);
+    ret = (*c)->search_near(*c, &exact);
+    return ret == WT_NOTFOUND ? 0 : ret;
+}
+
+/* A commit leaves cursors where they are, and a page with a cursor on it is never evicted. */
+static void unpin_pages(struct wt_session *s, const struct engine_batch *batch)
+{
+    for (int t = 0; t < ENGINE_TABLES; t++)
+        if (s->seconds[t] != NULL)
+            (void)s->seconds[t]->reset(s->seconds[t]); /* it has only read */
+    if (batch->has_edits)
+        (void)s->tables[ENGINE_DATA]->reset(s->tables[ENGINE_DATA]); /* its writes are done */
+}
+
+/* One attempt at a batch. */
+struct attempt {
+    struct wt_session *s;
+    struct engine_editor editor;
+    int64_t mono; /* when the last write ended */
+};
+
+static enum status run_op(struct attempt *a, const struct engine_op *op, struct err *err)
+{
+    struct wt_session *s = a->s;
+    enum engine_write how = op->removes ? ENGINE_DELETE : ENGINE_PUT;
+    int64_t began = a->mono;
+    enum status st;
+
+    if (op->edit != NULL)
+        st = op->edit(&a->editor, op->key, op->value, err);
+    else
+        st = check(s, write_row(s->tables[op->table], how, op->key, op->value), "commit", err);
+    a->mono = mono_now();
+    if (st == ST_OK && a->mono - began > STALL_NS) {
+        st = check(s, pin_page(s, op), "commit", err);
+        a->mono = mono_now();
+    }
+    return st;
+}
+
+static enum status run_in_order(struct attempt *a, const struct engine_batch *batch,
+                                struct err *err)
+{
+    struct rd ops = rd_of(buf_bytes(&batch->ops));
+    struct engine_op op;
+    enum status st = ST_OK;
+
+    a->mono = mono_now();
+    while (st == ST_OK && engine_op_next(&ops, &op))
+        st = run_op(a, &op, err);
+    return st;
+}
+
+/* Writes of one key keep the order that they have in the batch's buffer. */
+static int by_key_downwards(const void *a, const void *b)
+{
+    const struct engine_op *x = a, *y = b;
+    int order = bytes_cmp(y->key, x->key);
+
+    return order != 0 ? order : (x->key.ptr > y->key.ptr) - (x->key.ptr < y->key.ptr);
+}
+
+/* A checkpoint goes up the keys, and nothing is inserted into a page while it writes that page.
+ * Writes that go up as well would wait at every page until it has left their range; going down they
+ * meet it once. The versions of one row still run oldest first, because their timestamps are
+ * inverted in the key. */
+static enum status run_downwards(struct attempt *a, const struct engine_batch *batch,
+                                 struct err *err)
+{
+    struct rd ops = rd_of(buf_bytes(&batch->ops));
+    struct buf all = {0};
+    struct engine_op op, *sorted;
+    enum status st = ST_OK;
+    size_t n = 0;
+
+    for (; engine_op_next(&ops, &op); n++)
+        buf_put(&all, &op, sizeof op);
+    sorted = (void *)all.ptr;
+    qsort(sorted, n, sizeof op, by_key_downwards);
+    a->mono = mono_now();
+    for (size_t i = 0; st == ST_OK && i < n; i++)
+        st = run_op(a, &sorted[i], err);
+    buf_fini(&all);
+    return st;
+}
+
+/* ST_RETRY: another writer was at the same keys, and nothing happened. */
+static enum status run_batch(struct wt_session *s, const struct engine_batch *batch, bool syncs,
+                             const atomic_bool *in_checkpoint, struct err *err)
+{
+    struct attempt a = {.s = s, .editor.c = wt_session_cursor(s, ENGINE_DATA)};
+    WT_SESSION *ws = s->session;
+    enum status st = check(s, ws->begin_transaction(ws, NULL), "commit", err);
+
+    if (st != ST_OK)
+        return st;
+    s->has_delivered = true; /* the transaction cannot be exchanged under its writes */
+    if (batch->touches[ENGINE_DATA] && atomic_load_explicit(in_checkpoint, memory_order_relaxed))
+        st = run_downwards(&a, batch, err);
+    else
+        st = run_in_order(&a, batch, err);
+    engine_editor_fini(&a.editor);
+    unpin_pages(s, batch);
+    if (st == ST_OK) /* a commit that fails rolls back */
+        return check(s, ws->commit_transaction(ws, syncs ? "sync=on" : "sync=off"), "commit", err);
+    (void)ws->rollback_transaction(ws, NULL); /* st is the result */
+    return st;
+}
+
+enum status wt_session_commit(struct wt_session *s, const struct engine_batch *batch, bool syncs,
+                              const atomic_bool *in_checkpoint, struct err *err)
+{
+    enum status st = run_batch(s, batch, syncs, in_checkpoint, err);
+
+    for (int n = 0; st == ST_RETRY && n < CONFLICT_RETRIES; n++) {
+        /* The other writer is in the middle of a short transaction, perhaps without a CPU. */
+        if (n < CONFLICT_YIELDS)
+            sched_yield();
+        else
+            mono_sleep_until(mono_now() + NS_PER_MS / 4);
+        st = run_batch(s, batch, syncs, in_checkpoint, err);
+    }
+    return st;
+}
+
+/* Places c on the first key >= from; on the last one < to. */
+static int place(WT_CURSOR *c, struct bytes key, bool before)
+{
+    WT_ITEM it = wt_item(key);
+    int exact, ret;
+
+    if (key.len == 0) {
+        ret = c->reset(c);
+        if (ret == 0)
+            ret = before ? c->prev(c) : c->next(c);
+        return ret;
+    }
+    c->set_key(c, &it);
+    ret = c->search_near(c, &exact);
+    if (ret == 0 && !before && exact < 0)
+        ret = c->next(c);
+    else if (ret == 0 && before && exact >= 0)
+        ret = c->prev(c);
+    return ret;
+}
+
+static struct bytes key_of(WT_CURSOR *c)
+{
+    WT_ITEM it;
+    int ret = c->get_key(c, &it);
+
+    ASSERT(ret == 0); /* the cursor is positioned */
+    return bytes_of(it.data, it.size);
+}
+
+static int truncate_range(WT_SESSION *ws, WT_CURSOR *first, WT_CURSOR *last, struct bytes from,
+                          struct bytes to)
+{
+    int ret = ws->begin_transaction(ws, NULL);
+
+    if (ret != 0)
+        return ret;
+    ret = place(first, from, false);
+    if (ret == 0)
+        ret = place(last, to, true);
+    if (ret == 0 && bytes_cmp(key_of(first), key_of(last)) <= 0)
+        ret = ws->truncate(ws, NULL, first, last, NULL);
+    if (ret == 0)
+        ret = first->reset(first); /* of an empty range: it would keep its page from eviction */
+    if (ret == 0)
+        return ws->commit_transaction(ws, "sync=off");
+    (void)ws->rollback_transaction(ws, NULL); /* `ret` is what to tell */
+    return ret == WT_NOTFOUND ? 0 : ret;
+}
+
+enum status wt_session_truncate(struct wt_session *s, enum engine_table t, struct bytes from,
+                                struct bytes to, struct err *err)
+{
+    WT_CURSOR *last = NULL;
+    int ret = s->session->open_cursor(s->session, wt_table_uris[t], NULL, NULL, &last);
+
+    if (ret == 0) {
+        ret = truncate_range(s->session, s->tables[t], last, from, to);
+        for (int n = 0; ret == WT_ROLLBACK && n < CONFLICT_RETRIES; n++)
+            ret = truncate_range(s->session, s->tables[t], last, from, to);
+        (void)last->close(last); /* holds nothing */
+    }
+    return check(s, ret, "truncate", err);
+}
+
+/* Reads */
+
+static int step(WT_CURSOR *c, enum engine_move how, struct bytes key)
+{
+    WT_ITEM it;
+
+    switch (how) {
+    case ENGINE_SEEK:
+        return place(c, key, false);
+    case ENGINE_SEEK_BEFORE:
+        return place(c, key, true);
+    case ENGINE_NEXT:
+        return c->next(c);
+    case ENGINE_PREV:
+        return c->prev(c);
+    case ENGINE_FIND:
+        it = wt_item(key);
+        c->set_key(c, &it);
+        return c->search(c);
+    }
+    return EINVAL;
+}
+
+/* For the format "u", get_key() and get_value() return exactly these fields of the cursor, but each
+ * call costs almost as much as the step to the row. */
+static void load(struct wt_position *p)
+{
+    const WT_CURSOR *c = p->at;
+
+    ASSERT((c->flags & WT_CURSTD_KEY_SET) != 0 && (c->flags & WT_CURSTD_VALUE_SET) != 0);
+    p->cursor.key = bytes_of(c->key.data, c->key.size);
+    p->cursor.value = bytes_of(c->value.data, c->value.size);
+    p->session->has_delivered = true;
+}
+
+enum status wt_move(struct engine_cursor *c, enum engine_move how, struct bytes key,
+                    struct err *err)
+{
+    struct wt_position *p = position_of(c);
+    struct wt_session *s = p->session;
+    WT_SESSION *ws = s->session;
+    int ret = step(p->at, how, key);
+
+    /* Its cache is full of old versions: it wants this snapshot to end. */
+    for (int n = 0; ret == WT_ROLLBACK && !s->has_delivered && n < CONFLICT_RETRIES; n++) {
+        (void)ws->rollback_transaction(ws, NULL); /* a read has nothing to lose */
+        ret = ws->begin_transaction(ws, NULL);
+        if (ret == 0)
+            ret = step(p->at, how, key);
+    }
+    if (ret != 0)
+        return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_error(s->damage, ret, "read", err);
+    load(p);
+    return ST_OK;
+}

@@ -1,0 +1,68 @@
+/*
+ * engine_wt_session.h - the reads and writes of one WiredTiger session.
+ *
+ * engine_wt.c opens the sessions and lends them from its pools. Thread: the one that has borrowed
+ * the session.
+ */
+#ifndef MRD_STORAGE_ENGINE_WT_SESSION_H
+#define MRD_STORAGE_ENGINE_WT_SESSION_H
+
+#include <wiredtiger.h>
+
+#include "storage/engine/engine_int.h"
+#include "storage/engine/engine_wt_damage.h"
+
+/* An engine cursor, and the library's cursor that it moves. */
+struct wt_position {
+    struct engine_cursor cursor;
+    WT_CURSOR *at;
+    struct wt_session *session;
+};
+
+/* A session with its cursors, which are opened at first use and kept. */
+struct wt_session {
+    struct engine *engine;
+    struct damage *damage; /* of the engine */
+    struct wt_position main, twin;
+    enum engine_table table; /* of both positions */
+    /* A row of the snapshot was returned, so it cannot be exchanged for a later one unnoticed. */
+    bool has_delivered;
+    _Atomic uint64_t n_turns; /* odd: holds a snapshot */
+    WT_SESSION *session;
+    WT_CURSOR *tables[ENGINE_TABLES];
+    WT_CURSOR *seconds[ENGINE_TABLES]; /* a reader's twin; a writer pins a page with it */
+};
+
+extern const char *const wt_table_uris[ENGINE_TABLES];
+
+static inline WT_ITEM wt_item(struct bytes b)
+{
+    WT_ITEM it;
+
+    memset(&it, 0, sizeof it);
+    it.data = b.ptr;
+    it.size = b.len;
+    return it;
+}
+
+/* Raises the error for a nonzero result of the library. */
+enum status wt_error(struct damage *damage, int ret, const char *what, struct err *err) MRD_CHECKED;
+
+/* Runs the batch as one transaction, and repeats it after conflicts. */
+enum status wt_session_commit(struct wt_session *s, const struct engine_batch *batch, bool syncs,
+                              const atomic_bool *in_checkpoint, struct err *err) MRD_CHECKED;
+enum status wt_session_truncate(struct wt_session *s, enum engine_table t, struct bytes from,
+                                struct bytes to, struct err *err) MRD_CHECKED;
+
+/* Returns the session's engine cursor, not positioned, for the transaction that has just begun. */
+struct engine_cursor *wt_session_cursor(struct wt_session *s, enum engine_table t);
+struct wt_session *wt_session_of(struct engine_cursor *c);
+
+/* The members of struct engine_ops. */
+enum status wt_move(struct engine_cursor *c, enum engine_move how, struct bytes key,
+                    struct err *err) MRD_CHECKED;
+enum status wt_open_twin(struct engine_cursor *c, struct err *err) MRD_CHECKED;
+enum status wt_write(struct engine_cursor *c, enum engine_write how, struct bytes key,
+                     struct bytes value, struct err *err) MRD_CHECKED;
+
+#endif
