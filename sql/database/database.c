@@ -24,6 +24,7 @@
 #include "sql/session/guest_session.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "txn/jobs/job_scratch.h"
 
 enum { DEFAULT_STATEMENT_MEMORY = 256 * 1024 * 1024 };
 
@@ -59,6 +60,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
                                    .holds = slots_hold_source(db),
                                    .shares = job_shares_new()};
     if (opts->jobs != NULL) {
+        jobs_set_spill_dir(opts->jobs, opts->spill_dir);
         ddl_register_jobs(&db->job_env);
         session_register_expiry(db);
         table_restore_register(db);

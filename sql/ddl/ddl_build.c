@@ -2,6 +2,7 @@
  * The job that builds an index: entries are made from the rows, in chunks, each a transaction that locks the rows it reads;
  * then the index becomes public, for REINDEX in the place of an older one. A duplicate found on the way, or any other error, takes it out again.
  * The same chunks copy the rows of a table that is rewritten (ddl_rewrite.c).
+ * The entries of a large table are sorted before they are written (ddl_sorted_fill.c).
  */
 #include <stdlib.h>
 
@@ -18,9 +19,12 @@
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_busy.h"
+#include "sql/ddl/ddl_chunk.h"
+#include "sql/ddl/ddl_entry_sorter.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_job_share.h"
 #include "sql/ddl/ddl_pace.h"
+#include "sql/ddl/ddl_sorted_fill.h"
 #include "sql/ddl/ddl_writers.h"
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
@@ -40,12 +44,6 @@ enum {
 };
 
 static const char build_kind[] = TABLE_JOB_BUILD;
-
-/* How far it is: what job.at begins with. */
-enum phase {
-    PHASE_FILL = 1, /* and the first key of the next chunk */
-    PHASE_PUBLISH
-};
 
 /* The index of a job. */
 struct build {
@@ -231,37 +229,6 @@ out:
 
 /* Entries from rows. */
 
-/* A row on its way into the index. */
-struct row {
-    struct bytes key; /* of its entry */
-    struct datum *values;
-    bool look; /* an entry may stand there */
-};
-
-struct chunk {
-    struct txn *txn;
-    const struct catalog *catalog;
-    const struct table *table;
-    const struct index *index; /* the primary one: the table is rewritten */
-    struct func_env env;       /* for messages, and computed columns */
-    struct func_user owner;    /* as whom */
-    struct table_rules rules;  /* these alone */
-    const struct guest_factory *guests;
-    struct guest *guest;        /* NULL if the rules need none */
-    struct txn_patience limits; /* of the work on rows */
-    struct arena *mem;          /* of a batch */
-    struct run_pool pool;       /* its buffers alone */
-    bool *want;                 /* columns of the entry */
-    struct row *rows;           /* a batch: up to batch_max */
-    size_t n_batch, batch_max;
-    size_t n_rows;    /* dealt with */
-    size_t n_bytes;   /* of the rows that were read */
-    size_t n_terms;   /* of these rows and the batch */
-    size_t bytes_max; /* of rows; terms count too */
-    struct buf next;  /* where the next chunk begins */
-    bool done;        /* there is none */
-};
-
 enum status ddl_duplicated(struct write_env *w, const struct index *ix, const struct datum *row,
                            struct err *err)
 {
@@ -288,7 +255,7 @@ out:
 
 static int by_key(const void *a, const void *b)
 {
-    return bytes_cmp(((const struct row *)a)->key, ((const struct row *)b)->key);
+    return bytes_cmp(((const struct chunk_row *)a)->key, ((const struct chunk_row *)b)->key);
 }
 
 /* Which of a unique index's keys are taken? Asked of all at once: the leader may be far away. */
@@ -316,11 +283,16 @@ static enum status put_batch(struct chunk *k, struct err *err)
     enum status st = ST_OK;
 
     TRY(limit_time(&k->env, err));
-    if (k->n_batch > 0 && k->index->unique && !k->index->primary)
+    if (k->n_batch > 0 && k->index->unique && !k->index->primary && k->collected == NULL)
         TRY(look_up(k, err));
     for (size_t i = 0; i < k->n_batch; i++) {
-        const struct row *r = &k->rows[i];
+        const struct chunk_row *r = &k->rows[i];
 
+        if (k->collected != NULL) {
+            TRY(entry_list_add_row(k->collected, k->table, k->index, r->key, r->values, k->mem,
+                                   err));
+            continue;
+        }
         if (k->index->primary) {
             TRY(rewrite_row(&w, NULL, r->values, err));
             continue;
@@ -344,11 +316,12 @@ out:
 /* Into the batch. What the scan shows is good until its next row only. */
 static enum status take_row(struct chunk *k, struct bytes key, struct bytes value, struct err *err)
 {
-    struct row *r = &k->rows[k->n_batch];
+    struct chunk_row *r = &k->rows[k->n_batch];
     struct rules_env rules = {k->table, &k->rules, &k->env, k->mem};
     enum status st;
 
-    *r = (struct row){.values = arena_zalloc(k->mem, k->table->n_columns * sizeof *r->values)};
+    *r =
+        (struct chunk_row){.values = arena_zalloc(k->mem, k->table->n_columns * sizeof *r->values)};
     TRY(row_decode(k->table, &k->table->indexes[0], arena_copy(k->mem, key),
                    arena_copy(k->mem, value), k->want, r->values, k->mem, err));
     TRY(rules_apply_alone(rules_compute, &rules,
@@ -368,6 +341,25 @@ static enum status take_row(struct chunk *k, struct bytes key, struct bytes valu
     buf_put_u8(&k->next, PHASE_FILL);
     buf_put(&k->next, key.ptr, key.len);
     buf_put_u8(&k->next, 1); /* behind this key with all its versions, and before any other */
+out:
+    return st;
+}
+
+static bool is_out_of_time(const struct chunk *k)
+{
+    return k->until_mono != 0 && (k->n_rows + k->n_batch) % PACE_ROWS_USUAL == 0 &&
+           mono_now() >= k->until_mono;
+}
+
+enum status chunk_fill_row(struct chunk *k, struct bytes key, struct err *err)
+{
+    struct bytes value;
+    enum status st = txn_get(k->txn, key, TXN_LOCK_SHARED, k->mem, &value, NULL, err);
+
+    if (st == ST_OK)
+        TRY(take_row(k, key, value, err));
+    if (st == ST_OK || st == ST_NOTFOUND)
+        st = put_batch(k, err);
 out:
     return st;
 }
@@ -394,6 +386,8 @@ static enum status fill_rows(struct chunk *k, struct bytes start, struct bytes e
         TRY(take_row(k, key, value, err));
         if (k->n_batch == k->batch_max || k->mem->used > CHUNK_BYTES)
             TRY(put_batch(k, err));
+        if (is_out_of_time(k))
+            break;
     }
     TRY(put_batch(k, err));
 out:
@@ -433,8 +427,8 @@ out:
     return st;
 }
 
-/* From where the job stands. */
-static enum status fill_from(struct chunk *k, struct job_slice *s, struct err *err)
+enum status chunk_fill_from(struct chunk *k, struct job_slice *s, struct bytes from, size_t n_max,
+                            struct err *err)
 {
     struct buf start = {0}, end = {0};
     enum status st = ST_OK;
@@ -444,11 +438,11 @@ static enum status fill_from(struct chunk *k, struct job_slice *s, struct err *e
         TRY(find_bound(k, buf_bytes(&start), buf_bytes(&end), &s->bound, err));
     if (!MUTATED(backfill_chases_writers))
         buf_assign(&end, buf_bytes(&s->bound));
-    if (s->job.at.len > 1)
-        buf_assign(&start, bytes_of(s->job.at.ptr + 1, s->job.at.len - 1));
+    if (from.len > 0)
+        buf_assign(&start, from);
     k->done = bytes_cmp(buf_bytes(&start), buf_bytes(&end)) >= 0;
     if (!k->done)
-        TRY(fill_rows(k, buf_bytes(&start), buf_bytes(&end), s->pace, err));
+        TRY(fill_rows(k, buf_bytes(&start), buf_bytes(&end), n_max, err));
     if (k->done) {
         buf_reset(&k->next);
         buf_put_u8(&k->next, PHASE_PUBLISH);
@@ -634,6 +628,20 @@ out:
     return st;
 }
 
+/* Fills the next chunk in the order of the table, and updates s->job. */
+static enum status fill_unsorted(struct chunk *k, struct job_slice *s, struct err *err)
+{
+    struct bytes at = s->job.at,
+                 from = at.len > 1 ? bytes_of(at.ptr + 1, at.len - 1) : bytes_of(NULL, 0);
+    enum status st;
+
+    TRY(chunk_fill_from(k, s, from, s->pace, err));
+    s->job.at = arena_copy(s->mem, buf_bytes(&k->next));
+    s->job.n_done += k->n_rows;
+out:
+    return st;
+}
+
 /* One transaction. The catalog is that of now: other changes may run beside the filling. */
 static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct err *err)
 {
@@ -647,6 +655,8 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     struct arena row_mem;
     struct chunk k = {.mem = &row_mem, .guests = &b->env->guests, .limits = how};
     struct chunk_schema schema;
+    struct sorted_fill *sorted = NULL;
+    tstamp ts;
 
     arena_init(&row_mem, 0);
     TRY(catalog_cache_current(b->env->cache, &how, &lease, &catalog, err));
@@ -668,15 +678,18 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     if (s->deadline_mono_ns == 0)
         txn_on_schema(k.txn, renew_schema, &schema);
     txn_in_background(k.txn);
-    st = ddl_retry_if_interrupted(fill_from(&k, s, err), err);
+    st = sorted_fill_find(b->env, &k, s, &sorted, err);
+    if (st == ST_OK)
+        st = sorted != NULL ? sorted_fill_step(sorted, &k, s, err) : fill_unsorted(&k, s, err);
+    st = ddl_retry_if_interrupted(st, err);
     place_hide_values(catalog, b->table_id, st, err);
     TRY(st);
     if (s->deadline_mono_ns == 0)
         TRY(renew_schema(&schema, err));
-    s->job.at = arena_copy(s->mem, buf_bytes(&k.next));
-    s->job.n_done += k.n_rows;
     TRY(job_save(s, k.txn, err));
-    TRY(txn_commit_wait(k.txn, NULL, err));
+    TRY(txn_commit_wait(k.txn, &ts, err));
+    if (sorted != NULL)
+        sorted_fill_committed(sorted, s, ts);
     *out_bytes = k.n_bytes;
 out:
     chunk_fini(&k);

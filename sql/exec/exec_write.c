@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/terms.h"
 #include "sql/exec/exec_freed.h"
@@ -401,6 +402,9 @@ static enum status remove_entry(struct write_env *w, const struct index *ix,
     if (may_be_shared(ix, old) && index_takes(ix, old))
         TRY(find_owner(w, ix, old, &owner, err));
     *out_had = owner == ENTRY_OWN && index_takes(ix, old);
+    /* The tombstone tells a backfill that has read the row not to write its entry (Q14). */
+    if (owner == ENTRY_NONE && !MUTATED(missing_entry_leaves_no_tombstone))
+        return txn_delete(w->txn, buf_bytes(&w->pool->key), err);
     if (!*out_had)
         return ST_OK;
     if (index_is_inverted(ix))

@@ -18,6 +18,7 @@ struct bulk {
     size_t n;
     bool *answered; /* owned; one per item */
     int mode;
+    tstamp since; /* of REQUEST_WRITTEN */
     struct txn_bulk *how;
     struct arena *mem;
 };
@@ -85,6 +86,8 @@ static void init_request(const struct bulk *b, size_t at, size_t n, struct op *o
     txn_op_init(b->t, op, REQUEST_GETS, b->mode);
     op->rq.items = &b->items[at];
     op->rq.n_items = n;
+    if (b->mode == REQUEST_WRITTEN)
+        op->rq.t = b->since;
 }
 
 static void note_answered(const struct bulk *b, const struct op *op)
@@ -233,6 +236,33 @@ enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum t
 out:
     if (t->lost_locks && st != ST_ABORT)
         st = txn_fail_lost_locks(t, err);
+    free(b.answered);
+    return st;
+}
+
+enum status txn_get_written(struct txn *t, struct mvcc_item *items, size_t n, tstamp since,
+                            struct arena *mem, struct err *err)
+{
+    struct txn_bulk how = {.order = TXN_KEY_ORDER, .value_bytes_left = SIZE_MAX};
+    struct bulk b = {.t = t,
+                     .items = items,
+                     .n = n,
+                     .mode = REQUEST_WRITTEN,
+                     .since = since,
+                     .how = &how,
+                     .mem = mem};
+    enum status st;
+
+    ASSERT(t->mode == TXN_READ_WRITE && !t->has_writes);
+    TRY(txn_usable(t, err));
+    for (size_t i = 0; i < n; i++) {
+        ASSERT(i == 0 || bytes_cmp(items[i - 1].key, items[i].key) <= 0);
+        TRY(txn_check_key(t->s, items[i].key, err));
+    }
+    TRY(txn_validate(t, err));
+    b.answered = xcalloc(n + 1, sizeof *b.answered);
+    TRY(get_in_order(&b, err));
+out:
     free(b.answered);
     return st;
 }

@@ -30,6 +30,13 @@ struct txn_bulk {
 enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
                         struct txn_bulk *io_how, struct arena *mem, struct err *err) MRD_CHECKED;
 
+/* Locks ascending keys exclusively, perhaps with those between them, and finds the ones that have a
+ * version. A tombstone is found with an empty value. So a key that is not found has not been
+ * written after `since`. 72000: that cannot be known, because the history no longer reaches back so
+ * far. The transaction must not have written anything, and FEATURE_HEADS must be in force. */
+enum status txn_get_written(struct txn *t, struct mvcc_item *items, size_t n, tstamp since,
+                            struct arena *mem, struct err *err) MRD_CHECKED;
+
 /* Returns the factor by which batches must grow so that round trips do not dominate: 1 in a local
  * network, and 2 per millisecond to the farthest node, up to TXN_BATCH_SCALE_MAX. */
 size_t txn_batch_scale(const struct txn *t);

@@ -145,9 +145,9 @@ static struct read_kind kind_of(const struct request *rq)
 /* Returns whether a read in mode `held` has taken the locks of a read in mode `wanted`. */
 static bool mode_covers(int held, int wanted)
 {
-    return held == wanted ||
-           ((held == LOCK_EXCLUSIVE || held == REQUEST_ROW_AND_KEY) &&
-            (wanted == LOCK_SHARED || wanted == LOCK_EXCLUSIVE || wanted >= REQUEST_AWAIT));
+    return held == wanted || ((held == LOCK_EXCLUSIVE || held == REQUEST_ROW_AND_KEY) &&
+                              (wanted == LOCK_SHARED || wanted == LOCK_EXCLUSIVE ||
+                               (wanted >= REQUEST_AWAIT && wanted <= REQUEST_NEW_KEY)));
 }
 
 static struct entry *find(struct prefetch *p, const struct read_kind *kind, struct bytes start,

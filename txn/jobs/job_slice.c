@@ -322,6 +322,8 @@ void job_task_free(struct job_task *task)
 {
     if (task->has_thread)
         pthread_join(task->thread, NULL);
+    if (task->scratch != NULL)
+        task->release_scratch(task->scratch);
     pthread_cond_destroy(&task->wake);
     pthread_mutex_destroy(&task->mu);
     buf_fini(&task->s.bound);

@@ -33,6 +33,8 @@ struct job_task {
     unsigned fails;       /* in a row */
     bool lost;            /* job_save() has found the row changed */
     bool has_ended_job;
+    void *scratch; /* owned; see job_scratch.h */
+    void (*release_scratch)(void *scratch);
 
     /* Likewise, for the current attempt of a kind that has `run`. */
     uint64_t attempt;
@@ -65,6 +67,7 @@ struct jobs {
     struct job_kind kinds[JOBS_KINDS_MAX];
     size_t n_kinds;
     struct job_gate gate;
+    const char *spill_dir; /* borrowed; may be NULL */
 
     /* Of the runner. */
     struct job_task *tasks; /* owned */

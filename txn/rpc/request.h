@@ -31,6 +31,9 @@ enum {
     REQUEST_NEW_KEY
 };
 
+/* The mode of GETS for txn_get_written(), with `t` as its `since`. */
+enum { REQUEST_WRITTEN = REQUEST_NEW_KEY + 1 };
+
 struct request {
     enum request_kind kind;
     /* Which one is asked. 0: whoever holds the key. Afterwards it is the one that has answered. */

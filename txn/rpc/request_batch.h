@@ -1,7 +1,7 @@
 /*
- * request_batch.h - the leader's side of REQUEST_SCANS and REQUEST_LOCK_KEYS.
+ * request_batch.h - the leader's side of REQUEST_SCANS, REQUEST_LOCK_KEYS and REQUEST_WRITTEN.
  *
- * Both answer a prefix of what they are asked, and wait as request_run() does.
+ * All answer a prefix of what they are asked, and wait as request_run() does.
  * Thread: the request's.
  */
 #ifndef MRD_TXN_RPC_REQUEST_BATCH_H
@@ -16,5 +16,8 @@ enum status request_run_scans(struct leader *l, struct request *rq, struct answe
 /* Locks the existence of rows exclusively. a->ts is the leader's last assigned timestamp (T30). */
 enum status request_run_lock_keys(struct leader *l, struct request *rq, struct answer *a,
                                   struct leader_wait *w, struct err *err) MRD_CHECKED;
+/* GETS in the mode REQUEST_WRITTEN. */
+enum status request_run_written(struct leader *l, struct request *rq, struct answer *a,
+                                struct leader_wait *w, struct err *err) MRD_CHECKED;
 
 #endif

@@ -423,7 +423,7 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
         bool newest = t->isolation != TXN_SERIALIZABLE && lock > TXN_LOCK_PLAIN;
         const struct version *v = visible(s->entries[w], newest ? TSTAMP_MAX : t->snapshot);
 
-        if (v != NULL && !v->tombstone) {
+        if (v != NULL && (!v->tombstone || lock == MEMSPACE_WITH_TOMBSTONES)) {
             *out_value = arena_copy(mem, buf_bytes(&v->value));
             if (out_ts != NULL)
                 *out_ts = v->ts;

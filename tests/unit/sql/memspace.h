@@ -31,6 +31,14 @@ void memspace_show(struct txn_space *s, const struct memspace_shown *shown);
  * more. One thread at a time. */
 void memspace_after_commit(struct txn_space *s, void (*fn)(void *arg), void *arg);
 
+/* For txn_get(): a tombstone is found too, with an empty value. */
+#define MEMSPACE_WITH_TOMBSTONES ((enum txn_lock)(TXN_LOCK_ROW_AND_KEY + 1))
+/* What txn_get_written() has done in any space, and the horizon that it assumes. */
+extern struct memspace_written {
+    _Atomic uint64_t n_calls, n_refused;
+    _Atomic tstamp horizon;
+} memspace_written;
+
 struct memspace_stats {
     uint64_t gets, scans, scanned, commits, aborts;
     uint64_t filters, packed; /* scans with a filter; those whose filter could go to another node */

@@ -1,3 +1,4 @@
+#include "txn/gateway/bulk_reads.h"
 #include "txn/key_slack.h"
 #include "txn_fixture.h"
 
@@ -208,6 +209,86 @@ static void background_work_is_no_load(void **state)
     }
 }
 
+static enum status lock_briefly(struct txn *t, const char *key)
+{
+    txn_set_lock_timeout(t, 20 * NS_PER_MS);
+    return txn_lock_key(t, bytes_str(key), TXN_LOCK_EXCLUSIVE, NULL);
+}
+
+/* With and without a lock of another transaction between the keys, which it must not wait for. */
+static void written_keys_are_locked(void **state)
+{
+    enum { N = 100 };
+    struct mvcc_item items[N];
+    struct arena mem;
+    struct err err;
+
+    (void)state;
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < N; i++)
+        items[i] = (struct mvcc_item){.key = bytes_str(arena_printf(&mem, "v%03zu", 2 * i))};
+    for (size_t n = 0; n < 2 * WORLD_NODES; n++) {
+        struct txn_space *s = world_space(&w, n % WORLD_NODES);
+        struct txn *t = begin_rw(s), *other = begin_rw(s);
+
+        if (n >= WORLD_NODES)
+            must(txn_lock_key(other, bytes_str("v051"), TXN_LOCK_EXCLUSIVE, &err), &err);
+        must(txn_get_written(t, items, N, txn_id_of(t).start, &mem, &err), &err);
+        assert_int_equal(lock_briefly(other, "v199"), ST_OK);
+        assert_int_equal(lock_briefly(other, "v000"), ST_REJECT);
+        assert_int_equal(lock_briefly(other, "v198"), ST_REJECT);
+        txn_free(other);
+        txn_free(t);
+    }
+    arena_fini(&mem);
+}
+
+static enum status get_written(size_t node, struct mvcc_item *items, tstamp since,
+                               struct arena *mem, struct err *err)
+{
+    struct txn *t = begin_rw(world_space(&w, node));
+    enum status st = txn_get_written(t, items, 3, since, mem, err);
+
+    txn_free(t);
+    return st;
+}
+
+/* The key that is deleted never had a value. The test raises the horizon, so it runs last. */
+static void written_keys_include_tombstones_within_the_history(void **state)
+{
+    struct mvcc_item items[] = {
+        {.key = bytes_str("w1")}, {.key = bytes_str("w2")}, {.key = bytes_str("w3")}};
+    tstamp since = put_surely(world_space(&w, 0), "w1", "v"), deleted;
+    struct txn *t = begin_rw(world_space(&w, 0));
+    struct horizons *h;
+    struct arena mem;
+    struct err err;
+
+    (void)state;
+    must(txn_delete(t, items[2].key, &err), &err);
+    must(commit(t, &deleted, &err), &err);
+    arena_init(&mem, 0);
+    for (size_t n = 0; n < WORLD_NODES; n++) {
+        must(get_written(n, items, since, &mem, &err), &err);
+        assert_true(items[0].found && bytes_eq(items[0].value, bytes_str("v")));
+        assert_false(items[1].found);
+        assert_true(items[2].found && items[2].value.len == 0);
+    }
+    h = horizons_of(since + 1);
+    for (size_t n = 0; n < WORLD_NODES; n++) {
+        struct group *g = store_group_at(w.node[n].store, items[0].key);
+
+        must(tablet_raise_horizons(group_tablet(g), h, &err), &err);
+    }
+    for (size_t n = 0; n < WORLD_NODES; n++) {
+        assert_int_equal(get_written(n, items, since, &mem, &err), ST_REJECT);
+        assert_string_equal(err.sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD);
+        must(get_written(n, items, deleted, &mem, &err), &err);
+    }
+    free(h);
+    arena_fini(&mem);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -215,6 +296,8 @@ int main(void)
         cmocka_unit_test(gets_lock_what_they_read),
         cmocka_unit_test(gets_key_too_long_is_rejected),
         cmocka_unit_test(background_work_is_no_load),
+        cmocka_unit_test(written_keys_are_locked),
+        cmocka_unit_test(written_keys_include_tombstones_within_the_history),
     };
 
     return cmocka_run_group_tests(tests, calm_world_up, world_down);
