@@ -326,8 +326,7 @@ static void add_logs(struct bundle *b)
 /* Comments might hold secrets, and are dropped. */
 static enum status put_setting(void *arg, const struct config_line *line, struct err *err)
 {
-    if (strstr(line->text, "-----BEGIN") != NULL || strstr(line->name, "secret") != NULL ||
-        strcmp(line->name, "store-key-command") == 0)
+    if (strstr(line->text, "-----BEGIN") != NULL || strstr(line->name, "secret") != NULL)
         return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
                        "this is a key or credentials, not the configuration of a node");
     redact_setting(line->text, arg);

@@ -50,7 +50,9 @@ void redact_setting(const char *line, struct buf *out)
     static const char *const signs[] = {
         "@", "?", "password=", "secret=", "token=", "_key=", "-key="};
     size_t name_len = strcspn(line, "= \t:@?");
-    bool may_show = true;
+    /* Any word of a command may be a token. */
+    bool may_show = name_len < strlen("command") || strncasecmp(line + name_len - strlen("command"),
+                                                                "command", strlen("command")) != 0;
 
     name_len += strspn(line + name_len, "= \t");
     for (size_t i = 0; i < N_OF(signs); i++)
