@@ -39,6 +39,11 @@ bool engine_op_next(struct rd *ops, struct engine_op *out);
 
 void engine_editor_fini(struct engine_editor *ed);
 
+struct cache_use {
+    uint64_t bytes;
+    uint64_t n_rows; /* read or written since the engine was opened */
+};
+
 struct engine_ops {
     void (*close)(struct engine *e);
     enum status (*apply)(struct engine *e, const struct engine_batch *batch, enum engine_sync sync,
@@ -70,6 +75,10 @@ struct engine_ops {
     enum status (*compact)(struct engine *e, enum engine_table t, struct err *err);
     /* NULL if the engine has no files. */
     enum status (*start_compressing)(struct engine *e, enum page_codec codec, struct err *err);
+    /* Both are NULL if the engine has no cache. A goal makes background threads evict down to so
+     * many bytes, and holds no caller back; 0 lifts it. Returns false if it was not set. */
+    struct cache_use (*cache_use)(struct engine *e);
+    bool (*set_cache_goal)(struct engine *e, uint64_t bytes);
     bool (*is_warm)(struct engine *e); /* NULL if reads never block */
 };
 

@@ -27,6 +27,7 @@
 #include "storage/engine/engine_cache.h"
 #include "storage/engine/engine_int.h"
 #include "storage/engine/engine_warm.h"
+#include "storage/engine/engine_wt_cache.h"
 #include "storage/engine/engine_wt_check.h"
 #include "storage/engine/engine_wt_compressor.h"
 #include "storage/engine/engine_wt_encryptor.h"
@@ -61,17 +62,6 @@ _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the b
 #define LOG_CONFIG "key_format=u,value_format=u," PAGES
 /* As release 0.1.0 creates it. engine_wt_compressor.c adds compression later (E10). */
 #define DATA_CONFIG "key_format=u,value_format=u,log=(enabled=false)," PAGES
-
-/* Per cent of the cache that is dirty. A dirty page is written by the next checkpoint, many versions at once, not by
- * eviction after a few of them: with the library's own marks (5 and 20) random writes spent more on eviction than on
- * all else. */
-enum {
-    DIRTY_TARGET = 60,  /* eviction begins to write, in threads of its own */
-    DIRTY_TIGHT = 65,   /* writers let old snapshots end first (make_room) */
-    DIRTY_TRIGGER = 90, /* whoever comes must evict */
-    EVICTION_THREADS_MAX = 2,
-    CACHE_CROWDED = 90 /* per cent in use; from 95 on, readers must evict */
-};
 
 static const char *const configs[ENGINE_TABLES] = {LOG_CONFIG, DATA_CONFIG};
 static const char data_file_uri[] = "file:data.wt";
@@ -214,17 +204,6 @@ out:
  * engine turns once its dirty share is half way from target to trigger. A reader that got no processor may
  * hold its snapshot for long; so when the cache grows tight, writers let those end that stand open. */
 
-static uint64_t statistic(WT_CURSOR *c, int which)
-{
-    const char *name, *text;
-    uint64_t value = 0;
-
-    c->set_key(c, which);
-    if (c->search(c) != 0 || c->get_value(c, &name, &text, &value) != 0)
-        return 0;
-    return value;
-}
-
 static void look_at_cache(struct wt_engine *e, int64_t now)
 {
     uint64_t dirty, tight = e->cache_bytes * DIRTY_TIGHT / 100;
@@ -233,9 +212,9 @@ static void look_at_cache(struct wt_engine *e, int64_t now)
         return; /* somebody is looking */
     atomic_store_explicit(&e->look_at_ns, now + LOOK_NS, memory_order_relaxed);
     if (e->statistics->reset(e->statistics) == 0) { /* gathers anew */
-        dirty = statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_DIRTY);
+        dirty = wt_statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_DIRTY);
         atomic_store_explicit(&e->is_tight, dirty > tight, memory_order_relaxed);
-        if (dirty > tight || statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_INUSE) >
+        if (dirty > tight || wt_statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_INUSE) >
                                  e->cache_bytes * CACHE_CROWDED / 100)
             atomic_store_explicit(&e->cold_mono, now, memory_order_relaxed);
         if (dirty < tight / 2)
@@ -482,29 +461,41 @@ static void wt_stats(struct engine *base, struct engine_stats *out)
     out->checkpoints = atomic_load_explicit(&e->checkpoints, memory_order_relaxed);
     pthread_mutex_lock(&e->look_mu);
     if (c->reset(c) == 0) { /* gathers anew */
-        out->lookaside_inserts = statistic(c, WT_STAT_CONN_CACHE_LOOKASIDE_INSERT);
-        out->cache_bytes = statistic(c, WT_STAT_CONN_CACHE_BYTES_INUSE);
-        out->log_bytes = statistic(c, WT_STAT_CONN_LOG_BYTES_WRITTEN);
-        out->page_bytes = statistic(c, WT_STAT_CONN_BLOCK_BYTE_WRITE);
+        out->lookaside_inserts = wt_statistic(c, WT_STAT_CONN_CACHE_LOOKASIDE_INSERT);
+        out->cache_bytes = wt_statistic(c, WT_STAT_CONN_CACHE_BYTES_INUSE);
+        out->log_bytes = wt_statistic(c, WT_STAT_CONN_LOG_BYTES_WRITTEN);
+        out->page_bytes = wt_statistic(c, WT_STAT_CONN_BLOCK_BYTE_WRITE);
     }
     pthread_mutex_unlock(&e->look_mu);
+}
+
+static struct cache_use wt_cache_use(struct engine *base)
+{
+    struct cache_use use;
+
+    pthread_mutex_lock(&wt(base)->look_mu);
+    use = cache_use_read(wt(base)->statistics);
+    pthread_mutex_unlock(&wt(base)->look_mu);
+    return use;
+}
+
+static bool wt_set_cache_goal(struct engine *base, uint64_t bytes)
+{
+    int ret;
+
+    pthread_mutex_lock(&wt(base)->upkeep_mu);
+    ret = cache_goal_set(wt(base)->conn, bytes);
+    pthread_mutex_unlock(&wt(base)->upkeep_mu);
+    return ret == 0;
 }
 
 static struct engine_file wt_file_size(struct engine *base, enum engine_table t)
 {
     struct wt_engine *e = wt(base);
-    WT_SESSION *ws = e->statistics->session;
-    WT_CURSOR *c;
-    char uri[64];
-    struct engine_file file = {0};
+    struct engine_file file;
 
-    (void)snprintf(uri, sizeof uri, "statistics:%s", wt_table_uris[t]);
     pthread_mutex_lock(&e->look_mu);
-    if (ws->open_cursor(ws, uri, NULL, "statistics=(fast)", &c) == 0) {
-        file.bytes = statistic(c, WT_STAT_DSRC_BLOCK_SIZE);
-        file.free_bytes = statistic(c, WT_STAT_DSRC_BLOCK_REUSE_BYTES);
-        (void)c->close(c); /* holds nothing */
-    }
+    file = table_size_read(e->statistics->session, wt_table_uris[t]);
     pthread_mutex_unlock(&e->look_mu);
     return file;
 }
@@ -644,6 +635,8 @@ static const struct engine_ops wt_ops = {
     .file_size = wt_file_size,
     .compact = wt_compact,
     .start_compressing = wt_start_compressing,
+    .cache_use = wt_cache_use,
+    .set_cache_goal = wt_set_cache_goal,
     .is_warm = wt_is_warm,
 };
 

@@ -17,6 +17,7 @@
 #include "recovery/scrub/scrub.h"
 #include "sql/ddl/ddl.h"
 #include "storage/engine/engine_cache.h"
+#include "storage/engine/idle_cache.h"
 #include "storage/store.h"
 #include "timesvc/tt_source.h"
 #include "tools/meridiand/node_store.h"
@@ -463,6 +464,10 @@ static const struct option_def defs[] = {
      "Memory for cached data pages, at least 32MB (default: a quarter of the machine's or "
      "container's memory; less if nodes share the machine or the disk reserve would not fit).",
      .set = set_cache},
+    {"cache-idle", "TIME",
+     "Release the cache's memory after the node has been nearly idle for this long; 0 disables it "
+     "(default 2min).",
+     DURATION(cache_idle_ns)},
     {"compression", "CODEC",
      "Compression of data pages: lz4 (default), or zstd, which needs less disk space and more CPU "
      "time. Before cluster version 3 it is always zstd.",
@@ -607,6 +612,7 @@ void options_init(struct options *o)
                           .listen_rpc = xstrdup(OPTIONS_RPC_ADDR),
                           .time = xstrdup("auto"),
                           .destinations = destinations_new(),
+                          .cache_idle_ns = IDLE_CACHE_DEFAULT_S * (int64_t)NS_PER_S,
                           .disk_reserve = -1,
                           .admission_slots = -1,
                           .max_connections = FRONTEND_CONNECTIONS,

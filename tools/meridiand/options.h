@@ -58,6 +58,7 @@ struct options {
     struct database_aliases database_aliases;
     int64_t lease_ns;
     int64_t cache_bytes;
+    int64_t cache_idle_ns; /* 0: the cache is never released */
     enum page_codec compression;
     int64_t capacity;     /* 0: any */
     int64_t disk_reserve; /* -1: as the engine has it */

@@ -30,6 +30,7 @@
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
+#include "storage/engine/idle_cache.h"
 #include "storage/group/members.h"
 #include "storage/protected_history.h"
 #include "storage/store.h"
@@ -94,7 +95,8 @@ struct server {
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
         health_rounds, drill_rounds, history_rounds, expiry_rounds;
     struct rounds quota_rounds, watch_rounds;
-    struct rounds close_rounds, restore_rounds, thaw_rounds;
+    struct rounds close_rounds, restore_rounds, thaw_rounds, cache_rounds;
+    struct idle_cache idle_cache;
     struct idle_closer idle_closer;
     bool histories_stale; /* of history_rounds: the last refresh has failed */
     struct metric *m_history_failures;
@@ -449,6 +451,11 @@ static int64_t close_round(void *arg)
     return idle_close_round(arg);
 }
 
+static int64_t cache_round(void *arg)
+{
+    return idle_cache_round(arg, mono_now());
+}
+
 static int64_t expiry_round(void *arg)
 {
     return sql_database_expiry_round(arg);
@@ -488,6 +495,10 @@ static enum status start_keepers(struct server *sv, struct err *err)
     TRY(rounds_start(&sv->stats_rounds, "mrd-stats", stats_round, sv, err));
     TRY(rounds_start(&sv->quota_rounds, "mrd-quotas", quota_round, sv, err));
     TRY(rounds_start(&sv->history_rounds, "mrd-history", history_round, sv, err));
+    sv->idle_cache = (struct idle_cache){.engine = store_engine(sv->store),
+                                         .log = sv->log,
+                                         .idle_ns = sv->info.options->cache_idle_ns};
+    TRY(rounds_start(&sv->cache_rounds, "mrd-cache", cache_round, &sv->idle_cache, err));
     sv->idle_closer.space = sv->space;
     TRY(rounds_start(&sv->close_rounds, "mrd-idle-close", close_round, &sv->idle_closer, err));
     TRY(rounds_start(&sv->expiry_rounds, "mrd-expiry", expiry_round, sv->db, err));
@@ -517,6 +528,7 @@ static void stop_keepers(struct server *sv)
     if (sv->info.restore != NULL)
         cluster_restore_stop(sv->info.restore);
     rounds_stop(&sv->restore_rounds);
+    rounds_stop(&sv->cache_rounds);
     rounds_stop(&sv->expiry_rounds);
     rounds_stop(&sv->watch_rounds);
     rounds_stop(&sv->split_rounds);
