@@ -129,6 +129,12 @@ static enum status compact(struct engine *e, enum engine_table t, struct err *er
     return checkpoint(e, err);
 }
 
+static enum status start_compressing(struct engine *e, enum page_codec codec, struct err *err)
+{
+    (void)codec;
+    return checkpoint(e, err);
+}
+
 static struct ballot any_ballot(void *arg, slot_no slot)
 {
     (void)arg;
@@ -155,7 +161,8 @@ static void start(struct node *n)
     n->real = n->e->ops;
     n->ops = *n->real;
     n->ops.apply = count_and_apply;
-    n->ops.checkpoint = n->ops.start_compressing = checkpoint;
+    n->ops.checkpoint = checkpoint;
+    n->ops.start_compressing = start_compressing;
     n->ops.compact = compact;
     n->e->ops = &n->ops;
     assert_int_equal(tablet_open(n->e, 1, &n->t, NULL), ST_OK);
