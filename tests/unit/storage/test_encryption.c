@@ -153,10 +153,11 @@ static struct engine *open_store(struct fixture *f, const struct keyring *keys)
     return e;
 }
 
+/* The keys start with two zero bytes, so that they are not taken for row versions and come before
+ * what the store writes itself. */
 static struct bytes row_text(int row, char out[static 64])
 {
-    (void)snprintf(out, 64, "%06d " MARKER, row);
-    return bytes_str(out);
+    return bytes_of(out, (size_t)snprintf(out, 64, "%c%c%06d " MARKER, 0, 0, row));
 }
 
 /* Adds rows to both tables, with the marker in keys and values. */
@@ -181,11 +182,13 @@ static void expect_rows(struct engine *e, enum engine_table t, int expected)
 
     OK(engine_cursor_open(e, t, &c, NULL));
     for (st = engine_seek(c, bytes_str(""), NULL); st == ST_OK; st = engine_next(c, NULL)) {
+        if (!bytes_starts(engine_key(c), bytes_of("\0\0", 2)))
+            break;
         assert_true(bytes_eq(engine_key(c), row_text(n++, text)));
         assert_true(bytes_eq(engine_value(c), bytes_str(MARKER)));
     }
     engine_cursor_close(c);
-    assert_int_equal(st, ST_NOTFOUND);
+    assert_true(st == ST_OK || st == ST_NOTFOUND);
     assert_int_equal(n, expected);
 }
 

@@ -97,6 +97,8 @@ static enum status read_rows(struct engine *e, uint64_t *out_n, struct err *err)
     *out_n = 0;
     assert_int_equal(engine_cursor_open(e, ENGINE_DATA, &c, NULL), ST_OK);
     for (st = engine_seek(c, bytes_of(NULL, 0), err); st == ST_OK; st = engine_next(c, err)) {
+        if (engine_key(c).ptr[1] != 0)
+            continue; /* the store's own record of its row layout */
         make_value((*out_n)++, value);
         assert_true(bytes_eq(engine_value(c), bytes_of(value, sizeof value)));
     }
