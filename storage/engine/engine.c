@@ -17,7 +17,7 @@ struct engine_txn {
 /* Encoded write: u8 table, u8 flags, u32 key length, u32 value length, key, value, and for an edit
  * the address of its function. */
 enum { OP_HEAD = 10, FIRST_RESERVE = 4096 };
-enum { OP_REMOVES = 1, OP_EDITS = 2 };
+enum { OP_REMOVES = 1, OP_EDITS = 2, OP_SPANS = 4 };
 
 static void txn_free(struct engine_txn *x)
 {
@@ -143,13 +143,13 @@ enum status engine_delete(struct engine_txn *x, enum engine_table t, struct byte
 enum status engine_edit_room(struct engine_txn *x, const struct engine_edit *edit,
                              uint8_t **out_key, uint8_t **out_value, struct err *err)
 {
+    uint8_t flags = OP_EDITS | (edit->removes ? OP_REMOVES : 0) | (edit->spans ? OP_SPANS : 0);
     enum status st = check_sizes(edit->key_len, edit->value_len, err);
 
     if (st != ST_OK)
         return st;
     x->batch.has_edits = true;
-    *out_key = add_op(x, ENGINE_DATA, edit->removes ? OP_EDITS | OP_REMOVES : OP_EDITS,
-                      edit->key_len, edit->value_len);
+    *out_key = add_op(x, ENGINE_DATA, flags, edit->key_len, edit->value_len);
     *out_value = *out_key + edit->key_len;
     memcpy(*out_value + edit->value_len, &edit->fn, sizeof edit->fn);
     return ST_OK;
@@ -173,6 +173,7 @@ bool engine_op_next(struct rd *ops, struct engine_op *out)
     table = rd_u8(ops);
     flags = rd_u8(ops);
     out->removes = (flags & OP_REMOVES) != 0;
+    out->spans = (flags & OP_SPANS) != 0;
     key_len = rd_u32(ops);
     value_len = rd_u32(ops);
     out->key = rd_raw(ops, key_len);
@@ -209,10 +210,14 @@ static void note_writes(struct engine *e, const struct engine_batch *batch)
     struct rd ops = rd_of(buf_bytes(&batch->ops));
     struct engine_op op;
 
-    while (atomic_load(&e->voids.n) != 0 && engine_op_next(&ops, &op))
+    while (atomic_load(&e->voids.n) != 0 && engine_op_next(&ops, &op)) {
+        struct bytes last = bytes_of(op.key.ptr, op.key.len - ENGINE_VERSION);
+        struct rd value = rd_of(op.value);
+
         if (op.table == ENGINE_DATA && !op.removes && op.key.len > ENGINE_VERSION &&
             op.key.ptr[0] != 0x00)
-            voids_wrote(&e->voids, bytes_of(op.key.ptr, op.key.len - ENGINE_VERSION));
+            voids_wrote(&e->voids, op.spans ? rd_bytes(&value) : last, last);
+    }
 }
 
 /* The layout does not change while edits run, or an old-form version could be written above a head
@@ -294,6 +299,7 @@ static enum status move(struct engine_cursor *c, enum engine_move how, struct by
     enum status st = c->e->ops->move(c, how, key, err);
 
     c->placed = st == ST_OK;
+    c->pack.n = 0;
     return st;
 }
 

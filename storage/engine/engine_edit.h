@@ -23,7 +23,6 @@ struct engine_editor {
     /* A run of new keys in ascending order, which needs no lookups (mvcc_write.c). */
     struct {
         struct buf last, end;
-        unsigned length;
         bool knows_end;
     } run;
 };
@@ -34,6 +33,9 @@ typedef enum status engine_edit_fn(struct engine_editor *ed, struct bytes key, s
 struct engine_edit {
     engine_edit_fn *fn;
     bool removes; /* it only removes rows, so the tombstone-span cache ignores it */
+    /* It writes several rows. Its key is the last, and its value begins with the first user key, as
+     * buf_put_bytes() encodes it. */
+    bool spans;
     size_t key_len, value_len;
 };
 
@@ -61,6 +63,17 @@ enum status engine_find(struct engine_cursor *c, struct bytes key, struct err *e
  * further session, is the same on every call, and is closed with c. */
 enum status engine_cursor_twin(struct engine_cursor *c, struct engine_cursor **out,
                                struct err *err) MRD_CHECKED;
+
+enum { ENGINE_UNPACKED_KEY_MAX = 255 };
+
+/* A cursor's place within an engine row that holds several user rows (storage/mvcc/mvcc_pack.c). */
+struct engine_unpacked {
+    uint8_t n; /* rows; every move of the cursor clears it */
+    uint8_t at, key_len;
+    int64_t ts;
+    struct bytes value;
+    uint8_t key[ENGINE_UNPACKED_KEY_MAX];
+};
 
 /* Which forms of row versions DATA has. storage/mvcc/mvcc_layout.c sets it, once. */
 struct engine_layout {

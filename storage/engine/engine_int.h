@@ -23,7 +23,7 @@ enum engine_write { ENGINE_PUT, ENGINE_REPLACE, ENGINE_DELETE };
 /* One write as apply() meets it. */
 struct engine_op {
     enum engine_table table;
-    bool removes;
+    bool removes, spans; /* as in struct engine_edit */
     struct bytes key, value;
     engine_edit_fn *edit; /* if not NULL, apply() calls it in place of the write */
 };
@@ -99,8 +99,9 @@ struct engine {
 
 struct engine_cursor {
     struct engine *e;
-    struct bytes key, value;    /* of the engine; good until the next move */
-    bool placed;                /* stands on a row */
+    struct bytes key, value; /* of the engine; good until the next move */
+    bool placed;             /* stands on a row */
+    struct engine_unpacked pack;
     struct engine_cursor *twin; /* NULL until engine_cursor_twin() */
 };
 

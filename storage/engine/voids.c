@@ -219,17 +219,17 @@ bool voids_skip(struct voids *v, struct bytes key, tstamp t, struct buf *out_sta
     return skips;
 }
 
-void voids_wrote(struct voids *v, struct bytes row)
+void voids_wrote(struct voids *v, struct bytes first, struct bytes last)
 {
     struct buf after = {0};
 
     if (atomic_load(&v->n) == 0)
         return;
-    buf_put(&after, row.ptr, row.len);
+    buf_put(&after, last.ptr, last.len);
     buf_put_u8(&after, 0x01); /* as mvcc_after() */
     pthread_mutex_lock(&v->mu);
-    subtract(&v->confirmed, row, buf_bytes(&after));
-    subtract(&v->candidates, row, buf_bytes(&after));
+    subtract(&v->confirmed, first, buf_bytes(&after));
+    subtract(&v->candidates, first, buf_bytes(&after));
     unlock(v);
     buf_fini(&after);
 }

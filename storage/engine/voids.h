@@ -50,8 +50,8 @@ void voids_found(struct voids *v, struct bytes start, struct bytes end, tstamp n
 /* Returns true, and overwrites the outputs, if `key` is in a span that a read at t may skip. */
 bool voids_skip(struct voids *v, struct bytes key, tstamp t, struct buf *out_start,
                 struct buf *out_end, tstamp *out_newest);
-/* Reports a write to a row, by its key without the version. Call it after cursors can see the
- * write, and before any reader may depend on it. */
-void voids_wrote(struct voids *v, struct bytes row);
+/* Reports writes to the rows from `first` to `last`, by their keys without the version.
+ * Call it after cursors can see them, and before any reader may depend on them. */
+void voids_wrote(struct voids *v, struct bytes first, struct bytes last);
 
 #endif

@@ -107,7 +107,7 @@ enum status mvcc_seek_old_form(struct engine_cursor *c, struct bytes key, tstamp
     ASSERT(key.len <= MVCC_KEY_MAX);
     memcpy(at, key.ptr, key.len);
     mvcc_put_suffix(at + key.len, t);
-    return engine_seek(c, bytes_of(at, key.len + MVCC_SUFFIX), err);
+    return mvcc_seek(c, bytes_of(at, key.len + MVCC_SUFFIX), err);
 }
 
 enum status mvcc_older_version(struct engine_cursor *c, tstamp t, struct mvcc_version *io,
@@ -163,7 +163,7 @@ enum status mvcc_get(struct engine *e, struct bytes key, tstamp t, struct arena 
 
     TRY(check_key(key, err));
     TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
-    TRY(engine_seek(c, key, err));
+    TRY(mvcc_seek(c, key, err));
     TRY(read_at(c, key, t, &v, io_seen, err));
     mvcc_say_moved(io_seen, v.moved, mem);
     TRY(v.tombstone ? ST_NOTFOUND : ST_OK);
@@ -208,12 +208,12 @@ static enum status go_on(struct many *m, struct bytes target, struct err *err)
 {
     enum status st = ST_OK;
 
-    for (int step = 0; bytes_cmp(engine_key(m->c), target) < 0; step++) {
+    for (int step = 0; bytes_cmp(mvcc_row_key(m->c), target) < 0; step++) {
         if (step == m->steps_max) {
             m->steps_max /= 2;
-            return engine_seek(m->c, target, err);
+            return mvcc_seek(m->c, target, err);
         }
-        TRY(engine_next(m->c, err));
+        TRY(mvcc_next(m->c, err));
     }
     m->steps_max = MVCC_STEPS_MAX;
 out:
@@ -226,7 +226,7 @@ static enum status find_key(struct many *m, struct bytes key, struct err *err)
 
     TRY(check_key(key, err));
     TRY(m->at_end ? ST_NOTFOUND : ST_OK);
-    st = m->placed ? go_on(m, key, err) : engine_seek(m->c, key, err);
+    st = m->placed ? go_on(m, key, err) : mvcc_seek(m->c, key, err);
     m->placed = true;
     m->at_end = st == ST_NOTFOUND; /* so for all keys that come */
 out:

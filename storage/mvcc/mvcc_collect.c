@@ -104,7 +104,7 @@ static enum status remove_old_forms(struct slice *s, struct engine_cursor *c, st
             return MUTATED(old_form_outlives_tombstone) ? ST_NOTFOUND : ST_OK;
         TRY(count(s, &v, err));
         TRY(delete_row(s, engine_key(c), err));
-        TRY(engine_next(c, err));
+        TRY(mvcc_next(c, err));
     }
 out:
     return st;
@@ -122,7 +122,7 @@ static enum status do_chore(struct slice *s, struct past_walk *w, struct err *er
     if (st != ST_NOTFOUND)
         return st;
     buf_put_u8(&w->key, 0x00);
-    st = engine_find(twin, buf_bytes(&w->key), err);
+    st = mvcc_find_head(twin, buf_bytes(&w->key), err);
     if (st == ST_OK) {
         TRY(mvcc_version(twin, &head, err));
         if (head.tombstone && head.ts == w->end) {
@@ -219,25 +219,45 @@ static enum status pass_region(struct slice *s, enum mvcc_region region, struct 
 
 /* The rows at the user keys */
 
+/* PK2. Returns ST_OK if a pack lies across the bound. It is cut when the step ends. */
+static enum status cut_pack_at(struct slice *s, struct bytes bound, struct err *err)
+{
+    enum status st = bound.len == 0 ? ST_NOTFOUND : mvcc_seek(s->c, bound, err);
+
+    if (st != ST_OK)
+        return st;
+    if (!mvcc_is_inside_pack(s->c) || MUTATED(clearing_ignores_packs))
+        return ST_NOTFOUND;
+    s->has_writes = true;
+    return mvcc_pack_cut_at(s->x, bound, err);
+}
+
 static enum status sweep_rows(struct slice *s, struct err *err)
 {
+    struct engine_cursor *c = s->c;
     struct mvcc_version v;
-    enum status st;
+    enum status st = cut_pack_at(s, s->what.span.start, err);
 
+    if (st == ST_NOTFOUND)
+        st = cut_pack_at(s, s->what.span.end, err);
+    if (st != ST_NOTFOUND)
+        return st;
     if (s->unread) {
         *ARRAY_PUSH(&s->cuts) = s->what.span;
         return ST_NOTFOUND;
     }
-    for (st = engine_seek(s->c, buf_bytes(&s->at), err); st == ST_OK; st = engine_next(s->c, err)) {
-        TRY(mvcc_version(s->c, &v, err));
+    for (st = mvcc_seek(c, buf_bytes(&s->at), err); st == ST_OK; st = mvcc_next(c, err)) {
+        TRY(mvcc_version(c, &v, err));
         if (!key_before_end(v.key, s->what.span.end))
             return ST_NOTFOUND;
-        buf_assign(&s->at, engine_key(s->c));
-        if (is_over(s))
-            break;
+        if (!mvcc_is_inside_pack(c)) {
+            buf_assign(&s->at, mvcc_row_key(c));
+            if (is_over(s))
+                break;
+            TRY(extend_run(s, err));
+        }
         s->n_looked++;
         TRY(count(s, &v, err));
-        TRY(extend_run(s, err));
     }
 out:
     return st;

@@ -6,7 +6,7 @@
 #ifndef MRD_STORAGE_MVCC_IMPORT_H
 #define MRD_STORAGE_MVCC_IMPORT_H
 
-#include "storage/mvcc/mvcc.h"
+#include "storage/mvcc/mvcc_pack.h"
 
 struct mvcc_import {
     /* mvcc_has_heads() before the first version. If so, past records need no lookup. */
@@ -16,7 +16,8 @@ struct mvcc_import {
     struct bytes next;       /* the key of the row after it, or empty if that is not known */
 };
 
-enum status mvcc_import(struct engine_txn *x, const struct mvcc_import *row,
+/* Adds the version to the packer's transaction, as mvcc_packer_put() does. */
+enum status mvcc_import(struct mvcc_packer *p, const struct mvcc_import *row,
                         struct err *err) MRD_CHECKED;
 
 #endif

@@ -2,6 +2,7 @@
  * mvcc_int.h - the forms of a row version, for the files of storage/mvcc.
  *
  *   head         user key, 0x00                       kind with MVCC_HEAD, timestamp, note, row
+ *   pack         see mvcc_pack.c                      neighbouring heads
  *   past record  see mvcc_past.h                      the value that it had as the head
  *   old form     user key, 0x00, inverted timestamp   kind, note, row
  *
@@ -25,7 +26,8 @@ enum mvcc_kind {
     MVCC_MOVED = 2,
     MVCC_TRACKED = 4,
     MVCC_HEAD = 8,
-    MVCC_LINKED = 16
+    MVCC_LINKED = 16,
+    MVCC_PACK = 32
 };
 
 /* The rows that storage/mvcc keeps for itself begin with 0x00, 0xfc and one of these. */
@@ -98,6 +100,86 @@ static inline void mvcc_put_suffix(uint8_t *at, tstamp ts)
     memcpy(at + 1, &v, sizeof v);
 }
 
+/*
+ * Moves of a cursor among the user keys. They are those of the engine, except that each row of a
+ * pack is a head of its own.
+ */
+
+/* Places the cursor, which is on a pack, on the first of its rows at or after `from`. */
+enum status mvcc_pack_enter(struct engine_cursor *c, struct bytes from,
+                            struct err *err) MRD_CHECKED;
+enum status mvcc_pack_move(struct engine_cursor *c, size_t i, struct err *err) MRD_CHECKED;
+
+/* Completes a move of the engine that has returned `moved`. */
+static inline MRD_CHECKED enum status mvcc_enter(struct engine_cursor *c, enum status moved,
+                                                 struct bytes from, struct err *err)
+{
+    if (moved != ST_OK || c->value.len == 0 || c->value.ptr[0] != MVCC_PACK ||
+        c->key.ptr[0] == 0x00)
+        return moved;
+    return mvcc_pack_enter(c, from, err);
+}
+
+static inline MRD_CHECKED enum status mvcc_enter_at_end(struct engine_cursor *c, enum status moved,
+                                                        struct err *err)
+{
+    return mvcc_enter(c, moved, c->key, err);
+}
+
+static inline MRD_CHECKED enum status mvcc_seek(struct engine_cursor *c, struct bytes key,
+                                                struct err *err)
+{
+    return mvcc_enter(c, engine_seek(c, key, err), key, err);
+}
+
+enum status mvcc_seek_before(struct engine_cursor *c, struct bytes key,
+                             struct err *err) MRD_CHECKED;
+
+/* Finds a head by its engine key. It misses one that is in a pack, unless it is the last there. */
+static inline MRD_CHECKED enum status mvcc_find_head(struct engine_cursor *c, struct bytes head_key,
+                                                     struct err *err)
+{
+    return mvcc_enter_at_end(c, engine_find(c, head_key, err), err);
+}
+
+static inline MRD_CHECKED enum status mvcc_next(struct engine_cursor *c, struct err *err)
+{
+    if (c->pack.at + 1 < c->pack.n)
+        return mvcc_pack_move(c, c->pack.at + 1U, err);
+    return mvcc_enter(c, engine_next(c, err), bytes_of(NULL, 0), err);
+}
+
+/* Returns whether the cursor is on a row of a pack, other than the first. */
+static inline bool mvcc_is_inside_pack(const struct engine_cursor *c)
+{
+    return c->pack.n > 0 && c->pack.at > 0;
+}
+
+static inline MRD_CHECKED enum status mvcc_prev(struct engine_cursor *c, struct err *err)
+{
+    if (mvcc_is_inside_pack(c))
+        return mvcc_pack_move(c, c->pack.at - 1U, err);
+    return mvcc_enter_at_end(c, engine_prev(c, err), err);
+}
+
+/* Returns the engine key of the row under the cursor, or the one that it would have as a head. */
+static inline struct bytes mvcc_row_key(const struct engine_cursor *c)
+{
+    return c->pack.n > 0 ? bytes_of(c->pack.key, c->pack.key_len + 1U) : c->key;
+}
+
+/* Adds an edit whose key is that of a version. */
+enum status mvcc_add_edit(struct engine_txn *x, struct engine_edit edit, struct bytes key,
+                          tstamp ts, uint8_t **out_value, struct err *err) MRD_CHECKED;
+/* The edit that stores a version, which it gets in the old form. */
+enum status mvcc_supersede(struct engine_editor *ed, struct bytes key, struct bytes value,
+                           struct err *err) MRD_CHECKED;
+/* Cuts the pack under the edit's cursor before the cursor's row. If n_alone is 1, that row becomes a
+ * head of its own. */
+enum status mvcc_pack_cut(struct engine_editor *ed, size_t n_alone, struct err *err) MRD_CHECKED;
+/* Cuts the pack that has rows on both sides of the bound, if there is one when x commits. */
+enum status mvcc_pack_cut_at(struct engine_txn *x, struct bytes bound, struct err *err) MRD_CHECKED;
+
 /* Stores a version with the bit MVCC_TRACKED, which mvcc_changes.h explains. */
 enum status mvcc_put_flagged(struct engine_txn *x, const struct mvcc_version *v,
                              struct err *err) MRD_CHECKED;
@@ -126,6 +208,13 @@ static inline MRD_CHECKED enum status mvcc_version(struct engine_cursor *c,
     struct bytes key = c->key, value = c->value;
     uint64_t ts;
 
+    if (c->pack.n > 0) {
+        *out = (struct mvcc_version){.key = bytes_of(c->pack.key, c->pack.key_len),
+                                     .ts = c->pack.ts,
+                                     .value = c->pack.value,
+                                     .kind = MVCC_HEAD};
+        return ST_OK;
+    }
     if (!c->placed || value.len < MVCC_HEAD_LEN ||
         (value.ptr[0] & ~(MVCC_TRACKED | MVCC_LINKED)) != MVCC_HEAD || key.ptr[0] == 0x00 ||
         key.ptr[key.len - 1] != 0x00)

@@ -7,7 +7,7 @@
 
 static enum status step(struct mvcc_iter *it, struct err *err)
 {
-    enum status st = engine_next(it->c, err);
+    enum status st = mvcc_next(it->c, err);
 
     return st != ST_OK ? st : mvcc_version(it->c, &it->v, err);
 }
@@ -16,7 +16,7 @@ enum status mvcc_iter_seek(struct mvcc_iter *it, struct bytes key, tstamp t, str
 {
     enum status st;
 
-    TRY(engine_seek(it->c, mvcc_range_start(key), err));
+    TRY(mvcc_seek(it->c, mvcc_range_start(key), err));
     TRY(mvcc_version(it->c, &it->v, err));
     if (it->v.ts > t && bytes_eq(it->v.key, key))
         st = mvcc_iter_skip_to(it, t, err);
@@ -56,7 +56,7 @@ static enum status pass_rows(struct mvcc_iter *it, const tstamp *t, struct err *
             return ST_OK;
     }
     TRY(t != NULL ? mvcc_seek_old_form(it->c, key, *t, err)
-                  : engine_seek(it->c, bytes_of(after, key.len + 1), err));
+                  : mvcc_seek(it->c, bytes_of(after, key.len + 1), err));
     st = mvcc_version(it->c, &it->v, err);
 out:
     return st;

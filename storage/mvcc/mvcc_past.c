@@ -309,6 +309,7 @@ enum status mvcc_measure_past(struct engine *e, struct key_span span, struct mvc
     TRY(engine_seek(w.c, buf_bytes(&io->at), err));
     for (; *io_rows > 0; --*io_rows) {
         TRY(past_walk_look(&w, &wanted, err));
+        io->n_seeks += !wanted;
         if (!wanted)
             continue;
         TRY(past_walk_version(&w, &v, err));

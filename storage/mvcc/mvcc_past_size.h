@@ -10,7 +10,8 @@
 /* Zeroed memory is the start. The owner frees `at`. */
 struct mvcc_past_size {
     struct buf at;
-    uint64_t bytes; /* so far, as mvcc_version_size() counts them */
+    uint64_t bytes;   /* so far, as mvcc_version_size() counts them */
+    uint64_t n_seeks; /* past the records of other keys */
     bool done;
 };
 

@@ -106,9 +106,9 @@ static enum status to_next_key(struct scan *s, struct mvcc_version *v, struct er
     for (; step == 0 || bytes_eq(v->key, scan_key(s)); step++) {
         look(s);
         if (step < n_steps)
-            TRY(engine_next(s->c, err));
+            TRY(mvcc_next(s->c, err));
         else
-            TRY(engine_seek(s->c, buf_bytes(&s->at), err));
+            TRY(mvcc_seek(s->c, buf_bytes(&s->at), err));
         TRY(mvcc_version(s->c, v, err));
     }
     s->n_long_keys = step > n_steps ? s->n_long_keys + 1 : 0;
@@ -185,7 +185,7 @@ static enum status skip_unwanted(struct scan *s, struct mvcc_version *v, struct 
     s->finished = true;
     for (int step = 0; step <= MVCC_STEPS_MAX && bytes_cmp(v->key, end) < 0; step++) {
         look(s);
-        TRY(step < MVCC_STEPS_MAX ? engine_next(s->c, err) : engine_seek(s->c, end, err));
+        TRY(step < MVCC_STEPS_MAX ? mvcc_next(s->c, err) : mvcc_seek(s->c, end, err));
         TRY(mvcc_version(s->c, v, err));
     }
 out:
@@ -199,7 +199,7 @@ static enum status scan_forward(struct scan *s, struct err *err)
     struct mvcc_version v;
     bool visible;
 
-    TRY(engine_seek(s->c, s->start, err));
+    TRY(mvcc_seek(s->c, s->start, err));
     TRY(mvcc_version(s->c, &v, err));
     while (key_before_end(v.key, s->end)) {
         if (slice_over(s))
@@ -214,7 +214,7 @@ static enum status scan_forward(struct scan *s, struct err *err)
         } else if (pass_deleted(s, v.ts)) {
             buf_assign(&s->at, buf_bytes(&s->skip_end));
             s->finished = true;
-            TRY(engine_seek(s->c, buf_bytes(&s->at), err));
+            TRY(mvcc_seek(s->c, buf_bytes(&s->at), err));
             TRY(mvcc_version(s->c, &v, err));
             continue;
         }
@@ -234,7 +234,7 @@ out:
 /* Reverse: the version under the cursor. ST_NOTFOUND: it lies below the range (where group state may stand). */
 static enum status version_below(struct scan *s, struct mvcc_version *out, struct err *err)
 {
-    if (bytes_cmp(engine_key(s->c), s->start) < 0)
+    if (bytes_cmp(mvcc_row_key(s->c), s->start) < 0)
         return ST_NOTFOUND;
     return mvcc_version(s->c, out, err);
 }
@@ -263,7 +263,7 @@ static enum status climb(struct scan *s, struct mvcc_version *v, struct err *err
         }
         look(s);
         keep(s, v);
-        TRY(engine_prev(s->c, err));
+        TRY(mvcc_prev(s->c, err));
         TRY(version_below(s, v, err));
     }
     if (bytes_eq(v->key, key)) { /* only versions above t are left of it */
@@ -275,7 +275,7 @@ static enum status climb(struct scan *s, struct mvcc_version *v, struct err *err
             TRY(find_visible(s, v, &found, err));
         if (found)
             keep(s, v);
-        TRY(is_head ? engine_prev(s->c, err) : engine_seek_before(s->c, key, err));
+        TRY(is_head ? mvcc_prev(s->c, err) : mvcc_seek_before(s->c, key, err));
         TRY(version_below(s, v, err));
     }
 out:
@@ -290,7 +290,7 @@ static enum status skip_back(struct scan *s, struct mvcc_version *v, struct err 
     if (bytes_cmp(buf_bytes(&s->skip_start), s->start) <= 0)
         return ST_NOTFOUND;
     mvcc_after(&s->at, buf_bytes(&s->skip_start));
-    TRY(engine_seek_before(s->c, scan_key(s), err));
+    TRY(mvcc_seek_before(s->c, scan_key(s), err));
     st = version_below(s, v, err);
 out:
     return st;
@@ -305,7 +305,7 @@ static enum status skip_unwanted_back(struct scan *s, struct mvcc_version *v, st
         look(s);
         if (step == MVCC_STEPS_MAX)
             return skip_back(s, v, err);
-        TRY(engine_prev(s->c, err));
+        TRY(mvcc_prev(s->c, err));
         TRY(version_below(s, v, err));
     }
 out:
@@ -318,7 +318,7 @@ static enum status scan_reverse(struct scan *s, struct err *err)
     struct mvcc_version v;
     bool deleted, unwanted;
 
-    TRY(engine_seek_before(s->c, s->end, err));
+    TRY(mvcc_seek_before(s->c, s->end, err));
     TRY(version_below(s, &v, err));
     while (!slice_over(s)) {
         begin_key(s, v.key);

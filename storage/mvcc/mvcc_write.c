@@ -5,8 +5,6 @@
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/mvcc/mvcc_past.h"
 
-enum { RUN_MIN = 4 }; /* new keys in ascending order, after which the next ones are expected */
-
 struct write {
     struct engine_editor *ed;
     struct engine_cursor *c;
@@ -155,43 +153,50 @@ out:
     return st;
 }
 
+/* Seeks the first row at or after the key. A pack that holds the key, or lies around it, is cut
+ * first (PK2). */
+static enum status seek_unpacked(struct write *w, struct mvcc_version *out, struct err *err)
+{
+    bool holds_key;
+    enum status st;
+
+    TRY(mvcc_seek(w->c, w->head_key, err));
+    TRY(mvcc_version(w->c, out, err));
+    holds_key = w->c->pack.n > 0 && bytes_eq(out->key, w->key);
+    if (!holds_key && (!mvcc_is_inside_pack(w->c) || MUTATED(new_key_leaves_pack_whole)))
+        return ST_OK;
+    TRY(mvcc_pack_cut(w->ed, holds_key, err));
+    TRY(mvcc_seek(w->c, w->head_key, err));
+    st = mvcc_version(w->c, out, err);
+out:
+    return st;
+}
+
 /* Finds the key's first row. ST_NOTFOUND: the key is new.
  *
- * A load writes new keys in ascending order. Once a few have come, a seek tells where the next
- * stored key is, and the keys below that need no lookup. If another transaction stores one of them
- * meanwhile, the two conflict on its head. */
+ * A seek for a new key tells where the next stored one is, and ascending keys below that need no
+ * lookup. If another transaction stores one of them meanwhile, the two conflict on its head. */
 static enum status find_newest(struct write *w, struct mvcc_version *out, struct err *err)
 {
     typeof(w->ed->run) *run = &w->ed->run;
-    bool seeks;
     enum status st;
 
-    if (bytes_cmp(w->key, buf_bytes(&run->last)) <= 0) {
-        run->length = 0;
-        run->knows_end = false;
-    }
-    buf_assign(&run->last, w->key);
-    if (run->knows_end && (key_before_end(w->key, buf_bytes(&run->end)) || MUTATED(run_has_no_end)))
+    if (run->knows_end && bytes_cmp(w->key, buf_bytes(&run->last)) > 0 &&
+        (key_before_end(w->key, buf_bytes(&run->end)) || MUTATED(run_has_no_end))) {
+        buf_assign(&run->last, w->key);
         return ST_NOTFOUND;
-    seeks = run->length >= RUN_MIN || mvcc_may_have_old_form(w->c->e, w->key);
-    st = (seeks ? engine_seek : engine_find)(w->c, w->head_key, err);
-    if (st == ST_OK)
-        st = mvcc_version(w->c, out, err);
-    if (st != ST_OK && st != ST_NOTFOUND)
-        return st;
-    if (st == ST_OK && bytes_eq(out->key, w->key)) {
-        run->length = 0;
-        run->knows_end = false;
-        return ST_OK;
     }
-    run->length++;
-    run->knows_end = seeks;
+    st = seek_unpacked(w, out, err);
+    run->knows_end = st == ST_NOTFOUND || (st == ST_OK && !bytes_eq(out->key, w->key));
+    if (!run->knows_end)
+        return st;
+    buf_assign(&run->last, w->key);
     buf_assign(&run->end, st == ST_OK ? out->key : bytes_of(NULL, 0));
     return ST_NOTFOUND;
 }
 
-static enum status supersede(struct engine_editor *ed, struct bytes key, struct bytes value,
-                             struct err *err)
+enum status mvcc_supersede(struct engine_editor *ed, struct bytes key, struct bytes value,
+                           struct err *err)
 {
     struct write w = write_of(ed, key, value);
     struct mvcc_version newest;
@@ -210,8 +215,8 @@ static enum status supersede(struct engine_editor *ed, struct bytes key, struct 
     return put_late(&w, newest, err);
 }
 
-static enum status add_edit(struct engine_txn *x, struct engine_edit edit, struct bytes key,
-                            tstamp ts, uint8_t **out_value, struct err *err)
+enum status mvcc_add_edit(struct engine_txn *x, struct engine_edit edit, struct bytes key,
+                          tstamp ts, uint8_t **out_value, struct err *err)
 {
     uint8_t *k;
     enum status st;
@@ -259,12 +264,12 @@ size_t mvcc_version_size(const struct mvcc_version *v)
 
 static enum status put_version(struct engine_txn *x, const struct mvcc_version *v, struct err *err)
 {
-    const struct engine_edit edit = {.fn = supersede, .value_len = value_size(v)};
+    const struct engine_edit edit = {.fn = mvcc_supersede, .value_len = value_size(v)};
     uint8_t *value;
     enum status st;
 
     ASSERT(v->moved.len <= ENGINE_KEY_MAX);
-    TRY(add_edit(x, edit, v->key, v->ts, &value, err));
+    TRY(mvcc_add_edit(x, edit, v->key, v->ts, &value, err));
     put_value(value, v);
 out:
     return st;
@@ -320,7 +325,7 @@ static bool is_version_of(struct bytes stored, struct bytes key, tstamp *out_ts)
     return mvcc_decode(stored, &its, out_ts) && bytes_eq(its, key);
 }
 
-enum status mvcc_import(struct engine_txn *x, const struct mvcc_import *row, struct err *err)
+enum status mvcc_import(struct mvcc_packer *p, const struct mvcc_import *row, struct err *err)
 {
     struct engine_edit edit = {.fn = import_head, .value_len = row->value.len + MVCC_HEAD_LEN - 1};
     struct mvcc_version v;
@@ -329,20 +334,25 @@ enum status mvcc_import(struct engine_txn *x, const struct mvcc_import *row, str
     tstamp end, unused;
     enum status st;
     bool is_good = mvcc_decode(row->key, &v.key, &v.ts) && mvcc_decode_value(row->value, &v);
+    bool is_past, linked;
 
     ASSERT(is_good && !mvcc_has_head_form(&v));
     if (!row->has_heads)
-        return put_version(x, &v, err);
-    if (is_version_of(row->previous, v.key, &end)) {
+        return put_version(p->x, &v, err);
+    is_past = is_version_of(row->previous, v.key, &end);
+    linked = row->next.len == 0 || is_version_of(row->next, v.key, &unused);
+    if (!is_past && !linked && v.kind == MVCC_VALUE)
+        return mvcc_packer_put(p, (struct pack_row){v.key, v.value, v.ts}, err);
+    TRY(mvcc_packer_flush(p, err));
+    if (is_past) {
         struct bytes stored = past_key_of(&k, MVCC_REGION_PAST, v.key, end);
 
-        TRY(engine_put_room(x, ENGINE_DATA, stored.len, edit.value_len, &key, &value, err));
+        TRY(engine_put_room(p->x, ENGINE_DATA, stored.len, edit.value_len, &key, &value, err));
         memcpy(key, stored.ptr, stored.len);
     } else {
-        TRY(add_edit(x, edit, v.key, v.ts, &value, err));
+        TRY(mvcc_add_edit(p->x, edit, v.key, v.ts, &value, err));
     }
-    put_head_form(value, row->value, v.ts,
-                  row->next.len == 0 || is_version_of(row->next, v.key, &unused));
+    put_head_form(value, row->value, v.ts, linked);
 out:
     return st;
 }
@@ -356,7 +366,7 @@ static enum status remove_tombstone(struct engine_editor *ed, struct bytes key, 
     struct mvcc_version head;
     enum status st;
 
-    TRY(engine_find(w.c, w.head_key, err));
+    TRY(mvcc_find_head(w.c, w.head_key, err));
     TRY(mvcc_version(w.c, &head, err));
     if ((head.tombstone && head.ts == w.ts) || MUTATED(head_removed_unchecked))
         st = engine_edit_delete(w.c, w.head_key, err);
@@ -369,6 +379,6 @@ enum status mvcc_remove_tombstone(struct engine_txn *x, struct bytes key, tstamp
 {
     uint8_t *unused;
 
-    return add_edit(x, (struct engine_edit){.fn = remove_tombstone, .removes = true}, key, ts,
-                    &unused, err);
+    return mvcc_add_edit(x, (struct engine_edit){.fn = remove_tombstone, .removes = true}, key, ts,
+                         &unused, err);
 }

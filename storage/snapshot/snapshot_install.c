@@ -195,7 +195,7 @@ static bool good_version(const struct snapshot_install *in, struct bytes key, st
 }
 
 /* `rest` holds the rows of the chunk that follow the version. */
-static enum status put_version(const struct snapshot_install *in, struct engine_txn *x,
+static enum status put_version(const struct snapshot_install *in, struct mvcc_packer *packer,
                                struct mvcc_import row, struct rd rest, struct err *err)
 {
     struct bytes unused;
@@ -204,9 +204,9 @@ static enum status put_version(const struct snapshot_install *in, struct engine_
     row.has_heads = in->has_heads;
     if (rd_left(&rest) > 0)
         (void)snapshot_row_next(&rest, &row.next, &unused); /* it is checked in its turn */
-    TRY(mvcc_import(x, &row, err));
+    TRY(mvcc_import(packer, &row, err));
     if (!MUTATED(stream_snapshot_not_indexed))
-        st = mvcc_index_copied(x, row.key, row.value, err); /* CS2 */
+        st = mvcc_index_copied(packer->x, row.key, row.value, err); /* CS2 */
 out:
     return st;
 }
@@ -216,14 +216,17 @@ static enum status put_rows(struct snapshot_install *in, struct engine_txn *x, s
 {
     struct rd r = rd_of(rows);
     struct bytes key, value, last = buf_bytes(&in->last_key);
-    enum status st = ST_OK;
+    struct mvcc_packer packer;
+    enum status st;
 
+    mvcc_packer_init(&packer, in->tablet->engine, x);
     while (rd_left(&r) > 0) {
         if (!snapshot_row_next(&r, &key, &value) || bytes_cmp(key, last) <= 0)
             return no_sense(in->tablet, "malformed chunk", err);
         if (good_version(in, key, value))
-            TRY(put_version(
-                in, x, (struct mvcc_import){.key = key, .value = value, .previous = last}, r, err));
+            TRY(put_version(in, &packer,
+                            (struct mvcc_import){.key = key, .value = value, .previous = last}, r,
+                            err));
         else if (good_outcomes_row(in, key, value) || good_xact_row(in, key, value) ||
                  good_intents_row(in, key, value))
             TRY(engine_put(x, ENGINE_DATA, key, value, err));
@@ -232,6 +235,7 @@ static enum status put_rows(struct snapshot_install *in, struct engine_txn *x, s
         snapshot_sum_add(sum, key, value);
         last = key;
     }
+    TRY(mvcc_packer_flush(&packer, err));
     *out_last = last;
 out:
     return st;

@@ -9,6 +9,7 @@ enum {
     DEFER_BYTES = 128 * 1024 * 1024, /* written since the last walk */
     SMALL_BYTES = 64 * 1024,         /* reading so much is not worth avoiding */
     PAST_STEP = 1024,                /* past records between two checks of that limit */
+    SEEK_BYTES = 256,                /* a seek costs as much as reading so many */
     SAVE_PART = 32,                  /* of the bytes have come or gone: the size is saved again */
     DUE_PART = 4,                    /* of the bytes have come or gone: a walk is due */
     STALE_PART = 2,                  /* of the bytes have come: the middle is elsewhere by now */
@@ -130,8 +131,8 @@ static enum status walk_slice(struct sizing *s, struct engine *e, struct key_spa
 
         TRY(mvcc_measure_past(e, span, &w->past, &left, err));
         *io_versions -= step - left;
-        if (!w->past.done && w->past.bytes > past_read_max(w) && s->last != NULL &&
-            s->last->epoch == w->epoch)
+        if (!w->past.done && w->past.bytes + SEEK_BYTES * w->past.n_seeks > past_read_max(w) &&
+            s->last != NULL && s->last->epoch == w->epoch)
             derive_past(w, s->last);
     }
 out:

@@ -419,6 +419,7 @@ enum status tablet_open(struct engine *e, group_id group, struct tablet **out, s
     t->group = group;
     pthread_mutex_init(&t->mu, NULL);
     pthread_mutex_init(&t->sweep_mu, NULL);
+    pthread_mutex_init(&t->write_mu, NULL);
     unstored_init(t);
     sizing_init(&t->sizing);
     changed_keys_init(&t->changed_keys);
@@ -442,6 +443,7 @@ void tablet_close(struct tablet *t)
     changed_keys_fini(&t->changed_keys);
     pthread_mutex_destroy(&t->mu);
     pthread_mutex_destroy(&t->sweep_mu);
+    pthread_mutex_destroy(&t->write_mu);
     free(t);
 }
 

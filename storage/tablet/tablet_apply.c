@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_dead.h"
@@ -44,32 +45,41 @@ static bool settle(struct tablet *t, struct apply *a, const struct record *rec)
     return tablet_settle(t, a, &o, false, rec->ts);
 }
 
-enum status tablet_put_version(struct engine_txn *x, const struct record_write *w, tstamp ts,
+enum status tablet_put_version(struct mvcc_packer *p, const struct record_write *w, tstamp ts,
                                struct err *err)
 {
+    enum status st;
+
+    if (!w->tracked && !w->tombstone && w->moved.len == 0)
+        return mvcc_packer_put(p, (struct pack_row){w->key, w->value, ts}, err);
+    st = mvcc_packer_flush(p, err);
+    if (st != ST_OK)
+        return st;
     if (w->tracked)
-        return mvcc_put_tracked(x, w, ts, err); /* CS2 */
+        return mvcc_put_tracked(p->x, w, ts, err); /* CS2 */
     if (w->moved.len > 0)
-        return mvcc_move(x, w->key, ts, w->tombstone ? NULL : &w->value, w->moved, err);
-    return w->tombstone ? mvcc_tombstone(x, w->key, ts, err)
-                        : mvcc_put(x, w->key, ts, w->value, err);
+        return mvcc_move(p->x, w->key, ts, w->tombstone ? NULL : &w->value, w->moved, err);
+    return mvcc_tombstone(p->x, w->key, ts, err);
 }
 
 static enum status apply_writes(struct tablet *t, struct apply *a, const struct record *rec,
                                 struct err *err)
 {
     const struct tablet_range *range = tablet_range(t);
-    enum status st = ST_OK;
+    struct mvcc_packer packer;
+    enum status st;
 
+    mvcc_packer_init(&packer, t->engine, a->x);
     for (size_t i = 0; i < rec->n_writes; i++) {
         const struct record_write *w = &rec->writes[i];
 
         if (!range_holds(range, w->key)) /* M13 */
             return tablet_malformed(t, "a write outside the tablet's key range", a->slot, err);
-        TRY(tablet_put_version(a->x, w, rec->ts, err));
+        TRY(tablet_put_version(&packer, w, rec->ts, err));
         a->n_bytes +=
             w->key.len + MVCC_SUFFIX + 1 + w->moved.len + (w->tombstone ? 0 : w->value.len);
     }
+    TRY(mvcc_packer_flush(&packer, err));
     a->n_writes += rec->n_writes;
     changed_keys_note(&t->changed_keys, rec->writes, rec->n_writes, rec->ts);
 out:
@@ -400,6 +410,24 @@ out:
     return st;
 }
 
+/* PK3. Only the worker gives a tablet intents to resolve, so one that has none has no other writer. */
+static enum status commit(struct engine_txn *x, struct apply *applies, size_t n, struct err *err)
+{
+    enum status st;
+
+    for (struct apply *a = applies; a < applies + n; a++) {
+        a->holds_write_mu =
+            atomic_load(&a->tablet->n_unmoved) > 0 && !MUTATED(apply_beside_resolver);
+        if (a->holds_write_mu)
+            pthread_mutex_lock(&a->tablet->write_mu);
+    }
+    st = unstored_commit(x, applies, n, err);
+    for (struct apply *a = applies; a < applies + n; a++)
+        if (a->holds_write_mu)
+            pthread_mutex_unlock(&a->tablet->write_mu);
+    return st;
+}
+
 /* Ends a batch with the status st, and returns the status that holds afterwards. */
 static enum status conclude(struct tablet *t, struct apply *a, enum status st, struct err *err)
 {
@@ -426,7 +454,7 @@ enum status tablet_apply(struct tablet *t, slot_no first, const struct bytes *pa
     ASSERT(first == t->state.applied + 1); /* M2 */
     TRY(engine_begin(t->engine, &a.x, err));
     TRY(stage(t, &a, payloads, n, err));
-    st = unstored_commit(a.x, &a, 1, err);
+    st = commit(a.x, &a, 1, err);
     a.x = NULL;
     if (st == ST_OK)
         accept(t, &a);
@@ -458,7 +486,7 @@ enum status tablet_apply_together(const struct tablet_batch *batches, size_t n, 
         ASSERT(!a->moves && a->right == NULL && st != ST_NOTFOUND); /* M19 */
     }
     if (st == ST_OK)
-        st = unstored_commit(x, applies, n, err);
+        st = commit(x, applies, n, err);
     else
         engine_abort(x);
     for (size_t i = 0; i < n_staged; i++) {

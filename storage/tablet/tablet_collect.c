@@ -100,31 +100,45 @@ static tstamp allowed(struct tablet *t, const struct tablet_collect *how, struct
     return how->horizon < least ? how->horizon : least; /* M9 */
 }
 
-enum status tablet_collect(struct tablet *t, const struct tablet_collect *how, struct arena *mem,
-                           bool *out_done, struct bytes *out_resume, uint64_t *out_removed,
-                           struct err *err)
+static enum status collect_slice(struct tablet *t, const struct tablet_collect *how,
+                                 struct arena *mem, struct mvcc_removed *io, struct err *err)
 {
     struct mvcc_removal what = {.span = KEY_SPAN_OF(how),
                                 .all = how->dead,
                                 .max_rows = how->max_versions,
-                                .resume = how->resume};
-    struct mvcc_removed removed = {.done = true};
+                                .resume = io->resume};
     enum status st = ST_NOTFOUND;
 
+    *io = (struct mvcc_removed){.done = true};
     pthread_mutex_lock(&t->sweep_mu); /* installing, and changes of the range, want it as well */
     if (tablet_usable(t))
         st = ST_OK;
     if (st == ST_OK && range_cut(tablet_range(t), &what.span.start, &what.span.end)) {
         what.horizon = allowed(t, how, what.span.start, what.span.end);
         if (!how->dead || what.horizon == how->horizon) /* else a later pass removes it */
-            st = mvcc_remove(t->engine, &what, mem, &removed, err);
+            st = mvcc_remove(t->engine, &what, mem, io, err);
     }
-    if (how->dead && removed.n_versions > 0)
+    if (how->dead && io->n_versions > 0)
         atomic_fetch_add(&t->sizing.erasures, 1);
     if (st == ST_OK && how->dead && t->sizing.saved.erasures != atomic_load(&t->sizing.erasures))
         st = tablet_forget_size_locked(t, err); /* its marks may be keys of the span */
-    atomic_fetch_add(&t->sizing.removed, removed.bytes);
+    atomic_fetch_add(&t->sizing.removed, io->bytes);
     pthread_mutex_unlock(&t->sweep_mu);
+    return st;
+}
+
+enum status tablet_collect(struct tablet *t, const struct tablet_collect *how, struct arena *mem,
+                           bool *out_done, struct bytes *out_resume, uint64_t *out_removed,
+                           struct err *err)
+{
+    struct mvcc_removed removed = {.resume = how->resume};
+    enum status st;
+
+    /* An erasure is confirmed by one call that finds the span empty. Passing the eras in which only
+     * the rest of its table has records can take many slices. */
+    do
+        st = collect_slice(t, how, mem, &removed, err);
+    while (st == ST_OK && how->dead && !removed.done && removed.n_versions == 0);
     *out_done = removed.done;
     *out_resume = removed.resume;
     *out_removed = removed.n_versions;

@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "storage/mvcc/mvcc_pack.h"
 #include "storage/paxos/paxos.h"
 #include "storage/tablet/changed_keys.h"
 #include "storage/tablet/intents.h"
@@ -83,6 +84,9 @@ struct tablet {
     struct sizing sizing;
     struct changed_keys changed_keys;
     pthread_mutex_t sweep_mu; /* lock 7: who removes or replaces rows otherwise than by applying */
+    /* Held while versions are committed, if the worker and a resolver of intents may both do so
+     * (PK3). It is taken after sweep_mu. */
+    pthread_mutex_t write_mu;
 
     /* The worker's; of whoever installs a snapshot, while the worker keeps its hands off. */
     struct tablet_state state;
@@ -132,6 +136,7 @@ struct apply {
     uint64_t n_outcomes; /* of the slot */
     size_t n_dropped;    /* rows of outcomes that x deletes */
     bool stores;         /* x takes the tablet's unstored state along */
+    bool holds_write_mu;
     struct unstored_mark before;
     uint64_t n_commands, n_writes, n_duplicates, n_bytes;
     bool
@@ -144,7 +149,7 @@ struct apply {
     struct horizons *horizons; /* then: of both together; owned */
 };
 
-enum status tablet_put_version(struct engine_txn *x, const struct record_write *w, tstamp ts,
+enum status tablet_put_version(struct mvcc_packer *p, const struct record_write *w, tstamp ts,
                                struct err *err) MRD_CHECKED;
 /* tablet_split.c, tablet_merge.c */
 enum status tablet_apply_split(struct tablet *t, struct apply *a, const struct record *rec,

@@ -242,17 +242,20 @@ out:
 static enum status put_versions(struct tablet *t, struct engine_txn *x, const struct record *rec,
                                 tstamp ts, struct err *err)
 {
+    struct mvcc_packer packer;
     size_t bytes = 0;
-    enum status st = ST_OK;
+    enum status st;
 
+    mvcc_packer_init(&packer, t->engine, x);
     for (size_t i = 0; i < rec->n_writes; i++) {
         const struct record_write *w = &rec->writes[i];
 
         TRY(MUTATED(stream_intents_not_indexed) && !w->tombstone
                 ? mvcc_put(x, w->key, ts, w->value, err)
-                : tablet_put_version(x, w, ts, err));
+                : tablet_put_version(&packer, w, ts, err));
         bytes += w->key.len + MVCC_SUFFIX + 1 + w->moved.len + w->value.len;
     }
+    TRY(mvcc_packer_flush(&packer, err));
     atomic_fetch_add_explicit(&t->sizing.written, bytes, memory_order_relaxed);
     atomic_fetch_add_explicit(&t->n_writes, rec->n_writes, memory_order_relaxed);
 out:
@@ -300,7 +303,9 @@ static enum status move_part(struct tablet *t, const struct picked *p, struct er
         TRY(engine_delete(x, ENGINE_DATA, state_key_bytes(&key), err));
     if (goes && p->alone)
         TRY(engine_delete(x, ENGINE_DATA, state_key_bytes(&whole), err));
+    pthread_mutex_lock(&t->write_mu); /* PK3 */
     st = engine_commit(x, ENGINE_NOSYNC, err);
+    pthread_mutex_unlock(&t->write_mu);
     x = NULL;
     if (st == ST_OK)
         note_moved(t, p, goes);

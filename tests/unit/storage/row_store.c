@@ -129,8 +129,8 @@ size_t count_rows(struct row_store *s)
     size_t n = 0;
 
     must(engine_cursor_open(s->e, ENGINE_DATA, &c, NULL));
-    for (enum status st = engine_seek(c, bytes_of(NULL, 0), NULL); st == ST_OK;
-         st = engine_next(c, NULL))
+    for (enum status st = mvcc_seek(c, bytes_of(NULL, 0), NULL); st == ST_OK;
+         st = mvcc_next(c, NULL))
         n += c->key.ptr[0] != 0x00 || mvcc_in_region(c->key, MVCC_REGION_CHORES) ||
              mvcc_in_region(c->key, MVCC_REGION_PAST);
     engine_cursor_close(c);

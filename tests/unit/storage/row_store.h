@@ -34,7 +34,7 @@ struct row_store *row_store_open(enum row_engine kind);
 void row_store_reopen(struct row_store *s);
 void row_store_close(struct row_store *s);
 
-/* Counts the engine rows that are versions or chores. */
+/* Counts the stored versions and chores. */
 size_t count_rows(struct row_store *s);
 
 #endif

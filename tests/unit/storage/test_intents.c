@@ -15,10 +15,12 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
+#include "storage/engine/engine_int.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/mvcc_layout.h"
 #include "storage/snapshot/snapshot.h"
+#include "storage/tablet/tablet_int.h"
 #include "tests/unit/storage/raise.h"
 
 enum { KEYS = 6, TXNS = 4, LOG_MAX = 400, SEEDS = 400, STEPS = 160, REPLICAS = 2 };
@@ -41,6 +43,7 @@ struct large {
 };
 
 struct replica {
+    struct engine_ops ops; /* of its engine, with watch_commit() */
     bool has_heads;
     struct memdisk *disk;
     struct engine *e;
@@ -64,9 +67,29 @@ struct world {
     struct snapshot_install *install;
 };
 
+static const struct engine_ops *real_ops;
+
+/* PK3: while a tablet has intents to resolve, versions are committed only under its write_mu. */
+static enum status watch_commit(struct engine *e, const struct engine_batch *batch,
+                                enum engine_sync sync, struct err *err)
+{
+    struct tablet *t = ((const struct replica *)e->ops)->t;
+    struct rd ops = rd_of(buf_bytes(&batch->ops));
+    struct engine_op op;
+
+    while (engine_op_next(&ops, &op))
+        if (op.edit != NULL && !op.removes && tablet_usable(t) && atomic_load(&t->n_unmoved) > 0)
+            assert_int_not_equal(pthread_mutex_trylock(&t->write_mu), 0);
+    return real_ops->apply(e, batch, sync, err);
+}
+
 static void open_replica(struct replica *r)
 {
     r->e = engine_mem_open(r->disk, NULL);
+    real_ops = r->e->ops;
+    r->ops = *real_ops;
+    r->ops.apply = watch_commit;
+    r->e->ops = &r->ops;
     if (r->has_heads)
         assert_int_equal(mvcc_enable_heads(r->e, NULL), ST_OK);
     assert_int_equal(tablet_open(r->e, 1, &r->t, NULL), ST_OK);

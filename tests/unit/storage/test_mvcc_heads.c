@@ -36,6 +36,7 @@ struct world {
     struct version late[LATE_MAX]; /* committed, but not yet written */
     int n_late;
     tstamp now;
+    bool loads; /* many rows are packed, because spans are often empty and then loaded */
     struct {
         int first, end;
         tstamp horizon;
@@ -105,11 +106,21 @@ static const struct version *live_at(const struct world *w, int key, tstamp t)
 
 /* Writing */
 
+static void remember(struct world *w, struct version v)
+{
+    struct history *h = &w->of[v.key];
+    int i = position_at(h, v.ts);
+
+    if (i == h->n || h->at[i].ts != v.ts) {
+        assert_true(h->n < VERSIONS_MAX);
+        memmove(&h->at[i + 1], &h->at[i], (size_t)(h->n++ - i) * sizeof v);
+    }
+    h->at[i] = v;
+}
+
 static void put(struct world *w, struct engine_txn *x, struct version v)
 {
     struct record_write write = write_of(w, &v);
-    struct history *h = &w->of[v.key];
-    int i = position_at(h, v.ts);
 
     if (write.tracked)
         OK(mvcc_put_tracked(x, &write, v.ts, NULL));
@@ -119,11 +130,26 @@ static void put(struct world *w, struct engine_txn *x, struct version v)
         OK(mvcc_tombstone(x, write.key, v.ts, NULL));
     else
         OK(mvcc_put(x, write.key, v.ts, write.value, NULL));
-    if (i == h->n || h->at[i].ts != v.ts) {
-        assert_true(h->n < VERSIONS_MAX);
-        memmove(&h->at[i + 1], &h->at[i], (size_t)(h->n++ - i) * sizeof v);
+    remember(w, v);
+}
+
+/* Writes most keys of a range through a packer, as rows that can be packed. */
+static void load(struct world *w, struct engine_txn *x)
+{
+    int first = (int)rng_below(&w->rng, KEYS), end = first + (int)rng_between(&w->rng, 4, 12);
+    struct mvcc_packer packer;
+
+    mvcc_packer_init(&packer, w->store->e, x);
+    for (int key = first; key < end && key < KEYS; key++) {
+        struct version v = {key, ++w->now, 84 * (uint32_t)rng_below(&w->rng, 1000000) + 1};
+        struct bytes value = arena_copy(&w->mem, write_of(w, &v).value);
+
+        if (rng_chance(&w->rng, 0.2))
+            continue;
+        OK(mvcc_packer_put(&packer, (struct pack_row){w->keys[key], value, v.ts}, NULL));
+        remember(w, v);
     }
-    h->at[i] = v;
+    OK(mvcc_packer_flush(&packer, NULL));
 }
 
 static void advance(struct world *w)
@@ -153,6 +179,8 @@ static void write_batch(struct world *w)
             continue;
         }
         put(w, x, v);
+        if (rng_chance(&w->rng, w->loads ? 0.1 : 0))
+            load(w, x);
         v.value += 21; /* another value at the same timestamp (V2), tracked if this one is */
         if (rng_chance(&w->rng, 0.1))
             put(w, x, v);
@@ -499,6 +527,7 @@ static void check(struct world *w)
 static void reinstall(struct world *w)
 {
     struct mvcc_import row = {.has_heads = mvcc_has_heads(w->store->e)};
+    struct mvcc_packer packer;
     struct rows rows = {0};
     struct engine_txn *x;
 
@@ -506,20 +535,23 @@ static void reinstall(struct world *w)
     OK(mvcc_clear(w->store->e, (struct key_span){0}, NULL));
     assert_int_equal(count_rows(w->store), 0);
     OK(engine_begin(w->store->e, &x, NULL));
+    mvcc_packer_init(&packer, w->store->e, x);
     for (size_t i = 0; i < rows.n; i++, row.previous = row.key) {
         bool ends_chunk = i + 1 == rows.n || rng_chance(&w->rng, 0.1);
 
         row.key = rows.items[i].key;
         row.value = rows.items[i].value;
         row.next = ends_chunk ? bytes_of(NULL, 0) : rows.items[i + 1].key;
-        OK(mvcc_import(x, &row, NULL));
+        OK(mvcc_import(&packer, &row, NULL));
         OK(mvcc_index_copied(x, row.key, row.value, NULL));
         if (!ends_chunk)
             continue;
+        OK(mvcc_packer_flush(&packer, NULL));
         OK(engine_commit(x, ENGINE_NOSYNC, NULL));
         if (rng_chance(&w->rng, 0.1))
             OK(mvcc_enable_heads(w->store->e, NULL));
         OK(engine_begin(w->store->e, &x, NULL));
+        mvcc_packer_init(&packer, w->store->e, x);
     }
     engine_abort(x);
     for (int i = 0; i < SPANS; i++)
@@ -527,12 +559,25 @@ static void reinstall(struct world *w)
     ARRAY_FINI(&rows);
 }
 
+static void load_span(struct world *w, int span)
+{
+    struct engine_txn *x;
+
+    if (rng_chance(&w->rng, 0.6))
+        clear(w, span);
+    OK(engine_begin(w->store->e, &x, NULL));
+    load(w, x);
+    OK(engine_commit(x, ENGINE_NOSYNC, NULL));
+}
+
 static void step(struct world *w)
 {
     uint64_t choice = rng_below(&w->rng, 100);
     int span = (int)rng_below(&w->rng, SPANS);
 
-    if (choice < 50)
+    if (w->loads && choice < 25)
+        load_span(w, span);
+    else if (choice < 50)
         write_batch(w);
     else if (choice < 68)
         write_late(w);
@@ -548,7 +593,7 @@ static void step(struct world *w)
         row_store_reopen(w->store);
 }
 
-/* In the end each live key has one engine row, and nothing else is left. */
+/* In the end each live key has one version, and nothing else is left. */
 static void check_nothing_dead_stays(struct world *w)
 {
     size_t n_live = 0;
@@ -578,7 +623,8 @@ static void run_schedules(enum row_engine engine, uint64_t n_seeds)
             w->spans[i].end = i + 1 == SPANS ? KEYS : 10 * i + (int)rng_between(&w->rng, 1, 10);
             w->spans[i].horizon = w->now;
         }
-        if (seed % 4 == 0)
+        w->loads = seed % 3 == 1;
+        if (seed % 4 == 0 || seed % 6 == 1)
             OK(mvcc_enable_heads(w->store->e, NULL));
         for (int i = 0; i < STEPS; i++) {
             step(w);

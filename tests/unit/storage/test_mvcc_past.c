@@ -1,4 +1,4 @@
-/* What heads and past records cost, in engine rows read, and how they bear concurrent writers. */
+/* What heads, packs and past records cost, in engine rows read, and how they bear concurrent writers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,6 +8,7 @@
 #include <cmocka.h>
 #include <pthread.h>
 
+#include "storage/mvcc/mvcc_pack.h"
 #include "tests/unit/storage/row_store.h"
 
 enum { WEEK = 70000 }; /* eras */
@@ -258,6 +259,141 @@ static void record_added_by_a_neighbour_escapes_truncation(void **state)
     row_store_close(s);
 }
 
+/* Adds every step-th row of [first, end) through a packer. */
+static void pack_rows(struct row_store *s, struct engine_txn *x, int first, int end, int step,
+                      tstamp ts)
+{
+    struct key *keys = xcalloc((size_t)end, sizeof *keys);
+    struct mvcc_packer packer;
+
+    mvcc_packer_init(&packer, s->e, x);
+    for (int row = first; row < end; row += step) {
+        keys[row] = key_of(1, row);
+        OK(mvcc_packer_put(
+            &packer,
+            (struct pack_row){bytes_of(&keys[row], sizeof *keys), bytes_of(&ts, sizeof ts), ts},
+            NULL));
+    }
+    OK(mvcc_packer_flush(&packer, NULL));
+    free(keys);
+}
+
+static void load(struct row_store *s, int first, int end, int step, tstamp ts)
+{
+    struct engine_txn *x;
+
+    OK(engine_begin(s->e, &x, NULL));
+    pack_rows(s, x, first, end, step, ts);
+    OK(engine_commit(x, ENGINE_NOSYNC, NULL));
+}
+
+static uint64_t scan(struct row_store *s)
+{
+    struct mvcc_digest digest;
+
+    OK(mvcc_digest(s->e, all.start, all.end, TSTAMP_MAX, &digest, NULL));
+    return digest.n_rows;
+}
+
+static void loaded_rows_share_engine_rows(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_WIREDTIGER);
+
+    (void)state;
+    load(s, 0, 6400, 1, 10);
+    put(s, 3000, 20);
+    s->n_moves = 0;
+    assert_int_equal(scan(s), 6400);
+    assert_in_range(s->n_moves, 100, 150);
+    for (int row = 2900; row < 3100; row++) {
+        assert_int_equal(moves_of_get(s, row, 20, row == 3000 ? 20 : 10), 1);
+        assert_int_equal(get(s, row, 10), 10);
+        assert_int_equal(get(s, row, 9), 0);
+    }
+    row_store_close(s);
+}
+
+static void rows_between_those_of_a_pack_are_found(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
+    struct engine_txn *x;
+    const tstamp late = 50;
+
+    (void)state;
+    put(s, 15, 10);
+    load(s, 0, 50, 10, 20); /* around a row */
+    load(s, 100, 200, 10, 20);
+    load(s, 111, 119, 1, 30); /* inside a pack */
+    load(s, 200, 250, 10, 20);
+    put(s, 225, 40); /* likewise */
+    OK(engine_begin(s->e, &x, NULL));
+    OK(mvcc_put(x, KEY(1, 299), late, bytes_of(&late, sizeof late), NULL));
+    pack_rows(s, x, 300, 350, 10, late);
+    OK(mvcc_put(x, KEY(1, 325), late, bytes_of(&late, sizeof late), NULL));
+    OK(engine_commit(x, ENGINE_NOSYNC, NULL));
+    for (int row = 0; row < 350; row += 10)
+        assert_int_equal(get(s, row, late),
+                         row % 100 < 50 || row / 100 == 1 ? (row < 300 ? 20 : late) : 0);
+    assert_int_equal(get(s, 15, late), 10);
+    assert_int_equal(get(s, 115, late), 30);
+    assert_int_equal(get(s, 225, late), 40);
+    assert_int_equal(get(s, 325, late), late);
+    row_store_close(s);
+}
+
+static void clearing_spares_the_neighbours_in_a_pack(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
+
+    (void)state;
+    load(s, 0, 200, 1, 10);
+    OK(mvcc_clear(s->e, (struct key_span){KEY(1, 10), KEY(1, 150)}, NULL));
+    for (int row = 0; row < 200; row++)
+        assert_int_equal(get(s, row, 10), row < 10 || row >= 150 ? 10 : 0);
+    row_store_close(s);
+}
+
+/* V9. The cached span ends within the pack, because its later tombstones were collected. */
+static void pack_is_cut_out_of_the_tombstone_span_cache(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
+
+    (void)state;
+    for (int row = 0; row < 200; row++)
+        delete (s, row, row < 190 ? 20 : 10);
+    assert_int_equal(scan(s) + scan(s), 0);
+    assert_int_equal(collect(s, all, 10), 10);
+    load(s, 195, 205, 1, 30);
+    assert_int_equal(scan(s), 10);
+    row_store_close(s);
+}
+
+static void malformed_pack_is_refused(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
+    struct buf key = {0}, pack = {0};
+    struct mvcc_digest digest;
+    struct engine_cursor *c;
+    struct engine_txn *x;
+
+    (void)state;
+    load(s, 0, 5, 1, 10);
+    OK(engine_cursor_open(s->e, ENGINE_DATA, &c, NULL));
+    OK(engine_seek(c, KEY(1, 0), NULL));
+    buf_assign(&key, engine_key(c));
+    buf_assign(&pack, engine_value(c));
+    engine_cursor_close(c);
+    while (--pack.len > 0) {
+        OK(engine_begin(s->e, &x, NULL));
+        OK(engine_put(x, ENGINE_DATA, buf_bytes(&key), buf_bytes(&pack), NULL));
+        OK(engine_commit(x, ENGINE_NOSYNC, NULL));
+        assert_int_equal(mvcc_digest(s->e, all.start, all.end, 10, &digest, NULL), ST_FATAL);
+    }
+    buf_fini(&key);
+    buf_fini(&pack);
+    row_store_close(s);
+}
+
 enum { WRITERS = 3, TURNS = 600, HOT_ROWS = 2 };
 
 struct writer {
@@ -319,6 +455,11 @@ int main(void)
         cmocka_unit_test(row_inserted_during_its_chore_stays),
         cmocka_unit_test(record_added_above_the_horizon_escapes_truncation),
         cmocka_unit_test(record_added_by_a_neighbour_escapes_truncation),
+        cmocka_unit_test(loaded_rows_share_engine_rows),
+        cmocka_unit_test(rows_between_those_of_a_pack_are_found),
+        cmocka_unit_test(clearing_spares_the_neighbours_in_a_pack),
+        cmocka_unit_test(pack_is_cut_out_of_the_tombstone_span_cache),
+        cmocka_unit_test(malformed_pack_is_refused),
         cmocka_unit_test(concurrent_writers_lose_no_version),
     };
 

@@ -11,6 +11,7 @@
 #include "storage/engine/engine_mem.h"
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/mvcc_layout.h"
+#include "storage/mvcc/mvcc_past.h"
 #include "storage/tablet/tablet.h"
 #include "storage/tablet/tablet_int.h"
 #include "tests/unit/storage/raise.h"
@@ -291,6 +292,46 @@ static void past_records_count_apart_and_are_not_read_again(void **state)
     assert_int_equal(size_of(w, "").rows, 2 * ROWS);
 }
 
+/* Another tablet of the same table has a past record in each of many eras. */
+static void write_neighbour(struct world *w, int n_eras)
+{
+    struct engine_txn *x;
+
+    assert_int_equal(mvcc_enable_heads(w->e, NULL), ST_OK);
+    assert_int_equal(engine_begin(w->e, &x, NULL), ST_OK);
+    for (tstamp era = 1; era <= n_eras; era++)
+        assert_int_equal(mvcc_put(x, bytes_str("k09"), era << PAST_ERA_SHIFT, bytes_str("v"), NULL),
+                         ST_OK);
+    assert_int_equal(engine_commit(x, ENGINE_NOSYNC, NULL), ST_OK);
+    tablet_begin_with(w->t, &(struct tablet_range){.end = bytes_str("k05"), .generation = 1});
+}
+
+static void history_of_a_neighbour_is_passed_only_once(void **state)
+{
+    struct world *w = *state;
+
+    write_neighbour(w, 5000);
+    write_rows(w, 0, 100, 100);
+    assert_in_range(walk(w), 5000, 5100);
+    write_rows(w, 0, 100, 100);
+    assert_in_range(walk(w), 100, 1000);
+    assert_int_equal(size_of(w, "").past_bytes, 100 * (100 + ROW));
+}
+
+static void empty_span_is_confirmed_at_once_beside_a_long_history(void **state)
+{
+    struct world *w = *state;
+    const struct tablet_collect how = {
+        .start = bytes_str("k01"), .end = bytes_str("k02"), .dead = true, .max_versions = SLICE};
+    struct bytes resume;
+    uint64_t removed;
+    bool done;
+
+    write_neighbour(w, 10 * SLICE);
+    assert_int_equal(tablet_collect(w->t, &how, &w->mem, &done, &resume, &removed, NULL), ST_OK);
+    assert_true(done);
+}
+
 static void save_and_restart(struct world *w)
 {
     assert_int_equal(tablet_save_size(w->t, NULL), ST_OK);
@@ -362,6 +403,8 @@ int main(void)
         SIZING_TEST(walk_waits_until_intents_are_resolved),
         SIZING_TEST(walk_of_a_large_tablet_waits_until_it_has_grown_by_half),
         SIZING_TEST(past_records_count_apart_and_are_not_read_again),
+        SIZING_TEST(history_of_a_neighbour_is_passed_only_once),
+        SIZING_TEST(empty_span_is_confirmed_at_once_beside_a_long_history),
         SIZING_TEST(saved_size_spares_the_walk_after_a_restart),
         SIZING_TEST(saved_size_is_dropped_by_a_split_and_by_an_erasure),
     };

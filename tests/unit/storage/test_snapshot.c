@@ -508,12 +508,13 @@ static void row_that_went_missing_in_the_engine_is_seen(void **state)
     bool finished = false;
     enum status st = ST_OK;
 
+    log_put(w, "a", "u"); /* a row with history is never packed */
     log_put(w, "a", "v");
     mvcc_encode(&key, bytes_str("a"), w->ts);
     if (target_has_heads)
         key.len = 2; /* the key of its head */
     log_random(w, 20);
-    apply_to(w, &w->source, 21);
+    apply_to(w, &w->source, 22);
     r = take(&w->source);
     in = begin(&w->target, r);
     while (!finished && st == ST_OK) {
