@@ -4,12 +4,31 @@
 
 enum {
     MIB = 1024 * 1024,
+    MARKS_MAX = 32,
     TAIL_BYTES_MIN = 4 * MIB,    /* a shorter tail is kept */
     TAIL_QUIET_BYTES = MIB / 4,  /* a group that logs less in a period is quiet */
     FREE_BYTES_MIN = 16 * MIB,   /* a file with less free space is not compacted */
     STORE_QUIET_BYTES = 8 * MIB, /* a store that logs less between two checkpoints is quiet */
     LOG_REUSE_CHECKPOINTS = 4    /* a steady load reuses LOG's free space within this many */
 };
+
+void log_marks_add(struct log_marks *marks, struct log_position end, uint64_t max_bytes)
+{
+    if (marks->n > 0 && end.bytes - marks->items[marks->n - 1].bytes < max_bytes / (MARKS_MAX / 2))
+        return;
+    if (marks->n == MARKS_MAX)
+        ARRAY_REMOVE(marks, 0);
+    *ARRAY_PUSH(marks) = end;
+}
+
+slot_no log_marks_slot_before(const struct log_marks *marks, uint64_t logged, uint64_t bytes)
+{
+    size_t i = marks->n;
+
+    while (i > 0 && logged - marks->items[i - 1].bytes < bytes)
+        i--;
+    return i > 0 ? marks->items[i - 1].slot : 0;
+}
 
 bool log_tail_observe(struct log_tail *tail, struct log_position end, int64_t now_mono,
                       int64_t period_ns)

@@ -7,6 +7,7 @@
 #ifndef MRD_STORAGE_RECLAIM_H
 #define MRD_STORAGE_RECLAIM_H
 
+#include "base/array.h"
 #include "base/ids.h"
 #include "storage/engine/engine_compact.h"
 
@@ -15,6 +16,16 @@ struct log_position {
     slot_no slot;
     uint64_t bytes;
 };
+
+/* Earlier ends of a group's log, oldest first. */
+struct log_marks {
+    ARRAY_OF(struct log_position)
+};
+
+/* Notes where the log ends now, finely enough to look `max_bytes` back. */
+void log_marks_add(struct log_marks *marks, struct log_position end, uint64_t max_bytes);
+/* Returns the newest slot that is known to have so many bytes of log after it, or 0. */
+slot_no log_marks_slot_before(const struct log_marks *marks, uint64_t logged, uint64_t bytes);
 
 struct log_tail {
     struct log_position sampled;

@@ -16,6 +16,7 @@
 #include "storage/engine/engine_int.h"
 #include "storage/engine/sealed_file.h"
 #include "storage/engine/staged_store.h"
+#include "storage/log/seglog.h"
 
 enum { SLICE_BYTES = 1 << 20, CACHE_BYTES = 128 << 20 };
 /* The copy's log files: one in use, and those that are prepared or await a checkpoint. */
@@ -246,6 +247,7 @@ static enum status stage_copy(struct rewrite *r, struct err *err)
     enum status st;
 
     TRY(check_version(r, err));
+    TRY(seglog_absorb(r->old, err)); /* only the tables are copied */
     TRY(check_space(r, err));
     TRY(copy_store(r, err));
     TRY(open_copy(r, err));

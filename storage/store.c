@@ -54,6 +54,8 @@ static void make_metrics(struct store *s)
 #define COUNTER(field, name, help) m->field = metrics_counter(r, "meridian_" name, help)
     COUNTER(log_syncs, "log_syncs_total", "Log batches written and synced.");
     COUNTER(log_bytes, "log_bytes_total", "Bytes of rows written to the log.");
+    COUNTER(log_copied_bytes, "log_copied_bytes_total",
+            "Bytes of log entries that were still needed when their segment was retired.");
     COUNTER(log_writer_ns, "log_writer_ns_total", "Wall time of log batches, sync included.");
     COUNTER(log_writer_cpu_ns, "log_writer_cpu_ns_total", "CPU time of the log writer thread.");
     COUNTER(worker_cpu_ns, "worker_cpu_ns_total", "CPU time of the worker thread.");
@@ -110,6 +112,8 @@ static void make_metrics(struct store *s)
     m->logs_too_long = metrics_gauge(r, "meridian_logs_too_long",
                                      "Paxos groups whose log on this node exceeds its size limit "
                                      "because a witness is voting for an absent voter.");
+    m->log_segment_bytes =
+        metrics_gauge(r, "meridian_log_segment_bytes", "Size of the log's segment files.");
     m->read_only = metrics_gauge(r, "meridian_read_only", "1 while the disk is full.");
     m->log_sync_ns = metrics_hist(r, "meridian_log_sync_ns", "Wall time of one log batch.");
 }
@@ -188,7 +192,7 @@ static enum status open_group(struct store *s, group_id number, const struct gro
     enum status st;
 
     TRY(tablet_is_over(s->engine, number, &over, err));
-    st = over ? plog_forget(s->engine, number, err) : store_make_group(s, number, first, err);
+    st = over ? plog_forget(s->log, number, err) : store_make_group(s, number, first, err);
 out:
     return st;
 }
@@ -396,6 +400,8 @@ enum status store_open(const struct store_options *opts, struct store **out, str
     TRY(open_engine(s, err));
     TRY(identify(s, &fresh, err));
     TRY(check_refused(s, err));
+    TRY(seglog_open(&(struct seglog_options){s->engine, s->o.log, s->o.log_segment_bytes}, &s->log,
+                    err));
     TRY(identity_open(s->engine, &s->identity, &s->identities, err));
     TRY(name_cluster(s, opts, err));
     if (MUTATED(incarnation_reused))
@@ -499,6 +505,7 @@ void store_close(struct store *s)
     worker_free(s->worker);
     identity_close(s->identities);
     nodes_close(s->nodes);
+    seglog_close(s->log);
     store_version_close(s->version);
     if (s->engine != NULL)
         engine_close(s->engine);
@@ -539,6 +546,11 @@ struct group *store_next_group(struct store *s, const struct group *g)
 struct engine *store_engine(struct store *s)
 {
     return s->engine;
+}
+
+struct seglog *store_log(struct store *s)
+{
+    return s->log;
 }
 
 struct store_version *store_version_of(struct store *s)

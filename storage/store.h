@@ -63,6 +63,7 @@ struct store_options {
     uint64_t snapshot_bytes_per_s; /* pace of the snapshots that leave; 0: 64 MiB */
     bool fault_nosync;             /* test builds: never sync */
     uint64_t log_cache_bytes;      /* payloads that all groups keep in memory; 0: 32 MiB */
+    uint64_t log_segment_bytes;    /* of a full segment of the log; 0: 16 MiB */
     /* A new database begins as one tablet, or, cut at these keys, as several: groups 1, 2 ... A store that is opened again before its
      * first checkpoint needs to be told again. */
     const struct bytes *cuts;

@@ -13,6 +13,7 @@
 #include "storage/log/plog.h"
 #include "storage/payload_budget.h"
 #include "storage/registry.h"
+#include "storage/retirer.h"
 #include "storage/snapshot/snapshot_shell.h"
 #include "storage/store.h"
 #include "storage/store_runtime.h"
@@ -25,6 +26,7 @@ struct group_first;
 
 struct store_metrics {
     struct metric *log_syncs, *log_bytes, *log_writer_ns, *log_writer_cpu_ns;
+    struct metric *log_segment_bytes, *log_copied_bytes;
     struct hist *log_sync_ns;
     struct metric *worker_cpu_ns, *worker_rounds, *worker_drops, *messages_in, *messages_out;
     struct metric *slots_proposed, *commands_proposed, *commands_done, *queue_length;
@@ -49,6 +51,8 @@ struct store {
     struct store_options o;  /* strings and voters are not kept */
     bool spaces_checkpoints; /* no interval was configured: see upkeep.c */
     struct engine *engine;   /* owned */
+    struct seglog *log;      /* owned */
+    struct retirer retirer;
     struct plog_identity identity;
     struct metrics *own_metrics; /* owned; only if none were given */
     struct store_metrics m;

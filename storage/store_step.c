@@ -28,6 +28,7 @@ enum status store_step_log_write(struct store *s, struct err *err)
 
 int64_t store_step_upkeep(struct store *s)
 {
+    logwriter_prepare(s->logwriter);
     return upkeep_round(s->upkeep);
 }
 

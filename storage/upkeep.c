@@ -30,14 +30,7 @@ enum {
     SPACING_MAX = 10,     /* but at most so many intervals, or times the log's limit */
     PHASES = 5,           /* of the time between two checkpoints */
     KEEP_BYTES = 64 * 1024 * 1024, /* of the log's end are enough, however few slots that is */
-    TAIL_QUIET_S = 30,             /* without writes, after which the log's end is not kept */
-    LAG_MARKS = 32                 /* how finely bytes of log are known by slot */
-};
-
-/* How much had been logged when the log was that long. */
-struct mark {
-    slot_no slot;
-    uint64_t bytes;
+    TAIL_QUIET_S = 30              /* without writes, after which the log's end is not kept */
 };
 
 /* Of one group; the thread's, but the first three are guarded by checkpoint_mu. */
@@ -51,8 +44,7 @@ struct maintenance {
     bool ending,
         ended;      /* the group was over when the present checkpoint began, and a completed one */
     bool forgotten; /* then: its log is gone */
-    struct mark *marks; /* owned; oldest first, no more than LAG_MARKS */
-    size_t n_marks, cap_marks;
+    struct log_marks marks;
     struct log_tail tail;
     bool frees_tail; /* the released tail is yet to be dropped */
     /* Removal of old versions. */
@@ -269,29 +261,6 @@ static slot_no most(slot_no a, slot_no b)
     return a > b ? a : b;
 }
 
-static void mark_log(struct maintenance *c, slot_no slot, uint64_t bytes, uint64_t max)
-{
-    if (c->n_marks > 0 && bytes - c->marks[c->n_marks - 1].bytes < max / (LAG_MARKS / 2))
-        return;
-    if (c->n_marks == LAG_MARKS) {
-        memmove(c->marks, c->marks + 1, --c->n_marks * sizeof c->marks[0]);
-    } else if (c->n_marks == c->cap_marks) {
-        c->cap_marks = c->cap_marks == 0 ? 1 : c->cap_marks * 2;
-        c->marks = xrealloc(c->marks, c->cap_marks * sizeof c->marks[0]);
-    }
-    c->marks[c->n_marks++] = (struct mark){slot, bytes};
-}
-
-/* The newest slot known to have so many bytes of log behind it; 0: none has. */
-static slot_no slot_before(const struct maintenance *c, uint64_t logged, uint64_t bytes)
-{
-    size_t i = c->n_marks;
-
-    while (i > 0 && logged - c->marks[i - 1].bytes < bytes)
-        i--;
-    return i > 0 ? c->marks[i - 1].slot : 0;
-}
-
 /* The log is not kept for anybody's sake up to here: whoever lacks that gets a snapshot. */
 static slot_no lag_bound(struct upkeep *u, struct group *g, struct maintenance *c)
 {
@@ -300,8 +269,8 @@ static slot_no lag_bound(struct upkeep *u, struct group *g, struct maintenance *
     uint64_t bytes = atomic_load(&g->bytes_logged);
     slot_no bound = last > o->lag_slots ? last - o->lag_slots : 0;
 
-    bound = most(bound, slot_before(c, bytes, o->lag_bytes));
-    mark_log(c, last, bytes, o->lag_bytes);
+    bound = most(bound, log_marks_slot_before(&c->marks, bytes, o->lag_bytes));
+    log_marks_add(&c->marks, (struct log_position){last, bytes}, o->lag_bytes);
     return bound;
 }
 
@@ -346,9 +315,9 @@ static slot_no unwanted_bound(struct upkeep *u, struct group *g)
 static slot_no keep_bound(struct upkeep *u, struct group *g, const struct maintenance *c)
 {
     slot_no keep = u->store->o.keep_slots, last = atomic_load(&g->last);
-    slot_no bound = slot_before(c, atomic_load(&g->bytes_logged), KEEP_BYTES);
+    slot_no bound = log_marks_slot_before(&c->marks, atomic_load(&g->bytes_logged), KEEP_BYTES);
 
-    bound = most(bound, c->tail.released.slot);
+    bound = most(bound, most(c->tail.released.slot, g->log_released));
     return most(most(bound, last > keep ? last - keep : 0), unwanted_bound(u, g));
 }
 
@@ -808,7 +777,7 @@ void upkeep_take(struct upkeep *u, struct group *g)
     c->last = tablet_applied(g->tablet);
     c->pass = horizons_of(0);
     c->done = horizons_of(0);
-    mark_log(c, c->dropped, 0, u->store->o.lag_bytes);
+    log_marks_add(&c->marks, (struct log_position){c->dropped, 0}, u->store->o.lag_bytes);
     g->maintenance = c;
 }
 
@@ -816,7 +785,7 @@ void maintenance_free(struct maintenance *c)
 {
     if (c == NULL)
         return;
-    free(c->marks);
+    ARRAY_FINI(&c->marks);
     free(c->pass);
     free(c->done);
     free(c->idle);
@@ -834,7 +803,7 @@ static void forget_log(struct upkeep *u, struct group *g)
 
     if (!g->maintenance->ended || g->maintenance->forgotten)
         return;
-    st = plog_forget(u->store->engine, g->number, &err);
+    st = plog_forget(u->store->log, g->number, &err);
     judge(u, st, &err);
     g->maintenance->forgotten = st == ST_OK;
 }
@@ -881,6 +850,22 @@ static bool trim_changes(struct upkeep *u)
     return removed > 0 && u->trim_resume.len > 0;
 }
 
+/* Returns whether there is more to do at once. */
+static bool retire_segments(struct upkeep *u)
+{
+    struct retirer_wants wants;
+    struct err err;
+    enum status st = retirer_run(&u->store->retirer, u->store, u->begun, &wants, &err);
+
+    if (st != ST_OK)
+        judge(u, st, &err);
+    if (wants.checkpoint && atomic_load(&u->wanted) <= atomic_load(&u->begun))
+        atomic_store(&u->wanted, atomic_load(&u->begun) + 1);
+    if (wants.checkpoint_now)
+        want_checkpoint(u);
+    return wants.next_round;
+}
+
 int64_t upkeep_round(struct upkeep *u)
 {
     int64_t interval = u->store->o.checkpoint_interval_ns;
@@ -888,6 +873,7 @@ int64_t upkeep_round(struct upkeep *u)
 
     store_look_at_disk(u->store);
     checkpoint_if_due(u);
+    more |= retire_segments(u);
     /* On a low disk every tablet must give up what it can. */
     group_scan_begin(&u->scan, u->store, store_read_only(u->store) ? SIZE_MAX : GROUP_SCAN_IDLE);
     for (struct group *g; (g = group_scan_next(&u->scan)) != NULL;)

@@ -4,7 +4,8 @@
  * A checkpoint is due by time or by bytes of log, if anything was applied or removed since the last. The log is cut
  * only behind the checkpoint before the last one, only where every voter's log is durable (or lags by more than
  * lag_slots or lag_bytes), never behind a snapshot that is on its way, and never within the last keep_slots slots or
- * 64 MiB, whichever is less, unless the group has become quiet (reclaim.h).
+ * 64 MiB, whichever is less, unless the group has become quiet (reclaim.h) or those slots lie
+ * in segments that are due (retirer.h).
  * Old versions go in slices with pauses, after the horizon was raised. Threads: as worker.h;
  * upkeep_checkpoint from any thread.
  */

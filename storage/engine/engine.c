@@ -44,6 +44,8 @@ void engine_close(struct engine *e)
     buf_fini(&e->layout.old_end);
     voids_fini(&e->voids);
     write_behind_fini(&e->behind);
+    if (e->log_files->engine == e)
+        e->log_files->ops->free(e->log_files);
     e->ops->close(e);
 }
 
@@ -243,6 +245,8 @@ enum status engine_commit(struct engine_txn *x, enum engine_sync sync, struct er
     TRY(check_alive(e, err));
     TRY(engine_fault(e, "engine.commit", ENOSPC, err));
     st = apply(e, &x->batch, sync, err);
+    if (x->batch.touches[ENGINE_LOG] && sync == ENGINE_NOSYNC)
+        atomic_store(&e->has_unsynced_log, true);
     if (x->batch.touches[ENGINE_DATA])
         note_writes(e, &x->batch);
 out:
@@ -467,6 +471,10 @@ void engine_stats(struct engine *e, struct engine_stats *out)
 {
     memset(out, 0, sizeof *out);
     e->ops->stats(e, out);
+    if (e->log_files->engine == e) {
+        out->syncs += atomic_load(&e->log_files->syncs);
+        out->log_bytes += atomic_load(&e->log_files->bytes);
+    }
 }
 
 enum status engine_errno(int error, const char *what, struct err *err)

@@ -13,6 +13,7 @@
 #include "storage/engine/engine.h"
 #include "storage/engine/engine_compact.h"
 #include "storage/engine/engine_edit.h"
+#include "storage/engine/log_files_int.h"
 #include "storage/engine/page_codec.h"
 #include "storage/engine/voids.h"
 #include "storage/engine/write_behind.h"
@@ -87,11 +88,13 @@ enum { ENGINE_SPARES = 4, ENGINE_SPARE_BYTES_MAX = 1024 * 1024 };
 
 struct engine {
     const struct engine_ops *ops;
-    struct faults *faults;   /* borrowed, may be NULL */
-    struct reserve *reserve; /* owned; NULL: the disk is never full */
-    struct data_keys *keys;  /* owned, except by an overlay; NULL: not encrypted */
-    atomic_bool failed;      /* a write returned ST_FATAL: no later one may seem to succeed */
-    struct voids voids;      /* of DATA */
+    struct faults *faults;        /* borrowed, may be NULL */
+    struct reserve *reserve;      /* owned; NULL: the disk is never full */
+    struct data_keys *keys;       /* owned, except by an overlay; NULL: not encrypted */
+    atomic_bool failed;           /* a write returned ST_FATAL: no later one may seem to succeed */
+    struct voids voids;           /* of DATA */
+    struct log_files *log_files;  /* owned, except by an overlay */
+    atomic_bool has_unsynced_log; /* a commit to LOG may not be durable yet */
     struct write_behind behind;
     struct engine_layout layout;
     struct engine_txn *_Atomic spares[ENGINE_SPARES]; /* owned */

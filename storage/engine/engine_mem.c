@@ -25,6 +25,7 @@ struct memdisk {
     size_t n_unsynced;
     uint32_t format; /* with `meta`, durable as soon as it is written */
     struct buf meta;
+    struct memory_files *files; /* owned */
 };
 
 struct mem_engine {
@@ -47,6 +48,7 @@ struct memdisk *memdisk_new(uint64_t seed)
     pthread_mutex_init(&d->mu, NULL);
     rng_seed(&d->rng, seed);
     d->format = ENGINE_FORMAT_BASE;
+    d->files = memory_files_new();
     return d;
 }
 
@@ -76,6 +78,7 @@ void memdisk_free(struct memdisk *d)
     memtree_unref(d->data_checkpoint);
     memtree_unref(d->log_synced);
     buf_fini(&d->meta);
+    memory_files_free(d->files);
     pthread_mutex_destroy(&d->mu);
     free(d);
 }
@@ -87,6 +90,8 @@ struct memdisk *memdisk_copy(struct memdisk *d, uint64_t seed)
     pthread_mutex_lock(&d->mu);
     set_tree(&copy->log_synced, d->log_synced);
     set_tree(&copy->data_checkpoint, d->data_checkpoint);
+    memory_files_free(copy->files);
+    copy->files = memory_files_copy(d->files);
     copy->format = d->format;
     buf_assign(&copy->meta, buf_bytes(&d->meta));
     pthread_mutex_unlock(&d->mu);
@@ -107,7 +112,13 @@ void memdisk_crash(struct memdisk *d)
     forget_unsynced_locked(d, d->n_unsynced);
     set_tree(&d->now[ENGINE_LOG], d->log_synced);
     set_tree(&d->now[ENGINE_DATA], d->data_checkpoint);
+    memory_files_crash(d->files, &d->rng);
     pthread_mutex_unlock(&d->mu);
+}
+
+bool memdisk_has_unsynced_frames(struct memdisk *d)
+{
+    return !memory_files_are_synced(d->files);
 }
 
 static void sync_log_locked(struct memdisk *d)
@@ -373,6 +384,7 @@ struct engine *engine_mem_open(struct memdisk *d, struct faults *faults)
     e->disk = d;
     pthread_mutex_lock(&d->mu);
     e->power = d->power;
+    e->base.log_files = log_files_in_memory(&e->base, d->files);
     pthread_mutex_unlock(&d->mu);
     return &e->base;
 }

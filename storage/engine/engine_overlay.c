@@ -281,6 +281,7 @@ struct engine *engine_overlay_open(struct engine *base)
     engine_init(&o->engine);
     o->engine.ops = &overlay_ops;
     o->engine.keys = base->keys;
+    o->engine.log_files = base->log_files;
     o->base = base;
     return &o->engine;
 }

@@ -841,10 +841,10 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
               err)); /* a table that is gone shows here, not at the first read */
     TRY(log_mark_open(e->mark, e->base.reserve, err));
     reserve_wait(e->base.reserve, true); /* nobody is helped by an engine that has given up */
+    e->base.log_files = log_files_on_disk(&e->base, e->dir_fd, &e->damage, opts->fault_nosync);
     *out = &e->base;
-    e = NULL;
 out:
-    if (e != NULL)
+    if (st != ST_OK)
         wt_close(&e->base);
     return st;
 }

@@ -145,7 +145,7 @@ enum status group_open(struct store *s, struct worker *w, group_id number,
     tablet_set_host(g->tablet, &host);
     if (first->range != NULL)
         tablet_begin_with(g->tablet, first->range);
-    TRY(plog_load(s->engine, number, &log, err));
+    TRY(plog_load(s->log, number, &log, err));
     g->view.apply =
         log.first - 1; /* what is dropped was applied, by whatever the tablet was then */
     ahead = is_ahead_of_log(g, &log);

@@ -25,7 +25,7 @@ static enum status gather(struct group *g, slot_no from, struct bytes **out, siz
             struct paxos_entry *entries;
             size_t n_read;
 
-            TRY(plog_read(g->store->engine, g->number, from + n, from + n, 0, g->mem, &entries,
+            TRY(plog_read(g->store->log, g->number, from + n, from + n, 0, g->mem, &entries,
                           &n_read, err));
             if (n_read != 1) {
                 st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,

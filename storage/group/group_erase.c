@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/group/group_int.h"
 #include "storage/store_int.h"
 #include "storage/upkeep.h"
@@ -111,6 +112,18 @@ bool group_sweep_on(struct group *g)
     return false;
 }
 
+/* The segments are deleted only after the cut, or retiring them would copy the rows to LOG. */
+static bool are_segments_erased_locked(struct group *g)
+{
+    struct store *s = g->store;
+
+    if (!seglog_is_enabled(s->log) || MUTATED(erasure_leaves_segments))
+        return true;
+    if (g->erasure == 0 && atomic_load(&g->drop_agreed) >= atomic_load(&g->erased))
+        g->erasure = retirer_request_erasure(&s->retirer);
+    return g->erasure != 0 && retirer_has_erased(&s->retirer, g->erasure);
+}
+
 /* No slot that is applied after the death has rows of the range. Upkeep cuts the log up to there. */
 static bool is_log_cut(struct group *g, tstamp died)
 {
@@ -118,11 +131,12 @@ static bool is_log_cut(struct group *g, tstamp died)
 
     pthread_mutex_lock(&g->mu);
     if (g->erased_ts < died) {
+        g->erasure = 0;
         g->erased_ts = tablet_applied_ts(g->tablet);
         atomic_store(&g->erased, tablet_applied(g->tablet));
     }
     group_mark(g);
-    is = g->report.first > atomic_load(&g->erased);
+    is = g->report.first > atomic_load(&g->erased) && are_segments_erased_locked(g);
     pthread_mutex_unlock(&g->mu);
     return is;
 }

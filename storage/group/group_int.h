@@ -135,6 +135,8 @@ struct group {
     /* group_erase wants the log gone up to this slot, for what had died by that time. Written under mu. */
     _Atomic uint64_t erased;
     tstamp erased_ts;
+    uint64_t erasure;       /* the retirer's ticket for that slot, under mu; 0: not requested yet */
+    slot_no log_released;   /* maintenance's: the log up to here lies in segments that are due */
     _Atomic int64_t gc_due; /* see group_gc_due; written by upkeep */
     struct sweep
         *_Atomic sweep; /* owned: what group_sweep has left to upkeep, which alone takes it away */

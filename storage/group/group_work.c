@@ -231,7 +231,7 @@ static void load(struct group *g)
     if (g->load.node == 0)
         return;
     arena_reset(g->mem);
-    st = plog_read(g->store->engine, g->number, g->load.from, g->load.to, PAXOS_MSG_ENTRIES_BYTES,
+    st = plog_read(g->store->log, g->number, g->load.from, g->load.to, PAXOS_MSG_ENTRIES_BYTES,
                    g->mem, &entries, &n, &err);
     if (st != ST_OK) {
         store_fatal(g->store, &err);

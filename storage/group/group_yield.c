@@ -87,8 +87,7 @@ static struct bytes payload_of(struct group *g, slot_no slot)
 
     if (payload.ptr != NULL || slot < g->view.first)
         return payload;
-    if (plog_read(g->store->engine, g->number, slot, slot, 0, g->mem, &entries, &n, &err) !=
-            ST_OK ||
+    if (plog_read(g->store->log, g->number, slot, slot, 0, g->mem, &entries, &n, &err) != ST_OK ||
         n != 1 || entries[0].kind != PAXOS_ENTRY_COMMANDS)
         return bytes_of(NULL, 0);
     return entries[0].payload;

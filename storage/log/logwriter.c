@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
+#include "storage/cluster/store_version.h"
 #include "storage/log/plog.h"
 #include "storage/store_int.h"
 
@@ -16,8 +17,8 @@ enum stop { RUN, DRAIN, HALT };
 struct logwriter {
     struct store *store; /* borrowed */
     struct waker *done;  /* borrowed: the worker's */
-    struct waker waker;
-    pthread_t thread;
+    struct waker waker, preparer_waker;
+    pthread_t thread, preparer;
     bool started;
     atomic_int stop;
     _Atomic uint64_t n_syncs;
@@ -110,16 +111,26 @@ int64_t logwriter_busy_since(const struct logwriter *lw)
 
 static enum status write_batch(struct logwriter *lw, struct err *err)
 {
-    struct engine_txn *x = NULL;
+    struct store *s = lw->store;
     enum status st;
 
-    TRY(engine_begin(lw->store->engine, &x, err));
-    TRY(plog_put(x, buf_bytes(&lw->writing.rows), err));
-    st = engine_commit(x, ENGINE_SYNC, err);
-    x = NULL;
-out:
-    engine_abort(x);
+    if (!seglog_is_enabled(s->log) &&
+        (version_allows(store_cluster_version(s), FEATURE_SEGMENT_LOG) ||
+         MUTATED(segments_before_gate)))
+        seglog_enable(s->log);
+    st = seglog_write(s->log, buf_bytes(&lw->writing.rows), err);
+    if (st == ST_OK && !store_read_only(s) && seglog_wants_next(s->log))
+        waker_call(&lw->preparer_waker);
     return st;
+}
+
+void logwriter_prepare(struct logwriter *lw)
+{
+    struct err err;
+
+    /* After any other failure the writer makes the segment itself, and reports what it meets. */
+    if (seglog_prepare(lw->store->log, &err) == ST_FATAL)
+        store_fatal(lw->store, &err);
 }
 
 static void publish(const struct log_batch *b)
@@ -222,8 +233,22 @@ static void *run(void *arg)
     return NULL;
 }
 
+/* Maintenance would be too late for this, because a checkpoint can take many segments' time. */
+static void *run_preparer(void *arg)
+{
+    struct logwriter *lw = arg;
+
+    pthread_setname_np(pthread_self(), "mrd-log-prepare");
+    while (atomic_load(&lw->stop) == RUN && !store_failed(lw->store)) {
+        logwriter_prepare(lw);
+        waker_wait(&lw->preparer_waker, -1);
+    }
+    return NULL;
+}
+
 void logwriter_start(struct logwriter *lw)
 {
+    store_thread(&lw->preparer, run_preparer, lw);
     store_thread(&lw->thread, run, lw);
     lw->started = true;
 }
@@ -232,8 +257,11 @@ static void end(struct logwriter *lw, enum stop how)
 {
     atomic_store(&lw->stop, how);
     waker_call(&lw->waker);
-    if (lw->started)
+    waker_call(&lw->preparer_waker);
+    if (lw->started) {
         pthread_join(lw->thread, NULL);
+        pthread_join(lw->preparer, NULL);
+    }
     lw->started = false;
 }
 

@@ -1,7 +1,8 @@
 /*
  * logwriter.h - the one thread of a node that makes the consensus log durable.
  *
- * Whatever all groups want written while a sync is under way becomes one engine transaction and one sync. A
+ * Whatever all groups want written while a sync is under way becomes one write of seglog.h and one
+ * sync. A second thread makes the next segment in advance. A
  * full disk turns the node read-only and the batch is tried again; a failed sync is fatal. Threads:
  * logwriter_put from any; start, stop from the thread that wires the store.
  */
@@ -51,6 +52,8 @@ int64_t logwriter_busy_since(const struct logwriter *lw);
  * full disk): try again later. Else the node must end. */
 bool logwriter_take(struct logwriter *lw);
 enum status logwriter_write(struct logwriter *lw, struct err *err) MRD_CHECKED;
+/* What the second thread does when it is woken. */
+void logwriter_prepare(struct logwriter *lw);
 
 void logwriter_stop(struct logwriter *lw); /* writes what waits, and ends */
 void logwriter_halt(struct logwriter *lw); /* ends where it stands */

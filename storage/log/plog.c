@@ -5,55 +5,7 @@
 
 #include "base/check.h"
 #include "base/frame.h"
-
-enum row_kind {
-    ROW_IDENTITY = 1,
-    ROW_MARK,
-    ROW_VOTERS,
-    ROW_HARD,
-    ROW_HEAD,
-    ROW_ENTRY,
-    ROW_PEER,
-    ROW_NODE,
-    ROW_REFUSED,
-    ROW_CHOSEN
-};
-
-/* Longest key: kind, group, slot. A row in a write: u8 key length, u32 value length, key, value. Key length 0:
- * a cut instead: u64 group, first and last slot. */
-enum { KEY_MAX = 17 };
-
-struct row_key {
-    uint8_t b[KEY_MAX];
-    size_t len;
-};
-
-static struct row_key node_key(enum row_kind kind)
-{
-    return (struct row_key){.b = {(uint8_t)kind}, .len = 1};
-}
-
-static struct row_key group_key(enum row_kind kind, group_id group)
-{
-    struct row_key k = {.b = {(uint8_t)kind}, .len = 9};
-
-    be64_put(k.b + 1, group);
-    return k;
-}
-
-static struct row_key entry_key(group_id group, slot_no slot)
-{
-    struct row_key k = group_key(ROW_ENTRY, group);
-
-    be64_put(k.b + 9, slot);
-    k.len = KEY_MAX;
-    return k;
-}
-
-static struct bytes key_bytes(const struct row_key *k)
-{
-    return bytes_of(k->b, k->len);
-}
+#include "storage/log/seglog_int.h"
 
 static void put_ballot(struct buf *b, struct ballot ballot)
 {
@@ -169,44 +121,6 @@ void plog_add_cut(struct buf *rows, group_id group, slot_no from, slot_no to)
     buf_put_u64(rows, to);
 }
 
-static enum status cut(struct engine_txn *x, struct rd *r, struct err *err)
-{
-    group_id group = rd_u64(r);
-    slot_no from = rd_u64(r);
-    slot_no to = rd_u64(r);
-    enum status st = ST_OK;
-
-    for (slot_no s = from; s <= to; s++) {
-        struct row_key key = entry_key(group, s);
-
-        TRY(engine_delete(x, ENGINE_LOG, key_bytes(&key), err));
-    }
-out:
-    return st;
-}
-
-enum status plog_put(struct engine_txn *x, struct bytes rows, struct err *err)
-{
-    struct rd r = rd_of(rows);
-    enum status st = ST_OK;
-
-    while (rd_left(&r) > 0) {
-        size_t key_len = rd_u8(&r);
-
-        if (key_len == 0) {
-            TRY(cut(x, &r, err));
-        } else {
-            size_t value_len = rd_u32(&r);
-            struct bytes key = rd_raw(&r, key_len);
-
-            TRY(engine_put(x, ENGINE_LOG, key, rd_raw(&r, value_len), err));
-        }
-        ASSERT(!r.bad); /* we built it ourselves */
-    }
-out:
-    return st;
-}
-
 static enum status damaged(struct err *err, const char *what, group_id group, slot_no slot)
 {
     (void)err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
@@ -216,40 +130,6 @@ static enum status damaged(struct err *err, const char *what, group_id group, sl
         (void)err_hint(err, "The store is damaged. Start an empty node under a new id, and use "
                             "\"meridian node replace\".");
     return ST_FATAL;
-}
-
-/* Copies the value of one row. ST_NOTFOUND if it is not there. */
-static enum status get_row(struct engine *e, const struct row_key *key, struct buf *out,
-                           struct err *err)
-{
-    struct engine_cursor *c = NULL;
-    enum status st;
-
-    TRY(engine_cursor_open(e, ENGINE_LOG, &c, err));
-    TRY(engine_seek(c, key_bytes(key), err));
-    if (!bytes_eq(engine_key(c), key_bytes(key))) {
-        st = ST_NOTFOUND;
-        goto out;
-    }
-    buf_assign(out, engine_value(c));
-out:
-    engine_cursor_close(c);
-    return st;
-}
-
-static enum status put_row(struct engine *e, const struct row_key *key, struct bytes value,
-                           enum engine_sync sync, struct err *err)
-{
-    struct engine_txn *x = NULL;
-    enum status st;
-
-    TRY(engine_begin(e, &x, err));
-    TRY(engine_put(x, ENGINE_LOG, key_bytes(key), value, err));
-    st = engine_commit(x, sync, err);
-    x = NULL;
-out:
-    engine_abort(x);
-    return st;
 }
 
 static enum status parse_identity(struct bytes row, struct plog_identity *out, struct err *err)
@@ -344,7 +224,7 @@ enum status plog_read_identity(struct engine *e, struct plog_identity *out, stru
 {
     struct row_key key = node_key(ROW_IDENTITY);
     struct buf row = {0};
-    enum status st = get_row(e, &key, &row, err);
+    enum status st = log_table_get(e, &key, &row, err);
 
     if (st == ST_OK)
         st = parse_identity(buf_bytes(&row), out, err);
@@ -380,7 +260,7 @@ enum status plog_identify(struct engine *e, const char *cluster, node_id node,
     buf_put_u64(&row, id.incarnation);
     buf_put_bytes(&row, bytes_str(id.cluster));
     lineage_put(&row, &id.starts);
-    TRY(put_row(e, &key, buf_bytes(&row), ENGINE_SYNC, err));
+    TRY(log_table_put(e, &key, buf_bytes(&row), ENGINE_SYNC, err));
     *out = id;
     *out_new = fresh;
 out:
@@ -394,14 +274,14 @@ enum status plog_note_refused(struct engine *e, node_id by, struct err *err)
     uint8_t row[5] = {PLOG_FORMAT, (uint8_t)by, (uint8_t)(by >> 8), (uint8_t)(by >> 16),
                       (uint8_t)(by >> 24)};
 
-    return put_row(e, &key, bytes_of(row, sizeof row), ENGINE_SYNC, err);
+    return log_table_put(e, &key, bytes_of(row, sizeof row), ENGINE_SYNC, err);
 }
 
 enum status plog_refused(struct engine *e, node_id *out_by, struct err *err)
 {
     struct row_key key = node_key(ROW_REFUSED);
     struct buf row = {0};
-    enum status st = get_row(e, &key, &row, err);
+    enum status st = log_table_get(e, &key, &row, err);
     struct rd r = rd_of(buf_bytes(&row));
 
     if (st == ST_NOTFOUND) {
@@ -573,7 +453,7 @@ static enum status put_origin(struct engine *e, const struct row_key *key,
         buf_put_u64(row, origin->born);
     }
     /* Durable no later than anything else that the group writes: the log's commits keep their order (E1). */
-    return put_row(e, key, buf_bytes(row), ENGINE_NOSYNC, err);
+    return log_table_put(e, key, buf_bytes(row), ENGINE_NOSYNC, err);
 }
 
 enum status plog_voters(struct engine *e, group_id group, const struct plog_origin *origin,
@@ -583,7 +463,7 @@ enum status plog_voters(struct engine *e, group_id group, const struct plog_orig
     slot_no born;
     struct row_key key = group_key(ROW_VOTERS, group);
     struct buf row = {0};
-    enum status st = get_row(e, &key, &row, err);
+    enum status st = log_table_get(e, &key, &row, err);
 
     if (st == ST_NOTFOUND && origin->n_voters > PAXOS_VOTERS_MAX) {
         st = err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
@@ -608,7 +488,7 @@ enum status plog_born(struct engine *e, group_id group, group_id *out_parent, sl
     node_id voters[PAXOS_VOTERS_MAX];
     struct buf row = {0};
     size_t n;
-    enum status st = get_row(e, &key, &row, err);
+    enum status st = log_table_get(e, &key, &row, err);
 
     if (st == ST_OK && !parse_voters(buf_bytes(&row), voters, &n, out_parent, out_born))
         st = damaged(err, "malformed voters", group, 0);
@@ -648,18 +528,6 @@ static enum status parse_entry(group_id group, slot_no slot, struct bytes value,
     return ST_OK;
 }
 
-/* True if the cursor stands on an entry of the group; its slot. */
-static bool at_entry(struct engine_cursor *c, group_id group, slot_no *out_slot)
-{
-    struct row_key any = group_key(ROW_ENTRY, group);
-    struct bytes key = engine_key(c);
-
-    if (key.len != KEY_MAX || !bytes_starts(key, key_bytes(&any)))
-        return false;
-    *out_slot = be64_get(key.ptr + 9);
-    return true;
-}
-
 static enum status parse_hard(group_id group, struct bytes row, struct paxos_hard *out,
                               struct err *err)
 {
@@ -678,12 +546,11 @@ static enum status parse_hard(group_id group, struct bytes row, struct paxos_har
     return ST_OK;
 }
 
-static enum status load_chosen(struct engine *e, group_id group, struct plog_state *s,
+static enum status load_chosen(struct seglog *l, group_id group, struct plog_state *s,
                                struct err *err)
 {
-    struct row_key key = group_key(ROW_CHOSEN, group);
     struct buf row = {0};
-    enum status st = get_row(e, &key, &row, err);
+    enum status st = seglog_get(l, ROW_CHOSEN, group, &row, err);
     struct rd r = rd_of(buf_bytes(&row));
 
     if (st == ST_OK) {
@@ -699,33 +566,34 @@ static enum status load_chosen(struct engine *e, group_id group, struct plog_sta
     return st;
 }
 
-static enum status load_hard(struct engine *e, group_id group, struct plog_state *s,
+bool plog_parse_head(struct bytes row, struct paxos_head *out)
+{
+    struct rd r = rd_of(row);
+    uint8_t format = rd_u8(&r);
+
+    out->first = rd_u64(&r);
+    out->before = get_ballot(&r);
+    return format == PLOG_FORMAT && !r.bad && rd_left(&r) == 0 && out->first != 0;
+}
+
+static enum status load_hard(struct seglog *l, group_id group, struct plog_state *s,
                              struct err *err)
 {
-    struct row_key hard_key = group_key(ROW_HARD, group), head_key = group_key(ROW_HEAD, group);
+    struct paxos_head head = {.first = 1};
     struct buf row = {0};
-    enum status st;
-    struct rd r;
+    enum status st = seglog_get(l, ROW_HARD, group, &row, err);
 
-    s->first = 1;
-    st = get_row(e, &hard_key, &row, err);
-    if (st == ST_OK) {
+    if (st == ST_OK)
         st = parse_hard(group, buf_bytes(&row), &s->hard, err);
-    }
     if (st != ST_OK && st != ST_NOTFOUND)
         goto out;
-    st = get_row(e, &head_key, &row, err);
-    if (st == ST_OK) {
-        r = rd_of(buf_bytes(&row));
-        if (rd_u8(&r) != PLOG_FORMAT)
-            r.bad = true;
-        s->first = rd_u64(&r);
-        s->before = get_ballot(&r);
-        if (r.bad || rd_left(&r) != 0 || s->first == 0)
-            st = damaged(err, "malformed head", group, 0);
-    }
+    st = seglog_get(l, ROW_HEAD, group, &row, err);
+    if (st == ST_OK && !plog_parse_head(buf_bytes(&row), &head))
+        st = damaged(err, "malformed head", group, 0);
     if (st == ST_NOTFOUND)
         st = ST_OK;
+    s->first = head.first;
+    s->before = head.before;
 out:
     buf_fini(&row);
     return st;
@@ -745,29 +613,27 @@ static void add_loaded(struct plog_state *s, size_t *cap, const struct paxos_ent
     s->last = entry->slot;
 }
 
-static enum status load_entries(struct engine *e, group_id group, struct plog_state *s,
+static enum status load_entries(struct seglog *l, group_id group, struct plog_state *s,
                                 struct err *err)
 {
-    struct row_key from = entry_key(group, s->first);
-    struct engine_cursor *c = NULL;
+    struct seglog_reader reader;
     struct paxos_entry entry;
     struct ballot before;
+    struct row_write row;
     enum status st;
     size_t cap = 0;
-    slot_no slot;
 
     s->last = s->first - 1;
     before = s->before;
-    TRY(engine_cursor_open(e, ENGINE_LOG, &c, err));
-    for (st = engine_seek(c, key_bytes(&from), err); st == ST_OK && at_entry(c, group, &slot);
-         st = engine_next(c, err)) {
-        if (slot != s->last + 1) {
-            st = damaged(err, "slots are missing before", group, slot);
+    seglog_reader_init(&reader, l);
+    while ((st = seglog_seek(&reader, group, s->last + 1, &row, err)) == ST_OK) {
+        if (row.from != s->last + 1) {
+            st = damaged(err, "slots are missing before", group, row.from);
             goto out;
         }
-        TRY(parse_entry(group, slot, engine_value(c), &entry, err));
+        TRY(parse_entry(group, row.from, row.value, &entry, err));
         if (ballot_cmp(entry.ballot, before) < 0) { /* P1 */
-            st = damaged(err, "ballots decrease before", group, slot);
+            st = damaged(err, "ballots decrease before", group, row.from);
             goto out;
         }
         before = entry.ballot;
@@ -776,7 +642,7 @@ static enum status load_entries(struct engine *e, group_id group, struct plog_st
     if (st == ST_NOTFOUND)
         st = ST_OK;
 out:
-    engine_cursor_close(c);
+    seglog_reader_fini(&reader);
     return st;
 }
 
@@ -789,14 +655,14 @@ static enum status drop_before(struct engine *e, group_id group, slot_no first, 
 }
 
 /* By the row of its voters it is known: that goes last. */
-enum status plog_forget(struct engine *e, group_id group, struct err *err)
+enum status plog_forget(struct seglog *l, group_id group, struct err *err)
 {
     static const enum row_kind kinds[] = {ROW_HARD, ROW_HEAD, ROW_CHOSEN, ROW_VOTERS};
     struct engine_txn *x = NULL;
     enum status st;
 
-    TRY(drop_before(e, group, UINT64_MAX, err));
-    TRY(engine_begin(e, &x, err));
+    TRY(drop_before(l->engine, group, UINT64_MAX, err));
+    TRY(engine_begin(l->engine, &x, err));
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         struct row_key key = group_key(kinds[i], group);
 
@@ -804,6 +670,8 @@ enum status plog_forget(struct engine *e, group_id group, struct err *err)
     }
     st = engine_commit(x, ENGINE_NOSYNC, err);
     x = NULL;
+    if (st == ST_OK)
+        seglog_forget(l, group);
 out:
     engine_abort(x);
     return st;
@@ -828,17 +696,17 @@ out:
     return st;
 }
 
-enum status plog_load(struct engine *e, group_id group, struct plog_state *out, struct err *err)
+enum status plog_load(struct seglog *l, group_id group, struct plog_state *out, struct err *err)
 {
     struct plog_state s = {0};
     enum status st;
 
     arena_init(&s.mem, 0);
-    TRY(load_hard(e, group, &s, err));
-    TRY(load_chosen(e, group, &s, err));
+    TRY(load_hard(l, group, &s, err));
+    TRY(load_chosen(l, group, &s, err));
     if (s.first > 1)
-        TRY(drop_before(e, group, s.first, err));
-    TRY(load_entries(e, group, &s, err));
+        TRY(drop_before(l->engine, group, s.first, err));
+    TRY(load_entries(l, group, &s, err));
     *out = s;
     memset(&s, 0, sizeof s);
 out:
@@ -853,26 +721,25 @@ void plog_state_fini(struct plog_state *s)
     memset(s, 0, sizeof *s);
 }
 
-enum status plog_read(struct engine *e, group_id group, slot_no from, slot_no to, size_t max_bytes,
+enum status plog_read(struct seglog *l, group_id group, slot_no from, slot_no to, size_t max_bytes,
                       struct arena *mem, struct paxos_entry **out, size_t *out_n, struct err *err)
 {
-    struct row_key key = entry_key(group, from);
-    struct engine_cursor *c = NULL;
+    struct seglog_reader reader;
     struct paxos_entry *entries = NULL;
     size_t n = 0, cap = 0, used = 0;
-    slot_no slot, want = from;
-    enum status st;
+    struct row_write row;
+    enum status st = ST_OK;
 
-    TRY(engine_cursor_open(e, ENGINE_LOG, &c, err));
-    for (st = engine_seek(c, key_bytes(&key), err);
-         st == ST_OK && want <= to && used <= max_bytes && at_entry(c, group, &slot) &&
-         slot == want;
-         st = engine_next(c, err), want++) {
+    seglog_reader_init(&reader, l);
+    for (slot_no slot = from; slot <= to && used <= max_bytes; slot++) {
+        st = seglog_seek(&reader, group, slot, &row, err);
+        if (st != ST_OK || row.from != slot)
+            break;
         if (n == cap) {
             cap = cap == 0 ? 64 : cap * 2;
             entries = xrealloc(entries, cap * sizeof *entries);
         }
-        TRY(parse_entry(group, slot, engine_value(c), &entries[n], err));
+        TRY(parse_entry(group, slot, row.value, &entries[n], err));
         /* One byte more than the payload, so that an empty one has an address. */
         entries[n].payload = bytes_of(memcpy(arena_alloc(mem, entries[n].payload.len + 1),
                                              entries[n].payload.ptr, entries[n].payload.len),
@@ -889,7 +756,7 @@ enum status plog_read(struct engine *e, group_id group, slot_no from, slot_no to
     *out_n = n;
 out:
     free(entries);
-    engine_cursor_close(c);
+    seglog_reader_fini(&reader);
     return st;
 }
 

@@ -1,13 +1,14 @@
 /*
- * plog.h - the durable Paxos log of a node: rows of the engine's LOG table.
+ * plog.h - the durable Paxos log of a node: rows of the engine's LOG table, and of the
+ * segments in front of it (seglog.h).
  *
  * Hides how entries, promises and the store's identity look on disk. A row's key is its kind, then the
  * group and the slot, big-endian, so that a group's entries are neighbours in order. An entry row is: format version,
  * ballot, checksum over slot, ballot, kind and payload, kind, payload. Format 1, which is still read, and written for
  * commands, has no kind.
  *
- * Rows of a write are built in a struct buf by whoever steps Paxos, and put into an engine transaction by
- * the log writer. Threads: pure functions over the engine; any thread.
+ * Rows of a write are built in a struct buf by whoever steps Paxos, and written by the log
+ * writer. Calls that take an engine concern rows that are never in a segment. Threads: any.
  */
 #ifndef MRD_STORAGE_PLOG_H
 #define MRD_STORAGE_PLOG_H
@@ -15,6 +16,7 @@
 #include "base/arena.h"
 #include "base/rpc.h"
 #include "storage/engine/engine.h"
+#include "storage/log/seglog.h"
 #include "storage/paxos/paxos.h"
 
 enum {
@@ -107,13 +109,13 @@ enum status plog_next_group(struct engine *e, group_id after, group_id *out,
                             struct err *err) MRD_CHECKED;
 
 /* Checks every row's checksum, and that no slot is missing (ST_FATAL). Drops rows that a truncation left over. */
-enum status plog_load(struct engine *e, group_id group, struct plog_state *out,
+enum status plog_load(struct seglog *l, group_id group, struct plog_state *out,
                       struct err *err) MRD_CHECKED;
 void plog_state_fini(struct plog_state *s);
 
 /* Entries from..to as far as they are there without a gap, and until max_bytes of payload are exceeded (at
  * least one). *out in mem; an empty payload has a pointer, too. */
-enum status plog_read(struct engine *e, group_id group, slot_no from, slot_no to, size_t max_bytes,
+enum status plog_read(struct seglog *l, group_id group, slot_no from, slot_no to, size_t max_bytes,
                       struct arena *mem, struct paxos_entry **out, size_t *out_n,
                       struct err *err) MRD_CHECKED;
 
@@ -125,13 +127,13 @@ void plog_add_chosen(struct buf *rows, group_id group, slot_no chosen);
 void plog_add_head(struct buf *rows, group_id group, const struct paxos_head *head);
 void plog_add_mark(struct buf *rows, uint64_t n); /* something small to sync */
 void plog_add_cut(struct buf *rows, group_id group, slot_no from, slot_no to); /* drops entries */
-/* Does all that in a transaction, in order. */
-enum status plog_put(struct engine_txn *x, struct bytes rows, struct err *err) MRD_CHECKED;
+/* Decodes the value of a row of plog_add_head(). Returns false if it is malformed. */
+bool plog_parse_head(struct bytes row, struct paxos_head *out);
 
 /* The group's replica here is over: all that there is of it goes, in one transaction. */
-enum status plog_forget(struct engine *e, group_id group, struct err *err) MRD_CHECKED;
+enum status plog_forget(struct seglog *l, group_id group, struct err *err) MRD_CHECKED;
 
-/* Drops the entries below `first`: after a write of plog_add_head(first) or more is committed. */
+/* Drops LOG's entries below `first`: after a write of plog_add_head(first) or more is committed. */
 enum status plog_drop_below(struct engine *e, group_id group, slot_no first,
                             struct err *err) MRD_CHECKED;
 

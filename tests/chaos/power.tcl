@@ -9,7 +9,8 @@ source [file join [file dirname [info script]] campaign.tcl]
 lassign $argv rounds clients seed nosync
 set seed [expr {$seed eq "" ? 1 : $seed}]
 expr {srand($seed)}
-set flags {--checkpoint 1s --cache 64MB}
+# With small segments the power also goes while one is made, retired or reused.
+set flags {--checkpoint 1s --cache 64MB --log-segment 64kB}
 if {$nosync eq "nosync"} {
     lappend flags --no-sync
 }

@@ -578,15 +578,15 @@ int fdatasync(int fd)
     return sync_through(fd, SYS_fdatasync);
 }
 
-int rename(const char *from, const char *to)
+int renameat(int from_dir, const char *from, int to_dir, const char *to)
 {
     char full_from[PATH_MAX], full_to[PATH_MAX], victim[64];
     const char *name_from, *name_to;
     struct file *dir;
     int ret;
 
-    if (!watched(AT_FDCWD, from, full_from) || !watched(AT_FDCWD, to, full_to))
-        return (int)syscall(SYS_rename, from, to);
+    if (!watched(from_dir, from, full_from) || !watched(to_dir, to, full_to))
+        return (int)syscall(SYS_renameat, from_dir, from, to_dir, to);
     pthread_mutex_lock(&names_mu);
     dir = parent_of(full_from, &name_from);
     if (dir != parent_of(full_to, &name_to)) {
@@ -595,29 +595,39 @@ int rename(const char *from, const char *to)
     }
     save_victim_locked(full_to, victim);
     note_names_locked(dir, "rename", name_from, name_to, victim);
-    ret = (int)syscall(SYS_rename, from, to);
+    ret = (int)syscall(SYS_renameat, from_dir, from, to_dir, to);
     pthread_mutex_unlock(&names_mu);
     return ret;
 }
 
-int unlink(const char *path)
+int rename(const char *from, const char *to)
+{
+    return renameat(AT_FDCWD, from, AT_FDCWD, to);
+}
+
+int unlinkat(int at, const char *path, int flags)
 {
     char full[PATH_MAX], victim[64];
     const char *name;
     struct file *dir;
     int ret;
 
-    if (!watched(AT_FDCWD, path, full))
-        return (int)syscall(SYS_unlink, path);
+    if (flags != 0 || !watched(at, path, full))
+        return (int)syscall(SYS_unlinkat, at, path, flags);
     pthread_mutex_lock(&names_mu);
     save_victim_locked(full, victim);
     if (victim[0] != '\0') {
         dir = parent_of(full, &name);
         note_names_locked(dir, "unlink", name, victim, NULL);
     }
-    ret = (int)syscall(SYS_unlink, path);
+    ret = (int)syscall(SYS_unlinkat, at, path, 0);
     pthread_mutex_unlock(&names_mu);
     return ret;
+}
+
+int unlink(const char *path)
+{
+    return unlinkat(AT_FDCWD, path, 0);
 }
 
 int remove(const char *path)
@@ -627,7 +637,7 @@ int remove(const char *path)
     return lstat(path, &sb) == 0 && S_ISDIR(sb.st_mode) ? rmdir(path) : unlink(path);
 }
 
-int mkdir(const char *path, mode_t mode)
+int mkdirat(int at, const char *path, mode_t mode)
 {
     char full[PATH_MAX];
     const char *name;
@@ -635,14 +645,19 @@ int mkdir(const char *path, mode_t mode)
     struct stat sb;
     int ret;
 
-    if (!watched(AT_FDCWD, path, full) || strcmp(full, root) == 0 || lstat(full, &sb) == 0)
-        return (int)syscall(SYS_mkdir, path, mode);
+    if (!watched(at, path, full) || strcmp(full, root) == 0 || lstat(full, &sb) == 0)
+        return (int)syscall(SYS_mkdirat, at, path, mode);
     pthread_mutex_lock(&names_mu);
     dir = parent_of(full, &name);
     note_names_locked(dir, "mkdir", name, NULL, NULL);
-    ret = (int)syscall(SYS_mkdir, path, mode);
+    ret = (int)syscall(SYS_mkdirat, at, path, mode);
     pthread_mutex_unlock(&names_mu);
     return ret;
+}
+
+int mkdir(const char *path, mode_t mode)
+{
+    return mkdirat(AT_FDCWD, path, mode);
 }
 
 void *mmap(void *at, size_t len, int prot, int flags, int fd, off_t offset)

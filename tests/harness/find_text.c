@@ -65,6 +65,16 @@ static bool lz4_pages_hold_text(const char *data, size_t len)
     return false;
 }
 
+/* In a log segment the header of a sector can interrupt the text. Returns the new length. */
+static size_t strip_sector_headers(char *data, size_t len)
+{
+    enum { SECTOR = 512, HEADER = 12, BODY = SECTOR - HEADER };
+
+    for (size_t i = 0; i < len / SECTOR; i++)
+        memmove(data + i * BODY, data + i * SECTOR + HEADER, BODY);
+    return len / SECTOR * BODY;
+}
+
 /* The store may be running, so a file can shrink or vanish. */
 static int search_file(const char *path, const struct stat *sb, int kind, struct FTW *at)
 {
@@ -80,6 +90,8 @@ static int search_file(const char *path, const struct stat *sb, int kind, struct
         return errno == ENOENT ? 0 : FAILED;
     data = malloc(sb->st_size);
     len = data == NULL ? -1 : read(fd, data, sb->st_size);
+    if (len > 0 && strstr(path + at->base, ".seg") != NULL)
+        len = (ssize_t)strip_sector_headers(data, (size_t)len);
     if (len < 0)
         result = FAILED;
     else if (holds_text(data, len) || frames_hold_text(data, len) || lz4_pages_hold_text(data, len))

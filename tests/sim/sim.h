@@ -172,7 +172,9 @@ struct sim_node {
     struct sim_clock clock;
     /* its disk */
     struct memdisk *disk;
-    struct engine *durable; /* what a crash would leave of it */
+    struct engine *durable;        /* what a crash would leave of it */
+    struct engine *stopped_engine; /* for node_log() while the node is down, as is the next */
+    struct seglog *stopped_log;
     struct faults *faults;
     int64_t slow_until, hangs_until;
     bool full;
@@ -345,7 +347,7 @@ struct profile {
     int64_t bound_max_ns;
     int64_t think_ns;
     int64_t fault_gap_ns;
-    uint64_t log_cache_bytes, keep_slots, lag_slots;
+    uint64_t log_cache_bytes, log_segment_bytes, keep_slots, lag_slots;
     int64_t checkpoint_ns;
     int64_t history_ns;       /* is kept; 0: all */
     bool splits;              /* clients split tablets */
@@ -474,6 +476,9 @@ void node_full_disk(struct sim_node *n, bool full);      /* commits meet ENOSPC 
 void node_disk_heals(struct world *w, struct sim_node *n);
 void node_failing_disk(struct sim_node *n); /* the next sync fails */
 struct group *node_group(struct sim_node *n);
+/* Returns the log as it is synced, whether the node is up or down. */
+struct seglog *node_log(struct sim_node *n);
+void node_close_stopped_log(struct sim_node *n);
 
 void node_stirred(struct world *w,
                   struct sim_node *n); /* whoever was woken there has a turn soon */

@@ -10,15 +10,15 @@
 
 /* -------- logs -------- */
 
-/* The entry of a slot in an engine's log, in mem. False: it is not there. */
-static bool entry_in(struct engine *e, group_id group, slot_no slot, struct arena *mem,
+/* The entry of a slot in a node's log, in mem. False: it is not there. */
+static bool entry_in(struct seglog *l, group_id group, slot_no slot, struct arena *mem,
                      struct paxos_entry *out)
 {
     struct paxos_entry *entries;
     struct err err;
     size_t n;
 
-    if (plog_read(e, group, slot, slot, 0, mem, &entries, &n, &err) != ST_OK || n != 1)
+    if (plog_read(l, group, slot, slot, 0, mem, &entries, &n, &err) != ST_OK || n != 1)
         return false;
     *out = entries[0];
     return true;
@@ -73,7 +73,7 @@ static bool look_up(struct sim_node *n, struct group *g, slot_no slot, struct ar
     const struct plog *log = &g->paxos->log;
 
     if (plog_payload(log, slot).ptr == NULL)
-        return entry_in(store_engine(n->store), g->number, slot, mem, out);
+        return entry_in(n->store->log, g->number, slot, mem, out);
     *out = (struct paxos_entry){.slot = slot,
                                 .ballot = plog_ballot(log, slot),
                                 .kind = plog_kind(log, slot),
@@ -326,7 +326,7 @@ void check_applied(struct world *w, struct sim_node *n, slot_no slot, tstamp ts)
     struct paxos_entry e;
 
     arena_init(&mem, 0);
-    if (slot > n->dropped && !entry_in(n->durable, SIM_GROUP, slot, &mem, &e))
+    if (slot > n->dropped && !entry_in(node_log(n), SIM_GROUP, slot, &mem, &e))
         sim_fail(w, "n%u applies slot %llu, which its disk has not synced", n->id,
                  (unsigned long long)slot);
     arena_fini(&mem);
@@ -341,7 +341,7 @@ static bool holds(struct sim_node *other, slot_no slot, const struct paxos_entry
 {
     struct paxos_entry theirs;
 
-    if (entry_in(other->durable, SIM_GROUP, slot, mem, &theirs))
+    if (entry_in(node_log(other), SIM_GROUP, slot, mem, &theirs))
         return ballot_cmp(theirs.ballot, e->ballot) == 0;
     /* Dropped, so in a checkpoint. */
     return other->dropped >= slot;

@@ -72,6 +72,7 @@ static void bring_back(struct world *w, struct sim_node *n)
 {
     sim_trace(w, "n%u comes back from a copy of its disk", n->id);
     node_crash(w, n);
+    node_close_stopped_log(n);
     engine_close(n->durable);
     memdisk_free(n->disk);
     n->disk = w->copy.disk;

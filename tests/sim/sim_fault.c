@@ -69,6 +69,7 @@ void fault_profile(struct world *w)
     p->think_ns = rng_between(r, 5 * NS_PER_MS, 60 * NS_PER_MS);
     p->fault_gap_ns = rng_between(r, lease / 10, lease);
     p->log_cache_bytes = rng_chance(r, 0.5) ? 1024 : 1024 * 1024;
+    p->log_segment_bytes = w->o.seed % 3 == 0 ? 8 * 1024 : 32 * 1024;
     p->keep_slots = rng_chance(r, 0.7) ? 4 : 50;
     p->lag_slots = rng_chance(r, 0.5) ? (uint64_t)rng_between(r, 5, 100) : LAG_NONE;
     p->checkpoint_ns = rng_between(r, 300 * NS_PER_MS, 4LL * NS_PER_S);

@@ -17,6 +17,29 @@ struct group *node_group(struct sim_node *n)
     return store_group(n->store, SIM_GROUP);
 }
 
+struct seglog *node_log(struct sim_node *n)
+{
+    struct err err;
+
+    if (n->up)
+        return n->store->log; /* on_sync_done() checks that all of it is synced */
+    if (n->stopped_log != NULL)
+        return n->stopped_log;
+    n->stopped_engine = engine_mem_open_durable(n->disk);
+    if (seglog_open(&(struct seglog_options){.engine = n->stopped_engine}, &n->stopped_log, &err) !=
+        ST_OK)
+        check_failed(err.msg, err.file, err.line);
+    return n->stopped_log;
+}
+
+void node_close_stopped_log(struct sim_node *n)
+{
+    seglog_close(n->stopped_log);
+    engine_close(n->stopped_engine);
+    n->stopped_log = NULL;
+    n->stopped_engine = NULL;
+}
+
 /* -------- what a store has from its machine -------- */
 
 static struct tt_interval hand_now(void *arg, int64_t *out_mono_ns)
@@ -104,6 +127,7 @@ static void close_store(struct sim_node *n)
     space_end(n);
     store_close(n->store);
     n->store = NULL;
+    node_close_stopped_log(n);
 }
 
 void node_fini(struct sim_node *n)
@@ -112,6 +136,7 @@ void node_fini(struct sim_node *n)
         memdisk_crash(n->disk);
         close_store(n);
     }
+    node_close_stopped_log(n);
     engine_close(n->durable);
     memdisk_free(n->disk);
     faults_free(n->faults);
@@ -166,6 +191,7 @@ void node_start(struct world *w, struct sim_node *n)
                               .bound_cap_ns = w->prof.lease_ns / 4,
                               .checkpoint_interval_ns = w->prof.checkpoint_ns,
                               .log_cache_bytes = w->prof.log_cache_bytes,
+                              .log_segment_bytes = w->prof.log_segment_bytes,
                               .keep_slots = w->prof.keep_slots,
                               .gc_retention_ns = w->prof.history_ns,
                               .lag_slots = w->prof.lag_slots,
@@ -210,15 +236,18 @@ void node_start(struct world *w, struct sim_node *n)
     sim_event(w, w->now, EV_SNAPSHOTS, n->id, ++n->snapshots, 0, NULL);
 }
 
-/* The batch that the log writer was syncing may have reached the disk, or not. */
+/* The batch that the log writer was syncing may have reached the disk, or not, or in part. A batch that
+ * begins a segment takes several syncs, and the power may go during any of them. */
 static void lose_power(struct world *w, struct sim_node *n)
 {
+    static const char *const last_sync[] = {"engine.sync=1", "engine.sync=1", "engine.sync=1",
+                                            "engine.sync=2", "engine.sync=3", "engine.sync=4"};
     struct err err;
 
     if (n->syncing && rng_chance(&w->rng, 0.5) &&
-        faults_arm(n->faults, "engine.nosync=1", &err) == ST_OK &&
+        faults_arm(n->faults, last_sync[rng_below(&w->rng, 6)], &err) == ST_OK &&
         store_step_log_write(n->store, &err) != ST_OK)
-        sim_trace(w, "n%u: what was being written is lost", n->id);
+        sim_trace(w, "n%u: what was being written is not synced", n->id);
     memdisk_crash(n->disk);
 }
 
@@ -360,6 +389,11 @@ static void on_sync_done(struct world *w, struct sim_node *n)
         sim_event(w, w->now + FULL_RETRY_NS, EV_SYNC_DONE, n->id, ++n->sync, 0, NULL);
         return;
     }
+    if (memdisk_has_unsynced_frames(n->disk))
+        sim_fail(w, "n%u reports a frame that its disk has not synced", n->id);
+    if (seglog_is_enabled(n->store->log) &&
+        !version_allows(store_cluster_version(n->store), FEATURE_SEGMENT_LOG))
+        sim_fail(w, "n%u writes segments before their cluster version", n->id);
     n->syncing = false;
     n->synced_at = w->now;
     n->synced = n->taken;

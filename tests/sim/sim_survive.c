@@ -47,7 +47,7 @@ static bool is_chosen(struct world *w, struct sim_node *n, slot_no slot)
     size_t k;
 
     arena_init(&mem, 0);
-    if (plog_read(n->durable, SIM_GROUP, slot, slot, 0, &mem, &entries, &k, &err) == ST_OK &&
+    if (plog_read(node_log(n), SIM_GROUP, slot, slot, 0, &mem, &entries, &k, &err) == ST_OK &&
         k == 1)
         is = ballot_cmp(entries[0].ballot, w->log[SIM_GROUP].truth[slot].ballot) == 0;
     arena_fini(&mem);

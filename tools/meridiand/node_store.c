@@ -43,6 +43,7 @@ static void apply_flags(const struct options *o, struct store_options *opts)
     opts->checkpoint_log_bytes = (uint64_t)o->checkpoint_log_bytes;
     opts->gc_retention_ns = o->history_ns;
     opts->workers = worker_count(o);
+    opts->log_segment_bytes = (uint64_t)o->log_segment_bytes;
     opts->keep_slots = (uint64_t)o->keep_slots;
     opts->lag_slots = (uint64_t)o->lag_slots;
     opts->lag_bytes = (uint64_t)o->lag_bytes;

@@ -62,6 +62,11 @@ static enum status set_memory(int64_t *to, const char *what, int64_t min_kib, co
     return err_hint(err, "A size without a unit is in bytes.");
 }
 
+static enum status set_log_segment(struct options *o, const char *value, struct err *err)
+{
+    return set_memory(&o->log_segment_bytes, "log-segment", 64, value, err);
+}
+
 static enum status set_listen_pg(struct options *o, const char *value, struct err *err)
 {
     o->listen_pg_given = true;
@@ -496,6 +501,10 @@ static const struct option_def defs[] = {
      DURATION(checkpoint_ns)},
     {"checkpoint-log", "SIZE", "Checkpoint early after this much log is written (default 128MB).",
      SIZE(checkpoint_log_bytes)},
+    {"log-segment", "SIZE",
+     "Size of a full log file, 64kB to 256MB (default 16MB). A busy node keeps 16 times as much "
+     "log, or what the last two checkpoints need.",
+     .set = set_log_segment},
 
     {.help = "Replication"},
     {"lease", "TIME", "Duration of leader leases. It must be the same on every node (default 2s).",
@@ -505,7 +514,8 @@ static const struct option_def defs[] = {
      "the catalog tablet has no leader.",
      .set = set_schema_lease},
     {"log-keep", "N",
-     "Number of recent entries, up to 64MB, that log truncation always keeps (default 1024).",
+     "Number of recent entries, up to 64MB, that each tablet keeps while the node's log is within "
+     "its size (default 1024).",
      NUMBER(keep_slots), .min = 1, .max = INT64_MAX},
     {"log-lag", "N",
      "Number of log entries kept for a lagging replica. Beyond that it catches up by snapshot "

@@ -66,6 +66,7 @@ struct options {
     int64_t drain_ns; /* how long a clean stop lets transactions end */
     int64_t history_ns, slot_history_ns;
     int64_t checkpoint_log_bytes;
+    int64_t log_segment_bytes;
     int64_t keep_slots;
     int64_t lag_slots;
     int64_t lag_bytes;

@@ -175,8 +175,8 @@ void stepped_idle(struct stepped_store *s, int seconds)
     enum { STEPS_PER_S = 10 };
 
     for (int i = 0; i < seconds * STEPS_PER_S; i++) {
-        if (i % STEPS_PER_S == 0)
-            (void)store_step_upkeep(s->store); /* it runs once a second here */
+        if (s->mono >= s->maintenance_mono)
+            s->maintenance_mono = s->mono + store_step_upkeep(s->store);
         s->mono += NS_PER_S / STEPS_PER_S - NS_PER_MS;
         stepped_round(s);
         stepped_sync(s);

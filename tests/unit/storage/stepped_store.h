@@ -15,7 +15,7 @@ struct stepped_store {
     struct store_hand env;
     struct memdisk *disk;
     struct store *store;
-    int64_t mono;
+    int64_t mono, maintenance_mono;
     tstamp last_ts;
     uint32_t n_proposed, n_done;
 };

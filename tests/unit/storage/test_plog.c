@@ -12,8 +12,15 @@
 struct world {
     struct memdisk *disk;
     struct engine *e;
+    struct seglog *log; /* without segments; test_seglog.c has those */
     struct arena mem;
 };
+
+static void open_log(struct world *w)
+{
+    w->e = engine_mem_open(w->disk, NULL);
+    assert_int_equal(seglog_open(&(struct seglog_options){.engine = w->e}, &w->log, NULL), ST_OK);
+}
 
 static int setup(void **state)
 {
@@ -21,7 +28,7 @@ static int setup(void **state)
 
     memset(&w, 0, sizeof w);
     w.disk = memdisk_new(7);
-    w.e = engine_mem_open(w.disk, NULL);
+    open_log(&w);
     arena_init(&w.mem, 0);
     *state = &w;
     return 0;
@@ -31,6 +38,7 @@ static int teardown(void **state)
 {
     struct world *w = *state;
 
+    seglog_close(w->log);
     engine_close(w->e);
     memdisk_free(w->disk);
     arena_fini(&w->mem);
@@ -40,25 +48,22 @@ static int teardown(void **state)
 static void crash(struct world *w)
 {
     memdisk_crash(w->disk);
+    seglog_close(w->log);
     engine_close(w->e);
-    w->e = engine_mem_open(w->disk, NULL);
+    open_log(w);
 }
 
 static void cut_entries(struct world *w, slot_no from, slot_no to)
 {
-    struct engine_txn *x;
     struct buf rows = {0};
 
     plog_add_cut(&rows, 1, from, to);
-    assert_int_equal(engine_begin(w->e, &x, NULL), ST_OK);
-    assert_int_equal(plog_put(x, buf_bytes(&rows), NULL), ST_OK);
-    assert_int_equal(engine_commit(x, ENGINE_SYNC, NULL), ST_OK);
+    assert_int_equal(seglog_write(w->log, buf_bytes(&rows), NULL), ST_OK);
     buf_fini(&rows);
 }
 
 static void write_entries(struct world *w, slot_no from, slot_no to, uint64_t round)
 {
-    struct engine_txn *x;
     struct buf rows = {0};
 
     for (slot_no s = from; s <= to; s++) {
@@ -71,9 +76,7 @@ static void write_entries(struct world *w, slot_no from, slot_no to, uint64_t ro
             e.payload = bytes_of(NULL, 0);
         plog_add_entry(&rows, 1, &e);
     }
-    assert_int_equal(engine_begin(w->e, &x, NULL), ST_OK);
-    assert_int_equal(plog_put(x, buf_bytes(&rows), NULL), ST_OK);
-    assert_int_equal(engine_commit(x, ENGINE_SYNC, NULL), ST_OK);
+    assert_int_equal(seglog_write(w->log, buf_bytes(&rows), NULL), ST_OK);
     buf_fini(&rows);
 }
 
@@ -82,7 +85,6 @@ static void entries_written_are_loaded_and_read(void **state)
     struct world *w = *state;
     struct paxos_hard hard = {.promised = {9, 2}, .released = {4, 1}};
     struct paxos_entry *entries;
-    struct engine_txn *x;
     struct plog_state s;
     struct buf rows = {0};
     size_t n;
@@ -90,12 +92,10 @@ static void entries_written_are_loaded_and_read(void **state)
     write_entries(w, 1, 12, 3);
     plog_add_hard(&rows, 1, &hard);
     plog_add_mark(&rows, 5);
-    assert_int_equal(engine_begin(w->e, &x, NULL), ST_OK);
-    assert_int_equal(plog_put(x, buf_bytes(&rows), NULL), ST_OK);
-    assert_int_equal(engine_commit(x, ENGINE_SYNC, NULL), ST_OK);
+    assert_int_equal(seglog_write(w->log, buf_bytes(&rows), NULL), ST_OK);
     crash(w);
 
-    assert_int_equal(plog_load(w->e, 1, &s, NULL), ST_OK);
+    assert_int_equal(plog_load(w->log, 1, &s, NULL), ST_OK);
     assert_int_equal(s.first, 1);
     assert_int_equal(s.last, 12);
     assert_int_equal(s.n_entries, 12);
@@ -104,16 +104,16 @@ static void entries_written_are_loaded_and_read(void **state)
     assert_int_equal(s.entries[11].ballot.round, 3);
     plog_state_fini(&s);
 
-    assert_int_equal(plog_read(w->e, 1, 4, 6, 1000, &w->mem, &entries, &n, NULL), ST_OK);
+    assert_int_equal(plog_read(w->log, 1, 4, 6, 1000, &w->mem, &entries, &n, NULL), ST_OK);
     assert_int_equal(n, 3);
     assert_true(bytes_eq(entries[0].payload, bytes_str("4/3")));
     assert_int_equal(entries[1].payload.len, 0);
     assert_non_null(entries[1].payload.ptr);
-    assert_int_equal(plog_read(w->e, 1, 4, 12, 3, &w->mem, &entries, &n, NULL), ST_OK);
+    assert_int_equal(plog_read(w->log, 1, 4, 12, 3, &w->mem, &entries, &n, NULL), ST_OK);
     assert_int_equal(n, 3); /* 3 bytes, nothing, then one too many */
-    assert_int_equal(plog_read(w->e, 1, 13, 20, 1000, &w->mem, &entries, &n, NULL), ST_OK);
+    assert_int_equal(plog_read(w->log, 1, 13, 20, 1000, &w->mem, &entries, &n, NULL), ST_OK);
     assert_int_equal(n, 0);
-    assert_int_equal(plog_load(w->e, 2, &s, NULL), ST_OK); /* another group has nothing */
+    assert_int_equal(plog_load(w->log, 2, &s, NULL), ST_OK); /* another group has nothing */
     assert_int_equal(s.n_entries, 0);
     assert_int_equal(s.last, 0);
     plog_state_fini(&s);
@@ -128,7 +128,7 @@ static void suffix_cut_and_replaced_loads_new_ballots(void **state)
     write_entries(w, 1, 10, 1);
     cut_entries(w, 6, 10);
     write_entries(w, 6, 7, 2);
-    assert_int_equal(plog_load(w->e, 1, &s, NULL), ST_OK);
+    assert_int_equal(plog_load(w->log, 1, &s, NULL), ST_OK);
     assert_int_equal(s.last, 7);
     assert_int_equal(s.entries[4].ballot.round, 1);
     assert_int_equal(s.entries[5].ballot.round, 2);
@@ -138,13 +138,10 @@ static void suffix_cut_and_replaced_loads_new_ballots(void **state)
 static void write_head(struct world *w, slot_no first, uint64_t round)
 {
     struct paxos_head head = {first, {round, 1}};
-    struct engine_txn *x;
     struct buf rows = {0};
 
     plog_add_head(&rows, 1, &head);
-    assert_int_equal(engine_begin(w->e, &x, NULL), ST_OK);
-    assert_int_equal(plog_put(x, buf_bytes(&rows), NULL), ST_OK);
-    assert_int_equal(engine_commit(x, ENGINE_SYNC, NULL), ST_OK);
+    assert_int_equal(seglog_write(w->log, buf_bytes(&rows), NULL), ST_OK);
     buf_fini(&rows);
 }
 
@@ -156,18 +153,18 @@ static void truncated_head_is_remembered_with_its_ballot(void **state)
     write_entries(w, 1, 4, 1);
     write_entries(w, 5, 10, 2);
     write_head(w, 6, 2);
-    assert_int_equal(plog_load(w->e, 1, &s, NULL), ST_OK); /* rows before the head do not count */
+    assert_int_equal(plog_load(w->log, 1, &s, NULL), ST_OK); /* rows before the head do not count */
     assert_int_equal(s.n_entries, 5);
     plog_state_fini(&s);
     assert_int_equal(plog_drop_below(w->e, 1, 6, NULL), ST_OK);
-    assert_int_equal(plog_load(w->e, 1, &s, NULL), ST_OK);
+    assert_int_equal(plog_load(w->log, 1, &s, NULL), ST_OK);
     assert_int_equal(s.first, 6);
     assert_int_equal(s.last, 10);
     assert_int_equal(s.before.round, 2);
     plog_state_fini(&s);
     write_head(w, 11, 2);
     assert_int_equal(plog_drop_below(w->e, 1, 11, NULL), ST_OK);
-    assert_int_equal(plog_load(w->e, 1, &s, NULL), ST_OK);
+    assert_int_equal(plog_load(w->log, 1, &s, NULL), ST_OK);
     assert_int_equal(s.first, 11);
     assert_int_equal(s.last, 10);
     assert_int_equal(s.n_entries, 0);
@@ -182,7 +179,6 @@ static void configuration_is_kept_and_read_back(void **state)
     struct plog_state s;
     struct paxos_entry *entries, e = {4, {3, 1}, PAXOS_ENTRY_CONFIG, {0}};
     struct buf rows = {0}, config = {0};
-    struct engine_txn *x;
     size_t n;
 
     write_entries(w, 1, 3, 3);
@@ -192,11 +188,9 @@ static void configuration_is_kept_and_read_back(void **state)
     e.payload = buf_bytes(&config);
     plog_add_hard(&rows, 1, &hard);
     plog_add_entry(&rows, 1, &e);
-    assert_int_equal(engine_begin(w->e, &x, NULL), ST_OK);
-    assert_int_equal(plog_put(x, buf_bytes(&rows), NULL), ST_OK);
-    assert_int_equal(engine_commit(x, ENGINE_SYNC, NULL), ST_OK);
+    assert_int_equal(seglog_write(w->log, buf_bytes(&rows), NULL), ST_OK);
     crash(w);
-    assert_int_equal(plog_load(w->e, 1, &s, NULL), ST_OK);
+    assert_int_equal(plog_load(w->log, 1, &s, NULL), ST_OK);
     assert_int_equal(s.hard.config_slot, 2);
     assert_true(paxos_config_equal(&s.hard.config, &hard.config));
     assert_int_equal(s.n_entries, 4);
@@ -204,7 +198,7 @@ static void configuration_is_kept_and_read_back(void **state)
     assert_true(bytes_eq(s.entries[3].payload, buf_bytes(&config)));
     assert_null(s.entries[2].payload.ptr);
     plog_state_fini(&s);
-    assert_int_equal(plog_read(w->e, 1, 4, 4, 1000, &w->mem, &entries, &n, NULL), ST_OK);
+    assert_int_equal(plog_read(w->log, 1, 4, 4, 1000, &w->mem, &entries, &n, NULL), ST_OK);
     assert_int_equal(n, 1);
     assert_int_equal(entries[0].kind, PAXOS_ENTRY_CONFIG);
     buf_fini(&rows);
@@ -240,10 +234,10 @@ static void damaged_row_is_fatal_wherever_it_is_hit(void **state)
     write_entries(w, 1, 3, 1);
     for (size_t at = 0; at < 20; at++) {
         corrupt_one_byte(w, 1, at);
-        assert_int_equal(plog_load(w->e, 1, &s, NULL), ST_FATAL);
+        assert_int_equal(plog_load(w->log, 1, &s, NULL), ST_FATAL);
         corrupt_one_byte(w, 1, at); /* back again */
     }
-    assert_int_equal(plog_load(w->e, 1, &s, NULL), ST_OK);
+    assert_int_equal(plog_load(w->log, 1, &s, NULL), ST_OK);
     plog_state_fini(&s);
 }
 
@@ -254,7 +248,7 @@ static void missing_slot_is_fatal(void **state)
 
     write_entries(w, 1, 5, 1);
     cut_entries(w, 3, 3);
-    assert_int_equal(plog_load(w->e, 1, &s, NULL), ST_FATAL);
+    assert_int_equal(plog_load(w->log, 1, &s, NULL), ST_FATAL);
 }
 
 static void identity_survives_and_counts_starts(void **state)

@@ -116,7 +116,7 @@ static void log_row(const struct paxos_entry *e, struct row *r)
 }
 
 /* The log may be cut, at either end, while it is read: what is gone is left out. */
-static enum status log_rows(struct engine *e, group_id group, slot_no first, slot_no last,
+static enum status log_rows(struct seglog *l, group_id group, slot_no first, slot_no last,
                             struct row *r, struct err *err)
 {
     struct paxos_entry *entries;
@@ -129,7 +129,7 @@ static enum status log_rows(struct engine *e, group_id group, slot_no first, slo
         first = last - GROUP_INFO_LOG_MAX + 1;
     for (slot_no at = first; at <= last && n > 0; at += n) {
         arena_reset(&mem);
-        TRY(plog_read(e, group, at, last, LOG_READ_BYTES, &mem, &entries, &n, err));
+        TRY(plog_read(l, group, at, last, LOG_READ_BYTES, &mem, &entries, &n, err));
         for (size_t i = 0; i < n; i++)
             log_row(&entries[i], r);
     }
@@ -221,7 +221,7 @@ void group_info_rows(const struct cluster_info *info, const char *topic, group_r
         quorum_row(g, &r[0]);
     } else if (topic_is(topic, "log_", &group) && (g = store_group(s, group)) != NULL) {
         group_describe(g, &report);
-        (void)log_rows(store_engine(s), group, report.first, report.last, r,
+        (void)log_rows(store_log(s), group, report.first, report.last, r,
                        &err); /* the node itself will say what is wrong with its log */
     }
     free(r);
@@ -245,18 +245,18 @@ static void stored_row(group_id group, const struct plog_state *log, struct row 
     end_row(r);
 }
 
-static enum status stored(struct engine *e, group_id group, bool entries, struct row *r,
+static enum status stored(struct seglog *l, group_id group, bool entries, struct row *r,
                           struct err *err)
 {
     struct plog_state log;
-    enum status st = plog_load(e, group, &log, err);
+    enum status st = plog_load(l, group, &log, err);
 
     if (st != ST_OK)
         return st;
     if (!entries)
         stored_row(group, &log, r);
     else if (log.last >= log.first)
-        st = log_rows(e, group, log.first, log.last, r, err);
+        st = log_rows(l, group, log.first, log.last, r, err);
     plog_state_fini(&log);
     return st;
 }
@@ -265,23 +265,26 @@ enum status group_info_offline(struct engine *e, const char *topic, group_row_fn
                                struct err *err)
 {
     struct row *r = xcalloc(2, sizeof *r);
+    struct seglog *l = NULL;
     group_id group = 0;
-    enum status st = ST_OK;
+    enum status st;
 
     r[0].fn = fn;
     r[0].arg = row_arg;
     r[1].fn = turn;
     r[1].arg = &r[0];
+    TRY(seglog_open(&(struct seglog_options){.engine = e}, &l, err));
     if (strcasecmp(topic, "groups") == 0) {
         while ((st = plog_next_group(e, group, &group, err)) == ST_OK)
-            TRY(stored(e, group, false, &r[0], err));
+            TRY(stored(l, group, false, &r[0], err));
         st = st == ST_NOTFOUND ? ST_OK : st;
     } else if (topic_is(topic, "group_", &group)) {
-        TRY(stored(e, group, false, &r[1], err));
+        TRY(stored(l, group, false, &r[1], err));
     } else if (topic_is(topic, "log_", &group)) {
-        TRY(stored(e, group, true, &r[0], err));
+        TRY(stored(l, group, true, &r[0], err));
     }
 out:
+    seglog_close(l);
     free(r);
     return st;
 }
