@@ -94,8 +94,9 @@ enum status wt_write(struct engine_cursor *c, enum engine_write how, struct byte
     return check(wt_session_of(c), write_row(position_of(c)->at, how, key, value), "commit", err);
 }
 
-/* Each write to a page that is too large first tries to evict it, for 20 ms if that cannot be done: somebody reads there, or this transaction
- * has filled it. The library does not try while the session has another cursor on the page. */
+/* Each write to a page that is too large first tries to evict it, for 20 ms if a reader is on it or
+ * this transaction has filled it. The library does not try while the session has another cursor on
+ * the page. */
 static int pin_page(struct wt_session *s, const struct engine_op *op)
 {
     WT_CURSOR **c = &s->seconds[op->table];

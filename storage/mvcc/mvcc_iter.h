@@ -2,8 +2,8 @@
  * mvcc_iter.h - the versions of a store in order: keys ascending, timestamps descending (H8).
  *
  * Hides whether a version is a head, a past record or in the old form. An iterator reads under the
- * caller's cursor, and so in one engine snapshot. A later one resumes with mvcc_iter_seek(), because
- * a version keeps its key and timestamp when it moves.
+ * caller's cursor, and so in one engine snapshot. A later one resumes with mvcc_iter_seek(),
+ * because a version keeps its key and timestamp when it moves.
  *
  * Each move returns ST_NOTFOUND after the last version, and ST_RETRY if the engine has ended the
  * snapshot. After either, only a seek is allowed. Thread: that of the cursor.

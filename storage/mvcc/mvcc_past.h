@@ -2,9 +2,9 @@
  * mvcc_past.h - past records and chores, which are ordered by table, era and key.
  *
  * The key of either is: its region, the table prefix (0x00 if the user key has none), the era of
- * `end`, the rest of the user key, 0x00, `end`. A past record is a replaced head, and its end is the
- * timestamp of its successor. A chore is empty, and its end is the timestamp at which its key gets
- * something to remove. For storage/mvcc. Thread: that of the cursor.
+ * `end`, the rest of the user key, 0x00, `end`. A past record is a replaced head, and its end is
+ * the timestamp of its successor. A chore is empty, and its end is the timestamp at which its key
+ * gets something to remove. For storage/mvcc. Thread: that of the cursor.
  */
 #ifndef MRD_STORAGE_MVCC_PAST_H
 #define MRD_STORAGE_MVCC_PAST_H
@@ -64,8 +64,8 @@ struct past_walk {
 /* Decodes the row under the cursor. If the walk does not want it, seeks past it and sets
  * *out_wanted to false. ST_NOTFOUND: the walk is over. */
 enum status past_walk_look(struct past_walk *w, bool *out_wanted, struct err *err) MRD_CHECKED;
-/* Returns an engine key above the span's rows in the table and era of the current row, and not above
- * any later row. It is valid until the next call on w. */
+/* Returns an engine key above the span's rows in the table and era of the current row, and not
+ * above any later row. It is valid until the next call on w. */
 struct bytes past_walk_era_end(struct past_walk *w);
 /* Decodes the past record of the current row. */
 enum status past_walk_version(struct past_walk *w, struct mvcc_version *out,

@@ -1,4 +1,4 @@
-/* What heads, packs and past records cost, in engine rows read, and how they bear concurrent writers. */
+/* The cost of heads, packs and past records in engine rows read, and their races. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
