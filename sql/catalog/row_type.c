@@ -115,6 +115,20 @@ bool row_type_contains(const struct catalog *c, enum sql_type type,
     return s.found;
 }
 
+bool row_type_uses(const struct catalog *c, const struct object *o, const struct object *used)
+{
+    struct search s = {.catalog = c};
+    size_t n;
+    const struct column *columns = object_columns(o, &n);
+    bool uses;
+
+    for (size_t i = 0; i < n; i++)
+        (void)visit(&s, columns[i].type);
+    uses = s.depths != NULL && s.depths[used - c->objects] != 0;
+    free(s.depths);
+    return uses;
+}
+
 static bool is_of_domain(const struct column *column)
 {
     return column->domain != 0;

@@ -21,6 +21,8 @@ size_t row_type_count_fields(const struct object *o);
 /* Does a column of a row type, at any depth, or an array of it, satisfy the test? */
 bool row_type_contains(const struct catalog *c, enum sql_type type,
                        bool (*test)(const struct column *column));
+/* Returns whether the row type of `used` occurs in the columns of `o`, at any depth. */
+bool row_type_uses(const struct catalog *c, const struct object *o, const struct object *used);
 /* Does the row type, or that of the items, have a field of a domain at any depth? */
 bool row_type_has_domain(const struct catalog *c, enum sql_type type);
 /* Returns how many levels of rows the type has; 0 if it is no row type. */

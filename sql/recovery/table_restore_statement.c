@@ -493,6 +493,7 @@ static enum status check_request(struct planning *p, struct err *err)
                                   .then = &then,
                                   .now = p->now,
                                   .space = db->space,
+                                  .how = &p->how,
                                   .warn = warn,
                                   .arg = p};
     struct session_names saved;
@@ -515,7 +516,7 @@ static enum status check_request(struct planning *p, struct err *err)
     st = restore_check(&check, err);
     session_leave_catalog(p->s, &saved);
     if (st == ST_OK && check.keeps_names)
-        st = restore_warn_of_later_dependents(&check, &p->how, err);
+        st = restore_warn_of_later_dependents(&check, err);
 out:
     return st;
 }

@@ -322,7 +322,8 @@ static const char *zone_of_bounds(struct restore_run *run, const struct table *t
     return zone;
 }
 
-const char *restore_zone_of_checks(const struct restore_run *run)
+static const char *source_setting(const struct restore_run *run, const char *name,
+                                  const char *otherwise)
 {
     size_t n;
     const struct object *const *all =
@@ -330,10 +331,30 @@ const char *restore_zone_of_checks(const struct restore_run *run)
 
     for (size_t i = 0; i < n; i++) {
         if (all[i]->kind == OBJECT_SETTING &&
-            strcasecmp(all[i]->name, SETTING_PLAIN "timezone") == 0)
+            strcasecmp(all[i]->name + strlen(SETTING_PLAIN), name) == 0)
             return all[i]->comment;
     }
-    return run->request.time_zone[0] != '\0' ? run->request.time_zone : "UTC";
+    return otherwise;
+}
+
+const char *restore_zone_of_checks(const struct restore_run *run)
+{
+    return source_setting(run, "timezone",
+                          run->request.time_zone[0] != '\0' ? run->request.time_zone : "UTC");
+}
+
+/* The functions of checks are written for the sessions of their database. */
+static enum status run_check(struct restore_run *run, const char *staged, const char *zone,
+                             const struct sql_sink *sink, struct err *err)
+{
+    struct session *s = run->session;
+    enum status st;
+
+    TRY(session_set(s, "TimeZone", zone != NULL ? zone : restore_zone_of_checks(run), err));
+    TRY(session_set(s, "search_path", source_setting(run, "search_path", CATALOG_SCHEMA), err));
+    st = session_run(s, arena_printf(&run->mem, "CHECK TABLE %s", staged), sink, err);
+out:
+    return st;
 }
 
 /* A fault is no reason to withhold the rows: the source may have had it, as after the change of a
@@ -347,13 +368,10 @@ static enum status check_table(struct restore_run *run, const char *staged, cons
     const char *zone = zone_of_bounds(run, o->table);
     struct faults_found found = {0};
     const struct sql_sink sink = {.arg = &found, .row = note_fault};
-    enum status st = session_set(run->session, "TimeZone",
-                                 zone != NULL ? zone : restore_zone_of_checks(run), err);
+    enum status st = run_check(run, staged, zone, &sink, err);
 
-    if (st == ST_OK)
-        st = session_run(run->session, arena_printf(&run->mem, "CHECK TABLE %s", staged), &sink,
-                         err);
-    if (session_set(run->session, "TimeZone", "UTC", err) != ST_OK)
+    if (session_set(run->session, "TimeZone", "UTC", err) != ST_OK ||
+        session_set(run->session, "search_path", CATALOG_SCHEMA, err) != ST_OK)
         return err->st;
     if (found.has_misplaced_row && run->request.kind == RESTORE_TABLES && zone == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION,

@@ -6,6 +6,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
+#include "sql/catalog/row_type.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
 #include "sql/sysviews/pg_int.h"
@@ -233,6 +234,16 @@ static void put_family(const struct virtual_source *from, struct virtual_rows *o
                         t->n_levels > 0 ? catalog_table_by_id(c, t->levels[0].table) : t);
 }
 
+/* Such a child must be created first, so a dump restores it without its interleaving. */
+static bool is_type_in_ancestor(const struct catalog *c, const struct object *child)
+{
+    for (size_t i = 0; i < child->table->n_levels; i++) {
+        if (row_type_uses(c, catalog_object_by_id(c, child->table->levels[i].table), child))
+            return true;
+    }
+    return false;
+}
+
 /* What a dump needs to restore interleaved tables. */
 static void put_interleaving(const struct virtual_source *from, struct virtual_rows *out,
                              const struct object *o)
@@ -244,7 +255,7 @@ static void put_interleaving(const struct virtual_source *from, struct virtual_r
         put_family(from, out, object_address(o), catalog_table_by_id(c, o->schema));
     if (t == NULL)
         return;
-    if (pg_creates_key(from->env, t) && table_interleaving(t) != NULL)
+    if (pg_creates_key(from->env, t) && table_interleaving(t) != NULL && !is_type_in_ancestor(c, o))
         put(out, relation(o->id), relation(table_interleaving(t)->foreign->parent), NORMAL);
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++)
         put_family(from, out, index_owner(c, t, &t->indexes[i]), t);

@@ -328,14 +328,19 @@ static const char *path_as_written(const char *path, struct arena *mem)
     return text;
 }
 
+const char *dump_setting_value(const char *name, const char *stored, struct arena *mem)
+{
+    return strcasecmp(name, "search_path") == 0 ? path_as_written(stored, mem)
+                                                : dump_literal(stored, mem);
+}
+
 /* `target` is what follows ALTER. */
 static void put_setting(const struct dumper *d, const char *target, const struct object *o)
 {
-    const char *name = strchr(o->name, ':') + 1, *value = dump_literal(o->comment, d->mem);
+    const char *name = strchr(o->name, ':') + 1;
 
-    if (strcasecmp(name, "search_path") == 0)
-        value = path_as_written(o->comment, d->mem);
-    dump_emit(d, DUMP_DATABASE, "ALTER %s SET %s = %s", target, dump_ident(name, d->mem), value);
+    dump_emit(d, DUMP_DATABASE, "ALTER %s SET %s = %s", target, dump_ident(name, d->mem),
+              dump_setting_value(name, o->comment, d->mem));
 }
 
 void dump_database_properties(const struct dump_options *o, uint32_t id, const char *name)

@@ -96,4 +96,7 @@ const char *dump_literal(const char *text, struct arena *mem);
  * superuser stands in for it, which gains nothing by that. */
 const char *dump_role_name(const struct catalog *c, uint32_t id, struct arena *mem);
 
+/* Returns a stored setting's value as SET takes it. */
+const char *dump_setting_value(const char *name, const char *stored, struct arena *mem);
+
 #endif

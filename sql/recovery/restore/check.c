@@ -4,7 +4,6 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
-#include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_database.h"
@@ -278,47 +277,6 @@ static enum status check_name(const struct restore_check *c, const struct object
                          "(replace).");
 }
 
-static bool same_policies(const struct catalog *a, const struct table *of_a,
-                          const struct catalog *b, const struct table *of_b)
-{
-    const struct placed_rows *rows_a = place_rows(a, of_a), *rows_b = place_rows(b, of_b);
-    size_t n = rows_a == NULL ? 0 : rows_a->n;
-    struct place whose;
-    bool same = same_text(place_policy(a, &(struct place){.table = of_a}, &whose),
-                          place_policy(b, &(struct place){.table = of_b}, &whose)) &&
-                n == (rows_b == NULL ? 0 : rows_b->n);
-
-    for (size_t i = 0; same && i < n; i++)
-        same = bytes_eq(rows_a->values[i].value, rows_b->values[i].value) &&
-               same_text(rows_a->values[i].policy, rows_b->values[i].policy);
-    return same;
-}
-
-/* A copy gets the policies of then, which must not take rows out of a residency of today. */
-static enum status check_residency(const struct restore_check *c, const struct table *then,
-                                   struct err *err)
-{
-    struct catalog *all = catalog_of_database((struct catalog *)(uintptr_t)c->now, 0);
-    const struct table *now = c->request->same_cluster ? catalog_table_by_id(all, then->id) : NULL;
-    struct place whose = {0};
-    enum status st = ST_OK;
-
-    if (now != NULL)
-        (void)place_policy(all, &(struct place){.table = now}, &whose);
-    if (now != NULL && !c->request->drop_placement && place_has_residency(all, now) &&
-        (!place_is_top(&whose) || place_rows(all, now) != NULL) &&
-        !same_policies(all, now, c->then->catalog, then)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      "table \"%s\" has a residency, and had another placement at the source",
-                      now->name);
-        (void)err_detail(err, "The restored copy could leave today's residency.");
-        st = err_hint(err, "Use WITH (replace), which keeps today's placement, or WITH (placement "
-                           "= 'drop') for a copy without any.");
-    }
-    catalog_unref(all);
-    return st;
-}
-
 /* Fails with the source's error if the rows cannot be read, as when they are too old. */
 static enum status probe_rows(const struct restore_check *c, const struct table *t, struct err *err)
 {
@@ -448,7 +406,6 @@ static enum status check_table(const struct restore_check *c, size_t i, struct e
     TRY(s.st);
     TRY(check_trust(c, o, err));
     TRY(check_parents(c, o, err));
-    TRY(check_residency(c, o->table, err));
 out:
     return st;
 }
@@ -507,8 +464,6 @@ static enum status check_database(const struct restore_check *c, struct err *err
             continue;
         if (o->kind == OBJECT_DEFAULTS || o->kind == OBJECT_PUBLICATION || dump_is_content(then, o))
             TRY(check_roles(c, o, err));
-        if (o->table != NULL && dump_is_content(then, o))
-            TRY(check_residency(c, o->table, err));
     }
 out:
     return st;
@@ -530,6 +485,7 @@ enum status restore_check(const struct restore_check *c, struct err *err)
         TRY(check_partitions(c, i, err));
     for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
         TRY(check_table(c, i, err));
+    TRY(check_residencies(c, err));
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++) {
         TRY(check_successor(c, i, err));
         TRY(restore_check_types(c, i, err));

@@ -19,6 +19,7 @@ struct restore_check {
     const struct catalog *before;
     bool only_keys_remain; /* of the restored objects' own definitions, the others are bound */
     struct txn_space *space;
+    const struct txn_patience *how; /* for reads in `space` */
     /* Gets what the restore will leave out, or has found changed. */
     void (*warn)(void *arg, const char *text);
     void *arg;
@@ -47,7 +48,6 @@ enum status restore_check_trust_of_part(const struct restore_check *c, const str
 /* Warns of what came to depend on the restored tables after the source's time, and was dropped with
  * them. Only the history knows that. */
 enum status restore_warn_of_later_dependents(const struct restore_check *c,
-                                             const struct txn_patience *how,
                                              struct err *err) MRD_CHECKED;
 
 /* The schema and the name that a restored table gets. `t` is the source's. */

@@ -1,5 +1,5 @@
 /*
- * check_int.h - what check.c and warnings.c share.
+ * check_int.h - what the checks of a restore share.
  */
 #ifndef MRD_SQL_RECOVERY_RESTORE_CHECK_INT_H
 #define MRD_SQL_RECOVERY_RESTORE_CHECK_INT_H
@@ -15,6 +15,8 @@ const struct object *check_counterpart(const struct restore_check *c, const stru
 void check_map_columns(const struct restore_check *c, size_t i, struct row_mapping *out);
 
 void check_warn(const struct restore_check *c);
+/* residency.c: 55000 if restored rows could leave a residency that they were given later. */
+enum status check_residencies(const struct restore_check *c, struct err *err) MRD_CHECKED;
 /* trust.c: 42501 if a definition of `o` would take what another role has put under a name. */
 enum status check_trust(const struct restore_check *c, const struct object *o,
                         struct err *err) MRD_CHECKED;

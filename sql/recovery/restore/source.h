@@ -46,6 +46,9 @@ static inline bool restore_is_too_old(enum status st, const struct err *err)
     return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
 }
 
+/* Replaces *io with the catalog of all databases at ts; 0 is the present. */
+enum status restore_load_catalog(struct txn_space *space, tstamp ts, const struct txn_patience *how,
+                                 struct catalog **io, struct err *err) MRD_CHECKED;
 /* Finds the newest timestamp of the retained history whose catalog `matches`, looking only at the
  * moments just before schema changes. ST_NOTFOUND, with no error set, if there is none. */
 enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,

@@ -115,9 +115,8 @@ enum status restore_source_consistent(struct txn_space *space, tstamp ts,
     return err_hint(err, "Choose a time before or after that restore.");
 }
 
-/* Replaces *io with the catalog at ts; 0 is the present. */
-static enum status load_catalog(struct txn_space *space, tstamp ts, const struct txn_patience *how,
-                                struct catalog **io, struct err *err)
+enum status restore_load_catalog(struct txn_space *space, tstamp ts, const struct txn_patience *how,
+                                 struct catalog **io, struct err *err)
 {
     struct txn *t = NULL;
     enum status st;
@@ -145,12 +144,12 @@ enum status restore_search_history(struct txn_space *space, const struct txn_pat
     struct catalog *c = NULL;
     enum status st;
 
-    TRY(load_catalog(space, 0, how, &c, err));
+    TRY(restore_load_catalog(space, 0, how, &c, err));
     while (c->version > 1) {
         tstamp before = c->version - 1;
 
         TRY(check_patience(how, err));
-        TRY(load_catalog(space, before, how, &c, err));
+        TRY(restore_load_catalog(space, before, how, &c, err));
         if (matches(arg, c)) {
             *out_ts = before;
             goto out;

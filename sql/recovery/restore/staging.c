@@ -500,9 +500,11 @@ static void put_early_settings(struct change_script *s, const struct catalog *c,
     for (size_t i = 0; i < n; i++) {
         const char *name = all[i]->name + strlen(SETTING_PLAIN);
 
-        if (all[i]->kind == OBJECT_SETTING && setting_affects_values(name))
+        if (all[i]->kind == OBJECT_SETTING &&
+            (setting_affects_values(name) || strcasecmp(name, "search_path") == 0))
             buf_printf(&s->sql, "ALTER DATABASE %s SET %s = %s;", database,
-                       dump_ident(name, &s->mem), dump_literal(all[i]->comment, &s->mem));
+                       dump_ident(name, &s->mem),
+                       dump_setting_value(name, all[i]->comment, &s->mem));
     }
 }
 

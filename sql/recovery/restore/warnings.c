@@ -87,8 +87,7 @@ static void warn_of_later_partitions(const struct restore_check *c, const struct
     }
 }
 
-enum status restore_warn_of_later_dependents(const struct restore_check *c,
-                                             const struct txn_patience *how, struct err *err)
+enum status restore_warn_of_later_dependents(const struct restore_check *c, struct err *err)
 {
     const struct restore_spec *r = c->request;
     struct drop_search s = {.c = c};
@@ -100,7 +99,7 @@ enum status restore_warn_of_later_dependents(const struct restore_check *c,
         catalog_object_by_id(c->now, r->tables[0].source) != NULL)
         return ST_OK;
     s.id = r->tables[0].source;
-    st = restore_search_history(c->space, how, is_before_drop, &s, &ts, err);
+    st = restore_search_history(c->space, c->how, is_before_drop, &s, &ts, err);
     if (s.before == NULL)
         return st == ST_NOTFOUND ? ST_OK : st;
     then = restore_find_dependents(r, c->then->catalog, c->now, c->then->mem);

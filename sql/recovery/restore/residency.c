@@ -1,0 +1,141 @@
+/* A restored table gets the policies of then, which must not take its rows out of a residency that
+ * they were given later. */
+#include "base/text.h"
+#include "sql/catalog/left.h"
+#include "sql/catalog/placement.h"
+#include "sql/catalog/row.h"
+#include "sql/recovery/restore/check_int.h"
+#include "sql/recovery/restore/successors.h"
+
+struct residency_check {
+    const struct restore_check *c;
+    struct catalog *all; /* of today, with every database */
+    struct txn *txn;     /* reads the notes of dropped tables */
+    bool has_notes;
+    struct catalog *before_drop; /* the last one that was needed; NULL if it is no longer kept */
+    tstamp before_drop_ts;
+};
+
+static bool same_policies(const struct catalog *a, const struct table *of_a,
+                          const struct catalog *b, const struct table *of_b)
+{
+    const struct placed_rows *rows_a = place_rows(a, of_a), *rows_b = place_rows(b, of_b);
+    size_t n = rows_a == NULL ? 0 : rows_a->n;
+    struct place whose;
+    bool same = same_text(place_policy(a, &(struct place){.table = of_a}, &whose),
+                          place_policy(b, &(struct place){.table = of_b}, &whose)) &&
+                n == (rows_b == NULL ? 0 : rows_b->n);
+
+    for (size_t i = 0; same && i < n; i++)
+        same = bytes_eq(rows_a->values[i].value, rows_b->values[i].value) &&
+               same_text(rows_a->values[i].policy, rows_b->values[i].policy);
+    return same;
+}
+
+/* `t` is what became of `then` in the catalog `later`. The cluster's own policy covers any table. */
+static bool could_leave(const struct residency_check *r, const struct table *then,
+                        const struct catalog *later, const struct table *t)
+{
+    struct place whose;
+
+    if (t == NULL || !place_has_residency(later, t))
+        return false;
+    (void)place_policy(later, &(struct place){.table = t}, &whose);
+    return (!place_is_top(&whose) || place_rows(later, t) != NULL) &&
+           !same_policies(later, t, r->c->then->catalog, then);
+}
+
+static enum status refuse_copy(const struct table *now, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "table \"%s\" has a residency, and had another placement at the source",
+                  now->name);
+    (void)err_detail(err, "The restored copy could leave today's residency.");
+    return err_hint(err, "Use WITH (replace), which keeps today's placement, or WITH (placement "
+                         "= 'drop') for a copy without any.");
+}
+
+/* A dropped table that had a residency leaves a note, which lasts as long as its rows. */
+static enum status check_dropped(struct residency_check *r, const struct table *then,
+                                 struct err *err)
+{
+    struct buf start = {0};
+    tstamp dropped;
+    enum status st;
+
+    row_put_table(&start, then->id);
+    TRY(left_since(r->txn, buf_bytes(&start), r->c->then->mem, &dropped, err));
+    if (dropped - 1 <= r->c->request->ts)
+        goto out;
+    if (r->before_drop_ts != dropped - 1)
+        st = restore_load_catalog(r->c->space, dropped - 1, r->c->how, &r->before_drop, err);
+    if (st != ST_OK && !restore_is_too_old(st, err))
+        goto out;
+    r->before_drop_ts = dropped - 1;
+    st = ST_OK;
+    if (r->before_drop != NULL
+            ? !could_leave(r, then, r->before_drop, catalog_table_by_id(r->before_drop, then->id))
+            : place_has_residency(r->c->then->catalog, then))
+        goto out;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "table \"%s\" had a residency when it was dropped, and another placement at the "
+                  "source",
+                  then->name);
+    st = err_hint(err, "Restore it without a time and then WITH (replace), or add WITH (placement "
+                       "= 'drop') to restore it without any placement.");
+out:
+    buf_fini(&start);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status check_table(struct residency_check *r, const struct object *o, struct err *err)
+{
+    const struct catalog *then = r->c->then->catalog;
+    const struct table *now = catalog_table_by_id(r->all, o->id);
+    const struct object *successor;
+    size_t at = 0;
+
+    if (now != NULL)
+        return could_leave(r, o->table, r->all, now) ? refuse_copy(now, err) : ST_OK;
+    /* The tables of a restored database have no successors in the session's own. */
+    while (r->c->request->kind == RESTORE_TABLES &&
+           (successor = restore_next_successor(then, o, r->c->now, &at)) != NULL) {
+        if (restore_origin(r->c->now, successor->id) == restore_origin(then, o->id) &&
+            !place_has_residency(then, o->table) &&
+            could_leave(r, o->table, r->c->now, successor->table))
+            return refuse_copy(successor->table, err);
+    }
+    return r->has_notes ? check_dropped(r, o->table, err) : ST_OK;
+}
+
+static void found_note(void *has_notes, const struct wanted_range *part)
+{
+    (void)part;
+    *(bool *)has_notes = true;
+}
+
+enum status check_residencies(const struct restore_check *c, struct err *err)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct txn_options opts = {.mode = TXN_READ_ONLY,
+                                     .deadline_mono_ns = c->how->deadline_mono_ns,
+                                     .cancel = c->how->cancel};
+    struct residency_check r = {.c = c};
+    enum status st;
+
+    if (!c->request->same_cluster || c->request->drop_placement ||
+        c->request->kind == RESTORE_REPLACE)
+        return ST_OK;
+    r.all = catalog_of_database((struct catalog *)(uintptr_t)c->now, 0);
+    TRY(txn_begin(c->space, &opts, &r.txn, err));
+    TRY(left_each(r.txn, c->then->mem, found_note, &r.has_notes, err));
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->table != NULL && restore_includes(c->request, then, o))
+            TRY(check_table(&r, o, err));
+    }
+out:
+    txn_free(r.txn);
+    catalog_unref(r.before_drop);
+    catalog_unref(r.all);
+    return st;
+}
