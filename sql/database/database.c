@@ -43,7 +43,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->advisory = advisory_new(opts->space, 0);
     db->stats = stats_cache_new(opts->space);
     db->slow_rows = slow_rows_new();
-    db->dumps = dump_protection_new(opts->space);
+    db->dumps = dump_protection_new(opts->space, opts->log);
     db->activities = activities_new(opts->space, opts->peers);
     db->statement_stats = statement_stats_new(opts->peers);
     db->usage = usage_new(opts->peers);

@@ -208,6 +208,7 @@ static enum status take(void *arg, const struct func_lock *lock, bool for_txn, b
         return ST_OK;
     }
     s->locks->watch = (struct deadlock_watch){0};
+    s->locks->shown.wanted = *lock;
     st = for_txn ? take_for_txn(s, lock, &how, out_got, err)
                  : take_for_session(s, lock, &how, out_got, err);
     show_holder(s, 0);

@@ -225,6 +225,17 @@ static void add_session_lock(void *out, const struct advisory_shown *held)
     (void)add_advisory(out, held); /* it belongs to no transaction */
 }
 
+/* These sessions wait for a session's lock, which is in no lock table. */
+static void add_advisory_waiters(struct virtual_rows *out, const struct activity_view *v)
+{
+    for (const struct activity_session *s = v->sessions; s < v->sessions + v->n_sessions; s++) {
+        const struct advisory_shown wanted = {s->advisory.wanted, s->database, s->id};
+
+        if (s->advisory.holder != 0 && !waits_for_lock(v, s->advisory.requester))
+            add_advisory(out, &wanted)[pg_locks_granted] = virtual_flag(false);
+    }
+}
+
 /* Returns the row for a lock of a transaction, or NULL if it is on one of the server's own keys. */
 static struct datum *add_txn_lock(const struct virtual_source *from, const struct txn_shown_lock *l,
                                   struct virtual_rows *out)
@@ -323,6 +334,7 @@ static enum status fill_locks(const struct virtual_source *from, struct virtual_
         if (l->waits)
             put_time(&row[pg_locks_waitstart], now_us == 0 ? 0 : now_us - l->for_ns / 1000);
     }
+    add_advisory_waiters(out, &v);
     /* The view is needed most when a part of the cluster does not answer. */
     if (advisory_each_held(from->space, &how, add_session_lock, out, NULL) != ST_OK &&
         session != NULL)

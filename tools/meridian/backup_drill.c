@@ -13,12 +13,16 @@
 #include "base/clock.h"
 #include "base/units.h"
 #include "meridian.h"
+#include "sql/catalog/dump_options.h"
 #include "tools/local/local_cluster.h"
 #include "tools/meridiand/config_file.h"
 
 enum { EXIT_DAMAGED = 1, EXIT_USAGE = 64, EXIT_FAILED = 70 };
 enum { SPECS_MAX = 24, SPECS_BYTES_MAX = 2000, LOG_PATH_MAX = 512 };
 enum { CHECK_TIMEOUT_S = 60, CHECK_MS_PER_ROW = 10 };
+
+/* A backup also holds what a running restore has built so far, which is no data to check. */
+#define IS_STAGED(column) "pg_catalog.starts_with(" column "::text, '" RESTORE_STAGING_PREFIX "')"
 
 struct drill {
     struct arena mem;
@@ -464,15 +468,20 @@ static int check_database(struct drill *d, const char *database)
     int code = connect_to(d, database, &c);
 
     if (code == EXIT_SUCCESS)
-        code = query_names(d, c,
-                           "SELECT pg_catalog.quote_ident(schema_name) || '.' || "
-                           "pg_catalog.quote_ident(table_name) FROM meridian.tables "
-                           "WHERE (schema_name::text, table_name::text) NOT IN (SELECT "
-                           "schemaname::text, matviewname::text "
-                           "FROM pg_catalog.pg_matviews WHERE NOT ispopulated UNION ALL "
-                           "SELECT nspname::text, relname::text FROM pg_catalog.pg_class c JOIN "
-                           "pg_catalog.pg_namespace n ON n.oid = relnamespace WHERE relkind = 'p')",
-                           &tables);
+        code = query_names(
+            d, c,
+            "SELECT pg_catalog.quote_ident(schema_name) || '.' || "
+            "pg_catalog.quote_ident(table_name) FROM meridian.tables "
+            "WHERE NOT " IS_STAGED(
+                "schema_name") " AND "
+                               "(schema_name::text, table_name::text) NOT IN (SELECT "
+                               "schemaname::text, matviewname::text "
+                               "FROM pg_catalog.pg_matviews WHERE NOT ispopulated UNION ALL "
+                               "SELECT nspname::text, relname::text FROM pg_catalog.pg_class c "
+                               "JOIN "
+                               "pg_catalog.pg_namespace n ON n.oid = relnamespace WHERE relkind = "
+                               "'p')",
+            &tables);
     for (size_t i = 0; code == EXIT_SUCCESS && i < tables.n; i++)
         code = check_table(d, c, tables.items[i]);
     d->n_databases++;
@@ -501,7 +510,10 @@ static int check_all(struct drill *d, struct mrd_conn *c)
 {
     int64_t began = mono_now();
     struct names databases = {0};
-    int code = query_names(d, c, "SELECT datname FROM pg_catalog.pg_database", &databases);
+    int code = query_names(d, c,
+                           "SELECT datname FROM pg_catalog.pg_database WHERE NOT (" IS_STAGED(
+                               "datname") " AND datacl::text IS NOT DISTINCT FROM '{}')",
+                           &databases);
 
     for (size_t i = 0; code == EXIT_SUCCESS && i < databases.n; i++) {
         code = check_database(d, databases.items[i]);

@@ -15,6 +15,7 @@ enum { LEASE_S = 600, PATIENCE_S = 2, OWNER_MAX = 40 };
 
 struct dump_protection {
     struct txn_space *space;
+    struct logger *log;
     pthread_mutex_t mu; /* guards `dumps` */
     struct {
         ARRAY_OF(tstamp)
@@ -24,11 +25,12 @@ struct dump_protection {
     char owner[OWNER_MAX];
 };
 
-struct dump_protection *dump_protection_new(struct txn_space *space)
+struct dump_protection *dump_protection_new(struct txn_space *space, struct logger *log)
 {
     struct dump_protection *p = xcalloc(1, sizeof *p);
 
     p->space = space;
+    p->log = log;
     pthread_mutex_init(&p->mu, NULL);
     pthread_mutex_init(&p->writing, NULL);
     p->stored = (struct protection){.owner = p->owner, .ts = TSTAMP_MAX};
@@ -82,12 +84,16 @@ void dump_protection_round(struct dump_protection *p, const bool *stop)
     pthread_mutex_lock(&p->writing);
     ts = oldest_dump(p);
     if (is_due(p, ts)) {
+        bool has_failed = p->stored.ts == 0;
+
         (void)snprintf(p->owner, sizeof p->owner, "pg_dump on node %u", txn_node(p->space));
         p->stored.ts = ts;
         p->stored.expires = txn_now(p->space) + LEASE_S * (tstamp)NS_PER_S;
         if (txn_run(p->space, (struct txn_work){store, &p->stored, .idempotent = true}, &how,
                     &err) != ST_OK)
             p->stored.ts = 0;
+        if (p->stored.ts == 0 && !has_failed && ts != TSTAMP_MAX && p->log != NULL)
+            log_err(p->log, LOG_WARN, "dump.protection_failed", &err);
     }
     pthread_mutex_unlock(&p->writing);
 }

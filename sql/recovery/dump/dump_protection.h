@@ -8,11 +8,12 @@
 #ifndef MRD_SQL_RECOVERY_DUMP_PROTECTION_H
 #define MRD_SQL_RECOVERY_DUMP_PROTECTION_H
 
+#include "base/log.h"
 #include "txn/txn.h"
 
 struct dump_protection;
 
-struct dump_protection *dump_protection_new(struct txn_space *space);
+struct dump_protection *dump_protection_new(struct txn_space *space, struct logger *log);
 void dump_protection_free(struct dump_protection *p);
 /* A dump will read at `ts` or later. This may wait for a commit. */
 void dump_protection_begin(struct dump_protection *p, tstamp ts);

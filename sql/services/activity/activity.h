@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 
+#include "sql/types/env.h"
 #include "txn/admin/shown.h"
 #include "txn/txn.h"
 
@@ -89,6 +90,7 @@ struct activity_advisory {
     uint32_t holder;         /* a session for whose session-level lock it waits */
     struct txn_id requester; /* the transaction that is requesting a lock for it */
     struct txn_id beside;    /* the one that has the locks of its read-only transaction */
+    struct func_lock wanted; /* the lock that `holder` has */
 };
 void activity_set_advisory(struct activity *a, const struct activity_advisory *now);
 

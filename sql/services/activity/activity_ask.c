@@ -204,6 +204,9 @@ static void put_view(struct buf *b, const struct activity_view *v, bool with_adv
         buf_put_u32(b, v->sessions[i].advisory.holder);
         put_id(b, v->sessions[i].advisory.requester);
         put_id(b, v->sessions[i].advisory.beside);
+        buf_put_u64(b, (uint64_t)v->sessions[i].advisory.wanted.key);
+        buf_put_u8(b, v->sessions[i].advisory.wanted.pair);
+        buf_put_u8(b, v->sessions[i].advisory.wanted.shared);
     }
 }
 
@@ -236,6 +239,9 @@ static bool get_view(struct bytes in, struct arena *mem, struct activity_view *i
         v.sessions[i].advisory.holder = rd_u32(&rd);
         v.sessions[i].advisory.requester = get_id(&rd);
         v.sessions[i].advisory.beside = get_id(&rd);
+        v.sessions[i].advisory.wanted.key = (int64_t)rd_u64(&rd);
+        v.sessions[i].advisory.wanted.pair = rd_u8(&rd) != 0;
+        v.sessions[i].advisory.wanted.shared = rd_u8(&rd) != 0;
     }
     if (!rd.bad)
         *io = v;
