@@ -1,11 +1,10 @@
 /*
  * mvcc.h - many versions of a key in the engine's DATA table.
  *
- * Engine key: user key, 0x00, 8 bytes big-endian of the bitwise inverse of (timestamp xor sign bit): newest
- * first. Engine value: one byte kind (value, tombstone, either with a note where the row has gone), the note, the value. No user key has a code that
- * begins where another ends with 0x00 (base/keycodec.h), so the versions of a key are neighbours.
- * Group state stands in the same table under keys that begin with 0x00 (storage/tablet/tablet.h), and so does what the floor above
- * keeps for itself, under 0x00 0xfe.
+ * mvcc_int.h has the forms in which a version is stored. mvcc_iter.h lists versions, and
+ * mvcc_collect.h removes them. User keys never begin with 0x00: such keys hold group state
+ * (storage/tablet/tablet.h), history (0x00 0xfc), the change index (0x00 0xfd) and spilled write
+ * buffers (0x00 0xfe).
  */
 #ifndef MRD_STORAGE_MVCC_H
 #define MRD_STORAGE_MVCC_H
@@ -24,6 +23,7 @@ struct mvcc_read {
         moved; /* mvcc_get puts the note of the version met there (mvcc_move), if it has one, in its mem; NULL: nobody asks */
 };
 
+/* Appends the key that a version has in the old form, and in a replica snapshot. */
 void mvcc_encode(struct buf *out, struct bytes key, tstamp ts);
 /* False if it is not a version key. */
 bool mvcc_decode(struct bytes engine_key, struct bytes *out_key, tstamp *out_ts);
@@ -42,7 +42,7 @@ static inline void mvcc_say_moved(struct mvcc_read *seen, struct bytes moved, st
     if (seen != NULL && seen->moved != NULL && moved.len > 0)
         *seen->moved = arena_copy(mem, moved);
 }
-/* Can it be the engine value of a version? */
+/* Returns whether it can be the value of a version in a replica snapshot. */
 bool mvcc_value_is_good(struct bytes value);
 
 /* Value of key at t, copied into mem. ST_NOTFOUND: none or deleted. io_seen (NULL is fine): newest only
@@ -112,12 +112,5 @@ struct mvcc_digest {
 void mvcc_digest_add(struct mvcc_digest *to, const struct mvcc_digest *d);
 enum status mvcc_digest(struct engine *e, struct bytes start, struct bytes end, tstamp t,
                         struct mvcc_digest *out, struct err *err) MRD_CHECKED;
-
-/* Removes versions that no read at or above `horizon` can see, one slice of about max_versions looked at
- * (0: 1024). *out_resume as in a forward mvcc_scan. One collector per range at a time. */
-enum status mvcc_collect(struct engine *e, struct bytes start, struct bytes end, tstamp horizon,
-                         size_t max_versions, struct arena *mem, bool *out_done,
-                         struct bytes *out_resume, uint64_t *out_removed,
-                         struct err *err) MRD_CHECKED;
 
 #endif
