@@ -1,23 +1,7 @@
 #include "tools/meridiand/node_store.h"
 
 #include "base/admission.h"
-#include "base/version.h"
 #include "storage/engine/data_keys.h"
-
-enum status node_store_check_options(const struct options *o, struct err *err)
-{
-    uint32_t needed = feature_version(FEATURE_ENCRYPTED_STORE);
-
-    if (o->store_key != NULL && o->store_key_command != NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "--store-key and --store-key-command exclude each other");
-    if ((o->store_key != NULL || o->store_key_command != NULL) && o->cluster_version < needed)
-        return err_set(
-            err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-            "an encrypted store requires cluster version %u, but --cluster-version is %u", needed,
-            o->cluster_version);
-    return ST_OK;
-}
 
 /* Sessions need CPUs too, and beyond 8 threads the serial part of a write is the limit. */
 static uint32_t worker_count(const struct options *o)

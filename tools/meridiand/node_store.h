@@ -8,9 +8,6 @@
 #include "storage/store.h"
 #include "tools/meridiand/options.h"
 
-/* Refuses flags of the store that contradict each other. */
-enum status node_store_check_options(const struct options *o, struct err *err) MRD_CHECKED;
-
 /* `wiring` has the options that no flag determines: the cache's size, the services and the
  * callbacks. */
 enum status node_store_open(const struct options *o, const struct store_options *wiring,

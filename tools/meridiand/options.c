@@ -20,7 +20,6 @@
 #include "storage/engine/idle_cache.h"
 #include "storage/store.h"
 #include "timesvc/tt_source.h"
-#include "tools/meridiand/node_store.h"
 #include "tools/meridiand/options_embedded.h"
 #include "tools/meridiand/options_int.h"
 #include "tools/meridiand/pgwire/frontend.h"
@@ -720,6 +719,21 @@ static bool is_open(const struct options *o, const char *flag, const char *addre
     return true;
 }
 
+static enum status check_store_key(const struct options *o, struct err *err)
+{
+    uint32_t needed = feature_version(FEATURE_ENCRYPTED_STORE);
+
+    if (o->store_key != NULL && o->store_key_command != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "--store-key and --store-key-command exclude each other");
+    if ((o->store_key != NULL || o->store_key_command != NULL) && o->cluster_version < needed)
+        return err_set(
+            err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+            "an encrypted store requires cluster version %u, but --cluster-version is %u", needed,
+            o->cluster_version);
+    return ST_OK;
+}
+
 /* Whoever reaches that port in the clear can read and write all data. */
 static bool is_open_to_nodes(const struct options *o, struct err *err)
 {
@@ -765,7 +779,7 @@ static enum options_result check(const struct options *o, struct err *err)
     }
     if (is_open(o, "listen-pg", o->listen_pg, err) ||
         is_open(o, "listen-http", o->listen_http, err) || is_open_to_nodes(o, err) ||
-        node_store_check_options(o, err) != ST_OK)
+        check_store_key(o, err) != ST_OK)
         return OPTIONS_BAD;
     return OPTIONS_RUN;
 }
