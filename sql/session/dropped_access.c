@@ -4,38 +4,20 @@
 #include "sql/session/session_int.h"
 
 /* Returns a reference, or NULL if the catalog cannot be read. */
-static struct catalog *catalog_at(struct session *s, tstamp t)
-{
-    const struct txn_patience how = session_patience(s);
-    struct catalog *c = NULL;
-    struct err why;
-
-    return catalog_cache_as_of(s->db->cache, t, &how, &c, &why) == ST_OK ? c : NULL;
-}
-
-/* Bisects the versions. Every other step tries the one just before the earliest that lacks the
- * relation, because the search ends only there. */
 static struct catalog *find_last(struct session *s, uint32_t relation)
 {
-    tstamp has = s->who.dropped.since, lacks = s->who.by->version;
+    const struct last_catalog_search search = {.cache = s->db->cache,
+                                               .how = session_patience(s),
+                                               .relation = relation,
+                                               .has = s->who.dropped.since,
+                                               .lacks = s->who.by->version};
+    struct catalog *c;
+    struct err why;
 
-    for (bool is_last = true; has < lacks; is_last = !is_last) {
-        tstamp t = is_last ? lacks - 1 : has + (lacks - has) / 2;
-        struct catalog *c = catalog_at(s, t);
-
-        if (c == NULL)
-            return NULL;
-        if (catalog_object_by_id(c, relation) == NULL) {
-            lacks = c->version;
-        } else if (t == lacks - 1) {
-            session_see_database(s, &c);
-            return c;
-        } else {
-            has = t;
-        }
-        catalog_unref(c);
-    }
-    return NULL;
+    if (last_catalog_find(search, &c, &why) != ST_OK || c == NULL)
+        return NULL;
+    session_see_database(s, &c);
+    return c;
 }
 
 /* The workers of a parallel dump import the snapshot late. They get what their leader has. */
@@ -59,10 +41,8 @@ const struct catalog *dropped_access_catalog(void *session, uint32_t relation)
 {
     struct session *s = session;
     struct last_catalogs *found = &s->who.dropped.found;
-    struct catalog *c = NULL;
+    struct catalog *c = last_catalogs_get(found, relation);
 
-    for (size_t i = 0; c == NULL && i < found->n; i++)
-        c = found->items[i].relation == relation ? found->items[i].catalog : NULL;
     if (c == NULL && s->as_of != 0 && s->state == SESSION_IN_TXN && has_open_exporter(s))
         s->who.dropped.since = s->as_of;
     if (c == NULL && s->who.dropped.since != 0 && (c = find_last(s, relation)) != NULL)
@@ -78,8 +58,6 @@ void dropped_access_end_txn(struct dropped_access *d)
 {
     if (d->since == 0)
         return;
-    for (size_t i = 0; i < d->found.n; i++)
-        catalog_unref(d->found.items[i].catalog);
-    ARRAY_FINI(&d->found);
-    *d = (struct dropped_access){0};
+    last_catalogs_clear(&d->found);
+    d->since = 0;
 }

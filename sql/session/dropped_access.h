@@ -8,19 +8,9 @@
 #ifndef MRD_SQL_SESSION_DROPPED_ACCESS_H
 #define MRD_SQL_SESSION_DROPPED_ACCESS_H
 
-#include "base/array.h"
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/last_catalog.h"
 
 struct session;
-
-struct last_catalog {
-    uint32_t relation;
-    struct catalog *catalog; /* a reference */
-};
-
-struct last_catalogs {
-    ARRAY_OF(struct last_catalog)
-};
 
 struct dropped_access {
     tstamp since; /* the version of the roles when the transaction began; 0: still the same */
