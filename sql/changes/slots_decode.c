@@ -67,19 +67,34 @@ static struct slot_row with_publications(struct held_slot *h, const struct outpu
     return row;
 }
 
-/* As for a stream, policies of then count too if the table no longer shows what they hid. */
-static enum status refuse_policies(void *session, const struct catalog *then,
-                                   const struct object *table, struct err *err)
+/* As for a stream, policies of then count too if the table no longer shows what they hid. Those of
+ * a dropped table are the ones that it had last. */
+static enum status refuse_policies(void *session, const struct applied_change *c,
+                                   const struct object *table, struct last_catalogs *dropped,
+                                   struct err *err)
 {
     static const char reader[] = "a replication slot";
     const struct session *s = session;
     const struct table *now = catalog_table_by_id(s->who.by, table->id);
-    enum status st = session_refuse_policies(s, table, reader, err);
+    const struct catalog *last = NULL;
+    enum status st;
 
-    if (st != ST_OK || s->env.user->superuser || now == NULL ||
-        !table_showed_more(table->table, now))
-        return st;
-    return row_security_refuse(then, s->env.user->role, table, reader, err);
+    if (s->env.user->superuser)
+        return ST_OK;
+    TRY(session_refuse_policies(s, table, reader, err));
+    if (now == NULL)
+        TRY(stream_last_catalog((struct last_catalog_search){.cache = s->db->cache,
+                                                             .how = session_patience(s),
+                                                             .relation = table->id,
+                                                             .has = c->ts - 1,
+                                                             .lacks = s->who.by->version},
+                                dropped, &last, err));
+    if (last != NULL)
+        TRY(session_refuse_policies(s, catalog_object_by_id(last, table->id), reader, err));
+    if (now != NULL && table_showed_more(table->table, now))
+        st = row_security_refuse(c->catalog, s->env.user->role, table, reader, err);
+out:
+    return st;
 }
 
 static void audit_table(void *session, const struct catalog *then, uint32_t id)

@@ -23,6 +23,7 @@ struct decoder {
     struct apply_order *changes;
     struct pgoutput format;
     struct arena mem;
+    struct last_catalogs dropped;
     tstamp position;
     tstamp tick; /* the end of the transaction that is being returned, unless it is <= position */
     uint64_t n_changes; /* of that transaction so far */
@@ -65,6 +66,7 @@ void decoder_close(struct decoder *d)
     buf_fini(&d->bytes);
     ARRAY_FINI(&d->queue);
     ARRAY_FINI(&d->described);
+    last_catalogs_clear(&d->dropped);
     free(d);
 }
 
@@ -134,9 +136,9 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
         const struct object earlier = object_of_table(c->tables[i]);
 
         if (stored != NULL)
-            TRY(d->o.check_table(d->o.on_table_arg, c->catalog, stored, err));
+            TRY(d->o.check_table(d->o.on_table_arg, c, stored, &d->dropped, err));
         if (c->definition != 0)
-            TRY(d->o.check_table(d->o.on_table_arg, c->catalog, &earlier, err));
+            TRY(d->o.check_table(d->o.on_table_arg, c, &earlier, &d->dropped, err));
     }
     if (d->tick <= d->position) {
         d->tick = tick_end(c->ts);

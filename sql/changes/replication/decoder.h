@@ -8,6 +8,7 @@
 #ifndef MRD_SQL_CHANGES_REPLICATION_DECODER_H
 #define MRD_SQL_CHANGES_REPLICATION_DECODER_H
 
+#include "sql/catalog/last_catalog.h"
 #include "sql/changes/replication/apply_order.h"
 
 struct decoder;
@@ -17,8 +18,10 @@ struct decoder_options {
     bool binary;
     /* Runs when a table is described. `then` is the catalog of the change. */
     void (*on_table)(void *arg, const struct catalog *then, uint32_t id);
-    /* Runs before each change of a table, as of that change. An error ends the call. */
-    enum status (*check_table)(void *arg, const struct catalog *then, const struct object *table,
+    /* Runs before each change of a table, as of that change. An error ends the call. `dropped` is
+     * its cache, which lasts as long as the decoder. */
+    enum status (*check_table)(void *arg, const struct applied_change *c,
+                               const struct object *table, struct last_catalogs *dropped,
                                struct err *err);
     void *on_table_arg; /* of both */
 };

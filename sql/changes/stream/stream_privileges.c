@@ -39,6 +39,25 @@ out:
     return st;
 }
 
+enum status stream_last_catalog(struct last_catalog_search search, struct last_catalogs *io_found,
+                                const struct catalog **out, struct err *err)
+{
+    enum { KEPT_MAX = 16 }; /* a reader can outlive any number of tables */
+    struct catalog *last = last_catalogs_get(io_found, search.relation);
+    enum status st = ST_OK;
+
+    if (last == NULL) {
+        if (io_found->n == KEPT_MAX)
+            last_catalogs_clear(io_found);
+        TRY(last_catalog_find(search, &last, err));
+        if (last != NULL)
+            *ARRAY_PUSH(io_found) = (struct last_catalog){search.relation, last};
+    }
+    *out = last;
+out:
+    return st;
+}
+
 bool table_showed_more(const struct table *then, const struct table *now)
 {
     if (then->version == now->version)

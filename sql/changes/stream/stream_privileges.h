@@ -4,7 +4,7 @@
 #ifndef MRD_SQL_CHANGES_STREAM_STREAM_PRIVILEGES_H
 #define MRD_SQL_CHANGES_STREAM_STREAM_PRIVILEGES_H
 
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/last_catalog.h"
 #include "sql/catalog/role_chain.h"
 #include "sql/changes/stream/stream.h"
 
@@ -17,6 +17,11 @@ enum status stream_check_role(const struct catalog *now, struct role_chain chain
  * applies to it. A dropped table has its privileges of `then`, or needs none if that is NULL. */
 enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_t table,
                                const struct catalog *then, struct err *err) MRD_CHECKED;
+
+/* Returns the last catalog that had a dropped table, or NULL if none had it. *io_found
+ * caches the catalogs, and the result is valid until the next call with it. */
+enum status stream_last_catalog(struct last_catalog_search search, struct last_catalogs *io_found,
+                                const struct catalog **out, struct err *err) MRD_CHECKED;
 
 /* Has the table lost a column, or was it truncated or rewritten? */
 bool table_showed_more(const struct table *then, const struct table *now);

@@ -184,14 +184,16 @@ static void give_change(struct feed *f, struct watcher *w, struct encoding *x)
 {
     size_t before = w->batch.len;
     struct err why;
+    bool may_read;
 
     /* WA5: an interleaved child needs a privilege of its own. */
-    if (watcher_check_table(w, x->event->table->id, x->event->catalog, NULL) != ST_OK)
-        return;
-    if (watcher_check_history(w, x->event, &why) != ST_OK) {
+    if (watcher_may_read(w, x->event, &may_read, &why) != ST_OK ||
+        (may_read && watcher_check_history(w, x->event, &why) != ST_OK)) {
         watcher_fail(w, &why);
         return;
     }
+    if (!may_read)
+        return;
     if (!x->is_done)
         x->st = memory_guard_run(&f->hub->event_mem, encode_change, x, &x->err);
     x->is_done = true;

@@ -150,10 +150,26 @@ static const struct catalog *current_catalog(struct subscriber *s)
     return s->catalog;
 }
 
-enum status watcher_check_table(const struct watcher *w, uint32_t id, const struct catalog *then,
-                                struct err *err)
+enum status watcher_may_read(const struct watcher *w, const struct stream_event *e, bool *out,
+                             struct err *err)
 {
-    return stream_check_table(current_catalog(w->subscriber), w->role, id, then, err);
+    struct subscriber *s = w->subscriber;
+    const struct catalog *now = current_catalog(s), *last = NULL;
+    const uint32_t id = e->table->id;
+    enum status st;
+
+    *out = stream_check_table(now, w->role, id, e->catalog, NULL) == ST_OK;
+    if (!*out || catalog_object_by_id(now, id) != NULL)
+        return ST_OK;
+    TRY(stream_last_catalog((struct last_catalog_search){.cache = s->hub->cache,
+                                                         .how = {.cancel = &s->hub->stop},
+                                                         .relation = id,
+                                                         .has = e->ts - 1,
+                                                         .lacks = now->version},
+                            &s->dropped, &last, err));
+    *out = stream_check_table(now, w->role, id, last, NULL) == ST_OK;
+out:
+    return st;
 }
 
 enum status watcher_check_history(const struct watcher *w, const struct stream_event *e,
@@ -183,7 +199,8 @@ static void check_privilege(struct watch_hub *h, struct watcher *w)
     /* A dropped table ends its watches when their feed reaches that schema change. */
     if (w->target.root != NOTIFICATIONS_ROOT &&
         (stream_check_role(current_catalog(w->subscriber), w->chain, w->role, &why) != ST_OK ||
-         watcher_check_table(w, w->target.table, NULL, &why) != ST_OK))
+         stream_check_table(current_catalog(w->subscriber), w->role, w->target.table, NULL, &why) !=
+             ST_OK))
         watcher_fail(w, &why);
 }
 
@@ -251,6 +268,7 @@ static void free_subscriber(struct watch_hub *h, struct subscriber *s)
     ARRAY_FINI(&s->feeds);
     catalog_unref(s->catalog);
     catalog_unref(s->past);
+    last_catalogs_clear(&s->dropped);
     outbox_unref(s->o.outbox);
     free(s);
 }

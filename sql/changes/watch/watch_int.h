@@ -12,6 +12,7 @@
 #include "base/array.h"
 #include "base/key_span.h"
 #include "base/memory_pool.h"
+#include "sql/catalog/last_catalog.h"
 #include "sql/changes/stream/stream.h"
 #include "sql/changes/watch/subscriber.h"
 #include "txn/changes/change_waiter.h"
@@ -90,8 +91,9 @@ struct subscriber {
     } feeds;                 /* its catch-up feeds */
     struct catalog *catalog; /* a reference: its database in a recent hub.current; or NULL */
     struct catalog *past;    /* for stream_check_history() */
-    tstamp resolved;         /* the least position of its watches, during a heartbeat; or 0 */
-    bool is_overtaken;       /* a newer token has suppressed its last heartbeat */
+    struct last_catalogs dropped;
+    tstamp resolved;   /* the least position of its watches, during a heartbeat; or 0 */
+    bool is_overtaken; /* a newer token has suppressed its last heartbeat */
 };
 
 /* A change of a table, or a notification. It is valid until the feed's reader is used again. */
@@ -174,10 +176,10 @@ struct watch_hub {
 void hub_send_locked(struct watch_hub *h, struct command c);
 /* Returns the subscriber's catch-up feed, which is made if necessary. */
 struct feed *hub_catch_up_feed(struct watch_hub *h, struct subscriber *s, uint32_t root);
-/* 42501 unless the watcher's role may read the table by hub.current. A table that was dropped has
- * its privileges of `then`, or needs none if that is NULL. */
-enum status watcher_check_table(const struct watcher *w, uint32_t id, const struct catalog *then,
-                                struct err *err) MRD_CHECKED;
+/* Finds whether the watcher's role may read the event's table by hub.current. A dropped table needs
+ * both the privileges of the event's time and its last ones. */
+enum status watcher_may_read(const struct watcher *w, const struct stream_event *e, bool *out,
+                             struct err *err) MRD_CHECKED;
 /* stream_check_history() by hub.current. */
 enum status watcher_check_history(const struct watcher *w, const struct stream_event *e,
                                   struct err *err) MRD_CHECKED;
