@@ -108,6 +108,9 @@ enum status restore_find_position(struct restore_run *run, const struct object *
 enum status restore_open_session(struct restore_run *run, struct err *err) MRD_CHECKED;
 void restore_close_session(struct restore_run *run);
 enum status restore_sql(struct restore_run *run, const char *sql, struct err *err) MRD_CHECKED;
+/* The statement's warnings become the restore's. */
+enum status restore_sql_with_warnings(struct restore_run *run, const char *sql,
+                                      struct err *err) MRD_CHECKED;
 /* Adds a line to the warnings. */
 void restore_warn(struct restore_run *run, const char *fmt, ...) MRD_PRINTF(2, 3);
 /* Warns that some OIDs in the rows of this table of the source could not be translated. */

@@ -231,12 +231,14 @@ enum status script_run_part(struct restore_run *run, void *arg, struct err *err)
 
     for (size_t i = part->from; i < part->to; i++) {
         const struct dump_statement *statement = &g->script.items[i];
+        bool is_placement;
 
         if (script_stage_of(g, statement) != part->stage || script_is_omitted(g, statement))
             continue;
-        st = restore_sql(run, statement->sql, err);
+        is_placement = strstr(statement->sql, " SET PLACEMENT (") != NULL;
+        st = (is_placement ? restore_sql_with_warnings : restore_sql)(run, statement->sql, err);
         part->failed = st == ST_REJECT ? statement : NULL;
-        if (st == ST_REJECT && strstr(statement->sql, " SET PLACEMENT (") != NULL)
+        if (st == ST_REJECT && is_placement)
             (void)err_hint(err, "To restore without placement policies, add WITH (placement = "
                                 "'drop').");
         TRY(st);

@@ -45,6 +45,7 @@ enum status restore_open_session(struct restore_run *run, struct err *err)
 {
     /* Whatever ALTER ROLE and ALTER DATABASE have set. */
     static const char *const settings[][2] = {{"role", "none"},
+                                              {"client_min_messages", "warning"},
                                               {"statement_timeout", "0"},
                                               {"lock_timeout", "0"},
                                               {"client_encoding", "UTF8"},
@@ -83,19 +84,42 @@ void restore_close_session(struct restore_run *run)
     run->session = NULL;
 }
 
-enum status restore_sql(struct restore_run *run, const char *sql, struct err *err)
+static enum status run_sql(struct restore_run *run, const char *sql, const struct sql_sink *sink,
+                           struct err *err)
 {
-    static const struct sql_sink nowhere;
     enum status st = job_task_check(run->task, err);
 
     if (st == ST_OK)
-        st = restore_guard_outcome(run, session_run(run->session, sql, &nowhere, err), err);
+        st = restore_guard_outcome(run, session_run(run->session, sql, sink, err), err);
     if (st != ST_REJECT)
         return st;
     err->position = 0;
     if (err->detail[0] == '\0') /* a job stores no context */
         (void)err_detail(err, "The restore was running: %.*s", (int)strcspn(sql, "\n"), sql);
     return st;
+}
+
+enum status restore_sql(struct restore_run *run, const char *sql, struct err *err)
+{
+    static const struct sql_sink nowhere;
+
+    return run_sql(run, sql, &nowhere, err);
+}
+
+/* Many tables, and every retry, can raise the same warning. */
+static void pass_warning_once(void *arg, const struct err *note, const char *severity)
+{
+    struct restore_run *run = arg;
+
+    if (strcmp(severity, "WARNING") == 0 &&
+        (run->warnings.len == 0 ||
+         memmem(run->warnings.ptr, run->warnings.len, note->msg, strlen(note->msg)) == NULL))
+        restore_warn(run, "%s", note->msg);
+}
+
+enum status restore_sql_with_warnings(struct restore_run *run, const char *sql, struct err *err)
+{
+    return run_sql(run, sql, &(struct sql_sink){.arg = run, .notice = pass_warning_once}, err);
 }
 
 struct bytes restore_add_warning(struct bytes lines, const char *line, struct arena *mem)

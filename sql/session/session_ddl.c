@@ -622,7 +622,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
         session_audit_change(s, stmt);
         hidden_writes_note_change(s, stmt);
     }
-    if (stmt->kind == STMT_PLACEMENT && !in_block)
+    if (stmt->kind == STMT_PLACEMENT)
         s->db->hooks->placement_set(s, stmt->placement->policy);
     (void)snprintf(tag, size, "%s", stmt_tag(stmt));
     if (env.rows != NULL && changed && !stmt->create_as->no_data && !is_refresh(stmt))
