@@ -191,15 +191,22 @@ static bool of_use(const struct group *g, slot_no slot)
 
 /* A group that was merged is needed here until its neighbour has come to that in its log, unless that one is replaced itself. One that is not
  * born here yet is left of it in a lower generation. Where it was never frozen this node had no part in it any more: all members
- * had checkpointed that before (M15). */
+ * had checkpointed that before (M15).
+ *
+ * Several groups in a row may have been merged. A neighbor that gives way itself merges nothing. */
 bool group_may_give_way(struct group *g, group_id heir, const struct tablet_range *range)
 {
-    const struct tablet_range *held = tablet_range(g->tablet);
-    struct group *left = registry_below(g->store->groups, held->start);
+    for (;;) {
+        const struct tablet_range *held = tablet_range(g->tablet);
+        struct group *left = registry_below(g->store->groups, held->start);
 
-    return held->generation < range->generation && range_holds(range, held->start) &&
-           (left == NULL || left->number == heir ||
-            tablet_range(left->tablet)->generation > held->frozen);
+        if (held->generation >= range->generation || !range_holds(range, held->start))
+            return false;
+        if (left == NULL || left->number == heir ||
+            tablet_range(left->tablet)->generation > held->frozen)
+            return true;
+        g = left;
+    }
 }
 
 /* Whoever is in the way of the snapshot was merged, and goes. False: one is not over yet. */
