@@ -152,6 +152,14 @@ enum status staged_store_discard(const char *dir, struct err *err)
     return error == 0 ? ST_OK : engine_errno(error, STAGED_STORE_DIR, err);
 }
 
+bool staged_store_is_pending(const char *dir)
+{
+    char path[PATH_MAX];
+
+    return (join(dir, READY_DIR, path) == 0 && is_directory(path)) ||
+           (join(dir, MOVING_DIR, path) == 0 && is_directory(path));
+}
+
 enum status staged_store_settle(const char *dir, struct faults *faults, struct err *err)
 {
     char path[PATH_MAX];

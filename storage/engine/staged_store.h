@@ -26,6 +26,9 @@ enum status staged_store_commit(const char *dir, struct err *err) MRD_CHECKED;
 /* Removes a copy that was not committed. */
 enum status staged_store_discard(const char *dir, struct err *err) MRD_CHECKED;
 
+/* Returns whether a committed copy is not in place yet. The directory's files are mixed then. */
+bool staged_store_is_pending(const char *dir);
+
 /* Discards an incomplete copy, or puts a committed one in place. No engine may have the store open.
  * The fault point "rewrite.step" stops it before a file operation. */
 enum status staged_store_settle(const char *dir, struct faults *faults,

@@ -8,6 +8,7 @@
 #include "base/hex.h"
 #include "base/standard_streams.h"
 #include "storage/engine/sealed_file.h"
+#include "storage/engine/staged_store.h"
 #include "storage/rewrite.h"
 #include "tools/meridiand/config_file.h"
 #include "tools/meridiand/status/inspect.h"
@@ -80,6 +81,11 @@ static enum status read_data_keys(struct request *rq, struct data_keys **out, st
     const struct data_keys_options opts = {.dir = rq->flags.data, .store_keys = &rq->keys};
     enum status st = inspect_check_directory(opts.dir, err);
 
+    if (st == ST_OK && staged_store_is_pending(opts.dir)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "a rewrite of the store in \"%s\" has not finished", opts.dir);
+        return err_hint(err, "If it was interrupted, run it again.");
+    }
     return st != ST_OK || !data_keys_exist(opts.dir) ? st : data_keys_read(&opts, out, err);
 }
 
