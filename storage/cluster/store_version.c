@@ -32,8 +32,12 @@ struct store_version {
     bool peers_end_bootstrap;
 };
 
+/* Release 0.2.0 opens DATA before it reads the minimum version, and would take an lz4 page for
+ * damage. It checks the format first. */
 static uint32_t store_format(const struct version_state *state)
 {
+    if (state->in_force >= feature_version(FEATURE_LZ4_PAGES))
+        return ENGINE_FORMAT_HEADS;
     return state->minimum >= feature_version(FEATURE_VERSIONED_STORE) ? ENGINE_FORMAT_VERSIONED
                                                                       : ENGINE_FORMAT_BASE;
 }

@@ -119,9 +119,10 @@ void engine_sync_log_mark(struct engine *e);
 
 /* The formats of a store. Opening a store never changes its format. */
 enum {
-    ENGINE_FORMAT_OLDEST = 1,   /* before release 0.1.0: no row version says where a row has gone */
-    ENGINE_FORMAT_BASE = 2,     /* cluster version 1, and any new store */
-    ENGINE_FORMAT_VERSIONED = 3 /* the row of engine_meta_read() has the minimum cluster version */
+    ENGINE_FORMAT_OLDEST = 1, /* before release 0.1.0: no row version says where a row has gone */
+    ENGINE_FORMAT_BASE = 2,   /* cluster version 1, and any new store */
+    ENGINE_FORMAT_VERSIONED = 3, /* the row of engine_meta_read() has the minimum cluster version */
+    ENGINE_FORMAT_HEADS = 4      /* cluster version 3: heads, lz4 pages and log segments */
 };
 
 /* Returns the store's format and its row about the cluster (storage/cluster/store_version.h),

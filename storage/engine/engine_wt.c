@@ -769,11 +769,11 @@ out:
 
 static enum status check_format(uint32_t format, struct err *err)
 {
-    if (format >= ENGINE_FORMAT_OLDEST && format <= ENGINE_FORMAT_VERSIONED)
+    if (format >= ENGINE_FORMAT_OLDEST && format <= ENGINE_FORMAT_HEADS)
         return ST_OK;
     (void)err_set(err, ST_FATAL, SQLSTATE_FEATURE_NOT_SUPPORTED,
                   "the store has format %" PRIu32 ", but release %s supports formats %d to %d",
-                  format, version_release(), ENGINE_FORMAT_OLDEST, ENGINE_FORMAT_VERSIONED);
+                  format, version_release(), ENGINE_FORMAT_OLDEST, ENGINE_FORMAT_HEADS);
     return err_hint(err, "Start the node with the release that last ran on this store.");
 }
 

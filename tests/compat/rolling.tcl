@@ -168,4 +168,4 @@ test rolling-3.1 {the previous release no longer starts} -constraints git_histor
     cluster::use 1 $old
     catch {cluster::start 1} refusal
     list [cluster::reap 1] $refusal
-} -match glob -result {70 {*the store requires cluster version*}}
+} -match glob -result {70 {*the store has format 4, but release 0.2.0 supports*}}

@@ -115,6 +115,17 @@ static void minimum_is_durable_and_opens_no_gate(void **state)
     assert_true(version_allows(store_version_current(n->version), FEATURE_VERSIONED_STORE));
 }
 
+static void format_4_comes_with_the_gates_of_version_3(void **state)
+{
+    struct node *n = *state;
+
+    start(n, VERSION_OLDEST);
+    OK(store_version_raise(n->version, 7, 3, &n->err));
+    assert_int_equal(format_of(n), ENGINE_FORMAT_VERSIONED);
+    OK(store_version_activate(n->version, 3, &n->err));
+    assert_int_equal(format_of(n), ENGINE_FORMAT_HEADS);
+}
+
 static void late_requests_of_an_attempt_are_ignored(void **state)
 {
     struct node *n = *state;
@@ -217,6 +228,7 @@ int main(void)
         TEST(opening_keeps_the_format),
         TEST(oldest_format_is_converted_only_by_a_start),
         TEST(minimum_is_durable_and_opens_no_gate),
+        TEST(format_4_comes_with_the_gates_of_version_3),
         TEST(late_requests_of_an_attempt_are_ignored),
         TEST(bootstrap_survives_restarts_but_not_an_older_binary),
         TEST(peers_end_the_bootstrap_and_spread_the_version),
