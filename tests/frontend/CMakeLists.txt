@@ -16,6 +16,7 @@ target_sources(unit_tools_park PRIVATE fake_backend.c ${CMAKE_SOURCE_DIR}/tools/
 target_sources(unit_tools_copy PRIVATE fake_backend.c)
 target_sources(unit_tools_auth PRIVATE fake_backend.c ${CMAKE_SOURCE_DIR}/tools/meridian/cert.c)
 target_sources(unit_tools_options PRIVATE ${CMAKE_SOURCE_DIR}/tools/meridiand/options.c
+  ${CMAKE_SOURCE_DIR}/tools/meridiand/options_check.c
   ${CMAKE_SOURCE_DIR}/tools/meridiand/options_embedded.c
   ${CMAKE_SOURCE_DIR}/tools/meridiand/options_file.c
   ${CMAKE_SOURCE_DIR}/tools/meridiand/config_file.c

@@ -43,6 +43,8 @@ const struct option_def *options_table(size_t *out_n);
 /* `value` may be NULL only for a switch. */
 enum status options_set(struct options *o, const struct option_def *def, const char *value,
                         struct err *err) MRD_CHECKED;
+/* Checks the flags against each other, once all are set. */
+enum options_result options_check(const struct options *o, struct err *err);
 /* Sets what the configuration file at `path` says. */
 enum status options_read_file(struct options *o, const char *path, struct err *err) MRD_CHECKED;
 

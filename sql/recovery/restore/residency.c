@@ -32,7 +32,7 @@ static bool same_policies(const struct catalog *a, const struct table *of_a,
     return same;
 }
 
-/* `t` is what became of `then` in the catalog `later`. The cluster's own policy covers any table. */
+/* `t` is what became of `then` in the catalog `later`. The cluster's policy covers any table. */
 static bool could_leave(const struct residency_check *r, const struct table *then,
                         const struct catalog *later, const struct table *t)
 {
