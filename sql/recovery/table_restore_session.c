@@ -106,20 +106,15 @@ enum status restore_sql(struct restore_run *run, const char *sql, struct err *er
     return run_sql(run, sql, &nowhere, err);
 }
 
-/* Many tables, and every retry, can raise the same warning. */
-static void pass_warning_once(void *arg, const struct err *note, const char *severity)
+static void pass_warning(void *run, const struct err *note, const char *severity)
 {
-    struct restore_run *run = arg;
-
-    if (strcmp(severity, "WARNING") == 0 &&
-        (run->warnings.len == 0 ||
-         memmem(run->warnings.ptr, run->warnings.len, note->msg, strlen(note->msg)) == NULL))
+    if (strcmp(severity, "WARNING") == 0)
         restore_warn(run, "%s", note->msg);
 }
 
 enum status restore_sql_with_warnings(struct restore_run *run, const char *sql, struct err *err)
 {
-    return run_sql(run, sql, &(struct sql_sink){.arg = run, .notice = pass_warning_once}, err);
+    return run_sql(run, sql, &(struct sql_sink){.arg = run, .notice = pass_warning}, err);
 }
 
 struct bytes restore_add_warning(struct bytes lines, const char *line, struct arena *mem)
@@ -135,6 +130,17 @@ struct bytes restore_add_warning(struct bytes lines, const char *line, struct ar
     return bytes_str(all);
 }
 
+static bool has_line(struct bytes lines, const char *line)
+{
+    const size_t len = strlen(line);
+
+    for (size_t at = 0; at + len < lines.len; at++)
+        if ((at == 0 || lines.ptr[at - 1] == '\n') && lines.ptr[at + len] == '\n' &&
+            memcmp(lines.ptr + at, line, len) == 0)
+            return true;
+    return false;
+}
+
 void restore_warn(struct restore_run *run, const char *fmt, ...)
 {
     char line[WARNING_BYTES];
@@ -143,7 +149,8 @@ void restore_warn(struct restore_run *run, const char *fmt, ...)
     va_start(args, fmt);
     (void)vsnprintf(line, sizeof line, fmt, args); /* a long one is cut */
     va_end(args);
-    run->warnings = restore_add_warning(run->warnings, line, &run->mem);
+    if (!has_line(run->warnings, line)) /* many tables, and every retry, can raise the same one */
+        run->warnings = restore_add_warning(run->warnings, line, &run->mem);
 }
 
 void restore_warn_of_oids(struct restore_run *run, const struct table *t)
