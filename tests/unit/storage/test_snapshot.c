@@ -208,7 +208,7 @@ static void install_all(struct snapshot_reader *from, struct replica *to)
     snapshot_install_free(in);
 }
 
-static void assert_same_bytes(struct world *w)
+static void assert_same_versions_and_state(struct world *w)
 {
     struct buf a = {0}, b = {0};
 
@@ -231,7 +231,7 @@ static void assert_same_rows_at(struct world *w, tstamp t)
     assert_true(a.lo == b.lo && a.hi == b.hi && a.n_rows == b.n_rows);
 }
 
-static void snapshot_of_a_resting_tablet_is_the_same_bytes(void **state)
+static void snapshot_of_an_idle_tablet_has_its_versions_and_state(void **state)
 {
     struct world *w = *state;
     struct snapshot_reader *r;
@@ -245,7 +245,7 @@ static void snapshot_of_a_resting_tablet_is_the_same_bytes(void **state)
     assert_int_equal(tablet_base(w->target.t).slot, 500);
     assert_int_equal(ballot_cmp(tablet_base(w->target.t).ballot, ballot), 0);
     assert_true(bytes_eq(tablet_base(w->target.t).config, bytes_str("configuration")));
-    assert_same_bytes(w);
+    assert_same_versions_and_state(w);
     snapshot_reader_free(r);
 }
 
@@ -276,7 +276,7 @@ static void snapshot_of_a_busy_tablet_is_that_of_its_slot(void **state)
     log_random(w, 50);
     apply_to(w, &w->source, w->n_log);
     apply_to(w, &w->target, w->n_log);
-    assert_same_bytes(w);
+    assert_same_versions_and_state(w);
 }
 
 static void collection_meanwhile_is_not_noticed_above_the_horizon(void **state)
@@ -355,7 +355,7 @@ static void old_rows_of_the_target_do_not_come_back(void **state)
     assert_int_equal(removed, 2);
     r = take(&w->source);
     install_all(r, &w->target);
-    assert_same_bytes(w);
+    assert_same_versions_and_state(w);
     assert_true(tablet_horizon(w->target.t) > before); /* the source has collected that */
     snapshot_reader_free(r);
 }
@@ -582,7 +582,7 @@ static void power_cut_at_any_step_leaves_old_state_mark_or_new_state(void **stat
                 assert_true(checkpoint < 0);
                 assert_same_rows_at(w, old_ts);
                 apply_to(w, &w->target, 120);
-                assert_same_bytes(w);
+                assert_same_versions_and_state(w);
                 continue;
             }
             if (tablet_usable(w->target.t)) {
@@ -597,7 +597,7 @@ static void power_cut_at_any_step_leaves_old_state_mark_or_new_state(void **stat
             assert_int_equal(tablet_horizon(w->target.t), TSTAMP_MAX);
             r = take(&w->source);
             install_all(r, &w->target);
-            assert_same_bytes(w);
+            assert_same_versions_and_state(w);
             snapshot_reader_free(r);
         }
     }
@@ -616,7 +616,7 @@ static void older_snapshot_than_the_tablet_is_refused(void **state)
     r = take(&w->source);
     assert_int_equal(snapshot_begin(w->target.t, snapshot_reader_head(r), &in, NULL), ST_REJECT);
     assert_true(tablet_usable(w->target.t));
-    assert_same_bytes(w);
+    assert_same_versions_and_state(w);
     snapshot_reader_free(r);
 }
 
@@ -624,7 +624,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-        T(snapshot_of_a_resting_tablet_is_the_same_bytes),
+        T(snapshot_of_an_idle_tablet_has_its_versions_and_state),
         T(snapshot_of_a_busy_tablet_is_that_of_its_slot),
         T(collection_meanwhile_is_not_noticed_above_the_horizon),
         T(many_newer_versions_are_left_by_a_seek),

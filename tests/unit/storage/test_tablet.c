@@ -342,7 +342,7 @@ static void schema_and_cap_survive_a_restart(void **state)
 }
 
 /* The same log, cut into batches differently and with crashes on one side, ends in the same state. */
-static void replicas_of_one_log_are_byte_identical(void **state)
+static void replicas_of_one_log_have_the_same_versions_and_state(void **state)
 {
     enum { SLOTS = 400 };
     struct world *a = *state, b;
@@ -422,7 +422,7 @@ int main(void)
         T(failed_commit_can_be_applied_again),
         T(tablets_that_share_a_transaction_advance_together_or_not_at_all),
         T(schema_and_cap_survive_a_restart),
-        T(replicas_of_one_log_are_byte_identical),
+        T(replicas_of_one_log_have_the_same_versions_and_state),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
