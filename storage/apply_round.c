@@ -11,6 +11,10 @@ enum {
     SHARE_WORK_MAX = 256 * 1024 /* a share takes no further group: the engine likes it short */
 };
 
+/* A commit locks each of its tablets that has intents to resolve (PK3). That stalls their
+ * resolvers, and ThreadSanitizer aborts a thread that holds more than 64 locks. */
+enum { SHARE_LOCKS_MAX = 32 };
+
 struct apply_round {
     struct store *store; /* borrowed */
     struct arena mem;    /* lists of payloads */
@@ -64,16 +68,27 @@ static void collect(struct apply_round *r, struct group *const *groups, size_t n
     }
 }
 
+/* Returns the index after the last batch that shares an engine transaction with `first`. Only this
+ * thread gives the tablets intents to resolve, so their number cannot rise before the commit. */
+static size_t share_end(const struct apply_round *r, size_t first)
+{
+    size_t end = first, work = 0, n_locks = 0;
+
+    for (; end < r->batches.n && work < SHARE_WORK_MAX && n_locks < SHARE_LOCKS_MAX; end++) {
+        work += work_of(&r->batches.items[end]);
+        n_locks += tablet_unmoved_ts(r->batches.items[end].tablet) != TSTAMP_MAX;
+    }
+    return end;
+}
+
 /* Applies batches from `first` on in one engine transaction. Returns the index after the last. */
 static size_t apply_share(struct apply_round *r, size_t first)
 {
     int64_t began = store_mono(r->store);
-    size_t end = first;
+    size_t end = share_end(r, first);
     struct err err;
     enum status st;
 
-    for (size_t work = 0; end < r->batches.n && work < SHARE_WORK_MAX; end++)
-        work += work_of(&r->batches.items[end]);
     st = tablet_apply_together(r->batches.items + first, end - first, &err);
     metric_add(r->store->m.apply_ns, store_mono(r->store) - began);
     metric_add(r->store->m.apply_transactions, 1);

@@ -48,7 +48,7 @@ static void on_fatal(void *arg, const struct err *err)
 
 static bool leads_all(struct stepped_store *s)
 {
-    for (group_id id = 1; id <= STEPPED_GROUPS; id++)
+    for (group_id id = 1; id <= s->n_groups; id++)
         if (group_term(store_group(s->store, id)) == 0)
             return false;
     return true;
@@ -66,11 +66,17 @@ void stepped_open(struct stepped_store *s)
 {
     static const node_id voter = 1;
     struct store_options o = s->options;
-    struct bytes cuts[STEPPED_GROUPS - 1];
+    struct bytes cuts[STEPPED_GROUPS_MAX];
+    uint8_t letters[STEPPED_GROUPS_MAX];
     struct err err;
 
-    for (size_t i = 0; i < STEPPED_GROUPS - 1; i++)
-        cuts[i] = bytes_of(&"bcdefgh"[i], 1);
+    ASSERT(s->n_groups <= STEPPED_GROUPS_MAX);
+    if (s->n_groups == 0)
+        s->n_groups = STEPPED_GROUPS;
+    for (size_t i = 0; i < s->n_groups - 1; i++) {
+        letters[i] = (uint8_t)('b' + i);
+        cuts[i] = bytes_of(&letters[i], 1);
+    }
     if (s->disk == NULL)
         s->disk = memdisk_new(1);
     s->mono += NS_PER_S;
@@ -81,7 +87,7 @@ void stepped_open(struct stepped_store *s)
     o.voters = &voter;
     o.n_voters = 1;
     o.cuts = cuts;
-    o.n_cuts = STEPPED_GROUPS - 1;
+    o.n_cuts = s->n_groups - 1;
     o.hand = &s->env;
     o.on_fatal = on_fatal;
     if (store_open(&o, &s->store, &err) != ST_OK)
@@ -121,28 +127,49 @@ static struct bytes key_of(group_id group, uint32_t number, uint8_t out[static K
     return bytes_of(out, KEY_LEN);
 }
 
-void stepped_propose(struct stepped_store *s, group_id group, size_t len, uint8_t fill)
+/* Gives the record its timestamp, and an id unless it has one. Returns the id. */
+static struct txn_id propose(struct stepped_store *s, group_id group, struct record rec)
 {
     struct group *g = store_group(s->store, group);
     struct put *put = xcalloc(1, sizeof *put);
-    uint8_t key[KEY_LEN], *value = memset(xmalloc(len), fill, len);
-    struct record_write write = {.key = key_of(group, s->n_proposed, key), .value = {value, len}};
-    struct record rec = {
-        .kind = RECORD_COMMIT, .until = TSTAMP_MAX, .writes = &write, .n_writes = 1};
     int64_t mono;
     tstamp ts = now(s, &mono).latest;
     enum status st;
 
     ts = ts > g->queued_ts ? ts : g->queued_ts + 1;
     rec.ts = s->last_ts = ts > s->last_ts ? ts : s->last_ts + 1;
-    rec.id = (struct txn_id){.start = rec.ts, .gateway = 1, .counter = s->n_proposed++};
+    rec.until = TSTAMP_MAX;
+    if (rec.id.start == 0)
+        rec.id = (struct txn_id){.start = rec.ts, .gateway = 1, .counter = s->n_proposed};
+    s->n_proposed++;
     record_encode(&put->body, &rec);
-    free(value);
     put->store = s;
     put->command = (struct command){
         .body = buf_bytes(&put->body), .ts = rec.ts, .term = group_term(g), .done = on_done};
     st = group_propose(g, &put->command, NULL);
     ASSERT(st == ST_OK);
+    return rec.id;
+}
+
+void stepped_propose(struct stepped_store *s, group_id group, size_t len, uint8_t fill)
+{
+    uint8_t key[KEY_LEN], *value = memset(xmalloc(len), fill, len);
+    struct record_write write = {.key = key_of(group, s->n_proposed, key), .value = {value, len}};
+
+    (void)propose(s, group,
+                  (struct record){.kind = RECORD_COMMIT, .writes = &write, .n_writes = 1});
+    free(value);
+}
+
+void stepped_propose_intent(struct stepped_store *s, group_id group)
+{
+    uint8_t key[KEY_LEN];
+    struct record_write write = {.key = key_of(group, s->n_proposed, key), .value = bytes_str("v")};
+    struct txn_id id = propose(
+        s, group,
+        (struct record){.kind = RECORD_INTENTS, .number = 1, .writes = &write, .n_writes = 1});
+
+    (void)propose(s, group, (struct record){.kind = RECORD_COMMIT, .id = id, .ahead = {id, 1, 1}});
 }
 
 void stepped_round(struct stepped_store *s)
