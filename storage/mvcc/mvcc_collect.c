@@ -408,6 +408,8 @@ static void slice_init(struct slice *s, struct engine *e, const struct mvcc_remo
         s->what.max_rows = ROWS_DEFAULT;
     if (what->resume.len > 0)
         buf_assign(&s->at, what->resume);
+    else if (what->all && MUTATED(clearing_keeps_chores))
+        mvcc_region_key(&s->at, MVCC_REGION_PAST, bytes_of(NULL, 0));
     else
         mvcc_region_key(&s->at, MVCC_REGION_CHORES, bytes_of(NULL, 0));
     arena_init(&s->mem, 0);

@@ -3,7 +3,7 @@
 #include "base/mutant.h"
 #include "storage/mvcc/mvcc_past_size.h"
 
-enum { GALLOP_AFTER = 4 }; /* rounds of a search; most end sooner */
+enum { GALLOP_AFTER = 4, SAMPLE_AFTER = 64 }; /* rounds of a search; most end sooner */
 
 static void put_era(uint8_t *at, uint32_t era)
 {
@@ -73,7 +73,7 @@ enum status past_predecessor(struct engine_cursor *c, struct mvcc_version *io, s
 
 /*
  * Searching (H2). The wanted record is the key's first one that ends above t, and only its era is
- * unknown. A probe of an era seeks the key's first record there that ends above t. Three kinds of
+ * unknown. A probe of an era seeks the key's first record there that ends above t. Several kinds of
  * probes take turns, because each is slow for some pattern of writes:
  *
  *   backward   The era of the oldest timestamp seen so far has a record, because that version has a
@@ -81,7 +81,10 @@ enum status past_predecessor(struct engine_cursor *c, struct mvcc_version *io, s
  *   forward    The eras from that of t upwards, leaving out those in which the table has no record.
  *              This is short for a key that was written soon after t.
  *   galloping  Doubling strides below the oldest timestamp seen. This crosses a long series of
- *              writes that began long after t.
+ *              writes that began long after t, if most eras have one.
+ *   sampling   Eras that are spread evenly over those that are left, once galloping had its time.
+ *              Whatever the pattern, k samples leave about one in k of the eras to the backward
+ *              probes. So a search of n eras ends after about sqrt(n) rounds.
  */
 
 struct search {
@@ -164,6 +167,18 @@ out:
     return st;
 }
 
+/* Multiples of the golden ratio fill an interval evenly, however many are taken. */
+static enum status sample(struct search *x, uint32_t round, bool *out_found, struct err *err)
+{
+    uint32_t fraction = (uint32_t)(round * UINT64_C(0x9e3779b9));
+    uint64_t n_eras = past_era(x->s->above) - x->forward;
+    enum status st = probe(x, x->forward + (uint32_t)(n_eras * fraction >> 32), err);
+
+    if (st == ST_OK)
+        *out_found = arrives(x);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 static bool has_eras_between(const struct search *x)
 {
     return x->is_linked && x->forward < past_era(x->s->above);
@@ -184,13 +199,15 @@ enum status past_search(struct past_search *s, struct mvcc_version *io, struct e
     x.is_linked = mvcc_is_linked(io);
     x.forward = past_era(s->t);
     (void)past_key_of(&x.key, MVCC_REGION_PAST, io->key, 0);
-    for (int round = 0; !found; round++) {
+    for (uint32_t round = 0; !found; round++) {
         TRY(x.is_linked ? probe(&x, past_era(s->above), err) : ST_NOTFOUND);
         found = arrives(&x);
         if (!found && has_eras_between(&x))
             TRY(probe_forward(&x, &found, err));
         if (!found && has_eras_between(&x) && round >= GALLOP_AFTER)
-            TRY(gallop(&x, &stride, &found, err));
+            TRY(round < SAMPLE_AFTER || MUTATED(search_never_samples)
+                    ? gallop(&x, &stride, &found, err)
+                    : sample(&x, round, &found, err));
     }
     *io = x.v;
 out:

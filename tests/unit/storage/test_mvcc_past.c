@@ -104,19 +104,22 @@ static void read_of_a_week_ago_takes_few_seeks(void **state)
     struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
 
     (void)state;
-    put_rows(s, 1, 0, 4, ERA);
+    put_rows(s, 1, 0, 5, ERA);
     for (tstamp era = 2; era <= WEEK; era++) {
         put(s, 0, era * ERA);
         if (era > WEEK / 2)
             put(s, 1, era * ERA);
         if (era % 250 == 0)
             put(s, 2, era * ERA);
+        if (era > WEEK / 2 && era % 7 == 0)
+            put(s, 4, era * ERA);
     }
     put(s, 3, WEEK * ERA);
     assert_int_equal(moves_of_get(s, 0, TSTAMP_MAX, WEEK * ERA), 1);
     assert_in_range(moves_of_get(s, 0, 5 * ERA + 1, 5 * ERA), 1, 6);
-    assert_in_range(moves_of_get(s, 1, 5 * ERA, ERA), 1, 200); /* busy since half a week */
-    assert_in_range(moves_of_get(s, 2, 5 * ERA, ERA), 1, 800); /* the worst interval */
+    assert_in_range(moves_of_get(s, 1, 5 * ERA, ERA), 1, 200);  /* busy since half a week */
+    assert_in_range(moves_of_get(s, 2, 5 * ERA, ERA), 1, 800);  /* the worst interval */
+    assert_in_range(moves_of_get(s, 4, 5 * ERA, ERA), 1, 2000); /* strides miss its eras */
     assert_int_equal(moves_of_get(s, 3, 5 * ERA, ERA), 2);
     assert_int_equal(moves_of_get(s, 3, ERA - 1, 0), 2);
     row_store_close(s);
