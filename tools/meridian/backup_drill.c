@@ -36,6 +36,7 @@ struct drill {
 
     struct local_cluster *cluster;
     int64_t n_databases, n_tables, n_rows, n_faults;
+    bool is_fenced; /* another cluster has taken over from the source */
 };
 
 /* A signal kills the scratch nodes. The statement then fails, and their data is removed. */
@@ -84,9 +85,10 @@ static void print_help(void)
         "  --nodes N           Nodes of the scratch cluster, 1 to 9 (default 1).\n"
         "  --dir DIRECTORY     Keep the stores and logs in this new or empty directory (default:\n"
         "                      a directory under $TMPDIR or /var/tmp that is removed).\n\n"
-        "Exit codes: 0 success; 1 a backup is damaged, a table is inconsistent or a schema cannot "
+        "Exit codes: 0 success; 1 a backup is damaged, a table is inconsistent, a schema cannot "
         "be\n"
-        "restored; 64 invalid flags; 70 any other failure.");
+        "restored or, without --as-of, another cluster has taken over from the source;\n"
+        "64 invalid flags; 70 any other failure.");
 }
 
 static enum status add_destination(struct drill *d, const char *spec, struct err *err)
@@ -310,6 +312,14 @@ static void print_warning(void *database, const struct mrd_error *notice)
         (void)printf("warning: %s\n", notice->message);
 }
 
+static void note_restore_warning(void *drill, const struct mrd_error *notice)
+{
+    struct drill *d = drill;
+
+    d->is_fenced |= strcmp(notice->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0;
+    print_warning(NULL, notice);
+}
+
 static int restore(struct drill *d, struct mrd_conn *c, int64_t *out_restored_ns)
 {
     const char *as_of = "", *cluster = "";
@@ -320,7 +330,7 @@ static int restore(struct drill *d, struct mrd_conn *c, int64_t *out_restored_ns
         as_of = arena_printf(&d->mem, " AS OF SYSTEM TIME %s", quoted(d, d->as_of, '\'', false));
     if (d->cluster_id != NULL)
         cluster = arena_printf(&d->mem, ", cluster = %s", quoted(d, d->cluster_id, '\'', false));
-    mrd_on_notice(c, print_warning, NULL);
+    mrd_on_notice(c, note_restore_warning, d);
     if (mrd_query(c,
                   arena_printf(&d->mem, "RESTORE CLUSTER FROM %s%s WITH (placement = 'drop'%s)",
                                quoted(d, d->name, '"', false), as_of, cluster),
@@ -355,15 +365,26 @@ static int query_names(struct drill *d, struct mrd_conn *c, const char *query, s
     return EXIT_SUCCESS;
 }
 
-/* Is it a check or partition bound, or an index that calls a user's function? */
-static bool runs_owners_code(struct drill *d, struct mrd_conn *c, const char *table,
-                             const char *name, bool is_index)
+/* A foreign key between a column with a time zone and one without holds in its writers' zones. */
+#define KEY_NEEDS_ZONE                                                              \
+    "EXISTS (SELECT FROM pg_catalog.pg_attribute a, pg_catalog.pg_type at, "        \
+    "pg_catalog.pg_attribute b, pg_catalog.pg_type bt, "                            \
+    "pg_catalog.generate_subscripts(conkey, 1) i "                                  \
+    "WHERE a.attrelid = conrelid AND a.attnum = conkey[i] AND at.oid = a.atttypid " \
+    "AND b.attrelid = confrelid AND b.attnum = confkey[i] AND bt.oid = b.atttypid " \
+    "AND (at.typoutput::text IN ('timestamptz_out', 'timetz_out')) <> "             \
+    "(bt.typoutput::text IN ('timestamptz_out', 'timetz_out')))"
+
+/* Is it a check or partition bound, an index on a user's function, or such a foreign key? */
+static bool depends_on_writers(struct drill *d, struct mrd_conn *c, const char *table,
+                               const char *name, bool is_index)
 {
     const char *query =
         is_index ? "SELECT relname FROM pg_catalog.pg_index JOIN pg_catalog.pg_class i ON i.oid = "
                    "indexrelid JOIN pg_catalog.pg_depend ON objid = i.oid AND refclassid = "
                    "'pg_catalog.pg_proc'::pg_catalog.regclass WHERE indrelid"
-                 : "SELECT conname FROM pg_catalog.pg_constraint WHERE contype = 'f' AND conrelid";
+                 : "SELECT conname FROM pg_catalog.pg_constraint WHERE contype = 'f' AND "
+                   "NOT " KEY_NEEDS_ZONE " AND conrelid";
     struct names found = {0};
     bool is_found;
 
@@ -408,7 +429,7 @@ static void print_faults(struct drill *d, struct mrd_conn *c, const char *table,
         const struct faults *f = &all.items[i];
         bool is_index = strcmp(f->kind, "violated") != 0;
 
-        if (runs_owners_code(d, c, table, f->name, is_index)) {
+        if (depends_on_writers(d, c, table, f->name, is_index)) {
             (void)printf("warning: rows of table %s in database %s %s %s\n", table, mrd_database(c),
                          is_index ? "disagree with index" : "violate", f->name);
             continue;
@@ -546,6 +567,12 @@ static int run(struct drill *d)
     if (code == EXIT_SUCCESS)
         code = check_all(d, c);
     mrd_close(c);
+    /* A drill of the newest state stands for the cluster in use, which these backups miss. */
+    if (code == EXIT_SUCCESS && d->is_fenced && d->as_of == NULL) {
+        (void)puts("fenced: these backups lack the commits of the cluster that took over; choose "
+                   "that one with --cluster-id");
+        code = EXIT_DAMAGED;
+    }
     age_s = (double)(began.tv_sec * (int64_t)NS_PER_S + began.tv_nsec - restored_ns) / NS_PER_S;
     if (restored_ns != 0)
         (void)printf("data loss: the commits of the last %.0f s before the drill\n",

@@ -123,7 +123,8 @@ static enum status check_name(const struct cluster_restore *r, const struct back
     return err_hint(err, "Start the new cluster on empty stores with another --cluster name.");
 }
 
-/* A fenced cluster may go on making backups, which then look newer than those of its successor. */
+/* A fenced cluster may go on making backups, which then look newer than those of its successor.
+ * The drill recognizes the warning by its SQLSTATE. */
 static void warn_of_successor(struct command *cmd, const struct backup_folder *source,
                               struct err *out_warning)
 {
@@ -132,7 +133,7 @@ static void warn_of_successor(struct command *cmd, const struct backup_folder *s
 
     if (!fence_names_other(cmd->r, source, &cmd->mem, &fence))
         return;
-    (void)err_set(out_warning, ST_REJECT, SQLSTATE_WARNING,
+    (void)err_set(out_warning, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "cluster \"%s\" took over from the source of this backup as of %s",
                   fence.successor, backup_time_text(fence.restored_to, time));
     (void)err_hint(out_warning, "What it has committed since is only in its own backups.");
