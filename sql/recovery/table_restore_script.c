@@ -8,6 +8,7 @@
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/load.h"
+#include "sql/recovery/restore/missing_roles.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
 
@@ -133,6 +134,7 @@ enum status script_print(struct staged *g, struct err *err)
     else
         TRY(staging_catalog(run->source->all, r, run->job, g->today, &run->named, err));
     TRY(staging_mend(&run->named, r, err));
+    TRY(restore_omit_missing_roles(&run->named, r->source_database, g->today, err));
     o.catalog = run->named;
     o.emit = add_statement;
     o.may_execute = may_execute;

@@ -438,6 +438,10 @@ static void warn(void *arg, const char *text)
 {
     struct planning *p = arg;
 
+    for (size_t i = 0; i < p->n_warnings; i++) {
+        if (strcmp(p->warnings[i], text) == 0)
+            return;
+    }
     ARENA_EXTEND(&p->mem, p->warnings, p->n_warnings);
     p->warnings[p->n_warnings++] = text;
     if (p->tried != NULL)
@@ -618,17 +622,9 @@ static void pass_progress(void *session, const struct err *note, const char *sev
 static void pass_warnings(struct planning *p, struct bytes lines)
 {
     char *rest = lines.len > 0 ? arena_strndup(&p->mem, (const char *)lines.ptr, lines.len) : NULL;
-    size_t n_earlier = p->n_warnings;
 
-    while (rest != NULL && *rest != '\0') {
-        const char *line = strsep(&rest, "\n");
-        size_t i = 0;
-
-        while (i < n_earlier && strcmp(p->warnings[i], line) != 0)
-            i++;
-        if (i == n_earlier)
-            warn(p, line);
-    }
+    while (rest != NULL && *rest != '\0')
+        warn(p, strsep(&rest, "\n"));
 }
 
 static enum status await_job(struct planning *p, uint64_t id, uint64_t *out_n_rows, struct err *err)

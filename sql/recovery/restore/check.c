@@ -36,33 +36,37 @@ const char *check_shown(const struct restore_check *c, const struct object *o)
     return names_show_full(c->then->catalog, o, c->then->mem);
 }
 
-static void require_role(void *arg, const struct object *role)
+/* The job leaves out what the role had: see missing_roles.h. */
+static void warn_of_role(void *arg, const struct object *role)
 {
-    struct subject *s = arg;
+    const struct restore_check *c = ((const struct subject *)arg)->c;
 
-    if (s->st != ST_OK || roles_find(s->c->now, NULL, role->name) != NULL)
-        return;
-    s->st = err_set(s->err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "role \"%s\" does not exist",
-                    role->name);
-    if (s->object->kind == OBJECT_DEFAULTS)
-        (void)err_detail(s->err, "It is named in default privileges.");
-    else
-        (void)err_detail(s->err, "It owns %s \"%s\", or has privileges on it.",
-                         object_kind_name(s->object->kind), s->object->name);
-    (void)err_hint(s->err,
-                   "Create the role first. Roles are not restored with a database or table.");
+    if (roles_find(c->now, NULL, role->name) == NULL)
+        c->warn(c->arg, arena_printf(c->then->mem,
+                                     "role \"%s\" does not exist, so its privileges, those that it "
+                                     "granted, and its part in policies are not restored",
+                                     role->name));
 }
 
 static enum status check_roles(const struct restore_check *c, const struct object *o,
                                struct err *err)
 {
+    const struct object *owner =
+        o->kind != OBJECT_DEFAULTS ? roles_by_id(c->then->catalog, o->owner) : NULL;
     struct subject s = {c, o, ST_OK, err};
 
+    if (owner != NULL && roles_find(c->now, NULL, owner->name) == NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "role \"%s\" does not exist",
+                      owner->name);
+        (void)err_detail(err, "It owns %s \"%s\".", object_kind_name(o->kind), o->name);
+        return err_hint(err,
+                        "Create the role first. Roles are not restored with a database or table.");
+    }
     if (c->request->inert && c->request->kind == RESTORE_TABLES) /* it gets no privileges */
-        dump_each_role_but_grantees(c->then->catalog, o, require_role, &s);
+        dump_each_role_but_grantees(c->then->catalog, o, warn_of_role, &s);
     else
-        dump_each_role(c->then->catalog, o, require_role, &s);
-    return s.st;
+        dump_each_role(c->then->catalog, o, warn_of_role, &s);
+    return ST_OK;
 }
 
 const struct object *check_counterpart(const struct restore_check *c, const struct object *o)
