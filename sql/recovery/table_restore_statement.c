@@ -2,6 +2,7 @@
 #include "base/arena_array.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/format/listing.h"
+#include "sql/bind/bind.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
@@ -488,6 +489,21 @@ out:
     return st;
 }
 
+/* Release 0.2.0 would not translate the values of regclass and similar types. */
+static bool has_oid_columns(const struct planning *p)
+{
+    for (const struct object *o = p->then->objects; o < p->then->objects + p->then->n_objects;
+         o++) {
+        if (o->table == NULL || !restore_includes(&p->request, p->then, o))
+            continue;
+        for (size_t i = 0; i < o->table->n_columns; i++) {
+            if (!o->table->columns[i].hidden && bind_literal_names(o->table->columns[i].type))
+                return true;
+        }
+    }
+    return false;
+}
+
 static enum status check_request(struct planning *p, struct err *err)
 {
     const struct dump_options then = {.catalog = p->then, .env = &p->s->env, .mem = &p->mem};
@@ -515,6 +531,10 @@ static enum status check_request(struct planning *p, struct err *err)
     }
     if (!p->allow_transit)
         TRY(restore_choose_regions(&p->request, p->then, p->now, db->topology, &p->mem, err));
+    p->request.excludes_old_nodes =
+        db->topology != NULL &&
+        !version_allows(txn_cluster_version(db->space), FEATURE_SELECTIVE_RECOVERY) &&
+        has_oid_columns(p);
     check.may_read_rows = restore_may_run_on(&p->request, db->topology, txn_node(db->space));
     session_enter_catalog(p->s, p->then, &saved);
     st = restore_check(&check, err);

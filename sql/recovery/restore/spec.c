@@ -22,6 +22,9 @@ enum {
     LATER_ALL = 15
 };
 
+/* No node of release 0.2.0 takes a job with these regions. The real ones then come last. */
+#define REGIONS_NONE "-"
+
 static void put_ids(struct buf *out, const uint32_t *ids, size_t n)
 {
     buf_put_varint(out, n);
@@ -57,7 +60,7 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
     buf_put_varint(out, r->database);
     buf_put_bytes(out, bytes_str(r->new_schema));
     buf_put_bytes(out, bytes_str(r->new_name));
-    buf_put_bytes(out, bytes_str(r->regions));
+    buf_put_bytes(out, bytes_str(r->excludes_old_nodes ? REGIONS_NONE : r->regions));
     buf_put_varint(out, r->n_tables);
     for (size_t i = 0; i < r->n_tables; i++) {
         buf_put_varint(out, r->tables[i].source);
@@ -73,6 +76,8 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
     buf_put_bytes(out, bytes_str(r->time_zone));
     buf_put_bytes(out, bytes_str(r->requester));
     buf_put_bytes(out, r->warnings);
+    if (r->excludes_old_nodes)
+        buf_put_bytes(out, bytes_str(r->regions));
 }
 
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
@@ -116,6 +121,9 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     r.requester = rd_left(&rd) > 0 ? rd_text(&rd, mem) : "";
     if (rd_left(&rd) > 0)
         r.warnings = arena_copy(mem, rd_bytes(&rd));
+    r.excludes_old_nodes = !rd.bad && strcmp(r.regions, REGIONS_NONE) == 0;
+    if (r.excludes_old_nodes)
+        r.regions = rd_text(&rd, mem);
     if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
         r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,

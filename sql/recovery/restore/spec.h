@@ -33,6 +33,7 @@ struct restore_spec {
     bool inert;      /* a copy under a new name, without WITH (live) */
     bool trial;      /* the database is created without rows, and dropped; it has no new name */
     bool skip_check; /* WITH (skip_check) */
+    bool excludes_old_nodes; /* release 0.2.0 must not take the job */
     uint32_t source_database;
     uint32_t database;      /* the one that receives the tables */
     const char *new_schema; /* of AS schema.name, or the AS of a single schema */

@@ -23,7 +23,6 @@
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/restore/successors.h"
-#include "txn/admin/version.h"
 
 static void warn_of_dependents(const struct restore_check *c)
 {
@@ -265,12 +264,6 @@ static void warn_of_oids(const struct restore_check *c, const struct object *o)
 
         if (column->hidden || !bind_literal_names(column->type))
             continue;
-        if (c->space != NULL &&
-            !version_allows(txn_cluster_version(c->space), FEATURE_SELECTIVE_RECOVERY))
-            c->warn(c->arg, arena_printf(c->then->mem,
-                                         "column \"%s\" of table %s keeps its old OIDs in the rows "
-                                         "that a node of release 0.2.0 restores, if one takes over",
-                                         column->name, check_shown(c, o)));
         if (oids_are_pinned(c->request, c->then->catalog, o->table, i))
             c->warn(c->arg, arena_printf(c->then->mem,
                                          "column \"%s\" of table %s keeps its old OIDs, because a "
