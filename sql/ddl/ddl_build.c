@@ -26,6 +26,7 @@
 #include "sql/ddl/ddl_pace.h"
 #include "sql/ddl/ddl_sorted_fill.h"
 #include "sql/ddl/ddl_writers.h"
+#include "sql/ddl/index_settings.h"
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_write.h"
@@ -455,7 +456,8 @@ out:
 
 /* Without a session, the body of a function may not even bind. Any other expression has to, because
  * a restore computes it without one. */
-static enum status bind_chunk(struct chunk *k, struct arena *mem, struct err *err)
+static enum status bind_chunk(struct chunk *k, const char *settings, struct arena *mem,
+                              struct err *err)
 {
     const struct bind_options opts = {.catalog = k->catalog, .env = &k->env, .mem = mem};
     const struct guest_request request = {k->catalog,     k->table, k->txn,
@@ -471,6 +473,7 @@ static enum status bind_chunk(struct chunk *k, struct arena *mem, struct err *er
     if (k->guest == NULL)
         return bound;
     guest_serve(k->guest, &k->env);
+    index_settings_apply(index_settings_of_table(k->catalog, k->table, settings, mem), &k->env);
     TRY(bind_computed(&opts, k->table, 0, &rules->computed, &rules->n_computed, err));
     if (!rules_run_statements(rules))
         st = bound;
@@ -478,9 +481,10 @@ out:
     return st;
 }
 
+/* `settings` is the index's record (index_settings.h). */
 static enum status chunk_init(struct chunk *k, const struct catalog *c, const struct table *t,
-                              const struct index *ix, const struct zone *zone, struct arena *mem,
-                              struct err *err)
+                              const struct index *ix, const struct zone *zone, const char *settings,
+                              struct arena *mem, struct err *err)
 {
     bool computed = table_has_computed(t);
     enum status st;
@@ -501,7 +505,7 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
     k->want = arena_zalloc(mem, t->n_columns);
     for (uint16_t i = 0; i < t->n_columns; i++)
         k->want[i] = computed || row_index_covers(t, ix, i);
-    st = computed ? bind_chunk(k, mem, err) : ST_OK;
+    st = computed ? bind_chunk(k, settings, mem, err) : ST_OK;
     k->env.cancel = k->limits.cancel;
     k->env.deadline_mono_ns = k->limits.deadline_mono_ns;
     return st;
@@ -549,11 +553,13 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
                       .guests = &c->env->guests,
                       .limits = {c->env->deadline_mono_ns, c->env->cancel}};
     bool whole, large = false;
+    const char *settings;
     enum status st = ST_OK;
 
     arena_init(&row_mem, 0);
-    TRY(chunk_init(&k, c->catalog, t, ix, c->env->env != NULL ? c->env->env->zone : NULL, c->mem,
-                   err));
+    TRY(index_settings_record(c, t, ix, &settings, err));
+    TRY(chunk_init(&k, c->catalog, t, ix, c->env->env != NULL ? c->env->env->zone : NULL, settings,
+                   c->mem, err));
     if (c->env->env != NULL)
         k.env.database = c->env->env->database;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
@@ -582,10 +588,11 @@ enum status ddl_fill_now(struct change *c, const struct table *t, const struct i
                          enum table_mode mode, bool *out, struct err *err)
 {
     const struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    const char *settings;
 
     *out = false;
     if (c->env->txn == NULL && !stored_differs_in_zone(&opts, t, ix))
-        return ST_OK;
+        return index_settings_record(c, t, ix, &settings, err); /* for the job */
     return fill_in_change(c, t, ix, mode, ROWS_NOW, out, err);
 }
 
@@ -671,7 +678,8 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     if (!MUTATED(job_wins_deadlock))
         s->age = LOCK_AGE_OF_JOB;
     TRY(job_begin(s, &k.txn, err));
-    TRY(chunk_init(&k, catalog, table, ix, NULL, s->mem, err));
+    TRY(chunk_init(&k, catalog, table, ix, NULL, index_settings_of(catalog, table, ix, s->mem),
+                   s->mem, err));
     k.env.database = table_job_database(catalog, table);
     txn_set_schema(k.txn, &lease);
     schema = (struct chunk_schema){b, catalog, k.txn};

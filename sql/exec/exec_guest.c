@@ -6,7 +6,8 @@
 #include "sql/exec/exec_int.h"
 
 struct guest {
-    struct run caller; /* stands for the statement that calls the functions */
+    struct run caller;          /* stands for the statement that calls the functions */
+    struct func_sequences path; /* serves current_schema(), and no sequence */
     void (*close)(void *session);
 };
 
@@ -25,6 +26,9 @@ enum status guest_open(const struct guest_factory *f, const struct guest_request
     g = xcalloc(1, sizeof *g);
     g->caller.o = o;
     g->caller.o.bound = &no_statement;
+    if (o.env->sequences != NULL)
+        g->path = (struct func_sequences){.schema = o.env->sequences->schema,
+                                          .arg = o.env->sequences->arg};
     g->close = f->close;
     o.pool->running = &g->caller;
     *out = g;
@@ -45,6 +49,7 @@ void guest_serve(const struct guest *g, struct func_env *io)
     io->style = own->style;
     io->search = own->search;
     io->database = own->database;
+    io->sequences = g->path.schema != NULL ? &g->path : NULL;
 }
 
 void guest_close(struct guest *g)

@@ -4,9 +4,10 @@
 
 static enum status need_sequences(const struct func_env *env, struct err *err)
 {
-    return env->sequences != NULL ? ST_OK
-                                  : err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                            "sequences cannot be used here");
+    return env->sequences != NULL && env->sequences->next != NULL
+               ? ST_OK
+               : err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "sequences cannot be used here");
 }
 
 static enum status next_identity(FUNC_ARGS)

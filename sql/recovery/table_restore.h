@@ -111,6 +111,19 @@ enum status restore_sql(struct restore_run *run, const char *sql, struct err *er
 /* The statement's warnings become the restore's. */
 enum status restore_sql_with_warnings(struct restore_run *run, const char *sql,
                                       struct err *err) MRD_CHECKED;
+/* Runs a statement that may create `ix`, an index of `t` in the source's catalog `c`, so that it
+ * keeps the settings that it has recorded. `ix` may be NULL. */
+enum status restore_index_sql(struct restore_run *run, const char *sql, const struct catalog *c,
+                              const struct table *t, const struct index *ix,
+                              struct err *err) MRD_CHECKED;
+struct index_overrides {
+    struct setting_override *items;
+    size_t n;
+};
+/* Gives the session the settings that the table's indexes have recorded, and adds them to *io. */
+void restore_enter_index_settings(struct restore_run *run, const struct catalog *c,
+                                  const struct table *t, struct index_overrides *io);
+void restore_leave_index_settings(struct restore_run *run, struct index_overrides *io);
 /* Adds a line to the warnings. */
 void restore_warn(struct restore_run *run, const char *fmt, ...) MRD_PRINTF(2, 3);
 /* Warns that some OIDs in the rows of this table of the source could not be translated. */

@@ -266,7 +266,9 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
         return ST_OK;
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
     run->guard.part = d;
-    added = restore_sql(run, sql, err);
+    added = restore_index_sql(run, sql, run->then, d->object->table,
+                              d->kind == DEPENDENT_INDEX ? &d->object->table->indexes[d->at] : NULL,
+                              err);
     if (added == ST_OK)
         added = complete_partitions(run, d, err);
     TRY(end_attempt(run, added, d, "is not restored", err));

@@ -2,6 +2,10 @@
  * RESTORE TABLE ... WITH (replace): TRUNCATE and a COPY of the source's rows, in one transaction.
  * Today's defaults and constraints apply. An attempt that is interrupted leaves nothing, and the
  * next one starts over.
+ *
+ * TRUNCATE gives a table new keys, which begin in whatever tablet has them. If that is outside the
+ * residency of some rows, the transaction starts again and deletes the rows instead, which keeps
+ * the keys in their tablets.
  */
 #include <inttypes.h>
 
@@ -28,6 +32,11 @@ struct replacing {
     struct row_mapping mapping;
     struct row_feed feed;
     const char *status;
+};
+
+struct replace_method {
+    bool deletes;      /* instead of TRUNCATE */
+    bool is_misplaced; /* a table has refused its rows, because its residency is not in effect */
 };
 
 static enum status feed_next(void *arg, const struct dml *d, struct datum *out, struct arena *mem,
@@ -112,7 +121,8 @@ static enum status compare_rows(struct restore_run *run, const struct mapping_op
 }
 
 static enum status copy_rows(struct restore_run *run, const struct table *from,
-                             const struct object *to, struct err *err)
+                             const struct object *to, struct replace_method *method,
+                             struct err *err)
 {
     static const struct copy_stmt copy = {.from = true};
     struct session *s = run->session;
@@ -123,6 +133,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
                                  .copy = &copy};
     const struct stmt stmt = {.kind = STMT_INSERT, .insert = &insert};
     struct func_user owner = roles_owner_of(catalog, to->table, &s->who.shown);
+    struct index_overrides overrides = {0};
     struct prepared p;
     uint64_t count;
     enum status st;
@@ -141,7 +152,9 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     owner.session = owner.current; /* policies and functions may trust session_user */
     s->who.job_owner = owner.role;
     s->env.user = &owner; /* defaults, checks and indexes are the owner's code */
+    restore_enter_index_settings(run, catalog, to->table, &overrides);
     st = session_run_planned(s, &p, NULL, &(struct row_out){no_row, NULL}, NULL, &count, err);
+    restore_leave_index_settings(run, &overrides);
     s->env.user = &s->who.shown;
     s->who.job_owner = s->who.shown.stored_author = 0;
     s->feed = NULL;
@@ -151,8 +164,9 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
         restore_warn_of_oids(run, from);
     if (st != ST_OK)
         session_name_types(s, err);
-    if (st == ST_REJECT && place_has_residency(catalog, to->table) &&
-        strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0)
+    method->is_misplaced = st == ST_REJECT && place_has_residency(catalog, to->table) &&
+                           strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0;
+    if (method->is_misplaced)
         (void)err_hint(err, "One transaction cannot wait for tablets to move. Restore the table AS "
                             "another name, and then swap the names.");
     place_hide_values(catalog, to->id, st, err);
@@ -287,7 +301,7 @@ out:
     return st;
 }
 
-static enum status print_truncate(struct restore_run *run, const char **out, struct err *err)
+static enum status print_tables(struct restore_run *run, const char **out, struct err *err)
 {
     struct buf sql = {0};
     const struct object *o;
@@ -296,7 +310,7 @@ static enum status print_truncate(struct restore_run *run, const char **out, str
     TRY(session_catalog(run->session, err));
     for (size_t i = 0; i < run->request.n_tables; i++) {
         TRY(find_current(run, i, &o, err));
-        buf_printf(&sql, "%s %s", i == 0 ? "TRUNCATE" : ",",
+        buf_printf(&sql, "%s%s", i == 0 ? "" : ", ",
                    names_show_full(run->session->catalog, o, &run->mem));
     }
 out:
@@ -305,18 +319,45 @@ out:
 }
 
 /* The statement may wait for a transaction that gives its names to other tables. */
-static enum status truncate_tables(struct restore_run *run, struct err *err)
+static enum status run_on_tables(struct restore_run *run, const char *verb, const char *options,
+                                 struct err *err)
 {
-    const char *sql, *afterwards;
+    const char *tables, *afterwards;
     enum status st;
 
-    TRY(print_truncate(run, &sql, err));
-    TRY(restore_sql(run, sql, err));
-    TRY(print_truncate(run, &afterwards, err));
-    if (strcmp(sql, afterwards) != 0)
+    TRY(print_tables(run, &tables, err));
+    TRY(restore_sql(run, arena_printf(&run->mem, "%s %s%s", verb, tables, options), err));
+    TRY(print_tables(run, &afterwards, err));
+    if (strcmp(tables, afterwards) != 0)
         st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                      "a table was renamed while it was being restored");
 out:
+    return st;
+}
+
+/* One statement deletes from all tables, so that no foreign key finds a row to act on. A key from
+ * another table may have been added since the statement looked. */
+static enum status delete_rows(struct restore_run *run, struct err *err)
+{
+    const struct restore_spec *r = &run->request;
+    struct index_overrides overrides = {0};
+    const char *sql = "WITH";
+    const struct object *o;
+    enum status st;
+
+    TRY(run_on_tables(run, "LOCK TABLE", " IN EXCLUSIVE MODE", err));
+    for (size_t i = 0; i < r->n_tables; i++) {
+        const struct catalog *now = run->session->catalog;
+
+        TRY(find_current(run, i, &o, err));
+        TRY(restore_check_references(r, now, o->table, err));
+        restore_enter_index_settings(run, now, o->table, &overrides);
+        sql = arena_printf(&run->mem, "%s%s t%zu AS (DELETE FROM %s)", sql, i > 0 ? "," : "", i,
+                           names_show_full(now, o, &run->mem));
+    }
+    TRY(restore_sql(run, arena_printf(&run->mem, "%s SELECT 1", sql), err));
+out:
+    restore_leave_index_settings(run, &overrides);
     return st;
 }
 
@@ -349,12 +390,12 @@ static enum status check_types(struct restore_run *run, size_t table, struct err
 static enum status replace_all(struct restore_run *run, void *arg, struct err *err)
 {
     const struct restore_spec *r = &run->request;
+    struct replace_method *method = arg;
     const struct object *to;
     enum status st;
 
-    (void)arg;
     run->n_rows = 0;
-    TRY(truncate_tables(run, err));
+    TRY(method->deletes ? delete_rows(run, err) : run_on_tables(run, "TRUNCATE", "", err));
     run->session->deferred.all_wait = true; /* the tables may reference each other in a cycle */
     for (size_t i = 0; i < r->n_tables; i++) {
         TRY(find_current(run, i, &to, err));
@@ -362,7 +403,8 @@ static enum status replace_all(struct restore_run *run, void *arg, struct err *e
             TRY(check_owner(run, to->id, err));
         TRY(check_types(run, i, err));
         if (to->table->partitioning == NULL)
-            TRY(copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, err));
+            TRY(copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, method,
+                          err));
     }
     job_task_progress(run->task, run->n_rows, "the validation of foreign keys");
     st = session_settle_deferred(run->session, true, err);
@@ -379,6 +421,7 @@ out:
 
 enum status restore_replace(struct restore_run *run, struct err *err)
 {
+    struct replace_method method = {0};
     enum status st = restore_open_session(run, err);
 
     /* Checks and defaults mean what they would in the client's own COPY. */
@@ -387,7 +430,11 @@ enum status restore_replace(struct restore_run *run, struct err *err)
     if (st == ST_OK)
         st = restore_find_later_positions(run, err);
     if (st == ST_OK)
-        st = restore_in_transaction(run, replace_all, NULL, err);
+        st = restore_in_transaction(run, replace_all, &method, err);
+    if (st == ST_REJECT && method.is_misplaced) {
+        method.deletes = true;
+        st = restore_in_transaction(run, replace_all, &method, err);
+    }
     if (st == ST_REJECT && strncmp(err->sqlstate, "23", 2) == 0)
         (void)err_hint(err, "Restored rows must satisfy today's constraints, also those that are "
                             "NOT VALID. Drop the constraint first, or restore the table AS another "

@@ -238,7 +238,9 @@ enum status script_run_part(struct restore_run *run, void *arg, struct err *err)
         if (script_stage_of(g, statement) != part->stage || script_is_omitted(g, statement))
             continue;
         is_placement = strstr(statement->sql, " SET PLACEMENT (") != NULL;
-        st = (is_placement ? restore_sql_with_warnings : restore_sql)(run, statement->sql, err);
+        st = is_placement ? restore_sql_with_warnings(run, statement->sql, err)
+                          : restore_index_sql(run, statement->sql, run->named, statement->table,
+                                              statement->index, err);
         part->failed = st == ST_REJECT ? statement : NULL;
         if (st == ST_REJECT && is_placement)
             (void)err_hint(err, "To restore without placement policies, add WITH (placement = "

@@ -2,8 +2,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/arena_array.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
+#include "sql/ddl/index_settings.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore.h"
 
@@ -45,6 +47,7 @@ enum status restore_open_session(struct restore_run *run, struct err *err)
 {
     /* Whatever ALTER ROLE and ALTER DATABASE have set. */
     static const char *const settings[][2] = {{"role", "none"},
+                                              {INDEX_SETTINGS_OF_SOURCE, ""},
                                               {"client_min_messages", "warning"},
                                               {"statement_timeout", "0"},
                                               {"lock_timeout", "0"},
@@ -104,6 +107,41 @@ enum status restore_sql(struct restore_run *run, const char *sql, struct err *er
     static const struct sql_sink nowhere;
 
     return run_sql(run, sql, &nowhere, err);
+}
+
+enum status restore_index_sql(struct restore_run *run, const char *sql, const struct catalog *c,
+                              const struct table *t, const struct index *ix, struct err *err)
+{
+    const char *record = ix != NULL ? index_settings_of(c, t, ix, &run->mem) : "";
+    struct setting_override saved;
+    enum status st;
+
+    if (record[0] == '\0')
+        return restore_sql(run, sql, err);
+    TRY(settings_override(run->session->settings, INDEX_SETTINGS_OF_SOURCE, record, &saved, err));
+    st = restore_sql(run, sql, err);
+    settings_end_override(run->session->settings, &saved, false);
+out:
+    return st;
+}
+
+void restore_enter_index_settings(struct restore_run *run, const struct catalog *c,
+                                  const struct table *t, struct index_overrides *io)
+{
+    const struct index_settings all = index_settings_of_table(c, t, "", &run->mem);
+    struct err why;
+
+    for (size_t i = 0; i < all.n; i++) { /* if a value is no longer valid, the default stays */
+        ARENA_EXTEND(&run->mem, io->items, io->n);
+        io->n += settings_override(run->session->settings, all.items[i].name, all.items[i].value,
+                                   &io->items[io->n], &why) == ST_OK;
+    }
+}
+
+void restore_leave_index_settings(struct restore_run *run, struct index_overrides *io)
+{
+    while (io->n > 0)
+        settings_end_override(run->session->settings, &io->items[--io->n], false);
 }
 
 static void pass_warning(void *run, const struct err *note, const char *severity)

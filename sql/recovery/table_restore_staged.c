@@ -2,6 +2,7 @@
  * Restores tables or a database as new objects: runs the source's DDL in the staging area, loads
  * the rows, validates the foreign keys that need it, and publishes everything in one transaction.
  */
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
@@ -310,6 +311,13 @@ static enum status add_late_part(const struct staged *g, const struct dump_state
     return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_CHECK_VIOLATION) == 0 ? ST_OK : st;
 }
 
+static enum status run_index_statement(struct restore_run *run, void *arg, struct err *err)
+{
+    const struct dump_statement *s = arg;
+
+    return restore_index_sql(run, s->sql, run->named, s->table, s->index, err);
+}
+
 /* If the index is left out, its other statements are skipped. */
 static enum status add_index(const struct staged *g, const struct dump_statement *statement,
                              struct err *err)
@@ -321,7 +329,8 @@ static enum status add_index(const struct staged *g, const struct dump_statement
 
     if (st != ST_OK || creates == (table_index(o->table, statement->index->name) != NULL))
         return st;
-    st = restore_in_transaction(run, run_one, arena_strdup(&run->mem, statement->sql), err);
+    st = restore_in_transaction(run, run_index_statement, ARENA_COPY(&run->mem, statement, 1, 0),
+                                err);
     if (st != ST_REJECT || run->guard.is_outdated) /* then the index was not even tried */
         return st;
     return script_omit_index(g, statement, err) ? ST_OK : st;

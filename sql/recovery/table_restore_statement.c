@@ -236,15 +236,6 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
     return ST_OK;
 }
 
-static bool is_listed(const struct restore_spec *r, uint32_t current)
-{
-    for (size_t i = 0; i < r->n_tables; i++) {
-        if (r->tables[i].current == current)
-            return true;
-    }
-    return false;
-}
-
 /* Returns today's partition of `parent` that is `was`, or else has its name; or NULL. */
 static const struct table *find_partition(const struct planning *p, const struct table *parent,
                                           const struct table *was)
@@ -274,7 +265,7 @@ static void add_later_partitions(struct planning *p, const struct table *parent)
             catalog_object_by_id(p->now, parent->partitioning->items[i].table);
         const struct object *was = r->same_cluster ? catalog_object_by_id(p->then, is->id) : NULL;
 
-        if (is_listed(r, is->id))
+        if (restore_replaces(r, is->id))
             continue;
         if (was == NULL)
             was = restore_namesake(p->now, is, p->then, &p->mem);
@@ -317,30 +308,6 @@ static enum status add_replaced_partitions(struct planning *p, struct restore_ta
     }
     add_later_partitions(p, is);
     return cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err);
-}
-
-static bool is_replaced(const struct planning *p, const struct table *t)
-{
-    return t != NULL &&
-           (is_listed(&p->request, t->id) || is_replaced(p, partition_parent(p->now, t)));
-}
-
-/* As for TRUNCATE. */
-static enum status check_references(const struct planning *p, const struct table *t,
-                                    struct err *err)
-{
-    for (size_t i = 0; i < t->n_references; i++) {
-        const struct table *child = catalog_table_by_id(p->now, t->references[i].child);
-
-        if (is_replaced(p, child))
-            continue;
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "cannot replace the rows of table \"%s\", which table \"%s\" references",
-                      t->name, child->name);
-        return err_hint(err, "Replace both in one statement, drop that foreign key meanwhile, or "
-                             "restore the table AS another name and copy the rows that you need.");
-    }
-    return ST_OK;
 }
 
 /* An extension is installed once in a database, so it comes along only if it is gone. */
@@ -396,7 +363,8 @@ static enum status find_tables(struct planning *p, struct err *err)
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
         TRY(add_replaced_partitions(p, r->tables[i], err));
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
-        TRY(check_references(p, catalog_table_by_id(p->now, r->tables[i].current), err));
+        TRY(restore_check_references(r, p->now, catalog_table_by_id(p->now, r->tables[i].current),
+                                     err));
     r->schemas = arena_zalloc(&p->mem, (p->t->schemas.n + 1) * sizeof *r->schemas);
     for (size_t i = 0; i < p->t->schemas.n; i++)
         TRY(find_schema(p, p->t->schemas.items[i].name, err));

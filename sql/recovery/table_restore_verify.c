@@ -344,15 +344,19 @@ const char *restore_zone_of_checks(const struct restore_run *run)
 }
 
 /* The functions of checks are written for the sessions of their database. */
-static enum status run_check(struct restore_run *run, const char *staged, const char *zone,
+static enum status run_check(struct restore_run *run, const char *staged,
+                             const struct table *source, const char *zone,
                              const struct sql_sink *sink, struct err *err)
 {
     struct session *s = run->session;
+    struct index_overrides overrides = {0};
     enum status st;
 
     TRY(session_set(s, "TimeZone", zone != NULL ? zone : restore_zone_of_checks(run), err));
     TRY(session_set(s, "search_path", source_setting(run, "search_path", CATALOG_SCHEMA), err));
+    restore_enter_index_settings(run, run->then, source, &overrides);
     st = session_run(s, arena_printf(&run->mem, "CHECK TABLE %s", staged), sink, err);
+    restore_leave_index_settings(run, &overrides);
 out:
     return st;
 }
@@ -368,7 +372,7 @@ static enum status check_table(struct restore_run *run, const char *staged, cons
     const char *zone = zone_of_bounds(run, o->table);
     struct faults_found found = {0};
     const struct sql_sink sink = {.arg = &found, .row = note_fault};
-    enum status st = run_check(run, staged, zone, &sink, err);
+    enum status st = run_check(run, staged, o->table, zone, &sink, err);
 
     if (session_set(run->session, "TimeZone", "UTC", err) != ST_OK ||
         session_set(run->session, "search_path", CATALOG_SCHEMA, err) != ST_OK)

@@ -372,6 +372,30 @@ enum status restore_check_types(const struct restore_check *c, size_t table, str
     return ST_OK;
 }
 
+static bool is_replaced(const struct restore_spec *r, const struct catalog *now,
+                        const struct table *t)
+{
+    return t != NULL &&
+           (restore_replaces(r, t->id) || is_replaced(r, now, partition_parent(now, t)));
+}
+
+enum status restore_check_references(const struct restore_spec *r, const struct catalog *now,
+                                     const struct table *t, struct err *err)
+{
+    for (size_t i = 0; i < t->n_references; i++) {
+        const struct table *child = catalog_table_by_id(now, t->references[i].child);
+
+        if (is_replaced(r, now, child))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "cannot replace the rows of table \"%s\", which table \"%s\" references",
+                      t->name, child->name);
+        return err_hint(err, "Replace both in one statement, drop that foreign key meanwhile, or "
+                             "restore the table AS another name and copy the rows that you need.");
+    }
+    return ST_OK;
+}
+
 /* A partitioned table has no rows of its own, so alone it would come back empty. */
 static enum status check_partitions(const struct restore_check *c, size_t i, struct err *err)
 {

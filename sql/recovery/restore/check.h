@@ -37,6 +37,11 @@ enum status restore_check(const struct restore_check *c, struct err *err) MRD_CH
 enum status restore_check_types(const struct restore_check *c, size_t table,
                                 struct err *err) MRD_CHECKED;
 
+/* As TRUNCATE does, refuses to replace the rows of `t` unless those of all tables that reference it
+ * are replaced too. */
+enum status restore_check_references(const struct restore_spec *r, const struct catalog *now,
+                                     const struct table *t, struct err *err) MRD_CHECKED;
+
 /* The part of that for names: 42501 if a definition would take what another role has put under
  * one, and 55000 if one has changed since `before`. It uses no source and gives no warning. */
 enum status restore_check_trust(const struct restore_check *c, struct err *err) MRD_CHECKED;

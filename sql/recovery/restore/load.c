@@ -13,6 +13,7 @@
 #include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/index_settings.h"
 #include "sql/exec/exec_write.h"
 #include "sql/recovery/restore/rows.h"
 #include "txn/run.h"
@@ -270,6 +271,7 @@ static enum status make_rows(struct loader *l, struct txn *t, struct datum **out
         TRY(guest_open(&l->o->guests, &request, &source.guest, err));
     if (source.guest != NULL) {
         guest_serve(source.guest, &env);
+        index_settings_apply(index_settings_of_table(l->catalog, l->to, "", &l->rows_mem), &env);
         TRY(bind_computed(&opts, l->to, 0, &bound.computed, &bound.n_computed, err));
     }
     for (size_t i = 0; i < l->batch.n; i++)

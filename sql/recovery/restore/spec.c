@@ -167,6 +167,15 @@ bool restore_spec_has(const struct restore_spec *r, uint32_t table)
            (r->kind == RESTORE_DATABASE && !restore_skips(r, table));
 }
 
+bool restore_replaces(const struct restore_spec *r, uint32_t current)
+{
+    for (size_t i = 0; i < r->n_tables; i++) {
+        if (r->tables[i].current == current)
+            return true;
+    }
+    return false;
+}
+
 bool restore_includes(const struct restore_spec *r, const struct catalog *c, const struct object *o)
 {
     if (o->table == NULL && o->sequence == NULL)

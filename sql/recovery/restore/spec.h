@@ -62,6 +62,8 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
 bool restore_skips(const struct restore_spec *r, uint32_t id);
 /* Is the source's table with this id restored, or is it one of `objects`? */
 bool restore_spec_has(const struct restore_spec *r, uint32_t table);
+/* Does today's table with this id get the rows of one of `tables`? */
+bool restore_replaces(const struct restore_spec *r, uint32_t current);
 /* Is this table or sequence of the source's catalog `c` restored? */
 bool restore_includes(const struct restore_spec *r, const struct catalog *c,
                       const struct object *o);
