@@ -16,11 +16,11 @@ static void update_max_end(struct keynode *n)
 {
     struct lock *l = lock_of(n);
 
-    l->max_end = l->end;
-    if (n->left != NULL && bytes_cmp(lock_of(n->left)->max_end, l->max_end) > 0)
-        l->max_end = lock_of(n->left)->max_end;
-    if (n->right != NULL && bytes_cmp(lock_of(n->right)->max_end, l->max_end) > 0)
-        l->max_end = lock_of(n->right)->max_end;
+    l->ends_last = l;
+    if (n->left != NULL && bytes_cmp(lock_max_end(n->left), lock_max_end(n)) > 0)
+        l->ends_last = lock_of(n->left)->ends_last;
+    if (n->right != NULL && bytes_cmp(lock_max_end(n->right), lock_max_end(n)) > 0)
+        l->ends_last = lock_of(n->right)->ends_last;
 }
 
 struct lock_table *lock_table_new(size_t locks_max, size_t singles_max)
@@ -67,7 +67,7 @@ static void push(struct lock_list *list, struct lock *l)
 void lock_overlapping(struct keynode *n, struct bytes start, struct bytes end,
                       struct lock_list *out)
 {
-    while (n != NULL && bytes_cmp(lock_of(n)->max_end, start) > 0) {
+    while (n != NULL && bytes_cmp(lock_max_end(n), start) > 0) {
         lock_overlapping(n->left, start, end, out);
         if (bytes_cmp(n->key, end) >= 0)
             return;
@@ -195,6 +195,7 @@ void lock_link(struct lock_table *t, struct lock *l)
     o->n_locks++;
     lock_resized(t, o, 0, lock_bytes(l));
     keytree_insert(&t->held, &l->node);
+    t->finger = (struct lock_finger){0};
 }
 
 void lock_unlink(struct lock_table *t, struct lock *l)
@@ -210,6 +211,7 @@ void lock_unlink(struct lock_table *t, struct lock *l)
     o->n_locks--;
     lock_resized(t, o, lock_bytes(l), 0);
     keytree_remove(&t->held, &l->node);
+    t->finger = (struct lock_finger){0};
 }
 
 static void drop_held(struct lock_table *t, struct lock_owner *o)
@@ -267,12 +269,28 @@ struct holders {
     bool conflicts; /* another owner is in its way */
 };
 
+/* As lock_find() among the held locks, by the finger if possible. */
+static void find_held(struct lock_table *t, const struct lock *want)
+{
+    struct lock *set = lock_finger_reach(t, want);
+
+    if (set == NULL) {
+        lock_find(t, &t->held, want);
+        if (t->found.n == 1 && t->found.at[0]->set != NULL)
+            lock_finger_note(t, t->found.at[0]);
+        return;
+    }
+    t->found.n = 0;
+    if (lock_meets_range(set, want->node.key, want->end))
+        push(&t->found, set);
+}
+
 static struct holders holders_of(struct lock_table *t, const struct lock *want)
 {
     struct holders h = {0};
     bool guarded = false;
 
-    lock_find(t, &t->held, want);
+    find_held(t, want);
     for (size_t i = 0; i < t->found.n; i++) {
         h.covers |= lock_covers(t->found.at[i], want);
         h.upgrades |= t->found.at[i]->owner == want->owner;
@@ -673,6 +691,14 @@ static void check_waiter(struct lock_table *t, const struct lock *w)
     ASSERT(reason); /* T3: nobody waits for nothing */
 }
 
+static void check_finger(const struct lock_table *t, const struct lock *held)
+{
+    const struct lock_finger *f = &t->finger;
+
+    ASSERT(f->set == NULL || held == f->set || bytes_cmp(held->end, f->set->node.key) <= 0 ||
+           (f->next != NULL && bytes_cmp(held->node.key, f->next->node.key) >= 0));
+}
+
 void lock_check(struct lock_table *t)
 {
     struct keynode *n;
@@ -685,6 +711,7 @@ void lock_check(struct lock_table *t)
                    lock_of(n)->coarse || lock_has_lost_promise(t->found.at[i], lock_of(n)) ||
                    lock_has_lost_promise(lock_of(n), t->found.at[i])); /* T1 */
         ASSERT(lock_of(n)->owner->state != LOCK_OWNER_WOUNDED);
+        check_finger(t, lock_of(n));
     }
     for (n = keytree_at_least(&t->waiting, bytes_str("")); n != NULL;
          n = keytree_after(&t->waiting, n->key, n->rank))

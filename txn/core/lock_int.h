@@ -16,7 +16,7 @@
 struct lock {
     struct keynode node; /* first: the start, and a number for equal starts */
     struct bytes end;
-    struct bytes max_end;
+    const struct lock *ends_last; /* in its subtree */
     struct lock_owner *owner;
     enum lock_mode mode;
     bool point;
@@ -43,6 +43,14 @@ struct lock_list {
     size_t n, cap;
 };
 
+/* A sorted load asks for one key after another in the same set. The finger spares those requests
+ * the searches of the trees. Any other change of the held locks resets it. */
+struct lock_finger {
+    struct lock *set;        /* NULL, or the only held lock from its own start to that of `next` */
+    const struct lock *next; /* NULL: none starts later */
+    const struct lock *used; /* the set that the last request used */
+};
+
 struct lock_table {
     struct keytree held;
     struct keytree waiting;
@@ -51,6 +59,7 @@ struct lock_table {
     size_t bytes;                     /* memory of the held locks */
     size_t charged;                   /* the part of `bytes` that the budget knows of */
     uint64_t next_rank;
+    struct lock_finger finger;
     struct lock_list found;      /* scratch of one search */
     struct lock_list own;        /* likewise, of one within it */
     struct lock_list candidates; /* waiters that something was released for */
@@ -68,6 +77,11 @@ struct lock_table {
 static inline struct lock *lock_of(struct keynode *n)
 {
     return (struct lock *)n;
+}
+
+static inline struct bytes lock_max_end(struct keynode *subtree)
+{
+    return lock_of(subtree)->ends_last->end;
 }
 
 static inline bool lock_is_guard(const struct lock *l)
@@ -162,6 +176,10 @@ struct lock_owner *lock_victim_of(struct lock_table *t, struct lock_owner *o, bo
 void lock_sets_forget(struct lock *set); /* its owner is about to release it */
 
 size_t lock_set_bytes(const struct lock_set *s);
+/* Returns the finger's set if no other held lock can have the key of this point, or NULL. */
+struct lock *lock_finger_reach(const struct lock_table *t, const struct lock *l);
+/* Points the finger at a set that is used twice in a row, if no other lock overlaps it. */
+void lock_finger_note(struct lock_table *t, struct lock *set);
 
 /* A point that is granted goes into one of its owner's sets, from the first one on that is too many for locks of their own. False: it stays one. */
 bool lock_sets_take(struct lock_table *t, struct lock *l);

@@ -67,6 +67,40 @@ static struct lock *set_new(struct lock_table *t, const struct lock *like)
     return l;
 }
 
+struct lock *lock_finger_reach(const struct lock_table *t, const struct lock *l)
+{
+    const struct lock_finger *f = &t->finger;
+
+    if (f->set == NULL || !l->point || bytes_cmp(l->node.key, f->set->node.key) < 0 ||
+        (f->next != NULL && bytes_cmp(l->node.key, f->next->node.key) >= 0))
+        return NULL;
+    return f->set;
+}
+
+void lock_finger_note(struct lock_table *t, struct lock *set)
+{
+    struct bytes start = set->node.key;
+    struct keynode *next = NULL;
+    bool is_repeated = t->finger.used == set;
+
+    t->finger = (struct lock_finger){.used = is_repeated ? NULL : set};
+    if (!is_repeated)
+        return;
+    for (struct keynode *n = t->held.root; n != NULL;) {
+        if (bytes_cmp(n->key, start) > 0) {
+            next = n;
+            n = n->left;
+            continue;
+        }
+        if ((n != &set->node && bytes_cmp(lock_of(n)->end, start) > 0) ||
+            (n->left != NULL && bytes_cmp(lock_max_end(n->left), start) > 0))
+            return;
+        n = n->right;
+    }
+    if (next == NULL || bytes_cmp(set->end, next->key) <= 0)
+        t->finger = (struct lock_finger){.set = set, .next = lock_of(next), .used = set};
+}
+
 /* The set that the point is in, or belongs into; NULL: there is none yet. */
 static struct lock *set_for(const struct lock *point)
 {
@@ -80,9 +114,14 @@ static struct lock *set_for(const struct lock *point)
 
 static void add(struct lock_table *t, const struct lock *l)
 {
-    struct lock *set = set_for(l), *upper;
+    struct lock *set = lock_finger_reach(t, l), *upper;
+    bool is_reached = set != NULL && set->set->family == sets_of(l);
 
-    if (set == NULL) {
+    if (!is_reached)
+        set = set_for(l);
+    /* Keys that ascend leave full sets behind them. */
+    if (set == NULL ||
+        (is_reached && set->set->keys.n == KEYSET_MAX && bytes_cmp(l->node.key, set->end) >= 0)) {
         set = set_new(t, l);
         keyset_add(&set->set->keys, l->node.key);
         put_in(t, set);
@@ -104,9 +143,12 @@ static void add(struct lock_table *t, const struct lock *l)
         keyset_add(&set->set->keys, l->node.key);
         if (bytes_cmp(l->node.key, set->end) >= 0) {
             set_bounds(set);
-            keytree_refresh(&t->held, &set->node);
+            if (set != t->finger.set || !is_reached) /* otherwise it passes no other lock's end */
+                keytree_refresh(&t->held, &set->node);
         }
         lock_resized(t, l->owner, before, lock_set_bytes(set->set));
+        if (!is_reached)
+            lock_finger_note(t, set);
         return;
     }
     take_out(t, set);
