@@ -16,21 +16,31 @@ static uint64_t mix(uint64_t x)
     return x ^ (x >> 31);
 }
 
-/* As bytes_cmp(). Most keys differ in their first word, which saves the call of memcmp(). */
+static inline uint64_t word_at(struct bytes key, size_t at)
+{
+    uint64_t word;
+
+    memcpy(&word, key.ptr + at, sizeof word);
+    return be64toh(word);
+}
+
+/* As bytes_cmp(). Most keys differ in their first two words, which saves the call of memcmp(). For
+ * shorter keys the two overlap. */
 static inline int compare_keys(struct bytes a, struct bytes b)
 {
-    if (a.len >= sizeof(uint64_t) && b.len >= sizeof(uint64_t)) {
-        uint64_t x, y;
+    const size_t word = sizeof(uint64_t), common = a.len < b.len ? a.len : b.len;
 
-        memcpy(&x, a.ptr, sizeof x);
-        memcpy(&y, b.ptr, sizeof y);
+    if (common >= word) {
+        size_t at = word_at(a, 0) != word_at(b, 0) ? 0 : common < 2 * word ? common - word : word;
+        uint64_t x = word_at(a, at), y = word_at(b, at);
+
         if (x != y)
-            return be64toh(x) < be64toh(y) ? -1 : 1;
+            return x < y ? -1 : 1;
     }
     return bytes_cmp(a, b);
 }
 
-static int order(struct bytes key, uint64_t rank, const struct keynode *n)
+static inline int order(struct bytes key, uint64_t rank, const struct keynode *n)
 {
     int c = compare_keys(key, n->key);
 
@@ -96,12 +106,41 @@ static struct keynode *insert_at(const struct keytree *t, struct keynode *cur, s
     return cur;
 }
 
+/* As insert_at() in a tree whose nodes keep nothing of their subtrees, so no way back is needed. */
+static void insert_plain(struct keytree *t, struct keynode *node)
+{
+    struct keynode **at = &t->root, **left = &node->left, **right = &node->right, *cur;
+
+    while (*at != NULL && (*at)->prio >= node->prio) {
+        int c = order(node->key, node->rank, *at);
+
+        ASSERT(c != 0);
+        at = c < 0 ? &(*at)->left : &(*at)->right;
+    }
+    for (cur = *at; cur != NULL;) {
+        if (order(node->key, node->rank, cur) < 0) {
+            *right = cur;
+            right = &cur->left;
+            cur = cur->left;
+        } else {
+            *left = cur;
+            left = &cur->right;
+            cur = cur->right;
+        }
+    }
+    *left = *right = NULL;
+    *at = node;
+}
+
 void keytree_insert(struct keytree *t, struct keynode *node)
 {
     t->seed += 0x9e3779b97f4a7c15u;
     node->prio = mix(t->seed);
     node->left = node->right = NULL;
-    t->root = insert_at(t, t->root, node);
+    if (t->update == NULL)
+        insert_plain(t, node);
+    else
+        t->root = insert_at(t, t->root, node);
     t->n++;
 }
 
