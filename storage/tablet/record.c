@@ -1,5 +1,7 @@
 #include "storage/tablet/record.h"
 
+#include <lz4.h>
+
 #include "base/check.h"
 #include "storage/engine/engine.h"
 #include "storage/mvcc/mvcc.h"
@@ -150,7 +152,8 @@ void record_encode(struct buf *out, const struct record *rec)
 {
     if (rec->kind == RECORD_COMMIT)
         reserve_room(out, rec);
-    buf_put_u8(out, (uint8_t)rec->kind);
+    ASSERT(rec->compressed.len == 0 || rec->kind == RECORD_INTENTS);
+    buf_put_u8(out, rec->compressed.len > 0 ? RECORD_COMPRESSED_INTENTS : (uint8_t)rec->kind);
     buf_put_u64(out, (uint64_t)rec->ts);
     switch (rec->kind) {
     case RECORD_COMMIT:
@@ -204,7 +207,10 @@ void record_encode(struct buf *out, const struct record *rec)
     case RECORD_INTENTS:
         put_id(out, rec->id);
         buf_put_u32(out, rec->number);
-        put_writes(out, rec);
+        if (rec->compressed.len > 0)
+            buf_put(out, rec->compressed.ptr, rec->compressed.len);
+        else
+            put_writes(out, rec);
         break;
     case RECORD_FORGO:
         put_id(out, rec->id);
@@ -260,6 +266,95 @@ static bool get_writes(struct rd *r, struct arena *mem, struct record *rec)
     }
     rec->writes = writes;
     rec->n_writes = (size_t)n;
+    return true;
+}
+
+/* Compressed writes are: the first key, the last key, the varint length of their plain form, and
+ * that form as one lz4 block. */
+bool record_compress(struct buf *out, const struct record_write *writes, size_t n_writes)
+{
+    enum { LZ4_SPEED = 4 }; /* as for pages */
+    const struct record rec = {.writes = writes, .n_writes = n_writes};
+    size_t start = out->len;
+    struct buf plain = {0};
+    int room, len;
+    bool is_shorter;
+
+    ASSERT(n_writes > 0);
+    reserve_room(&plain, &rec);
+    put_writes(&plain, &rec);
+    ASSERT(plain.len <= LZ4_MAX_INPUT_SIZE);
+    buf_put_bytes(out, writes[0].key);
+    buf_put_bytes(out, writes[n_writes - 1].key);
+    buf_put_varint(out, plain.len);
+    room = LZ4_compressBound((int)plain.len);
+    len = LZ4_compress_fast((const char *)plain.ptr, (char *)buf_extend(out, (size_t)room),
+                            (int)plain.len, room, LZ4_SPEED);
+    ASSERT(len > 0);
+    out->len -= (size_t)(room - len);
+    is_shorter = out->len - start < plain.len;
+    buf_fini(&plain);
+    return is_shorter;
+}
+
+/* Reads up to the lz4 block, and returns the length of the plain form. */
+static size_t get_compressed_header(struct rd *r, struct record *rec)
+{
+    enum { RATIO_MAX = 255 }; /* of lz4, so that a lying length cannot make us allocate */
+    uint64_t len;
+
+    rec->first = rd_bytes(r);
+    rec->last = rd_bytes(r);
+    len = rd_varint(r);
+    r->bad |= !key_is_good(rec->first, bytes_of(NULL, 0)) || bytes_cmp(rec->first, rec->last) > 0 ||
+              len == 0 || len > LZ4_MAX_INPUT_SIZE || len > RATIO_MAX * (uint64_t)rd_left(r);
+    return (size_t)len;
+}
+
+static bool get_compressed(struct rd *r, struct arena *mem, struct record *rec)
+{
+    size_t len = get_compressed_header(r, rec);
+    struct bytes block = rd_raw(r, rd_left(r));
+    struct rd plain;
+    char *room;
+
+    if (r->bad || block.len > LZ4_MAX_INPUT_SIZE)
+        return false;
+    room = arena_alloc(mem, len);
+    if (LZ4_decompress_safe((const char *)block.ptr, room, (int)block.len, (int)len) != (int)len)
+        return false;
+    plain = rd_of(bytes_of(room, len));
+    return get_writes(&plain, mem, rec) && rd_left(&plain) == 0 && rec->n_writes > 0 &&
+           bytes_eq(rec->writes[0].key, rec->first) &&
+           bytes_eq(rec->writes[rec->n_writes - 1].key, rec->last);
+}
+
+enum status record_decompress(struct record *io, struct arena *mem, struct err *err)
+{
+    struct rd r = rd_of(io->compressed);
+
+    if (io->compressed.len == 0 || get_compressed(&r, mem, io))
+        return ST_OK;
+    return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
+                   "a compressed batch of write intents is malformed");
+}
+
+static bool get_intents(struct rd *r, bool is_compressed, struct arena *mem, struct record *rec)
+{
+    rec->id = get_id(r);
+    rec->number = rd_u32(r);
+    if (is_compressed) {
+        struct rd header;
+
+        rec->compressed = rd_raw(r, rd_left(r));
+        header = rd_of(rec->compressed);
+        (void)get_compressed_header(&header, rec);
+        return rec->number != 0 && !header.bad;
+    }
+    if (rec->number == 0 || !get_writes(r, mem, rec) || rec->n_writes == 0)
+        return false;
+    rec->first = rec->writes[0].key;
+    rec->last = rec->writes[rec->n_writes - 1].key;
     return true;
 }
 
@@ -342,9 +437,8 @@ static bool get_body(struct rd *r, uint8_t kind, struct arena *mem, struct recor
         rec->config = rd_raw(r, rd_left(r));
         return !r->bad && rec->child != 0 && rec->generation != 0 && rec->frozen != 0;
     case RECORD_INTENTS:
-        rec->id = get_id(r);
-        rec->number = rd_u32(r);
-        return rec->number != 0 && get_writes(r, mem, rec) && rec->n_writes > 0;
+    case RECORD_COMPRESSED_INTENTS:
+        return get_intents(r, kind == RECORD_COMPRESSED_INTENTS, mem, rec);
     case RECORD_FORGO:
         rec->id = get_id(r);
         return true;
@@ -377,7 +471,7 @@ enum status record_decode(struct bytes body, struct arena *mem, struct record *o
         rd_left(&r) != 0)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "malformed record: kind %u, %zu bytes", kind, body.len);
-    rec.kind = (enum record_kind)kind;
+    rec.kind = kind == RECORD_COMPRESSED_INTENTS ? RECORD_INTENTS : (enum record_kind)kind;
     *out = rec;
     return ST_OK;
 }

@@ -38,6 +38,9 @@ enum record_kind {
     RECORD_LOCKS /* `locks`, the last words of a leader that hands over: group_last_words. Applying it changes nothing */
 };
 
+/* The first byte of an INTENTS record whose writes are compressed (FEATURE_COMPRESSED_INTENTS). */
+enum { RECORD_COMPRESSED_INTENTS = 17 };
+
 enum record_flags {
     RECORD_SCHEMA = 1 /* the commit changes the schema: the schema's `from` becomes ts */
 };
@@ -82,6 +85,10 @@ struct record {
     struct bytes locks;                /* LOCKS: as the floor above has it */
     const struct record_write *writes; /* in order of key */
     size_t n_writes;
+    /* INTENTS: the writes as record_compress() leaves them, or empty. Such a record is decoded
+     * without `writes`, which a replica needs only when it resolves them. */
+    struct bytes compressed;
+    struct bytes first, last; /* INTENTS, when decoded: the bounds of its keys */
 };
 
 enum { RECORD_PARTS_MAX = 1024 };
@@ -99,6 +106,11 @@ tstamp record_ts(struct bytes body); /* its timestamp alone; 0: malformed */
 enum status record_find(struct bytes body, struct bytes key, struct record_write *out) MRD_CHECKED;
 enum status record_decode(struct bytes body, struct arena *mem, struct record *out,
                           struct err *err) MRD_CHECKED;
+
+/* Appends the compressed form of at least one write. Returns whether it is the shorter one. */
+bool record_compress(struct buf *out, const struct record_write *writes, size_t n_writes);
+/* Sets the writes of a decoded record, if they are compressed. */
+enum status record_decompress(struct record *io, struct arena *mem, struct err *err) MRD_CHECKED;
 
 bool record_changes_range(uint8_t kind);      /* SPLIT and what stands behind it */
 bool record_is_alone(struct bytes payload);   /* a payload that is one of those, and nothing else */

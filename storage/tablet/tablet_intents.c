@@ -34,15 +34,13 @@ enum status tablet_apply_intents(struct tablet *t, struct apply *a, const struct
 {
     struct state_key key = tablet_intents_key(t->group, rec->id, rec->number);
     struct intents is, *x = find(t, rec->id, &is);
-    struct bytes first, last;
+    struct bytes first = rec->first, last = rec->last;
     enum status st;
 
     if (x != NULL && (is.state != INTENTS_OPEN || rec->number <= is.last)) { /* a repetition */
         a->n_duplicates++;
         return ST_OK;
     }
-    first = rec->writes[0].key;
-    last = rec->writes[rec->n_writes - 1].key;
     if (!range_holds(tablet_range(t), first) || !range_holds(tablet_range(t), last)) /* M13 */
         return tablet_malformed(t, "a write outside the tablet's key range", a->slot, err);
     a->touched = true;
@@ -232,7 +230,8 @@ static enum status read_part(struct tablet *t, const struct state_key *key, stru
         st = tablet_malformed(t, "a batch of write intents is missing", 0, err);
         goto out;
     }
-    st = record_decode(arena_copy(mem, body), mem, out, err);
+    TRY(record_decode(arena_copy(mem, body), mem, out, err));
+    st = record_decompress(out, mem, err);
 out:
     engine_cursor_close(c);
     return st == ST_NOTFOUND ? tablet_malformed(t, "a batch of write intents is missing", 0, err)

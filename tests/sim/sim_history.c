@@ -124,7 +124,8 @@ static void each_in_log(struct world *w, take_record *fn, struct history *h, gro
             continue;
         st = record_walk_begin(&walk, t->payload, &err);
         while (st == ST_OK && (st = record_walk_next(&walk, &body, &err)) == ST_OK &&
-               (st = record_decode(body, &w->mem, &rec, &err)) == ST_OK)
+               (st = record_decode(body, &w->mem, &rec, &err)) == ST_OK &&
+               (st = record_decompress(&rec, &w->mem, &err)) == ST_OK)
             fn(w, h, group, &rec);
         if (st != ST_NOTFOUND)
             sim_fail(w, "slot %zu cannot be read: %s", slot, err.msg);

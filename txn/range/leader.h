@@ -303,6 +303,7 @@ struct leader_commit {
     const struct record_write
         *writes; /* by key, each once; good until the call that does not park returns */
     size_t n_writes;
+    struct bytes compressed; /* the leader's, for a staged batch: as record.compressed */
     struct record_ahead
         ahead;       /* what leader_intents has taken of it here; the leader fills in the id */
     size_t n_locked; /* the leader's; begin with 0 */

@@ -90,7 +90,8 @@ enum status leader_propose_intents_locked(struct leader *l, const struct leader_
                          .number = number,
                          .until = TSTAMP_MAX,
                          .writes = c->writes,
-                         .n_writes = c->n_writes};
+                         .n_writes = c->n_writes,
+                         .compressed = c->compressed};
     struct lcommit *lc;
     enum status st;
 

@@ -136,11 +136,23 @@ static enum status seal(struct leader *l, struct leader_ref *ref, uint32_t gener
     return st;
 }
 
+/* A batch is logged, sent and stored by every replica, so one compression saves several copies. It
+ * is done outside the mutex, and not for a batch that will have to wait for a slow replica. */
+static void compress(struct leader *l, struct leader_commit *c, struct buf *room)
+{
+    bool is_simulated = l->o.hand != NULL; /* its batches are too small to shrink */
+
+    if (version_allows(l->o.version, FEATURE_COMPRESSED_INTENTS) && !group_outruns(l->o.group) &&
+        (record_compress(room, c->writes, c->n_writes) || is_simulated))
+        c->compressed = buf_bytes(room);
+}
+
 enum status leader_stage(struct leader *l, struct leader_ref *ref, const struct leader_batch *b,
                          struct leader_wait *w, size_t *out_n, struct err *err)
 {
     const struct tablet_range *range = leader_range(l);
     struct leader_commit here = {.writes = b->commit->writes};
+    struct buf compressed = {0};
     struct ltxn *x;
     enum status st;
 
@@ -163,6 +175,7 @@ enum status leader_stage(struct leader *l, struct leader_ref *ref, const struct 
                         : try_locks(l, ref, b->generation, &here, w, err));
     if (w->parked)
         return ST_OK;
+    compress(l, &here, &compressed);
     txn_preempt(l->o.hand);
     leader_lock_mu(l);
     st = look_locked(l, ref, b, w, out_n, &x, err); /* a copy may have been faster */
@@ -170,6 +183,7 @@ enum status leader_stage(struct leader *l, struct leader_ref *ref, const struct 
         st = propose_locked(l, ref, x, b->generation, &here, w, err);
     leader_unlock_mu(l);
 out:
+    buf_fini(&compressed);
     return st;
 }
 

@@ -195,6 +195,13 @@ static void send_part(struct world *w, struct large *x)
     x->count++;
     x->n_sent += n;
     rec.number = x->last;
+    if (x->last % 2 == 0) {
+        struct buf compressed = {0};
+
+        (void)record_compress(&compressed, writes, (size_t)n); /* either form is valid */
+        rec.compressed = arena_copy(&w->mem, buf_bytes(&compressed));
+        buf_fini(&compressed);
+    }
     log_record(w, &rec);
     w->last_part = rec;
 }

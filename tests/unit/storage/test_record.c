@@ -275,6 +275,75 @@ static void random_bytes_never_crash_the_decoder(void **state)
     arena_fini(&mem);
 }
 
+static void encode_compressed(struct buf *body)
+{
+    struct record in = {.kind = RECORD_INTENTS, .id = {.start = 77}, .ts = 1000, .number = 3};
+    struct buf compressed = {0};
+
+    assert_false(record_compress(&compressed, writes, WRITES)); /* too few bytes to shrink */
+    in.compressed = buf_bytes(&compressed);
+    record_encode(body, &in);
+    buf_fini(&compressed);
+}
+
+static void compressed_intents_name_their_bounds_and_yield_their_writes(void **state)
+{
+    struct buf body = {0};
+    struct record out;
+    struct arena mem;
+
+    (void)state;
+    arena_init(&mem, 0);
+    encode_compressed(&body);
+    assert_int_equal(body.ptr[0], RECORD_COMPRESSED_INTENTS);
+    assert_int_equal(record_decode(buf_bytes(&body), &mem, &out, NULL), ST_OK);
+    assert_int_equal(out.kind, RECORD_INTENTS);
+    assert_int_equal(out.number, 3);
+    assert_true(bytes_eq(out.first, bytes_str("a")) && bytes_eq(out.last, bytes_str("e")));
+    assert_int_equal(record_decompress(&out, &mem, NULL), ST_OK);
+    assert_int_equal(out.n_writes, WRITES);
+    for (size_t i = 0; i < WRITES; i++) {
+        assert_true(bytes_eq(out.writes[i].key, writes[i].key));
+        assert_true(bytes_eq(out.writes[i].value, writes[i].value));
+        assert_true(bytes_eq(out.writes[i].moved, writes[i].moved));
+        assert_int_equal(out.writes[i].tombstone, writes[i].tombstone);
+    }
+    buf_fini(&body);
+    arena_fini(&mem);
+}
+
+static bool yields_writes(struct bytes body)
+{
+    struct record out;
+    struct arena mem;
+    bool is_good;
+
+    arena_init(&mem, 0);
+    is_good = record_decode(body, &mem, &out, NULL) == ST_OK &&
+              record_decompress(&out, &mem, NULL) == ST_OK;
+    arena_fini(&mem);
+    return is_good;
+}
+
+static void compressed_intents_that_are_cut_or_lie_are_rejected(void **state)
+{
+    enum { FIRST_KEY_AT = 30, LAST_KEY_AT = 32, LENGTH_AT = 33 };
+    static const size_t lies[] = {FIRST_KEY_AT, LAST_KEY_AT, LENGTH_AT};
+    struct buf body = {0};
+
+    (void)state;
+    encode_compressed(&body);
+    assert_true(body.ptr[FIRST_KEY_AT] == 'a' && body.ptr[LAST_KEY_AT] == 'e');
+    for (size_t len = 0; len <= body.len; len++)
+        assert_int_equal(yields_writes(bytes_of(body.ptr, len)), len == body.len);
+    for (size_t i = 0; i < sizeof lies / sizeof *lies; i++) {
+        body.ptr[lies[i]]++;
+        assert_false(yields_writes(buf_bytes(&body)));
+        body.ptr[lies[i]]--;
+    }
+    buf_fini(&body);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +355,8 @@ int main(void)
         cmocka_unit_test(keys_out_of_order_or_reserved_are_rejected),
         cmocka_unit_test(lying_counts_are_rejected),
         cmocka_unit_test(batch_walks_to_its_end),
+        cmocka_unit_test(compressed_intents_name_their_bounds_and_yield_their_writes),
+        cmocka_unit_test(compressed_intents_that_are_cut_or_lie_are_rejected),
         cmocka_unit_test(random_bytes_never_crash_the_decoder),
     };
 
