@@ -40,10 +40,8 @@ enum {
     WRITERS_MAX = 24,      /* the most workers, and the other threads that commit */
     SESSIONS_INTERNAL = 64 /* the library's own, generously */
 };
-/* A look at the cache gathers all of the library's statistics. Below half of what counts as tight it can wait longer:
- * the other half is not written in that time. */
+/* A look at the cache gathers all of the library's statistics, so it is not done more often. */
 #define LOOK_NS          (5 * NS_PER_MS)
-#define LOOK_CALM_NS     (25 * NS_PER_MS)
 #define SNAPSHOT_WAIT_NS (200 * NS_PER_MS)
 _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the bits of a word");
 
@@ -60,8 +58,8 @@ _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the b
     "leaf_page_max=16KB,leaf_key_max=16KB,leaf_value_max=64MB,internal_page_max=32KB," \
     "memory_page_max=1MB"
 #define LOG_CONFIG "key_format=u,value_format=u," PAGES
-/* As release 0.1.0 creates it. engine_wt_compressor.c adds compression later (E10). */
-#define DATA_CONFIG "key_format=u,value_format=u,log=(enabled=false)," PAGES
+/* Every release can open it. engine_wt_compressor.c adds compression later (E10). */
+#define DATA_CONFIG "key_format=u,value_format=u,log=(enabled=false)," SMALL_BLOCKS "," PAGES
 
 static const char *const configs[ENGINE_TABLES] = {LOG_CONFIG, DATA_CONFIG};
 static const char data_file_uri[] = "file:data.wt";
@@ -217,8 +215,8 @@ static void look_at_cache(struct wt_engine *e, int64_t now)
         if (dirty > tight || wt_statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_INUSE) >
                                  e->cache_bytes * CACHE_CROWDED / 100)
             atomic_store_explicit(&e->cold_mono, now, memory_order_relaxed);
-        if (dirty < tight / 2)
-            atomic_store_explicit(&e->look_at_ns, now + LOOK_CALM_NS, memory_order_relaxed);
+        if (dirty + LOOK_NS < tight)
+            e->look_at_ns = now + cache_calm_ns(tight - dirty);
     }
     pthread_mutex_unlock(&e->look_mu);
 }

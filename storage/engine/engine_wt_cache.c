@@ -4,6 +4,15 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/clock.h"
+
+/* No more than a byte is written in a nanosecond. */
+int64_t cache_calm_ns(uint64_t room_bytes)
+{
+    enum { CALM_MAX_NS = 100 * NS_PER_MS }; /* a look also tells whether the cache is crowded */
+
+    return room_bytes < CALM_MAX_NS ? (int64_t)room_bytes : CALM_MAX_NS;
+}
 
 uint64_t wt_statistic(WT_CURSOR *c, int which)
 {

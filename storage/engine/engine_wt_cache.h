@@ -22,6 +22,9 @@ enum {
 };
 enum { EVICTION_THREADS_MAX = 2 };
 
+/* Returns how long a cache needs no look while it has this much room below DIRTY_TIGHT. */
+int64_t cache_calm_ns(uint64_t room_bytes);
+
 /* Returns one value of a statistics cursor, or 0 if it cannot be read. */
 uint64_t wt_statistic(WT_CURSOR *c, int which);
 

@@ -14,6 +14,7 @@
  * length is needed because the library pads a block to its allocation size. */
 enum { PAGE_ZSTD_FORMAT = 1, PAGE_LZ4_FORMAT = 2 };
 enum { HEADER_BYTES = 5, LEVEL = 1, SPARE_CONTEXTS = 8 };
+enum { LZ4_SPEED = 4 }; /* two thirds of the default's time, for a tenth more bytes */
 
 /* Existing stores have this name in their metadata, whichever codec they use. */
 #define COMPRESSOR_NAME "meridian_zstd"
@@ -21,13 +22,19 @@ enum { HEADER_BYTES = 5, LEVEL = 1, SPARE_CONTEXTS = 8 };
 /*
  * checksum: by default only the header of a compressed block has one, and neither codec
  * notices every changed byte.
- * leaf_page_max: a typical page then fits one 4 KiB block. From 16KB on the library enlarges pages
- * until they have that size after compression, and each cache miss costs several times as much.
  * prefix_compression_min: a search must rebuild such keys, which only a long prefix is worth.
  */
-#define FILE_CONFIG                                                        \
-    "block_compressor=" COMPRESSOR_NAME ",checksum=on,leaf_page_max=12KB," \
+#define FILE_CONFIG                                     \
+    "block_compressor=" COMPRESSOR_NAME ",checksum=on," \
     "prefix_compression=true,prefix_compression_min=16"
+
+/* Small pages make cache misses cheap, but waste space in an older file, whose blocks are rounded
+ * up to 4 KiB. From 16KB on the library enlarges pages until they have that size after compression,
+ * and each miss costs several times as much. */
+static const char *leaf_size(const char *file_config)
+{
+    return strstr(file_config, SMALL_BLOCKS ",") != NULL ? "8KB" : "12KB";
+}
 
 struct page_compressor {
     WT_COMPRESSOR base;            /* first */
@@ -88,8 +95,8 @@ static size_t encode_lz4(struct bytes page, uint8_t *dst, size_t room)
 {
     if (page.len > LZ4_MAX_INPUT_SIZE || room > LZ4_MAX_INPUT_SIZE)
         return 0;
-    return (size_t)LZ4_compress_default((const char *)page.ptr, (char *)dst, (int)page.len,
-                                        (int)room);
+    return (size_t)LZ4_compress_fast((const char *)page.ptr, (char *)dst, (int)page.len, (int)room,
+                                     LZ4_SPEED);
 }
 
 static size_t decode_lz4(struct bytes block, uint8_t *dst, size_t room)
@@ -198,7 +205,7 @@ static int access_config(WT_SESSION *ws, const char *file_uri, const char *addit
     if (ret == 0)
         *out_was_compressed = strstr(stored, COMPRESSOR_NAME) != NULL;
     if (ret == 0 && addition != NULL) {
-        buf_printf(&config, "%s,%s", stored, addition);
+        buf_printf(&config, "%s,%s,leaf_page_max=%s", stored, addition, leaf_size(stored));
         buf_put_u8(&config, 0);
         metadata->set_key(metadata, file_uri);
         metadata->set_value(metadata, (const char *)config.ptr);

@@ -12,6 +12,9 @@
 
 #include "storage/engine/page_codec.h"
 
+/* The unit in which a new DATA file stores its pages (E12). It is fixed when a file is created. */
+#define SMALL_BLOCKS "allocation_size=512"
+
 struct page_compressor;
 
 /* The calls that return an int return a WiredTiger error code. */

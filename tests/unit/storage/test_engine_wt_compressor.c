@@ -188,7 +188,8 @@ static struct store_version *open_version(struct engine *e, uint32_t bootstrap)
 /* Counts the pages of DATA's file whose first compressed byte names this page format. */
 static int count_pages(const char *dir, uint8_t format)
 {
-    enum { BLOCK_BYTES = 4096, FLAGS_AT = 25, IS_COMPRESSED = 1, FORMAT_AT = 64 };
+    enum { BLOCK_BYTES = 512, FLAGS_AT = 25, IS_COMPRESSED = 1, FORMAT_AT = 64 };
+    static const uint8_t page_start[8]; /* the record number, which a row store leaves 0 */
     uint8_t block[BLOCK_BYTES];
     char path[64];
     int fd, n = 0;
@@ -196,7 +197,8 @@ static int count_pages(const char *dir, uint8_t format)
     (void)snprintf(path, sizeof path, "%s/data.wt", dir);
     fd = open(path, O_RDONLY);
     while (read(fd, block, sizeof block) == sizeof block)
-        n += (block[FLAGS_AT] & IS_COMPRESSED) != 0 && block[FORMAT_AT] == format;
+        n += memcmp(block, page_start, sizeof page_start) == 0 &&
+             (block[FLAGS_AT] & IS_COMPRESSED) != 0 && block[FORMAT_AT] == format;
     assert_int_equal(close(fd), 0);
     return n;
 }
