@@ -191,14 +191,15 @@ def compare_one_tablet(meridiand: Path, sizes: Sizes) -> None:
     print_table("One tablet", rows)
 
 
-def measure_large_table(system: SqlSystem, rows: int, seconds: int) -> dict[str, float]:
-    def load() -> tuple[int, float]:
-        began, port = time.monotonic(), system.leader_port()
-        for first in range(0, rows, ROWS_PER_COPY):
-            text = workloads.large_rows(range(first, min(rows, first + ROWS_PER_COPY)))
-            system.sql("COPY large FROM STDIN", port=port, stdin=text)
-        return rows, rows / (time.monotonic() - began)
+def load_large_table(system: SqlSystem, rows: int) -> tuple[int, float]:
+    began, port = time.monotonic(), system.leader_port()
+    for first in range(0, rows, ROWS_PER_COPY):
+        text = workloads.large_rows(range(first, min(rows, first + ROWS_PER_COPY)))
+        system.sql("COPY large FROM STDIN", port=port, stdin=text)
+    return rows, rows / (time.monotonic() - began)
 
+
+def large_table_runs(system: SqlSystem, rows: int, seconds: int) -> dict[str, Run]:
     def scan() -> tuple[int, float]:
         began = time.monotonic()
         found = system.sql("SELECT count(*), sum(size) FROM large WHERE rev > 0").split("|")[0]
@@ -206,15 +207,21 @@ def measure_large_table(system: SqlSystem, rows: int, seconds: int) -> dict[str,
             raise SystemExit(f"{system.name} has {found} of {rows} rows")
         return rows, rows / (time.monotonic() - began)
 
+    runs: dict[str, Run] = {
+        name: functools.partial(pgbench, system, scripts, 16, seconds,
+                                namespaces=rows // workloads.FILES_PER_NAMESPACE)
+        for name, scripts in workloads.LARGE_QUERIES.items()}
+    return {**runs, "Scan, per row": scan}
+
+
+def measure_large_table(system: SqlSystem, rows: int, seconds: int) -> dict[str, float]:
     with system:
         system.sql(*workloads.LARGE_TABLE)
+        load = functools.partial(load_large_table, system, rows)
         figures = {"Load, per row": measure(system, "Load", load)[1]}
         system.sql("ANALYZE large")
-        for name, scripts in workloads.LARGE_QUERIES.items():
-            run = functools.partial(pgbench, system, scripts, 16, seconds,
-                                    namespaces=rows // workloads.FILES_PER_NAMESPACE)
+        for name, run in large_table_runs(system, rows, seconds).items():
             figures[name] = measure(system, name, run)[1]
-        figures["Scan, per row"] = measure(system, "Scan", scan)[1]
         figures["Memory of all servers"] = system.pss_bytes() / 2**20
         figures["Disk per row and replica"] = system.stop_and_count_bytes() / rows
     return figures

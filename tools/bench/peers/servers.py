@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 import time
 import urllib.request
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Self
 
@@ -152,17 +152,20 @@ class Meridian(SqlSystem):
     name = "Meridian"
     database = "meridian"
 
-    def __init__(self, meridiand: Path) -> None:
+    def __init__(self, meridiand: Path, flags: Sequence[str] = ("--cache=256MB",)) -> None:
         super().__init__()
-        self.meridiand = meridiand.resolve()
+        self.meridiand, self.flags = meridiand.resolve(), flags
+
+    def start_replica(self, i: int) -> None:
+        rpc = [f"127.0.0.1:{port}" for port in self.ports[3:6]]
+        peers = [word for k in range(3) for word in ("--peer", f"{k + 1}={rpc[k]}")]
+        self.start(self.meridiand, "--node", str(i + 1), "--data", self.dir / f"r{i}", *peers,
+                   "--listen-pg", f"127.0.0.1:{self.ports[i]}", "--listen-rpc", rpc[i],
+                   "--time", "fixed:200us", "--lease", "2s", *self.flags)
 
     def start_replicas(self) -> None:
-        rpc = [f"127.0.0.1:{port}" for port in self.ports[3:6]]
-        peers = [word for i in range(3) for word in ("--peer", f"{i + 1}={rpc[i]}")]
         for i in range(3):
-            self.start(self.meridiand, "--node", str(i + 1), "--data", self.dir / f"r{i}", *peers,
-                       "--listen-pg", f"127.0.0.1:{self.ports[i]}", "--listen-rpc", rpc[i],
-                       "--time", "fixed:200us", "--lease", "2s", "--cache", "256MB")
+            self.start_replica(i)
         wait_for("the cluster version", lambda: "3" == self.sql(
             "SELECT count(*) FROM meridian.cluster_version "
             "WHERE cluster_version = latest_supported", port=self.ports[0]))

@@ -1,0 +1,228 @@
+#!/usr/bin/python3
+"""Measures the storage layer on clusters of three nodes that it starts on loopback: sustained
+upserts, the memory of a restore, the cost of encryption, and some work against an earlier build.
+Ratios are of the servers' CPU unless they say otherwise. Each run is reported on standard error."""
+import argparse
+import contextlib
+import functools
+import re
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tools/bench/peers"))
+import workloads
+from compare import Run, large_table_runs, load_large_table, measure, pgbench
+from servers import Meridian, wait_for
+
+KEYS, CLIENTS = 100_000, 32
+HISTORY_KEYS, HISTORY_BATCH, HISTORY_RATE = 20_000, 200, 10  # a tenth of the keys each second
+LISTING = "SELECT k, v FROM kv {} WHERE k >= :k ORDER BY k LIMIT 50;"
+READ = "SELECT v FROM kv {} WHERE k = :k;"
+
+
+def cluster(build: Path, *flags: str) -> Meridian:
+    return Meridian(build / "tools/meridiand/meridiand", flags)
+
+
+def script(statement: str) -> workloads.Scripts:
+    return [(1, "\\set k random(1, :keys)\n" + statement)]
+
+
+def on_keys(system: Meridian, scripts: workloads.Scripts, seconds: int, keys: int = KEYS) -> Run:
+    return functools.partial(pgbench, system, scripts, CLIENTS, seconds, keys=keys)
+
+
+def peak_mib(system: Meridian) -> int:
+    texts = (Path(f"/proc/{process.pid}/status").read_text() for process in system.processes)
+    return max(int(re.findall(r"VmHWM:\s+(\d+)", text)[0]) for text in texts) // 1024
+
+
+def median_cpu(system: Meridian, name: str, run: Run) -> float:
+    return statistics.median(measure(system, name, run)[1] for _ in range(3))
+
+
+def compare_in_turns(name: str, runs: dict[Meridian, Run], rounds: int) -> None:
+    """Prints the median ratio of the first cluster's CPU to the second's."""
+    ratios = []
+    for turn in range(rounds):
+        order = list(runs) if turn % 2 == 0 else list(runs)[::-1]
+        cpu = {system: measure(system, name, runs[system])[1] for system in order}
+        first, second = (cpu[system] for system in runs)
+        ratios.append(first / second)
+    print(f"{name}: {statistics.median(ratios):.2f}, from {min(ratios):.2f} to {max(ratios):.2f}")
+
+
+def sustained(args: argparse.Namespace) -> None:
+    with cluster(args.build, *([f"--cache={args.cache}"] if args.cache else [])) as system:
+        system.sql(*workloads.keys_table(KEYS))
+        listing = on_keys(system, script(LISTING.format("")), 3)
+        before = median_cpu(system, "Listing", listing)
+        minutes = [measure(system, f"Minute {n + 1}", on_keys(system, workloads.UPSERT, 60))
+                   for n in range(args.minutes)]
+        after = median_cpu(system, "Listing", listing)
+        first, last = ([statistics.mean(column) for column in zip(*part)]
+                       for part in (minutes[:5], minutes[-5:]))
+        print(f"Upserts a second, last five minutes against the first: {last[0]:,.0f} / "
+              f"{first[0]:,.0f} = {last[0] / first[0]:.2f}; their CPU: {last[1] / first[1]:.2f}")
+        print(f"A listing after them against one before: {after / before:.2f}")
+        print(f"Peak memory of a node: {peak_mib(system)} MiB")
+
+
+def restore(args: argparse.Namespace) -> None:
+    rows, n_tablets = 3 * args.rows, 100
+    namespaces = rows // workloads.FILES_PER_NAMESPACE
+    bounds = ", ".join(f"({namespaces * n // n_tablets})" for n in range(1, n_tablets))
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as destination:
+        flags = "--cache=256MB", f"--destination=main {destination}"
+        with cluster(args.build, *flags) as source:
+            source.sql(*workloads.LARGE_TABLE, f"ALTER TABLE large SPLIT AT VALUES {bounds}")
+            load_large_table(source, rows)
+            source.sql("BACKUP TO main")
+        with cluster(args.build, *flags) as target:
+            target.sql("RESTORE CLUSTER FROM main")
+            large_table_runs(target, rows, 1)["Scan, per row"]()  # counts the rows
+            print(f"Peak memory of a node in a restore of {rows:,} rows into "
+                  f"{target.sql('SELECT count(*) FROM meridian.tablets')} tablets: "
+                  f"{peak_mib(target)} MiB")
+
+
+@contextlib.contextmanager
+def encrypted_and_plain(build: Path, cache: str) -> Iterator[tuple[Meridian, Meridian]]:
+    with tempfile.TemporaryDirectory() as directory:
+        key = Path(directory) / "key"
+        subprocess.run([build / "tools/meridian/meridian", "store", "keygen", key], check=True,
+                       stdout=subprocess.DEVNULL)
+        with (cluster(build, f"--cache={cache}", f"--store-key={key}") as encrypted,
+              cluster(build, f"--cache={cache}") as plain):
+            yield encrypted, plain
+
+
+def encryption(args: argparse.Namespace) -> None:
+    with encrypted_and_plain(args.build, "256MB") as pair:
+        for system in pair:
+            system.sql(*workloads.keys_table(KEYS))
+        for name, scripts in ("upsert", workloads.UPSERT), ("read", workloads.READ):
+            compare_in_turns(f"Encrypted against plain in the cache, {name}",
+                             {system: on_keys(system, scripts, 2) for system in pair}, args.rounds)
+    with encrypted_and_plain(args.build, "48MB") as pair:
+        for system in pair:
+            system.sql(*workloads.LARGE_TABLE)
+        compare_in_turns("Encrypted against plain beyond the cache, Load",
+                         {system: functools.partial(load_large_table, system, args.rows)
+                          for system in pair}, 1)
+        for system in pair:
+            system.sql("ANALYZE large")
+        runs = {system: large_table_runs(system, args.rows, 2) for system in pair}
+        for name in runs[pair[0]]:
+            compare_in_turns(f"Encrypted against plain beyond the cache, {name}",
+                             {system: runs[system][name] for system in pair}, args.rounds)
+
+
+@contextlib.contextmanager
+def new_and_old(args: argparse.Namespace, *flags: str) -> Iterator[tuple[Meridian, Meridian]]:
+    with cluster(args.build, *flags) as new, cluster(args.earlier, *flags) as old:
+        yield new, old
+
+
+def young(args: argparse.Namespace) -> None:
+    with new_and_old(args, "--cache=256MB") as pair:
+        for system in pair:
+            system.sql(*workloads.keys_table(KEYS))
+        compare_in_turns("Upserts on a young table against the earlier build",
+                         {system: on_keys(system, workloads.UPSERT, 2) for system in pair},
+                         args.rounds)
+
+
+def index(args: argparse.Namespace) -> None:
+    def create(system: Meridian) -> tuple[int, float]:
+        began = time.monotonic()
+        system.sql("CREATE INDEX ON large (hash)")
+        return args.rows, args.rows / (time.monotonic() - began)
+
+    with new_and_old(args, "--cache=256MB") as pair:
+        for system in pair:
+            system.sql(workloads.LARGE_TABLE[0])
+            load_large_table(system, args.rows)
+            system.sql("ANALYZE large")
+        compare_in_turns("CREATE INDEX on random keys against the earlier build",
+                         {system: functools.partial(create, system) for system in pair}, 1)
+
+
+def write_history(pair: tuple[Meridian, Meridian], seconds: int) -> None:
+    """Batches make the history of many single upserts at a fraction of their cost."""
+    writers = []
+    for system in pair:
+        batch = system.dir / "batch.sql"
+        batch.write_text(f"""INSERT INTO kv SELECT k, repeat('v', 68) || md5(random()::text) FROM (
+            SELECT DISTINCT 1 + floor(random() * {HISTORY_KEYS})::bigint AS k
+            FROM generate_series(1, {HISTORY_BATCH})) keys
+            ON CONFLICT (k) DO UPDATE SET v = EXCLUDED.v;""")
+        writers.append(subprocess.Popen(
+            [system.bin_dir / "pgbench", "-n", f"-T{seconds}", f"-R{HISTORY_RATE}",
+             "--max-tries=10", f"-f{batch}", system.url()], stdout=subprocess.DEVNULL))
+    if any([writer.wait() for writer in writers]):
+        raise SystemExit("the history could not be written")
+
+
+def send_snapshot(system: Meridian, absent: int) -> float:
+    """Starts the absent replica, and returns the CPU seconds of the others until it has a copy."""
+    sent = "SELECT sum(value) FROM meridian.cluster_metrics " \
+           "WHERE name = 'meridian_snapshots_sent_total'"
+    ports = [system.ports[i] for i in range(3) if i != absent]
+    before = system.cpu_seconds()
+    system.start_replica(absent)
+    receiver = system.processes.pop()
+    try:
+        wait_for("a snapshot", lambda: any(float(system.sql(sent, port=p)) > 0 for p in ports))
+        return system.cpu_seconds() - before
+    finally:
+        system.processes.append(receiver)
+
+
+def history(args: argparse.Namespace) -> None:
+    """One replica is absent while the history is written, and then gets a snapshot."""
+    with new_and_old(args, "--cache=64MB", "--log-keep=16", "--log-lag=100") as pair:
+        absent = {}
+        for system in pair:
+            system.sql(*workloads.keys_table(HISTORY_KEYS))
+            absent[system] = 2 if system.leader_port() != system.ports[2] else 1
+            system.processes[absent[system]].kill()  # not reaped, so its CPU time stays readable
+        write_history(pair, 60 * args.back + 60)
+        then = f"AS OF SYSTEM TIME {time.time_ns() - args.back * 60 * 10**9}"
+        for name, statement in ("A read", READ), ("A listing", LISTING):
+            compare_in_turns(f"{name} {args.back} minutes back against the earlier build",
+                             {system: on_keys(system, script(statement.format(then)), 2,
+                                              HISTORY_KEYS) for system in pair}, args.rounds)
+        new, old = (send_snapshot(system, absent[system]) for system in pair)
+        print(f"Sending a snapshot against the earlier build: {new:.2f} s / {old:.2f} s = "
+              f"{new / old:.2f}")
+
+
+def main() -> None:
+    parts = {part.__name__: part for part in (sustained, restore, encryption, young, index, history)}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=Path, help="build directory")
+    parser.add_argument("parts", nargs="+", choices=list(parts))
+    parser.add_argument("--earlier", type=Path, help="build directory for young, index and history")
+    parser.add_argument("--cache", help="of sustained upserts (default: the server's)")
+    parser.add_argument("--minutes", type=int, default=30, help="of sustained upserts")
+    parser.add_argument("--back", type=int, default=15, help="minutes of history")
+    parser.add_argument("--rows", type=int, default=1_000_000,
+                        help="of large tables; a restore has three times as many")
+    parser.add_argument("--rounds", type=int, default=5, help="of each comparison")
+    args = parser.parse_args()
+    if args.earlier is None and {"young", "index", "history"} & set(args.parts):
+        parser.error("young, index and history need --earlier")
+    sys.stdout.reconfigure(line_buffering=True)
+    for name in args.parts:
+        parts[name](args)
+
+
+if __name__ == "__main__":
+    main()
