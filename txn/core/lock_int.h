@@ -178,7 +178,7 @@ void lock_sets_forget(struct lock *set); /* its owner is about to release it */
 size_t lock_set_bytes(const struct lock_set *s);
 /* Returns the finger's set if no other held lock can have the key of this point, or NULL. */
 struct lock *lock_finger_reach(const struct lock_table *t, const struct lock *l);
-/* Points the finger at a set that is used twice in a row, if no other lock overlaps it. */
+/* Points the finger at a set that is used twice in a row, unless an earlier lock overlaps it. */
 void lock_finger_note(struct lock_table *t, struct lock *set);
 
 /* A point that is granted goes into one of its owner's sets, from the first one on that is too many for locks of their own. False: it stays one. */

@@ -97,8 +97,7 @@ void lock_finger_note(struct lock_table *t, struct lock *set)
             return;
         n = n->right;
     }
-    if (next == NULL || bytes_cmp(set->end, next->key) <= 0)
-        t->finger = (struct lock_finger){.set = set, .next = lock_of(next), .used = set};
+    t->finger = (struct lock_finger){.set = set, .next = lock_of(next), .used = set};
 }
 
 /* The set that the point is in, or belongs into; NULL: there is none yet. */
