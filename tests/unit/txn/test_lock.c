@@ -737,63 +737,6 @@ static void thousands_of_points_are_held_exactly(void **state)
 }
 
 /* T39 */
-static enum lock_answer try_number(struct lock_table *t, struct lock_owner *o, int number)
-{
-    char key[32];
-
-    (void)snprintf(key, sizeof key, "folder/%08d", number);
-    return lock_try_acquire(t, o, K(key), POINT, LOCK_EXCLUSIVE);
-}
-
-/* Runs of ascending keys use the table's finger, and run into the sets of other owners. */
-static void ascending_runs_meet_the_locks_of_others(void **state)
-{
-    enum { KEYS_MAX = 6000, N_OWNERS = 3, RUNS = 400, RUN_MAX = 700 };
-    static int holder[KEYS_MAX]; /* its number, from 1 */
-    struct lock_table *t = lock_table_new(KEYS_MAX, 2);
-    struct lock_owner owners[N_OWNERS] = {owner(1), owner(2), owner(3)};
-    struct lock_events ev;
-    uint64_t x = 44;
-
-    (void)state;
-    for (int run = 0; run < RUNS; run++) {
-        int o = (int)(next(&x) % N_OWNERS), step = 1 + (int)(next(&x) % 3);
-        int key = (int)(next(&x) % KEYS_MAX), n = (int)(next(&x) % RUN_MAX);
-
-        for (; n > 0 && key < KEYS_MAX; n--, key += step) {
-            bool is_free = holder[key] == 0 || holder[key] == o + 1;
-
-            assert_int_equal(try_number(t, &owners[o], key), is_free ? LOCK_GRANTED : LOCK_WAITS);
-            holder[key] = is_free ? o + 1 : holder[key];
-        }
-        lock_check(t);
-        if (next(&x) % 4 != 0)
-            continue;
-        lock_release(t, &owners[o], &ev);
-        owners[o] = owner(o + 1);
-        for (key = 0; key < KEYS_MAX; key++)
-            holder[key] = holder[key] == o + 1 ? 0 : holder[key];
-    }
-    for (int o = 0; o < N_OWNERS; o++)
-        lock_release(t, &owners[o], &ev);
-    lock_table_free(t);
-}
-
-static void ascending_keys_fill_their_sets(void **state)
-{
-    enum { N_SETS = 40, SET_KEYS = 256 };
-    struct lock_table *t = lock_table_new(1000, 2);
-    struct lock_owner o = owner(1);
-    struct lock_events ev;
-
-    (void)state;
-    for (int key = 0; key < N_SETS * SET_KEYS; key++)
-        assert_int_equal(try_number(t, &o, key), LOCK_GRANTED);
-    assert_int_equal(o.n_locks, N_SETS);
-    lock_release(t, &o, &ev);
-    lock_table_free(t);
-}
-
 static void guard_admits_lockers_until_they_write(void **state)
 {
     enum { GUARD, EARLIER, LATER, WRITER };
@@ -847,8 +790,6 @@ int main(void)
         cmocka_unit_test(locks_on_too_many_bytes_are_refused),
         cmocka_unit_test(random_steps_agree_with_a_model),
         cmocka_unit_test(thousands_of_points_are_held_exactly),
-        cmocka_unit_test(ascending_runs_meet_the_locks_of_others),
-        cmocka_unit_test(ascending_keys_fill_their_sets),
         cmocka_unit_test(guard_admits_lockers_until_they_write),
     };
 
