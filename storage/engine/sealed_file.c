@@ -151,6 +151,8 @@ enum status sealed_file_copy(const char *path, struct data_keys *keys, struct se
         return file_error("read", path, errno, err);
     text.len = fread(buf_reserve(&text, BLOCK_BYTES_MAX), 1, strlen(MAGIC), from);
     is_sealed = bytes_eq(buf_bytes(&text), bytes_str(MAGIC));
+    if (!is_sealed && keys != NULL && !ferror(from))
+        TRY(refuse_block(path, err)); /* an encrypted store saves no plain file */
     for (uint64_t number = 0; is_sealed && text.len > 0; number++) {
         if (keys == NULL || !read_block(from, keys, number, &text))
             TRY(ferror(from) ? file_error("read", path, errno, err) : refuse_block(path, err));

@@ -36,8 +36,8 @@ enum status sealed_file_write(struct sealed_writer *w, struct bytes data,
 enum status sealed_file_close(struct sealed_writer *w, enum status outcome,
                               struct err *err) MRD_CHECKED;
 
-/* Passes the content of a plain or encrypted file to a writer. `keys` may be NULL. ST_REJECT XX001:
- * the file is damaged, or those are not its keys. */
+/* Passes the content of a file to a writer. `keys` is NULL for a plain one. ST_REJECT XX001: the
+ * file is damaged, or those are not its keys. */
 enum status sealed_file_copy(const char *path, struct data_keys *keys, struct sealed_writer *to,
                              struct err *err) MRD_CHECKED;
 

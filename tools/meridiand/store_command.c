@@ -1,5 +1,7 @@
 #include "tools/meridiand/store_command.h"
 
+#include <dirent.h>
+#include <fnmatch.h>
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -114,6 +116,26 @@ out:
     return st;
 }
 
+/* An operator's copies of saved replicas hold rows too, but a rewrite cannot know their format. */
+static void warn_of_other_files(const char *dir)
+{
+    struct buf path = {0};
+    const struct dirent *entry;
+    DIR *files;
+
+    buf_printf(&path, "%s/" SAVED_REPLICAS_DIR "%c", dir, '\0');
+    files = opendir((const char *)path.ptr);
+    while (files != NULL && (entry = readdir(files)) != NULL) {
+        if (entry->d_name[0] != '.' && fnmatch(SAVED_REPLICAS_FILES, entry->d_name, 0) != 0)
+            (void)fprintf(stderr,
+                          "warning: \"%s/%s\" was not encrypted; remove it if it holds rows\n",
+                          (const char *)path.ptr, entry->d_name);
+    }
+    if (files != NULL)
+        (void)closedir(files); /* it was only read */
+    buf_fini(&path);
+}
+
 static enum status rewrite(struct request *rq, struct err *err)
 {
     const struct rewrite_options opts = {.dir = rq->flags.data,
@@ -126,6 +148,8 @@ static enum status rewrite(struct request *rq, struct err *err)
     TRY(inspect_check_directory(opts.dir, err));
     TRY(keyring_add(&rq->keys, rq->flags.key, "store", err));
     TRY(store_rewrite(&opts, &result, err));
+    if (result.store_key_id[0] != '\0')
+        warn_of_other_files(opts.dir);
     (void)printf("Rewrote %" PRIu64 " records of %.1f MB.\n", result.n_rows,
                  (double)result.n_bytes / (1 << 20));
     if (result.store_key_id[0] != '\0')
