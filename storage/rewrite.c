@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/frame.h"
+#include "base/mutant.h"
 #include "storage/cluster/store_version.h"
 #include "storage/engine/engine_compact.h"
 #include "storage/engine/engine_compress.h"
@@ -27,14 +28,33 @@ struct row_sum {
     uint32_t crc;
 };
 
+/* The stages follow each other in this order, and none is left out (X3). */
+enum stage {
+    STAGE_START,
+    STAGE_LOCKED,    /* the old store is open */
+    STAGE_ABSORBED,  /* its tables hold all of its log */
+    STAGE_COPIED,    /* the copy is durable */
+    STAGE_VERIFIED,  /* a new engine has read the same from it */
+    STAGE_COMPLETE,  /* it has the saved replicas too */
+    STAGE_COMMITTED, /* it is the store */
+};
+
 struct rewrite {
     const struct rewrite_options *o;
     struct keyring old_keys, new_keys;
     char copy_dir[PATH_MAX];
     struct engine *old, *copy;
+    enum stage stage;
     bool may_compress;
     struct row_sum copied;
 };
+
+static void advance(struct rewrite *r, enum stage next)
+{
+    ASSERT(next == r->stage + 1);
+    ASSERT(r->old != NULL); /* X3: no node can start until the commit */
+    r->stage = next;
+}
 
 static void add_to_sum(struct row_sum *sum, struct bytes key, struct bytes value)
 {
@@ -63,6 +83,7 @@ static enum status read_slice(struct engine *from, enum engine_table t, struct b
             TRY(engine_put(x, t, engine_key(c), engine_value(c), err));
         TRY(engine_next(c, err));
     }
+    ASSERT(bytes_cmp(engine_key(c), buf_bytes(next)) > 0);
     buf_assign(next, engine_key(c));
 out:
     engine_cursor_close(c);
@@ -98,10 +119,18 @@ out:
 
 static enum status open_copy(struct rewrite *r, struct err *err)
 {
-    const struct engine_options opts = {
-        .dir = r->copy_dir, .cache_bytes = CACHE_BYTES, .store_keys = &r->new_keys};
+    const struct engine_options opts = {.dir = r->copy_dir,
+                                        .cache_bytes = CACHE_BYTES,
+                                        .log_file_bytes = r->o->log_file_bytes,
+                                        .store_keys = &r->new_keys};
+    enum status st;
 
-    return engine_wt_open(&opts, &r->copy, err);
+    ASSERT(r->copy == NULL);
+    TRY(engine_wt_open(&opts, &r->copy, err));
+    /* Opening the old store has removed any earlier copy, which might have had other keys. */
+    ASSERT((engine_data_keys(r->copy) != NULL) == (r->new_keys.n_keys > 0)); /* X1 */
+out:
+    return st;
 }
 
 static void close_copy(struct rewrite *r)
@@ -116,6 +145,7 @@ static enum status copy_store(struct rewrite *r, struct err *err)
     uint32_t format;
     enum status st;
 
+    ASSERT(r->stage == STAGE_ABSORBED);
     TRY(open_copy(r, err));
     if (r->may_compress)
         TRY(engine_start_compressing(r->copy, r->o->compression, err));
@@ -151,6 +181,24 @@ static enum status verify_copy(struct rewrite *r, struct err *err)
                    "the copy differs from the store: %" PRIu64 " rows were written and %" PRIu64
                    " read back",
                    r->copied.n_rows, found.n_rows);
+}
+
+/* The format and the cluster version keep older releases out. */
+static enum status verify_version(struct rewrite *r, struct err *err)
+{
+    struct buf row = {0}, copied_row = {0};
+    uint32_t format, copied_format;
+    enum status st;
+
+    TRY(engine_meta_read(r->old, &format, &row, err));
+    TRY(engine_meta_read(r->copy, &copied_format, &copied_row, err));
+    if (copied_format != format || !bytes_eq(buf_bytes(&copied_row), buf_bytes(&row)))
+        st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
+                     "the copy differs from the store in its format or cluster version");
+out:
+    buf_fini(&row);
+    buf_fini(&copied_row);
+    return st;
 }
 
 static int is_saved_replica(const struct dirent *entry)
@@ -247,14 +295,35 @@ static enum status stage_copy(struct rewrite *r, struct err *err)
     enum status st;
 
     TRY(check_version(r, err));
-    TRY(seglog_absorb(r->old, err)); /* only the tables are copied */
+    if (!MUTATED(rewrite_leaves_segments))
+        TRY(seglog_absorb(r->old, err)); /* only the tables are copied */
+    advance(r, STAGE_ABSORBED);
     TRY(check_space(r, err));
     TRY(copy_store(r, err));
+    advance(r, STAGE_COPIED);
     TRY(open_copy(r, err));
     TRY(verify_copy(r, err));
-    TRY(copy_saved_replicas(r, err));
+    TRY(verify_version(r, err));
+    advance(r, STAGE_VERIFIED);
+    if (!MUTATED(rewrite_leaves_saved_replicas))
+        TRY(copy_saved_replicas(r, err));
+    advance(r, STAGE_COMPLETE);
 out:
     close_copy(r);
+    return st;
+}
+
+static enum status commit(struct rewrite *r, struct err *err)
+{
+    enum status st;
+
+    ASSERT(r->stage == STAGE_COMPLETE); /* X3 */
+    ASSERT(r->copy == NULL);            /* nothing writes to the files that are about to move */
+    if (FAULT(r->o->faults, "rewrite.step"))
+        return engine_errno(EIO, "rewrite.step", err);
+    TRY(staged_store_commit(r->o->dir, err));
+    advance(r, STAGE_COMMITTED);
+out:
     return st;
 }
 
@@ -262,31 +331,38 @@ out:
  * make promises that the copy lacks. */
 static enum status stage_and_commit(struct rewrite *r, struct err *err)
 {
-    const struct engine_options opts = {
-        .dir = r->o->dir, .cache_bytes = CACHE_BYTES, .store_keys = &r->old_keys};
+    const struct engine_options opts = {.dir = r->o->dir,
+                                        .cache_bytes = CACHE_BYTES,
+                                        .log_file_bytes = r->o->log_file_bytes,
+                                        .store_keys = &r->old_keys};
     enum status st = engine_wt_open(&opts, &r->old, err);
 
     if (st != ST_OK)
         return st;
+    advance(r, STAGE_LOCKED);
     st = stage_copy(r, err);
-    if (st != ST_OK)
-        (void)!staged_store_discard(r->o->dir, NULL); /* the next opening tries again */
-    else if (FAULT(r->o->faults, "rewrite.step"))
-        st = engine_errno(EIO, "rewrite.step", err);
+    if (st == ST_OK)
+        st = commit(r, err);
     else
-        st = staged_store_commit(r->o->dir, err);
+        (void)!staged_store_discard(r->o->dir, NULL); /* the next opening tries again */
     engine_close(r->old);
+    r->old = NULL;
     return st;
 }
 
 /* Opening the store puts the copy in place, and shows that it works there. */
 static enum status finish(struct rewrite *r, struct rewrite_result *out, struct err *err)
 {
-    const struct engine_options opts = {
-        .dir = r->o->dir, .store_keys = &r->new_keys, .faults = r->o->faults};
+    const struct engine_options opts = {.dir = r->o->dir,
+                                        .log_file_bytes = r->o->log_file_bytes,
+                                        .store_keys = &r->new_keys,
+                                        .faults = r->o->faults};
     struct engine *e;
-    enum status st = engine_wt_open(&opts, &e, err);
+    enum status st;
 
+    ASSERT(r->stage == STAGE_COMMITTED);
+    ASSERT(r->old == NULL); /* its files are about to be removed */
+    st = engine_wt_open(&opts, &e, err);
     if (st != ST_OK)
         return st;
     *out = (struct rewrite_result){.n_rows = r->copied.n_rows, .n_bytes = r->copied.n_bytes};

@@ -18,7 +18,8 @@ struct rewrite_options {
     const struct keyring *store_keys;
     bool decrypts; /* makes a plain copy even if there are keys */
     enum page_codec compression;
-    struct faults *faults; /* "rewrite.step" stops it between two steps; may be NULL */
+    uint64_t log_file_bytes; /* as in engine_options */
+    struct faults *faults;   /* "rewrite.step" stops it between two steps; may be NULL */
 };
 
 struct rewrite_result {

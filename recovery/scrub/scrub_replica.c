@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "base/mutant.h"
 #include "recovery/scrub/scrub_int.h"
 #include "storage/engine/sealed_file.h"
 #include "storage/group/members.h"
@@ -118,6 +119,7 @@ out:
 static enum status save(struct scrub *s, const struct scrub_request *rq, const bool *cancel,
                         struct err *err)
 {
+    struct data_keys *keys = engine_data_keys(store_engine(s->o.store));
     char path[PATH_MAX];
     struct sealed_writer file;
     enum status st;
@@ -127,7 +129,7 @@ static enum status save(struct scrub *s, const struct scrub_request *rq, const b
                        "it is too low on disk space for a repair");
     (void)snprintf(path, sizeof path, "%s/tablet-%" PRIu64 "-%" PRId64 ".rows", s->save_dir,
                    rq->tablet, rq->ts);
-    st = sealed_file_create(path, engine_data_keys(store_engine(s->o.store)), &file, err);
+    st = sealed_file_create(path, MUTATED(scrub_saves_plain) ? NULL : keys, &file, err);
     if (st == ST_OK)
         st = sealed_file_close(&file, write_rows(s, rq, cancel, &file, err), err);
     if (st == ST_OK)

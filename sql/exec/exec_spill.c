@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/cipher.h"
 #include "base/descriptors.h"
+#include "base/mutant.h"
 #include "sql/limits.h"
 #include "sql/types/type_ops.h"
 #include "storage/engine/data_keys.h"
@@ -129,7 +130,7 @@ static enum status open_file(const char *dir, struct spill_file **out, struct er
         return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR,
                        "could not create a temporary file in \"%s\": %s", dir, strerror(errno));
     }
-    if (data_keys_exist(dir)) {
+    if (data_keys_exist(dir) && !MUTATED(spill_file_is_plain)) {
         uint8_t key[CIPHER_KEY];
 
         cipher_random(key, sizeof key);

@@ -13,6 +13,7 @@
 #include "base/durable_file.h"
 #include "base/frame.h"
 #include "base/hex.h"
+#include "base/mutant.h"
 #include "storage/engine/engine_int.h"
 #include "storage/engine/engine_wt_check.h"
 #include "storage/engine/store_directory.h"
@@ -99,7 +100,7 @@ void data_keys_seal(struct data_keys *k, struct bytes associated, struct bytes p
     ASSERT(k->dir_fd >= 0); /* X2: the last key is this process's own */
     pthread_mutex_lock(&k->mu);
     c = take_cipher_locked(k, count_keys(k));
-    nonce = k->n_sealed++;
+    nonce = MUTATED(nonce_repeated) ? 0 : k->n_sealed++;
     pthread_mutex_unlock(&k->mu);
     le_number = htole32(c->number);
     le_nonce = htole64(nonce);
@@ -235,6 +236,8 @@ static enum status decode(struct data_keys *k, const struct data_keys_options *o
     if (r.bad || sealed.len <= CIPHER_TAG || (sealed.len - CIPHER_TAG) % CIPHER_KEY != 0)
         return refuse_damaged(o, "it has an invalid length", err);
     store_key = o->store_keys != NULL ? keyring_find(o->store_keys, id.ptr) : NULL;
+    if (MUTATED(wrong_key_tried) && o->store_keys != NULL)
+        store_key = &o->store_keys->keys[0];
     if (store_key == NULL)
         return refuse_store_keys(o, id, err);
     k->store_key = *store_key;
@@ -257,9 +260,11 @@ static int replace_file(const struct data_keys *k, struct bytes content)
         error = errno;
     if (error == 0)
         error = durable_file_create(new_path, 0600, content);
+    if (MUTATED(key_file_removed_first))
+        (void)unlink(path);
     if (error == 0 && rename(new_path, path) != 0)
         error = errno;
-    return error != 0 ? error : durable_file_sync_parent(path);
+    return error != 0 || MUTATED(data_key_not_synced) ? error : durable_file_sync_parent(path);
 }
 
 /* X2: the key seals only once the file that has it is durable. The caller holds write_mu. Returns 0
@@ -272,10 +277,12 @@ static int add_key(struct data_keys *k, const struct keyring_key *store_key, int
     (void)buf_reserve(&secrets, k->secrets.len + CIPHER_KEY); /* growing would leave a copy */
     buf_put(&secrets, k->secrets.ptr, k->secrets.len);
     cipher_random(buf_extend(&secrets, CIPHER_KEY), CIPHER_KEY);
+    if (MUTATED(data_key_not_random))
+        memset(secrets.ptr + k->secrets.len, (int)count_keys(k), CIPHER_KEY);
     encode(store_key, buf_bytes(&secrets), &content);
     error = replace_file(k, buf_bytes(&content));
     buf_fini(&content);
-    if (error != 0) {
+    if (error != 0 && !MUTATED(data_key_used_unsaved)) {
         erase(&secrets);
         return error;
     }
@@ -360,6 +367,8 @@ enum status data_keys_start(struct data_keys *k, int dir_fd, struct reserve *res
     int error;
 
     k->dir_fd = dir_fd;
+    if (MUTATED(data_key_outlives_restart) && count_keys(k) > 0)
+        return ST_OK;
     pthread_mutex_lock(&k->write_mu);
     do
         error = add_key(k, &k->store_key, mono_now());
@@ -398,7 +407,8 @@ void data_keys_renew_if_due(struct data_keys *k, int64_t now_mono)
 
     pthread_mutex_lock(&k->write_mu);
     pthread_mutex_lock(&k->mu);
-    is_due = now_mono - k->started_mono >= KEY_LIFETIME_NS || k->n_sealed >= k->blocks_max;
+    is_due = (now_mono - k->started_mono >= KEY_LIFETIME_NS && !MUTATED(data_key_never_ages)) ||
+             (k->n_sealed >= k->blocks_max && !MUTATED(data_key_never_wears));
     pthread_mutex_unlock(&k->mu);
     error = is_due ? add_key(k, &k->store_key, now_mono) : 0;
     pthread_mutex_unlock(&k->write_mu);

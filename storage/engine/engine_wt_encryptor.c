@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "storage/engine/engine_wt_check.h"
 
 struct encryptor {
@@ -31,7 +32,10 @@ enum status encryptor_open_keys(const struct engine_options *opts, struct data_k
     enum status st;
 
     TRY(engine_wt_store_kind(opts->dir, opts->node, &kind, err));
-    if (kind == STORE_PLAIN && has_key && !opts->store_keys->admits_unencrypted)
+    if (MUTATED(missing_key_unnoticed) && !has_key)
+        kind = STORE_PLAIN;
+    if (kind == STORE_PLAIN && has_key && !opts->store_keys->admits_unencrypted &&
+        !MUTATED(plain_store_ignores_key))
         return refuse_plain_store(opts->dir, err);
     /* Keys without a store are left by an interrupted creation, or protect saved replicas. */
     if (kind == STORE_ENCRYPTED || (kind == STORE_ABSENT && data_keys_exist(opts->dir)))

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/durable_file.h"
+#include "base/mutant.h"
 
 #define MAGIC "Meridian sealed file 1\n"
 
@@ -63,6 +64,8 @@ enum status sealed_file_create(const char *path, struct data_keys *keys, struct 
         (void)close(fd); /* nothing was written */
     if (file == NULL)
         return file_error("write", path, error, err);
+    if (MUTATED(sealed_file_is_plain))
+        keys = NULL;
     *out = (struct sealed_writer){.to = file, .path = path, .keys = keys};
     return ST_OK;
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/durable_file.h"
+#include "base/mutant.h"
 #include "storage/engine/data_keys.h"
 #include "storage/engine/engine_int.h"
 #include "storage/engine/engine_wt_mark.h"
@@ -120,7 +121,8 @@ static int move_up(const char *from, const char *to, struct faults *faults)
     free_entries(entries, n);
     if (error == 0)
         error = join(to, "any", target);
-    if (error == 0) /* the new names, before the last trace of the old ones goes */
+    /* The new names are durable before the last trace of the old ones goes. */
+    if (error == 0 && !MUTATED(moved_files_not_synced))
         error = durable_file_sync_parent(target);
     if (error == 0 && rmdir(from) != 0)
         error = errno;
@@ -165,6 +167,8 @@ enum status staged_store_settle(const char *dir, struct faults *faults, struct e
     char path[PATH_MAX];
     int error = join(dir, READY_DIR, path);
 
+    if (MUTATED(uncommitted_copy_used))
+        (void)rename_state(dir, STAGED_STORE_DIR, READY_DIR);
     if (error == 0 && is_directory(path)) {
         error = durable_file_sync_parent(path); /* a crash may have preceded the commit's sync */
         if (error == 0)
@@ -176,6 +180,8 @@ enum status staged_store_settle(const char *dir, struct faults *faults, struct e
         error = join(dir, MOVING_DIR, path);
     if (error == 0 && is_directory(path)) {
         error = durable_file_sync_parent(path);
+        if (error == 0 && MUTATED(resumed_exchange_removes))
+            error = remove_old_files(dir, NULL);
         if (error == 0)
             error = move_up(path, dir, faults);
     }

@@ -73,6 +73,12 @@ static struct block_place place_at(const struct segment *s, uint32_t frame, size
                                 .offset = (uint16_t)(at % SECTOR_BODY)};
 }
 
+/* Returns NULL if the store's frames are not sealed. */
+static struct data_keys *frame_keys(struct engine *e)
+{
+    return MUTATED(frames_not_sealed) ? NULL : engine_data_keys(e);
+}
+
 /* A sealed block is valid only at its own place. */
 static struct bytes associated_data(struct block_place place, uint8_t out[static 12])
 {
@@ -84,7 +90,7 @@ static struct bytes associated_data(struct block_place place, uint8_t out[static
 
 static uint8_t frame_format(struct engine *e)
 {
-    return engine_data_keys(e) != NULL ? SEGMENT_FORMAT_SEALED : SEGMENT_FORMAT_PLAIN;
+    return frame_keys(e) != NULL ? SEGMENT_FORMAT_SEALED : SEGMENT_FORMAT_PLAIN;
 }
 
 /* Writing. */
@@ -98,7 +104,7 @@ void log_frame_fini(struct log_frame *f)
 
 void log_frame_plan(struct log_frame *f, struct engine *e, struct bytes rows)
 {
-    size_t overhead = BLOCK_HEADER + (engine_data_keys(e) != NULL ? SEAL_OVERHEAD : 0);
+    size_t overhead = BLOCK_HEADER + (frame_keys(e) != NULL ? SEAL_OVERHEAD : 0);
     struct rd r = rd_of(rows);
     struct bytes *block = NULL;
     struct row_write w;
@@ -134,7 +140,7 @@ out:
 
 static void encode_body(const struct segment *s, uint32_t sector, struct log_frame *f)
 {
-    struct data_keys *keys = engine_data_keys(s->engine);
+    struct data_keys *keys = frame_keys(s->engine);
     size_t padding;
 
     buf_reset(&f->body);
@@ -204,7 +210,7 @@ static enum status open_block(const struct segment *s, struct block_place place,
                               const uint8_t *stored, uint8_t *room, struct bytes *out_rows,
                               struct err *err)
 {
-    struct data_keys *keys = engine_data_keys(s->engine);
+    struct data_keys *keys = frame_keys(s->engine);
     uint8_t associated[12];
 
     if (keys == NULL) {
@@ -220,7 +226,7 @@ static enum status open_block(const struct segment *s, struct block_place place,
 
 static size_t room_for(const struct segment *s, size_t stored_len)
 {
-    return engine_data_keys(s->engine) != NULL ? stored_len : 0;
+    return frame_keys(s->engine) != NULL ? stored_len : 0;
 }
 
 enum status segment_read(const struct segment *s, struct block_place place, struct buf *scratch,

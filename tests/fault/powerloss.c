@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -21,11 +22,11 @@
 
 enum { FDS_MAX = 65536, BUCKETS = 1024, RECORD_BYTES_MAX = 1 << 30 };
 
-/* A file or directory below the root, by inode: its name may change. Never freed. */
+/* A file or directory below the root, by inode: its name may change, and a directory may get
+ * the inode of a deleted file. Never freed. */
 struct file {
     ino_t ino;
     dev_t dev;
-    bool is_dir;
     pthread_mutex_t mu; /* a write with its record, a sync with its forgetting: one at a time */
     int undo_fd;        /* -1: not open yet */
     struct file *next;
@@ -40,6 +41,7 @@ static pthread_mutex_t names_mu =
 static pthread_mutex_t files_mu = PTHREAD_MUTEX_INITIALIZER; /* guards buckets */
 static struct file *buckets[BUCKETS];
 static atomic_uint n_victims;
+static long steps_left; /* until POWERLOSS_KILL_AT; for the main thread */
 
 /* The kernel is called directly: the library's wrappers are the very names defined below. */
 static int sys_open(int dir, const char *path, int flags, mode_t mode)
@@ -90,13 +92,34 @@ static bool canonical(int dir, const char *path, char out[PATH_MAX])
 static void start(void)
 {
     const char *dir = getenv("POWERLOSS_DIR"), *side = getenv("POWERLOSS_JOURNAL");
+    const char *kill_at = getenv("POWERLOSS_KILL_AT");
 
     if (dir == NULL || side == NULL)
         return;
+    steps_left = kill_at != NULL ? strtol(kill_at, NULL, 10) : 0;
     if (syscall(SYS_mkdir, side, 0700) != 0 && errno != EEXIST)
         give_up(side);
     if (!canonical(AT_FDCWD, side, journal) || !canonical(AT_FDCWD, dir, root))
         give_up(dir);
+}
+
+static void start_unless_watching(void)
+{
+    if (root[0] == '\0')
+        start();
+}
+
+/* A process that watches nothing may set the variables for a child that it forks. */
+__attribute__((constructor)) static void watch_forks(void)
+{
+    pthread_atfork(NULL, NULL, start_unless_watching);
+}
+
+/* Precedes a sync, rename or unlink. Other threads are not counted, because their timing varies. */
+static void take_step(void)
+{
+    if (gettid() == getpid() && --steps_left == 0)
+        kill(getpid(), SIGKILL);
 }
 
 /* Path below the root (or the root itself): its canonical form in out. */
@@ -146,7 +169,6 @@ static struct file *file_of(const struct stat *sb)
             give_up("memory");
         f->ino = sb->st_ino;
         f->dev = sb->st_dev;
-        f->is_dir = S_ISDIR(sb->st_mode);
         f->undo_fd = -1;
         pthread_mutex_init(&f->mu, NULL);
         f->next = buckets[f->ino % BUCKETS];
@@ -343,7 +365,8 @@ static void forget_names_locked(const struct file *dir)
         return;
     while (fgets(line, sizeof line, ops) != NULL) {
         const char *victim = strrchr(line, '/') + 1;
-        bool has_one = strncmp(line, "unlink/", 7) == 0 || strncmp(line, "rename/", 7) == 0;
+        bool has_one = strncmp(line, "unlink/", 7) == 0 || strncmp(line, "rename/", 7) == 0 ||
+                       strncmp(line, "move/", 5) == 0;
 
         line[strcspn(line, "\n")] = '\0';
         if (has_one && victim[0] != '\0') {
@@ -365,10 +388,11 @@ static int sync_through(int fd, long call)
 
     if (f == NULL)
         return (int)syscall(call, fd);
-    mu = f->is_dir ? &names_mu : &f->mu;
+    take_step();
+    mu = S_ISDIR(sb.st_mode) ? &names_mu : &f->mu;
     pthread_mutex_lock(mu);
     ret = (int)syscall(call, fd);
-    if (ret == 0 && f->is_dir)
+    if (ret == 0 && S_ISDIR(sb.st_mode))
         forget_names_locked(f);
     else if (ret == 0 && syscall(SYS_ftruncate, undo_fd_locked(f), 0) != 0)
         give_up("undo file");
@@ -587,14 +611,14 @@ int renameat(int from_dir, const char *from, int to_dir, const char *to)
 
     if (!watched(from_dir, from, full_from) || !watched(to_dir, to, full_to))
         return (int)syscall(SYS_renameat, from_dir, from, to_dir, to);
+    take_step();
     pthread_mutex_lock(&names_mu);
-    dir = parent_of(full_from, &name_from);
-    if (dir != parent_of(full_to, &name_to)) {
-        pthread_mutex_unlock(&names_mu);
-        return (int)refuse("rename to another directory");
-    }
+    dir = parent_of(full_to, &name_to);
     save_victim_locked(full_to, victim);
-    note_names_locked(dir, "rename", name_from, name_to, victim);
+    if (dir == parent_of(full_from, &name_from))
+        note_names_locked(dir, "rename", name_from, name_to, victim);
+    else
+        note_names_locked(dir, "move", full_from + strlen(root) + 1, name_to, victim);
     ret = (int)syscall(SYS_renameat, from_dir, from, to_dir, to);
     pthread_mutex_unlock(&names_mu);
     return ret;
@@ -614,6 +638,7 @@ int unlinkat(int at, const char *path, int flags)
 
     if (flags != 0 || !watched(at, path, full))
         return (int)syscall(SYS_unlinkat, at, path, flags);
+    take_step();
     pthread_mutex_lock(&names_mu);
     save_victim_locked(full, victim);
     if (victim[0] != '\0') {

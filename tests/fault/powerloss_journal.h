@@ -16,7 +16,8 @@
 enum { UNDO_MAGIC = 0x4f444e55 };
 
 /* Lines of an .ops file; names hold no '/', so that it divides. VICTIM is empty if nothing was there.
- *   create/NAME   mkdir/NAME   unlink/NAME/VICTIM   rename/FROM/TO/VICTIM */
+ *   create/NAME   mkdir/NAME   unlink/NAME/VICTIM   rename/FROM/TO/VICTIM
+ * A rename from another directory is move/PATH/TO/VICTIM, with the old path below the root. */
 
 struct undo_record {
     uint32_t magic;

@@ -241,6 +241,33 @@ static void bring_back(struct disk *d, const char *victim, const char *path)
         give_up(path);
 }
 
+/* Returns the last word of the text, and cuts it off. */
+static const char *cut_last_word(char *text)
+{
+    char *slash = strrchr(text, '/');
+
+    if (slash == NULL)
+        give_up("names");
+    *slash = '\0';
+    return slash + 1;
+}
+
+/* A file whose old directory has been removed is lost. */
+static void undo_move(struct disk *d, const char *dir, char *words)
+{
+    const char *victim = cut_last_word(words);
+    char from[PATH_MAX], to[PATH_MAX];
+
+    join(to, dir, cut_last_word(words));
+    join(from, d->dir, words);
+    if (access(from, F_OK) == 0)
+        return; /* never made */
+    if (rename(to, from) != 0 &&
+        (errno != ENOENT || nftw(to, remove_entry, 8, FTW_DEPTH | FTW_PHYS) != 0))
+        give_up(to);
+    bring_back(d, victim, to);
+}
+
 /* `line` is one of powerloss_journal.h, and is cut up. */
 static void undo_name(struct disk *d, const char *dir, char *line)
 {
@@ -292,7 +319,10 @@ static void restore_names_in(struct disk *d, const char *dir, const char *ops_pa
         *strrchr(text, '\n') = '\0';
         line = strrchr(text, '\n');
         line = line == NULL ? text : line + 1;
-        undo_name(d, dir, line);
+        if (strncmp(line, "move/", 5) == 0)
+            undo_move(d, dir, line + 5);
+        else
+            undo_name(d, dir, line);
         *line = '\0';
     }
     buf_fini(&ops);

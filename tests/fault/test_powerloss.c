@@ -9,91 +9,17 @@
 
 #include <cmocka.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/rng.h"
 #include "storage/engine/engine.h"
+#include "tests/fault/lossy_disk.h"
 #include "tests/harness/store_keys.h"
 
-extern char **environ;
-
 enum { SECTOR = 512, CHECKPOINT_EVERY = 40, PATH_LEN = 200 };
-
-/* -- a disk: a directory with a journal beside it -- */
-
-struct place {
-    char root[64], dir[80], journal[80];
-};
-
-static int remove_entry(const char *path, const struct stat *sb, int flag, struct FTW *ftw)
-{
-    (void)sb;
-    (void)flag;
-    (void)ftw;
-    return remove(path);
-}
-
-static int setup(void **state)
-{
-    struct place *p = calloc(1, sizeof *p);
-
-    assert_non_null(p);
-    snprintf(p->root, sizeof p->root, "/var/tmp/mrd-power-XXXXXX");
-    assert_non_null(mkdtemp(p->root));
-    snprintf(p->dir, sizeof p->dir, "%s/disk", p->root);
-    snprintf(p->journal, sizeof p->journal, "%s/journal", p->root);
-    assert_int_equal(mkdir(p->dir, 0700), 0);
-    *state = p;
-    return 0;
-}
-
-static int teardown(void **state)
-{
-    struct place *p = *state;
-
-    nftw(p->root, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
-    free(p);
-    return 0;
-}
-
-static pid_t spawn_on(const struct place *p, char *const argv[])
-{
-    pid_t pid;
-
-    setenv("LD_PRELOAD", SHIM, 1);
-    setenv("POWERLOSS_DIR", p->dir, 1);
-    setenv("POWERLOSS_JOURNAL", p->journal, 1);
-    assert_int_equal(posix_spawn(&pid, "/proc/self/exe", NULL, NULL, argv, environ), 0);
-    unsetenv("LD_PRELOAD");
-    return pid;
-}
-
-static void rollback(const struct place *p, unsigned seed)
-{
-    char text[16];
-    char *const argv[] = {(char[]){ROLLBACK},
-                          (char *)(uintptr_t)p->dir,
-                          (char *)(uintptr_t)p->journal,
-                          seed == 0 ? NULL : (char[]){"--seed"},
-                          text,
-                          NULL};
-    posix_spawn_file_actions_t quiet;
-    int status;
-    pid_t pid;
-
-    snprintf(text, sizeof text, "%u", seed);
-    posix_spawn_file_actions_init(&quiet);
-    posix_spawn_file_actions_addopen(&quiet, 1, "/dev/null", O_WRONLY, 0);
-    assert_int_equal(posix_spawn(&pid, ROLLBACK, &quiet, NULL, argv, environ), 0);
-    posix_spawn_file_actions_destroy(&quiet);
-    assert_int_equal(waitpid(pid, &status, 0), pid);
-    assert_int_equal(status, 0);
-}
 
 /* -- scripts of system calls -- */
 
@@ -190,6 +116,29 @@ static void script_names_synced(const char *dir)
     raise(SIGKILL);
 }
 
+/* Moves two files up, one of them over another, and then perhaps removes their directory. */
+static void script_moves(const char *dir, bool removes)
+{
+    char sub[PATH_LEN / 2], from[PATH_LEN], to[PATH_LEN];
+
+    snprintf(sub, sizeof sub, "%s/sub", dir);
+    must(mkdir(sub, 0700) == 0, "mkdir");
+    close(open_in(dir, "p", O_RDWR | O_CREAT));
+    sync_dir(dir);
+    for (const char *c = "pq"; *c != '\0'; c++) {
+        int fd = open_in(sub, (char[]){*c, '\0'}, O_RDWR | O_CREAT);
+
+        fill(fd, *c, 10, 0);
+        must(fsync(fd) == 0, "fsync");
+        sync_dir(sub);
+        snprintf(from, sizeof from, "%s/%c", sub, *c);
+        snprintf(to, sizeof to, "%s/%c", dir, *c);
+        must(rename(from, to) == 0, "rename");
+    }
+    must(!removes || rmdir(sub) == 0, "rmdir");
+    raise(SIGKILL);
+}
+
 static void script_sectors(const char *dir)
 {
     int fd = open_in(dir, "f", O_RDWR | O_CREAT);
@@ -264,6 +213,29 @@ static void names_synced_stay(void **state)
     assert_int_equal(content(*state, "p", got, sizeof got), -1);
     assert_int_equal(content(*state, "q", got, sizeof got), -1);
     assert_int_equal(content(*state, "z", got, sizeof got), 0);
+}
+
+static void moves_unsynced_are_undone(void **state)
+{
+    char got[20];
+
+    run_script(*state, "moves");
+    rollback(*state, 0);
+    assert_int_equal(content(*state, "p", got, sizeof got), 0);
+    assert_int_equal(content(*state, "q", got, sizeof got), -1);
+    assert_int_equal(content(*state, "sub/p", got, sizeof got), 10);
+    assert_int_equal(content(*state, "sub/q", got, sizeof got), 10);
+}
+
+static void moves_unsynced_from_a_removed_directory_are_lost(void **state)
+{
+    char got[20];
+
+    run_script(*state, "moves_and_removal");
+    rollback(*state, 0);
+    assert_int_equal(content(*state, "p", got, sizeof got), 0);
+    assert_int_equal(content(*state, "q", got, sizeof got), -1);
+    assert_int_equal(content(*state, "sub/q", got, sizeof got), -1);
 }
 
 /* With a seed every sector is whole, and as it was at some time; some disks are torn, others are not. */
@@ -476,6 +448,8 @@ static int child(char **argv)
         script_names(dir);
     else if (strcmp(what, "names_synced") == 0)
         script_names_synced(dir);
+    else if (strncmp(what, "moves", 5) == 0)
+        script_moves(dir, strcmp(what, "moves_and_removal") == 0);
     else if (strcmp(what, "sectors") == 0)
         script_sectors(dir);
     else
@@ -492,6 +466,8 @@ int main(int argc, char **argv)
         TEST(content_unsynced_is_undone),
         TEST(names_unsynced_are_undone),
         TEST(names_synced_stay),
+        TEST(moves_unsynced_are_undone),
+        TEST(moves_unsynced_from_a_removed_directory_are_lost),
         TEST(sectors_are_torn_by_seed),
         TEST(engine_without_power_keeps_what_it_synced),
         TEST(engine_that_does_not_sync_is_caught),

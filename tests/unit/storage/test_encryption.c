@@ -23,6 +23,7 @@
 #include "storage/engine/engine_wt_check.h"
 #include "storage/engine/sealed_file.h"
 #include "storage/engine/staged_store.h"
+#include "storage/log/plog.h"
 #include "storage/rewrite.h"
 
 #define OK(call) assert_int_equal((call), ST_OK)
@@ -192,6 +193,39 @@ static void expect_rows(struct engine *e, enum engine_table t, int expected)
     assert_int_equal(n, expected);
 }
 
+/* Appends an entry with the marker to a segment. */
+static void add_entry(struct engine *e)
+{
+    const struct paxos_entry entry = {.slot = 1, .ballot = {1, 1}, .payload = bytes_str(MARKER)};
+    node_id voters[PAXOS_VOTERS_MAX];
+    struct buf rows = {0};
+    struct seglog *log;
+    size_t n_voters;
+
+    OK(seglog_open(&(struct seglog_options){.engine = e}, &log, NULL));
+    seglog_enable(log);
+    OK(plog_voters(e, 1, &(struct plog_origin){0}, voters, &n_voters, NULL));
+    plog_add_entry(&rows, 1, &entry);
+    OK(seglog_write(log, buf_bytes(&rows), NULL));
+    seglog_close(log);
+    buf_fini(&rows);
+}
+
+static void expect_entry(struct engine *e)
+{
+    struct paxos_entry *entries;
+    struct seglog *log;
+    struct arena mem;
+    size_t n;
+
+    arena_init(&mem, 0);
+    OK(seglog_open(&(struct seglog_options){.engine = e}, &log, NULL));
+    OK(plog_read(log, 1, 1, 1, SIZE_MAX, &mem, &entries, &n, NULL));
+    assert_true(n == 1 && bytes_eq(entries[0].payload, bytes_str(MARKER)));
+    seglog_close(log);
+    arena_fini(&mem);
+}
+
 /* Leaves ROWS rows in a checkpoint, and as many more in the log alone. */
 static void fill_and_crash(struct fixture *f, const struct keyring *keys)
 {
@@ -284,6 +318,21 @@ static void only_a_plain_store_shows_its_rows(void **state)
     assert_int_equal(survey(f).n_with_marker, 0);
     expect_recovered(f, &f->a);
     assert_int_equal(survey(f).n_with_marker, 0);
+}
+
+static void only_a_plain_store_shows_its_log_entries(void **state)
+{
+    struct fixture *f = *state;
+
+    for (int is_plain = 0; is_plain < 2; is_plain++) {
+        struct engine *e = open_store(f, is_plain ? NULL : &f->a);
+
+        add_entry(e);
+        expect_entry(e);
+        engine_close(e);
+        assert_int_equal(survey(f).n_with_marker, is_plain);
+        remove_tree(f->dir);
+    }
 }
 
 static void keys_that_do_not_fit_are_refused_by_name(void **state)
@@ -519,7 +568,7 @@ static enum status read_saved(struct fixture *f, struct engine *e)
     return st;
 }
 
-/* Makes a store at this version, with rows, a saved replica, and a file of the operator's. */
+/* Makes a store at this version, with rows, a segment, a saved replica and an operator's file. */
 static void make_store(struct fixture *f, const struct keyring *keys, uint32_t version)
 {
     struct engine *e = open_store(f, keys);
@@ -530,6 +579,7 @@ static void make_store(struct fixture *f, const struct keyring *keys, uint32_t v
     add_rows(e, 0);
     OK(engine_checkpoint(e, NULL));
     OK(store_version_activate(v, version, NULL));
+    add_entry(e);
     OK(sealed_file_create(in_store(f, "scrub/t.rows"), engine_data_keys(e), &file, NULL));
     OK(sealed_file_close(&file, sealed_file_write(&file, buf_bytes(&text), NULL), NULL));
     save(in_store(f, "notes.wt"), bytes_str("mine"));
@@ -550,6 +600,7 @@ static bool expect_whole(struct fixture *f, const struct keyring *keys)
     store_version_close(v);
     expect_rows(e, ENGINE_LOG, ROWS);
     expect_rows(e, ENGINE_DATA, ROWS);
+    expect_entry(e);
     OK(read_saved(f, e));
     engine_close(e);
     assert_int_equal(access(in_store(f, "notes.wt"), F_OK), 0);
@@ -563,6 +614,7 @@ static enum status rewrite(struct fixture *f, struct rewrite_options opts)
     struct rewrite_result result;
 
     opts.dir = f->dir;
+    opts.log_file_bytes = 1 << 20;
     return store_rewrite(&opts, &result, &f->err);
 }
 
@@ -656,6 +708,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
         TEST(only_a_plain_store_shows_its_rows),
+        TEST(only_a_plain_store_shows_its_log_entries),
         TEST(keys_that_do_not_fit_are_refused_by_name),
         TEST(data_keys_of_another_store_destroy_nothing),
         TEST(plain_store_is_opened_with_a_key_only_if_that_admits_it),
