@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/rpc.h"
+#include "storage/engine/crash_point.h"
 #include "storage/engine/data_keys.h"
 #include "storage/engine/engine.h"
 #include "storage/engine/engine_compress.h"
@@ -172,12 +173,17 @@ static bool same_state(const struct version_state *a, const struct version_state
 static enum status write_state(struct store_version *v, const struct version_state *state,
                                struct err *err)
 {
+    bool opens_gates = state->in_force > atomic_load(&v->current.in_force);
     struct buf row = {0};
     enum status st = ST_OK;
 
     encode(state, v->incarnation, &row);
+    if (opens_gates)
+        engine_crash_point(v->o.engine, "crash.version_unrecorded");
     if (v->o.bootstrap != 0)
         TRY(engine_meta_write(v->o.engine, store_format(state), buf_bytes(&row), err));
+    if (opens_gates)
+        engine_crash_point(v->o.engine, "crash.version_recorded");
     publish(v, state);
 out:
     buf_fini(&row);
@@ -213,6 +219,7 @@ static enum status switch_to_heads(struct store_version *v, struct err *err)
     struct err cause;
     enum status st = mvcc_enable_heads(v->o.engine, &cause);
 
+    engine_crash_point(v->o.engine, "crash.heads_enabled");
     if (st == ST_FATAL && err != NULL)
         *err = cause;
     if (st != ST_OK && st != ST_FATAL)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "storage/engine/crash_point.h"
 #include "storage/engine/engine_compress.h"
 #include "storage/engine/engine_int.h"
 #include "storage/engine/engine_warm.h"
@@ -384,6 +385,8 @@ enum status engine_checkpoint(struct engine *e, struct err *err)
     st = write_behind_suspend(e, err);
     if (st == ST_OK)
         st = e->ops->checkpoint(e, err);
+    if (st == ST_OK && atomic_load(&e->layout.has_heads))
+        engine_crash_point(e, "crash.heads_checkpointed");
     write_behind_resume(e);
 out:
     return note_failure(e, st);

@@ -798,9 +798,10 @@ static enum status open_tables(struct wt_engine *e, struct err *err)
     return wt_meta_write(&e->base, ENGINE_FORMAT_BASE, bytes_of(NULL, 0), err);
 }
 
+/* This is early enough, because recovery does not open DATA. */
 static enum status open_compressor(struct wt_engine *e, struct err *err)
 {
-    int ret = page_compressor_register(e->conn, &e->compressor); /* recovery does not open DATA */
+    int ret = page_compressor_register(e->conn, &e->base, &e->compressor);
 
     if (ret == 0)
         ret = page_compressor_is_used(e->upkeep, data_file_uri, &e->is_compressing);
@@ -835,8 +836,7 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
     TRY(open_statistics(e, err));
     TRY(open_tables(e, err));
     TRY(open_compressor(e, err));
-    TRY(ready(e, &e->readers.sessions[0],
-              err)); /* a table that is gone shows here, not at the first read */
+    TRY(ready(e, &e->readers.sessions[0], err)); /* reports a missing table before the first read */
     TRY(log_mark_open(e->mark, e->base.reserve, err));
     reserve_wait(e->base.reserve, true); /* nobody is helped by an engine that has given up */
     e->base.log_files = log_files_on_disk(&e->base, e->dir_fd, &e->damage, opts->fault_nosync);

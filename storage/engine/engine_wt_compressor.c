@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "storage/engine/crash_point.h"
 
 /* A compressed page is: u8 format, u32 length, and one zstd frame or lz4 block of that length. The
  * length is needed because the library pads a block to its allocation size. */
@@ -38,6 +39,7 @@ static const char *leaf_size(const char *file_config)
 
 struct page_compressor {
     WT_COMPRESSOR base;            /* first */
+    struct engine *engine;         /* borrowed */
     _Atomic enum page_codec codec; /* of the pages that are written */
     /* Owned contexts that no thread is using. Creating one costs more than a page does. */
     void *_Atomic encoders[SPARE_CONTEXTS];
@@ -128,6 +130,8 @@ static int compress_page(WT_COMPRESSOR *base, WT_SESSION *ws, uint8_t *src, size
                  : encode_zstd(c, page, dst + HEADER_BYTES, dst_len - HEADER_BYTES);
     if (len == 0) /* the page would grow */
         return 0;
+    if (is_lz4)
+        engine_crash_point(c->engine, "crash.lz4_page");
     dst[0] = is_lz4 ? PAGE_LZ4_FORMAT : PAGE_ZSTD_FORMAT;
     le_len = htole32((uint32_t)len);
     memcpy(dst + 1, &le_len, sizeof le_len);
@@ -165,13 +169,14 @@ static int free_compressor(WT_COMPRESSOR *base, WT_SESSION *ws)
     return 0;
 }
 
-int page_compressor_register(WT_CONNECTION *conn, struct page_compressor **out)
+int page_compressor_register(WT_CONNECTION *conn, struct engine *e, struct page_compressor **out)
 {
     struct page_compressor *c = xcalloc(1, sizeof *c);
     int ret;
 
     c->base = (WT_COMPRESSOR){
         .compress = compress_page, .decompress = decompress_page, .terminate = free_compressor};
+    c->engine = e;
     atomic_init(&c->codec, PAGE_CODEC_ZSTD);
     ret = conn->add_compressor(conn, COMPRESSOR_NAME, &c->base, NULL);
     if (ret == 0)

@@ -15,13 +15,14 @@
 /* The unit in which a new DATA file stores its pages (E12). It is fixed when a file is created. */
 #define SMALL_BLOCKS "allocation_size=512"
 
+struct engine;
 struct page_compressor;
 
 /* The calls that return an int return a WiredTiger error code. */
 
 /* Registers the compressor with a connection, which frees it when it is closed. It writes zstd
  * at first, which every release that compresses can read. */
-int page_compressor_register(WT_CONNECTION *conn, struct page_compressor **out);
+int page_compressor_register(WT_CONNECTION *conn, struct engine *e, struct page_compressor **out);
 
 void page_compressor_set_codec(struct page_compressor *c, enum page_codec codec);
 

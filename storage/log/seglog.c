@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "storage/engine/crash_point.h"
 #include "storage/log/plog.h"
 
 enum { COPY_BYTES = 1024 * 1024 }; /* of one transaction that retires a segment */
@@ -384,7 +385,11 @@ enum status seglog_retire(struct seglog *l, uint64_t *out_copied, struct err *er
     seglog_add_name(&rest.rows, ROW_FIRST_SEGMENT, oldest.number + 1);
     if (MUTATED(segment_removed_before_retired))
         TRY(log_files_remove(l->files, oldest.number, err));
+    engine_crash_point(l->engine, "crash.retirement_unrecorded");
     TRY(log_table_write(l->engine, buf_bytes(&rest.rows), err)); /* L5 */
+    engine_crash_point(l->engine, "crash.retirement_recorded");
+    if (*out_copied > 0)
+        engine_crash_point(l->engine, "crash.entries_copied");
     drop_oldest(l);
     TRY(seglog_dispose(l, oldest, err));
 out:

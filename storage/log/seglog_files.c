@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "storage/engine/crash_point.h"
 
 enum {
     SMALLEST_PART = 64, /* the first segment is this part of a full one */
@@ -90,9 +91,11 @@ static enum status add_segment_locked(struct seglog *l, uint32_t number, uint32_
     TRY(make_file_locked(l, &s, n_sectors, err));
     if (!MUTATED(segment_name_not_synced))
         TRY(log_files_sync(l->files, err));
+    engine_crash_point(l->engine, "crash.segment_unnamed");
     seglog_add_name(&name, ROW_LAST_SEGMENT, number);
     if (!MUTATED(segment_used_unnamed) || number % 2 == 1)
         TRY(log_table_write(l->engine, buf_bytes(&name), err));
+    engine_crash_point(l->engine, "crash.segment_named");
     pthread_mutex_lock(&l->mu);
     ASSERT(number == l->first + l->named.n);
     *ARRAY_PUSH(&l->named) = s;

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/frame.h"
 #include "base/mutant.h"
+#include "storage/engine/crash_point.h"
 #include "storage/engine/data_keys.h"
 #include "storage/log/log_rows.h"
 
@@ -132,6 +133,7 @@ enum status segment_create(struct segment *s, struct err *err)
             set_u32(sectors[n], sector_crc(s, at + n, sectors[n]));
         TRY(log_file_extend(s->file, (uint64_t)at * LOG_SECTOR, bytes_of(sectors, n * LOG_SECTOR),
                             err));
+        engine_crash_point(s->engine, "crash.segment_partial");
     }
     TRY(log_file_sync(s->file, err));
 out:
@@ -185,6 +187,7 @@ enum status segment_write(const struct segment *s, uint32_t sector, struct log_f
         }
         TRY(log_file_overwrite(s->file, (uint64_t)(sector + done) * LOG_SECTOR,
                                buf_bytes(&f->sectors), err));
+        engine_crash_point(s->engine, "crash.frame_unsynced");
     }
     if (!MUTATED(frame_not_synced))
         TRY(log_file_sync(s->file, err));
