@@ -1,7 +1,6 @@
 #include "storage/engine/engine_wt_compressor.h"
 
 #include <endian.h>
-#include <lz4.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,12 +9,12 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "storage/engine/crash_point.h"
+#include "storage/engine/lz4_block.h"
 
 /* A compressed page is: u8 format, u32 length, and one zstd frame or lz4 block of that length. The
  * length is needed because the library pads a block to its allocation size. */
 enum { PAGE_ZSTD_FORMAT = 1, PAGE_LZ4_FORMAT = 2 };
 enum { HEADER_BYTES = 5, LEVEL = 1, SPARE_CONTEXTS = 8 };
-enum { LZ4_SPEED = 4 }; /* two thirds of the default's time, for a tenth more bytes */
 
 /* Existing stores have this name in their metadata, whichever codec they use. */
 #define COMPRESSOR_NAME "meridian_zstd"
@@ -64,7 +63,7 @@ static void *put_spare(void *_Atomic spares[static SPARE_CONTEXTS], void *contex
     return context;
 }
 
-/* The four codec functions return the length of their output, or 0 if it does not fit or the input
+/* The two codec functions return the length of their output, or 0 if it does not fit or the input
  * is invalid. */
 
 static size_t encode_zstd(struct page_compressor *c, struct bytes page, uint8_t *dst, size_t room)
@@ -93,24 +92,6 @@ static size_t decode_zstd(struct page_compressor *c, struct bytes frame, uint8_t
     return ZSTD_isError(len) ? 0 : len;
 }
 
-static size_t encode_lz4(struct bytes page, uint8_t *dst, size_t room)
-{
-    if (page.len > LZ4_MAX_INPUT_SIZE || room > LZ4_MAX_INPUT_SIZE)
-        return 0;
-    return (size_t)LZ4_compress_fast((const char *)page.ptr, (char *)dst, (int)page.len, (int)room,
-                                     LZ4_SPEED);
-}
-
-static size_t decode_lz4(struct bytes block, uint8_t *dst, size_t room)
-{
-    int len;
-
-    if (block.len > LZ4_MAX_INPUT_SIZE || room > LZ4_MAX_INPUT_SIZE)
-        return 0;
-    len = LZ4_decompress_safe((const char *)block.ptr, (char *)dst, (int)block.len, (int)room);
-    return len > 0 ? (size_t)len : 0;
-}
-
 /* The library writes the page uncompressed if *out_declined is set. */
 /* NOLINTNEXTLINE(readability-function-size): the library chooses the parameters */
 static int compress_page(WT_COMPRESSOR *base, WT_SESSION *ws, uint8_t *src, size_t src_len,
@@ -126,7 +107,7 @@ static int compress_page(WT_COMPRESSOR *base, WT_SESSION *ws, uint8_t *src, size
     *out_declined = 1;
     if (dst_len <= HEADER_BYTES)
         return 0;
-    len = is_lz4 ? encode_lz4(page, dst + HEADER_BYTES, dst_len - HEADER_BYTES)
+    len = is_lz4 ? lz4_block_encode(page, dst + HEADER_BYTES, dst_len - HEADER_BYTES)
                  : encode_zstd(c, page, dst + HEADER_BYTES, dst_len - HEADER_BYTES);
     if (len == 0) /* the page would grow */
         return 0;
@@ -150,7 +131,7 @@ static int decompress_page(WT_COMPRESSOR *base, WT_SESSION *ws, uint8_t *src, si
     (void)ws;
     *out_len = 0;
     if (!r.bad && format == PAGE_LZ4_FORMAT)
-        *out_len = decode_lz4(packed, dst, dst_len);
+        *out_len = lz4_block_decode(packed, dst, dst_len);
     else if (!r.bad && format == PAGE_ZSTD_FORMAT)
         *out_len = decode_zstd((struct page_compressor *)base, packed, dst, dst_len);
     return *out_len > 0 ? 0 : WT_ERROR;

@@ -1,9 +1,8 @@
 #include "storage/tablet/record.h"
 
-#include <lz4.h>
-
 #include "base/check.h"
 #include "storage/engine/engine.h"
+#include "storage/engine/lz4_block.h"
 #include "storage/mvcc/mvcc.h"
 
 static void put_id(struct buf *out, struct txn_id id)
@@ -273,55 +272,50 @@ static bool get_writes(struct rd *r, struct arena *mem, struct record *rec)
  * that form as one lz4 block. */
 bool record_compress(struct buf *out, const struct record_write *writes, size_t n_writes)
 {
-    enum { LZ4_SPEED = 4 }; /* as for pages */
     const struct record rec = {.writes = writes, .n_writes = n_writes};
-    size_t start = out->len;
+    size_t start = out->len, room, len;
     struct buf plain = {0};
-    int room, len;
     bool is_shorter;
 
     ASSERT(n_writes > 0);
     reserve_room(&plain, &rec);
     put_writes(&plain, &rec);
-    ASSERT(plain.len <= LZ4_MAX_INPUT_SIZE);
     buf_put_bytes(out, writes[0].key);
     buf_put_bytes(out, writes[n_writes - 1].key);
     buf_put_varint(out, plain.len);
-    room = LZ4_compressBound((int)plain.len);
-    len = LZ4_compress_fast((const char *)plain.ptr, (char *)buf_extend(out, (size_t)room),
-                            (int)plain.len, room, LZ4_SPEED);
+    room = lz4_block_bound(plain.len);
+    len = lz4_block_encode(buf_bytes(&plain), buf_extend(out, room), room);
     ASSERT(len > 0);
-    out->len -= (size_t)(room - len);
+    out->len -= room - len;
     is_shorter = out->len - start < plain.len;
     buf_fini(&plain);
     return is_shorter;
 }
 
-/* Reads up to the lz4 block, and returns the length of the plain form. */
+/* Reads up to the lz4 block, and returns the length of the plain form. A lying length cannot make
+ * us allocate much. */
 static size_t get_compressed_header(struct rd *r, struct record *rec)
 {
-    enum { RATIO_MAX = 255 }; /* of lz4, so that a lying length cannot make us allocate */
     uint64_t len;
 
     rec->first = rd_bytes(r);
     rec->last = rd_bytes(r);
     len = rd_varint(r);
     r->bad |= !key_is_good(rec->first, bytes_of(NULL, 0)) || bytes_cmp(rec->first, rec->last) > 0 ||
-              len == 0 || len > LZ4_MAX_INPUT_SIZE || len > RATIO_MAX * (uint64_t)rd_left(r);
+              len == 0 || len > LZ4_BLOCK_RATIO_MAX * (uint64_t)rd_left(r);
     return (size_t)len;
 }
 
 static bool get_compressed(struct rd *r, struct arena *mem, struct record *rec)
 {
     size_t len = get_compressed_header(r, rec);
-    struct bytes block = rd_raw(r, rd_left(r));
     struct rd plain;
-    char *room;
+    uint8_t *room;
 
-    if (r->bad || block.len > LZ4_MAX_INPUT_SIZE)
+    if (r->bad)
         return false;
     room = arena_alloc(mem, len);
-    if (LZ4_decompress_safe((const char *)block.ptr, room, (int)block.len, (int)len) != (int)len)
+    if (lz4_block_decode(rd_raw(r, rd_left(r)), room, len) != len)
         return false;
     plain = rd_of(bytes_of(room, len));
     return get_writes(&plain, mem, rec) && rd_left(&plain) == 0 && rec->n_writes > 0 &&
