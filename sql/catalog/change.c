@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/cache_stamps.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/placement.h"
@@ -622,6 +623,8 @@ static enum status seal(const struct seal *s, struct txn *t, struct err *err)
     TRY(txn_schema_latest(s->space, s->how, &lease, err));
     TRY(catalog_cache_current(s->cache, s->how, &lease, &last, err));
     TRY(put_mark(t, last, &w, s, err));
+    TRY(cache_stamps_write(s->space, t, &(struct stamped_change){last, &w, !is_ordinary}, s->how,
+                           err));
 out:
     catalog_unref(base);
     catalog_unref(last);

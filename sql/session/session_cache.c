@@ -2,8 +2,13 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/catalog/cache_stamps.h"
 #include "sql/session/session_outbox.h"
+#include "txn/admin/distance.h"
 #include "txn/cache/cache_gateway.h"
+
+/* The result waits for the stamps, so a catalog tablet without a leader must not delay it long. */
+enum { STAMPS_PATIENCE_MS = 200, STAMPS_PATIENCE_ROUND_TRIPS = 6 };
 
 struct session_cache {
     /* A listening session. */
@@ -13,6 +18,7 @@ struct session_cache {
     struct lease_request next; /* the next request, but for its duration */
     uint64_t end_id;           /* of the lease ids that it may use */
     tstamp leased_catalog;     /* the version of its last leased result; 0: none */
+    tstamp stamp;              /* of its database at that version; 0: it has none */
     struct buf grants;         /* not reported yet */
 };
 
@@ -113,6 +119,31 @@ static struct lease_request next_request(struct session_cache *c, int64_t durati
     return r;
 }
 
+/* Reads the stamps as they are now. With `r`, it also requests leases on them. */
+static enum status read_stamps(struct session *s, const struct lease_request *r,
+                               struct buf *out_grants, tstamp *out_ts)
+{
+    struct txn_space *space = s->db->opts.space;
+    const struct txn_options opts = {.mode = TXN_READ_ONLY,
+                                     .deadline_mono_ns =
+                                         mono_now() + STAMPS_PATIENCE_MS * (int64_t)NS_PER_MS +
+                                         STAMPS_PATIENCE_ROUND_TRIPS * txn_farthest_rtt_ns(space),
+                                     .cancel = &s->cancel};
+    struct txn *t = NULL;
+    struct err why, *err = &why;
+    enum status st;
+
+    TRY(txn_begin(space, &opts, &t, err));
+    if (r != NULL)
+        txn_record_reads(t);
+    TRY(cache_stamps_read(t, s->database, out_ts, err));
+    if (r != NULL && *out_ts != 0)
+        txn_lease_reads(t, r, *out_ts, out_grants);
+out:
+    txn_free(t);
+    return st;
+}
+
 /* Only a session that has read a cacheable table gets it, because it delays schema changes. */
 static struct datum lease_catalog(struct session *s, struct arena *mem)
 {
@@ -120,11 +151,15 @@ static struct datum lease_catalog(struct session *s, struct arena *mem)
     struct datum out = {.type = TYPE_TEXT, .s = bytes_str("")};
     struct buf grant = {0};
     struct lease_request r;
+    tstamp stamp;
 
     if (c == NULL || c->leased_catalog == 0 || !has_ids(c))
         return out;
     r = next_request(c, CACHE_CATALOG_LEASE_MS * (int64_t)NS_PER_MS);
-    txn_lease_catalog(s->db->opts.space, &r, c->leased_catalog, &grant);
+    if (c->stamp == 0)
+        txn_lease_catalog(s->db->opts.space, &r, c->leased_catalog, &grant);
+    else if (read_stamps(s, &r, &grant, &stamp) != ST_OK)
+        return out;
     out.s = arena_copy(mem, buf_bytes(&grant));
     buf_fini(&grant);
     return out;
@@ -193,10 +228,18 @@ void session_cache_lease(struct session *s, const struct prepared *p)
 
     if (s->clock_read) /* by a parameter, or by a cast of a row's value */
         return;
+    if (c->leased_catalog != s->lease.from) {
+        tstamp stamp;
+
+        /* RL7: a stamp above the statement's version stands for a change that it has not seen. */
+        if (read_stamps(s, NULL, NULL, &stamp) != ST_OK || stamp > s->lease.from)
+            return;
+        c->leased_catalog = s->lease.from;
+        c->stamp = stamp;
+    }
     r = next_request(c, p->cache_lease_ns);
-    c->leased_catalog = s->lease.from;
     buf_reset(&c->grants);
-    txn_lease_reads(s->txn, &r, c->leased_catalog, &c->grants);
+    txn_lease_reads(s->txn, &r, c->stamp != 0 ? c->stamp : c->leased_catalog, &c->grants);
 }
 
 void session_cache_report(struct session *s, const struct sql_sink *sink)

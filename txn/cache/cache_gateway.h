@@ -29,6 +29,10 @@ void txn_lease_reads(struct txn *t, const struct lease_request *r, tstamp catalo
 void txn_lease_catalog(struct txn_space *s, const struct lease_request *r, tstamp catalog,
                        struct buf *out);
 
+/* Locks the key exclusively, revokes the leases on it and waits for them. No new one is granted
+ * until the transaction ends. */
+enum status txn_lock_from_caches(struct txn *t, struct bytes key, struct err *err) MRD_CHECKED;
+
 struct cache_listener {
     struct keynode node; /* the relay's */
     struct cache_id cache;

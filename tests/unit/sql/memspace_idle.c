@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/cache/cache_gateway.h"
 #include "txn/gateway/isolation.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/near.h"
@@ -96,4 +97,10 @@ enum status txn_row_leaves(struct txn *t, struct bytes key, struct bytes to, str
 void txn_widen_reads(struct txn *t)
 {
     (void)t;
+}
+
+/* There are no client caches. */
+enum status txn_lock_from_caches(struct txn *t, struct bytes key, struct err *err)
+{
+    return ST_OK;
 }
