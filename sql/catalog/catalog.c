@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/arena_array.h"
 #include "base/array.h"
 #include "base/check.h"
 #include "sql/catalog/extension.h"
@@ -453,34 +454,50 @@ static size_t *match_objects(const struct catalog *c, const struct catalog *base
     return kept;
 }
 
-/* Copies the objects, which are in order of id, and orders them by name. Those that it shares with base are in order there already. */
+/* Returns how many of the ordered objects come before `o`. */
+static size_t count_before(const struct object *const *names, size_t n, const struct object *o)
+{
+    size_t lo = 0;
+
+    while (lo < n) {
+        size_t mid = (lo + n) / 2;
+
+        if (by_name(&names[mid], &o) < 0)
+            lo = mid + 1;
+        else
+            n = mid;
+    }
+    return lo;
+}
+
+/* Takes objects in the snapshot's memory and in order of id, and orders them by name. Those that it
+ * shares with base are in order there already, so only the others' names are compared. */
 static void arrange(struct snapshot *s, const struct catalog *base, const struct object *objects,
                     size_t n)
 {
     const struct object **names = arena_alloc(&s->mem, (n + 1) * sizeof *names), **fresh;
-    size_t *kept, n_fresh, at = 0, k = 0;
+    size_t *kept, n_fresh, n_kept = 0;
 
     s->pub.views = base->views;
     if (n == 0)
         return;
-    s->pub.objects =
-        (const struct object *)arena_copy(&s->mem, bytes_of(objects, n * sizeof *objects)).ptr;
+    s->pub.objects = objects;
     s->pub.n_objects = n;
     kept = match_objects(&s->pub, base, &fresh, &n_fresh);
     qsort(fresh, n_fresh, sizeof *fresh, by_name);
     for (size_t i = 0; i < base->n_objects; i++) {
         size_t place = kept[base->by_name[i] - base->objects];
-        const struct object *o;
 
-        if (place == SIZE_MAX)
-            continue;
-        o = &s->pub.objects[place];
-        while (k < n_fresh && by_name(&fresh[k], &o) < 0)
-            names[at++] = fresh[k++];
-        names[at++] = o;
+        if (place != SIZE_MAX)
+            names[n_kept++] = &objects[place];
     }
-    while (k < n_fresh)
-        names[at++] = fresh[k++];
+    while (n_fresh-- > 0) {
+        size_t at = count_before(names, n_kept, fresh[n_fresh]);
+
+        memmove(&names[at + n_fresh + 1], &names[at], (n_kept - at) * sizeof *names);
+        names[at + n_fresh] = fresh[n_fresh];
+        n_kept = at;
+    }
     take_names(s, names);
     free(kept);
     free(fresh);
@@ -551,7 +568,7 @@ enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog
         goto out;
     st = ST_OK;
     s->shelf->first_used = s->shelf->mem.used;
-    arrange(s, &(struct catalog){.views = views}, objects, n);
+    arrange(s, &(struct catalog){.views = views}, ARENA_COPY(&s->mem, objects, n, 0), n);
     *out = catalog_ref(&s->pub);
 out:
     catalog_unref(&s->pub);
@@ -650,8 +667,9 @@ static void follow_schemas(const struct catalog *base, struct object *objects, s
 enum status catalog_edited(struct catalog *base, const struct catalog_edit *edits, size_t n_edits,
                            const struct catalog_mark *mark, struct catalog **out, struct err *err)
 {
-    struct object *objects = xmalloc((base->n_objects + n_edits + 1) * sizeof *objects);
     struct snapshot *s = snapshot_new();
+    struct object *objects =
+        arena_alloc(&s->mem, (base->n_objects + n_edits + 1) * sizeof *objects);
     struct arena *mem = &s->mem;
     size_t n;
     enum status st;
@@ -678,7 +696,6 @@ enum status catalog_edited(struct catalog *base, const struct catalog_edit *edit
     *out = catalog_ref(&s->pub);
 out:
     catalog_unref(&s->pub);
-    free(objects);
     return st;
 }
 
@@ -737,7 +754,7 @@ enum status catalog_with_checked_temp(struct catalog *base, const struct txn_loc
         struct temp_overlay all = {g.objects, first, g.n, &s->mem, local, check};
 
         s->lost = lost_temp_remove(&all);
-        arrange(s, base, all.objects, all.n);
+        arrange(s, base, ARENA_COPY(&s->mem, all.objects, all.n, 0), all.n);
         s->pub.watch = base->watch;
     }
     buf_fini(&start);
@@ -808,46 +825,65 @@ static bool is_shared_by_none(const struct catalog *c)
     return true;
 }
 
-/* The schema public and the database have other ids there: those that they always have are these. */
-static void put_founders(struct gathering *g, const struct catalog *all, uint32_t database)
+/* The schema public and the database have other ids there: those that they always have are these.
+ * Returns how many it has put. */
+static size_t put_founders(struct object *out, const struct catalog *all, uint32_t database)
 {
     const struct object *o = catalog_object_by_id(all, database);
 
-    *room_for_one(g) = (struct object){
+    out[0] = (struct object){
         .kind = OBJECT_SCHEMA, .id = CATALOG_PUBLIC, .version = 1, .name = ""}; /* dropped */
     if (o == NULL) /* and so is the database */
-        return;
-    *room_for_one(g) = *o;
-    g->objects[g->n - 1].id = CATALOG_THE_DATABASE;
+        return 1;
+    out[1] = *o;
+    out[1].id = CATALOG_THE_DATABASE;
+    return 2;
+}
+
+/* Returns the objects that the database's sessions see, which the caller frees. Neighbors are
+ * mostly in the same schema, so that is looked up only once for them. */
+static const struct object **seen_in(const struct catalog *all, uint32_t database, size_t *out_n)
+{
+    const struct object **seen = xmalloc((all->n_objects + 1) * sizeof *seen);
+    uint32_t last_schema = 0, last_home = 0;
+
+    *out_n = 0;
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        bool in_schema = object_has(o, OBJECT_IN_SCHEMA) && o->schema != 0;
+        uint32_t home = in_schema && o->schema == last_schema ? last_home : catalog_home(all, o);
+
+        last_schema = in_schema ? o->schema : last_schema;
+        last_home = in_schema ? home : last_home;
+        if ((home == 0 || home == database) &&
+            (o->id != CATALOG_THE_DATABASE || database == CATALOG_THE_DATABASE))
+            seen[(*out_n)++] = o;
+    }
+    return seen;
 }
 
 struct catalog *catalog_of_database(struct catalog *all, uint32_t database)
 {
     struct snapshot *a = (struct snapshot *)all, *s;
-    struct gathering g = {0};
+    const struct object **seen;
+    struct object *objects;
+    size_t n_seen, n;
 
     all = a->under != NULL ? a->under : all;
     if (database == 0 || (database == CATALOG_THE_DATABASE && is_shared_by_none(all)))
         return catalog_ref(all);
     s = snapshot_new();
-    g.s = s;
     s->under = catalog_ref(all);
     s->pub.from = all->from;
     s->pub.version = all->version;
-    if (database != CATALOG_THE_DATABASE)
-        put_founders(&g, all, database);
-    for (size_t i = 0; i < all->n_objects; i++) {
-        const struct object *o = &all->objects[i];
-        uint32_t home = catalog_home(all, o);
-
-        if ((home != 0 && home != database) ||
-            (o->id == CATALOG_THE_DATABASE && database != CATALOG_THE_DATABASE))
-            continue;
-        *room_for_one(&g) = *o;
-        if (o->kind == OBJECT_SCHEMA)
-            g.objects[g.n - 1].schema = 0;
+    seen = seen_in(all, database, &n_seen);
+    objects = arena_alloc(&s->mem, (n_seen + 2) * sizeof *objects);
+    n = database != CATALOG_THE_DATABASE ? put_founders(objects, all, database) : 0;
+    for (size_t i = 0; i < n_seen; i++, n++) {
+        objects[n] = *seen[i];
+        if (seen[i]->kind == OBJECT_SCHEMA)
+            objects[n].schema = 0;
     }
-    arrange(s, all, g.objects, g.n);
-    free(g.objects);
+    arrange(s, all, objects, n);
+    free(seen);
     return &s->pub;
 }

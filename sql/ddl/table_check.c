@@ -520,7 +520,9 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     TRY(catalog_cache_consistent(opts->cache, opts->space,
                                  &(struct txn_patience){opts->deadline_mono_ns, opts->cancel},
                                  &c.txn, &all, err));
-    catalog = catalog_of_database(all, opts->database);
+    catalog = opts->known != NULL && opts->known->from == all->from
+                  ? catalog_ref(opts->known)
+                  : catalog_of_database(all, opts->database);
     o = names_find(catalog, path, table);
     if (o == NULL || o->table == NULL) {
         st = o == NULL ? names_missing(

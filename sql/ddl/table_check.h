@@ -18,6 +18,8 @@ struct table_check_options {
     struct txn_space *space;
     struct catalog_cache *cache;
     uint32_t database; /* that the table is in */
+    /* A catalog of that database, or NULL. If it is still current, no other has to be made. */
+    struct catalog *known;
     const bool *cancel;
     int64_t deadline_mono_ns; /* 0: none */
     const struct func_env *env;

@@ -208,6 +208,7 @@ static enum status load_table(const struct staged *g, const struct object *from,
     ASSERT(from->id >= run->table); /* the checkpoint never goes back */
     run->table = from->id;
     TRY(await_residency(g, from->id, &o.to, err));
+    o.known = run->session->catalog;
     st = restore_load(&o, &loaded, err);
     if (st == ST_REJECT && err->hint[0] == '\0' && err->sqlstate[0] == '2' &&
         table_has_computed(from->table))

@@ -406,6 +406,7 @@ static enum status check_tables(struct session *s, const struct maintenance_stmt
     enum status st = session_catalog(s, err); /* literals in functions look up names in it */
 
     for (size_t i = 0; st == ST_OK && i < t->tables.n; i++) {
+        o.known = s->catalog;
         st = table_check(&o, s->env.path, &t->tables.items[i], err);
     }
     return st;

@@ -82,10 +82,17 @@ static const struct catalog *view_of(struct heir_search *s, uint32_t database)
     return s->view;
 }
 
-static bool is_schema_of(const struct catalog *c, const struct object *o, uint32_t database,
-                         const char *name)
+/* Returns the later catalog's database that has the name of the source's `home`, or 0. Finding it
+ * takes a pass over all objects, too. */
+static uint32_t database_named_as(struct heir_search *s, uint32_t home)
 {
-    return o->kind == OBJECT_SCHEMA && catalog_home(c, o) == database && strcmp(o->name, name) == 0;
+    if (home == CATALOG_THE_DATABASE)
+        return home;
+    if (s->home != home) {
+        s->home = home;
+        s->named = catalog_database(s->later, catalog_object_by_id(s->then, home)->name);
+    }
+    return s->named;
 }
 
 /* Returns what has the schema and name of `was` in a database of the later catalog, or NULL. */
@@ -94,12 +101,12 @@ static const struct object *namesake_in(const struct heir_search *s, uint32_t da
 {
     const struct catalog *later = s->later;
     const char *name = catalog_schema_name(s->then, was->schema);
-    uint32_t schema = database == CATALOG_THE_DATABASE ? catalog_schema(later, name) : 0;
+    const struct object *own =
+        database != 0 ? catalog_object_of_kind(later, OBJECT_SCHEMA, database, name) : NULL;
+    uint32_t schema = database == CATALOG_THE_DATABASE ? catalog_schema(later, name)
+                      : own != NULL                    ? own->id
+                                                       : 0;
 
-    for (size_t i = 0; database != 0 && schema == 0 && i < later->n_objects; i++) {
-        if (is_schema_of(later, &later->objects[i], database, name))
-            schema = later->objects[i].id;
-    }
     return schema != 0 ? catalog_object(later, schema, was->name) : NULL;
 }
 
@@ -193,9 +200,7 @@ struct heirs heirs_find(struct heir_search *s, const struct feeding *of)
 {
     struct finding f = {s, of, {0}};
     uint32_t home = catalog_home(s->then, of->sequence);
-    uint32_t named = home == CATALOG_THE_DATABASE
-                         ? home
-                         : catalog_database(s->later, catalog_object_by_id(s->then, home)->name);
+    uint32_t named = database_named_as(s, home);
 
     add_namesakes(&f, named);
     if (!s->same_cluster)

@@ -38,6 +38,7 @@ struct heir_search {
     size_t n_descendants;
     struct catalog *view; /* of the database `viewed`; a reference, or NULL */
     uint32_t viewed;
+    uint32_t home, named; /* a database of `then`, or 0; and its namesake in `later` */
 };
 
 struct heirs {

@@ -162,10 +162,13 @@ static void choose_checks(struct loader *l)
 static enum status use_catalog(struct loader *l, struct catalog *c_take, struct err *err)
 {
     const struct restore_load_options *o = l->o;
-    struct catalog *c = catalog_of_database(
-        c_take, catalog_table_by_id(c_take, o->to) == NULL
-                    ? 0
-                    : catalog_home(c_take, catalog_object_by_id(c_take, o->to)));
+    struct catalog *c =
+        o->known->from == c_take->from
+            ? catalog_ref(o->known)
+            : catalog_of_database(c_take,
+                                  catalog_table_by_id(c_take, o->to) == NULL
+                                      ? 0
+                                      : catalog_home(c_take, catalog_object_by_id(c_take, o->to)));
     const struct bind_options opts = {.catalog = c, .env = &l->env, .mem = &l->table_mem};
 
     catalog_unref(c_take);

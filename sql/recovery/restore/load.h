@@ -16,6 +16,8 @@
 struct restore_load_options {
     struct txn_space *space;
     struct catalog_cache *cache;
+    /* A catalog of the staged table's database. While it is current, no other has to be made. */
+    struct catalog *known;
     struct faults *faults; /* may be NULL */
     struct guest_factory guests;
     const bool *stop;
