@@ -92,11 +92,16 @@ static bool is_encrypted(const struct store_version *v)
     return engine_data_keys(v->o.engine) != NULL;
 }
 
-static bool is_encrypted_too_early(const struct store_version *v, const struct version_state *state)
+bool version_state_admits_encryption(struct version_state state)
 {
     uint32_t needed = feature_version(FEATURE_ENCRYPTED_STORE);
 
-    return is_encrypted(v) && state->in_force < needed && state->bootstrap < needed;
+    return state.in_force >= needed || state.bootstrap >= needed;
+}
+
+static bool is_encrypted_too_early(const struct store_version *v, const struct version_state *state)
+{
+    return is_encrypted(v) && !version_state_admits_encryption(*state);
 }
 
 static void publish(struct store_version *v, const struct version_state *state)

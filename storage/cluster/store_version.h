@@ -32,6 +32,9 @@ struct version_state {
     struct cluster_id id;
 };
 
+/* Returns whether an encrypted store may hold replicas in a cluster that is in this state. */
+bool version_state_admits_encryption(struct version_state state);
+
 struct store_version *store_version_of(struct store *s);
 const struct cluster_version *store_cluster_version(struct store *s);
 

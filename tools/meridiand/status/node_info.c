@@ -12,6 +12,7 @@
 #include "placement/driver.h"
 #include "placement/health.h"
 #include "storage/clock_limit.h"
+#include "storage/cluster/store_version.h"
 #include "storage/engine/data_keys.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/cert_watch.h"
@@ -420,11 +421,15 @@ static const char *problem_of(const struct node_info *ni, const struct gathered 
 {
     const struct gray_verdict slow = health_of(ni->info->health, g->t->nodes[i].node);
     const struct node_report *r = &g->reports[i];
+    const char *store_key = g->t->nodes[i].store_key;
     size_t lost = count_lost(g, i);
     const struct node_seen held = by_leaders(g, g->t->nodes[i].node);
 
     if (g->certs[i].state == CERT_INVALID)
         return arena_strdup(mem, g->certs[i].text);
+    if (store_key != NULL && store_key[0] != '\0' &&
+        !version_state_admits_encryption(store_version_state(store_version_of(ni->info->store))))
+        return "encrypted: it takes no replicas until the upgrade is finalized";
     if (r->distrusted)
         return arena_printf(mem, "clock distrusted (%s): it cannot be a leader", r->clock_why);
     if (r->clock_ns < 0)
