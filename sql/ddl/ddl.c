@@ -23,6 +23,7 @@
 #include "sql/ddl/ddl_restate.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/ddl/ddl_writers.h"
+#include "sql/ddl/index_settings.h"
 #include "sql/reject.h"
 #include "txn/admin/version.h"
 #include "txn/run.h"
@@ -550,6 +551,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     TRY(ddl_check_region(c, was, t, err));
     if (was != NULL)
         TRY(ddl_follow_indexes(c, was, t, err));
+    TRY(index_settings_follow(c, was, t, err));
     TRY(ddl_cut_new(c, was, t, err));
     t->version++;
     TRY(catalog_put_table(c->txn, catalog_is_temp(t->id) ? ddl_pin_temp_table(c, t) : t, err));

@@ -3,7 +3,6 @@
 #include "sql/catalog/partition.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_int.h"
-#include "sql/ddl/index_settings.h"
 #include "sql/reject.h"
 
 /* What the comment is about, and its name there. */
@@ -204,7 +203,6 @@ enum status ddl_follow_indexes(struct change *c, const struct table *was, const 
     for (size_t i = 0; i < was->n_constraints; i++)
         if (table_constraint_by_id(t, was->constraints[i].id) == NULL)
             TRY(follow_constraint(c, t, was->constraints[i].id, 0, err));
-    TRY(index_settings_forget(c, was, t, err));
 out:
     return st;
 }

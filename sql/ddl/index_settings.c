@@ -6,6 +6,7 @@
 #include "base/arena_array.h"
 #include "base/text.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
@@ -185,18 +186,54 @@ out:
     return st;
 }
 
-enum status index_settings_forget(struct change *c, const struct table *was, const struct table *t,
+static bool has_column(const struct table *t, uint32_t id)
+{
+    for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
+        if (t->columns[i].id == id)
+            return true;
+    }
+    return false;
+}
+
+static const char *record_of_expression(struct change *c, const struct table *t, const char *sql)
+{
+    for (uint16_t i = 0; t != NULL && i < t->n_columns; i++) {
+        if (same_text(t->columns[i].computed_sql, sql))
+            return record_of(c->catalog, t, i, c->mem);
+    }
+    return "";
+}
+
+/* A new partition is often made by another session than its table's index, and builds nothing. */
+static enum status record_new_column(struct change *c, const struct table *was,
+                                     const struct table *t, uint16_t column, struct err *err)
+{
+    const struct table *parent = was == NULL ? partition_parent(c->catalog, t) : NULL;
+    const char *record = record_of_expression(c, parent, t->columns[column].computed_sql);
+
+    if (record[0] != '\0')
+        return put_record(c, t, column, record, err);
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (is_computed_for(t, &t->indexes[i], column))
+            return index_settings_record(c, t, &t->indexes[i], &record, err);
+    }
+    return ST_OK;
+}
+
+enum status index_settings_follow(struct change *c, const struct table *was, const struct table *t,
                                   struct err *err)
 {
     enum status st = ST_OK;
 
-    for (const struct column *k = was->columns; k < was->columns + was->n_columns; k++) {
-        bool stays = k->computed_sql == NULL;
+    for (size_t i = 0; was != NULL && i < was->n_columns; i++) {
+        const struct column *k = &was->columns[i];
 
-        for (size_t i = 0; !stays && i < t->n_columns; i++)
-            stays = t->columns[i].id == k->id;
-        if (!stays)
+        if (k->computed_sql != NULL && !has_column(t, k->id))
             TRY(ddl_put_text(c, OBJECT_COMMENT, t->id, record_name(k, c->mem), NULL, err));
+    }
+    for (uint16_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].computed_sql != NULL && !has_column(was, t->columns[i].id))
+            TRY(record_new_column(c, was, t, i, err));
     }
 out:
     return st;

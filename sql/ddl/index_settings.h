@@ -23,8 +23,9 @@ struct func_env;
 /* Records the session's settings for an index that is about to be built. */
 enum status index_settings_record(struct change *c, const struct table *t, const struct index *ix,
                                   const char **out_record, struct err *err) MRD_CHECKED;
-/* Deletes the records of the computed columns that the table has lost. */
-enum status index_settings_forget(struct change *c, const struct table *was, const struct table *t,
+/* Records them for the computed columns that the table has gained, and deletes the records of those
+ * that it has lost. `was` is NULL for a new table. */
+enum status index_settings_follow(struct change *c, const struct table *was, const struct table *t,
                                   struct err *err) MRD_CHECKED;
 
 /* Returns the record of an index, which is empty if it has none. */
