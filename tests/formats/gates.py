@@ -11,7 +11,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 LAYERS = ["base", "timesvc", "storage", "txn", "placement", "recovery", "sql", "tools/meridiand"]
-FORMAT_NAME = re.compile(r"(^|_)FORMAT(_|$)|(^|_)VERSION(_|$)|^RPC_WIRE_")
+FORMAT_NAME = re.compile(r"(^|_)FORMAT(_|$)|(^|_)VERSION(_|$)|^RPC_WIRE_|^RECORD_COMPRESSED_")
 # Enums whose values are stored or sent, by the file that defines them.
 ENCODED_ENUMS = {
     "catalog.h": "object_kind constraint_kind index_state column_identity term_class",
