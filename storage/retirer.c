@@ -47,6 +47,25 @@ static bool ends_quiet_period(struct retirer *r, const struct seglog_usage *u, i
     return is_quiet;
 }
 
+/* A store that lacks a segment cannot be opened. But a deleted file stays readable while it is
+ * open, so an erasure of all segments saves what is needed of it. */
+static void replace_deleted_files(struct retirer *r, struct store *s)
+{
+    uint32_t number;
+
+    if (store_mono(s) < r->check_mono || !retirer_has_erased(r, atomic_load(&r->erasures_wanted)))
+        return;
+    r->check_mono = store_mono(s) + (int64_t)NS_PER_S;
+    number = seglog_find_deleted(s->log);
+    if (number == 0)
+        return;
+    log_event(s->o.log, LOG_ERROR, "log.segment_deleted",
+              "segment=%u message=\"another program has deleted a file of the directory log; the "
+              "node is replacing it\"",
+              number);
+    (void)retirer_request_erasure(r);
+}
+
 static enum status flush_if_wanted(struct retirer *r, struct store *s, struct err *err)
 {
     struct seglog_usage u = seglog_usage(s->log);
@@ -123,6 +142,7 @@ enum status retirer_run(struct retirer *r, struct store *s, uint64_t n_checkpoin
 
     *out = (struct retirer_wants){0};
     TRY(retire(r, s, out, err));
+    replace_deleted_files(r, s);
     TRY(flush_if_wanted(r, s, err));
     u = seglog_usage(s->log);
     r->finished_at[0] = u.current;

@@ -28,6 +28,7 @@ struct retirer {
     int64_t copy_from_mono; /* until then groups may drop their entries in those */
     int64_t sampled_mono;
     uint64_t sampled_bytes;
+    int64_t check_mono; /* when to look for deleted files again */
     /* Erasures that were requested, that the flush serves, and that are complete. */
     _Atomic uint64_t erasures_wanted, erasures_done;
     uint64_t erasures_flushing;

@@ -410,6 +410,12 @@ void data_keys_renew_if_due(struct data_keys *k, int64_t now_mono)
     is_due = (now_mono - k->started_mono >= KEY_LIFETIME_NS && !MUTATED(data_key_never_ages)) ||
              (k->n_sealed >= k->blocks_max && !MUTATED(data_key_never_wears));
     pthread_mutex_unlock(&k->mu);
+    if (!data_keys_exist(k->dir) && store_directory_check(k->dir_fd, k->dir) == 0) {
+        log_event(k->log, LOG_ERROR, "store.data_keys_deleted",
+                  "message=\"another program has deleted " DATA_KEYS_FILE
+                  "; the node is replacing it\"");
+        is_due = true;
+    }
     error = is_due ? add_key(k, &k->store_key, now_mono) : 0;
     pthread_mutex_unlock(&k->write_mu);
     if (error != 0)

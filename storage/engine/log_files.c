@@ -150,6 +150,11 @@ void log_file_close(struct segment_file *f)
         f->files->ops->close(f);
 }
 
+bool log_file_is_deleted(struct segment_file *f)
+{
+    return f->files->ops->is_deleted != NULL && f->files->ops->is_deleted(f);
+}
+
 enum status log_file_read(struct segment_file *f, uint64_t offset, uint8_t *out, size_t len,
                           struct err *err)
 {

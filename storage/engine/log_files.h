@@ -53,6 +53,8 @@ enum status log_file_open(struct log_files *d, uint32_t number, struct segment_f
 enum status log_file_create(struct log_files *d, uint32_t number, struct segment_file **out,
                             struct err *err) MRD_CHECKED;
 void log_file_close(struct segment_file *f); /* accepts NULL */
+/* Returns whether another program has deleted the open file. It can still be read. */
+bool log_file_is_deleted(struct segment_file *f);
 
 /* Bytes beyond the end of the file are read as zeros. */
 enum status log_file_read(struct segment_file *f, uint64_t offset, uint8_t *out, size_t len,

@@ -51,9 +51,21 @@ static int open_dir(struct disk_files *d)
     return d->dir_fd < 0 ? errno : 0;
 }
 
+static bool is_unlinked(int fd)
+{
+    struct stat sb;
+
+    return fstat(fd, &sb) == 0 && sb.st_nlink == 0;
+}
+
 /* An earlier process may have made the directory without syncing its name. */
 static int make_dir(struct disk_files *d)
 {
+    if (d->dir_fd >= 0 && is_unlinked(d->dir_fd)) {
+        (void)close(d->dir_fd); /* nothing was written through it */
+        d->dir_fd = -1;
+        d->is_dir_durable = false;
+    }
     if (d->is_dir_durable)
         return 0;
     while (mkdirat(d->store_fd, LOG_FILES_DIR, 0750) != 0 && errno != EEXIST)
@@ -199,6 +211,11 @@ static int disk_sync(struct segment_file *f)
     return fdatasync(fd_of(f)) != 0 ? errno : 0; /* a second try might seem to succeed */
 }
 
+static bool disk_is_deleted(struct segment_file *f)
+{
+    return is_unlinked(fd_of(f));
+}
+
 static void disk_free(struct log_files *d)
 {
     if (disk(d)->dir_fd >= 0)
@@ -218,6 +235,7 @@ static const struct log_files_ops disk_ops = {
     .read = disk_read,
     .write = disk_write,
     .sync = disk_sync,
+    .is_deleted = disk_is_deleted,
 };
 
 struct log_files *log_files_on_disk(struct engine *e, int dir_fd, const struct damage *damage,

@@ -29,6 +29,7 @@ struct log_files_ops {
     int (*read)(struct segment_file *f, uint64_t offset, uint8_t *out, size_t len);
     int (*write)(struct segment_file *f, uint64_t offset, struct bytes data);
     int (*sync)(struct segment_file *f);
+    bool (*is_deleted)(struct segment_file *f); /* NULL if no other program can delete a file */
 };
 
 struct log_files {

@@ -60,6 +60,10 @@ struct seglog_usage {
 };
 struct seglog_usage seglog_usage(struct seglog *l);
 
+/* Returns the first segment whose file another program has deleted, or 0. For the thread that
+ * retires segments. */
+uint32_t seglog_find_deleted(struct seglog *l);
+
 /* Finishes all segments, so that the next frame begins a new and small one. No file that exists now
  * will be reused: those that were retired are deleted here, and the others when they are. */
 enum status seglog_finish_segments(struct seglog *l, struct err *err) MRD_CHECKED;

@@ -175,6 +175,21 @@ enum status seglog_dispose(struct seglog *l, struct segment s, struct err *err)
     return st;
 }
 
+uint32_t seglog_find_deleted(struct seglog *l)
+{
+    for (uint32_t number = seglog_usage(l).first;; number++) {
+        struct segment s;
+
+        pthread_mutex_lock(&l->mu);
+        s = seglog_segment_locked(l, number);
+        pthread_mutex_unlock(&l->mu);
+        if (s.file == NULL)
+            return 0;
+        if (log_file_is_deleted(s.file))
+            return number;
+    }
+}
+
 enum status seglog_finish_segments(struct seglog *l, struct err *err)
 {
     enum status st;
