@@ -205,7 +205,8 @@ def history(args: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (sustained, restore, encryption, young, index, history)}
+    parts = {part.__name__: part
+             for part in (sustained, restore, encryption, young, index, history)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="build directory")
     parser.add_argument("parts", nargs="+", choices=list(parts))
