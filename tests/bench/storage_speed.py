@@ -75,16 +75,15 @@ def sustained(args: argparse.Namespace) -> None:
 
 
 def restore(args: argparse.Namespace) -> None:
-    rows, n_tablets = 3 * args.rows, 100
-    namespaces = rows // workloads.FILES_PER_NAMESPACE
-    bounds = ", ".join(f"({namespaces * n // n_tablets})" for n in range(1, n_tablets))
+    """A restore does not keep the source's split points, so its tablets are made small."""
+    rows = 2 * args.rows
     with tempfile.TemporaryDirectory(dir="/var/tmp") as destination:
         flags = "--cache=256MB", f"--destination=main {destination}"
-        with cluster(args.build, *flags) as source:
-            source.sql(*workloads.LARGE_TABLE, f"ALTER TABLE large SPLIT AT VALUES {bounds}")
+        with cluster(args.build, "--cluster=source", *flags) as source:
+            source.sql(*workloads.LARGE_TABLE)
             load_large_table(source, rows)
             source.sql("BACKUP TO main")
-        with cluster(args.build, *flags) as target:
+        with cluster(args.build, "--cluster=target", "--split-bytes=5MB", *flags) as target:
             target.sql("RESTORE CLUSTER FROM main")
             large_table_runs(target, rows, 1)["Scan, per row"]()  # counts the rows
             print(f"Peak memory of a node in a restore of {rows:,} rows into "
@@ -215,7 +214,7 @@ def main() -> None:
     parser.add_argument("--minutes", type=int, default=30, help="of sustained upserts")
     parser.add_argument("--back", type=int, default=15, help="minutes of history")
     parser.add_argument("--rows", type=int, default=1_000_000,
-                        help="of large tables; a restore has three times as many")
+                        help="of large tables; a restore has twice as many")
     parser.add_argument("--rounds", type=int, default=5, help="of each comparison")
     args = parser.parse_args()
     if args.earlier is None and {"young", "index", "history"} & set(args.parts):
