@@ -75,7 +75,9 @@ enum status log_files_list(struct log_files *d, struct log_file_numbers *out, st
 
 enum status log_files_rename(struct log_files *d, uint32_t from, uint32_t to, struct err *err)
 {
-    return result(d, d->ops->rename(d, from, to), "could not rename a log segment", err);
+    int error = d->ops->rename(d, from, to);
+
+    return error == ENOENT ? ST_NOTFOUND : result(d, error, "could not rename a log segment", err);
 }
 
 enum status log_files_remove(struct log_files *d, uint32_t number, struct err *err)

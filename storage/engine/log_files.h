@@ -32,6 +32,7 @@ enum status engine_sync_earlier_commits(struct engine *e, struct err *err) MRD_C
 /* Appends the numbers of all files, in no order. */
 enum status log_files_list(struct log_files *d, struct log_file_numbers *out,
                            struct err *err) MRD_CHECKED;
+/* ST_NOTFOUND: another program has deleted the file. */
 enum status log_files_rename(struct log_files *d, uint32_t from, uint32_t to,
                              struct err *err) MRD_CHECKED;
 /* A missing file is no error. */

@@ -166,9 +166,15 @@ static int disk_open(struct log_files *d, uint32_t number, struct segment_file *
 
 static int disk_create(struct log_files *d, uint32_t number, struct segment_file **out)
 {
-    int error = make_dir(disk(d));
+    int error = ENOENT;
 
-    return error != 0 ? error : open_file(d, number, O_CREAT | O_EXCL, out);
+    /* Another program may delete the directory between the two calls. */
+    for (int attempt = 0; attempt < 2 && error == ENOENT; attempt++) {
+        error = make_dir(disk(d));
+        if (error == 0)
+            error = open_file(d, number, O_CREAT | O_EXCL, out);
+    }
+    return error;
 }
 
 static void disk_close(struct segment_file *f)

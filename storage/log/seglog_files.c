@@ -63,16 +63,17 @@ static enum status make_file_locked(struct seglog *l, struct segment *s, uint32_
 {
     struct segment spare =
         n_sectors <= l->full_sectors ? take_spare_locked(l) : (struct segment){0};
-    enum status st;
+    enum status st =
+        spare.file == NULL ? ST_NOTFOUND : log_files_rename(l->files, spare.number, s->number, err);
 
-    if (spare.file == NULL) {
+    if (st == ST_NOTFOUND) {
+        log_file_close(spare.file);
         s->n_sectors = usual_sectors(l);
         s->n_sectors = n_sectors > s->n_sectors ? n_sectors : s->n_sectors;
         return segment_create(s, err);
     }
     s->file = spare.file;
     s->n_sectors = spare.n_sectors;
-    st = log_files_rename(l->files, spare.number, s->number, err);
     if (st != ST_OK)
         *ARRAY_PUSH(&l->strays) = spare.number;
     return st;
