@@ -538,6 +538,21 @@ static void retired_file_is_reused_unless_the_segments_were_finished(void **stat
     world_free(w);
 }
 
+static void deleted_spare_file_is_not_reused(void **state)
+{
+    struct world *w = world_with_frames();
+    uint32_t oldest = seglog_usage(w->log).first;
+
+    (void)state;
+    assert_int_equal(retire_oldest(w), ST_OK);
+    assert_int_equal(log_files_remove(engine_log_files(w->e), oldest, NULL), ST_OK);
+    write_entry(w, 10);
+    assert_int_equal(seglog_usage(w->log).current, 4);
+    assert_int_equal(reopen(w), ST_OK);
+    assert_true(log_equals(w, &w->durable));
+    world_free(w);
+}
+
 static void absorbed_log_needs_no_files(void **state)
 {
     struct world *w = world_with_frames();
@@ -657,6 +672,7 @@ int main(void)
         cmocka_unit_test(new_group_is_known_before_its_first_frame),
         cmocka_unit_test(replay_does_not_revive_a_forgotten_group),
         cmocka_unit_test(retired_file_is_reused_unless_the_segments_were_finished),
+        cmocka_unit_test(deleted_spare_file_is_not_reused),
         cmocka_unit_test(absorbed_log_needs_no_files),
         cmocka_unit_test(no_file_is_made_before_the_gate_opens),
         cmocka_unit_test(oversized_segments_are_refused),
