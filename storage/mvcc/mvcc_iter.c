@@ -2,6 +2,7 @@
  * It then steps through the key's old-form versions, which are older than the chain (H4). */
 #include "storage/mvcc/mvcc_iter.h"
 
+#include "storage/mvcc/mvcc_ahead.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/mvcc/mvcc_past.h"
 
@@ -31,7 +32,8 @@ enum status mvcc_iter_next(struct mvcc_iter *it, struct err *err)
 
     if (mvcc_is_linked(&it->v) && !it->skips_past) {
         TRY(engine_cursor_twin(it->c, &twin, err));
-        st = past_predecessor(twin, &it->v, err);
+        st = it->ahead != NULL ? mvcc_ahead_predecessor(it->ahead, twin, &it->v, err)
+                               : past_predecessor(twin, &it->v, err);
     }
     if (st == ST_NOTFOUND)
         st = step(it, err);

@@ -24,9 +24,10 @@ struct mvcc_version {
 };
 
 struct mvcc_iter {
-    struct engine_cursor *c; /* borrowed; the iterator also uses its twin */
-    bool skips_past;         /* mvcc_iter_next() leaves out past records */
-    struct mvcc_version v;   /* the current version */
+    struct engine_cursor *c;  /* borrowed; the iterator also uses its twin */
+    bool skips_past;          /* mvcc_iter_next() leaves out past records */
+    struct mvcc_ahead *ahead; /* borrowed, may be NULL; see mvcc_ahead.h */
+    struct mvcc_version v;    /* the current version */
 };
 
 /* Returns the first user key for an empty start, and otherwise the start. */

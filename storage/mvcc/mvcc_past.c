@@ -55,12 +55,16 @@ static enum status malformed(struct err *err)
                    "a stored record of a row's history is malformed");
 }
 
-static enum status read_record(struct engine_cursor *c, struct mvcc_version *out, struct err *err)
+enum status past_decode(struct bytes value, tstamp end, struct mvcc_version *out, struct err *err)
 {
-    if (!mvcc_decode_value(engine_value(c), out) || !mvcc_has_head_form(out) ||
-        out->ts >= end_of(engine_key(c)))
+    if (!mvcc_decode_value(value, out) || !mvcc_has_head_form(out) || out->ts >= end)
         return malformed(err);
     return ST_OK;
+}
+
+static enum status read_record(struct engine_cursor *c, struct mvcc_version *out, struct err *err)
+{
+    return past_decode(engine_value(c), end_of(engine_key(c)), out, err);
 }
 
 enum status past_predecessor(struct engine_cursor *c, struct mvcc_version *io, struct err *err)

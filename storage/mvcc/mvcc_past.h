@@ -26,6 +26,10 @@ struct past_key {
 /* Builds the key of a past record or chore in `k`, and returns it. */
 struct bytes past_key_of(struct past_key *k, enum mvcc_region region, struct bytes key, tstamp end);
 
+/* Decodes the value of a past record, and keeps out->key. */
+enum status past_decode(struct bytes value, tstamp end, struct mvcc_version *out,
+                        struct err *err) MRD_CHECKED;
+
 /* Replaces *io with the past record that ends at its timestamp, and keeps io->key, which must not
  * point into the row of c. ST_NOTFOUND: it has been collected. */
 enum status past_predecessor(struct engine_cursor *c, struct mvcc_version *io,

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/key_span.h"
 #include "base/mutant.h"
-#include "storage/mvcc/mvcc_iter.h"
+#include "storage/mvcc/mvcc_ahead.h"
 #include "storage/snapshot/snapshot_int.h"
 
 enum { BYTES_DEFAULT = 256 * 1024, ROWS_DEFAULT = 4096, LOOK_EVERY = 64 };
@@ -174,7 +174,7 @@ static void go_on_from_version(struct snapshot_walk *w, struct bytes key, tstamp
 
 static enum status walk_versions(struct snapshot_walk *w, struct slice *s, struct err *err)
 {
-    struct mvcc_iter it = {.c = s->c};
+    struct mvcc_iter it = {.c = s->c, .ahead = mvcc_ahead_new()};
     struct buf value = {0};
     struct bytes key;
     tstamp ts;
@@ -200,6 +200,7 @@ static enum status walk_versions(struct snapshot_walk *w, struct slice *s, struc
         go_on_from_version(w, it.v.key, it.v.ts - 1); /* the engine may end its snapshot */
         st = mvcc_iter_next(&it, err);
     }
+    mvcc_ahead_free(it.ahead);
     buf_fini(&value);
     return st;
 }

@@ -19,6 +19,7 @@ static enum status watch_move(struct engine_cursor *c, enum engine_move how, str
                               struct err *err)
 {
     atomic_fetch_add(&current->n_moves, 1);
+    atomic_fetch_add(&current->n_seeks, how != ENGINE_NEXT && how != ENGINE_PREV);
     if (!in_commit && current->ends_snapshots != NULL && rng_chance(current->ends_snapshots, 0.02))
         return ST_RETRY;
     return current->real->move(c, how, key, err);

@@ -18,6 +18,7 @@ enum row_engine { ROWS_IN_MEMORY, ROWS_IN_OVERLAY, ROWS_IN_WIREDTIGER };
 struct row_store {
     struct engine *e;
     _Atomic uint64_t n_moves;   /* of all cursors, those of edits included */
+    _Atomic uint64_t n_seeks;   /* those of them that are no steps */
     struct rng *ends_snapshots; /* if set, a few moves outside edits return ST_RETRY */
     void (*before_write)(struct row_store *s); /* runs once, before a commit or truncation */
     /* The rest belongs to row_store.c. */

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
+#include "storage/mvcc/mvcc_ahead.h"
 #include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "storage/mvcc/mvcc_import.h"
@@ -271,7 +272,7 @@ static void read_all(struct world *w, struct rows *out)
     enum status st;
 
     do {
-        struct mvcc_iter it = {0};
+        struct mvcc_iter it = {.ahead = mvcc_ahead_new()};
 
         OK(engine_cursor_open(w->store->e, ENGINE_DATA, &it.c, NULL));
         for (st = mvcc_iter_seek(&it, key, t, NULL); st == ST_OK && rng_chance(&w->rng, 0.8);
@@ -287,6 +288,7 @@ static void read_all(struct world *w, struct rows *out)
             key = bytes_of(row->key.ptr, it.v.key.len);
             t = it.v.ts - 1;
         }
+        mvcc_ahead_free(it.ahead);
         engine_cursor_close(it.c);
     } while (st == ST_OK);
     assert_int_equal(st, ST_NOTFOUND);
