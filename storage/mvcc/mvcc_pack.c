@@ -14,7 +14,7 @@
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/mvcc/mvcc_layout.h"
 
-enum { PACK_HEADER = 11 };
+enum { PACK_HEADER = 11, SHORT_REST = 16 };
 
 _Static_assert((int)PACK_KEY_MAX < (int)ENGINE_UNPACKED_KEY_MAX, "a head's key has one more byte");
 
@@ -75,22 +75,38 @@ static inline bool decode_row(struct bytes pack, size_t i, uint8_t *key, struct 
 {
     size_t prefix = pack.ptr[2], end = end_of_row(pack, i);
     size_t start = i == 0 ? PACK_HEADER + 2 * (size_t)pack.ptr[1] : end_of_row(pack, i - 1);
-    struct bytes rest;
-    uint64_t lowest;
-    struct rd r;
+    const uint8_t *at, *stop;
+    uint64_t lowest, above = 0;
+    size_t n_rest;
 
     if (start >= end || end > pack.len)
         return false;
-    r = rd_of(bytes_of(pack.ptr + start, end - start));
-    rest = rd_raw(&r, rd_u8(&r));
-    memcpy(&lowest, pack.ptr + 3, sizeof lowest);
-    out->ts = (tstamp)(le64toh(lowest) + rd_varint(&r));
-    if (r.bad || prefix + rest.len > PACK_KEY_MAX)
+    at = pack.ptr + start;
+    stop = pack.ptr + end;
+    n_rest = *at++;
+    if (n_rest >= (size_t)(stop - at) || prefix + n_rest > PACK_KEY_MAX)
         return false;
-    memcpy(key + prefix, rest.ptr, rest.len);
-    key[prefix + rest.len] = 0x00;
-    out->key = bytes_of(key, prefix + rest.len);
-    out->value = rd_raw(&r, rd_left(&r));
+    /* A copy of constant length needs no call, and the keys of a pack differ in few bytes. */
+    if (n_rest <= SHORT_REST && stop - at >= SHORT_REST && prefix + SHORT_REST <= PACK_KEY_MAX)
+        memcpy(key + prefix, at, SHORT_REST);
+    else
+        memcpy(key + prefix, at, n_rest);
+    key[prefix + n_rest] = 0x00;
+    at += n_rest;
+    if (*at == 0) { /* the rows of one load have one timestamp */
+        at++;
+    } else {
+        struct rd r = {at, stop, false};
+
+        above = rd_varint(&r);
+        if (r.bad)
+            return false;
+        at = r.ptr;
+    }
+    memcpy(&lowest, pack.ptr + 3, sizeof lowest);
+    out->ts = (tstamp)(le64toh(lowest) + above);
+    out->key = bytes_of(key, prefix + n_rest);
+    out->value = bytes_of(at, (size_t)(stop - at));
     return true;
 }
 

@@ -72,14 +72,20 @@ static bool slice_over(struct scan *s)
     return s->over || s->n_versions >= VERSIONS_MAX;
 }
 
-static inline void show(struct scan *s, tstamp ts, bool tombstone, struct bytes value)
+static inline void show_row(struct scan *s, struct bytes key, tstamp ts, struct bytes value)
 {
     mvcc_note(s->seen, ts);
-    if (tombstone)
-        return;
     s->n_rows++;
-    if (!s->slice->row(s->slice->arg, scan_key(s), ts, value) || s->n_rows >= s->n_rows_max)
+    if (!s->slice->row(s->slice->arg, key, ts, value) || s->n_rows >= s->n_rows_max)
         s->over = true;
+}
+
+static inline void show(struct scan *s, tstamp ts, bool tombstone, struct bytes value)
+{
+    if (tombstone)
+        mvcc_note(s->seen, ts);
+    else
+        show_row(s, scan_key(s), ts, value);
 }
 
 /* Replaces *io, the row under the cursor, with the version of its key at the scan's timestamp.
@@ -192,6 +198,39 @@ out:
     return st;
 }
 
+/* Returns whether the cursor is in a pack of which the scan wants all further rows. */
+static bool wants_rest_of_pack(const struct scan *s)
+{
+    const struct engine_cursor *c = s->c;
+
+    return c->pack.n > 0 && s->slice->skip.span == NULL &&
+           key_before_end(bytes_of(c->key.ptr, c->key.len - 1), s->end);
+}
+
+/* Forward: shows those rows until the slice is over, and moves on. They are live and have no other
+ * versions, so their keys need not be compared or copied. */
+static enum status show_pack(struct scan *s, struct mvcc_version *v, struct err *err)
+{
+    const struct engine_unpacked *row = &s->c->pack;
+    enum status st;
+
+    end_run(s);
+    for (;;) {
+        if (row->ts <= s->slice->t)
+            show_row(s, bytes_of(row->key, row->key_len), row->ts, row->value);
+        look(s);
+        if (row->at + 1 == row->n || slice_over(s))
+            break;
+        TRY(mvcc_pack_move(s->c, row->at + 1U, err));
+    }
+    begin_key(s, bytes_of(row->key, row->key_len));
+    s->finished = true;
+    TRY(mvcc_next(s->c, err));
+    st = mvcc_version(s->c, v, err);
+out:
+    return st;
+}
+
 /* ST_NOTFOUND: the range is exhausted. ST_OK: the slice is over. */
 static enum status scan_forward(struct scan *s, struct err *err)
 {
@@ -204,6 +243,10 @@ static enum status scan_forward(struct scan *s, struct err *err)
     while (key_before_end(v.key, s->end)) {
         if (slice_over(s))
             goto out;
+        if (wants_rest_of_pack(s)) {
+            TRY(show_pack(s, &v, err));
+            continue;
+        }
         begin_key(s, v.key);
         if (!v.tombstone || v.ts > s->slice->t) {
             end_run(s);
