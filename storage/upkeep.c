@@ -278,7 +278,7 @@ static slot_no lag_bound(struct upkeep *u, struct group *g, struct maintenance *
 static void watch_length(struct upkeep *u, struct group *g, struct maintenance *c, slot_no overdue)
 {
     slot_no agreed = atomic_load(&g->drop_agreed);
-    bool too_long = c->overdue > agreed; /* it was asked for a round ago */
+    bool too_long = c->overdue > agreed && g->drop_barred; /* it was asked for a round ago */
 
     c->overdue = overdue;
     if (too_long == c->too_long)

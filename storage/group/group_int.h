@@ -113,6 +113,7 @@ struct group {
     _Atomic bool
         left; /* published by the worker: the last members do not include this node, or nobody has led for long */
     _Atomic uint64_t drop_agreed; /* ... and may up to here, says the worker: the head is durable */
+    atomic_bool drop_barred;      /* published by the worker: an absent voter needs them (K8) */
     _Atomic uint64_t
         checkpointed; /* published by upkeep: the last completed checkpoint holds that */
 

@@ -264,12 +264,11 @@ static void agree_to_drop(struct group *g)
     slot_no wanted = atomic_load(&g->drop_wanted);
     struct paxos_in in = {.kind = PAXOS_IN_TRUNCATE};
 
-    if (wanted > g->drop_asked)
-        wanted = may_drop(g, wanted);
-    if (wanted <= g->drop_asked)
+    in.slot = wanted > g->drop_asked ? may_drop(g, wanted) : wanted;
+    atomic_store_explicit(&g->drop_barred, in.slot < wanted, memory_order_relaxed);
+    if (in.slot <= g->drop_asked)
         return;
-    in.slot = wanted;
-    g->drop_asked = wanted;
+    g->drop_asked = in.slot;
     group_step(g, &in);
     group_settle_role(g);
 }
