@@ -283,11 +283,10 @@ static enum status check_space(struct rewrite *r, struct err *err)
     available = (uint64_t)disk.f_bavail * disk.f_frsize;
     if (available >= needed)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
-                  "a copy of the store needs about %" PRIu64 " MB, but the disk has %" PRIu64
-                  " MB free",
-                  needed >> 20, available >> 20);
-    return err_hint(err, "Free some space, or replace the node with \"meridian node replace\".");
+    return err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
+                   "a copy of the store needs about %" PRIu64 " MB, but the disk has %" PRIu64
+                   " MB free",
+                   needed >> 20, available >> 20);
 }
 
 static enum status stage_copy(struct rewrite *r, struct err *err)
@@ -388,6 +387,8 @@ enum status store_rewrite(const struct rewrite_options *opts, struct rewrite_res
     TRY(stage_and_commit(r, err));
     TRY(finish(r, out, err));
 out:
+    if (st != ST_OK && err != NULL && strcmp(err->sqlstate, SQLSTATE_DISK_FULL) == 0)
+        (void)err_hint(err, "Free some space, or replace the node with \"meridian node replace\".");
     keyring_fini(&r->old_keys);
     keyring_fini(&r->new_keys);
     free(r);
