@@ -13,7 +13,7 @@
 #include "sql/parse/find_word.h"
 #include "sql/settings/settings.h"
 
-enum { NAMES_MAX = 64 };
+enum { NAMES_MAX = 500 }; /* a list ends with one more, which shows that it is too long */
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.$"
 
 /* Other settings, such as the role or a timeout, would change what a job may do. */
@@ -41,7 +41,7 @@ static bool has_name(struct index_settings all, const char *name)
 static void add_setting(struct index_settings *io, const char *name, const char *value,
                         struct arena *mem)
 {
-    if (io->n == NAMES_MAX || !is_recordable(name) || has_name(*io, name))
+    if (io->n > NAMES_MAX || !is_recordable(name) || has_name(*io, name))
         return;
     ARENA_EXTEND(mem, io->items, io->n);
     io->items[io->n++] = (struct index_setting){name, value};
@@ -66,6 +66,43 @@ static const char *record_of(const struct catalog *c, const struct table *t, uin
                                  : NULL;
 
     return o != NULL ? o->comment : "";
+}
+
+/* Stops at the first entry that is malformed. */
+static void add_record(struct index_settings *io, const char *record, struct arena *mem)
+{
+    for (;;) {
+        size_t name_len = strspn(record, NAME_CHARACTERS), len;
+        const char *name = arena_strndup(mem, record, name_len);
+        char *colon;
+
+        if (record[name_len] != '=')
+            return;
+        record += name_len + 1;
+        if (*record == '-') {
+            add_setting(io, name, NULL, mem);
+            record++;
+            continue;
+        }
+        len = strtoul(record, &colon, 10);
+        if (*colon != ':' || len > strlen(colon + 1))
+            return;
+        add_setting(io, name, arena_strndup(mem, colon + 1, len), mem);
+        record = colon + 1 + len;
+    }
+}
+
+static struct index_settings read_records(const struct catalog *c, const struct table *t,
+                                          const char *first, struct arena *mem)
+{
+    struct index_settings all = {0};
+
+    add_record(&all, first, mem);
+    for (uint16_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].computed_sql != NULL)
+            add_record(&all, record_of(c, t, i, mem), mem);
+    }
+    return all;
 }
 
 /* Recording */
@@ -159,6 +196,9 @@ static enum status put_record(struct change *c, const struct table *t, uint16_t 
     if (strcmp(record_of(c->catalog, t, column, c->mem), record) == 0)
         return ST_OK;
     TRY(ddl_catalog_so_far(c, &so_far, err));
+    if (read_records(so_far, t, record, c->mem).n > NAMES_MAX)
+        TRY(err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                    "the indexes of table \"%s\" name more than %d settings", t->name, NAMES_MAX));
     if (strcmp(record_of(so_far, t, column, c->mem), record_of(c->catalog, t, column, c->mem)) == 0)
         st = ddl_put_text(c, OBJECT_COMMENT, t->id, record_name(&t->columns[column], c->mem),
                           record[0] != '\0' ? record : NULL, err);
@@ -255,30 +295,6 @@ const char *index_settings_of(const struct catalog *c, const struct table *t,
     return record;
 }
 
-/* Stops at the first entry that is malformed. */
-static void add_record(struct index_settings *io, const char *record, struct arena *mem)
-{
-    for (;;) {
-        size_t name_len = strspn(record, NAME_CHARACTERS), len;
-        const char *name = arena_strndup(mem, record, name_len);
-        char *colon;
-
-        if (record[name_len] != '=')
-            return;
-        record += name_len + 1;
-        if (*record == '-') {
-            add_setting(io, name, NULL, mem);
-            record++;
-            continue;
-        }
-        len = strtoul(record, &colon, 10);
-        if (*colon != ':' || len > strlen(colon + 1))
-            return;
-        add_setting(io, name, arena_strndup(mem, colon + 1, len), mem);
-        record = colon + 1 + len;
-    }
-}
-
 /* There, the path may be one that the database's owner has chosen: see guest_guard_path(). */
 static bool is_superusers_in_others_database(const struct catalog *c, const struct table *t)
 {
@@ -293,14 +309,9 @@ static bool is_superusers_in_others_database(const struct catalog *c, const stru
 struct index_settings index_settings_of_table(const struct catalog *c, const struct table *t,
                                               const char *first, struct arena *mem)
 {
-    struct index_settings all = {0};
+    struct index_settings all = read_records(c, t, first, mem);
     size_t n = 0;
 
-    add_record(&all, first, mem);
-    for (uint16_t i = 0; i < t->n_columns; i++) {
-        if (t->columns[i].computed_sql != NULL)
-            add_record(&all, record_of(c, t, i, mem), mem);
-    }
     for (size_t i = 0; i < all.n; i++) {
         if (all.items[i].value != NULL && (strcasecmp(all.items[i].name, "search_path") != 0 ||
                                            !is_superusers_in_others_database(c, t)))
