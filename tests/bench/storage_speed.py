@@ -43,10 +43,6 @@ def peak_mib(system: Meridian) -> int:
     return max(int(re.findall(r"VmHWM:\s+(\d+)", text)[0]) for text in texts) // 1024
 
 
-def median_cpu(system: Meridian, name: str, run: Run) -> float:
-    return statistics.median(measure(system, name, run)[1] for _ in range(3))
-
-
 def compare_in_turns(name: str, runs: dict[Meridian, Run], rounds: int) -> None:
     """Prints the median ratio of the first cluster's CPU to the second's."""
     ratios = []
@@ -59,18 +55,21 @@ def compare_in_turns(name: str, runs: dict[Meridian, Run], rounds: int) -> None:
 
 
 def sustained(args: argparse.Namespace) -> None:
-    with cluster(args.build, *([f"--cache={args.cache}"] if args.cache else [])) as system:
+    """The machine's speed drifts, so the listing before the upserts is that of a second cluster."""
+    flags = [f"--cache={args.cache}"] if args.cache else []
+    with cluster(args.build, *flags) as system:
         system.sql(*workloads.keys_table(KEYS))
-        listing = on_keys(system, script(LISTING.format("")), 3)
-        before = median_cpu(system, "Listing", listing)
         minutes = [measure(system, f"Minute {n + 1}", on_keys(system, workloads.UPSERT, 60))
                    for n in range(args.minutes)]
-        after = median_cpu(system, "Listing", listing)
         first, last = ([statistics.mean(column) for column in zip(*part)]
                        for part in (minutes[:5], minutes[-5:]))
         print(f"Upserts a second, last five minutes against the first: {last[0]:,.0f} / "
               f"{first[0]:,.0f} = {last[0] / first[0]:.2f}; their CPU: {last[1] / first[1]:.2f}")
-        print(f"A listing after them against one before: {after / before:.2f}")
+        with cluster(args.build, *flags) as fresh:
+            fresh.sql(*workloads.keys_table(KEYS))
+            compare_in_turns("A listing after them against one before",
+                             {each: on_keys(each, script(LISTING.format("")), 2)
+                              for each in (system, fresh)}, args.rounds)
         print(f"Peak memory of a node: {peak_mib(system)} MiB")
 
 
