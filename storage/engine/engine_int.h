@@ -42,7 +42,9 @@ void engine_editor_fini(struct engine_editor *ed);
 
 struct cache_use {
     uint64_t bytes;
-    uint64_t n_rows; /* read or written since the engine was opened */
+    uint64_t capacity;   /* the bytes at which eviction begins if there is no goal */
+    uint64_t n_rows;     /* read or written since the engine was opened */
+    uint64_t read_bytes; /* of the pages that were read from the files since then */
 };
 
 struct engine_ops {

@@ -50,6 +50,8 @@ struct cache_use cache_use_read(WT_CURSOR *statistics)
     if (statistics->reset(statistics) != 0)
         return use;
     use.bytes = wt_statistic(statistics, WT_STAT_CONN_CACHE_BYTES_INUSE);
+    use.capacity = wt_statistic(statistics, WT_STAT_CONN_CACHE_BYTES_MAX) / 100 * CACHE_TARGET;
+    use.read_bytes = wt_statistic(statistics, WT_STAT_CONN_CACHE_BYTES_READ);
     for (size_t i = 0; i < sizeof moves / sizeof moves[0]; i++)
         use.n_rows += wt_statistic(statistics, moves[i]);
     return use;
@@ -59,9 +61,10 @@ int cache_goal_set(WT_CONNECTION *conn, uint64_t bytes)
 {
     char config[96];
 
-    ASSERT(bytes == 0 || bytes > 100); /* the library reads smaller numbers as percentages */
+    ASSERT(bytes == 0 || bytes > 1000); /* the library reads small numbers as percentages */
     (void)snprintf(config, sizeof config,
                    "eviction_target=%" PRIu64 ",eviction_dirty_target=%" PRIu64,
-                   bytes != 0 ? bytes : CACHE_TARGET, bytes != 0 ? bytes : DIRTY_TARGET);
+                   bytes != 0 ? bytes : CACHE_TARGET,
+                   bytes != 0 ? bytes / CACHE_TARGET * DIRTY_TARGET : DIRTY_TARGET);
     return conn->reconfigure(conn, config);
 }

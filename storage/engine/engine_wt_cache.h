@@ -32,8 +32,9 @@ uint64_t wt_statistic(WT_CURSOR *c, int which);
 struct engine_file table_size_read(WT_SESSION *ws, const char *table_uri);
 /* Gathers the connection's statistics anew. */
 struct cache_use cache_use_read(WT_CURSOR *statistics);
-/* Lowers both targets to a number of bytes, or restores them if that is 0. The library may rewrite
- * the turtle file, so no checkpoint may be running. Returns a WiredTiger error code. */
+/* Lowers CACHE_TARGET to a number of bytes, and DIRTY_TARGET in proportion, or restores them if
+ * that is 0. The library may rewrite the turtle file, so no checkpoint may be running. Returns a
+ * WiredTiger error code. */
 int cache_goal_set(WT_CONNECTION *conn, uint64_t bytes);
 
 #endif

@@ -16,8 +16,8 @@
 #include "recovery/destination/destination.h"
 #include "recovery/scrub/scrub.h"
 #include "sql/ddl/ddl.h"
+#include "storage/engine/cache_goal.h"
 #include "storage/engine/engine_cache.h"
-#include "storage/engine/idle_cache.h"
 #include "storage/store.h"
 #include "timesvc/tt_source.h"
 #include "tools/meridiand/options_embedded.h"
@@ -465,8 +465,9 @@ static const struct option_def defs[] = {
 
     {.help = "Storage"},
     {"cache", "SIZE",
-     "Memory for cached data pages, at least 32MB (default: a quarter of the machine's or "
-     "container's memory; less if nodes share the machine or the disk reserve would not fit).",
+     "Memory for cached data pages, at least 32MB (default: grows with cache misses to a quarter "
+     "of "
+     "the memory; less if nodes share the machine or the disk reserve would not fit).",
      .set = set_cache},
     {"cache-idle", "TIME",
      "Release the cache's memory after the node has been nearly idle for this long; 0 disables it "

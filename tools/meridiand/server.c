@@ -30,7 +30,7 @@
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
-#include "storage/engine/idle_cache.h"
+#include "storage/engine/cache_goal.h"
 #include "storage/group/members.h"
 #include "storage/protected_history.h"
 #include "storage/store.h"
@@ -96,7 +96,7 @@ struct server {
         health_rounds, drill_rounds, history_rounds, expiry_rounds;
     struct rounds quota_rounds, watch_rounds;
     struct rounds close_rounds, restore_rounds, thaw_rounds, cache_rounds;
-    struct idle_cache idle_cache;
+    struct cache_goal cache_goal;
     struct idle_closer idle_closer;
     bool histories_stale; /* of history_rounds: the last refresh has failed */
     struct metric *m_history_failures;
@@ -453,7 +453,7 @@ static int64_t close_round(void *arg)
 
 static int64_t cache_round(void *arg)
 {
-    return idle_cache_round(arg, mono_now());
+    return cache_goal_round(arg, mono_now());
 }
 
 static int64_t expiry_round(void *arg)
@@ -495,10 +495,12 @@ static enum status start_keepers(struct server *sv, struct err *err)
     TRY(rounds_start(&sv->stats_rounds, "mrd-stats", stats_round, sv, err));
     TRY(rounds_start(&sv->quota_rounds, "mrd-quotas", quota_round, sv, err));
     TRY(rounds_start(&sv->history_rounds, "mrd-history", history_round, sv, err));
-    sv->idle_cache = (struct idle_cache){.engine = store_engine(sv->store),
+    sv->cache_goal = (struct cache_goal){.engine = store_engine(sv->store),
                                          .log = sv->log,
                                          .idle_ns = sv->info.options->cache_idle_ns};
-    TRY(rounds_start(&sv->cache_rounds, "mrd-cache", cache_round, &sv->idle_cache, err));
+    if (sv->info.options->cache_bytes == 0)
+        sv->cache_goal.base_bytes = ELASTIC_CACHE_BASE_BYTES;
+    TRY(rounds_start(&sv->cache_rounds, "mrd-cache", cache_round, &sv->cache_goal, err));
     sv->idle_closer.space = sv->space;
     TRY(rounds_start(&sv->close_rounds, "mrd-idle-close", close_round, &sv->idle_closer, err));
     TRY(rounds_start(&sv->expiry_rounds, "mrd-expiry", expiry_round, sv->db, err));
