@@ -12,6 +12,7 @@
 #include "storage/cluster/clocks.h"
 #include "storage/cluster/nodes.h"
 #include "storage/group/group_int.h"
+#include "storage/paxos/paxos_rest.h"
 #include "storage/store_int.h"
 #include "storage/worker_int.h"
 
@@ -252,24 +253,34 @@ static void watch_lapse(struct worker *w, struct tt_interval now, int64_t mono)
     }
 }
 
-/* Groups at rest sleep through everything but a turn of support between this node and another, which concerns
- * all those alike that have a replica there. */
+static bool depends_on_any(const struct group *g, const node_id *nodes, size_t n)
+{
+    for (size_t i = 0; i < n && !atomic_load(&g->over); i++)
+        if (paxos_depends_on(g->paxos, nodes[i]))
+            return true;
+    return false;
+}
+
+/* M12: a change of support with a node wakes the quiescent groups that have a replica there. */
 static bool wake_resting(struct worker *w, bool all)
 {
     int64_t mono;
     struct tt_interval now = store_now(w->store, &mono);
-    bool turned = all;
+    node_id turned[SUPPORT_PEERS_MAX];
+    size_t n = 0;
 
     for (size_t i = 0; i < w->n_peers; i++)
-        turned |= support_turned(w, &w->peers[i], now);
+        if (support_turned(w, &w->peers[i], now))
+            turned[n++] = w->peers[i].node;
     watch_lapse(w, now, mono);
-    if (MUTATED(rest_through_lapse))
-        return turned;
-    if (turned && shard_set_count_quiescent(&w->shards) > 0)
+    if (!all && n == 0)
+        return false;
+    if (!MUTATED(rest_through_lapse) && shard_set_count_quiescent(&w->shards) > 0)
         for (struct group *g = NULL; (g = registry_next(w->store->groups, g)) != NULL;)
-            if (atomic_load_explicit(&g->resting, memory_order_relaxed))
+            if (atomic_load_explicit(&g->resting, memory_order_relaxed) &&
+                (all || depends_on_any(g, turned, n)))
                 worker_take(g);
-    return turned;
+    return true;
 }
 
 /* Returns whether the groups must compute their leases again. */

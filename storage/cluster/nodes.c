@@ -473,6 +473,25 @@ enum store_knows nodes_knows(struct nodes *n, node_id node)
     return what;
 }
 
+/* A locality begins with its region, up to a comma. */
+bool nodes_share_region(struct nodes *n, node_id a, node_id b)
+{
+    const struct row *x, *y;
+    bool same = false;
+
+    pthread_mutex_lock(&n->mu);
+    x = find(n, a);
+    y = find(n, b);
+    if (x != NULL && y != NULL) {
+        size_t len = strcspn(x->is.locality, ",");
+
+        same = len > 0 && len == strcspn(y->is.locality, ",") &&
+               memcmp(x->is.locality, y->is.locality, len) == 0;
+    }
+    pthread_mutex_unlock(&n->mu);
+    return same;
+}
+
 void nodes_remove(struct nodes *n, node_id node)
 {
     atomic_store(&n->removing, node);

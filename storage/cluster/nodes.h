@@ -38,6 +38,8 @@ int64_t nodes_wake_mono(const struct nodes *n);
 size_t nodes_describe(struct nodes *n, struct store_node *out, size_t max);
 size_t nodes_list(struct nodes *n, node_id *out, size_t max);
 enum store_knows nodes_knows(struct nodes *n, node_id node);
+/* Returns whether both nodes have announced a locality with the same region. Any thread. */
+bool nodes_share_region(struct nodes *n, node_id a, node_id b);
 void nodes_remove(struct nodes *n, node_id node);
 
 #endif

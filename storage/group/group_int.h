@@ -142,6 +142,7 @@ struct group {
     struct sweep
         *_Atomic sweep; /* owned: what group_sweep has left to upkeep, which alone takes it away */
     _Atomic uint32_t snapshot_asked; /* a node that needs one; 0 none */
+    atomic_bool snapshot_delegated;  /* the leader wants this replica to send one */
     struct tablet_range *
         claimed; /* owned: keys of the snapshot, its bytes behind it; of whoever sets ASKED, then the worker's */
 

@@ -1,6 +1,7 @@
 #include "storage/group/group_int.h"
 
 #include "base/clock.h"
+#include "storage/snapshot/snapshot_claims.h"
 #include "storage/store_int.h"
 
 enum { SURE_NS = 1 * NS_PER_S };
@@ -133,6 +134,7 @@ static enum paxos_verdict drop_state(struct group *g,
     if (group_install_state(g) != GROUP_INSTALL_NONE || g->stage != GROUP_SERVING ||
         g->view.role != PAXOS_FOLLOWER || g->up_term != 0)
         return PAXOS_BUSY;
+    snapshots_note_clear(g->store->snapshots);
     st = lose(g->tablet, &err);
     if (st != ST_OK) {
         if (st != ST_RETRY && !store_is_disk_full(st, &err))

@@ -5,8 +5,9 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
-#include "storage/snapshot/snapshot.h"
-#include "storage/snapshot/snapshot_shell.h"
+#include "storage/cluster/nodes.h"
+#include "storage/cluster/store_version.h"
+#include "storage/snapshot/snapshot_claims.h"
 #include "storage/store_int.h"
 
 /* What Paxos must know of the log up to a snapshot: u64 slot of the configuration, the configuration. */
@@ -81,6 +82,8 @@ struct tablet_host group_host(struct group *g)
 
 /* Sending. */
 
+enum { SENDER_LAG_SLOTS = 64 };
+
 static const struct paxos_config no_config; /* a deliberate bug sends it */
 
 /* Where a witness begins: without data, but with all the log that some voter with data may need. */
@@ -93,18 +96,68 @@ static slot_no witness_slot(const struct group *g)
     return slot + 1 < first ? first - 1 : slot;
 }
 
-static void offer(struct group *g, node_id to)
+static struct snapshot_reader *take(struct group *g, slot_no slot, bool for_witness)
 {
-    struct snapshots *sh = g->store->snapshots;
-    slot_no slot = tablet_applied(g->tablet), config_slot = 0;
+    slot_no config_slot = 0;
     const struct paxos_config *config = paxos_config_at(g->paxos, slot, &config_slot);
-    const struct paxos_member *m = config != NULL ? paxos_config_find(config, to) : NULL;
+    struct ballot ballot = paxos_ballot_of(g->paxos, slot);
     struct snapshot_reader *reader;
     struct buf bytes = {0};
 
-    /* What the receiver is stands in the configuration: where that does not name it yet, the next slots will; where it does not any
-     * more, there is nothing to send. */
-    if (m == NULL || !tablet_usable(g->tablet) || tablet_is_witness(g->tablet))
+    encode_config(&bytes, config_slot, MUTATED(snapshot_without_config) ? &no_config : config);
+    reader = for_witness ? snapshot_take_for_witness(g->tablet, slot, ballot, buf_bytes(&bytes))
+                         : snapshot_take(g->tablet, ballot, buf_bytes(&bytes));
+    buf_fini(&bytes);
+    return reader;
+}
+
+/* Returns the receiver as the applied configuration has it, or NULL if this replica can send it
+ * nothing. A receiver that is not named yet will be in the next slots. */
+static const struct paxos_member *find_receiver(const struct group *g, node_id to)
+{
+    slot_no slot = tablet_applied(g->tablet), config_slot = 0;
+    const struct paxos_config *config = paxos_config_at(g->paxos, slot, &config_slot);
+
+    if (slot == 0 || config == NULL || !tablet_usable(g->tablet) || tablet_is_witness(g->tablet))
+        return NULL;
+    return paxos_config_find(config, to);
+}
+
+/* Lists this node and the followers that could send in its place, those in the receiver's region
+ * first. A follower that lags by more than a few slots would only delay the snapshot. */
+static size_t list_senders(struct group *g, node_id to, node_id out[static PAXOS_MEMBERS_MAX + 1])
+{
+    struct paxos_peer_view peers[PAXOS_MEMBERS_MAX];
+    node_id all[PAXOS_MEMBERS_MAX + 1] = {g->store->o.node};
+    size_t n_peers = paxos_peers(g->paxos, peers, PAXOS_MEMBERS_MAX), n_all = 1, n = 0;
+
+    for (size_t i = 0; i < n_peers; i++) {
+        const struct paxos_peer_view *p = &peers[i];
+
+        if (p->node != to && p->part == PAXOS_PART_VOTER && !p->witness && p->answers &&
+            !p->wants_snapshot && p->disk == DISK_ROOM &&
+            p->match + SENDER_LAG_SLOTS >= tablet_applied(g->tablet))
+            all[n_all++] = p->node;
+    }
+    for (int is_near = 1; is_near >= 0; is_near--)
+        for (size_t i = 0; i < n_all; i++)
+            if (nodes_share_region(g->store->nodes, all[i], to) == (is_near == 1))
+                out[n++] = all[i];
+    ASSERT(n == n_all);
+    return n;
+}
+
+enum offer_by { BY_THIS_NODE, BY_ANY_VOTER };
+
+static void offer(struct group *g, node_id to, enum offer_by by)
+{
+    struct snapshots *sh = g->store->snapshots;
+    const struct paxos_member *m = find_receiver(g, to);
+    node_id senders[PAXOS_MEMBERS_MAX + 1] = {g->store->o.node}, sender;
+    slot_no slot = tablet_applied(g->tablet), config_slot = 0;
+    size_t n_senders = 1;
+
+    if (m == NULL || snapshots_has_claim(sh, g))
         return;
     if (m->witness) {
         slot = witness_slot(g);
@@ -112,17 +165,33 @@ static void offer(struct group *g, node_id to)
             return; /* what the tablet held then is not known any more: it waits for the last voter */
         if (!paxos_may_give_head(g->paxos, to, slot))
             return; /* it gets the log first */
-        config = paxos_config_at(g->paxos, slot, &config_slot);
+        if (slot == 0 || paxos_config_at(g->paxos, slot, &config_slot) == NULL)
+            return;
+    } else if (by == BY_ANY_VOTER &&
+               version_allows(store_cluster_version(g->store), FEATURE_VOTER_SENDERS)) {
+        n_senders = list_senders(g, to, senders);
     }
-    if (slot == 0 || config == NULL || !snapshots_claim(sh, to, g->number))
+    sender = snapshots_claim(sh, g, to, slot, senders, n_senders);
+    if (sender == g->store->o.node)
+        snapshots_offer(sh, g, take(g, slot, m->witness));
+    else if (sender != 0)
+        group_urge(g); /* the follower must learn that the slot is chosen */
+}
+
+static void offer_delegated(struct group *g)
+{
+    struct snapshots *sh = g->store->snapshots;
+    const struct paxos_member *m;
+    node_id to;
+
+    if (group_install_state(g) != GROUP_INSTALL_NONE) /* the tablet is not the worker's */
         return;
-    encode_config(&bytes, config_slot, MUTATED(snapshot_without_config) ? &no_config : config);
-    reader = m->witness
-                 ? snapshot_take_for_witness(g->tablet, slot, paxos_ballot_of(g->paxos, slot),
-                                             buf_bytes(&bytes))
-                 : snapshot_take(g->tablet, paxos_ballot_of(g->paxos, slot), buf_bytes(&bytes));
-    snapshots_offer(sh, g, to, reader);
-    buf_fini(&bytes);
+    to = snapshots_take_delegated(sh, g, tablet_applied(g->tablet));
+    if (to == 0)
+        return;
+    m = find_receiver(g, to);
+    snapshots_offer(sh, g,
+                    m != NULL && !m->witness ? take(g, tablet_applied(g->tablet), false) : NULL);
 }
 
 void group_want_snapshots(struct group *g, const struct paxos_out *out)
@@ -138,11 +207,13 @@ static void offer_snapshots(struct group *g)
     node_id asked = atomic_load(&g->snapshot_asked);
 
     for (size_t i = 0; i < g->n_behind; i++)
-        offer(g, g->behind[i]);
+        offer(g, g->behind[i], BY_ANY_VOTER);
     if (asked != 0) {
-        offer(g, asked);
+        offer(g, asked, BY_THIS_NODE); /* a scrub may have found other followers damaged too */
         atomic_store(&g->snapshot_asked, 0); /* it asks again */
     }
+    if (atomic_exchange(&g->snapshot_delegated, false))
+        offer_delegated(g);
 }
 
 /* Receiving. */
@@ -234,7 +305,7 @@ static bool make_room(struct group *g)
 bool group_has_snapshot_work(struct group *g)
 {
     return group_install_state(g) != GROUP_INSTALL_NONE || g->n_behind > 0 ||
-           atomic_load(&g->snapshot_asked) != 0;
+           atomic_load(&g->snapshot_asked) != 0 || atomic_load(&g->snapshot_delegated);
 }
 
 void group_settle_install(struct group *g)
@@ -257,6 +328,7 @@ void group_settle_install(struct group *g)
         snapshots_wake(g->store->snapshots);
         break;
     case GROUP_INSTALL_READY: /* the data is durable: now the log may begin behind it */
+        ASSERT(atomic_load(&g->checkpointed) == tablet_applied(g->tablet)); /* N7 */
         atomic_store(&g->install, GROUP_INSTALL_NONE);
         store_place_group(g->store, g);
         if (group_take_installed(g, &err) == ST_OK)

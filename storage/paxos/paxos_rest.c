@@ -9,6 +9,8 @@
  * could not promise anybody else, whatever the silence. What ends that is the end of the epoch of support in which
  * it is bound, and that wakes it.
  */
+#include "storage/paxos/paxos_rest.h"
+
 #include "storage/paxos/paxos_int.h"
 
 static bool nothing_under_way(const struct paxos *p)
@@ -56,4 +58,13 @@ bool px_follower_rests(const struct paxos *p)
            p->leader != 0 && p->leader == p->hard.promised.node && p->leader != p->o.self &&
            !px_free(p) && support_given(p->sup, p->leader, p->now, &epoch) &&
            epoch == p->bound_epoch;
+}
+
+/* The peers include removed members that still get the log. The leader may be no member any more. */
+bool paxos_depends_on(const struct paxos *p, node_id node)
+{
+    for (size_t i = 0; i < p->n_peers; i++)
+        if (p->peers[i].node == node)
+            return true;
+    return p->leader == node || p->hard.promised.node == node;
 }

@@ -15,7 +15,14 @@ enum snapshot_msg_kind {
     SNAPSHOT_OFFER,   /* head */
     SNAPSHOT_FETCH,   /* seq of the chunk that is wanted */
     SNAPSHOT_CHUNK,   /* chunk */
-    SNAPSHOT_END      /* why */
+    SNAPSHOT_END,     /* why */
+    /* The rest needs FEATURE_VOTER_SENDERS. Between a leader and its delegate, `stream` is the id
+     * of the delegation. */
+    SNAPSHOT_DELEGATE,        /* leader: send `to` a snapshot at or above `decided` */
+    SNAPSHOT_DELEGATED_OFFER, /* delegate: decided, head */
+    SNAPSHOT_PROGRESS,        /* delegate: the transfer continues */
+    SNAPSHOT_RESULT,          /* delegate: why it has ended */
+    SNAPSHOT_READY            /* receiver: it is no longer busy; no group, no stream */
 };
 
 enum snapshot_end {
@@ -31,10 +38,14 @@ struct snapshot_msg {
     group_id group;
     uint64_t stream; /* chosen by the sender; never used again */
     uint64_t seq;
+    node_id to;
+    slot_no decided; /* the leader's applied slot when it decided on the snapshot */
     enum snapshot_end why;
     struct snapshot_head head;
     struct snapshot_chunk chunk;
 };
+
+const char *snapshot_end_name(enum snapshot_end why);
 
 void snapshot_msg_encode(struct buf *out, const struct snapshot_msg *m);
 /* Points into the input. False: malformed, or damaged. */

@@ -19,7 +19,7 @@ struct snapshots *snapshots_new(struct store *s)
     sh->store = s;
     sh->n_streams = s->identity.incarnation << 32; /* numbers of other starts are never met again */
     inbox_init(&sh->inbox, INBOX_MAX, &sh->waker);
-    pthread_mutex_init(&sh->mu, NULL);
+    snapshot_claims_init(&sh->claims);
     return sh;
 }
 
@@ -28,54 +28,31 @@ void snapshots_wake(struct snapshots *sh)
     waker_call(&sh->waker);
 }
 
-/* The worker's side of sending. */
-
-bool snapshots_claim(struct snapshots *sh, node_id to, group_id group)
-{
-    int64_t mono;
-    bool room = true;
-
-    if (atomic_load(&sh->sending) || atomic_exchange(&sh->sending, true))
-        return false;
-    mono = store_mono(sh->store);
-    pthread_mutex_lock(&sh->mu);
-    for (size_t i = 0; i < SNAPSHOT_PAUSES; i++)
-        if (sh->pauses[i].node == to && sh->pauses[i].until_mono > mono &&
-            (sh->pauses[i].group == 0 || sh->pauses[i].group == group))
-            room = false;
-    pthread_mutex_unlock(&sh->mu);
-    if (!room)
-        snapshots_unclaim(sh);
-    return room;
-}
-
-void snapshots_unclaim(struct snapshots *sh)
-{
-    atomic_store(&sh->sending, false);
-}
-
-void snapshots_offer(struct snapshots *sh, struct group *g, node_id to,
-                     struct snapshot_reader *reader_take)
-{
-    atomic_store(&g->snapshot_hold, snapshot_reader_head(reader_take)->slot);
-    pthread_mutex_lock(&sh->mu);
-    sh->offered = (struct snapshot_send){.group = g, .to = to, .reader = reader_take};
-    pthread_mutex_unlock(&sh->mu);
-    snapshots_wake(sh);
-}
-
 /* Messages. */
 
-void snapshot_send_msg(struct snapshots *sh, node_id to, const struct snapshot_msg *m)
+void snapshot_send_encoded(struct snapshots *sh, node_id to, struct bytes message)
 {
     const struct store_hand *hand = sh->store->o.hand;
 
+    if (hand != NULL)
+        hand->send(hand->arg, to, RPC_BULK, STORE_RPC_SNAPSHOT, message);
+    else if (sh->store->rpc != NULL)
+        rpc_send(sh->store->rpc, to, RPC_BULK, STORE_RPC_SNAPSHOT, message);
+}
+
+void snapshot_send_msg(struct snapshots *sh, node_id to, const struct snapshot_msg *m)
+{
     buf_reset(&sh->out);
     snapshot_msg_encode(&sh->out, m);
-    if (hand != NULL)
-        hand->send(hand->arg, to, RPC_BULK, STORE_RPC_SNAPSHOT, buf_bytes(&sh->out));
-    else if (sh->store->rpc != NULL)
-        rpc_send(sh->store->rpc, to, RPC_BULK, STORE_RPC_SNAPSHOT, buf_bytes(&sh->out));
+    snapshot_send_encoded(sh, to, buf_bytes(&sh->out));
+}
+
+void snapshot_send_end(struct snapshots *sh, node_id to, group_id group, uint64_t stream,
+                       enum snapshot_end why)
+{
+    struct snapshot_msg m = {.kind = SNAPSHOT_END, .group = group, .stream = stream, .why = why};
+
+    snapshot_send_msg(sh, to, &m);
 }
 
 void snapshots_deliver(void *arg, const struct rpc_msg *msg)
@@ -101,7 +78,16 @@ static void on_message(struct snapshots *sh, node_id from, struct bytes payload)
     case SNAPSHOT_FETCH:
         send_on_msg(sh, from, &m);
         break;
+    case SNAPSHOT_DELEGATE:
+    case SNAPSHOT_PROGRESS:
+    case SNAPSHOT_RESULT:
+        delegate_on_msg(sh, from, &m);
+        break;
+    case SNAPSHOT_READY:
+        claims_resume(sh, from);
+        break;
     case SNAPSHOT_OFFER:
+    case SNAPSHOT_DELEGATED_OFFER:
     case SNAPSHOT_CHUNK:
         fetch_on_msg(sh, from, &m);
         break;
@@ -173,11 +159,10 @@ void snapshots_free(struct snapshots *sh)
     if (sh == NULL)
         return;
     ASSERT(!sh->started);
-    snapshot_reader_free(sh->offered.reader);
     send_stop(sh);
     fetch_stop(sh);
     inbox_fini(&sh->inbox);
     buf_fini(&sh->out);
-    pthread_mutex_destroy(&sh->mu);
+    snapshot_claims_fini(&sh->claims);
     free(sh);
 }

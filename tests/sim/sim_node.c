@@ -181,6 +181,8 @@ void node_start(struct world *w, struct sim_node *n)
     struct store_options o = {.memdisk = n->disk,
                               .cluster = "sim",
                               .node = n->id,
+                              /* Followers in a receiver's region send its snapshots. */
+                              .locality = n->id % 2 == 0 ? "region=a" : "region=b",
                               .voters = peers,
                               .n_voters = n->id <= w->n_founders ? w->n_founders : 0,
                               .peers = peers,

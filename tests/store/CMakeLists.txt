@@ -3,7 +3,7 @@ add_library(store_cluster STATIC cluster.c)
 target_compile_options(store_cluster PRIVATE ${MRD_WARNINGS})
 target_link_libraries(store_cluster PUBLIC mrd_storage ${CMOCKA_LIB})
 
-foreach(name store store_real store_snapshot store_members store_witness store_copies store_soak)
+foreach(name store store_real store_snapshot store_senders store_members store_witness store_copies store_soak)
   add_executable(test_${name} test_${name}.c)
   target_compile_options(test_${name} PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)
   target_link_libraries(test_${name} PRIVATE store_cluster)

@@ -223,6 +223,7 @@ void cluster_start(struct cluster *c, size_t i)
                              .admission = &admission};
     struct err err;
 
+    so.locality = c->o.localities != NULL ? c->o.localities[i] : NULL;
     if (c->o.introduce) {
         if (!c->o.real)
             (void)snprintf(n->addr, sizeof n->addr, "memory:%u", n->id); /* it fits */

@@ -25,9 +25,10 @@ struct cluster_options {
     /* Nodes say where they are. Those that found it know each other, the others know the first one at their first start,
      * and nobody later on. */
     bool introduce;
-    int64_t lease_ns;        /* 0: 1 s */
-    int64_t bound_ns;        /* of the clock that all share; 0: 200 us */
-    int64_t gc_retention_ns; /* 0: the store's default; as all below */
+    const char *const *localities; /* of the nodes, by index; may be NULL */
+    int64_t lease_ns;              /* 0: 1 s */
+    int64_t bound_ns;              /* of the clock that all share; 0: 200 us */
+    int64_t gc_retention_ns;       /* 0: the store's default; as all below */
     int64_t checkpoint_interval_ns;
     uint64_t keep_slots, lag_slots, snapshot_bytes_per_s, cache_bytes;
     uint32_t idle_groups;

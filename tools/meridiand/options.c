@@ -524,7 +524,8 @@ static const struct option_def defs[] = {
     {"log-lag-bytes", "SIZE", "Size of the log kept for a lagging replica (default 512MB).",
      SIZE(lag_bytes)},
     {"snapshot-rate", "SIZE",
-     "Bytes per second at which a snapshot is sent to another node (default 64MB).",
+     "Bytes per second at which a snapshot is sent to another node (default 64MB). A node sends up "
+     "to two at a time.",
      SIZE(snapshot_bytes_per_s)},
     {"scrub-interval", "TIME",
      "Time between automatic scrubs, which compare the replicas of every tablet and repair one "
