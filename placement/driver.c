@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/fork_join.h"
 #include "base/text.h"
 #include "placement/driver_int.h"
 #include "txn/admin/admin.h"
@@ -32,7 +33,8 @@ struct drive {
 
     /* Of the driver's thread. */
     struct course course;
-    struct far_groups far;
+    struct fork_join *pushers; /* owned; has threads for batches of n_pushers moves */
+    size_t n_pushers;
     bool has_logged_wait;
     char logged_wait[MOVES_TEXT_MAX];
     tstamp schema; /* under this version of it the plan is known to be good */
@@ -180,6 +182,9 @@ struct driver *driver_new(const struct driver_options *opts)
     d->absences.gap_ns = GAP_LOOKS * COURSE_LOOK_MS * (int64_t)NS_PER_MS;
     d->m_moves = metrics_counter(opts->metrics, "meridian_placement_steps_total",
                                  "Replica moves and leadership transfers made by this node.");
+    d->m_open = metrics_gauge(opts->metrics, "meridian_placement_open_steps",
+                              "Replica moves and leadership transfers that this node has started "
+                              "and that have not ended.");
     jobs_register(opts->jobs, &placement);
     jobs_register(opts->jobs, &drain);
     return d;
@@ -193,7 +198,7 @@ void driver_stop(struct driver *d)
 static void free_drive(struct drive *r)
 {
     course_fini(&r->course);
-    far_groups_fini(&r->far);
+    fork_join_free(r->pushers);
     free(r);
 }
 
@@ -216,8 +221,6 @@ void driver_free(struct driver *d)
 /* By their leaders' word, each: what a look at the nodes shows may lack a tablet. */
 static enum status check_empty(struct driver *d, node_id node, struct err *err)
 {
-    const struct txn_patience how = {
-        .cancel = &d->stop, .deadline_mono_ns = mono_now() + CONFIRM_MS * (int64_t)NS_PER_MS};
     struct bytes at = bytes_of(NULL, 0);
     struct txn_tablet t;
     struct arena mem;
@@ -225,6 +228,9 @@ static enum status check_empty(struct driver *d, node_id node, struct err *err)
 
     arena_init(&mem, 0);
     do {
+        const struct txn_patience how = {
+            .cancel = &d->stop, .deadline_mono_ns = mono_now() + CONFIRM_MS * (int64_t)NS_PER_MS};
+
         TRY(txn_tablet_at(d->o.space, at, &how, &mem, &t, err));
         for (size_t i = 0; i < t.n_replicas; i++)
             if (t.replicas[i] == node) {
@@ -316,33 +322,54 @@ static enum status check_plan(struct driver *d, struct drive *r, struct err *err
     return st;
 }
 
-struct planned_step {
+struct planned_batch {
     struct driver *driver;
     tstamp schema;
+    struct course_push *pushes;
 };
 
 static enum status permit_step(void *arg, tstamp *out_deadline, struct err *err)
 {
-    const struct planned_step *step = arg;
+    const struct planned_batch *batch = arg;
 
-    return driver_permit(step->driver, step->schema, out_deadline, err);
+    return driver_permit(batch->driver, batch->schema, out_deadline, err);
 }
 
+static void push_one(void *arg, size_t i)
+{
+    struct planned_batch *batch = arg;
+    struct course_push *p = &batch->pushes[i];
+    struct driver *d = batch->driver;
+    struct move *m = p->move;
+
+    p->st = driver_push(d, m, (struct members_guard){permit_step, batch}, &p->err);
+    if (p->st != ST_OK)
+        return;
+    metric_add(d->m_moves, 1);
+    log_event(d->o.log, LOG_INFO, "placement.step", "group=%llu kind=%d out=%u in=%u",
+              (unsigned long long)m->group, (int)m->kind, m->out, m->in);
+}
+
+/* A push mostly waits for round trips, so each move of the batch gets a thread. */
 static void push(struct driver *d, struct drive *r)
 {
-    const struct move *m = course_move(&r->course);
+    struct course *c = &r->course;
     struct err err;
     enum status st = check_plan(d, r, &err);
-    struct planned_step step = {d, r->schema};
+    struct planned_batch batch = {d, r->schema, c->batch};
 
-    if (st == ST_OK)
-        st = driver_push(d, &r->far, m, (struct members_guard){permit_step, &step}, &err);
-    if (st == ST_OK) {
-        metric_add(d->m_moves, 1);
-        log_event(d->o.log, LOG_INFO, "placement.step", "group=%llu kind=%d out=%u in=%u",
-                  (unsigned long long)m->group, (int)m->kind, m->out, m->in);
+    if (r->n_pushers < c->n_batch) {
+        fork_join_free(r->pushers);
+        r->n_pushers = c->n_batch;
+        r->pushers = fork_join_new((unsigned)r->n_pushers - 1, "mrd-placement");
     }
-    course_pushed(&r->course, st, &err);
+    if (st == ST_OK)
+        (void)fork_join_run(r->pushers, push_one, &batch, c->n_batch); /* by whichever thread */
+    for (size_t i = 0; i < c->n_batch && st != ST_OK; i++) {
+        c->batch[i].st = st;
+        c->batch[i].err = err;
+    }
+    course_pushed(c, mono_now());
 }
 
 /* The runner of jobs and the course tell each other what is new. False: the job is no longer this node's. */
@@ -478,12 +505,15 @@ static void make_way(struct driver *d)
 int64_t driver_round(struct driver *d)
 {
     bool busy = false, keeps = false;
+    size_t n_open = 0;
 
     for (struct drive *r = NULL; !is_stopping(d) && (r = next_drive(d, r)) != NULL;) {
         drive(d, r);
         keeps |= r->course.drains == 0;
         busy |= course_is_busy(&r->course);
+        n_open += r->course.moves.open.n;
     }
+    metric_set(d->m_open, (int64_t)n_open);
     make_way(d);
     if (!keeps)
         look_for_need(d);

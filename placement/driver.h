@@ -2,7 +2,7 @@
  * driver.h - replicas go where they should be, by themselves.
  *
  * Two kinds of jobs. "placement" keeps the policies that are in force, and the nodes in balance: it comes when the planner sees steps, and ends when it sees none. "node drain" empties a node, ends its
- * process and removes it from the cluster; tablets without a policy keep the shape that they have. Both carry out steps of placement/core/plan.h, a few at a time, and plan
+ * process and removes it from the cluster; tablets without a policy keep the shape that they have. Both carry out steps of placement/core/plan.h, as many at a time as the nodes can take, and plan
  * anew from where things are: so whoever takes a job over from a dead node needs to know nothing. What a job waits for stands in its row. Keys that have a policy of their own get
  * tablets of their own.
  *

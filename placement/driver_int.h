@@ -27,19 +27,10 @@ enum status driver_plan(struct driver *d, node_id drains, struct view *out,
 
 /* driver_moves.c */
 
-/* Groups that this node has no part in, and whose leaders are asked again and again. */
-struct far_groups {
-    struct far_group {
-        group_id group;
-        struct group *far; /* owned */
-    } at[MOVES_AT_ONCE];
-    size_t next; /* is given up for another one */
-};
-void far_groups_fini(struct far_groups *f); /* zeroed memory is fine */
-
-/* The move gets further, if it can. Does not wait for what takes long. */
-enum status driver_push(struct driver *d, struct far_groups *io_far, const struct move *m,
-                        struct members_guard guard, struct err *err) MRD_CHECKED;
+/* Advances the move if it can, without a long wait, and notes its tablet's leader. Moves of
+ * different tablets may be pushed by several threads at once. */
+enum status driver_push(struct driver *d, struct move *m, struct members_guard guard,
+                        struct err *err) MRD_CHECKED;
 
 /* driver_client.c */
 
@@ -80,7 +71,7 @@ enum status driver_permit(struct driver *d, tstamp schema, tstamp *out_deadline,
 struct driver {
     struct driver_options o;
     bool stop; /* any thread sets it, by __atomic: also the `cancel` of what blocks */
-    struct metric *m_moves;
+    struct metric *m_moves, *m_open;
     int64_t look_mono; /* of the driver's thread: then it looks at the policies again */
     int64_t calm_mono; /* likewise: until then only a new fingerprint calls for a look */
     uint32_t calm_fingerprint;

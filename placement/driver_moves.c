@@ -5,26 +5,6 @@
 
 enum { PATIENCE_MS = 20 };
 
-void far_groups_fini(struct far_groups *f)
-{
-    for (size_t i = 0; i < MOVES_AT_ONCE; i++)
-        members_forget(f->at[i].far);
-    *f = (struct far_groups){.next = 0};
-}
-
-static struct group *far_group(struct driver *d, struct far_groups *io, const struct move *m)
-{
-    struct far_group *f;
-
-    for (size_t i = 0; i < MOVES_AT_ONCE; i++)
-        if (io->at[i].group == m->group && io->at[i].far != NULL)
-            return io->at[i].far;
-    f = &io->at[io->next++ % MOVES_AT_ONCE];
-    members_forget(f->far);
-    *f = (struct far_group){m->group, members_elsewhere(d->o.store, m->group, m->leader)};
-    return f->far;
-}
-
 static enum status move_members(struct group *g, const struct move *m,
                                 const struct members_wait *wait, struct err *err)
 {
@@ -60,19 +40,24 @@ static enum status push_group(struct group *g, const struct move *m,
     return ST_OK;
 }
 
-enum status driver_push(struct driver *d, struct far_groups *io_far, const struct move *m,
-                        struct members_guard guard, struct err *err)
+enum status driver_push(struct driver *d, struct move *m, struct members_guard guard,
+                        struct err *err)
 {
     struct members_wait wait = {.deadline_mono_ns = mono_now() + PATIENCE_MS * (int64_t)NS_PER_MS,
                                 .cancel = &d->stop,
                                 .guard = guard,
                                 .mark = MUTATED(begun_without_mark) ? MEMBERS_UNMARKED
                                                                     : MEMBERS_BY_DRIVER};
-    struct group *own = store_group(d->o.store, m->group);
+    struct group *own = store_group(d->o.store, m->group), *far;
+    enum status st;
 
     if (own != NULL && group_is_over(own))
         return ST_OK;
-    if (own == NULL || !group_is_member(own))
-        own = far_group(d, io_far, m);
-    return push_group(own, m, &wait, err);
+    if (own != NULL && group_is_member(own))
+        return push_group(own, m, &wait, err);
+    far = members_elsewhere(d->o.store, m->group, m->leader);
+    st = push_group(far, m, &wait, err);
+    m->leader = group_leader(far);
+    members_forget(far);
+    return st;
 }

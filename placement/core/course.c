@@ -1,6 +1,7 @@
 #include "placement/core/course.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -16,17 +17,13 @@ void course_init(struct course *c, node_id drains, const struct course_progress 
 void course_fini(struct course *c)
 {
     moves_fini(&c->moves);
+    free(c->batch);
+    c->batch = NULL;
 }
 
 bool course_is_busy(const struct course *c)
 {
     return c->planned && !c->over;
-}
-
-const struct move *course_move(const struct course *c)
-{
-    ASSERT(c->next == COURSE_PUSH);
-    return &c->moves.all[c->at];
 }
 
 static void say(struct course *c, const char *what)
@@ -39,21 +36,38 @@ static void say(struct course *c, const char *what)
 static void begin_round(struct course *c, int64_t now)
 {
     c->in_round = true;
-    c->at = c->moves.first;
-    c->n_open = 0;
+    c->round_mono = now;
+    c->has_explained = false;
     c->until_mono = now + PUSH_MS * (int64_t)NS_PER_MS;
 }
 
 static enum course_task end_round(struct course *c, int64_t now)
 {
     c->in_round = false;
-    if (c->n_open == 0)
+    if (c->moves.open.n == 0 && !c->has_explained)
         say(c, "");
     if (moves_over(&c->moves) || c->moves.stale) {
         c->planned = false;
         c->next_mono = now + (c->moves.stale ? COURSE_AGAIN_MS * (int64_t)NS_PER_MS : 0);
     }
     return COURSE_REST;
+}
+
+/* A round pushes each open move at most once, and also those that open during it. */
+static bool fill_batch(struct course *c)
+{
+    struct move *due[COURSE_BATCH_MAX];
+
+    if (c->batch == NULL)
+        c->batch = xcalloc(COURSE_BATCH_MAX, sizeof *c->batch);
+    moves_admit(&c->moves);
+    c->n_batch = moves_due(&c->moves, c->round_mono, due, COURSE_BATCH_MAX);
+    for (size_t i = 0; i < c->n_batch; i++) {
+        c->batch[i].move = due[i];
+        c->batch[i].st = ST_RETRY;
+        err_clear(&c->batch[i].err);
+    }
+    return c->n_batch > 0;
 }
 
 static enum course_task find_next(struct course *c, int64_t now)
@@ -67,8 +81,7 @@ static enum course_task find_next(struct course *c, int64_t now)
     }
     if (!c->in_round)
         begin_round(c, now);
-    c->at = moves_next(&c->moves, c->at);
-    if (c->at < c->moves.n && c->n_open < MOVES_AT_ONCE && now < c->until_mono)
+    if (now < c->until_mono && fill_batch(c))
         return COURSE_PUSH;
     if (now >= c->look_mono) {
         c->look_mono = now + COURSE_LOOK_MS * (int64_t)NS_PER_MS;
@@ -94,15 +107,21 @@ static void count_done(struct course_progress *p, const struct move *m)
     p->to_copy -= m->copied;
 }
 
-void course_pushed(struct course *c, enum status st, const struct err *err)
+void course_pushed(struct course *c, int64_t now_mono)
 {
     ASSERT(c->next == COURSE_PUSH);
     c->next = COURSE_REST;
-    if (st != ST_OK && (c->n_open++ == 0 || st != ST_RETRY))
-        move_explain(&c->moves.all[c->at], err, c->waits_for);
-    if (st == ST_OK)
-        count_done(&c->progress, &c->moves.all[c->at]);
-    moves_result(&c->moves, c->at++, st);
+    for (size_t i = 0; i < c->n_batch; i++) {
+        const struct course_push *p = &c->batch[i];
+
+        if (p->st == ST_OK) {
+            count_done(&c->progress, p->move);
+        } else if (p->st != ST_RETRY || (!c->has_explained && p->move == c->moves.open.items[0])) {
+            move_explain(p->move, &p->err, c->waits_for);
+            c->has_explained = true;
+        }
+        moves_result(&c->moves, p->move, p->st, now_mono);
+    }
 }
 
 /* Views */
@@ -115,16 +134,23 @@ void course_blind(struct course *c, const struct err *err)
     c->next = COURSE_REST;
 }
 
-/* The tablet of the next move is no more: it was merged. One that nobody leads for a moment is missing, too. */
+/* The tablet of an open move is no more: it was merged. One that nobody leads for a moment is missing, too. */
 static bool has_lost(const struct view *v, const struct moves *m)
 {
-    size_t i = 0;
+    struct topology_tablet *seen;
+    bool lost = false;
 
-    if (moves_over(m) || v->t.partial)
+    if (v->t.partial)
         return false;
-    while (i < v->t.n_tablets && v->t.tablets[i].group != m->all[m->first].group)
-        i++;
-    return i == v->t.n_tablets;
+    seen = xcalloc(v->t.n_tablets + 1, sizeof *seen);
+    for (size_t i = 0; i < v->t.n_tablets; i++)
+        seen[i] = v->t.tablets[i];
+    qsort(seen, v->t.n_tablets, sizeof *seen, topology_tablet_by_group);
+    for (size_t i = 0; i < m->open.n && !lost; i++)
+        lost = bsearch(&(struct topology_tablet){.group = m->open.items[i]->group}, seen,
+                       v->t.n_tablets, sizeof *seen, topology_tablet_by_group) == NULL;
+    free(seen);
+    return lost;
 }
 
 /* Nodes, tablets or policies may no longer be those that the plan was made for. */

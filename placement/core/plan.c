@@ -203,6 +203,7 @@ static void change(struct planner *pl, size_t tablet, const struct layout *to,
     s = add_step(pl, tablet, in < pl->t->n ? STEP_REPLACE : STEP_MEMBERS, reason);
     s->out = out;
     s->in = in;
+    s->from = tb->is.now;
     s->to = *to;
     s->copied = copied(tb, to);
     count_bytes(pl, tb, -1);

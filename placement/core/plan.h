@@ -48,8 +48,8 @@ struct plan_step {
     enum step_kind kind;
     enum step_reason reason;
     size_t out, in;
-    struct layout to;
-    int64_t copied; /* bytes */
+    struct layout from, to; /* before and after a step that changes members */
+    int64_t copied;         /* bytes */
 };
 
 struct plan {

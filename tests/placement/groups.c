@@ -296,6 +296,11 @@ bool group_is_over(const struct group *g)
     return false;
 }
 
+node_id group_leader(struct group *g)
+{
+    return atomic_load(&g->leader);
+}
+
 bool group_is_member(struct group *g)
 {
     (void)g;

@@ -212,7 +212,6 @@ static struct sdrive *drive_of(struct world *w, struct snode *n, struct sjob *jo
 static void forget(struct sdrive *r)
 {
     course_fini(&r->course);
-    far_groups_fini(&r->far);
     *r = (struct sdrive){.job = 0};
 }
 
@@ -326,25 +325,27 @@ static void look_again(struct world *w, struct snode *n, struct course *c)
 }
 
 /* Time passes meanwhile, and the node may die. */
-static void push(struct world *w, struct snode *n, struct sdrive *r)
+static void push(struct world *w, struct snode *n, struct course *c)
 {
-    const struct move *m = course_move(&r->course);
     uint64_t life = n->life;
-    struct err err = {.msg = ""};
-    enum status st;
 
-    w->empties = r->course.drains;
-    st = driver_push(&n->driver, &r->far, m, (struct members_guard){0}, &err);
-    w->empties = 0;
-    if (st == ST_OK && r->course.drains != 0)
-        world_cause(w); /* bytes are elsewhere now */
-    if (life != n->life)
-        return;
-    if (st != ST_RETRY)
-        world_trace(w, "node %u: tablet %llu, kind %d, %u for %u: %s %s", n->id,
-                    (unsigned long long)m->group - 1, m->drops ? -1 : (int)m->kind, m->in, m->out,
-                    status_name(st), st == ST_OK ? "" : err.msg);
-    course_pushed(&r->course, st, &err);
+    for (size_t i = 0; i < c->n_batch; i++) {
+        struct course_push *p = &c->batch[i];
+        const struct move *m = p->move;
+
+        w->empties = c->drains;
+        p->st = driver_push(&n->driver, p->move, (struct members_guard){0}, &p->err);
+        w->empties = 0;
+        if (p->st == ST_OK && c->drains != 0)
+            world_cause(w); /* bytes are elsewhere now */
+        if (life != n->life)
+            return;
+        if (p->st != ST_RETRY)
+            world_trace(w, "node %u: tablet %llu, kind %d, %u for %u: %s %s", n->id,
+                        (unsigned long long)m->group - 1, m->drops ? -1 : (int)m->kind, m->in,
+                        m->out, status_name(p->st), p->st == ST_OK ? "" : p->err.msg);
+    }
+    course_pushed(c, w->now);
 }
 
 static void drive(struct world *w, struct snode *n, struct sdrive *r)
@@ -362,7 +363,7 @@ static void drive(struct world *w, struct snode *n, struct sdrive *r)
             look_again(w, n, c);
             break;
         case COURSE_PUSH:
-            push(w, n, r);
+            push(w, n, c);
             break;
         case COURSE_CONFIRM:
             course_confirmed(c, confirm(w, n, c->drains, &err), &err);

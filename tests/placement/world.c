@@ -88,7 +88,6 @@ static void forget(struct snode *n)
         if (n->drives[i].job == 0)
             continue;
         course_fini(&n->drives[i].course);
-        far_groups_fini(&n->drives[i].far);
         n->drives[i] = (struct sdrive){.job = 0};
     }
     n->absences.n = 0;

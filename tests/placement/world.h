@@ -33,7 +33,6 @@ struct sdrive {
     uint64_t job; /* 0: none */
     int64_t until;
     struct course course;
-    struct far_groups far;
 };
 
 struct snode {
