@@ -308,6 +308,9 @@ proc cluster::states {i} {
 # The thread that takes a STOP may have to wait for a processor, and the others go on meanwhile.
 proc cluster::signal {i name} {
     variable s
+    if {$s(pid,$i) == 0} {
+        error "node $i is not running"
+    }
     exec kill -$name $s(pid,$i)
     if {$name eq "STOP"} {
         wait "node $i to stop" 10000 {expr {[lsort -unique [states $i]] eq "T"}}
