@@ -252,6 +252,11 @@ struct query {
     enum setop_kind setop;
     bool setop_all;
     struct query *left, *right;
+
+    /* Set by bind_collate_query(). */
+    const unsigned *collators; /* by which a set operation compares its columns; or NULL */
+    bool merges_spellings;     /* its groups or its set operation take different texts as equal */
+    bool orders_outputs;       /* its hidden targets read the slots of visible ones */
 };
 
 /* Relations that FROM names. */
@@ -452,8 +457,9 @@ struct bind_type_use {
     uint32_t id; /* of the object */
     bool array;
     struct bind_type_use *next;
-    const struct expr_func *call; /* instead of `at` */
-    const struct func *chosen;    /* by that call, if it is an extension's */
+    const struct expr_func *call;      /* instead of `at` */
+    const struct qual_name *collation; /* likewise */
+    const struct func *chosen;         /* by that call, if it is an extension's */
 };
 /* A field of a row type that a query knows by its name, as in (f()).a or FROM f(). */
 struct bind_field_use {
@@ -541,8 +547,14 @@ struct bind_options {
     bool stored;     /* the body of a function whose result an index or a generated column holds */
     bool as_in_job;  /* the bodies of functions resolve names without the search path */
     bool as_written; /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
+    bool of_bytes;   /* the catalog holds all databases, and this is for one in SQL_ASCII */
     bool lenient;    /* only `uses` are needed: an expression that fails counts as NULL */
 };
+
+static inline bool bind_stores_bytes(const struct bind_options *opts)
+{
+    return opts->of_bytes || (opts->catalog != NULL && opts->catalog->stores_bytes);
+}
 
 /* SELECT, INSERT, UPDATE or DELETE. */
 enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, struct bound *out,

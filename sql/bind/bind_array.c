@@ -1,6 +1,7 @@
 /* Arrays: ARRAY[...], subscripts, and operators with ANY and ALL over an array. */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/collated.h"
 #include "sql/func/func_array.h"
 #include "sql/reject.h"
 #include "sql/types/array.h"
@@ -295,6 +296,7 @@ enum status bind_any_array(struct binder *b, struct block *k, const struct expr 
         return wrong_any("operator to yield boolean", e->pos, err);
     if (op->args[1] >= TYPE_COUNT || type_is_array(op->args[1]))
         return bind_unsupported(err, e->pos, "this operator with an array of arrays");
+    TRY(bind_check_row_operands(b, op, (struct bx *[]){left, array}, 2, err));
     oper_sides(op, left->type, item, want);
     TRY(coerce(b, left, want[0], CAST_IMPLICIT, &x->any.arg, err));
     TRY(coerce(b, array, type_array_of(want[1]), CAST_IMPLICIT, &x->any.array, err));

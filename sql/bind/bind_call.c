@@ -5,12 +5,14 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/collated.h"
 #include "sql/bind/field_domains.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
 #include "sql/reject.h"
+#include "sql/types/collator.h"
 #include "sql/types/type_ops.h"
 
 /* Aggregates */
@@ -120,8 +122,9 @@ static enum status check_distinct_order(const struct bx_agg *a, const struct exp
             const struct bx *arg = a->args[k];
             bool coerced = arg->kind == BX_CAST && arg->cast.context != CAST_EXPLICIT;
 
-            found |= bx_matches(a->order[i].key, arg) ||
-                     (coerced && bx_matches(a->order[i].key, arg->cast.arg));
+            found |= bx_same_collation(a->order[i].key, arg) &&
+                     (bx_matches(a->order[i].key, arg) ||
+                      (coerced && bx_matches(a->order[i].key, arg->cast.arg)));
         }
         if (!found)
             return reject_at(err, e->func.order_by.items[i].expr->pos,
@@ -205,6 +208,7 @@ static enum status bind_agg_parts(struct binder *b, struct block *k, const struc
         TRY(bind_within_call(b, a, out_type, err));
     TRY(check_distinct_order(a, e, err));
     order_distinct(b, a);
+    TRY(bind_collate_aggregate(b, a, err));
 out:
     k->clause = clause;
     k->in_agg = nested;
@@ -267,9 +271,11 @@ static enum status bind_agg(struct binder *b, struct block *k, const struct expr
         const struct bx *key =
             a->order[0].key; /* the result is one of these, or an array of them */
 
-        (*out)->decl =
-            type == key->type ? decl_of_result(key) : decl_of_array(decl_of_result(key), key->type);
+        (*out)->decl = type_is_array(type) == type_is_array(key->type)
+                           ? decl_of_result(key)
+                           : decl_of_array(decl_of_result(key), key->type);
     }
+    *out = bind_collate_result(b, a, *out);
 out:
     return st;
 }
@@ -529,11 +535,17 @@ static enum status fit_operands(struct binder *b, const struct func *op, int pos
     if (op->result != TYPE_BOOL)
         return reject_at(err, pos, SQLSTATE_DATATYPE_MISMATCH,
                          "row comparison operator must yield type boolean");
+    TRY(bind_check_row_operands(b, op, (struct bx *[]){*left, *right}, 2, err));
     oper_sides(op, (*left)->type, (*right)->type, want);
     TRY(coerce(b, *left, want[0], CAST_IMPLICIT, left, err));
     TRY(coerce(b, *right, want[1], CAST_IMPLICIT, right, err));
 out:
     return st;
+}
+
+static enum sql_type plain_type(const struct bx *e)
+{
+    return type_collator(e->type) != 0 ? type_kind(e->type) : e->type;
 }
 
 /* (a, b) < ANY (SELECT ...): the first columns that differ decide. */
@@ -549,7 +561,8 @@ static enum status order_rows(struct subquery *s, struct arena *mem, int pos, st
     if (s->cmp[0]->cmp == CMP_EQ || s->cmp[0]->cmp == CMP_NE)
         return ST_OK;
     for (size_t i = 0; i < s->n_left; i++)
-        TRY(oper_resolve(NULL, "=", s->left[i]->type, s->right[i]->type, pos, &equal[i], err));
+        TRY(oper_resolve(NULL, "=", plain_type(s->left[i]), plain_type(s->right[i]), pos, &equal[i],
+                         err));
     s->equal = equal;
 out:
     return st;
@@ -572,8 +585,7 @@ static enum status subquery_compare(struct binder *b, struct subquery *s, const 
         TRY(oper_resolve(NULL, op, s->left[i]->type, column->type, pos, &cmp[i], err));
         right[i] = column;
         TRY(fit_operands(b, cmp[i], pos, &s->left[i], &right[i], err));
-        cmp[i] = func_collated(cmp[i], collation_of_all((struct bx *[]){s->left[i], right[i]}, 2),
-                               b->mem);
+        TRY(bind_collate_pair(b, &cmp[i], &s->left[i], &right[i], err));
         s->hashable &= cmp[i]->cmp == CMP_EQ && s->left[i]->type == right[i]->type;
     }
     s->cmp = cmp;

@@ -3,11 +3,13 @@
 #include "base/check.h"
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/collated.h"
 #include "sql/bind/index_names.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row_type.h"
 #include "sql/catalog/temp_guard.h"
+#include "sql/func/func_byte_database.h"
 #include "sql/parse/collation.h"
 #include "sql/reject.h"
 #include "sql/types/array.h"
@@ -43,10 +45,11 @@ void bx_stand_for(struct bx *constant, struct bx *e)
  * the execution, which may never come by. */
 enum status bx_fold(struct binder *b, struct bx *e, struct bx **out, struct err *err)
 {
+    struct type_decl operands = bx_declare(b, e);
     struct bx *k;
 
-    (void)err;
-    bx_declare(b, e);
+    if (!collation_is_basic(operands.collation) && bind_collate_node(b, e, operands, err) != ST_OK)
+        return ST_REJECT;
     k = b->opts->as_written ? NULL : bx_folded(e, b->opts->env, b->mem);
     if (k != NULL)
         bx_stand_for(k, e);
@@ -292,6 +295,8 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
         k->decl = e->decl;
     if (e->konst.null)
         k->konst = datum_null(to);
+    else if (to == TYPE_BYTEA && bind_stores_bytes(b->opts))
+        st = cast_of_byte_database.call(NULL, &e->konst, b->mem, &k->konst, err);
     else
         st = datum_input_typmod(to, typmod, e->konst.s, literal_env(b, e->literal, to), b->mem,
                                 &k->konst, err);
@@ -413,6 +418,8 @@ enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_c
                          "cannot cast type %s to %s", type_called(e->type).s, type_called(to).s);
     if (type_is_record(to) && type_kind(to) == type_kind(e->type))
         return coerce_row(b, e, to, context, out, err);
+    if (to == TYPE_BYTEA && type_is_collatable(e->type) && bind_stores_bytes(b->opts))
+        cast = &cast_of_byte_database;
     return apply_cast(b, e, cast, to, context, out, err);
 }
 

@@ -1,12 +1,15 @@
 /* The ON CONFLICT clause of an INSERT: its arbiter indexes and its action. */
 #include "sql/bind/bind_dml_int.h"
+#include "sql/catalog/collations.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/reject.h"
 
 /* The columns and the condition that ON CONFLICT (...) WHERE ... requires of an index. */
 struct inference {
     const struct rte *row;
-    bool *named;  /* columns, computed ones among them */
-    bool unknown; /* an expression that no index has */
+    bool *named;          /* columns, computed ones among them */
+    uint32_t *collations; /* that are written for them; or COLLATION_NONE */
+    bool unknown;         /* an expression that no index has */
     struct bx **conds;
     size_t n_conds;
 };
@@ -19,12 +22,20 @@ static bool is_arbiter(const struct inference *f, const struct index *ix, struct
         if (f->named[c] != index_has_part(ix, c))
             return false;
     }
+    for (size_t i = 0; i < ix->n_parts; i++) {
+        uint32_t wanted = f->collations[ix->parts[i].column];
+        uint32_t has = index_part_collation(f->row->table, ix, i);
+
+        if (wanted != COLLATION_NONE && wanted != has &&
+            !(collation_is_basic(wanted) && collation_is_basic(has)))
+            return false;
+    }
     return !ix->partial || bx_implied(f->conds, f->n_conds, rte_computed(f->row, ix->where), mem);
 }
 
 /* An index over an expression has a computed column for it. */
 static enum status infer_expr(struct binder *b, struct block *k, const struct expr *e,
-                              struct inference *io, struct err *err)
+                              uint32_t collation, struct inference *io, struct err *err)
 {
     struct bx *bound;
     enum status st = ST_OK;
@@ -37,6 +48,7 @@ static enum status infer_expr(struct binder *b, struct block *k, const struct ex
         if (!bx_equal(bound, io->row->computed[i].value))
             continue;
         io->named[column] = true;
+        io->collations[column] = collation;
         return ST_OK;
     }
     io->unknown = true;
@@ -44,14 +56,15 @@ out:
     return st;
 }
 
-static enum status infer_column(const struct dml *d, const struct expr *e, struct inference *io,
-                                struct err *err)
+static enum status infer_column(const struct dml *d, const struct expr *e, uint32_t collation,
+                                struct inference *io, struct err *err)
 {
     int column = target_column(d, e->column.names[0]);
 
     if (column < 0)
         return reject_no_column(e->column.names[0], e->pos, err);
     io->named[column] = true;
+    io->collations[column] = collation;
     d->query->rtes[0]->uses[column] |= RIGHT_SELECT;
     return ST_OK;
 }
@@ -62,17 +75,24 @@ static enum status infer_arbiters(struct binder *b, struct block *k, const struc
 {
     const struct table *t = d->table;
     struct inference f = {.row = k->query->rtes[0],
-                          .named = arena_zalloc(b->mem, t->n_columns + 1)};
+                          .named = arena_zalloc(b->mem, t->n_columns + 1),
+                          .collations = arena_zalloc(b->mem, t->n_columns * sizeof *f.collations)};
     struct bx *cond;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < c->target.n; i++) {
         const struct expr *e = c->target.items[i];
+        uint32_t collation = COLLATION_NONE;
 
+        if (e->kind == EXPR_COLLATE) {
+            TRY(collation_find(b->opts->catalog, b->opts->env->path, &e->collate.collation,
+                               &collation, err));
+            e = e->collate.arg;
+        }
         if (e->kind == EXPR_COLUMN)
-            TRY(infer_column(d, e, &f, err));
+            TRY(infer_column(d, e, collation, &f, err));
         else
-            TRY(infer_expr(b, k, e, &f, err));
+            TRY(infer_expr(b, k, e, collation, &f, err));
     }
     if (c->target_where != NULL) {
         k->clause = CLAUSE_INDEX_WHERE;

@@ -4,13 +4,13 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func_array.h"
+#include "sql/func/func_byte_database.h"
 #include "sql/func/func_record.h"
 #include "sql/limits.h"
-#include "sql/parse/collation.h"
-#include "sql/parse/deparse.h"
 #include "sql/types/text_rules.h"
 #include "sql/types/type_name.h"
 
@@ -85,7 +85,7 @@ void column_declare(struct column *io, struct type_decl decl)
     io->domain = decl.domain;
     io->domain_items = decl.domain_items;
     /* A descriptor can hold a collation only from the version of the corrected rules on. */
-    if (collation_is_ascii(decl.collation) && text_rules_are_corrected())
+    if (!collation_is_default(decl.collation) && text_rules_are_corrected())
         io->collation = decl.collation;
 }
 
@@ -97,12 +97,19 @@ static uint32_t collation_of(const struct bx *e)
                                                                        : e->decl.collation;
 }
 
-/* An explicit collation comes first, and the default one last. PostgreSQL refuses to choose between
- * two others of the same strength; those that exist here all behave alike. */
+/* An explicit collation comes first, and the default one last. Two others of the same strength are
+ * in conflict. Unlike in PostgreSQL, the basic ones never are: stored definitions mix them. */
 static void add_collation(struct type_decl *io, const struct bx *e)
 {
-    if (io->is_explicit || (!e->decl.is_explicit && collation_is_ascii(io->collation)))
+    if (io->is_explicit || (!e->decl.is_explicit && !collation_is_default(io->collation))) {
+        uint32_t own = collation_of(e);
+
+        if (io->is_explicit == e->decl.is_explicit && own != io->collation &&
+            (io->is_explicit || !collation_is_default(own)) &&
+            !(collation_is_basic(own) && collation_is_basic(io->collation)))
+            io->collation = COLLATION_CONFLICT;
         return;
+    }
     io->collation = collation_of(e);
     io->is_explicit = e->decl.is_explicit;
 }
@@ -335,17 +342,36 @@ static struct type_decl decl_of_typmod(struct binder *b, const struct bx *e)
                               .is_explicit = e->typmodded.arg->decl.is_explicit};
 }
 
-void bx_declare(struct binder *b, struct bx *e)
+const struct func *bind_variant(struct binder *b, const struct func *f, uint32_t collation)
 {
-    struct type_decl all;
+    if (bind_stores_bytes(b->opts))
+        return func_collated(func_for_byte_database(f, b->mem), COLLATION_C, b->mem);
+    return func_collated(f, collation, b->mem);
+}
+
+static struct type_decl declare_call(struct binder *b, const struct func **io,
+                                     struct bx *const *args, size_t n)
+{
+    struct type_decl operands = merge_collations(args, n);
+
+    if (collation_is_basic(operands.collation))
+        *io = bind_variant(b, *io, operands.collation);
+    return operands;
+}
+
+struct type_decl bx_declare(struct binder *b, struct bx *e)
+{
+    struct type_decl all = plain;
 
     if (e->kind == BX_FUNC) {
         set_decl(e, decl_of_call(b, e->func.func, e->func.args, e->func.n));
-        e->func.func =
-            func_collated(e->func.func, collation_of_all(e->func.args, e->func.n), b->mem);
+        all = declare_call(b, &e->func.func, e->func.args, e->func.n);
     } else if (e->kind == BX_ANY) {
-        e->any.op = func_collated(
-            e->any.op, collation_of_all((struct bx *[]){e->any.arg, e->any.array}, 2), b->mem);
+        all = declare_call(b, &e->any.op, (struct bx *[]){e->any.arg, e->any.array}, 2);
+    } else if (e->kind == BX_IN && type_is_collatable(e->in.arg->type)) {
+        all = merge_collations(&e->in.arg, 1);
+        for (size_t i = 0; i < e->in.n; i++)
+            add_collation(&all, e->in.items[i]);
     } else if (e->kind == BX_CAST) {
         set_decl(e, merge_collations(&e->cast.arg, 1));
     } else if (e->kind == BX_TYPMOD) {
@@ -355,15 +381,35 @@ void bx_declare(struct binder *b, struct bx *e)
     } else if (e->kind == BX_COALESCE) {
         set_decl(e, decl_common(e->list.items, e->list.n));
     } else if (e->kind == BX_MINMAX) {
-        set_decl(e, decl_common(e->minmax.items, e->minmax.n));
-    } else if (e->kind == BX_NULLIF) { /* it has the type that its operator takes */
+        all = decl_common(e->minmax.items, e->minmax.n);
+        set_decl(e, all);
+    } else if (e->kind == BX_NULLIF || e->kind == BX_DISTINCT) {
         all = merge_collations((struct bx *[]){e->distinct.left, e->distinct.right}, 2);
-        if (e->distinct.left->decl.domain_items)
-            take_domain(&all, e->distinct.left->decl);
+        if (e->kind == BX_NULLIF && e->distinct.left->decl.domain_items)
+            take_domain(&all, e->distinct.left->decl); /* it has the type that its operator takes */
         set_decl(e, all);
     } else if (e->kind == BX_SUBQUERY) {
         set_decl(e, decl_of_subquery(e));
     }
+    return all;
+}
+
+static struct bx *branch_value(const struct query *q, size_t i)
+{
+    return q->kind == QUERY_VALUES ? q->out_vars[i] : q->targets[i];
+}
+
+struct type_decl decl_of_branches(const struct query *left, const struct query *right, size_t i)
+{
+    struct type_decl all = decl_common((struct bx *[]){left->out_vars[i], right->out_vars[i]}, 2);
+    struct type_decl written =
+        merge_collations((struct bx *[]){branch_value(left, i), branch_value(right, i)}, 2);
+
+    if (written.is_explicit && type_is_collatable(left->out_vars[i]->type)) {
+        all.collation = written.collation;
+        all.is_explicit = true;
+    }
+    return all;
 }
 
 /* Asking for them */
@@ -388,7 +434,7 @@ static void answer_typeof(struct binder *b, const struct expr *written, const st
 void bind_declaration_query(struct binder *b, const struct func *f, const struct expr *written,
                             const struct bx *arg, struct bx **io)
 {
-    struct buf text = {0};
+    struct datum name = datum_null(TYPE_TEXT);
 
     if (b->opts->as_written)
         return;
@@ -396,10 +442,11 @@ void bind_declaration_query(struct binder *b, const struct func *f, const struct
         answer_typeof(b, written, arg, *io);
     if (arg->decl.collation == COLLATION_NONE || strcmp(f->name, "pg_collation_for") != 0)
         return;
-    deparse_ident(&text, collation_name(arg->decl.collation));
-    *io = bx_const(b, (struct datum){.type = TYPE_TEXT, .s = arena_copy(b->mem, buf_bytes(&text))},
-                   (*io)->pos);
-    buf_fini(&text);
+    name.null = arg->decl.collation == COLLATION_CONFLICT;
+    if (!name.null)
+        name.s = bytes_str(
+            collation_show(b->opts->catalog, b->opts->env->path, arg->decl.collation, b->mem));
+    *io = bx_const(b, name, (*io)->pos);
 }
 
 static bool has_declarations(const struct object *o)

@@ -79,8 +79,9 @@ static enum status add_rules_of(const struct bind_options *opts, const struct ob
     struct author_scope *scope;
     enum status st;
 
+    own.of_bytes |= catalog_stores_bytes(opts->catalog, o->schema);
     if (author.role == 0)
-        return add_rules(opts, o->domain, author, out, err);
+        return add_rules(&own, o->domain, author, out, err);
     scope = arena_alloc(opts->mem, sizeof *scope);
     author_enter(scope, opts->env, author);
     own.env = &scope->env;

@@ -5,6 +5,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/bind_size.h"
 #include "sql/bind/citext_operators.h"
+#include "sql/bind/collated.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
@@ -81,6 +82,7 @@ enum status bind_func_call(struct binder *b, const struct func *f, struct bx **a
         types[i] = args[i]->type;
     (void)func_settle(f, types, n, &settled); /* the function was chosen because it does */
     TRY(func_check_types(f, &settled, err));
+    TRY(bind_check_row_operands(b, f, args, n, err));
     for (size_t i = 0; i < n; i++) {
         enum sql_type want = func_type_in(&settled, func_arg_type(f, i));
 
@@ -383,6 +385,7 @@ static enum status make_in(struct binder *b, struct bx *arg, struct bx **items, 
     bool one_type = true;
     enum status st = ST_OK;
 
+    TRY(bind_check_fields(b, FOR_EQUALITY, arg, err));
     for (size_t i = 0; i < n; i++)
         one_type &= items[i]->type == arg->type || items[i]->type == TYPE_UNKNOWN;
     for (size_t i = 0; i < n; i++) {
@@ -536,6 +539,7 @@ static enum status bind_equality(struct binder *b, enum bx_kind kind, struct bx 
 
     TRY(settle_pair(b, &l, &r, err));
     TRY(oper_resolve(NULL, "=", l->type, r->type, pos, &eq, err));
+    TRY(bind_check_row_operands(b, eq, (struct bx *[]){l, r}, 2, err));
     oper_sides(eq, l->type, r->type, want);
     TRY(coerce(b, l, want[0], CAST_IMPLICIT, &l, err));
     TRY(coerce(b, r, want[1], CAST_IMPLICIT, &r, err));
@@ -564,6 +568,8 @@ static enum status bind_case(struct binder *b, struct block *k, const struct exp
         TRY(settle_unknown(b, arg, &arg, err));
         x->kase.arg = arg;
         tested = bx_new(b, BX_TESTED, arg->type, arg->pos);
+        if (!collation_is_basic(arg->decl.collation) || arg->decl.is_explicit)
+            tested->decl = (struct type_decl){.collation = arg->decl.collation};
     }
     for (size_t i = 0; i < n; i++) {
         if (arg != NULL) {
@@ -628,6 +634,7 @@ static enum status bind_form(struct binder *b, struct block *k, const struct exp
         x->list.n = e->list.n;
     } else {
         TRY(need_order(type, err));
+        TRY(bind_check_fields(b, FOR_ORDER, items[0], err));
         x = bx_new(b, BX_MINMAX, type, e->pos);
         x->minmax.items = items;
         x->minmax.n = e->list.n;
@@ -747,6 +754,8 @@ enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, s
                    err)); /* each time: callers compare it with all that came before */
     b->n_nodes = 0;
     TRY(compares_rows(e) ? bind_row(b, k, e, out, err) : bind_node(b, k, e, out, err));
+    if ((*out)->decl.collation == COLLATION_CONFLICT && (*out)->decl.is_explicit)
+        TRY(bind_refuse_conflict((*out)->decl, e->pos, err));
     if ((*out)->kind == BX_SUBQUERY)
         (*out)->subquery->n_nodes = b->n_nodes;
     if (b->opts->uses != NULL && b->opts->uses->citext != NULL)

@@ -7,6 +7,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
 #include "sql/limits.h"
@@ -67,7 +68,9 @@ static bool determined_by_keys(const struct query *q, const struct rte *r)
 
     if (r == NULL || r->table == NULL || (q->n_sets > 0 && q->n_group_keys == SET_KEYS_MAX))
         return false;
-    pk = &r->table->indexes[0];
+    pk = table_finding_key(r->table);
+    if (pk == NULL || !index_has_sort_keys(pk) || pk->state != INDEX_PUBLIC)
+        pk = &r->table->indexes[0];
     for (size_t i = 0; i < pk->n_parts; i++) {
         if (!is_key_slot(q, r->slot + pk->parts[i].column, true))
             return false;

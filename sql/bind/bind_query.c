@@ -4,6 +4,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/collated.h"
 #include "sql/bind/declared.h"
 #include "sql/bind/triggers.h"
 #include "sql/expr/expr_match.h"
@@ -198,7 +199,7 @@ static enum status sort_target(struct binder *b, struct block *k, const struct e
     TRY(bind_expr(b, k, e, &bound, err));
     TRY(settle_unknown(b, bound, &bound, err));
     for (unsigned i = 0; i < q->n_targets; i++) {
-        if (bx_matches(q->targets[i], bound)) {
+        if (bx_matches(q->targets[i], bound) && bx_same_collation(q->targets[i], bound)) {
             q->n_aggs = n_aggs; /* the target has its own aggregates */
             *out = i;
             return ST_OK;
@@ -408,7 +409,7 @@ static void note_aggregate(void *arg, const struct bx *e, unsigned level)
 static struct bx *first_mention(const struct query *q, struct bx *key)
 {
     for (size_t i = 0; i < q->n_targets; i++) {
-        if (bx_matches(q->targets[i], key))
+        if (bx_matches(q->targets[i], key) && bx_same_collation(q->targets[i], key))
             return bx_equal(q->targets[i], key) ? key : q->targets[i];
     }
     for (size_t i = 0; i < q->n_group_keys; i++) {
@@ -665,7 +666,7 @@ static enum status unify_outputs(struct binder *b, struct query *q, const struct
         TRY(retype_output(b, r, i, type, err));
         q->targets[i] = bx_var(b, 0, 0, type, typmod_of_union(b, l->out_vars[i], r->out_vars[i]),
                                NULL, q->names[i]);
-        q->targets[i]->decl = decl_common((struct bx *[]){l->out_vars[i], r->out_vars[i]}, 2);
+        q->targets[i]->decl = decl_of_branches(l, r, i);
     }
 out:
     return st;
@@ -833,6 +834,7 @@ enum status bind_query(struct binder *b, struct block *outer, bool opaque,
         break;
     }
     TRY(check_orders(k.query, err));
+    TRY(bind_collate_query(b, k.query, err));
     TRY(bind_limit(b, &k, s, err));
     TRY(bind_locking(b, &k, s, err));
     *out = k.query;

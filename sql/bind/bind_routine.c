@@ -14,6 +14,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/parse/stmt_kinds.h"
+#include "sql/types/charset.h"
 
 /* What a body is bound with. */
 struct body {
@@ -94,16 +95,18 @@ static void body_init(struct body *body, struct binder *b, const struct routine_
     }
     *body = (struct body){.params = {use->types, n, use->object->name, names,
                                      .typmods = use->typmods, .decls = decls}};
-    body->opts = (struct bind_options){.rights = callers_rights(b),
-                                       .catalog = b->opts->catalog,
-                                       .env = body_env(b, use),
-                                       .stored = use->stored,
-                                       .staging = is_staging_name(schema) ? schema : NULL,
-                                       .by_names = f->form == BODY_STRING,
-                                       .mem = b->mem,
-                                       .params = &body->params,
-                                       .statistics = b->opts->statistics,
-                                       .shared = binder_shared(b)};
+    body->opts = (struct bind_options){
+        .rights = callers_rights(b),
+        .catalog = b->opts->catalog,
+        .env = body_env(b, use),
+        .stored = use->stored,
+        .of_bytes = catalog_stores_bytes(b->opts->catalog, use->object->schema),
+        .staging = is_staging_name(schema) ? schema : NULL,
+        .by_names = f->form == BODY_STRING,
+        .mem = b->mem,
+        .params = &body->params,
+        .statistics = b->opts->statistics,
+        .shared = binder_shared(b)};
     body->b = (struct binder){.opts = &body->opts, .mem = b->mem, .out = &body->scratch};
 }
 
@@ -348,23 +351,29 @@ out:
     return st;
 }
 
-static enum status parse_body(const struct function_def *f, struct arena *mem,
+static enum status parse_body(const struct bind_options *opts, const struct object *o,
                               struct stmt_list *out, struct err *err)
 {
-    return f->form == BODY_STRING ? sql_parse(bytes_str(f->body.sql), mem, out, err)
-                                  : sql_parse_kept(f->body.sql, mem, out, err);
+    const struct function_def *f = o->function;
+    bool callers = thread_parses_bytes;
+    enum status st;
+
+    thread_parses_bytes = catalog_stores_bytes(opts->catalog, o->schema); /* a job has no session */
+    st = f->form == BODY_STRING ? sql_parse(bytes_str(f->body.sql), opts->mem, out, err)
+                                : sql_parse_kept(f->body.sql, opts->mem, out, err);
+    thread_parses_bytes = callers;
+    return st;
 }
 
 static enum status bind_body(struct body *body, struct routine *r, struct err *err)
 {
     const struct bind_options *o = &body->opts;
-    const struct function_def *f = r->object->function;
     uint64_t called_outside = o->shared->called;
     struct stmt_list list;
     enum status st = ST_OK;
 
     o->shared->called = 0;
-    TRY(parse_body(f, o->mem, &list, err));
+    TRY(parse_body(o, r->object, &list, err));
     r->steps = arena_zalloc(o->mem, (list.n + 1) * sizeof *r->steps);
     for (; r->n_steps < list.n; r->n_steps++)
         TRY(bind_step(body, list.items[r->n_steps], &r->steps[r->n_steps].bound, err));
@@ -612,7 +621,7 @@ enum status routine_inline(struct binder *b, struct rte *r, struct err *err)
         use.types[i] = f->func.user_args[i];
         use.typmods[i] = f->typmods[i];
     }
-    TRY(parse_body(f->object->function, b->mem, &list, err));
+    TRY(parse_body(b->opts, f->object, &list, err));
     body_init(&body, b, &use);
     b->opts = &body.opts;
     b->arguments = call->func.args;
@@ -719,7 +728,7 @@ enum status routine_find_qualifiers(const struct bind_options *opts, const struc
     enum status st = ST_OK;
 
     TRY(declared_init(&d, opts, o, err));
-    TRY(parse_body(o->function, opts->mem, &list, err));
+    TRY(parse_body(opts, o, &list, err));
     d.body.params.qualified = out_qualified;
     own.params = &d.body.params;
     own.shared = d.body.opts.shared;

@@ -29,6 +29,12 @@ static void row_binder_at(struct row_binder *r, const struct bind_options *opts,
                           const struct table *t, unsigned slot, enum clause clause)
 {
     *r = (struct row_binder){.b = {.opts = opts, .mem = opts->mem}, .k = {.clause = clause}};
+    if (!bind_stores_bytes(opts) && catalog_stores_bytes(opts->catalog, t->schema)) {
+        struct bind_options *own = ARENA_COPY(opts->mem, opts, 1, 0);
+
+        own->of_bytes = true;
+        r->b.opts = own;
+    }
     r->b.out = &r->scratch;
     r->k.query = query_new(&r->b);
     r->k.query->n_slots = slot;

@@ -5,6 +5,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/collated.h"
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
@@ -53,6 +54,8 @@ static enum status keys_of(struct binder *b, struct block *k, const struct expr 
     TRY(bind_group_key(b, k, e, &key, err));
     while (i < q->n_group_keys && !bx_equal(q->group_keys[i], key))
         i++;
+    if (i < q->n_group_keys && !bx_same_collation(q->group_keys[i], key))
+        return bind_unsupported(err, e->pos, "grouping by one value under two collations");
     if (i == q->n_group_keys)
         bx_append(b, &q->group_keys, &q->n_group_keys, key);
     *io |= i < SET_KEYS_MAX ? UINT64_C(1) << i : 0;

@@ -5,6 +5,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/collated.h"
 #include "sql/expr/expr_match.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
@@ -183,6 +184,7 @@ static enum status bind_partition(struct binder *b, struct block *k, const struc
     for (size_t i = 0; i < list->n; i++) {
         TRY(settle_unknown(b, spec->partition[i], &spec->partition[i], err));
         TRY(need_order(spec->partition[i]->type, err));
+        TRY(bind_collate_key(b, FOR_EQUALITY, &spec->partition[i], err));
     }
 out:
     return st;
@@ -211,6 +213,8 @@ static enum status bind_spec(struct binder *b, struct block *k, const struct win
     if (w->order_by.n > 0) {
         TRY(bind_sorts(b, k, &w->order_by, &spec.order, err));
         spec.n_order = w->order_by.n;
+        for (size_t i = 0; i < spec.n_order; i++)
+            TRY(bind_collate_key(b, FOR_ORDER, &spec.order[i].key, err));
     }
     if (w->name == NULL || w->copies)
         TRY(bind_frame(b, k, w, &spec, err));
@@ -426,12 +430,16 @@ enum status bind_over(struct binder *b, struct block *k, const struct expr *e, s
     struct window_spec spec;
     struct bx_window *w;
     const struct bx_over *known;
+    struct bx_agg as_plain;
     enum sql_type type;
     enum status st = ST_OK;
 
     TRY(over_place(k, e, err));
     TRY(over_form(e, aggregate, err));
     TRY(bind_over_args(b, k, e, aggregate, call, &type, err));
+    as_plain = (struct bx_agg){.agg = call->agg, .args = call->args, .n_args = call->n_args};
+    if (aggregate)
+        TRY(bind_collate_aggregate(b, &as_plain, err));
     TRY(bind_spec(b, k, f->over, &spec, err));
     call->frame = spec.frame;
     TRY(window_of(b, k->query, &spec, &w, err));
@@ -439,6 +447,8 @@ enum status bind_over(struct binder *b, struct block *k, const struct expr *e, s
     *out = bx_var(b, 0, known->slot, type, -1, NULL, f->name);
     bx_declare_call(b, *out, call->agg, call->func, call->args, call->n_args);
     (*out)->pos = e->pos;
+    if (aggregate)
+        *out = bind_collate_result(b, &as_plain, *out);
 out:
     return st;
 }

@@ -4,6 +4,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/collated.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
@@ -111,6 +112,8 @@ static enum status fit_step(struct binder *b, struct with_query *w, const struct
         TRY(retype_output(b, step, i, type, err));
         if (w->distinct)
             TRY(need_order(type, err));
+        if (w->distinct)
+            TRY(bind_refuse_collator(b, FOR_EQUALITY, first, "a recursive UNION of a column", err));
     }
 out:
     return st;

@@ -12,13 +12,18 @@
 struct binder;
 struct named_type;
 
-/* Sets e->decl by its children, and makes a call obey the collation of its arguments. */
-void bx_declare(struct binder *b, struct bx *e);
+/* Sets e->decl by its children, and makes a call obey a basic collation of its arguments. Returns
+ * the collation of the operands of a call or a comparison, for bind_collate_node(). */
+struct type_decl bx_declare(struct binder *b, struct bx *e);
 /* The same for the result of an aggregate or, if that is NULL, of a window function. */
 void bx_declare_call(struct binder *b, struct bx *result, const struct agg *agg,
                      const struct func *f, struct bx *const *args, size_t n);
+/* Returns the function as it is under the collation, and in the encoding of the database. */
+const struct func *bind_variant(struct binder *b, const struct func *f, uint32_t collation);
 /* Of a value that is one of these. */
 struct type_decl decl_common(struct bx *const *items, size_t n);
+/* Of column i of a set operation, for which a COLLATE in a branch is explicit. */
+struct type_decl decl_of_branches(const struct query *left, const struct query *right, size_t i);
 /* Of an array, whose type is given, of such values. */
 struct type_decl decl_of_array(struct type_decl item, enum sql_type item_type);
 /* Returns the collation that an operation on these values has. */

@@ -47,7 +47,10 @@ void kept_settle(const struct bind_uses *uses, struct arena *mem)
             keep_name(&uses->items[i], mem);
     }
     for (const struct bind_type_use *t = uses->types; t != NULL; t = t->next) {
-        if (t->call != NULL)
+        if (t->collation != NULL)
+            *(struct qual_name *)(uintptr_t)t->collation = (struct qual_name){
+                .schema = TYPE_BY_ID_SCHEMA, .name = arena_printf(mem, "%u", t->id)};
+        else if (t->call != NULL)
             ((struct expr_func *)(uintptr_t)t->call)->schema =
                 arena_printf(mem, NAMES_FUNCTION "%u", t->id);
         else

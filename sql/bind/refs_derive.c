@@ -12,8 +12,10 @@
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/triggers.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/partition.h"
@@ -75,6 +77,11 @@ static void add_type(struct walker *w, enum sql_type type, uint32_t domain, bool
                         .array = domain != 0 ? domain_items : type_is_array(type)});
 }
 
+static void add_collation(struct walker *w, uint32_t collation)
+{
+    add(w, (struct ref){.id = collation_object_id(collation)});
+}
+
 /* What the binder has noted */
 
 /* Users' objects are stored by oid. Names are those of built-in objects, or of indexes. */
@@ -134,8 +141,11 @@ static void add_uses(struct walker *w, const struct bind_uses *uses)
                                                         : REF_OBJECT});
     }
     for (const struct bind_type_use *t = uses->types; t != NULL; t = t->next)
-        add(w, (struct ref){
-                   .id = t->id, .form = t->call != NULL ? REF_CALL : REF_CAST, .array = t->array});
+        add(w, (struct ref){.id = t->id,
+                            .form = t->collation != NULL ? REF_OBJECT
+                                    : t->call != NULL    ? REF_CALL
+                                                         : REF_CAST,
+                            .array = t->array});
     for (const struct bind_literal *l = uses->literals; l != NULL; l = l->next) {
         if (bind_literal_names(l->type))
             add_literals(w, l);
@@ -292,8 +302,10 @@ static void add_column_types(struct walker *w, bool arrays)
         const struct column *c = &columns[i];
 
         begin_part(w, PART_COLUMN, i);
-        if (!c->hidden && type_is_array(column_declared_type(c)) == arrays)
-            add_type(w, c->type, c->domain, c->domain_items);
+        if (c->hidden || type_is_array(column_declared_type(c)) != arrays)
+            continue;
+        add_type(w, c->type, c->domain, c->domain_items);
+        add_collation(w, c->collation);
     }
 }
 
@@ -323,6 +335,8 @@ static void add_index(struct walker *w, const struct table *t, const struct inde
 
         add_key_column(w, &t->columns[index_column(ix, i)]);
         add(w, (struct ref){.id = e != NULL ? e->id : 0});
+        if (ix->collations != NULL && i < ix->n_parts)
+            add_collation(w, ix->collations->declared[i]);
         has_plain_column |= !t->columns[index_column(ix, i)].hidden;
     }
     if (!has_plain_column)
@@ -384,6 +398,7 @@ static void add_domain(struct walker *w, const struct domain *d)
     const struct table row = {.name = "", .columns = &value, .n_columns = 1};
 
     add_type(w, d->base, d->over, false);
+    add_collation(w, d->collation);
     begin_part(w, PART_DEFAULT, 0);
     add_stored(w, (struct stored){.sql = d->default_sql, .type = d->base});
     for (size_t i = 0; i < d->n_checks; i++) {

@@ -417,6 +417,8 @@ static void take_names(struct snapshot *s, const struct object **names)
 
     for (size_t i = 0; i < s->pub.n_objects; i++) {
         s->pub.n_functions += names[i]->function != NULL;
+        s->pub.has_byte_databases |= names[i]->stores_bytes;
+        s->pub.stores_bytes |= names[i]->stores_bytes && names[i]->id == CATALOG_THE_DATABASE;
         if (names[i]->table == NULL)
             continue;
         if (names[i]->table->schema_name ==
@@ -791,6 +793,17 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
     return in != NULL                          ? catalog_home(all, in)
            : o->schema == CATALOG_THE_DATABASE ? 0
                                                : CATALOG_THE_DATABASE; /* public has no row */
+}
+
+bool catalog_stores_bytes(const struct catalog *c, uint32_t schema)
+{
+    const struct object *o;
+
+    if (c == NULL || !c->has_byte_databases || c->stores_bytes)
+        return c != NULL && c->stores_bytes;
+    o = catalog_object_by_id(c, schema);
+    o = o != NULL && o->schema != 0 ? catalog_object_by_id(c, o->schema) : NULL;
+    return o != NULL && o->stores_bytes;
 }
 
 uint32_t catalog_defaults_scope(const struct object *defaults)

@@ -133,6 +133,7 @@ struct index {
     uint8_t classes[CATALOG_KEY_PARTS_MAX]; /* enum term_class of each part */
     /* Of a unique index: bit i is set if part i names another class of strings than the default. */
     uint32_t classed_parts;
+    const struct index_collations *collations; /* see index_collations.h; NULL: it has none */
     /* Of a partitioned table: its first id. The indexes of partitions name it in `parent_link`. */
     uint32_t link;
     uint32_t parent_link; /* 0: it is not attached */
@@ -468,7 +469,8 @@ enum object_kind {
     OBJECT_EXTENSION = 17,
     OBJECT_COMPOSITE = 19,
     OBJECT_TRIGGER = 20,
-    OBJECT_POLICY = 24,     /* of row-level security */
+    OBJECT_POLICY = 24, /* of row-level security */
+    OBJECT_COLLATION = 25,
     OBJECT_PLACED_ROWS = 14 /* those of a table's rows, by a column */
 };
 #define COLUMN_OBJECT "c%u"
@@ -497,6 +499,7 @@ struct object {
         schema; /* id; of a comment, what it is about; of a schema, its database, or 0: CATALOG_THE_DATABASE */
     uint32_t owner; /* role; 0: whom such an object belongs to if nobody says anything */
     const char *name;
+    bool stores_bytes;         /* a database in SQL_ASCII: see sql/types/charset.h */
     bool after_builtin;        /* see sql/catalog/later_builtins.h */
     const struct acl *acl;     /* see sql/catalog/rights.h; NULL: the default rights */
     const struct table *table; /* of them one is not NULL, but of a schema */
@@ -511,6 +514,7 @@ struct object {
     const struct installation *extension;  /* see sql/catalog/extension.h */
     const struct publication *publication; /* see sql/catalog/publication.h */
     const struct trigger *trigger;         /* see sql/catalog/trigger.h */
+    const struct collation *collation;     /* see sql/catalog/collations.h */
     const struct row_policy *policy;       /* see sql/catalog/policy.h */
     const char *
         comment; /* or the value of a setting, or a policy. A comment's name is the id of a column, "i" and that of an index, or empty */
@@ -530,6 +534,8 @@ struct catalog {
     struct enum_defs enums;
     struct watch *watch;              /* catalog_watched(); NULL */
     const struct system_views *views; /* sql/bind/bind.h; inherited by what is made of it */
+    bool stores_bytes;                /* it is the catalog of a database in SQL_ASCII */
+    bool has_byte_databases;          /* the cluster has such a database */
 };
 
 /* As people know the column's type. */
@@ -589,6 +595,8 @@ enum status catalog_with_temp(struct catalog *base, const struct txn_local *loca
 struct catalog *catalog_of_database(struct catalog *all, uint32_t database);
 /* The database that an object stands in; 0: all share it. */
 uint32_t catalog_home(const struct catalog *all, const struct object *o);
+/* Returns whether the schema's database is in SQL_ASCII. `c` may hold all databases. */
+bool catalog_stores_bytes(const struct catalog *c, uint32_t schema);
 /* The number in the name of OBJECT_DEFAULTS; and the schema that this is, or 0 if they hold in a whole database. */
 uint32_t catalog_defaults_scope(const struct object *defaults);
 uint32_t catalog_defaults_schema(const struct catalog *c, const struct object *defaults);

@@ -1,6 +1,6 @@
 /* A column of a table, a view or a composite type as bytes. */
 #include "sql/catalog/catalog_int.h"
-#include "sql/parse/collation.h"
+#include "sql/catalog/collations.h"
 #include "sql/types/type_ops.h"
 
 /* Bits of a column. */
@@ -62,6 +62,6 @@ void column_decode(struct rd *r, struct arena *mem, struct column *out)
     out->no_new_null = (flags & COLUMN_NO_NEW_NULL_BIT) != 0;
     out->identity = (enum column_identity)(flags >> COLUMN_IDENTITY_SHIFT);
     if (out->type == TYPE_UNKNOWN || flags >> COLUMN_IDENTITY_SHIFT > IDENTITY_BY_DEFAULT ||
-        collation_name(out->collation) == NULL)
+        !collation_id_is_valid(out->collation))
         r->bad = true;
 }

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/catalog_int.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/roles.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/zone_image.h"
@@ -46,6 +47,7 @@ enum section {
     SECTION_ROW_SECURITY = 44,
     SECTION_INVERTED = 50,      /* an index, and the class of each part */
     SECTION_CLASSED_PARTS = 51, /* an index, and its classed_parts */
+    SECTION_COLLATIONS = 52,    /* an index, and its index_collations */
     SECTION_CHANGES = 15,       /* empty */
     SECTION_REPLICATION = 16,
     SECTION_CACHE_LEASE = 18
@@ -142,7 +144,7 @@ const struct index *table_key_of(const struct table *t, const uint32_t *columns,
         const struct index *ix = &t->indexes[i];
 
         if (ix->unique && !ix->partial && ix->state == INDEX_PUBLIC &&
-            index_is_over(t, ix, columns, n))
+            index_is_over(t, ix, columns, n) && !index_merges_spellings(ix))
             return ix;
     }
     return NULL;
@@ -287,6 +289,10 @@ static void encode_index_sections(struct buf *out, const struct table *t)
         put_section(out, SECTION_INVERTED, &content);
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
+        if (t->indexes[i].collations != NULL) {
+            index_collations_encode(&content, &t->indexes[i]);
+            put_section(out, SECTION_COLLATIONS, &content);
+        }
         if (t->indexes[i].classed_parts == 0)
             continue;
         buf_put_varint(&content, t->indexes[i].id);
@@ -872,6 +878,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_inverted(&content, t);
         else if (tag == SECTION_CLASSED_PARTS)
             decode_classed_parts(&content, t);
+        else if (tag == SECTION_COLLATIONS)
+            index_collations_decode(&content, mem, get_index(&content, t));
         else if (tag == SECTION_NULLS_SAME)
             decode_nulls_same(&content, t);
         else if (tag == SECTION_INTERLEAVED)

@@ -1,9 +1,9 @@
 /* Objects as bytes: all kinds but tables. */
 #include "placement/core/policy.h"
 #include "sql/catalog/catalog_int.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/function.h"
 #include "sql/func/agg.h"
-#include "sql/parse/collation.h"
 
 enum {
     SEQUENCE_FORMAT = 1,
@@ -20,7 +20,8 @@ enum {
     FUNCTION_EXTENDED_FORMAT = 2,
     FUNCTION_AGGREGATE_FORMAT = 3, /* FUNCTION_FORMAT, with an aggregate_def before the body */
     PLACEMENT_FORMAT = 1,          /* the text that policy_print makes */
-    PLACED_ROWS_FORMAT = 1
+    PLACED_ROWS_FORMAT = 1,
+    BYTE_DATABASE_FORMAT = 1 /* the whole body; other databases have none */
 };
 enum { DOMAIN_NOT_NULL_BIT = 1, DOMAIN_DEFAULT_BIT = 2, DOMAIN_COLLATION_BIT = 4 };
 enum { ROLE_EXPIRES_BIT = 1, ROLE_PASSWORD_BIT = 2 };
@@ -356,7 +357,7 @@ static bool decode_domain(struct rd *r, struct arena *mem, struct object *o)
     }
     return !r->bad && format == DOMAIN_FORMAT && rd_left(r) == 0 && d->base != TYPE_UNKNOWN &&
            flags <= (DOMAIN_NOT_NULL_BIT | DOMAIN_DEFAULT_BIT | DOMAIN_COLLATION_BIT) &&
-           collation_name(d->collation) != NULL;
+           collation_id_is_valid(d->collation);
 }
 
 static void encode_composite(struct buf *out, const struct composite *t)
@@ -506,8 +507,17 @@ static bool decode_text(struct rd *r, struct arena *mem, struct object *o)
     return decode_nothing(r, mem, o);
 }
 
+static void encode_database(struct buf *out, bool stores_bytes)
+{
+    if (stores_bytes)
+        buf_put_u8(out, BYTE_DATABASE_FORMAT);
+}
+
 static bool decode_database(struct rd *r, struct arena *mem, struct object *o)
 {
+    o->stores_bytes = rd_left(r) > 0;
+    if (o->stores_bytes && rd_u8(r) != BYTE_DATABASE_FORMAT)
+        return false;
     return decode_nothing(r, mem, o) && o->schema == CATALOG_THE_DATABASE;
 }
 

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/lost_temp.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/temp_guard.h"
 #include "sql/catalog/temp_pins.h"
 #include "sql/parse/deparse.h"
@@ -137,7 +139,7 @@ static const struct object *find(const struct catalog *c, const struct search_pa
             name->schema != NULL ? names_schema(c, path, name->schema) : path_entry(c, path, i);
 
         o = schema == 0 ? NULL : catalog_object(c, schema, name->name);
-        if (o != NULL && object_is_type(o) != type)
+        if (o != NULL && (object_is_type(o) != type || o->collation != NULL))
             o = NULL;
         if (o == NULL && schema == CATALOG_TEMP && !type && lost_temp_named(c, name->name) != NULL)
             return NULL;
@@ -339,9 +341,10 @@ struct qual_name names_shown(const struct catalog *c, const struct search_path *
     struct qual_name name = {.name = o->name};
 
     path = temp_guard_lift(path); /* to show an object is not to use it */
-    if (o->function != NULL ? !function_is_visible(c, path, o)
-                            : o->schema != 0 && o->extension == NULL &&
-                                  find(c, path, &name, object_is_type(o)) != o)
+    if (o->function != NULL    ? !function_is_visible(c, path, o)
+        : o->collation != NULL ? collation_lookup(c, path, &name) != pg_oid(o->id)
+                               : o->schema != 0 && o->extension == NULL &&
+                                     find(c, path, &name, object_is_type(o)) != o)
         name.schema = catalog_schema_name(c, o->schema);
     return name;
 }

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/reason.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/terms.h"
 #include "sql/types/type_ops.h"
 
@@ -123,11 +124,21 @@ void row_put_start(struct buf *out, const struct table *t, const struct index *i
         row_put_prefix(out, t->id, ix->id);
 }
 
+static __attribute__((noinline)) void put_collated(struct buf *out, const struct index *ix,
+                                                   size_t i, const struct datum *v)
+{
+    struct datum collated = datum_collated(*v, index_collator(ix, i));
+
+    row_put_part(out, &collated, ix->parts[i].dir);
+}
+
 void row_put_next(struct buf *out, const struct table *t, const struct index *ix, size_t i,
                   const struct datum *v)
 {
     if (index_is_hash(ix))
         key_put_int(out, term_of_hashed_value(v).code, KEY_ASC);
+    else if (ix->collations != NULL)
+        put_collated(out, ix, i, v);
     else
         row_put_part(out, v, ix->parts[i].dir);
     if (ix->primary && t->n_levels > 0)
@@ -343,6 +354,8 @@ static size_t id_excess(const struct table *t, const struct index *ix)
 static enum status finish_key(struct buf *out, const struct table *t, const struct index *ix,
                               const struct datum *row, struct err *err)
 {
+    if (index_is_stale(ix)) /* L3 */
+        return index_refuse_stale(t, ix, err);
     if (row_key_has_pk(ix, row))
         put_parts(out, &t->indexes[0], row);
     if (out->len > TXN_KEY_MAX && out->len - id_excess(t, ix) > TXN_KEY_MAX)
@@ -392,7 +405,7 @@ static bool value_has_column(const struct table *t, const struct index *ix, uint
     if (ix->primary)
         return t->columns[column].computed_sql == NULL && (!exact || !index_has_part(ix, column));
     if (index_has_part(ix, column) && !index_is_inverted(ix))
-        return !exact;
+        return !exact || (ix->collations != NULL && index_has_sort_key_of(ix, column));
     if (table_column_in_pk(t, column))
         return ix->unique || !exact;
     return index_includes(ix, column);

@@ -27,7 +27,7 @@ enum status copy_take_byte_order_mark(struct copy_reader *r, struct err *err)
     struct bytes head;
     enum status st = copy_fill(r, PROBE_LEN, err);
 
-    if (st != ST_OK || r->in.len == r->at)
+    if (st != ST_OK || r->in.len == r->at || charset_passes_bytes(charset))
         return st;
     head = bytes_of(r->in.ptr + r->at, r->in.len - r->at);
     if (is_utf16(head)) {

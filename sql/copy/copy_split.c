@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "sql/copy/copy_int.h"
+#include "sql/types/charset.h"
 #include "sql/types/utf8.h"
 
 /* Up to `max` digits of a number in base 8 or 16. */
@@ -66,7 +67,10 @@ static enum status split_escaped(struct copy_reader *r, const uint8_t *start, co
         if (c == '\\')
             c = unescape(&at, end, &number);
         check |= number && (c == 0 || c >= 0x80);
-        buf_put_u8(&r->row, c);
+        if (number && charset_passes_bytes(r->format.charset))
+            r->row.len += utf8_put(c, buf_reserve(&r->row, 2));
+        else
+            buf_put_u8(&r->row, c);
     }
     *io_at = at;
     *out = bytes_of(r->row.ptr + from, r->row.len - from);

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/cpu_load.h"
+#include "base/fault.h"
 #include "sql/catalog/wanted.h"
 #include "sql/changes/slots.h"
 #include "sql/changes/watch/watch_hub.h"
@@ -24,6 +25,7 @@
 #include "sql/session/guest_session.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "sql/types/collator.h"
 #include "txn/jobs/job_scratch.h"
 
 enum { DEFAULT_STATEMENT_MEMORY = 256 * 1024 * 1024 };
@@ -38,6 +40,8 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->hooks = &feature_hooks;
     if (db->opts.statement_memory == 0)
         db->opts.statement_memory = DEFAULT_STATEMENT_MEMORY;
+    if (FAULT(opts->faults, "collation.version"))
+        collator_pretend_other_release();
     db->cache = catalog_cache_new(opts->space, opts->memory, &system_views);
     db->sequences = sequence_blocks_new(opts->space, sequence_peers_of(db));
     db->advisory = advisory_new(opts->space, 0);

@@ -12,6 +12,7 @@
 #include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/temp_guard.h"
 #include "sql/ddl/ddl_busy.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
@@ -539,6 +540,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     if (t->partitioning != NULL || t->partition_of != 0)
         TRY(ddl_follow_partitioning(c, t, err));
     TRY(ddl_follow_ttl(c, was, t, err));
+    TRY(ddl_check_collations(c, t, err));
     TRY(ddl_require_types(c, &(struct object){.table = t}, err));
     TRY(ddl_check_row_types(c, &(struct object){.id = t->id, .name = t->name, .table = t}, err));
     ddl_follow_publications(c, was, t);

@@ -8,6 +8,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_cycles.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
@@ -377,7 +378,9 @@ static const char *why_not(const struct table *t, const struct index *ix)
     for (size_t i = 0; i < ix->n_parts; i++) {
         if (t->columns[ix->parts[i].column].computed_sql != NULL)
             return "contains expressions";
-        if (ix->parts[i].dir != KEY_ASC)
+        if (ix->parts[i].dir != KEY_ASC ||
+            index_part_collation(t, ix, i) != t->columns[ix->parts[i].column].collation ||
+            (ix->collations != NULL && ix->collations->by_bytes != 0))
             return "does not have default sorting behavior";
         for (size_t k = 0; k < i; k++)
             if (ix->parts[k].column == ix->parts[i].column)
@@ -592,8 +595,10 @@ static enum status settle_order(struct alter *a, struct err *err)
     struct table *t = a->b.t;
     bool hidden = false;
     uint32_t id;
-    enum status st;
+    enum status st = ddl_collate_anew(&a->b, err);
 
+    if (st != ST_OK)
+        return st;
     for (size_t i = t->n_columns; i-- > 0;) {
         bool row_id = t->columns[i].hidden && t->columns[i].computed_sql == NULL;
 

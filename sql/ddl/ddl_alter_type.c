@@ -2,6 +2,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/kept.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/row.h"
@@ -9,6 +10,7 @@
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_cascade.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_operator_class.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/parse/parse.h"
@@ -385,6 +387,42 @@ static bool is_plain_cast(struct change *ch, const struct expr *using, const str
            strcmp(using->column.names[using->column.n_names - 1], c->name) == 0;
 }
 
+/* Under another collation, indexes and checks may compute other values. */
+static bool collation_matters(const struct alter *a, const struct column *was,
+                              const struct column *is)
+{
+    bool computes = table_has_computed(a->old) || a->old->n_constraints > 0;
+
+    if (collation_is_basic(was->collation) && collation_is_basic(is->collation))
+        return computes && collation_is_ascii(was->collation) != collation_is_ascii(is->collation);
+    for (size_t i = 0; i < a->b.t->n_indexes; i++)
+        computes |= index_has_part(&a->b.t->indexes[i], (uint16_t)(is - a->b.columns));
+    return computes && was->collation != is->collation;
+}
+
+static enum status check_referenced(const struct alter *a, const struct column *c, struct err *err)
+{
+    const struct table *t = a->b.t;
+    unsigned collator;
+
+    if (collation_collator(a->b.c->catalog, c->collation, &collator, err) != ST_OK)
+        return ST_REJECT;
+    for (size_t i = 0; !collator_is_deterministic(collator) && i < t->n_references; i++) {
+        const struct table *child =
+            t->references[i].child == t->id
+                ? t
+                : ddl_latest(a->b.c, catalog_table_by_id(a->b.c->catalog, t->references[i].child));
+        const struct constraint *k =
+            child != NULL ? table_constraint_by_id(child, t->references[i].constraint) : NULL;
+
+        for (size_t j = 0; k != NULL && j < k->foreign->n; j++) {
+            if (k->foreign->parent_columns[j] == c->id)
+                return ddl_refuse_referenced_collation(c->name, err);
+        }
+    }
+    return ST_OK;
+}
+
 enum status alter_type(struct alter *a, const struct alter_action *x, struct err *err)
 {
     struct change *ch = a->b.c;
@@ -404,16 +442,15 @@ enum status alter_type(struct alter *a, const struct alter_action *x, struct err
     TRY(ddl_refuse_view_column(ch, a->old, c, err));
     was = *c;
     TRY(ddl_column_type(ch, x->type, c, err));
-    TRY(ddl_collate(c->type, x->collation, &c->collation, err));
+    TRY(ddl_collate(ch, c->type, x->collation, &c->collation, err));
     a->ask |= c->domain != 0 && c->domain != was.domain;
     if (c->identity != IDENTITY_NONE)
         TRY(alter_retype_identity(a, c, err));
     TRY(check_indexes(a->b.t, c, err));
     TRY(check_classes(a->b.t, c, was.type, err));
-    /* Under another collation, indexes and checks may compute other values. */
-    same = x->expr == NULL && same_bytes(&was, c->type, c->typmod) &&
-           (collation_is_ascii(was.collation) == collation_is_ascii(c->collation) ||
-            (!table_has_computed(a->old) && a->old->n_constraints == 0));
+    TRY(check_referenced(a, c, err));
+    same =
+        x->expr == NULL && same_bytes(&was, c->type, c->typmod) && !collation_matters(a, &was, c);
     if (same) {
         TRY(retype_missing(a, c));
     } else {

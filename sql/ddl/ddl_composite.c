@@ -5,6 +5,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_restate.h"
 #include "sql/parse/find_word.h"
@@ -60,7 +61,7 @@ static enum status set_type(const struct attributes *all, const struct alter_act
     enum status st = ddl_column_type(all->c, x->type, io, err);
 
     if (st == ST_OK)
-        st = ddl_collate(io->type, x->collation, &io->collation, err);
+        st = ddl_collate(all->c, io->type, x->collation, &io->collation, err);
     if (st != ST_OK || io->domain == 0)
         return st;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

@@ -3,6 +3,7 @@
  * and indexes with the same expression share one. So an index knows nothing but columns.
  */
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/names.h"
@@ -122,6 +123,7 @@ enum status ddl_add_computed(struct change *c, struct table *t, struct computed_
     new.computed_sql = ddl_bare_sql(copy, c->mem);
     new.type = bound->type;
     new.typmod = bound->typmod;
+    column_declare(&new, (struct type_decl){.collation = bound->decl.collation});
     for (uint16_t i = 0; i < t->n_columns; i++) {
         *out = i;
         if (t->columns[i].computed_sql != NULL &&
@@ -210,6 +212,8 @@ enum status ddl_retype_computed(struct change *c, struct table *t, size_t i, str
             continue;
         column->type = values[k].value->type;
         column->typmod = values[k].value->typmod;
+        column->collation = COLLATION_NONE;
+        column_declare(column, (struct type_decl){.collation = values[k].value->decl.collation});
     }
     TRY(terms_check_column(t, (uint16_t)i, column, err));
     TRY(row_check_key_type(column, err));

@@ -6,12 +6,12 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/ast_walk.h"
-#include "sql/parse/collation.h"
 #include "sql/reject.h"
 #include "sql/types/text_rules.h"
 #include "sql/types/type_name.h"
@@ -95,7 +95,7 @@ enum status ddl_add_key(struct building *b, const struct key_def *def, struct er
     bool late = def->options->deferrable;
     const uint16_t *included = NULL;
     const char *name = NULL;
-    struct index *ix;
+    struct index ix;
     enum status st = ST_OK;
 
     TRY(ddl_check_options("UNIQUE", def->options, err));
@@ -109,22 +109,24 @@ enum status ddl_add_key(struct building *b, const struct key_def *def, struct er
     TRY(check_one_key(b, def->primary, def->pos, err));
     TRY(included_columns(b, &def->include, &included, err));
     TRY(name_key(b, def, &name, err));
-    /* The primary key is index 0 whatever came before it in the text. Rows cannot go by a deferrable one. */
-    ix = def->primary && !late ? &b->indexes[0] : &b->indexes[b->t->n_indexes++];
-    b->has_pk |= def->primary && !late;
-    *ix = (struct index){.name = name,
-                         .unique = !late,
-                         .deferrable = late,
-                         .deferred = def->options->deferred,
-                         .primary = def->primary && !late,
-                         .declared_primary = def->primary && late,
-                         .constraint = true,
-                         .state = INDEX_PUBLIC,
-                         .parts = parts,
-                         .n_parts = n,
-                         .nulls_same = def->options->nulls_same,
-                         .included = included,
-                         .n_included = def->include.n};
+    ix = (struct index){.name = name,
+                        .unique = !late,
+                        .deferrable = late,
+                        .deferred = def->options->deferred,
+                        .constraint = true,
+                        .state = INDEX_PUBLIC,
+                        .parts = parts,
+                        .n_parts = n,
+                        .nulls_same = def->options->nulls_same,
+                        .included = included,
+                        .n_included = def->include.n};
+    TRY(ddl_collate_index(b->c, b->t, &ix, err));
+    /* The primary key is index 0 whatever came before it in the text. Rows cannot go by a deferrable
+     * one, nor by sort keys (L2). */
+    ix.primary = def->primary && !late && !index_has_sort_keys(&ix);
+    ix.declared_primary = def->primary && !ix.primary;
+    b->has_pk |= ix.primary;
+    b->indexes[ix.primary ? 0 : b->t->n_indexes++] = ix;
     for (size_t i = 0; def->primary && i < n; i++)
         b->columns[parts[i].column].not_null = true;
 out:
@@ -241,23 +243,6 @@ enum status ddl_column_type(const struct change *c, const struct type_name *name
     return ST_OK;
 }
 
-enum status ddl_collate(enum sql_type type, const char *name, uint32_t *io_collation,
-                        struct err *err)
-{
-    uint32_t chosen = collation_called(name);
-
-    if (name == NULL)
-        return ST_OK;
-    if (!type_is_collatable(type))
-        return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                       "collations are not supported by type %s", type_called(type).s);
-    /* A descriptor can hold a collation only from the version of the corrected rules on. */
-    if (text_rules_are_corrected() &&
-        (chosen != COLLATION_DEFAULT || *io_collation != COLLATION_NONE || type == TYPE_NAME))
-        *io_collation = chosen;
-    return ST_OK;
-}
-
 enum status ddl_add_column(struct building *b, const struct column_def *def, struct err *err)
 {
     struct column *c = &b->columns[b->t->n_columns];
@@ -273,7 +258,7 @@ enum status ddl_add_column(struct building *b, const struct column_def *def, str
     if (c->type == TYPE_UNKNOWN)
         return reject_at(err, def->type.pos, SQLSTATE_INVALID_TABLE_DEFINITION,
                          "column \"%s\" has pseudo-type unknown", c->name);
-    TRY(ddl_collate(c->type, def->collation, &c->collation, err));
+    TRY(ddl_collate(b->c, c->type, def->collation, &c->collation, err));
     b->t->n_columns++;
     for (size_t i = 0; i < def->n_constraints; i++)
         TRY(ddl_add_column_option(b, c, &def->constraints[i], err));

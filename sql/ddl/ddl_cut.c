@@ -1,5 +1,6 @@
 /* For tests: every new index, the primary one included, lies in several tablets before it has its first row. */
 #include "base/clock.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_int.h"
@@ -83,6 +84,7 @@ static enum status cut_index(const struct change *c, const struct table *t, cons
          i++) {
         buf_reset(&key);
         row_put_start(&key, t, ix);
+        v = datum_collated(v, index_collator(ix, 0));
         row_put_part(&key, &v, first->dir);
         TRY(cut_at(c, &key, err));
     }

@@ -1,6 +1,7 @@
 /* CREATE, DROP and ALTER DATABASE. A database is a name for schemas: all are in the one key space, and share roles and transactions. */
 #include "sql/ddl/ddl_database.h"
 
+#include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/database_ancestry.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
@@ -80,19 +81,36 @@ static enum status check_new(const struct change *c, const char *name, struct er
                : ddl_check_database_name(c->catalog, name, err);
 }
 
+static enum status choose_encoding(const struct change *c, const struct database_stmt *s,
+                                   struct err *err)
+{
+    struct txn_patience how = ddl_patience(c->env);
+
+    if (s->locale != NULL && !(s->stores_bytes && (strcasecmp(s->locale, "C") == 0 ||
+                                                   strcasecmp(s->locale, "POSIX") == 0)))
+        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+                   "locale \"%s\" is not supported: text is ordered by its bytes, and has the "
+                   "letters of %s",
+                   s->locale, s->stores_bytes ? "ASCII" : "C.UTF-8");
+    return s->stores_bytes ? cluster_require(c->env->space, FEATURE_BYTE_DATABASES, &how, err)
+                           : ST_OK;
+}
+
 static enum status create(struct change *c, const struct database_stmt *s, struct err *err)
 {
     struct object o = {.kind = OBJECT_DATABASE,
                        .version = 1,
                        .schema = CATALOG_THE_DATABASE,
                        .owner = c->owner,
-                       .name = s->name.name};
+                       .name = s->name.name,
+                       .stores_bytes = s->stores_bytes};
     const struct object *owner;
     enum status st = ST_OK;
 
     TRY(check_creator(c, err));
     /* pg_dumpall creates every database but "postgres", and then alters it. */
-    if (catalog_database(c->catalog, o.name) == CATALOG_THE_DATABASE && !ddl_checks_bodies(c)) {
+    if (catalog_database(c->catalog, o.name) == CATALOG_THE_DATABASE && !ddl_checks_bodies(c) &&
+        !s->stores_bytes) {
         ddl_notice(c->env, SQLSTATE_DUPLICATE_DATABASE, "NOTICE",
                    "database \"%s\" already exists, skipping", o.name);
         return ST_OK;
@@ -104,11 +122,7 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
         TRY(ddl_check_database_owner(c, owner->id, err));
         o.owner = owner->id;
     }
-    if (s->locale != NULL)
-        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
-                   "locale \"%s\" is not supported: text is ordered by its bytes, and has the "
-                   "letters of C.UTF-8",
-                   s->locale);
+    TRY(choose_encoding(c, s, err));
     TRY(ddl_take_id(c, &o.id, err));
     c->changed = true;
     TRY(catalog_put_object(c->txn, &o, err));

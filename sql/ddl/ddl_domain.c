@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_alter.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_cycles.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
@@ -149,7 +150,7 @@ enum status ddl_create_domain(struct change *c, const struct type_stmt *s, struc
     d.typmod = base.typmod;
     d.over = base.domain;
     d.collation = base.collation;
-    TRY(ddl_collate(d.base, def->collation, &d.collation, err));
+    TRY(ddl_collate(c, d.base, def->collation, &d.collation, err));
     d.default_sql = over == NULL || base.domain_items ? NULL : over->default_sql;
     work_init(&w, c, s->name.name, &d, def->n_constraints);
     for (size_t i = 0; i < def->n_constraints; i++) {

@@ -107,6 +107,9 @@ static enum status install(struct change *c, const struct extension_stmt *s,
     if (st != ST_OK && err != NULL)
         *err = why;
     TRY(st);
+    if (e->type == TYPE_CITEXT && c->catalog->stores_bytes) /* it would fold bytes as letters */
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "extension \"citext\" is not supported in a database in SQL_ASCII");
     TRY(check_shadowed(c, e, err));
     TRY(ddl_take_id(c, &o.id, err));
     TRY(ddl_put_object(c, &o, err));

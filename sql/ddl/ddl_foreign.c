@@ -1,7 +1,9 @@
 /* Foreign keys: both tables know of them. */
 #include "base/check.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/temp_guard.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/reject.h"
@@ -89,6 +91,21 @@ static enum status column_ids(struct making *m, const struct table *t,
     return ST_OK;
 }
 
+/* The search for the rows that refer to a key compares bytes. */
+static enum status check_deterministic(const struct making *m, const uint32_t *ids, size_t n,
+                                       struct err *err)
+{
+    struct named_collation k;
+
+    for (size_t i = 0; i < n; i++) {
+        const struct column *c = &m->parent->columns[table_column_of_id(m->parent, ids[i])];
+
+        if (collation_by_id(m->b->c->catalog, c->collation, &k) && !k.def.deterministic)
+            return ddl_refuse_referenced_collation(c->name, err);
+    }
+    return ST_OK;
+}
+
 /* REFERENCES p: its primary key. */
 static enum status primary_key_ids(struct making *m, size_t *out_n, struct err *err)
 {
@@ -107,7 +124,7 @@ static enum status primary_key_ids(struct making *m, size_t *out_n, struct err *
         ids[i] = p->columns[pk->parts[i].column].id;
     m->k->parent_columns = ids;
     *out_n = pk->n_parts;
-    return ST_OK;
+    return check_deterministic(m, ids, pk->n_parts, err);
 }
 
 static enum status parent_ids(struct making *m, size_t *out_n, struct err *err)
@@ -130,6 +147,7 @@ static enum status parent_ids(struct making *m, size_t *out_n, struct err *err)
                                "foreign key referenced-columns list must not contain duplicates");
         }
     }
+    TRY(check_deterministic(m, ids, names->n, err));
     if (table_key_of(m->parent, ids, names->n) == NULL &&
         table_has_deferrable_key(m->parent, ids, names->n))
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,

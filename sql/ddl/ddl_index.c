@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_busy.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/reject.h"
@@ -149,6 +150,7 @@ static enum status with_index(struct change *c, const struct request *q, const s
             &ix->where, err));
     TRY(index_parts(c, s, copy, ix, err));
     TRY(index_included(c, s, copy, ix, err));
+    TRY(ddl_collate_new_index(c, s, copy, ix, err));
     copy->n_indexes++;
     *out = copy;
 out:

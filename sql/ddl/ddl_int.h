@@ -530,9 +530,6 @@ enum status ddl_check_column(const char *table, const struct column_def *def,
 /* Its type, modifier and domain. */
 enum status ddl_column_type(const struct change *c, const struct type_name *name,
                             struct column *out, struct err *err) MRD_CHECKED;
-/* Applies COLLATE, unless the name is NULL, to a column or a domain of this type. 42804. */
-enum status ddl_collate(enum sql_type type, const char *name, uint32_t *io_collation,
-                        struct err *err) MRD_CHECKED;
 /* With all its constraints but DEFAULT, CHECK, GENERATED and REFERENCES, which may need columns that come later. */
 enum status ddl_add_column(struct building *b, const struct column_def *def,
                            struct err *err) MRD_CHECKED;

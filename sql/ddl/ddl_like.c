@@ -8,6 +8,7 @@
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/temp_guard.h"
 #include "sql/catalog/temp_pins.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -157,7 +158,8 @@ enum status ddl_copy_index(struct building *b, const struct table *from, const s
 {
     struct index_part *parts = arena_alloc(b->c->mem, (ix->n_parts + 1) * sizeof *parts);
     uint16_t *included = arena_alloc(b->c->mem, (ix->n_included + 1) * sizeof *included);
-    bool primary = ix->primary || (ix->declared_primary && !ix->deferrable);
+    bool primary =
+        ix->primary || (ix->declared_primary && !ix->deferrable && ix->collations == NULL);
     struct index *to;
 
     *out = NULL;
@@ -187,6 +189,8 @@ enum status ddl_copy_index(struct building *b, const struct table *from, const s
     if (ix->partial)
         to->where = place_of(b, from, ix->where);
     to->name = index_name(b, to);
+    if (ix->collations != NULL && ddl_collate_index(b->c, b->t, to, err) != ST_OK)
+        return ST_REJECT;
     b->t->n_indexes += !primary;
     b->has_pk |= primary;
     *out = to;
@@ -238,6 +242,7 @@ static bool is_copy(const struct table *t, const struct index *ix, const struct 
 
     for (size_t i = 0; same && i < ix->n_parts; i++)
         same = ix->parts[i].dir == model->parts[i].dir &&
+               index_collator(ix, i) == index_collator(model, i) &&
                strcmp(t->columns[ix->parts[i].column].name,
                       of->columns[model->parts[i].column].name) == 0;
     return same;

@@ -4,6 +4,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_operator_class.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/parse/ast_walk.h"
@@ -110,8 +111,10 @@ static void note_mention(void *arg, struct expr_column *e)
 }
 
 static enum status add_key_part(struct building *b, const struct create_table_stmt *s,
-                                struct expr *e, uint32_t *out, struct err *err)
+                                const struct index_column *key, uint32_t *out, struct err *err)
 {
+    struct expr *e = key->expr;
+    uint32_t written = COLLATION_NONE;
     const struct computed_part part = {.expr = e, .options = s->options, .partitions = true};
     struct key_mentions m = {.table = b->t};
     uint16_t column;
@@ -129,6 +132,8 @@ static enum status add_key_part(struct building *b, const struct create_table_st
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot use constant expression as partition key");
     TRY(row_check_key_type(&b->columns[column], err));
+    TRY(ddl_collate(b->c, TYPE_TEXT, key->collation, &written, err));
+    TRY(ddl_check_partition_collation(b->c, s->partition_by->strategy, written, err));
     if (type_is_record(b->columns[column].type))
         return unsupported("a partition key cannot be of a composite type",
                            "Partition by its fields.", err);
@@ -168,7 +173,7 @@ enum status ddl_set_partition_key(struct building *b, const struct create_table_
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot use \"list\" partition strategy with more than one column");
     for (size_t i = 0; i < by->n_columns; i++) {
-        TRY(add_key_part(b, s, by->columns[i].expr, &columns[i], err));
+        TRY(add_key_part(b, s, &by->columns[i], &columns[i], err));
         TRY(ddl_check_operator_class(by->columns[i].opclass,
                                      b->t->columns[table_column_of_id(b->t, columns[i])].type, true,
                                      err));

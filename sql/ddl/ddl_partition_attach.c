@@ -25,6 +25,11 @@ static enum status check_column(const struct change *c, const struct table *t,
     if (own->type != wanted->type || own->typmod != wanted->typmod ||
         own->domain != wanted->domain || own->domain_items != wanted->domain_items)
         return mismatch("has a different type for column", wanted->name, t, err);
+    if (own->collation != wanted->collation &&
+        !(collation_is_basic(own->collation) && collation_is_basic(wanted->collation)))
+        return err_set(err, ST_REJECT, SQLSTATE_COLLATION_MISMATCH,
+                       "child table \"%s\" has different collation for column \"%s\"", t->name,
+                       wanted->name);
     /* Release 0.2.0 kept no collations, so one of the two may have lost its own. */
     if (collation_is_ascii(own->collation) != collation_is_ascii(wanted->collation) &&
         (table_has_computed(t) || t->n_constraints > 0))

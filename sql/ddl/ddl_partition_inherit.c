@@ -1,5 +1,6 @@
 /* The indexes and constraints that a partition has because its parent has them. */
 #include "base/text.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/parse/parse.h"
 
@@ -46,7 +47,8 @@ bool ddl_index_matches(const struct change *c, const struct table *t, const stru
 
     for (size_t i = 0; same && i < ix->n_parts + ix->n_included; i++)
         same = (i >= ix->n_parts ||
-                (ix->parts[i].dir == want->parts[i].dir && ix->classes[i] == want->classes[i])) &&
+                (ix->parts[i].dir == want->parts[i].dir && ix->classes[i] == want->classes[i] &&
+                 index_collator(ix, i) == index_collator(want, i))) &&
                same_column(c, t, index_column(ix, i), &parent->columns[index_column(want, i)]);
     return same && (!ix->partial || same_column(c, t, ix->where, &parent->columns[want->where]));
 }

@@ -3,6 +3,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/wanted.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
 
@@ -27,7 +28,7 @@ static enum status check_indexes(const struct table *t, const struct column *col
 {
     for (size_t i = 0; i < t->n_indexes; i++)
         if (t->columns[t->indexes[i].parts[0].column].id != column->id ||
-            index_is_inverted(&t->indexes[i]))
+            index_is_inverted(&t->indexes[i]) || index_collator(&t->indexes[i], 0) != 0)
             return refuse_index(t, &t->indexes[i], column->name, err);
     return ST_OK;
 }

@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_int.h"
 
 /* The indexes of a statement. */
@@ -47,6 +48,7 @@ enum status ddl_replace_index(struct change *c, struct table *copy, uint32_t old
                               uint32_t fresh_id, struct err *err)
 {
     const struct index *old = table_index_by_id(copy, old_id);
+    const struct index_collations *collations = table_index_by_id(copy, fresh_id)->collations;
     enum status st = ST_OK;
 
     if (old == NULL)
@@ -55,6 +57,7 @@ enum status ddl_replace_index(struct change *c, struct table *copy, uint32_t old
     TRY(ddl_forget(c, copy, old_id, err));
     ddl_remove_index(copy, table_index_by_id(copy, fresh_id));
     ((struct index *)(uintptr_t)old)->id = fresh_id; /* our own copy */
+    ((struct index *)(uintptr_t)old)->collations = collations;
 out:
     return st;
 }
@@ -82,6 +85,7 @@ static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_
     twin->declared_primary = false;
     twin->replica_identity = false;
     twin->parent_link = 0;
+    TRY(ddl_collate_index(c, copy, twin, err));
     TRY(ddl_cut_new(c, t, copy, err));
     TRY(ddl_fill_now(c, copy, twin, TABLE_EXCLUSIVE, &filled, err));
     if (filled)

@@ -11,6 +11,7 @@
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_busy.h"
+#include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_job_share.h"
 #include "sql/exec/exec_rewrite.h"
 
@@ -138,6 +139,11 @@ static enum status job_fits(struct alter *a, uint16_t at, bool *out, struct err 
         calls_need_session(a->values[0].value) || depends_on_style(a) || depends_on_path(a, at) ||
         stored_reads_time_settings(a->values[0].value) || !indexes_allow(a->b.c->catalog, a->old))
         return ST_OK;
+    for (size_t i = 0; i < a->old->n_indexes; i++) {
+        if (index_has_part(&a->old->indexes[i], at) &&
+            (a->old->indexes[i].collations != NULL || !collation_is_basic(c->collation)))
+            return ST_OK; /* the copy's index would need other collators than the table's */
+    }
     TRY(is_mentioned(a, c, &mentioned, err));
     if (!mentioned)
         TRY(alter_is_large(a, out, err));
@@ -241,7 +247,8 @@ enum status ddl_order_by_key(struct change *c, const void *name, struct err *err
     struct table *copy;
     uint16_t row_id;
 
-    if (key == NULL || key->primary || t->rewrite.column != 0 || !indexes_allow(c->catalog, t))
+    if (key == NULL || key->primary || key->collations != NULL || t->rewrite.column != 0 ||
+        !indexes_allow(c->catalog, t))
         return ST_OK;
     row_id = t->indexes[0].parts[0].column;
     copy = table_copy(c, t, 0);

@@ -16,6 +16,7 @@
 #include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
 #include "sql/limits.h"
+#include "sql/types/collator.h"
 
 enum {
     LATE_SHARE = 16, /* of the rows that have filled the memory: so many are added at a time */
@@ -646,7 +647,8 @@ enum status agg_next(struct node *n, struct err *err)
         arena_reset(n->row_mem);
         e = hash_at(n->agg.groups, g->at);
         for (size_t i = 0; i < q->n_group_keys; i++)
-            n->frame->slots[q->group_slots[i]] = e->key[i];
+            n->frame->slots[q->group_slots[i]] =
+                q->merges_spellings ? datum_collated(e->key[i], 0) : e->key[i];
         if (q->n_sets > 0)
             n->frame->slots[q->set_slot] = e->key[q->n_group_keys];
         for (size_t i = 0; i < q->n_aggs; i++)

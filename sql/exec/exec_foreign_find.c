@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/exec/exec_foreign_batch.h"
 #include "sql/limits.h"
 #include "txn/gateway/key_fence.h"
@@ -44,8 +45,8 @@ static const struct index *child_index(const struct link *l, size_t *out_parts)
     *out_parts = usable_parts(l, best);
     for (size_t i = 1; i < l->child->n_indexes; i++) {
         const struct index *ix = &l->child->indexes[i];
-        bool usable = ix->state == INDEX_PUBLIC && !ix->partial &&
-                      (!index_is_inverted(ix) || index_is_hash(ix));
+        bool usable = ix->state == INDEX_PUBLIC && !ix->partial && !index_is_stale(ix) &&
+                      !index_merges_spellings(ix) && (!index_is_inverted(ix) || index_is_hash(ix));
         size_t n = usable ? usable_parts(l, ix) : 0;
 
         if (n > *out_parts) {

@@ -37,7 +37,7 @@ static struct txn_scan_options key_scan(const struct table *t, const struct inde
 {
     row_put_prefix(start, t->id, ix->id);
     for (size_t i = 0; i < ix->n_parts; i++)
-        row_put_part(start, &row[ix->parts[i].column], ix->parts[i].dir);
+        row_put_next(start, t, ix, i, &row[ix->parts[i].column]);
     buf_put(end, start->ptr, start->len);
     ASSERT(key_prefix_end(end));
     return (struct txn_scan_options){

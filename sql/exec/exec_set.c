@@ -3,6 +3,7 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
 #include "sql/types/array.h"
+#include "sql/types/collator.h"
 
 static const struct datum *block_row(const struct block_run *b)
 {
@@ -130,6 +131,15 @@ static enum status merge_next(struct node *n, struct err *err)
     return ST_OK;
 }
 
+/* Returns the row with these collators, or without any. It may be the node's own row. */
+static const struct datum *with_collators(struct node *n, const struct datum *row,
+                                          const unsigned *collators)
+{
+    for (size_t i = 0; i < n->plan->setop.n; i++)
+        n->setop.row[i] = datum_collated(row[i], collators != NULL ? collators[i] : 0);
+    return n->setop.row;
+}
+
 enum status setop_next(struct node *n, struct err *err)
 {
     const struct datum *row = NULL;
@@ -153,10 +163,12 @@ enum status setop_next(struct node *n, struct err *err)
         }
         TRY(st);
         wanted = n->plan->setop.op == SETOP_UNION && n->plan->setop.all;
+        if (n->plan->setop.collators != NULL)
+            row = with_collators(n, row, n->plan->setop.collators);
         if (!wanted)
             TRY(take_row(n, row, counted, &wanted, err));
     }
-    show(n, row);
+    show(n, n->plan->setop.collators != NULL ? with_collators(n, row, NULL) : row);
 out:
     return st;
 }

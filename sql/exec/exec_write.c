@@ -290,7 +290,10 @@ static bool value_may_differ(const struct table *t, const struct index *ix, cons
                              const struct datum *fresh)
 {
     for (size_t i = 0; i < ix->n_parts; i++) {
-        if (!row_key_exact(t->columns[ix->parts[i].column].type))
+        uint16_t c = ix->parts[i].column;
+
+        if (!row_key_exact(t->columns[c].type) ||
+            (ix->collations != NULL && !old[c].null && datum_cmp(&old[c], &fresh[c]) != 0))
             return true;
     }
     for (size_t i = 0; i < ix->n_included; i++) {

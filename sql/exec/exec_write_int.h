@@ -4,6 +4,7 @@
 #ifndef MRD_SQL_EXEC_WRITE_INT_H
 #define MRD_SQL_EXEC_WRITE_INT_H
 
+#include "sql/catalog/index_collations.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_write.h"
 #include "txn/gateway/row_locks.h"
@@ -40,7 +41,10 @@ static inline bool parts_differ(const struct index *ix, const struct datum *a,
     for (size_t i = 0; i < ix->n_parts; i++) {
         const struct datum *x = &a[ix->parts[i].column], *y = &b[ix->parts[i].column];
 
-        if (x->null != y->null || (!x->null && datum_cmp(x, y) != 0))
+        if (x->null != y->null)
+            return true;
+        if (!x->null && datum_cmp(x, y) != 0 &&
+            (ix->collations == NULL || index_part_cmp(ix, i, x, y) != 0))
             return true;
     }
     return false;

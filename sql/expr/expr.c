@@ -5,6 +5,7 @@
 #include "sql/expr/routine_call.h"
 #include "sql/limits.h"
 #include "sql/types/array.h"
+#include "sql/types/collator.h"
 #include "sql/types/numeric.h"
 #include "sql/types/text_rules.h"
 #include "sql/types/type_ops.h"
@@ -237,7 +238,7 @@ static bool any_by_bytes(const struct bx *e)
     const struct func *op = e->any.op;
 
     return op->cmp == (e->any.all ? CMP_NE : CMP_EQ) && op->args[0] == op->args[1] &&
-           !type_key_is_inexact(op->args[0]);
+           !type_key_is_inexact(op->args[0]) && type_collator(e->any.arg->type) == 0;
 }
 
 static struct datum find_by_bytes(const struct bx *e, const struct datum *left,

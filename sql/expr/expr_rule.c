@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "sql/catalog/collations.h"
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_shape.h"
 #include "sql/func/agg_within.h"
 #include "sql/func/func_array.h"
 #include "sql/func/func_extension.h"
 #include "sql/func/func_record.h"
-#include "sql/parse/collation.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
 
@@ -743,7 +743,7 @@ static void print(struct printer *p, const struct bx *e, bool implicit)
     put(p, bare ? "(" : "((");
     print_node(p, e, implicit);
     put(p, bare ? " COLLATE " : ") COLLATE ");
-    deparse_ident(p->text.buf, collation_name(e->decl.collation));
+    collation_put_name(p->text.buf, e->decl.collation);
     put(p, ")");
 }
 

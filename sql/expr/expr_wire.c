@@ -5,6 +5,7 @@
 #include "sql/expr/expr_wire.h"
 
 #include "base/check.h"
+#include "sql/types/collator.h"
 #include "sql/types/type_ops.h"
 
 /* On the wire, as all numbers below. */
@@ -354,6 +355,8 @@ bool expr_put(struct expr_writer *w, const struct bx *e)
     struct datum v;
 
     if (w->out->len > EXPR_WIRE_BYTES_MAX || type_is_record(e->type))
+        return false;
+    if (type_collator(e->type) != 0) /* L1: the other node may have another version of ICU */
         return false;
     if (is_own(w, e)) {
         buf_put_u8(w->out, CODE_VARIABLE);

@@ -7,6 +7,7 @@
 #include "sql/parse/ast_trigger.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
+#include "sql/types/charset.h"
 #include "sql/types/type_name.h"
 
 static enum status tell(const struct func_env *env, const struct func_question *q,
@@ -152,6 +153,14 @@ static enum status tell_truth(const struct func_env *env, const struct func_ques
 VISIBLE(is_visible, FACT_VISIBLE)
 VISIBLE(function_is_visible, FACT_FUNCTION_VISIBLE)
 VISIBLE(type_is_visible, FACT_TYPE_VISIBLE)
+VISIBLE(collation_is_visible, FACT_COLLATION_VISIBLE)
+
+static enum status collation_version(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    return tell(env, &(struct func_question){.fact = FACT_COLLATION_VERSION, .oid = args[0].i}, mem,
+                out);
+}
 
 /* (index, [column,] property) */
 static enum status index_has(FUNC_ARGS)
@@ -467,19 +476,30 @@ out:
 static enum status encoding_name(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    return func_put_text(bytes_str(args[0].i == 6 ? "UTF8" : ""), out);
+    return func_put_text(bytes_str(args[0].i == 6   ? "UTF8"
+                                   : args[0].i == 0 ? "SQL_ASCII"
+                                                    : ""),
+                         out);
 }
 
 static enum status encoding_number(FUNC_ARGS)
 {
+    const struct encoding *e = encoding_find(args[0].s);
+
     FUNC_UNUSED;
-    return func_put_int(TYPE_INT4, bytes_eq(args[0].s, bytes_str("UTF8")) ? 6 : -1, out);
+    return func_put_int(TYPE_INT4,
+                        e == encoding_utf8()        ? 6
+                        : e == encoding_sql_ascii() ? 0
+                                                    : -1,
+                        out);
 }
 
 static enum status database_encoding(FUNC_ARGS)
 {
+    bool bytes = env->style != NULL && charset_passes_bytes(env->style->charset);
+
     FUNC_UNUSED;
-    *out = (struct datum){.type = TYPE_NAME, .s = bytes_str("UTF8")};
+    *out = (struct datum){.type = TYPE_NAME, .s = bytes_str(bytes ? "SQL_ASCII" : "UTF8")};
     return ST_OK;
 }
 
@@ -582,7 +602,8 @@ static const struct func table[] = {
     ASK("pg_operator_is_visible", BOOL, always),
     ASK("pg_opclass_is_visible", BOOL, always),
     ASK("pg_opfamily_is_visible", BOOL, always),
-    ASK("pg_collation_is_visible", BOOL, always),
+    ASK("pg_collation_is_visible", BOOL, collation_is_visible),
+    ASK("pg_collation_actual_version", TEXT, collation_version),
     ASK("pg_conversion_is_visible", BOOL, always),
     ASK("pg_statistics_obj_is_visible", BOOL, always),
     ASK("pg_get_userbyid", NAME, user_by_id),

@@ -2,6 +2,7 @@
 #include "base/memory_guard.h"
 #include "sql/func/agg.h"
 #include "sql/func/func.h"
+#include "sql/func/func_byte_database.h"
 #include "sql/func/func_int.h"
 #include "sql/func/func_record.h"
 #include "sql/func/func_rows.h"
@@ -57,6 +58,13 @@ static enum status call_scalar(void *arg)
     return c->func->call(c->env, c->args, c->n_args, c->mem, c->out, c->err);
 }
 
+static enum status call_on_bytes(void *arg)
+{
+    const struct call *c = arg;
+
+    return func_call_on_bytes(c->func, c->env, c->args, c->n_args, c->mem, c->out, c->err);
+}
+
 /* Not inlined, so that other calls have no environment in their frames. */
 static __attribute__((noinline)) enum status run_collated(enum status (*fn)(void *), struct call *c)
 {
@@ -66,6 +74,8 @@ static __attribute__((noinline)) enum status run_collated(enum status (*fn)(void
     struct call own = *c;
     enum status st;
 
+    if (c->func->collation == FUNC_ON_BYTES)
+        return run(call_on_bytes, c);
     env.collation = c->func->collation;
     own.env = &env;
     if (rows != NULL)

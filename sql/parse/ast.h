@@ -631,7 +631,7 @@ struct column_constraint {
 struct column_def {
     struct ident name;
     struct type_name type;
-    const char *collation; /* or NULL */
+    const struct qual_name *collation; /* or NULL */
     struct column_constraint *constraints;
     size_t n_constraints;
 };
@@ -702,7 +702,8 @@ struct index_column {
     bool desc;
     enum sort_nulls nulls;
     int pos;
-    const char *opclass; /* without its schema; or NULL */
+    const char *opclass;               /* without its schema; or NULL */
+    const struct qual_name *collation; /* or NULL */
 };
 
 /* Marks an index that placement_setup (sql/catalog/dump_options.h) creates, so pg_dump's own
@@ -838,6 +839,7 @@ struct database_stmt {
     bool if_exists;
     const struct role_name *owner; /* or NULL */
     const char *locale;            /* that somebody wants; NULL: the one that there is */
+    bool stores_bytes;             /* ENCODING 'SQL_ASCII' */
 };
 
 /* COMMENT ON kind name IS text */
@@ -1090,7 +1092,7 @@ struct alter_action {
     struct column_def *column;          /* ADD COLUMN */
     struct table_constraint constraint; /* ADD CONSTRAINT */
     struct type_name *type;             /* TYPE */
-    const char *collation;              /* TYPE; or NULL */
+    const struct qual_name *collation;  /* TYPE; or NULL */
     struct expr *expr;                  /* SET DEFAULT; TYPE ... USING, or NULL */
     struct sequence_options identity;   /* ADD GENERATED AS IDENTITY, SET ... */
     struct table_options options;       /* SET (...), RESET (...) */
@@ -1406,6 +1408,7 @@ struct stmt {
         struct job_stmt *job;
         struct backup_stmt *backup;
         struct extension_stmt *extension;
+        struct collation_stmt *collation;
         struct publication_stmt *publication;
         struct trigger_stmt *trigger;
         struct policy_stmt *policy;

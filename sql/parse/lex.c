@@ -10,6 +10,7 @@
 #include "sql/parse/internal_names.h"
 #include "sql/parse/keyword.h"
 #include "sql/reject.h"
+#include "sql/types/charset.h"
 #include "sql/types/utf8.h"
 
 /* Texts are counted in 32 bits; statements of this size are an accident anyway. */
@@ -299,8 +300,18 @@ static enum status unicode_escape(struct lexer *lx, int digits, const char *lead
     if (c == 0 || c > 0x10ffff || (c >= 0xd800 && c < 0xe000))
         return reject_at(err, position_of(lx, begin), SQLSTATE_SYNTAX_ERROR,
                          "invalid Unicode escape value");
+    if (c >= CHARSET_HIGH && thread_parses_bytes)
+        return charset_refuse_unicode(err);
     *n += utf8_put(c, (uint8_t *)s + *n);
     return ST_OK;
+}
+
+static void put_escaped_byte(uint8_t byte, char *s, size_t *n)
+{
+    if (thread_parses_bytes)
+        *n += utf8_put(byte, (uint8_t *)s + *n);
+    else
+        s[(*n)++] = (char)byte;
 }
 
 /* The escape after a backslash in E''; the cursor stands behind the backslash. */
@@ -319,13 +330,13 @@ static enum status string_escape(struct lexer *lx, char *s, size_t *n, struct er
 
         for (int i = 0; i < 2 && peek(lx, 0) >= '0' && peek(lx, 0) <= '7'; i++)
             v = v * 8 + (lx->text.ptr[lx->at++] - '0');
-        s[(*n)++] = (char)v;
+        put_escaped_byte((uint8_t)v, s, n);
     } else if (c == 'x' && hex_value(peek(lx, 0)) >= 0) {
         int v = hex_value(lx->text.ptr[lx->at++]);
 
         if (hex_value(peek(lx, 0)) >= 0)
             v = v * 16 + hex_value(lx->text.ptr[lx->at++]);
-        s[(*n)++] = (char)v;
+        put_escaped_byte((uint8_t)v, s, n);
     } else if (c == 'u' || c == 'U') {
         return unicode_escape(lx, c == 'u' ? 4 : 8, "\\u", s, n, err);
     } else if (c != 0) {

@@ -135,6 +135,8 @@ static stmt_reader *reader_of(struct parser *p, const struct token *first, const
         return call_stmt_read;
     if (extension_stmt_begins(first, *lx))
         return extension_stmt_read;
+    if (collation_stmt_begins(first, *lx))
+        return collation_stmt_read;
     if (backup_stmt_begins(p, first, *lx))
         return backup_stmt_read;
     if (trigger_stmt_begins(first, *lx))

@@ -19,18 +19,24 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "sql/parse/collation.h"
 #include "sql/parse/parse_int.h"
 
 #define YYNOERRORRECOVERY 1
 
-static const char *checked_collation(struct parser *p, struct ident_list dotted)
+static const struct qual_name *collation_named(struct parser *p, struct ident_list dotted)
 {
-    const struct ident *id = &dotted.items[dotted.n - 1];
+    struct qual_name *name = arena_alloc(p->mem, sizeof *name);
 
-    if (!collation_exists(id->name))
-        parser_fail(p, SQLSTATE_UNDEFINED_OBJECT, id->pos, COLLATION_MISSING, id->name);
-    return id->name;
+    *name = qual_of(p, dotted);
+    return name;
+}
+
+/* A COLLATE around the whole expression belongs to the index, as one behind it does. */
+static void index_column_collate(struct index_column *io, const struct qual_name *collation)
+{
+    for (; io->expr->kind == EXPR_COLLATE; io->expr = io->expr->collate.arg)
+        collation = collation != NULL ? collation : &io->expr->collate.collation;
+    io->collation = collation;
 }
 
 static inline struct ident_list one_ident(struct parser *p, struct ident id)

@@ -6,6 +6,7 @@
 
 #include "lemon/parse.h"
 #include "sql/parse/words.h"
+#include "sql/types/charset.h"
 
 static struct token take(struct words *w)
 {
@@ -57,6 +58,12 @@ static void option(struct words *w, struct database_stmt *s)
     value = take(w);
     if (w->p->st != ST_OK)
         return;
+    if (strcasecmp(name.str, "encoding") == 0 &&
+        (encoding_find(bytes_str(value.str)) == encoding_sql_ascii() ||
+         strcmp(value.str, "0") == 0)) {
+        s->stores_bytes = true;
+        return;
+    }
     if (is_one_of(name.str, locales)) {
         bool sorts_alike =
             strcasecmp(name.str, "lc_collate") == 0 && is_one_of(value.str, ascii_locales);
@@ -91,7 +98,6 @@ static const struct {
     {"ACCESS METHOD", SQLSTATE_UNDEFINED_OBJECT},
     {"AGGREGATE", SQLSTATE_UNDEFINED_FUNCTION},
     {"CAST", SQLSTATE_UNDEFINED_OBJECT},
-    {"COLLATION", SQLSTATE_UNDEFINED_OBJECT},
     {"CONVERSION", SQLSTATE_UNDEFINED_OBJECT},
     {"EVENT TRIGGER", SQLSTATE_UNDEFINED_OBJECT},
     {"FOREIGN DATA WRAPPER", SQLSTATE_UNDEFINED_OBJECT},

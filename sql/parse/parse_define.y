@@ -114,7 +114,7 @@ column_quals(A) ::= column_quals(D) CONSTRAINT colid(N) column_constraint(C). {
 column_quals(A) ::= column_quals(D) constraint_attr(X). { A = column_attribute(p, D, X); }
 column_quals(A) ::= column_quals(D) COLLATE dotted(N). {
     A = D;
-    A->collation = checked_collation(p, N);
+    A->collation = collation_named(p, N);
 }
 %type column_constraint {struct column_constraint *}
 column_constraint(A) ::= NOT(T) NULL. { A = constraint_new(p, COLUMN_NOT_NULL, T.pos); }
@@ -297,18 +297,19 @@ opt_include(A) ::= INCLUDE LP names(L) RP. { A = L; }
 index_columns(A) ::= index_column(C). { A = index_add(p, NULL, C); }
 index_columns(A) ::= index_columns(L) COMMA index_column(C). { A = index_add(p, L, C); }
 %type index_column {struct index_column *}
-index_column(A) ::= index_key(E) opt_collate opt_opclass(C) asc_desc(D) nulls(N). {
+index_column(A) ::= index_key(E) opt_collate(L) opt_opclass(C) asc_desc(D) nulls(N). {
     A = arena_zalloc(p->mem, sizeof *A);
-    *A = (struct index_column){E, D != 0, (enum sort_nulls)N, E->pos, C};
+    *A = (struct index_column){E, D != 0, (enum sort_nulls)N, E->pos, C, NULL};
+    index_column_collate(A, L);
 }
 %type index_key {struct expr *}
 index_key(A) ::= colid(N). { A = expr_column(p, one_ident(p, N)); }
 index_key(A) ::= call(A).
 index_key(A) ::= func_word(A).
 index_key(A) ::= LP expr(E) RP. { A = E; }
-%type opt_collate {const char *}
+%type opt_collate {const struct qual_name *}
 opt_collate(A) ::= . { A = NULL; }
-opt_collate(A) ::= COLLATE dotted(N). { A = checked_collation(p, N); }
+opt_collate(A) ::= COLLATE dotted(N). { A = collation_named(p, N); }
 %type opt_opclass {const char *}
 opt_opclass(A) ::= . { A = NULL; }
 opt_opclass(A) ::= dotted(L). { A = L.items[L.n - 1].name; }

@@ -88,6 +88,10 @@ struct stmt *role_stmt_new(struct parser *p, enum role_act act, struct token wha
 bool backup_stmt_begins(struct parser *p, const struct token *first, struct lexer lx);
 enum status backup_stmt_read(struct parser *p, struct lexer *lx, struct token first,
                              struct token *out_last, bool *out_more) MRD_CHECKED;
+/* parse_collation.c: likewise, the statements of ast_collation.h. */
+bool collation_stmt_begins(const struct token *first, struct lexer lx);
+enum status collation_stmt_read(struct parser *p, struct lexer *lx, struct token first,
+                                struct token *out_last, bool *out_more);
 /* parse_extension.c: likewise, the statements of ast_extension.h. */
 bool extension_stmt_begins(const struct token *first, struct lexer lx);
 enum status extension_stmt_read(struct parser *p, struct lexer *lx, struct token first,

@@ -12,10 +12,9 @@ enum { WORDS_MAX = 2, WORDS_SIZE = WORDS_MAX * (IDENT_MAX + 1) };
 
 /* What CREATE, ALTER and DROP may be followed by. */
 static const char *const things[] = {
-    "access",     "cast",  "collation", "conversion", "database",     "default",
-    "domain",     "event", "extension", "foreign",    "language",     "large",
-    "operator",   "rule",  "server",    "statistics", "subscription", "system",
-    "tablespace", "text",  "transform", "type",
+    "access",     "cast",         "conversion", "database",   "default",  "domain",    "event",
+    "extension",  "foreign",      "language",   "large",      "operator", "rule",      "server",
+    "statistics", "subscription", "system",     "tablespace", "text",     "transform", "type",
 };
 
 /* Other statements, by their first words. */

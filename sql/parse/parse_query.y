@@ -467,8 +467,9 @@ on_conflict(A) ::= ON(T) CONFLICT conflict_target(C) DO UPDATE SET sets(S) opt_w
 conflict_target(A) ::= . { A = arena_zalloc(p->mem, sizeof *A); }
 conflict_target(A) ::= LP index_columns(L) RP opt_where(W). {
     A = arena_zalloc(p->mem, sizeof *A);
-    for (size_t i = 0; i < L->n_columns; i++)
-        A->target = list_add(p, A->target, L->columns[i].expr);
+    for (const struct index_column *c = L->columns; c < L->columns + L->n_columns; c++)
+        A->target = list_add(p, A->target, c->collation == NULL ? c->expr
+                                           : expr_collate(p, c->expr, *c->collation, c->pos));
     A->target_where = W;
 }
 conflict_target(A) ::= ON CONSTRAINT colid(N). {

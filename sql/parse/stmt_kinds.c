@@ -1,6 +1,7 @@
 #include "sql/parse/stmt_kinds.h"
 
 #include "base/check.h"
+#include "sql/parse/ast_collation.h"
 #include "sql/parse/ast_extension.h"
 #include "sql/parse/ast_policy.h"
 #include "sql/parse/ast_publication.h"
@@ -83,6 +84,13 @@ static const char *const trigger_tags[] = {[TRIGGER_CREATE] = "CREATE TRIGGER",
                                            [TRIGGER_DROP] = "DROP TRIGGER",
                                            [TRIGGER_RENAME] = "ALTER TRIGGER",
                                            [TRIGGER_COMMENT] = "COMMENT"};
+static const char *const collation_tags[] = {[COLLATION_CREATE] = "CREATE COLLATION",
+                                             [COLLATION_DROP] = "DROP COLLATION",
+                                             [COLLATION_COMMENT] = "COMMENT",
+                                             [COLLATION_RENAME] = "ALTER COLLATION",
+                                             [COLLATION_SET_SCHEMA] = "ALTER COLLATION",
+                                             [COLLATION_OWNER] = "ALTER COLLATION",
+                                             [COLLATION_REFRESH] = "ALTER COLLATION"};
 static const char *const extension_tags[] = {[EXTENSION_CREATE] = "CREATE EXTENSION",
                                              [EXTENSION_DROP] = "DROP EXTENSION",
                                              [EXTENSION_COMMENT] = "COMMENT"};

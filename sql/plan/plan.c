@@ -255,6 +255,19 @@ static struct plan *plan_project(struct planner *p, const struct query *q, struc
     return n;
 }
 
+/* A set operation or VALUES has hidden targets only for an ORDER BY under a collation. */
+static struct plan *plan_sort_keys(struct planner *p, const struct query *q, struct plan *child)
+{
+    struct plan *n = q->orders_outputs ? plan_project(p, q, child) : child;
+
+    if (q->orders_outputs) {
+        n->project.exprs += q->n_visible;
+        n->project.out_slot += (unsigned)q->n_visible;
+        n->project.n -= q->n_visible;
+    }
+    return n;
+}
+
 /* Rows that come partly in the order of all targets are sorted, and neighbours are compared. *io_met:
  * the items of `order` that they meet; afterwards those of ORDER BY. */
 static struct plan *plan_distinct_rows(struct planner *p, const struct query *q, struct plan *child,
@@ -319,7 +332,8 @@ static enum status plan_setop(struct planner *p, const struct query *q, double l
     n->setop.n = q->n_visible;
     n->rows = n->setop.left->root->rows + n->setop.right->root->rows;
     n->cost = n->setop.left->root->cost + n->setop.right->root->cost;
-    *out = plan_tail(p, q, n, n->setop.n_merged);
+    n->setop.collators = q->collators;
+    *out = plan_tail(p, q, plan_sort_keys(p, q, n), n->setop.n_merged);
 out:
     return st;
 }
@@ -356,7 +370,7 @@ enum status plan_block_for(struct planner *p, const struct query *q, double expe
         n = plan_new(p, PLAN_VALUES);
         n->values.query = q;
         n->rows = (double)q->n_rows;
-        block->root = plan_tail(p, q, n, 0);
+        block->root = plan_tail(p, q, plan_sort_keys(p, q, n), 0);
         break;
     case QUERY_SETOP:
         TRY(plan_setop(p, q, limit, &block->root));

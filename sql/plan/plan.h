@@ -242,6 +242,7 @@ struct plan {
             size_t n;
             const struct order_item *merged; /* UNION ALL: both sides have this order; it is kept */
             size_t n_merged;
+            const unsigned *collators; /* of the columns; or NULL */
         } setop;
         struct {
             const struct dml *dml;

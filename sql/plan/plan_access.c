@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "base/check.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/row.h"
 #include "sql/plan/plan_int.h"
 
@@ -17,10 +18,14 @@ static size_t effective_parts(const struct table *t, const struct index *ix, str
     return n;
 }
 
-static bool fixed_column(const struct access *a, int column)
+/* Returns whether all rows have values in the column that the collator finds equal. */
+static bool fixed_column(const struct access *a, int column, unsigned collator)
 {
     for (size_t i = 0; i < a->base.bound.n_parts; i++) {
-        if (a->index->parts[i].column == column && (a->parts[i].n == 1 || a->parts[i].is_null))
+        unsigned own = index_collator(a->index, i);
+
+        if (a->index->parts[i].column == column && (a->parts[i].n == 1 || a->parts[i].is_null) &&
+            (own == collator || collator_is_deterministic(own)))
             return true;
     }
     return false;
@@ -57,9 +62,14 @@ static void order_walk_init(struct order_walk *w, const struct rte *r, const str
     }
 }
 
+static unsigned next_collator(const struct order_walk *w)
+{
+    return w->at < w->a->index->n_parts ? index_collator(w->a->index, w->at) : 0;
+}
+
 static bool at_one_row(struct order_walk *w)
 {
-    while (w->at < w->n_parts && fixed_column(w->a, w->parts[w->at].column))
+    while (w->at < w->n_parts && fixed_column(w->a, w->parts[w->at].column, next_collator(w)))
         w->at++;
     return w->at == w->n_parts && w->unique;
 }
@@ -72,12 +82,13 @@ static bool may_be_null(const struct order_walk *w, int column)
 }
 
 /* Is the item the next part, in the direction of those before? */
-static bool take_part(struct order_walk *w, const struct order_item *o, int column)
+static bool take_part(struct order_walk *w, const struct order_item *o, int column,
+                      unsigned collator)
 {
     const struct index_part *part = &w->parts[w->at];
     bool backward;
 
-    if (w->at == w->n_parts || part->column != column)
+    if (w->at == w->n_parts || part->column != column || next_collator(w) != collator)
         return false;
     backward = o->desc != key_is_desc(part->dir);
     if ((w->directed && backward != w->backward) ||
@@ -108,15 +119,16 @@ static struct ordering ordering_of(const struct query *q, unsigned rte,
     for (i = order->from; i < order->n; i++) {
         const struct order_item *o = &order->items[i];
         const struct bx *e = order->exprs[o->target];
-        int column = access_column_of(w.r, e);
+        int column = access_column_of(w.r, plan_uncollated(e));
+        unsigned collator = type_collator(e->type);
+        bool varies = column >= 0 && !fixed_column(a, column, collator);
 
         if (at_one_row(&w))
             decided |= rel_bit(rte);
-        if (column >= 0
-                ? !fixed_column(a, column) && (decided >> rte & 1) == 0 && !take_part(&w, o, column)
-                : !depends_only_on(q, e, decided))
+        if (column >= 0 ? varies && (decided >> rte & 1) == 0 && !take_part(&w, o, column, collator)
+                        : !depends_only_on(q, e, decided))
             break;
-        if (column >= 0 && !fixed_column(a, column))
+        if (varies)
             last_part = e;
     }
     *out_reverse = w.backward;
@@ -461,7 +473,8 @@ void access_choose_index(struct planner *p, const struct query *q, unsigned rte,
     for (size_t i = 1; !(out->point && out->rows <= 1) && i < r->table->n_indexes; i++) {
         const struct index *ix = &r->table->indexes[i];
 
-        if (ix->state != INDEX_PUBLIC || !partial_has_all(p, r, ix, pool, avail | rel_bit(rte)))
+        if (ix->state != INDEX_PUBLIC || index_is_stale(ix) ||
+            !partial_has_all(p, r, ix, pool, avail | rel_bit(rte)))
             continue;
         if (!index_is_inverted(ix))
             try_index(p, &w, ix, &a);

@@ -4,6 +4,7 @@
  * union. Pages by key, (a, b) > (1, 2), come as a > 1 OR (a = 1 AND b > 2): stretches that touch.
  */
 #include "base/arena_array.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/func/func_array.h"
 #include "sql/limits.h"
 #include "sql/plan/plan_int.h"
@@ -73,12 +74,13 @@ static bool compare_fact(const struct viewer *v, const struct bx *e, struct fact
     if (e->func.n != 2 || op == CMP_NONE || op == CMP_NE)
         return false;
     for (int side = 0; side < 2; side++) {
-        int column = access_column_of(v->r, e->func.args[side]);
+        int column = access_column_of(v->r, plan_uncollated(e->func.args[side]));
 
         if (column >= 0 && usable_value(v, column, e->func.args[1 - side], false)) {
             *out = (struct fact){.column = column,
                                  .op = side == 0 ? op : cmp_swap(op),
                                  .values = &e->func.args[1 - side],
+                                 .collator = type_collator(e->func.args[side]->type),
                                  .n = 1};
             return true;
         }
@@ -103,7 +105,7 @@ size_t plan_count_items(const struct bx *array)
 /* column = ANY (array) */
 static bool any_fact(const struct viewer *v, struct bx *e, struct fact *out)
 {
-    int column = access_column_of(v->r, e->any.arg);
+    int column = access_column_of(v->r, plan_uncollated(e->any.arg));
 
     if (e->any.all || e->any.op->cmp != CMP_EQ || column < 0 ||
         !usable_value(v, column, e->any.array, true))
@@ -112,7 +114,8 @@ static bool any_fact(const struct viewer *v, struct bx *e, struct fact *out)
                          .op = CMP_EQ,
                          .values = &e->any.array,
                          .n = plan_count_items(e->any.array),
-                         .in_array = true};
+                         .in_array = true,
+                         .collator = type_collator(e->any.arg->type)};
     return true;
 }
 
@@ -126,10 +129,11 @@ static bool subquery_fact(const struct viewer *v, struct bx *e, unsigned i, stru
     if ((s->kind != SUBQUERY_IN && s->kind != SUBQUERY_ANY) || s->negated || s->correlated ||
         !s->hashable || rows > IN_ROWS_MAX)
         return false;
-    column = access_column_of(v->r, s->left[i]);
+    column = access_column_of(v->r, plan_uncollated(s->left[i]));
     if (column < 0 || !one_key_class(s->right[i]->type, v->r->types[column]))
         return false;
     *out = (struct fact){.column = column, .op = CMP_EQ, .in_rows = true, .sub_column = i};
+    out->collator = type_collator(s->left[i]->type);
     out->lossy = s->n_left > 1;
     out->n = rows < 2 ? 2 : (size_t)rows; /* one would be a value that all rows share */
     out->values = arena_alloc(v->p->mem, sizeof(struct bx *));
@@ -165,15 +169,16 @@ static bool fact_of(const struct viewer *v, struct bx *e, struct fact *out)
         return compare_fact(v, e, out);
     *out = (struct fact){.column = -1, .op = CMP_EQ};
     if (e->kind == BX_TEST && e->test.test == TEST_NULL && !e->test.negated) {
-        out->column = access_column_of(v->r, e->test.arg);
+        out->column = access_column_of(v->r, plan_uncollated(e->test.arg));
         out->is_null = true;
     } else if (e->kind == BX_TEST && e->test.test == TEST_NULL) {
-        out->column = access_column_of(v->r, e->test.arg);
+        out->column = access_column_of(v->r, plan_uncollated(e->test.arg));
         out->op = CMP_NE;
         return out->column >= 0 && !v->r->table->columns[out->column].not_null &&
                !type_is_record(e->test.arg->type);
     } else if (e->kind == BX_IN && !e->in.negated) {
-        out->column = access_column_of(v->r, e->in.arg);
+        out->column = access_column_of(v->r, plan_uncollated(e->in.arg));
+        out->collator = type_collator(e->in.arg->type);
         out->values = e->in.items;
         out->n = e->in.n;
         for (size_t i = 0; out->column >= 0 && i < e->in.n; i++) {
@@ -387,13 +392,26 @@ static void use_fact(struct view *v, size_t i)
         v->out->used[v->out->n_used++] = f->cond;
 }
 
-/* The best equality on a column: a single value goes before a list. */
-static const struct fact *find_equality(const struct view *v, int column, size_t *out_i)
+/* Returns whether the fact is about the part's column, and compares as its keys do. Deterministic
+ * collators agree on what is equal. */
+static bool fits_part(const struct fact *f, const struct index *ix, size_t part)
+{
+    unsigned collator;
+
+    if (f->column != ix->parts[part].column)
+        return false;
+    collator = index_collator(ix, part);
+    return f->collator == collator || f->is_null || f->op == CMP_NE ||
+           (f->op == CMP_EQ && f->collator == 0 && collator_is_deterministic(collator));
+}
+
+/* The best equality on a part: a single value goes before a list. */
+static const struct fact *find_equality(const struct view *v, size_t part, size_t *out_i)
 {
     const struct fact *found = NULL, *f;
 
     for (size_t i = 0; (f = nth_fact(v, i)) != NULL; i++) {
-        if (f->column != column || f->op != CMP_EQ || (found != NULL && f->n >= found->n) ||
+        if (!fits_part(f, v->ix, part) || f->op != CMP_EQ || (found != NULL && f->n >= found->n) ||
             (f->is_null && index_is_hash(v->ix)))
             continue;
         found = f;
@@ -402,7 +420,7 @@ static const struct fact *find_equality(const struct view *v, int column, size_t
     return found;
 }
 
-static void find_range(struct view *v, int column)
+static void find_range(struct view *v, size_t part)
 {
     struct path *out = v->out;
     const struct fact *f;
@@ -410,7 +428,7 @@ static void find_range(struct view *v, int column)
     for (size_t i = 0; (f = nth_fact(v, i)) != NULL; i++) {
         bool low = f->op == CMP_GT || f->op == CMP_GE;
 
-        if (f->column != column || f->op == CMP_EQ || f->op == CMP_NE ||
+        if (!fits_part(f, v->ix, part) || f->op == CMP_EQ || f->op == CMP_NE ||
             (low ? out->bound.low != NULL : out->bound.high != NULL))
             continue;
         if (low) {
@@ -423,7 +441,7 @@ static void find_range(struct view *v, int column)
         use_fact(v, i);
     }
     for (size_t i = 0; !bound_has_range(&out->bound) && (f = nth_fact(v, i)) != NULL; i++) {
-        if (f->column == column && f->op == CMP_NE) {
+        if (fits_part(f, v->ix, part) && f->op == CMP_NE) {
             out->bound.not_null = true;
             use_fact(v, i);
         }
@@ -439,12 +457,12 @@ static void find_bound(struct view *v)
 
     *out = (struct path){.bound.parts = out->bound.parts};
     for (size_t i = 0; i < v->ix->n_parts; i++) {
-        const struct fact *f = find_equality(v, v->ix->parts[i].column, &cond);
+        const struct fact *f = find_equality(v, i, &cond);
         bool same_row = f != NULL && f->lossy && has_row; /* it multiplies nothing */
 
         if (f == NULL || (!same_row && product > 1 && product * f->n > IN_PRODUCT_MAX)) {
             if (!index_is_hash(v->ix))
-                find_range(v, v->ix->parts[i].column);
+                find_range(v, i);
             return;
         }
         has_row |= f->lossy;

@@ -26,7 +26,7 @@ static bool has_only_extremes(struct planner *p, const struct query *q)
 static const struct query *without_nulls(struct planner *p, const struct query *q, struct bx *arg)
 {
     const struct rte *r = q->rtes[rel_first(plan_mask(q, arg))];
-    int column = r->kind == RTE_TABLE ? access_column_of(r, arg) : -1;
+    int column = r->kind == RTE_TABLE ? access_column_of(r, plan_uncollated(arg)) : -1;
     struct query *out;
     struct bx *test;
 

@@ -63,7 +63,8 @@ static bool group_keys_stay_columns(const struct query *q, const struct rte *r,
 {
     for (size_t i = 0; i < q->n_group_keys; i++)
         if (has_slot(r, q->group_slots[i]) &&
-            (q->n_sets > 0 || inner->targets[q->group_slots[i] - r->slot]->kind != BX_VAR))
+            (q->n_sets > 0 || q->merges_spellings ||
+             inner->targets[q->group_slots[i] - r->slot]->kind != BX_VAR))
             return false;
     return true;
 }

@@ -5,6 +5,7 @@
 #define MRD_SQL_PLAN_INT_H
 
 #include "sql/plan/plan.h"
+#include "sql/types/collator.h"
 
 /* Guesses, where there are no statistics; they only have to rank paths. */
 #define GUESS_TABLE_ROWS       10000.0
@@ -126,6 +127,11 @@ struct bx *plan_call(struct planner *p, const struct func *f, struct bx *const *
 struct bx *plan_compare(struct planner *p, enum cmp_op op, struct bx *a, struct bx *b);
 /* True if e casts between text and varchar, which changes neither a value nor its order. */
 bool plan_is_text_relabel(const struct bx *e);
+/* Returns the expression without the cast that gives it a collator. */
+static inline const struct bx *plan_uncollated(const struct bx *e)
+{
+    return e->kind == BX_CAST && type_collator(e->type) != 0 ? e->cast.arg : e;
+}
 rel_set plan_mask(const struct query *q, const struct bx *e);
 void pool_add(struct planner *p, struct pool *pool, const struct query *q, struct bx *e);
 /* plan_derive.c: a = b and a = 1 make b = 1. The former stand in `links`, where the new ones go, the latter in `fixed`, which may be the same;
@@ -196,6 +202,7 @@ struct fact {
     bool implied;        /* a range that may be wider than its condition, likewise */
     struct bx *shown;    /* implied: what EXPLAIN prints for it; NULL: the condition */
     size_t cond;         /* of the pool */
+    unsigned collator;   /* by which the condition compares; 0: by bytes */
 };
 
 /* plan_ranges.c: returns the number of bounds that the condition implies for a column of r. Their

@@ -1,5 +1,6 @@
 /* Ways to stop reading early if only the first rows of a block are wanted. */
 #include "sql/plan/plan_int.h"
+#include "sql/types/collator.h"
 
 static double count_of(const struct bx *e)
 {
@@ -132,8 +133,12 @@ void plan_estimate_ties(struct planner *p, const struct query *q, const struct w
 /* The grouping key that the target shows, or -1. */
 static int key_of_target(const struct query *q, const struct bx *target)
 {
+    unsigned collator = type_collator(target->type);
+
+    target = plan_uncollated(target);
     for (size_t i = 0; target->kind == BX_VAR && target->var.level == 0 && i < q->n_group_keys; i++)
-        if (q->group_slots[i] == target->var.slot)
+        if (q->group_slots[i] == target->var.slot &&
+            type_collator(q->group_keys[i]->type) == collator)
             return (int)i;
     return -1;
 }
@@ -231,6 +236,8 @@ struct wanted_order plan_input_order(struct planner *p, const struct query *q, d
 {
     struct wanted_order order = {.exprs = q->targets, .items = q->order, .n = q->n_order};
 
+    if (q->orders_outputs)
+        return (struct wanted_order){0};
     if (q->grouped)
         return group_order(p, q, limit);
     if (plan_has_windows(q))

@@ -44,7 +44,7 @@ static bool uses_calls(const struct query *q, size_t target)
 
 bool plan_postpones_calls(const struct query *q)
 {
-    if (q->target_calls.n == 0 || q->n_distinct_on == 0 || !q->has_order_by)
+    if (q->target_calls.n == 0 || q->n_distinct_on == 0 || !q->has_order_by || q->orders_outputs)
         return false;
     for (size_t i = 0; i < q->n_order; i++)
         if (uses_calls(q, q->order[i].target))
@@ -56,6 +56,8 @@ static bool is_postponed(const struct query *q, size_t target)
 {
     bool expensive = false;
 
+    if (q->orders_outputs)
+        return false;
     for (size_t i = 0; i < q->n_order; i++)
         if (q->order[i].target == target)
             return false;

@@ -254,7 +254,8 @@ static struct bx *push_condition(struct pushdown *d, struct bx *e)
 /* Does it give the same of the rows that pass, whether the others are there or not? */
 static bool takes_conditions(const struct query *q)
 {
-    return q->limit == NULL && q->offset == NULL && q->n_sets == 0 && q->key_calls.n == 0;
+    return q->limit == NULL && q->offset == NULL && q->n_sets == 0 && q->key_calls.n == 0 &&
+           !q->merges_spellings;
 }
 
 void plan_add_where(struct planner *p, struct query *q, struct bx *e)
@@ -296,7 +297,7 @@ void plan_push_having(struct planner *p, struct query *q)
     size_t n = is_list ? q->having->list.n : 1, n_kept = 0;
     struct bx **conds = is_list ? q->having->list.items : &q->having, **kept;
 
-    if (q->n_group_keys == 0 || q->n_sets > 0 || q->key_calls.n > 0)
+    if (q->n_group_keys == 0 || q->n_sets > 0 || q->key_calls.n > 0 || q->merges_spellings)
         return;
     kept = arena_alloc(p->mem, n * sizeof *kept);
     for (size_t i = 0; i < n; i++) {
@@ -407,7 +408,7 @@ bool plan_has_index_on(struct planner *p, const struct query *q, const struct bx
 
     if (r != NULL && plan_derived_of(r) != NULL)
         return has_index_below(p, r, plan_derived_of(r), e);
-    column = r != NULL && r->kind == RTE_TABLE ? access_column_of(r, e) : -1;
+    column = r != NULL && r->kind == RTE_TABLE ? access_column_of(r, plan_uncollated(e)) : -1;
     return column >= 0 && plan_is_indexed(r->table, column) && !is_guarded(r, column);
 }
 

@@ -248,6 +248,7 @@ static void combine(struct planner *p, const struct query *q, struct fact *io, c
     both->minmax.items[1] = b;
     *io = implied_fact(p, f->column, is_low(f) ? CMP_GE : CMP_LE, both);
     io->cond = cond;
+    io->collator = f->collator;
 }
 
 void plan_add_fact(struct planner *p, const struct query *q, struct fact *facts, size_t *io_n,
@@ -256,7 +257,8 @@ void plan_add_fact(struct planner *p, const struct query *q, struct fact *facts,
     for (size_t i = 0; (is_low(f) || is_high(f)) && i < *io_n; i++) {
         struct fact *same = &facts[i];
 
-        if (same->column != f->column || !(is_low(f) ? is_low(same) : is_high(same)))
+        if (same->column != f->column || same->collator != f->collator ||
+            !(is_low(f) ? is_low(same) : is_high(same)))
             continue;
         if (!is_constant(same) || !is_constant(f))
             combine(p, q, same, f);

@@ -200,6 +200,7 @@ double plan_distinct(struct planner *p, const struct query *q, const struct bx *
 static bool comparable(const struct rte *r, int column, const struct datum *v)
 {
     return !v->null && type_ops(v->type)->key_class != TYPE_UNKNOWN &&
+           type_collator(v->type) == 0 &&
            type_ops(v->type)->key_class == type_ops(r->types[column])->key_class;
 }
 

@@ -39,7 +39,7 @@ static bool is_key(const struct query *q, size_t target)
     for (size_t i = 0; i < q->n_distinct_on; i++)
         if (q->distinct_on[i] == target)
             return true;
-    return q->distinct;
+    return q->distinct || q->orders_outputs;
 }
 
 static void drop_target(struct planner *p, struct query *q, size_t target)

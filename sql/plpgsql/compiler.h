@@ -81,7 +81,7 @@ void scope_declare(struct compiler *c, const char *name, unsigned slot);
 struct pl_variable *declare_fixed(struct compiler *c, const char *name, enum sql_type type);
 struct pl_variable *declare_typed(struct compiler *c, int name, struct span type);
 void declare_initial(struct compiler *c, struct pl_variable *v, struct span value);
-uint32_t declare_collation(struct compiler *c, struct span name);
+const struct qual_name *declare_collation(struct compiler *c, struct span name);
 void declare_alias(struct compiler *c, int name, struct span of);
 void declare_cursor(struct compiler *c, int name, enum cursor_scroll scroll, struct spans params,
                     struct span query);

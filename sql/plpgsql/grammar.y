@@ -144,8 +144,8 @@ declaration ::= WORD(N) scroll(S) CURSOR cursor_params(P) FOR|IS text(Q) SEMI. {
 constant(A) ::= . { A = false; }
 constant(A) ::= CONSTANT. { A = true; }
 
-%type collation {uint32_t}
-collation(A) ::= . { A = 0; }
+%type collation {const struct qual_name *}
+collation(A) ::= . { A = NULL; }
 collation(A) ::= COLLATE text(T). { A = declare_collation(c, T); }
 
 %type not_null {bool}

@@ -86,7 +86,7 @@ struct pl_variable {
     struct pl_sql *query;
     size_t n_params;
     enum cursor_scroll scroll;
-    uint32_t collation; /* of its COLLATE; or 0 */
+    const struct qual_name *collation; /* of its COLLATE; or NULL */
 };
 
 /* A variable, or a field of one, that receives a value. */

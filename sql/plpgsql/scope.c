@@ -1,5 +1,4 @@
 /* Scopes, labels and the declarations of variables. */
-#include "sql/parse/collation.h"
 #include "sql/parse/parse.h"
 #include "sql/plpgsql/compiler.h"
 
@@ -183,17 +182,14 @@ void declare_initial(struct compiler *c, struct pl_variable *v, struct span valu
     scope_declare(c, v->name, v->slot);
 }
 
-/* All text is compared by bytes, so only the collations that mean that are accepted. */
-uint32_t declare_collation(struct compiler *c, struct span name)
+const struct qual_name *declare_collation(struct compiler *c, struct span name)
 {
-    const char *collation = token_at(c, name.end - 1)->text;
+    struct qual_name *collation = arena_zalloc(c->mem, sizeof *collation);
 
-    if (collation_exists(collation) || c->st != ST_OK)
-        return collation_called(collation);
-    pl_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "a variable cannot have collation \"%s\"",
-            collation);
-    (void)err_hint(c->err, "Leave out COLLATE. Text is compared by bytes.");
-    return COLLATION_NONE;
+    collation->name = token_at(c, name.end - 1)->text;
+    if (name.end - name.first >= 3) /* schema, dot, name */
+        collation->schema = token_at(c, name.end - 3)->text;
+    return collation;
 }
 
 void declare_alias(struct compiler *c, int name, struct span of)

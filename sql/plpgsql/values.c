@@ -3,6 +3,7 @@
 
 #include "base/memory_guard.h"
 #include "sql/bind/declared.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/row_type.h"
 #include "sql/expr/routine_call.h"
 #include "sql/limits.h"
@@ -56,7 +57,7 @@ void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type)
         type.rows_of = type_user_id(type.base.type);
     detail = type.rows_of != 0 ? type.rows_of : (uint32_t)type.base.typmod;
     f->slots[slot] = (struct pl_slot){type, .signature = (uint64_t)type.base.type << 32 | detail};
-    f->slots[slot].signature ^= (uint64_t)type.base.collation << 48;
+    f->slots[slot].signature ^= type.base.collation * UINT64_C(0x9e3779b97f4a7c15);
     f->slots[slot].signature ^= type.base.domain * UINT64_C(0x9e3779b97f4a7c15);
     if (has_loose_fields(&f->slots[slot]))
         f->slots[slot].signature = 0;
@@ -92,8 +93,9 @@ enum status frame_declare(struct pl_frame *f, unsigned slot, struct err *err)
 
     TRY(declared_type(f, v, &type, err));
     /* As in PostgreSQL, a variable without a collation of its own takes that of the call. */
-    if (v->collation != COLLATION_NONE)
-        type.base.collation = v->collation;
+    if (v->collation != NULL)
+        TRY(collation_find(f->host->catalog(f->host->arg), f->host->env->path, v->collation,
+                           &type.base.collation, err));
     else if (f->call != NULL && f->call->routine != NULL &&
              f->call->routine->collation != COLLATION_NONE)
         type.base.collation = f->call->routine->collation;

@@ -8,6 +8,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
+#include "sql/types/charset.h"
 
 void session_enter_catalog(struct session *s, struct catalog *c, struct session_names *out_saved)
 {
@@ -238,6 +239,7 @@ static void append_database(struct session *s, struct catalog *all, uint32_t id,
     struct arena mem;
     const struct dump_options o = {
         .catalog = c, .env = &s->env, .mem = &mem, .emit = append_line, .arg = out};
+    size_t start;
 
     arena_init(&mem, 0);
     session_enter_catalog(s, c, &saved);
@@ -246,7 +248,10 @@ static void append_database(struct session *s, struct catalog *all, uint32_t id,
         buf_printf(out, "\\connect %s\n", dump_ident(name, &mem));
     }
     buf_printf(out, "SET check_function_bodies = off;\n");
+    start = out->len;
     dump_database(&o, id, name);
+    if (c->stores_bytes)
+        charset_encode_tail(charset_of_bytes(), out, start);
     session_leave_catalog(s, &saved);
     arena_fini(&mem);
     catalog_unref(c);

@@ -51,7 +51,7 @@ enum status restore_open_session(struct restore_run *run, struct err *err)
                                               {"client_min_messages", "warning"},
                                               {"statement_timeout", "0"},
                                               {"lock_timeout", "0"},
-                                              {"client_encoding", "UTF8"},
+                                              {"client_encoding", "SQL_ASCII"},
                                               {"DateStyle", "ISO"},
                                               {"IntervalStyle", "postgres"},
                                               {"TimeZone", "UTC"},

@@ -453,6 +453,11 @@ enum status planning_open_source(struct planning *p, struct err *err)
     if (r->source_database == 0)
         return refuse_missing_database(p, err);
     p->then = catalog_of_database(p->source->all, r->source_database);
+    if (r->kind != RESTORE_DATABASE && p->then->stores_bytes != p->now->stores_bytes) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "cannot restore tables into a database with another encoding");
+        return err_hint(err, "Restore the whole database under a new name, and copy the rows.");
+    }
 out:
     return st;
 }

@@ -132,7 +132,7 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
     /* Keys make a round trip through text, whatever the database's own settings are. */
     const char *const settings[][2] = {{"statement_timeout", timeouts.statement},
                                        {"lock_timeout", timeouts.lock},
-                                       {"client_encoding", "UTF8"},
+                                       {"client_encoding", "SQL_ASCII"},
                                        {"DateStyle", "ISO"},
                                        {"extra_float_digits", "1"}};
     enum status st;

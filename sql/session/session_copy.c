@@ -641,7 +641,7 @@ enum status session_copy(struct session *s, const struct copy_stmt *t, char *tag
     TRY(copy_options_of(t, &o, err));
     /* As in PostgreSQL, the binary format is always in the client's encoding. */
     if (o.encoding != NULL && o.format.form != COPY_BINARY)
-        TRY(charset_load(o.encoding, &charset, err));
+        TRY(charset_switch(&charset, o.encoding, err));
     s->result_charset = o.format.charset = &charset;
     if (t->from)
         TRY(copy_from(s, t, &o, &count, err));

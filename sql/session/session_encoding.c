@@ -36,7 +36,8 @@ enum status session_check_encoding(struct session *s, const struct datum *values
     struct arena mem;
     enum status st = ST_OK;
 
-    if (!charset_converts(s->result_charset))
+    if (!charset_converts(s->result_charset) ||
+        (s->result_charset->passes_bytes && s->result_charset->encoding != encoding_utf8()))
         return ST_OK;
     arena_init(&mem, 0);
     for (size_t i = 0; st == ST_OK && i < n; i++) {

@@ -2,6 +2,7 @@
 #include "base/err_text.h"
 #include "base/text.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -193,6 +194,21 @@ static struct bytes tell_reset(const struct session *s, const struct func_questi
                                                          : truth(!settings_outlasts_reset(name));
 }
 
+static struct bytes tell_of_collation(const struct session *s, const struct func_question *q)
+{
+    struct named_collation k;
+    unsigned collator;
+
+    if (q->oid == 0 || !collation_by_id(s->catalog, (uint32_t)q->oid, &k))
+        return (struct bytes){0};
+    if (q->fact == FACT_COLLATION_VISIBLE)
+        return truth(
+            collation_lookup(s->catalog, s->env.path, &(struct qual_name){.name = k.name}) == k.id);
+    return collation_collator(s->catalog, k.id, &collator, NULL) == ST_OK && collator != 0
+               ? bytes_str(collator_version(collator))
+               : (struct bytes){0};
+}
+
 static struct bytes answer(const struct session *s, const struct func_question *q,
                            struct arena *mem)
 {
@@ -228,6 +244,9 @@ static struct bytes answer(const struct session *s, const struct func_question *
                                                                 : (struct bytes){0};
     case FACT_TYPE_VISIBLE:
         return truth(type_is_visible(s, q->oid));
+    case FACT_COLLATION_VISIBLE:
+    case FACT_COLLATION_VERSION:
+        return tell_of_collation(s, q);
     case FACT_INDEX_HAS:
         return tell_index_has(s, q);
     case FACT_QUERY:
@@ -390,7 +409,6 @@ static enum status oid_of(void *arg, enum sql_type reg, struct bytes text, int64
     struct session *s = arg;
     struct qual_name name;
     struct arena mem;
-    struct pg_text_source source = {s->catalog, &s->env, &mem, false};
     int64_t oid = 0;
     enum status st = ST_OK;
 
@@ -410,8 +428,7 @@ static enum status oid_of(void *arg, enum sql_type reg, struct bytes text, int64
             if (oid == 0)
                 st = no_such(SQLSTATE_INVALID_SCHEMA_NAME, "schema", name.name, err);
         } else if (reg == TYPE_REGCOLLATION) {
-            if (name.schema == NULL || strcmp(name.schema, "pg_catalog") == 0)
-                oid = pg_oid_in(&source, PG_OID_COLLATION, name.name);
+            oid = collation_lookup(s->catalog, s->env.path, &name);
             if (oid == 0)
                 st = no_such(SQLSTATE_UNDEFINED_OBJECT, "collation", name.name, err);
         } else {
@@ -437,11 +454,21 @@ static const char *schema_by_oid(const struct session *s, int64_t oid)
     return oid == PG_OID_PUBLIC ? CATALOG_SCHEMA : NULL;
 }
 
+static enum status collation_name_of(const struct session *s, int64_t oid, struct arena *mem,
+                                     struct bytes *out)
+{
+    struct named_collation k;
+
+    if (oid == 0 || !collation_by_id(s->catalog, (uint32_t)oid, &k))
+        return ST_NOTFOUND;
+    *out = bytes_str(collation_show(s->catalog, s->env.path, k.id, mem));
+    return ST_OK;
+}
+
 static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct arena *mem,
                            struct bytes *out)
 {
     struct session *s = arg;
-    struct pg_text_source source = {s->catalog, &s->env, mem, false};
     struct pg_relation r = {.visible = true};
     enum sql_type type = type_by_oid((uint32_t)oid);
     const char *pseudo = func_polymorphic_name(oid);
@@ -481,9 +508,10 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
             *out = session_signature_text(reg, oid, mem);
             return out->ptr == NULL ? ST_NOTFOUND : ST_OK;
         }
+        if (reg == TYPE_REGCOLLATION)
+            return collation_name_of(s, oid, mem, out);
         r.name = reg == TYPE_REGPROC        ? pg_proc_name(oid, mem)
                  : reg == TYPE_REGNAMESPACE ? schema_by_oid(s, oid)
-                 : reg == TYPE_REGCOLLATION ? pg_name_in(&source, PG_OID_COLLATION, oid)
                                             : roles_name(s->catalog, s->env.user, pg_role_id(oid));
         if (r.name == NULL)
             return ST_NOTFOUND;

@@ -273,8 +273,11 @@ void session_begin_settings(struct session *s, const char *application_name)
 {
     struct catalog *c = catalog_cache_last(s->db->cache); /* who asked for the login has read it */
     const struct object *role = c == NULL ? NULL : roles_find(c, NULL, s->user);
+    const struct object *database = c == NULL ? NULL : catalog_object_by_id(c, s->database);
     char here[ROLE_SETTING_PREFIX_MAX];
 
+    if (database != NULL && database->stores_bytes)
+        settings_tell_byte_database(s->settings);
     if (c != NULL) {
         begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL);
         s->is_operators_dump = is_operators_dump(s, c, role, application_name);

@@ -8,6 +8,7 @@
 #include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_text_rules.h"
 #include "sql/session/guest_session.h"
+#include "sql/types/charset.h"
 #include "txn/admin/version.h"
 
 /* A finalization makes writers wait only as long as it takes to read so many rows. */
@@ -15,6 +16,7 @@ enum { QUICK_ROWS = 100000, QUICK_LOCK_WAIT_S = 2 };
 
 void session_use_text_rules(const struct session *s)
 {
+    thread_parses_bytes = charset_passes_bytes(s->env.style->charset);
     if (s->catalog != NULL)
         (void)text_rules_use(catalog_expected_text_rules(s->catalog, s->db->opts.space));
 }

@@ -112,3 +112,19 @@ const char *setting_put_date_style(const char *v, struct text_style style, char 
                    date_orders[style.date_order]);
     return room;
 }
+
+bool setting_in_range(const char *v, long least, long most)
+{
+    char *end;
+    long n = strtol(v, &end, 10);
+
+    return end != v && *end == '\0' && n >= least && n <= most;
+}
+
+bool setting_is_fraction(const char *v)
+{
+    char *end;
+    double n = strtod(v, &end);
+
+    return end != v && *end == '\0' && n >= 0 && n <= 1;
+}

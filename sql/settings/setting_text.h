@@ -14,6 +14,10 @@ int64_t setting_parse_ms(const char *v);
 /* Prints a duration in the largest unit that holds it whole. */
 const char *setting_put_ms(int64_t ms, char *room);
 
+/* Return whether the text is an integer within the bounds; a number from 0 to 1. */
+bool setting_in_range(const char *v, long least, long most);
+bool setting_is_fraction(const char *v);
+
 /* Returns "on", "off" or NULL. */
 const char *setting_parse_bool(const char *v);
 

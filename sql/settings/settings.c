@@ -411,14 +411,6 @@ static enum status invalid(const char *name, const char *value, struct err *err)
                    "invalid value for parameter \"%s\": \"%s\"", name, value);
 }
 
-static bool in_range(const char *v, long least, long most)
-{
-    char *end;
-    long n = strtol(v, &end, 10);
-
-    return end != v && *end == '\0' && n >= least && n <= most;
-}
-
 struct search_path *settings_path(struct settings *s)
 {
     return &s->path;
@@ -475,14 +467,6 @@ static const char *put_search_config(const char *v, char *room)
     return room;
 }
 
-static bool is_fraction(const char *v)
-{
-    char *end;
-    double n = strtod(v, &end);
-
-    return end != v && *end == '\0' && n >= 0 && n <= 1;
-}
-
 /* The value as it is kept, or NULL if it is not valid. `room` has ZONE_NAME_MAX bytes. */
 static const char *normalise(const struct setting_def *d, const char *v,
                              const struct text_style *style, char *room)
@@ -497,7 +481,7 @@ static const char *normalise(const struct setting_def *d, const char *v,
         (void)strtoll(v, &end, 10);
         return end != v && *end == 0 ? v : NULL;
     case SET_FLOAT_DIGITS:
-        return in_range(v, -15, 3) ? v : NULL;
+        return setting_in_range(v, -15, 3) ? v : NULL;
     case SET_TIME:
         return setting_parse_ms(v) >= 0 ? setting_put_ms(setting_parse_ms(v), room)
                : strcmp(v, "-1") == 0   ? v
@@ -526,7 +510,7 @@ static const char *normalise(const struct setting_def *d, const char *v,
     case SET_TEXT_SEARCH:
         return put_search_config(v, room);
     case SET_SIMILARITY:
-        return is_fraction(v) ? v : NULL;
+        return setting_is_fraction(v) ? v : NULL;
     case SET_PATH:
     case SET_STRING:
     case SET_ROLE:
@@ -564,10 +548,8 @@ static void refresh(struct settings *s, int i)
             s->zone = zone;
         }
     } else if (defs[i].kind == SET_ENCODING) {
-        struct charset charset;
-
-        if (charset_load(encoding_find(bytes_str(s->values[i].now)), &charset, NULL) == ST_OK)
-            s->charset = charset;
+        if (charset_switch(&s->charset, encoding_find(bytes_str(s->values[i].now)), NULL) != ST_OK)
+            return; /* it has been checked, so this system has lost the conversion */
     } else if (defs[i].kind == SET_BYTEA) {
         s->style.bytea_escape = strcmp(s->values[i].now, "escape") == 0;
     } else if (defs[i].kind == SET_DATES) {
@@ -729,6 +711,18 @@ void settings_tell_max_connections(struct settings *s, unsigned n)
 
     (void)snprintf(text, sizeof text, "%u", n);
     put(&s->values[find("max_connections")].now, text);
+}
+
+void settings_tell_byte_database(struct settings *s)
+{
+    static const char *const facts[][2] = {{"server_encoding", "SQL_ASCII"},
+                                           {"client_encoding", "SQL_ASCII"}};
+
+    s->charset = *charset_of_bytes();
+    for (size_t i = 0; i < sizeof facts / sizeof facts[0]; i++) {
+        put(&s->values[find(facts[i][0])].now, facts[i][1]);
+        put(&s->values[find(facts[i][0])].at_start, facts[i][1]);
+    }
 }
 
 void settings_tell_hot_standby(struct settings *s, bool read_only)

@@ -49,6 +49,8 @@ void settings_reset_all(struct settings *s, bool in_txn);
 bool settings_outlasts_reset(const char *name); /* is it one of those two? */
 /* is_superuser, which nobody can set. */
 void settings_tell_superuser(struct settings *s, bool superuser);
+/* The database is in SQL_ASCII. Call it before any setting is changed. */
+void settings_tell_byte_database(struct settings *s);
 void settings_tell_hot_standby(struct settings *s, bool read_only);
 void settings_tell_max_connections(struct settings *s, unsigned n);
 /* The transaction is over: LOCAL values go; after a rollback all values set in it go. */

@@ -8,7 +8,6 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
-#include "sql/parse/collation.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/info_visible.h"
 #include "sql/sysviews/pg_int.h"
@@ -257,9 +256,7 @@ static void put_column_type(const struct sink *s, struct datum *row, const struc
     if (domain)
         put_object(s, &row[pg_info_columns_domain_catalog],
                    catalog_object_by_id(s->from->catalog, c->domain));
-    if (collation_is_ascii(c->collation))
-        put_names(s, &row[pg_info_columns_collation_catalog], "pg_catalog",
-                  collation_name(c->collation));
+    pg_put_collation_names(s->from, &row[pg_info_columns_collation_catalog], c->collation);
     put_length(&row[pg_info_columns_character_maximum_length], c->type, c->typmod);
     put_precision(&row[pg_info_columns_numeric_precision], c->type, c->typmod);
 }
@@ -748,6 +745,7 @@ static void domains(const struct sink *s, const struct object *o)
         put_length(&row[pg_info_domains_character_maximum_length], d->base, d->typmod);
         put_precision(&row[pg_info_domains_numeric_precision], d->base, d->typmod);
     }
+    pg_put_collation_names(s->from, &row[pg_info_domains_collation_catalog], d->collation);
     pg_put_text(&row[pg_info_domains_domain_default], pg_domain_default_text(&s->text, d));
     put_decimal(s, &row[pg_info_domains_dtd_identifier], 1);
 }

@@ -1,4 +1,5 @@
 /* Objects of any kind: from the address that pg_depend has for one to what it is called, and back. */
+#include "sql/catalog/collations.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -349,12 +350,13 @@ static void identify_operator(const struct pg_text_source *from, const struct fu
 static void identify_collation(const struct pg_text_source *from, const struct func_address *at,
                                struct func_identity *out)
 {
-    const char *name = pg_name_in(from, at->class, at->oid);
+    struct named_collation k;
 
-    if (name == NULL)
+    if (at->oid == 0 || !collation_by_id(from->catalog, (uint32_t)at->oid, &k))
         return;
-    name_in_schema(from, "pg_catalog", name, out);
-    out->description = arena_printf(from->mem, "collation %s", out->name);
+    name_in_schema(from, collation_schema_name(from->catalog, &k), k.name, out);
+    out->description = arena_printf(
+        from->mem, "collation %s", collation_show(from->catalog, from->env->path, k.id, from->mem));
 }
 
 /* What stands in no schema. */

@@ -1,7 +1,7 @@
 /* pg_database, pg_am and their like: what is the same for everybody, or not there at all. */
+#include "sql/catalog/collations.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
-#include "sql/parse/collation.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/cast.h"
 #include "sql/types/ts_config.h"
@@ -33,13 +33,13 @@ static void put_database(const struct virtual_source *from, struct virtual_rows 
     row[pg_database_datname].s = bytes_str(name);
     row[pg_database_datdba].i = pg_role_oid(o->owner);
     pg_put_acl(&row[pg_database_datacl], from, o, out->mem);
-    row[pg_database_encoding].i = 6; /* UTF8 */
+    row[pg_database_encoding].i = o->stores_bytes ? 0 : 6; /* SQL_ASCII or UTF8 */
     row[pg_database_datlocprovider].s = bytes_str("c");
     row[pg_database_datallowconn].b = !database_is_staged(o); /* or pg_dumpall would dump it */
     row[pg_database_datconnlimit].i = -1;
     row[pg_database_dattablespace].i = PG_OID_TABLESPACE;
-    pg_put_text(&row[pg_database_datcollate], "C.UTF-8");
-    pg_put_text(&row[pg_database_datctype], "C.UTF-8");
+    pg_put_text(&row[pg_database_datcollate], o->stores_bytes ? "C" : "C.UTF-8");
+    pg_put_text(&row[pg_database_datctype], o->stores_bytes ? "C" : "C.UTF-8");
 }
 
 static enum status fill_database(const struct virtual_source *from, struct virtual_rows *out,
@@ -101,26 +101,42 @@ static enum status fill_am(const struct virtual_source *from, struct virtual_row
     return ST_OK;
 }
 
-/* Texts are in the order of their bytes, by whatever name. */
+static void put_collation(void *out, const struct named_collation *k)
+{
+    struct datum *row = PG_ROW((struct virtual_rows *)out, collation);
+    const char *of_libc = k->def.by_icu ? NULL : k->def.locale;
+
+    row[pg_collation_oid].i = k->id;
+    row[pg_collation_collname].s = bytes_str(k->name);
+    row[pg_collation_collnamespace].i =
+        k->object != NULL ? pg_oid(k->object->schema) : PG_OID_CATALOG;
+    row[pg_collation_collowner].i =
+        k->object != NULL ? pg_role_oid(k->object->owner) : PG_OID_OWNER;
+    row[pg_collation_collprovider].s = bytes_str(k->def.by_icu ? "i" : of_libc != NULL ? "c" : "d");
+    row[pg_collation_collisdeterministic].b = k->def.deterministic;
+    row[pg_collation_collencoding].i = -1;
+    pg_put_text(&row[pg_collation_collcollate], of_libc);
+    pg_put_text(&row[pg_collation_collctype], of_libc);
+    pg_put_text(&row[pg_collation_colliculocale], k->def.by_icu ? k->def.locale : NULL);
+    pg_put_text(&row[pg_collation_collversion], k->def.version[0] != '\0' ? k->def.version : NULL);
+}
+
+void pg_put_collation_names(const struct virtual_source *from, struct datum *cells, uint32_t id)
+{
+    struct named_collation k;
+
+    if (collation_is_default(id) || !collation_by_id(from->catalog, id, &k))
+        return;
+    pg_put_text(&cells[0], from->env->database);
+    pg_put_text(&cells[1], collation_schema_name(from->catalog, &k));
+    pg_put_text(&cells[2], k.name);
+}
+
 static enum status fill_collation(const struct virtual_source *from, struct virtual_rows *out,
                                   struct err *err)
 {
-    (void)from;
     (void)err;
-    for (int i = 0; i < N_COLLATIONS; i++) {
-        const struct collation *c = collation_at(i);
-        struct datum *row = PG_ROW(out, collation);
-
-        row[pg_collation_oid].i = c->id;
-        row[pg_collation_collname].s = bytes_str(c->name);
-        row[pg_collation_collnamespace].i = PG_OID_CATALOG;
-        row[pg_collation_collowner].i = PG_OID_OWNER;
-        row[pg_collation_collprovider].s = bytes_str(c->locale != NULL ? "c" : "d");
-        row[pg_collation_collisdeterministic].b = true;
-        row[pg_collation_collencoding].i = -1;
-        pg_put_text(&row[pg_collation_collcollate], c->locale);
-        pg_put_text(&row[pg_collation_collctype], c->locale);
-    }
+    collation_each(from->catalog, put_collation, out);
     return ST_OK;
 }
 

@@ -139,9 +139,14 @@ struct pg_layout {
 };
 struct pg_layout pg_layout(enum sql_type t);
 
+/* pg_fixed.c: fills the cells for its database, schema and name, unless it is the default one. */
+void pg_put_collation_names(const struct virtual_source *from, struct datum *cells, uint32_t id);
+
 static inline uint32_t pg_column_collation(const struct column *c)
 {
-    return c->collation != 0 ? c->collation : pg_layout(c->type).collation;
+    return c->collation != COLLATION_NONE && c->collation != COLLATION_CONFLICT
+               ? c->collation
+               : pg_layout(c->type).collation;
 }
 
 /* pg_extension.c: the oid of the schema that an extension is installed in. */

@@ -313,7 +313,7 @@ static void print_targets(struct printer *p, const struct query *q, const struct
         /* Without a cast, t.* would mean the columns of t. */
         if (e->kind == BX_FUNC && func_makes_row(e->func.func) && !e->func.args[1]->konst.null)
             put(p, arena_printf(p->from->mem, "::%s", type_called(e->type).s));
-        if (own != NULL && strcmp(own, name) == 0)
+        if (own != NULL && !e->decl.is_written && strcmp(own, name) == 0)
             continue;
         put(p, " AS ");
         deparse_ident(p->text.buf, name);

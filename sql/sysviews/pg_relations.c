@@ -1,5 +1,6 @@
 /* pg_class, pg_attribute, pg_attrdef, pg_index, pg_sequence, pg_namespace: what users define. */
 #include "sql/bind/declared.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
@@ -325,11 +326,13 @@ static void put_index_attributes(const struct virtual_source *from, struct virtu
     for (size_t p = 0; p < ix->n_parts + ix->n_included; p++) {
         const struct column *c = &t->columns[index_column(ix, p)];
 
-        put_attribute(
-            out, pg_part_oid(from->catalog, t, ix->id),
-            &(struct column){
-                .name = names[p], .type = c->type, .typmod = c->typmod, .collation = c->collation},
-            (int64_t)p + 1);
+        put_attribute(out, pg_part_oid(from->catalog, t, ix->id),
+                      &(struct column){.name = names[p],
+                                       .type = c->type,
+                                       .typmod = c->typmod,
+                                       .collation = p < ix->n_parts ? index_part_collation(t, ix, p)
+                                                                    : c->collation},
+                      (int64_t)p + 1);
     }
 }
 
@@ -477,7 +480,9 @@ static void put_index(const struct pg_text_source *from, struct virtual_rows *ou
     }
     for (size_t i = 0; i < ix->n_parts; i++) {
         options[i] = key_is_desc(ix->parts[i].dir) | key_has_nulls_first(ix->parts[i].dir) << 1;
-        collations[i] = pg_column_collation(&t->columns[ix->parts[i].column]);
+        collations[i] =
+            pg_column_collation(&(struct column){.type = t->columns[ix->parts[i].column].type,
+                                                 .collation = index_part_collation(t, ix, i)});
         classes[i] = pg_opclass_of_part(t, ix, i);
     }
     row[pg_index_indexrelid].i = pg_part_oid(from->catalog, t, ix->id);

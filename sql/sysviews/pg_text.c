@@ -3,6 +3,7 @@
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/term_class.h"
 #include "sql/expr/expr_rule.h"
@@ -238,6 +239,7 @@ static void put_parts(const struct pg_text_source *from, struct buf *out, const 
     for (size_t i = 0; i < ix->n_parts; i++) {
         buf_put_str(out, i > 0 ? ", " : "");
         buf_put_str(out, pg_column_text(from, t, ix->parts[i].column));
+        buf_put_str(out, index_collate_text(from->catalog, from->env->path, t, ix, i, from->mem));
         buf_put_str(out,
                     term_class_text(from->catalog, from->env->path, ix->classes[i], from->mem));
         buf_put_str(out, directions ? index_order_text(ix->parts[i].dir) : "");

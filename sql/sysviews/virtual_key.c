@@ -3,6 +3,7 @@
 
 #include "base/keycodec.h"
 #include "base/text.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/row.h"
@@ -76,8 +77,11 @@ static void put_parts(struct buf *out, const struct func_env *env, const struct 
         return;
     }
     for (size_t i = 0; i < ix->n_parts && rd_left(&r) > 0 && !r.bad; i++) {
+        /* A sort key is shown as the bytes that it is. */
+        bool is_sort_key = index_collator(ix, i) != 0;
         struct bytes s =
-            part_text(&r, k->table->columns[ix->parts[i].column].type, ix->parts[i].dir, env, mem);
+            part_text(&r, is_sort_key ? TYPE_BYTEA : k->table->columns[ix->parts[i].column].type,
+                      ix->parts[i].dir, env, mem);
 
         row_skip_levels(&r, k->table, ix, i);
         buf_put_str(out, i == 0 ? "(" : ",");

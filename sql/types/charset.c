@@ -4,6 +4,7 @@
 #include <iconv.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "sql/types/utf8.h"
 
@@ -50,6 +51,20 @@ static const struct encoding encodings[] = {
 const struct encoding *encoding_utf8(void)
 {
     return &encodings[0];
+}
+
+const struct encoding *encoding_sql_ascii(void)
+{
+    return &encodings[1];
+}
+
+_Thread_local bool thread_parses_bytes;
+
+const struct charset *charset_of_bytes(void)
+{
+    static const struct charset bytes = {.encoding = &encodings[1], .passes_bytes = true};
+
+    return &bytes;
 }
 
 static bool is_significant(uint8_t c)
@@ -127,6 +142,109 @@ enum status charset_load(const struct encoding *e, struct charset *out, struct e
     return ST_OK;
 }
 
+enum status charset_switch(struct charset *io, const struct encoding *e, struct err *err)
+{
+    if (!io->passes_bytes)
+        return charset_load(e, io, err);
+    io->encoding = e;
+    return ST_OK;
+}
+
+enum status charset_refuse_unicode(struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "conversion between UTF8 and SQL_ASCII is not supported");
+    return err != NULL ? err_hint(err, "Write the bytes instead of a Unicode escape.") : ST_REJECT;
+}
+
+/* Writes the bytes that the text stands for, and returns their number. `out` may be the text's own
+ * memory. A character above U+00FF, as in the name of a role, stays in UTF-8. */
+static size_t put_bytes_of(struct bytes text, uint8_t *out)
+{
+    size_t n = 0;
+
+    for (size_t at = 0; at < text.len; at++) {
+        uint8_t byte = text.ptr[at];
+
+        if ((byte & 0xfe) == 0xc2 && at + 1 < text.len)
+            byte = (uint8_t)((byte & 3) << 6 | (text.ptr[++at] & 0x3f));
+        out[n++] = byte;
+    }
+    return n;
+}
+
+static bool is_ascii(struct bytes text)
+{
+    uint8_t all = 0;
+
+    for (size_t i = 0; i < text.len; i++)
+        all |= text.ptr[i];
+    return all < CHARSET_HIGH;
+}
+
+struct bytes charset_bytes_of_text(struct bytes text, struct arena *mem)
+{
+    uint8_t *out;
+
+    if (is_ascii(text))
+        return text;
+    out = arena_alloc(mem, text.len);
+    return bytes_of(out, put_bytes_of(text, out));
+}
+
+struct bytes charset_text_of_bytes(struct bytes raw, struct arena *mem)
+{
+    uint8_t *out;
+    size_t n = 0;
+
+    if (is_ascii(raw))
+        return raw;
+    out = arena_alloc(mem, 2 * raw.len);
+    for (size_t i = 0; i < raw.len; i++)
+        n += utf8_put(raw.ptr[i], out + n);
+    return bytes_of(out, n);
+}
+
+/* Zero bytes are the caller's matter: they separate the items of some binary forms. */
+static enum status check_unless_zero(struct bytes raw, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t at = 0, n; st == ST_OK && at < raw.len; at += n + 1) {
+        n = strnlen((const char *)raw.ptr + at, raw.len - at);
+        st = utf8_check(bytes_of(raw.ptr + at, n), err);
+    }
+    return st;
+}
+
+static enum status decode_bytes(const struct charset *c, struct bytes raw, struct buf *out,
+                                struct err *err)
+{
+    if (is_ascii(raw)) {
+        buf_put(out, raw.ptr, raw.len);
+        return ST_OK;
+    }
+    if (c->encoding == encoding_utf8() && check_unless_zero(raw, err) != ST_OK)
+        return ST_REJECT;
+    (void)buf_reserve(out, 2 * raw.len);
+    for (size_t i = 0; i < raw.len; i++)
+        out->len += utf8_put(raw.ptr[i], out->ptr + out->len);
+    return ST_OK;
+}
+
+static enum status check_bytes(const struct charset *c, struct bytes text, struct err *err)
+{
+    struct arena mem;
+    enum status st;
+
+    if (c->encoding != encoding_utf8())
+        return ST_OK;
+    arena_init(&mem, 0);
+    st = check_unless_zero(charset_bytes_of_text(text, &mem), err);
+    arena_fini(&mem);
+    return st;
+}
+
 static enum status untranslatable(struct bytes character, const char *from, const char *to,
                                   struct err *err)
 {
@@ -144,6 +262,8 @@ static enum status untranslatable(struct bytes character, const char *from, cons
 enum status charset_decode(const struct charset *c, struct bytes text, struct buf *out,
                            struct err *err)
 {
+    if (c->passes_bytes)
+        return decode_bytes(c, text, out, err);
     for (size_t i = 0; i < text.len; i++) {
         uint8_t byte = text.ptr[i];
         uint16_t code = byte < CHARSET_HIGH ? byte : c->to_unicode[byte - CHARSET_HIGH];
@@ -170,6 +290,8 @@ static uint8_t byte_of(const struct charset *c, struct bytes text, size_t at)
 
 enum status charset_check(const struct charset *c, struct bytes text, struct err *err)
 {
+    if (c->passes_bytes)
+        return check_bytes(c, text, err);
     for (size_t at = 0; at < text.len; at += utf8_step(text, at)) {
         if (text.ptr[at] >= CHARSET_HIGH && byte_of(c, text, at) == 0)
             return untranslatable(bytes_of(text.ptr + at, utf8_step(text, at)), "UTF8",
@@ -183,6 +305,10 @@ void charset_encode_tail(const struct charset *c, struct buf *io, size_t from)
     struct bytes text = buf_bytes(io);
 
     io->len = from;
+    if (c->passes_bytes && from < text.len) {
+        io->len += put_bytes_of(bytes_of(text.ptr + from, text.len - from), io->ptr + from);
+        return;
+    }
     while (from < text.len) {
         size_t step = utf8_step(text, from);
         uint8_t byte = text.ptr[from];

@@ -11,6 +11,7 @@
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
+#include "sql/types/collator.h"
 #include "sql/types/composite.h"
 #include "sql/types/env.h"
 #include "sql/types/numeric.h"
@@ -398,5 +399,6 @@ struct bytes text_trim(struct bytes t)
 
 bool type_key_is_inexact(enum sql_type type)
 {
-    return type_ops(type)->key_inexact || (type == TYPE_TSQUERY && text_rules_are_dissected());
+    return type_ops(type)->key_inexact || type_collator(type) != 0 ||
+           (type == TYPE_TSQUERY && text_rules_are_dissected());
 }

@@ -115,6 +115,8 @@ enum func_fact {
     FACT_BODY,     /* RETURN ..., or BEGIN ATOMIC ... END */
     FACT_FUNCTION_VISIBLE,
     FACT_TYPE_VISIBLE,
+    FACT_COLLATION_VISIBLE,
+    FACT_COLLATION_VERSION, /* that this node has */
     FACT_INDEX_HAS, /* about: a property of the index, or of its column `part`: "t" or "f" */
     FACT_QUERY,     /* the text that the session runs; of no object */
     FACT_DATABASES, /* in a tablespace: their oids, as the text of an array */

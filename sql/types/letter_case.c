@@ -2,6 +2,7 @@
 #include <unicase.h>
 #include <unictype.h>
 
+#include "sql/types/collator.h"
 #include "sql/types/text_rules.h"
 #include "sql/types/type_decl.h"
 #include "sql/types/utf8.h"
@@ -119,6 +120,8 @@ static struct bytes ascii_in_case(struct bytes text, enum text_case to, struct a
 struct bytes utf8_in_case(struct bytes text, enum text_case to, uint32_t collation,
                           struct arena *mem)
 {
+    if (collation > COLLATION_BY_ICU)
+        return collator_in_case(collation - COLLATION_BY_ICU, text, to, mem);
     if (collation_is_ascii(collation))
         return ascii_in_case(text, to, mem);
     return to == TEXT_INITCAP ? utf8_initcap(text, mem) : convert(text, to == TEXT_UPPER, mem);

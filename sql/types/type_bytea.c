@@ -2,6 +2,7 @@
 #include <ctype.h>
 
 #include "base/text.h"
+#include "sql/types/charset.h"
 #include "sql/types/env.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
@@ -101,6 +102,8 @@ static enum status bytea_in(const struct type_input *in, struct datum *out, stru
 
     if (t.len >= 2 && t.ptr[0] == '\\' && t.ptr[1] == 'x')
         return bytea_hex_in(bytes_of(t.ptr + 2, t.len - 2), in->mem, &out->s, err);
+    if (in->env != NULL && in->env->style != NULL && charset_passes_bytes(in->env->style->charset))
+        t = charset_bytes_of_text(t, in->mem);
     p = arena_alloc(in->mem, t.len + 1);
     for (size_t i = 0; i < t.len; i++) {
         if (t.ptr[i] != '\\') {

@@ -2,6 +2,7 @@
 #include <xxhash.h>
 
 #include "sql/limits_work.h"
+#include "sql/types/collator.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 
@@ -28,6 +29,8 @@ static int citext_cmp(const struct datum *a, const struct datum *b)
     struct arena mem;
     int c;
 
+    if (type_user_id(a->type) != 0)
+        return collated_cmp(a, b);
     limit_note_work(n);
     for (; i < n && (x.ptr[i] | y.ptr[i]) < 0x80; i++) {
         if (ascii_lower(x.ptr[i]) != ascii_lower(y.ptr[i]))
@@ -48,6 +51,8 @@ static uint64_t citext_hash(const struct datum *d)
     struct bytes lower;
     uint64_t h;
 
+    if (type_user_id(d->type) != 0)
+        return collated_hash(d);
     limit_note_work(d->s.len);
     arena_init(&mem, 0);
     lower = utf8_lower(d->s, &mem);
@@ -60,6 +65,10 @@ static void citext_put_key(struct buf *out, const struct datum *d, enum key_dir 
 {
     struct arena mem;
 
+    if (type_user_id(d->type) != 0) {
+        collated_put_key(out, d, dir);
+        return;
+    }
     arena_init(&mem, 0);
     key_put_bytes(out, utf8_lower(d->s, &mem), dir);
     arena_fini(&mem);

@@ -2,6 +2,8 @@
 #include <xxhash.h>
 
 #include "sql/limits_work.h"
+#include "sql/types/charset.h"
+#include "sql/types/env.h"
 #include "sql/types/json.h"
 #include "sql/types/jsonpath.h"
 #include "sql/types/type_ops.h"
@@ -69,8 +71,22 @@ const struct type_ops type_json = {
     .get_key = bytes_get_key,
 };
 
+/* Returns whether the JSON text has an escape for a character beyond ASCII. */
+static bool escapes_unicode(struct bytes text)
+{
+    for (size_t i = 0; i + 5 < text.len; i++) {
+        if (text.ptr[i] == '\\' && text.ptr[++i] == 'u' &&
+            (memcmp(text.ptr + i + 1, "00", 2) != 0 || text.ptr[i + 3] > '7'))
+            return true;
+    }
+    return false;
+}
+
 static enum status jsonb_in(const struct type_input *in, struct datum *out, struct err *err)
 {
+    if (in->env != NULL && in->env->style != NULL &&
+        charset_passes_bytes(in->env->style->charset) && escapes_unicode(in->text))
+        return charset_refuse_unicode(err);
     return json_normalize(in->text, in->env, in->mem, &out->s, err);
 }
 

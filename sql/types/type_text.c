@@ -2,6 +2,7 @@
 #include <string.h>
 #include <xxhash.h>
 
+#include "sql/types/collator.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 
@@ -9,12 +10,12 @@ enum { LENGTH_MAX = 10485760 };
 
 int bytes_datum_cmp(const struct datum *a, const struct datum *b)
 {
-    return bytes_cmp(a->s, b->s);
+    return type_user_id(a->type) != 0 ? collated_cmp(a, b) : bytes_cmp(a->s, b->s);
 }
 
 uint64_t bytes_datum_hash(const struct datum *d)
 {
-    return XXH3_64bits(d->s.ptr, d->s.len);
+    return type_user_id(d->type) != 0 ? collated_hash(d) : XXH3_64bits(d->s.ptr, d->s.len);
 }
 
 void bytes_send(const struct datum *d, struct buf *out)
@@ -24,7 +25,10 @@ void bytes_send(const struct datum *d, struct buf *out)
 
 void bytes_put_key(struct buf *out, const struct datum *d, enum key_dir dir)
 {
-    key_put_bytes(out, d->s, dir);
+    if (type_user_id(d->type) != 0)
+        collated_put_key(out, d, dir);
+    else
+        key_put_bytes(out, d->s, dir);
 }
 
 void bytes_get_key(struct rd *r, enum key_dir dir, struct datum *out, struct arena *mem)
@@ -163,19 +167,23 @@ static struct bytes unpadded(struct bytes s)
 
 static int bpchar_cmp(const struct datum *a, const struct datum *b)
 {
-    return bytes_cmp(unpadded(a->s), unpadded(b->s));
+    return type_user_id(a->type) != 0 ? collated_cmp(a, b)
+                                      : bytes_cmp(unpadded(a->s), unpadded(b->s));
 }
 
 static uint64_t bpchar_hash(const struct datum *d)
 {
     struct bytes s = unpadded(d->s);
 
-    return XXH3_64bits(s.ptr, s.len);
+    return type_user_id(d->type) != 0 ? collated_hash(d) : XXH3_64bits(s.ptr, s.len);
 }
 
 static void bpchar_put_key(struct buf *out, const struct datum *d, enum key_dir dir)
 {
-    key_put_bytes(out, unpadded(d->s), dir);
+    if (type_user_id(d->type) != 0)
+        collated_put_key(out, d, dir);
+    else
+        key_put_bytes(out, unpadded(d->s), dir);
 }
 
 #define TEXT_IO                                                                   \

@@ -20,6 +20,7 @@ ALTER PUBLICATION pv_pub OWNER TO pv_owner;
 RESET client_min_messages;
 SET SESSION AUTHORIZATION pv_owner;
 CREATE TYPE s.mood AS ENUM ('low', 'high');
+CREATE COLLATION s.order_of FROM "C";
 CREATE TYPE s.pair AS (a int);
 CREATE MATERIALIZED VIEW s.mv AS SELECT 1 AS k;
 GRANT ALL ON s.mv TO pv_grantee;

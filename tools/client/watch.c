@@ -7,6 +7,13 @@
 
 enum { REDIAL_PAUSE_MS = 100 };
 
+static bool stores_bytes(const struct mrd_conn *c)
+{
+    const char *encoding = PQparameterStatus(c->pg, "server_encoding");
+
+    return encoding != NULL && strcmp(encoding, "SQL_ASCII") == 0;
+}
+
 enum mrd_status mrd_watch_open(const char *where, struct mrd_watch **out, struct mrd_error *err)
 {
     struct mrd_watch *w = calloc(1, sizeof *w);
@@ -18,8 +25,12 @@ enum mrd_status mrd_watch_open(const char *where, struct mrd_watch **out, struct
         return MRD_LOST;
     }
     st = mrd_connect(where, &w->conn, err);
-    if (st == MRD_OK && strcmp(pg_encoding_to_char(PQclientEncoding(w->conn->pg)), "UTF8") != 0) {
-        st = mrd_run(w->conn, "SET client_encoding = 'UTF8'", NULL);
+    if (st == MRD_OK && strcmp(pg_encoding_to_char(PQclientEncoding(w->conn->pg)),
+                               stores_bytes(w->conn) ? "SQL_ASCII" : "UTF8") != 0) {
+        st = mrd_run(w->conn,
+                     stores_bytes(w->conn) ? "SET client_encoding = 'SQL_ASCII'"
+                                           : "SET client_encoding = 'UTF8'",
+                     NULL);
         if (err != NULL)
             *err = w->conn->error;
     }

@@ -281,7 +281,7 @@ static int print_snapshot(const struct flags *f, const char *where, const char *
     if (mrd_connect(where, &c, &err) != MRD_OK)
         return report(&err);
     /* The other settings stay those of the watch's connection, which has read the same prefix. */
-    st = mrd_run(c, "SET client_encoding = 'UTF8'", NULL);
+    st = mrd_run(c, "SET client_encoding = 'SQL_ASCII'", NULL); /* that of the database */
     if (st == MRD_OK)
         st = print_family(c, f, strtoll(token, NULL, 10));
     code = st == MRD_DONE ? EXIT_SUCCESS : report(mrd_error(c));

@@ -1,7 +1,6 @@
 /* A script: the objects, and then passes for their other parts. */
 #include "sql/recovery/dump/dump.h"
 #include "base/arena_array.h"
-#include "sql/parse/collation.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 
 #include "base/text.h"
 #include "sql/bind/refs.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -108,7 +108,7 @@ const char *dump_type(const struct dumper *d, const struct column *c)
     if (c->collation == (domain != NULL ? domain->collation : COLLATION_NONE))
         return bare_type(d, c);
     return arena_printf(d->mem, "%s COLLATE %s", bare_type(d, c),
-                        dump_ident(collation_name(c->collation), d->mem));
+                        collation_show(d->catalog, d->o->env->path, c->collation, d->mem));
 }
 
 const char *dump_comment(const struct dumper *d, uint32_t id, const char *key)
@@ -305,8 +305,13 @@ void dump_create_database(const struct dump_options *o, const char *name)
 {
     const struct dumper d = dumper_of(o);
 
-    dump_emit(&d, DUMP_DEFINITION, "CREATE DATABASE %s OWNER %s", dump_ident(name, o->mem),
-              dump_role(&d, rights_database(o->catalog).owner));
+    dump_emit(&d, DUMP_DEFINITION, "CREATE DATABASE %s OWNER %s%s", dump_ident(name, o->mem),
+              dump_role(&d, rights_database(o->catalog).owner), dump_encoding(o->catalog));
+}
+
+const char *dump_encoding(const struct catalog *c)
+{
+    return c->stores_bytes ? " ENCODING 'SQL_ASCII'" : "";
 }
 
 /* A path is stored as a list of quoted names, but an empty name can only be written as a string. */

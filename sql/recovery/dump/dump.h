@@ -64,6 +64,8 @@ void dump_objects(const struct dump_options *o, const struct object *const *obje
 /* Prints the comment, owner, privileges and default privileges of a schema that exists. */
 void dump_schema_properties(const struct dump_options *o, const struct object *schema);
 
+/* Returns the clause of CREATE DATABASE for the catalog's encoding, which may be empty. */
+const char *dump_encoding(const struct catalog *c);
 /* Prints CREATE DATABASE for the catalog's database, under this name. */
 void dump_create_database(const struct dump_options *o, const char *name);
 /* Prints the privileges and settings of that database. `id` is its id among all databases. */

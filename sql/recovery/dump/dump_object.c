@@ -2,11 +2,13 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/domain_base.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/sequence.h"
+#include "sql/parse/deparse.h"
 #include "sql/recovery/dump/dump_int.h"
 #include "sql/sysviews/pg_function.h"
 
@@ -68,6 +70,18 @@ static const char *domain_check_text(const struct dumper *d, const struct domain
 {
     return arena_printf(d->mem, "CONSTRAINT %s %s", dump_ident(domain->checks[i].name, d->mem),
                         pg_domain_check_text(&d->text, domain, i));
+}
+
+/* Without its version: the indexes of a loaded dump are built by the new cluster's ICU. */
+static void put_collation(const struct dumper *d, struct buf *out, const struct object *o)
+{
+    const struct collation *k = o->collation;
+
+    (void)d;
+    buf_printf(out, " (provider = %s, %slocale = ", k->by_icu ? "icu" : "libc",
+               k->deterministic ? "" : "deterministic = false, ");
+    deparse_literal(out, &(struct datum){.type = TYPE_UNKNOWN, .s = bytes_str(k->locale)});
+    buf_put_u8(out, ')');
 }
 
 static void put_domain(const struct dumper *d, struct buf *out, const struct object *o)

@@ -3,6 +3,7 @@
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
@@ -439,8 +440,9 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
                index_is_inverted(ix) ? arena_printf(d->mem, "USING %s ", index_method_name(ix))
                                      : "");
     for (size_t i = 0; i < ix->n_parts; i++)
-        buf_printf(&sql, "%s%s%s", i > 0 ? ", " : "",
+        buf_printf(&sql, "%s%s%s%s", i > 0 ? ", " : "",
                    pg_column_text(&d->text, t, ix->parts[i].column),
+                   index_collate_text(d->catalog, d->o->env->path, t, ix, i, d->mem),
                    index_is_inverted(ix) ? term_class_text(d->catalog, NULL, ix->classes[i], d->mem)
                                          : index_order_text(ix->parts[i].dir));
     for (size_t i = 0; i < ix->n_included; i++)

@@ -517,7 +517,7 @@ static void put_database(struct change_script *s, struct catalog *source_all,
         dump_role_name(c, id != ROLES_DATABASE_OWNER_ID ? id : CATALOG_SUPERUSER, &s->mem);
     const char *name = staging_database(job, &s->mem);
 
-    buf_printf(&s->sql, "CREATE DATABASE %s OWNER %s;", name, owner);
+    buf_printf(&s->sql, "CREATE DATABASE %s OWNER %s%s;", name, owner, dump_encoding(c));
     buf_printf(&s->sql, "REVOKE ALL ON DATABASE %s FROM PUBLIC, %s;", name, owner);
     put_early_settings(s, c, r->source_database, name);
     catalog_unref(c);

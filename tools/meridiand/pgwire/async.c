@@ -61,7 +61,7 @@ static void put_notification(void *delivery, const struct notification *n)
     m = wire_begin(w, 'A');
     wire_put_u32(w, n->pid);
     wire_put_str(w, n->channel);
-    if (n->pid == 0 && charset_converts(w->charset))
+    if (n->pid == 0 && charset_converts(w->charset) && !charset_passes_bytes(w->charset))
         put_ascii_json(w, n->payload);
     else
         wire_put_str(w, (const char *)n->payload.ptr);
@@ -82,7 +82,8 @@ bool async_put_queued(struct conn *c)
     st = outbox_drain(c->outbox, put_notification, &d, &err);
     if (d.failure.st != ST_OK) {
         err = d.failure;
-        (void)err_hint(&err, "Listen with client_encoding set to UTF8.");
+        (void)err_hint(&err, "Listen with client_encoding set to %s.",
+                       charset_passes_bytes(c->w.charset) ? "SQL_ASCII" : "UTF8");
     } else if (st == ST_OK) {
         return true;
     }

@@ -1,0 +1,264 @@
+#include "sql/types/collator.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+#include <unicode/ucol.h>
+#include <unicode/uloc.h>
+#include <unicode/ustring.h>
+#include <xxhash.h>
+
+#include "base/check.h"
+#include "sql/limits_work.h"
+
+enum {
+    REPLACEMENT_CHARACTER = 0xfffd,
+    SHORT_TEXT = 256, /* bytes of a text that is converted on the stack */
+    KEY_GUESS = 2,    /* bytes of a sort key for each byte of its text */
+    KEY_GUESS_EXTRA = 16,
+    COMPARE_WORK = 8, /* how much more a byte costs than in a comparison of bytes */
+    /* It is below every byte that could continue the last level of a sort key. */
+    TIE_BREAK = 0x01,
+    OTHER_RELEASE = 0x55 /* begins the keys of collator_pretend_other_release() */
+};
+
+struct collator {
+    UCollator *icu;
+    bool deterministic;
+    char locale[COLLATOR_LOCALE_MAX + 1];
+    char version[U_MAX_VERSION_STRING_LENGTH + sizeof ".other"];
+};
+
+/* A cache of pure functions, so all nodes of a process may share it. An entry is written once,
+ * before its number is returned, and is then read without the lock. */
+static struct {
+    pthread_mutex_t mu;
+    const struct collator *items[COLLATORS_MAX + 1];
+    unsigned n;
+    bool is_other_release;
+} opened = {.mu = PTHREAD_MUTEX_INITIALIZER};
+
+static enum status add_locked(const char *locale, bool deterministic, struct err *err)
+{
+    UErrorCode why = U_ZERO_ERROR;
+    UVersionInfo version;
+    char text[U_MAX_VERSION_STRING_LENGTH];
+    struct collator *c;
+    UCollator *icu;
+
+    if (opened.n == COLLATORS_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "a node can use at most %d different ICU locales", COLLATORS_MAX);
+    if (strlen(locale) > COLLATOR_LOCALE_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "an ICU locale can have at most %d bytes", COLLATOR_LOCALE_MAX);
+    icu = ucol_open(locale, &why);
+    if (U_FAILURE(why))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "could not open collator for locale \"%s\": %s", locale, u_errorName(why));
+    c = xcalloc(1, sizeof *c);
+    c->icu = icu;
+    c->deterministic = deterministic;
+    memcpy(c->locale, locale, strlen(locale));
+    ucol_getVersion(icu, version);
+    u_versionToString(version, text);
+    (void)snprintf(c->version, sizeof c->version, "%s%s", text,
+                   opened.is_other_release ? ".other" : "");
+    opened.items[++opened.n] = c;
+    return ST_OK;
+}
+
+enum status collator_open(const char *locale, bool deterministic, unsigned *out, struct err *err)
+{
+    enum status st = ST_OK;
+    unsigned i = 1;
+
+    pthread_mutex_lock(&opened.mu);
+    while (i <= opened.n && (opened.items[i]->deterministic != deterministic ||
+                             strcmp(opened.items[i]->locale, locale) != 0))
+        i++;
+    if (i > opened.n)
+        st = add_locked(locale, deterministic, err);
+    pthread_mutex_unlock(&opened.mu);
+    if (st == ST_OK)
+        *out = i;
+    return st;
+}
+
+const char *collator_locale(unsigned collator)
+{
+    return opened.items[collator]->locale;
+}
+
+bool collator_is_deterministic(unsigned collator)
+{
+    return collator == 0 || opened.items[collator]->deterministic;
+}
+
+const char *collator_version(unsigned collator)
+{
+    return opened.items[collator]->version;
+}
+
+void collator_each_locale(void (*fn)(void *arg, const char *tag), void *arg)
+{
+    fn(arg, "und");
+    for (int32_t i = 0; i < uloc_countAvailable(); i++) {
+        char tag[ULOC_FULLNAME_CAPACITY];
+        UErrorCode why = U_ZERO_ERROR;
+
+        (void)uloc_toLanguageTag(uloc_getAvailable(i), tag, sizeof tag, true, &why);
+        if (why == U_ZERO_ERROR)
+            fn(arg, tag);
+    }
+}
+
+void collator_pretend_other_release(void)
+{
+    opened.is_other_release = true;
+}
+
+/* `out` has room for as many units as the text has bytes. Returns their number. */
+static int32_t to_utf16(struct bytes text, UChar *out)
+{
+    UErrorCode why = U_ZERO_ERROR;
+    int32_t n = 0;
+
+    if (text.len > 0)
+        (void)u_strFromUTF8WithSub(out, (int32_t)text.len, &n, (const char *)text.ptr,
+                                   (int32_t)text.len, REPLACEMENT_CHARACTER, NULL, &why);
+    ASSERT(U_SUCCESS(why));
+    return n;
+}
+
+/* Letter case */
+
+/* Returns the length of the result, which is complete only if that is at most `room`. */
+static int32_t map_case(const struct collator *c, enum text_case to, const UChar *in, int32_t n,
+                        UChar *out, int32_t room)
+{
+    UErrorCode why = U_ZERO_ERROR;
+    int32_t len = to == TEXT_LOWER   ? u_strToLower(out, room, in, n, c->locale, &why)
+                  : to == TEXT_UPPER ? u_strToUpper(out, room, in, n, c->locale, &why)
+                                     : u_strToTitle(out, room, in, n, NULL, c->locale, &why);
+
+    ASSERT(U_SUCCESS(why) || why == U_BUFFER_OVERFLOW_ERROR);
+    return len;
+}
+
+struct bytes collator_in_case(unsigned collator, struct bytes text, enum text_case to,
+                              struct arena *mem)
+{
+    UChar *in = arena_alloc(mem, (text.len + 1) * sizeof *in), *mapped;
+    int32_t n = to_utf16(text, in), len = n, room;
+    UErrorCode why = U_ZERO_ERROR;
+    char *out;
+
+    if (n == 0)
+        return text;
+    do {
+        room = len;
+        mapped = arena_alloc(mem, (size_t)room * sizeof *mapped);
+        len = map_case(opened.items[collator], to, in, n, mapped, room);
+    } while (len > room);
+    (void)u_strToUTF8(NULL, 0, &room, mapped, len, &why); /* it only counts */
+    out = arena_alloc(mem, (size_t)room + 1);
+    why = U_ZERO_ERROR;
+    (void)u_strToUTF8(out, room + 1, NULL, mapped, len, &why);
+    ASSERT(U_SUCCESS(why));
+    return bytes_of(out, (size_t)room);
+}
+
+/* Order */
+
+/* Returns what counts of the value: char(n) has no padding, and citext no case. */
+static struct bytes comparable(const struct datum *d, struct arena *mem)
+{
+    struct bytes s = d->s;
+
+    while (type_kind(d->type) == TYPE_BPCHAR && s.len > 0 && s.ptr[s.len - 1] == ' ')
+        s.len--;
+    return type_kind(d->type) == TYPE_CITEXT ? utf8_lower(s, mem) : s;
+}
+
+static int compare(const struct collator *c, struct bytes a, struct bytes b)
+{
+    UErrorCode why = U_ZERO_ERROR;
+    UCollationResult order;
+
+    if (bytes_eq(a, b))
+        return 0;
+    limit_note_work(COMPARE_WORK * (a.len + b.len));
+    order = ucol_strcollUTF8(c->icu, (const char *)a.ptr, (int32_t)a.len, (const char *)b.ptr,
+                             (int32_t)b.len, &why);
+    ASSERT(U_SUCCESS(why)); /* it fails only without memory */
+    return order == UCOL_EQUAL && c->deterministic ? bytes_cmp(a, b) : (int)order;
+}
+
+int collated_cmp(const struct datum *a, const struct datum *b)
+{
+    struct arena mem;
+    int order;
+
+    DCHECK(type_user_id(a->type) == type_user_id(b->type));
+    arena_init(&mem, 0);
+    order = compare(opened.items[type_user_id(a->type)], comparable(a, &mem), comparable(b, &mem));
+    arena_fini(&mem);
+    return order;
+}
+
+static void put_sort_key(struct buf *out, const struct collator *c, const UChar *text, int32_t n)
+{
+    int32_t len = KEY_GUESS * n + KEY_GUESS_EXTRA, room;
+
+    if (opened.is_other_release)
+        buf_put_u8(out, OTHER_RELEASE);
+    do {
+        room = len;
+        len = ucol_getSortKey(c->icu, text, n, buf_reserve(out, (size_t)room), room);
+    } while (len > room);
+    ASSERT(len > 0);
+    out->len += (size_t)len - 1; /* without its terminator */
+}
+
+/* Appends bytes that are ordered as collated_cmp() orders the values. Indexes store them. */
+static void put_order(struct buf *out, const struct datum *d)
+{
+    const struct collator *c = opened.items[type_user_id(d->type)];
+    UChar small[SHORT_TEXT], *wide = small;
+    struct arena mem;
+    struct bytes text;
+
+    arena_init(&mem, 0);
+    text = comparable(d, &mem);
+    limit_note_work(COMPARE_WORK * text.len);
+    small[0] = 0;
+    if (text.len > SHORT_TEXT)
+        wide = arena_alloc(&mem, text.len * sizeof *wide);
+    put_sort_key(out, c, wide, to_utf16(text, wide));
+    if (c->deterministic) {
+        buf_put_u8(out, TIE_BREAK);
+        buf_put(out, text.ptr, text.len);
+    }
+    arena_fini(&mem);
+}
+
+uint64_t collated_hash(const struct datum *d)
+{
+    struct buf order = {0};
+    uint64_t h;
+
+    put_order(&order, d);
+    h = XXH3_64bits(order.ptr, order.len);
+    buf_fini(&order);
+    return h;
+}
+
+void collated_put_key(struct buf *out, const struct datum *d, enum key_dir dir)
+{
+    struct buf order = {0};
+
+    put_order(&order, d);
+    key_put_bytes(out, buf_bytes(&order), dir);
+    buf_fini(&order);
+}

@@ -1,0 +1,31 @@
+-- PostgreSQL can do these, and Meridian refuses them: see icu_refusals.ours.
+CREATE COLLATION ci (provider = icu, locale = 'und-u-ks-level1', deterministic = false);
+CREATE TABLE a (k text COLLATE ci PRIMARY KEY, n text COLLATE "en-x-icu" UNIQUE);
+CREATE TYPE pair AS (k text COLLATE ci);
+BEGIN;
+\set ON_ERROR_ROLLBACK on
+CREATE TABLE b (k text REFERENCES a);
+CREATE TABLE c (n text REFERENCES a (n));
+ALTER TABLE a ALTER n TYPE text COLLATE ci;
+CREATE TABLE d (k text COLLATE ci) PARTITION BY HASH (k);
+CREATE TABLE e (k text COLLATE "en-x-icu") PARTITION BY RANGE (k);
+CREATE TABLE f (k text) PARTITION BY LIST (k COLLATE ci);
+CREATE TABLE g (p pair UNIQUE);
+SELECT DISTINCT a FROM a;
+SELECT ROW(n, 1) FROM a ORDER BY 1;
+SELECT FROM a x, a y WHERE x = y;
+SELECT '(a)'::pair = '(A)'::pair;
+SELECT '(a)'::pair IS DISTINCT FROM '(A)'::pair;
+SELECT '(a)'::pair IN ('(A)'::pair, '(b)'::pair);
+SELECT '(a)'::pair = ANY (ARRAY['(A)'::pair]);
+SELECT '(a)'::pair IN (SELECT '(A)'::pair);
+SELECT ARRAY['(a)'::pair] @> ARRAY['(A)'::pair];
+SELECT greatest('(a)'::pair, '(B)'::pair);
+SELECT count(*) FROM a GROUP BY k, k COLLATE "C";
+WITH RECURSIVE r AS (SELECT k FROM a UNION SELECT k FROM r) SELECT * FROM r;
+CREATE COLLATION h (locale = 'C.utf8');
+CREATE COLLATION a FROM "C";
+ROLLBACK;
+DROP TABLE a;
+DROP TYPE pair;
+DROP COLLATION ci;
