@@ -7,19 +7,14 @@
 #include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/admin/map.h"
+#include "txn/rpc/op_call.h"
 #include "txn/rpc/op_reply.h"
 #include "txn/rpc/op_time.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
 enum {
-    WAIT_MS = 200,        /* so long a leader on another node keeps a request parked */
-    STAGE_WAIT_MS = 2000, /* likewise a staged batch, which is costly to send again */
-    ITEMS_PER_MS = 20,    /* what a bulk read may take besides */
-    WORK_MS = 600,        /* what a large one may take besides */
-    FEW_ITEMS = 32,
-    SILENT_MAX = 3,               /* calls without a word, before somebody else is asked */
-    CALL_NS_PER_BYTE = NS_PER_US, /* what a slow wire may take besides */
+    SILENT_MAX = 3, /* calls without a word, before somebody else is asked */
     PAUSE_MIN_US = 1000,
     PAUSE_MAX_US = 50000,
     ALARM_MAX_US = 16000, /* longer pauses of asynchronous operations end with a tick */
@@ -28,11 +23,10 @@ enum {
     DESERTED_MS =
         2000, /* what the replica here says of its leader has led nowhere: others are asked */
     CANCEL_POLL_MS = 20,
-    YIELD_MS = 100,         /* a commit that has waited this long gives way to a schema change */
-    LEADER_LOOK_MS = 100,   /* does the node that was called still lead? */
-    WAITS_MS = 10,          /* nearly all waits for locks are shorter */
-    HOPS_MAX = 4,           /* from one who knows better to the next, at once */
-    SMALL_BYTES = 64 * 1024 /* larger requests go by the bulk channel */
+    YIELD_MS = 100,       /* a commit that has waited this long gives way to a schema change */
+    LEADER_LOOK_MS = 100, /* does the node that was called still lead? */
+    WAITS_MS = 10,        /* nearly all waits for locks are shorter */
+    HOPS_MAX = 4,         /* from one who knows better to the next, at once */
 };
 
 /* Steps. */
@@ -262,7 +256,7 @@ static void try_here(struct op *op)
     if (op->wait.parked) {
         op->phase = OP_PARKED;
         heard(op);
-        op->due = space_mono(op->s) + (int64_t)WAIT_MS * NS_PER_MS;
+        op->due = space_mono(op->s) + (int64_t)OP_WAIT_MS * NS_PER_MS;
         op_note_wait(op);
     } else if (op->wait.moved) {
         if (request_locks(op->rq.kind) && !bound)
@@ -339,73 +333,6 @@ static node_id find_node(struct op *op)
     return op->asks_around ? somebody(op, key, below) : where.leader;
 }
 
-/* What reads much, or is rare and does much. */
-static bool is_large(const struct request *rq)
-{
-    return rq->n_items > FEW_ITEMS || request_kind_has(rq->kind, KIND_LARGE);
-}
-
-static int64_t park_ms(const struct op *op)
-{
-    return op->rq.kind == REQUEST_STAGE && op->s->o.hand == NULL ? STAGE_WAIT_MS : WAIT_MS;
-}
-
-/* When an answer is given up. A connection that is lost ends the call at once; this is for messages that are, and for what is worse. Each
- * time it is more patient: perhaps the leader is only slow. */
-static int64_t call_deadline(const struct op *op, node_id node, size_t bytes)
-{
-    int64_t ms =
-        park_ms(op) + (is_large(&op->rq) ? WORK_MS : 0) + (int64_t)op->rq.n_items / ITEMS_PER_MS;
-    int64_t deadline = space_mono(op->s) + ms * NS_PER_MS + (int64_t)bytes * CALL_NS_PER_BYTE +
-                       (space_word_ns(op->s, node) << op->n_silent);
-
-    if (op->rq.kind == REQUEST_DIGEST) /* reads the whole range before it answers */
-        return op->deadline_mono_ns;
-    if (op->rq.kind == REQUEST_COMMIT || op->rq.kind == REQUEST_PREPARE || op->in_doubt ||
-        op->deadline_mono_ns == 0)
-        return deadline;
-    return op->deadline_mono_ns < deadline ? op->deadline_mono_ns : deadline;
-}
-
-/* How long the leader may keep it parked. What it does not propose by then can still be given up in time. */
-static uint32_t wait_there(struct op *op)
-{
-    int64_t now = space_mono(op->s), until = now + park_ms(op) * NS_PER_MS;
-
-    if (op->waits_since == 0)
-        op->waits_since = now;
-    if (op->deadline_mono_ns != 0 && op->deadline_mono_ns < until)
-        until = op->deadline_mono_ns;
-    if (op->lock_timeout_ns != 0 && op->waits_since + op->lock_timeout_ns < until)
-        until = op->waits_since + op->lock_timeout_ns;
-    return until > now ? (uint32_t)((until - now) / NS_PER_MS + 1) : 1;
-}
-
-static void try_there(struct op *op, node_id node)
-{
-    struct buf b = {0};
-    int64_t deadline;
-    enum rpc_channel ch;
-
-    metric_add(op->s->m_remote, 1);
-    if (request_locks(op->rq.kind))
-        op->at = node;
-    wire_put_request(&b, &op->rq, wait_there(op));
-    deadline = call_deadline(op, node, b.len);
-    ch = b.len > SMALL_BYTES ? RPC_BULK : RPC_CONSENSUS;
-    op->reply = op_reply_new(op, false);
-    op->phase = OP_CALLED;
-    op->called = node;
-    op->n_calls++;
-    op->led = leader_now(op);
-    op->called_mono = space_mono(op->s);
-    op->call_until = deadline;
-    space_call(op->s, node, ch, WIRE_CALL, buf_bytes(&b), deadline,
-               (struct rpc_done){op_on_message, op->reply});
-    op->rq.commit.fresh = false; /* it may have been sent */
-    buf_fini(&b);
-}
-
 /* Returns the bound of a request that is part of a distributed commit, or TSTAMP_MAX. */
 static tstamp bound_of(const struct op *op)
 {
@@ -450,7 +377,8 @@ static void try_op(struct op *op)
     }
     node = find_node(op);
     if (node != 0 && node != op->s->o.node) {
-        try_there(op, node);
+        op->led = leader_now(op);
+        op_call(op, node);
         return;
     }
     (void)err_set(&op->err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "no leader is known at node %u",

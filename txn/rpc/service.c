@@ -12,6 +12,7 @@
 #include "txn/admin/version.h"
 #include "txn/changes/quiet_check.h"
 #include "txn/gateway/probe.h"
+#include "txn/rpc/notice.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
@@ -339,122 +340,9 @@ static bool serve_call(struct served *x)
 
 /* One-way messages. What is malformed is dropped. */
 
-/* A gateway may not know yet who leads: then it is told by its word, if not twice. */
-static void pass_on(struct served *x, struct group *g, struct txn_id id)
-{
-    node_id leader = group_leader(g);
-    struct buf b = {0};
-
-    if (leader == 0 || leader == x->v->s->o.node || id.gateway != x->from)
-        return;
-    wire_put_ids_begin(&b);
-    buf_put_u64(&b, group_number(g));
-    wire_put_id(&b, id);
-    space_send(x->v->s, leader, x->type, buf_bytes(&b));
-    buf_fini(&b);
-}
-
-/* If it waits in vain its gateway hears that. */
-static void serve_stuck(struct served *x, struct leader *l, struct txn_id id)
-{
-    struct buf b = {0};
-    struct err why;
-
-    if (leader_waits_elsewhere(l, id, &why) == ST_OK)
-        return;
-    if (id.gateway == x->v->s->o.node) { /* the report was forwarded after a split */
-        space_wounded(x->v->s, id, &why);
-        return;
-    }
-    wire_put_wounded(&b, id, &why);
-    space_send(x->v->s, id.gateway, WIRE_WOUNDED, buf_bytes(&b));
-    buf_fini(&b);
-}
-
-static void serve_id(struct served *x, struct group *g, struct txn_id id, int64_t now)
-{
-    struct leader *l = space_leader(g);
-
-    if (leader_is_away(l)) {
-        pass_on(x, g, id);
-    } else if (x->type == WIRE_STUCK) {
-        serve_stuck(x, l, id);
-    } else {
-        leader_heard(l, &id, 1, now);
-    }
-}
-
-/* What a gateway says itself is passed on to whoever leads by now, until that one has heard it. */
-static bool release(struct served *x, group_id group, struct txn_id id)
-{
-    struct txn_space *s = x->v->s;
-
-    if (space_release_here(s, group, id))
-        return true;
-    if (id.gateway != x->from)
-        return false;
-    space_release(s, s->o.node, group, id);
-    return !atomic_load(&s->draining); /* this node may stop before that; the gateway repeats it */
-}
-
-/* False: another leader may have locks of it. */
-static bool serve_ids(struct served *x)
-{
-    struct store *store = x->v->s->o.store;
-    struct rd rd = rd_of(x->payload);
-    int64_t now = space_mono(x->v->s);
-    bool settled = true;
-
-    if (wire_get_version(&rd, NULL) != ST_OK)
-        return true;
-    while (rd_left(&rd) > 0) {
-        group_id group = rd_u64(&rd);
-        struct txn_id id = wire_get_id(&rd);
-        struct group *g = group == 0 ? NULL : store_group(store, group);
-
-        if (rd.bad)
-            break;
-        if (x->type == WIRE_ROLLBACK) {
-            settled &= release(x, group, id);
-            continue;
-        }
-        if (g != NULL)
-            serve_id(x, g, id, now);
-        while (group == 0 && (g = store_next_group(store, g)) != NULL)
-            serve_id(x, g, id, now);
-    }
-    return settled;
-}
-
 void service_take_ids(struct service *v, uint16_t type, struct bytes ids)
 {
-    struct served x = {.v = v, .type = type, .from = v->s->o.node, .payload = ids};
-
-    (void)serve_ids(&x);
-}
-
-static void serve_recall(struct served *x)
-{
-    struct txn_space *s = x->v->s;
-    struct rd rd = rd_of(x->payload);
-    struct schema_scope rows;
-    uint64_t term, fence, bound;
-    bool narrow;
-
-    if (wire_get_version(&rd, NULL) != ST_OK)
-        return;
-    term = rd_u64(&rd);
-    fence = rd_u64(&rd);
-    bound = rd_u64(&rd);
-    narrow = rd_left(&rd) > 0;
-    if (narrow)
-        wire_get_scope(&rd, &rows);
-    if (rd.bad || bound > (uint64_t)RECORD_TS_MAX)
-        return;
-    if (x->type == WIRE_RETURNED)
-        leader_returned(s->system, x->from, term, fence, (tstamp)bound);
-    else
-        space_return_leases(s, x->from, term, fence, narrow ? &rows : NULL);
+    (void)notice_serve_ids(&(struct notice){v->s, type, v->s->o.node, ids});
 }
 
 static void serve_quiet_check(struct served *x)
@@ -469,6 +357,7 @@ static void serve_quiet_check(struct served *x)
 
 static bool serve(struct served *x)
 {
+    const struct notice notice = {x->v->s, x->type, x->from, x->payload};
     struct txn_id id;
     struct err err;
     enum status st;
@@ -479,9 +368,10 @@ static bool serve(struct served *x)
     case WIRE_ROLLBACK:
     case WIRE_HEARD:
     case WIRE_STUCK:
-        st = serve_ids(x) ? ST_OK
-                          : err_set(&err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                                    "node %u is not the leader of the tablet", x->v->s->o.node);
+        st = notice_serve_ids(&notice)
+                 ? ST_OK
+                 : err_set(&err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                           "node %u is not the leader of the tablet", x->v->s->o.node);
         if (x->wants_reply)
             space_reply(x->v->s, x->token, st, bytes_of(NULL, 0), &err);
         return true;
@@ -500,7 +390,7 @@ static bool serve(struct served *x)
         return true;
     case WIRE_RECALL:
     case WIRE_RETURNED:
-        serve_recall(x);
+        notice_serve_recall(&notice);
         return true;
     case WIRE_CACHE_TO_LEADER:
     case WIRE_CACHE_TO_CLIENT:
