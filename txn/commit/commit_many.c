@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/mutant.h"
 #include "base/reason.h"
+#include "txn/commit/commit_plan.h"
 #include "txn/commit/commit_retry.h"
 #include "txn/commit/txn_name.h"
 #include "txn/gateway/probe.h"
@@ -17,53 +18,6 @@ enum {
     LOOK_MAX = 64,          /* so many at a time */
     REVOKED_VOTE_MS = 1500, /* for votes while no lease is granted, plus two round trips */
     BOUND_IN_THE_PAST = 1   /* no commit has a timestamp below it */
-};
-
-enum phase { WHERE, REVOKE, VOTE, COMMIT, PREPARE, FATE, DECIDE, KNOWN, KNOWN_AT_HOME };
-
-/* One group in it. */
-struct leg {
-    struct op op; /* first */
-    struct many *m;
-    group_id group;
-    uint64_t term; /* where the transaction held locks before; 0: it held none */
-    uint64_t hold;
-    tstamp rests;
-    node_id at;
-    const struct record_write *writes;
-    size_t n_writes;
-    struct record_ahead ahead; /* in place of these: they have gone before */
-    struct bytes anchor;       /* a key that it writes; none: it was only read */
-    struct bytes neighbor;     /* the anchor of a writer without locks in the next tablet, if any */
-    bool ended;                /* COMMIT, PREPARE: what it locked ends by the part's own name */
-    bool runs;                 /* in this phase */
-    enum status st;            /* of this phase */
-    struct leader_fate fate;
-    struct part_proof proof;
-    struct err err;
-};
-
-struct many {
-    struct many *next; /* in space.decided */
-    struct txn_space *s;
-    struct txn *t; /* NULL: it has been told, or there is none */
-    struct txn_done done;
-    enum phase phase;
-    bool revoked;          /* the catalog's leader grants no leases until this commit ends */
-    _Atomic size_t n_left; /* legs that run */
-    struct txn_id id;      /* of this attempt */
-    tstamp earlier; /* another attempt of the same transaction was committed then; 0: none was */
-    struct err why; /* st ST_OK: no part has said why it cannot be prepared */
-    tstamp since; /* at or above all that was read, and the clock's latest when the commit began */
-    tstamp until; /* of the schema that it was planned under */
-    tstamp firm_until;     /* of the votes; 0: there are none */
-    enum part_haste haste; /* t NULL */
-    tstamp s_end;          /* its timestamp; 0: it is not committed */
-    struct buf anchors;
-    size_t n_writers;
-    size_t n_asked;    /* ... of which so many have been asked to prepare */
-    struct leg **legs; /* owned; those that write first, by key */
-    size_t n_legs, cap_legs;
 };
 
 static void next_phase(struct many *m);
@@ -93,20 +47,6 @@ static struct many *many_new(struct txn_space *s)
     s->n_many++;
     pthread_mutex_unlock(&s->mu);
     return m;
-}
-
-static struct leg *add_leg(struct many *m, group_id group)
-{
-    struct leg *g = xcalloc(1, sizeof *g);
-
-    g->m = m;
-    g->group = group;
-    if (m->n_legs == m->cap_legs) {
-        m->cap_legs = m->cap_legs == 0 ? 4 : m->cap_legs * 2;
-        m->legs = xrealloc(m->legs, m->cap_legs * sizeof(struct leg *));
-    }
-    m->legs[m->n_legs++] = g;
-    return g;
 }
 
 /* Legs of a phase run at once; whoever ends last goes on. */
@@ -248,117 +188,6 @@ static bool any_unknown(const struct many *m)
         if (m->legs[i]->group == 0)
             return true;
     return false;
-}
-
-static int by_anchor(const void *a, const void *b)
-{
-    const struct leg *const *x = a;
-    const struct leg *const *y = b;
-
-    return bytes_cmp((*x)->anchor, (*y)->anchor);
-}
-
-/* Wherever writes have gone ahead of the commit. */
-static void plan_ahead(struct many *m)
-{
-    for (const struct txn_part *p = &m->t->part; p != NULL; p = p->more) {
-        struct leg *g;
-
-        if (p->ahead.count == 0)
-            continue;
-        g = add_leg(m, p->group);
-        g->ahead = p->ahead;
-        g->anchor = buf_bytes(&p->first);
-    }
-    qsort(m->legs, m->n_legs, sizeof(struct leg *), by_anchor);
-}
-
-/* Runs of writes that lie in one tablet, as far as is known. */
-static void plan_writers(struct many *m)
-{
-    const struct record_write *writes;
-    struct leg *g = NULL;
-    size_t n = 0;
-
-    writes = m->t->has_writes ? wbuf_writes(&m->t->writes, &n) : NULL;
-    for (size_t i = 0; i < n; i++) {
-        group_id at = routes_find(&m->s->routes, writes[i].key, false, NULL).group;
-
-        if (g == NULL || g->group != at) {
-            g = add_leg(m, at);
-            g->writes = &writes[i];
-            g->anchor = writes[i].key;
-        }
-        g->n_writes++;
-    }
-}
-
-/* T18: a voter may have merged with the tablet after it. Pinned locks would then keep the
- * transaction from writing there until they expire. */
-static void plan_neighbors(struct many *m)
-{
-    struct arena mem;
-
-    arena_init(&mem, 0);
-    for (size_t i = 0; i < m->n_writers; i++) {
-        const struct leg *g = m->legs[i];
-        struct bytes start;
-        group_id before;
-
-        if (g->term != 0)
-            continue;
-        start = routes_find(&m->s->routes, g->anchor, false, &mem).range.start;
-        before = start.len == 0 ? 0 : routes_find(&m->s->routes, start, true, NULL).group;
-        for (size_t k = m->n_writers; k < m->n_legs; k++)
-            if (m->legs[k]->group == before)
-                m->legs[k]->neighbor = g->anchor;
-    }
-    arena_fini(&mem);
-}
-
-static void plan(struct many *m)
-{
-    for (size_t i = 0; i < m->n_legs; i++)
-        free(m->legs[i]);
-    m->n_legs = 0;
-    if (m->t->n_ahead > 0)
-        plan_ahead(m);
-    else
-        plan_writers(m);
-    m->n_writers = m->n_legs;
-    for (const struct txn_part *p = &m->t->part; p != NULL; p = p->more) {
-        struct leg *g = NULL;
-
-        if (p->at == 0)
-            continue;
-        if (p->term == 0 && p->released_by_attempt && p->ahead.count == 0 &&
-            !MUTATED(retried_participant_claims_locks))
-            continue; /* T32: a participant without locks must say so, in case it is rerouted */
-        for (size_t i = 0; i < m->n_writers && g == NULL; i++)
-            if (m->legs[i]->group == p->group)
-                g = m->legs[i];
-        if (g == NULL && p->term == 0 && m->n_writers > 0)
-            continue; /* no lock was granted there, and such a vote would reach another tablet */
-        if (g == NULL)
-            g = add_leg(m, p->group);
-        g->term = p->term;
-        g->hold = p->hold;
-        g->rests = p->rests;
-        g->at = p->at;
-    }
-    for (size_t i = 1; i < m->n_writers; i++) /* participants are numbered in key order */
-        ASSERT(bytes_cmp(m->legs[i - 1]->anchor, m->legs[i]->anchor) <= 0);
-    if (m->n_legs > m->n_writers)
-        plan_neighbors(m);
-    buf_reset(&m->anchors);
-    if (m->n_writers > 0) {
-        struct bytes *keys = xcalloc(m->n_writers, sizeof *keys);
-
-        for (size_t i = 0; i < m->n_writers; i++)
-            keys[i] = m->legs[i]->anchor;
-        record_put_anchors(&m->anchors, keys, m->n_writers);
-        free(keys);
-    }
 }
 
 /* Its end, for whoever waits for the transaction. */
@@ -667,7 +496,7 @@ static void next_phase(struct many *m)
     }
     switch (m->phase) {
     case WHERE:
-        plan(m);
+        many_plan(m);
         if (any_unknown(m) && failed == NULL)
             run_legs(m, WHERE, 0, m->n_writers);
         else
@@ -721,7 +550,7 @@ void many_commit(struct txn *t, struct txn_done done)
     m->id = space_new_id(t->s, now);
     m->since = now > t->seen.newest ? now : t->seen.newest + 1;
     TRY(txn_schema_until(t, 0, now, &m->until, &err));
-    plan(m);
+    many_plan(m);
     if (any_unknown(m))
         run_legs(m, WHERE, 0, m->n_writers);
     else
@@ -745,7 +574,7 @@ static void look_after(struct txn_space *s, const struct leader_part *p, tstamp 
     buf_put(&m->anchors, p->anchors.ptr, p->anchors.len);
     m->n_writers = record_n_anchors(p->anchors);
     for (size_t i = 0; i < m->n_writers; i++)
-        (void)add_leg(m, 0);
+        (void)many_add_leg(m, 0);
     run_legs(m, ended == 0 ? FATE : DECIDE, 0, m->n_writers);
 }
 
