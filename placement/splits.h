@@ -20,7 +20,7 @@
 struct splits;
 
 enum {
-    SPLITS_TABLETS_MAX = 1000, /* when there are so many no more are made here */
+    SPLITS_TABLETS_MAX = 10000, /* a node with so many replicas splits no more */
     SPLITS_LOOK_MS = 1000,
     SPLITS_MERGE_AFTER_S = 600,
     SPLITS_KEYS_PER_S = 20000

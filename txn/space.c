@@ -509,7 +509,7 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     s->caches = cache_relay_new(opts->metrics);
     store_on_birth(opts->store, make_leader, s);
     s->system = space_leader(group);
-    routes_init(&s->routes, opts->store, opts->node);
+    routes_init(&s->routes, opts->store, opts->node, opts->metrics);
     group_stay_awake(group); /* a read at the leader sends no message, however long nobody read */
     s->admission = s->o.hand == NULL ? admission_new(opts->metrics) : NULL;
     s->pool = pool_new(s->o.hand == NULL ? SPACE_THREADS : 0);
@@ -589,6 +589,8 @@ void txn_space_close(struct txn_space *s)
     service_gone(&s->service);
     wait_for_ops(s);
     pool_stop(s->pool);
+    while (pool_step(s->pool))
+        ; /* batches of operations that have ended: they only free themselves */
     for (struct group *g = NULL; (g = store_next_group(s->o.store, g)) != NULL;)
         leader_free(space_leader(g));
     cache_relay_free(s->caches);

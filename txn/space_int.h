@@ -154,6 +154,8 @@ struct txn {
     struct txn_id id;        /* of its outcome */
     bool own_id;             /* the caller's: never replaced */
     bool named;              /* somebody was told the id: it stays */
+    group_id home;           /* the tablet that will have its outcome (T46); 0: none is promised */
+    struct buf home_start;   /* its first key */
     bool name_guarded;       /* ... however old it gets (T34) */
     struct leader_ref ref;   /* READ_WRITE; but for what each part has of its own */
     struct txn_part part;    /* the first group; group 0: none yet */
@@ -195,6 +197,7 @@ struct txn {
     bool has_writes;       /* writes is in use */
     bool has_deleted;      /* it may have buffered a tombstone */
     uint32_t n_savepoints; /* set or rolled back to so far; numbers its row locks (T37) */
+    uint32_t n_refusals;   /* of its fan-outs for locks (T45) */
     uint32_t n_ahead;      /* parts that have gone ahead of the commit; 0: it carries them itself */
     uint64_t view;         /* of own writes that reads see: 0 all, else up to number view - 1 */
     tstamp commit_before;  /* of one that has no lease: the bound of a batch (private.c) */

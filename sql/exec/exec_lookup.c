@@ -2,15 +2,21 @@
 #include "base/check.h"
 #include "base/key_order.h"
 #include "sql/exec/exec_int.h"
+#include "txn/gateway/bulk_reads.h"
+#include "txn/gateway/prefetch.h"
 
 enum { BATCH_FIRST = 8 };
+/* After a batch with so many requests to other nodes, the next may be a wide one. */
+enum { WIDE_AFTER_REQUESTS = 3, WIDE_BYTES = 2 * 1024 * 1024 };
 
 void lookups_begin(struct run *r, struct lookups *l, size_t batch)
 {
+    size_t most = l->batch > TXN_GETS_MAX ? l->batch : TXN_GETS_MAX; /* see plan_next_batch() */
+
     if (l->mem == NULL)
         l->mem = run_take(r);
     arena_reset(l->mem);
-    l->batch = batch < TXN_GETS_MAX ? batch : TXN_GETS_MAX;
+    l->batch = batch < most ? batch : most;
     l->items = arena_alloc(l->mem, l->batch * sizeof *l->items);
     l->place = NULL;
     l->with_key = NULL;
@@ -38,7 +44,7 @@ void lookups_add(struct lookups *l, struct bytes key)
 /* The key space wants them in order; nothing to do if they came so. */
 void lookups_sort(struct lookups *l)
 {
-    struct bytes keys[TXN_GETS_MAX];
+    struct bytes *keys;
     const size_t *order;
     size_t i = 1;
 
@@ -46,6 +52,7 @@ void lookups_sort(struct lookups *l)
         i++;
     if (i >= l->n)
         return;
+    keys = arena_alloc(l->mem, l->n * sizeof *keys);
     for (i = 0; i < l->n; i++)
         keys[i] = l->items[i].key;
     order = key_order(keys, l->n, l->mem);
@@ -56,11 +63,29 @@ void lookups_sort(struct lookups *l)
     }
 }
 
+/* A list of keys in many tablets takes a round trip for each batch, however wide that is. */
+static void plan_next_batch(const struct node *n, struct lookups *l, uint64_t n_requests)
+{
+    bool is_key_list = n->plan->kind == PLAN_SCAN && n->plan->scan.point &&
+                       (l == &n->scan.points || l == &n->scan.locked);
+    size_t wide;
+
+    if (!is_key_list)
+        return;
+    l->batch = l->batch < TXN_GETS_MAX ? l->batch : TXN_GETS_MAX;
+    if (n_requests < WIDE_AFTER_REQUESTS || n->scan.wanted != 0 || n->scan.limit_hint != 0)
+        return;
+    wide = WIDE_BYTES * l->n / (l->mem->used + 1);
+    if (wide > TXN_GETS_MAX)
+        l->batch = wide < TXN_SCATTERED_KEYS_MAX ? wide : TXN_SCATTERED_KEYS_MAX;
+}
+
 /* rows: as txn_lock_rows has it; NULL: with `lock`, as txn_get_many has it. */
 static enum status read_all(struct node *n, struct lookups *l, enum txn_lock lock,
                             const struct txn_locking *rows, struct err *err)
 {
     struct txn *t = n->run->o.txn;
+    uint64_t before = txn_round_trips(t);
     enum status st = ST_OK;
 
     lookups_sort(l);
@@ -73,6 +98,7 @@ static enum status read_all(struct node *n, struct lookups *l, enum txn_lock loc
         TRY(st);
         TRY(check_budget(l->mem, err));
     }
+    plan_next_batch(n, l, txn_round_trips(t) - before);
 out:
     if (st != ST_OK)
         l->n = 0;

@@ -11,7 +11,7 @@
 #include "sql/catalog/wanted.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_write.h"
-#include "txn/admin/admin.h"
+#include "txn/admin/tablet_list.h"
 
 enum { RESIDENCY_WAIT_S = 60, LOOK_MS = 250 };
 
@@ -39,19 +39,21 @@ enum status residency_find_outside(const struct residency_probe *probe,
 {
     /* J8: until then a step that earlier policies permitted may still add a replica. */
     tstamp settled = probe->since + WANTED_SETTLE_MS * (int64_t)NS_PER_MS;
-    struct txn_tablet tablet = {.end = keys->start};
+    struct txn_tablets tablets;
     enum status st;
 
-    do {
-        TRY(txn_fence_tablet(probe->space, tablet.end, settled, probe->how, err));
-        TRY(txn_tablet_at(probe->space, tablet.end, probe->how, probe->mem, &tablet, err));
-        for (size_t i = 0; i < tablet.n_replicas; i++)
-            if (is_outside(probe, keys, tablet.replicas[i]))
-                *io_node = tablet.replicas[i];
+    TRY(txn_tablets_after(probe->space, KEY_SPAN_OF(keys), settled, probe->how, probe->mem,
+                          &tablets, err));
+    for (size_t k = 0; k < tablets.n && *io_node == 0; k++) {
+        const struct txn_tablet *tablet = &tablets.items[k];
+
+        for (size_t i = 0; i < tablet->n_replicas; i++)
+            if (is_outside(probe, keys, tablet->replicas[i]))
+                *io_node = tablet->replicas[i];
         /* One that is no member any more leads, and logs, until it has handed over. */
-        if (is_outside(probe, keys, tablet.leader))
-            *io_node = tablet.leader;
-    } while (*io_node == 0 && key_end_below(tablet.end, keys->end));
+        if (is_outside(probe, keys, tablet->leader))
+            *io_node = tablet->leader;
+    }
 out:
     return st;
 }

@@ -21,6 +21,7 @@
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_outcome.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_route.h"
 #include "txn/admin/shown.h"
@@ -336,6 +337,8 @@ void session_report(struct session *s, const struct sql_sink *sink)
         session_cache_report(s, sink);
     if (s->route != NULL)
         session_route_report(s, sink);
+    if (s->named)
+        session_report_home(s, sink);
 }
 
 /* Simple protocol */

@@ -7,16 +7,21 @@
  * other than a superuser waits until the transaction has committed or holds no locks. A gateway
  * that does not answer first gets the time after which its transactions count as abandoned.
  */
+#include "sql/session/session_outcome.h"
+
 #include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
-#include "txn/admin/committed.h"
+#include "txn/commit/outcome_home.h"
 #include "txn/range/leader.h"
 
 enum { POLL_MS = 50, LOOK_MS = 1000, UNCLAIMED_WAIT_S = 2 * TXN_IDLE_TIMEOUT_S };
+enum { TOKEN_SIZE = 40 };
 
 /* A decimal number up to `max`, followed by `separator`. */
 static bool take_number(const char **io_text, uint64_t max, char separator, uint64_t *out)
@@ -37,11 +42,46 @@ static bool parse_id(const char *text, struct txn_id *out)
 
     if (text == NULL || !take_number(&text, INT64_MAX, '.', &start) ||
         !take_number(&text, UINT32_MAX, '.', &gateway) ||
-        !take_number(&text, UINT32_MAX, '\0', &counter))
+        !take_number(&text, UINT32_MAX, strchr(text, '/') != NULL ? '/' : '\0', &counter))
         return false;
     *out = (struct txn_id){
         .start = (tstamp)start, .gateway = (node_id)gateway, .counter = (uint32_t)counter};
     return start > 0;
+}
+
+/* A token begins with the parts of the id that its renewals keep (T34), and ends with the tablet's
+ * id. With the transaction's id it fits into an identifier. */
+static size_t put_token_prefix(struct txn_id id, char out[static TOKEN_SIZE])
+{
+    return (size_t)snprintf(out, TOKEN_SIZE, "%08" PRIx32 "%08" PRIx32,
+                            (uint32_t)(id.start % NS_PER_S), id.counter);
+}
+
+void session_report_home(struct session *s, const struct sql_sink *sink)
+{
+    group_id home = s->txn != NULL ? txn_choose_home(s->txn) : 0;
+    char token[TOKEN_SIZE];
+    size_t len;
+
+    if (home == 0)
+        return;
+    len = put_token_prefix(txn_id_of(s->txn), token);
+    (void)snprintf(token + len, sizeof token - len, "%" PRIu64 "x", home);
+    sink->parameter(sink->arg, "meridian_transaction_home", token);
+}
+
+/* Returns 0 without a token. One that is cut off, or of an earlier transaction, counts as none. */
+static group_id parse_home(const char *text, struct txn_id id)
+{
+    const char *token = strchr(text, '/');
+    char prefix[TOKEN_SIZE];
+    size_t len = put_token_prefix(id, prefix);
+    uint64_t home;
+
+    if (token == NULL || strncmp(token + 1, prefix, len) != 0)
+        return 0;
+    token += 1 + len;
+    return take_number(&token, UINT64_MAX, 'x', &home) ? home : 0;
 }
 
 /* An id also aborts the transaction whose id lies whole seconds before it (T34). */
@@ -90,7 +130,8 @@ static enum status check_owner(struct session *s, struct txn_id id, int64_t aban
     return st;
 }
 
-static enum status check_may_settle(struct session *s, struct txn_id id, struct err *err)
+static enum status check_may_settle(struct session *s, struct txn_id id, group_id home,
+                                    struct err *err)
 {
     const struct txn_patience how = session_patience(s);
     int64_t next_look = mono_now();
@@ -104,7 +145,7 @@ static enum status check_may_settle(struct session *s, struct txn_id id, struct 
         return ST_OK;
     while ((st = check_owner(s, id, abandoned, &wait, err)) == ST_OK && wait) {
         if (mono_now() >= next_look) {
-            if (txn_has_committed(s->db->opts.space, id, &how))
+            if (txn_has_committed(s->db->opts.space, id, home, &how))
                 return ST_OK;
             next_look = mono_now() + LOOK_MS * (int64_t)NS_PER_MS;
         }
@@ -125,14 +166,16 @@ enum status session_transaction_outcome(struct session *s, const char *id_text, 
 {
     struct txn_patience how = session_patience(s);
     struct txn_id id;
+    group_id home;
     tstamp ts = 0;
     enum status st = ST_OK;
 
     if (!parse_id(id_text, &id))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "SHOW transaction_outcome requires an id returned by SHOW transaction_id");
-    TRY(check_may_settle(s, id, err));
-    st = txn_outcome(s->db->opts.space, id, &how, &ts, err);
+    home = parse_home(id_text, id);
+    TRY(check_may_settle(s, id, home, err));
+    st = txn_outcome_at(s->db->opts.space, id, home, &how, &ts, err);
     if (st != ST_OK && st != ST_ABORT)
         return st;
     *out_ts = st == ST_OK ? ts : 0;

@@ -11,8 +11,8 @@
 #include "sql/limits.h"
 #include "sql/session/session_audit.h"
 #include "sql/session/session_int.h"
-#include "txn/admin/admin.h"
 #include "txn/admin/map.h"
+#include "txn/admin/tablet_list.h"
 
 enum { MERGE_WAIT_S = 10, MERGE_PAUSE_MS = 200, MERGE_ATTEMPTS_MIN = 16 };
 
@@ -166,19 +166,22 @@ static enum status check_room(struct session *s, const struct bytes *keys, size_
 {
     struct txn_patience how = {.cancel = &s->cancel, .deadline_mono_ns = session_deadline(s)};
     size_t max = session_tablets_for_owners(s), n_new = 0;
-    struct txn_tablet tablet = {0};
+    struct key_span *spans;
+    struct txn_tablets tablets;
+    size_t n_spans = 0;
     enum status st = ST_OK;
     bool exceeds = false;
 
     if (max == 0 || s->env.user->superuser)
         return ST_OK;
-    for (size_t i = 0; i < n && n_new <= max; i++) {
-        if (i > 0 && bytes_eq(keys[i], keys[i - 1]))
-            continue;
-        if (i == 0 || bytes_cmp(keys[i], tablet.start) < 0)
-            TRY(txn_tablet_at(s->db->opts.space, keys[i], &how, mem, &tablet, err));
-        n_new += !bytes_eq(tablet.start, keys[i]);
-    }
+    spans = arena_alloc(mem, (n + 1) * sizeof *spans);
+    for (size_t i = n; i-- > 0;)
+        if (i == 0 || !bytes_eq(keys[i], keys[i - 1]))
+            spans[n_spans++] = key_span_single(mem, keys[i]);
+    TRY(txn_tablets_of_spans(s->db->opts.space, spans, n_spans, &how, mem, &tablets, err));
+    for (size_t i = 0; i < n_spans; i++)
+        n_new += !bytes_eq(tablets.items[txn_tablets_find(&tablets, spans[i].start)].start,
+                           spans[i].start);
     if (n_new > 0)
         TRY(map_exceeds(s->db->opts.space, n_new, max, &how, &exceeds, err));
     if (!exceeds)

@@ -2,11 +2,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/check.h"
 #include "sql/catalog/row.h"
 #include "sql/sysviews/virtual.h"
-#include "txn/admin/admin.h"
+#include "txn/admin/tablet_list.h"
 #include "txn/txn.h"
 
 const struct virtual_column virtual_tablets_columns[VIRTUAL_TABLETS_COLUMNS] = {
@@ -74,17 +73,6 @@ static void fill_row(const struct virtual_source *from, const struct txn_tablet 
     *row = virtual_number(t->generation);
 }
 
-/* The next one as its leader described it. Those before it were described earlier: what it has taken in since, or what it was split from, is corrected. */
-static size_t join(struct txn_tablet *tablets, size_t n, const struct txn_tablet *next)
-{
-    while (n > 0 && bytes_cmp(tablets[n - 1].start, next->start) >= 0)
-        n--;
-    if (n > 0)
-        tablets[n - 1].end = next->start;
-    tablets[n] = *next;
-    return n + 1;
-}
-
 /* The keys of a table, or all. */
 static void put_range(struct buf *start, struct buf *end, const struct table *t)
 {
@@ -98,29 +86,21 @@ static void put_range(struct buf *start, struct buf *end, const struct table *t)
     row_put_table(end, t->id + 1);
 }
 
-/* Each leader is asked, one after the other: what a node remembers of others may be old. */
+/* Each leader is asked: what a node remembers of others may be old. */
 enum status virtual_fill_tablets(const struct virtual_source *from, struct virtual_rows *out,
                                  struct err *err)
 {
     const struct txn_patience how = {from->env->deadline_mono_ns, from->env->cancel};
-    struct txn_tablet *tablets = NULL, tablet;
     struct buf start = {0}, end = {0};
-    struct bytes at;
-    size_t n = 0, cap = 0;
-    enum status st = ST_OK;
+    struct txn_tablets tablets;
+    enum status st;
 
     put_range(&start, &end, from->object == NULL ? NULL : from->object->table);
-    at = buf_bytes(&start);
-    do {
-        TRY(txn_tablet_at(from->space, at, &how, out->mem, &tablet, err));
-        tablets = array_reserve(tablets, &cap, n + 1, sizeof *tablets);
-        n = join(tablets, n, &tablet);
-        at = tablet.end;
-    } while (at.len > 0 && (end.len == 0 || bytes_cmp(at, buf_bytes(&end)) < 0));
-    for (size_t i = 0; i < n; i++)
-        fill_row(from, &tablets[i], virtual_row(out), out->mem);
+    TRY(txn_tablets_in(from->space, (struct key_span){buf_bytes(&start), buf_bytes(&end)}, &how,
+                       out->mem, &tablets, err));
+    for (size_t i = 0; i < tablets.n; i++)
+        fill_row(from, &tablets.items[i], virtual_row(out), out->mem);
 out:
-    free(tablets);
     buf_fini(&start);
     buf_fini(&end);
     return st;

@@ -276,6 +276,7 @@ struct sim_job {
         JOB_MERGE   /* two tablets */
     } kind;
     struct txn_id id;
+    group_id home; /* of JOB_ASK, or 0 */
     struct sim_job_put {
         uint32_t key;
         uint64_t value;

@@ -95,7 +95,7 @@ static void wonder(struct world *w, struct sim_client *c)
     c->session = NULL;
     c->gateway = 0;
     if (c->job.kind == JOB_WRITE && s->named) {
-        c->job = (struct sim_job){.kind = JOB_ASK, .id = s->x.id};
+        c->job = (struct sim_job){.kind = JOB_ASK, .id = s->x.id, .home = s->home};
         w->r.n_doubts++;
     } else if (c->job.kind != JOB_REPEAT && c->job.kind != JOB_ASK) {
         c->busy = false;

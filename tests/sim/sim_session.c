@@ -10,10 +10,12 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "sim_fan_out.h"
 #include "sim_row_locks.h"
 #include "sim_stream.h"
 #include "txn/admin/admin.h"
 #include "txn/changes/tracked.h"
+#include "txn/commit/outcome_home.h"
 #include "txn/core/idmap.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/key_fence.h"
@@ -25,7 +27,8 @@ enum {
     TRIES = 6,
     ROWS_MAX = 4,
     WANTS_EVERY = 4, /* seeds: attempts go by what those before them have wanted (T25) */
-    PARENT = 1,      /* keys: see profile.references */
+    EARLY_NAMES_EVERY = 2,
+    PARENT = 1, /* keys: see profile.references */
     CHILD = 4,
     LARGE_EVERY = 50,       /* values */
     LARGE_BYTES = 33 * 1024 /* more than a commit may have that hands its locks on (T11) */
@@ -181,6 +184,7 @@ static enum status scan(struct session *s, struct txn *t, struct err *err)
     struct txn_scan_options o = {.start = key_bytes(&k[0]),
                                  .end = high < KEYS ? key_bytes(&k[1]) : bytes_of(NULL, 0),
                                  .reverse = rng_chance(r, 0.3),
+                                 .read_ahead = true,
                                  .lock = any_lock(s, t),
                                  .limit = rng_chance(r, 0.5) ? 1 + rng_below(r, 3) : 0};
     uint32_t next = o.reverse ? high - 1 : low;
@@ -329,6 +333,14 @@ out:
     return st;
 }
 
+/* Tells the client the transaction's id, and its home if it has one. */
+static void tell_name(struct session *s, struct txn *t)
+{
+    s->named |= txn_name(t, &s->x.id, NULL) == ST_OK;
+    if (s->home == 0)
+        s->home = txn_choose_home(t);
+}
+
 /* Many writes, mostly of new keys, some of which a savepoint takes back. Where the buffer spills
  * they are staged at once (T33). */
 static enum status write_many(struct session *s, struct txn *t, struct err *err)
@@ -355,6 +367,8 @@ static enum status write_many(struct session *s, struct txn *t, struct err *err)
             fiber_sleep(w, NULL, rng_between(&w->rng, 0, 20 * NS_PER_MS));
     }
     if (savepoint != 0) {
+        if (s->world->o.seed % EARLY_NAMES_EVERY == 0) /* T46: the home may lose its writes */
+            tell_name(s, t);
         TRY(txn_rollback_to(t, savepoint, err));
         memcpy(s->own, own, sizeof own);
         s->x.writes = wrote;
@@ -415,7 +429,7 @@ static void check_guard(struct session *s, struct txn *t)
     struct err err;
     tstamp ts;
 
-    if (txn_outcome(t->s, s->x.id, &how, &ts, &err) != ST_ABORT)
+    if (txn_outcome_at(t->s, s->x.id, s->home, &how, &ts, &err) != ST_ABORT)
         return;
     for (struct txn_part *p = &t->part; p != NULL; p = p->more)
         if (p->at != 0 && p->term != 0 && txn_check_locks(p, &err) != ST_OK)
@@ -430,7 +444,8 @@ static enum status end_writer(struct session *s, struct txn *t, struct err *err)
     tstamp ts = 0;
     enum status st;
 
-    s->named = rng_chance(&w->rng, 0.6) && txn_name(t, &s->x.id, err) == ST_OK;
+    if (s->named || rng_chance(&w->rng, 0.6))
+        tell_name(s, t);
     if (s->named && t->name_guarded && rng_chance(&w->rng, 0.01))
         check_guard(s, t);
     /* What was read need not be answered for before the commit, which has to lie above it. */
@@ -472,6 +487,7 @@ static enum status begin(struct session *s, struct txn_options *o, struct txn **
     memset(s->own, 0, sizeof s->own);
     memset(s->x.undone, 0, sizeof s->x.undone);
     s->named = false;
+    s->home = 0;
     s->x.n_seen = s->x.n_shown = 0;
     s->x.writes = false;
     s->x.schema = -1;
@@ -538,6 +554,8 @@ static enum status read_only(struct session *s, struct err *err)
         w->lingers = w->running;
     for (uint64_t i = 0; i < n; i++)
         TRY(read_some(s, t, err));
+    if (rng_chance(&w->rng, 0.1))
+        TRY(fan_out_check(s, t, err));
     TRY(txn_answer(t, err));
     s->x.end = SIM_COMMITTED;
     w->r.n_reads++;
@@ -673,7 +691,7 @@ static enum status ask(struct session *s, struct err *err)
 
     s->x = (struct sim_txn){
         .kind = SIM_QUESTION, .id = s->job.id, .schema = -1, .began = s->world->now};
-    st = txn_outcome(s->node->space, s->job.id, &how, &s->x.ts, err);
+    st = txn_outcome_at(s->node->space, s->job.id, s->job.home, &how, &s->x.ts, err);
     s->x.end = st == ST_OK       ? SIM_COMMITTED
                : st == ST_ABORT  ? SIM_ABORTED
                : st == ST_REJECT ? SIM_OPEN /* nobody will ever know */
@@ -758,6 +776,8 @@ static void run(void *arg)
     note(s);
     if (!s->given_up)
         client_answer(w, s->client, s->node->up ? &s->x : NULL);
+    if (s->home != 0 && s->x.end == SIM_COMMITTED && s->x.writes && rng_chance(&w->rng, 0.2))
+        fan_out_check_home(s, s->x.ts);
     s->over = true;
     wants_clear(&s->wants);
     arena_fini(&s->mem);

@@ -15,6 +15,7 @@ struct session {
     struct sim_txn x;  /* the present try */
     struct txn_id ref; /* what the leaders know it by */
     bool named;        /* x.id was told to the client before the commit */
+    group_id home;     /* and so was this (T46), or 0 */
     bool changes_schema, can_cancel;
     bool cancelled, given_up, over;
     struct sim_put own[KEYS];

@@ -18,6 +18,7 @@ struct attempt {
     struct mrd_conn *c;
     const struct mrd_txn_options *options;
     char id[64];         /* the server's name of the transaction; "" a read-only one */
+    char home[48];       /* names the tablet that has its outcome; "" if the server has not */
     int64_t id_ns;       /* monotonic, when it was told */
     int64_t age_ns;      /* start of the first attempt, as its id says; 0 not yet known */
     bool aged;           /* the session was told to keep an age */
@@ -116,14 +117,23 @@ static enum mrd_status learn_id(struct attempt *a, const char *sql)
     return st;
 }
 
+/* The server ignores a token that is left over from an earlier transaction. */
+static void learn_home(struct attempt *a)
+{
+    const char *home = PQparameterStatus(a->c->pg, "meridian_transaction_home");
+
+    (void)snprintf(a->home, sizeof a->home, "%s", home != NULL ? home : "");
+}
+
 /* One of: committed, surely not and never to be, not known yet. Any node can say. */
 static enum mrd_status ask_outcome(struct attempt *a)
 {
     struct mrd_conn *c = a->c;
-    char sql[128], ts[32];
+    char sql[160], ts[32];
     enum mrd_status st = mrd_connected(c) ? MRD_OK : conn_redial(c);
 
-    (void)snprintf(sql, sizeof sql, "SHOW transaction_outcome \"%s\"", a->id);
+    (void)snprintf(sql, sizeof sql, "SHOW transaction_outcome \"%s%s%s\"", a->id,
+                   a->home[0] != '\0' ? "/" : "", a->home);
     if (st == MRD_OK)
         st = show(c, sql, ts, sizeof ts);
     if (st != MRD_OK)
@@ -162,6 +172,7 @@ static enum mrd_status commit(struct attempt *a, bool is_own)
         st = learn_id(a, "SHOW transaction_id");
     if (st != MRD_OK)
         return st;
+    learn_home(a);
     st = mrd_run(a->c, "COMMIT", NULL);
     if (st != MRD_LOST && st != MRD_UNKNOWN)
         return st;

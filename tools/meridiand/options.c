@@ -545,7 +545,8 @@ static const struct option_def defs[] = {
      "0 disables it (default 20000).",
      NUMBER(split_load), .min = 0, .max = INT64_MAX},
     {"max-tablets", "N",
-     "Stop splitting at this number of tablets, except for superusers (default 1000).",
+     "Stop splitting automatically when this node has so many replicas (default 10000). Roles "
+     "other than superusers cannot split the cluster into more than nine tenths as many tablets.",
      NUMBER(max_tablets), .min = 1, .max = 100000},
     {"workers", "N",
      "Threads that replicate and apply writes, each for a share of the tablets: 1 to 16 (default: "

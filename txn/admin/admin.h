@@ -24,12 +24,7 @@ enum status txn_merge(struct txn_space *s, struct bytes at, const struct txn_pat
  * fell silent: they are joined, or thaw. Now and then. */
 void txn_tend_frozen(struct txn_space *s, const struct txn_patience *how);
 
-/* Waits until `t` has passed, and the leader of the tablet that holds the key has applied a command
- * at or after it. txn_tablet_at() then shows every membership change with a deadline up to `t`. */
-enum status txn_fence_tablet(struct txn_space *s, struct bytes key, tstamp t,
-                             const struct txn_patience *how, struct err *err) MRD_CHECKED;
-
-/* The tablet that holds the key, as its leader knows it. */
+/* The tablet that holds the key, as its leader knows it. tablet_list.h asks many at once. */
 struct txn_tablet {
     uint64_t group;
     node_id leader;

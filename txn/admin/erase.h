@@ -18,11 +18,6 @@ enum status txn_dropped_spans(struct txn *t, struct arena *mem, struct txn_erasu
 /* Tablets that meet there are joined, unless they lie on different nodes, and their replicas remove the rows. ST_RETRY: not all of that is done yet. */
 enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
                        const struct txn_patience *how, struct err *err) MRD_CHECKED;
-/* Asks the reachable replicas of t to remove the rows of `what`, which lies within t. ST_RETRY: one
- * of them is not done yet. *io_down is set to a node that could not be asked, if there is one. */
-enum status txn_sweep_tablet(struct txn_space *s, const struct txn_tablet *t,
-                             const struct txn_erasure *what, const struct txn_patience *how,
-                             node_id *io_down, struct err *err) MRD_CHECKED;
 /* Removes the rows of all dropped ranges now, although their history has not ended, and waits until
  * the reachable replicas are done. Reads of those rows fail with 72000 from then on. It writes no
  * row, so it works on full disks. *out_down: a node that could not be asked, or 0. */

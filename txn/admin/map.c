@@ -5,6 +5,7 @@
 #include "base/system_tables.h"
 #include "storage/mvcc/mvcc.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/tablet_list.h"
 #include "txn/run.h"
 #include "txn/space_int.h"
 
@@ -135,6 +136,55 @@ struct route map_find(struct txn_space *s, struct bytes key, bool below, unsigne
     return out;
 }
 
+struct visit {
+    bool (*fn)(void *arg, const struct route *row);
+    void *arg;
+    bool goes_on;
+};
+
+static bool visit_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
+{
+    struct visit *v = arg;
+    struct map_row row;
+
+    (void)ts;
+    if (read_row(key, value, &row))
+        v->goes_on = v->fn(v->arg, &row.route);
+    return v->goes_on;
+}
+
+void map_each(struct txn_space *s, struct bytes key, bool (*fn)(void *arg, const struct route *row),
+              void *arg)
+{
+    struct visit v = {fn, arg, true};
+    struct mvcc_slice slice = {.t = tablet_applied_ts(group_tablet(leader_group(s->system))),
+                               .max_rows = REQUEST_SLICE_ROWS,
+                               .max_ns = txn_slice_ns(s->o.hand),
+                               .row = visit_row,
+                               .arg = &v};
+    struct mvcc_read seen = {0};
+    struct buf first = {0}, end = {0};
+    struct bytes resume;
+    struct map_row row;
+    struct arena mem;
+    struct err err;
+    bool done = slice.t == 0;
+
+    arena_init(&mem, 0);
+    if (find_row(s, key, false, &mem, &row) && range_holds(&row.route.range, key))
+        key = row.route.range.start;
+    put_key(&first, &key);
+    put_key(&end, NULL);
+    slice.start = buf_bytes(&first);
+    slice.end = buf_bytes(&end);
+    while (!done && v.goes_on && key.len <= TXN_KEY_MAX &&
+           mvcc_scan(s->engine, &slice, &mem, &done, &resume, &seen, &err) == ST_OK)
+        slice.start = resume;
+    buf_fini(&first);
+    buf_fini(&end);
+    arena_fini(&mem);
+}
+
 /* Counting. */
 
 struct count {
@@ -168,22 +218,20 @@ out:
 static enum status count_by_leaders(struct txn_space *s, const struct txn_patience *how,
                                     struct count *count, struct err *err)
 {
-    struct txn_tablet tablet = {0};
-    enum status st = ST_OK;
+    struct txn_tablets all;
     struct arena mem;
+    enum status st;
 
     arena_init(&mem, 0);
-    count->n = 0;
-    do
-        TRY(txn_tablet_at(s, tablet.end, how, &mem, &tablet, err));
-    while (++count->n < count->limit && tablet.end.len > 0);
+    TRY(txn_tablets_in(s, (struct key_span){0}, how, &mem, &all, err));
+    count->n = all.n;
 out:
     arena_fini(&mem);
     return st;
 }
 
 /* This node knows of its own splits at once, but may hold few of the tablets. The map has all, but
- * may keep rows of merged ones. Asking every leader is exact, but slow, so it only confirms. */
+ * may keep rows of merged ones. Asking every leader is exact, but costly, so it only confirms. */
 enum status map_exceeds(struct txn_space *s, size_t n_more, size_t max,
                         const struct txn_patience *how, bool *out_exceeds, struct err *err)
 {

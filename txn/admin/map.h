@@ -20,6 +20,11 @@ struct txn_space;
 struct route map_find(struct txn_space *s, struct bytes key, bool below, unsigned n,
                       struct arena *mem);
 
+/* Calls fn for the rows of this node's replica of the map in key order, from the one that holds the
+ * key, until it returns false. Their ranges may overlap or leave gaps. */
+void map_each(struct txn_space *s, struct bytes key, bool (*fn)(void *arg, const struct route *row),
+              void *arg);
+
 /* Finds whether the cluster would have more than `max` tablets with `n_more` new ones. It may
  * overlook the splits of the last moments on other nodes, but never counts too many. */
 enum status map_exceeds(struct txn_space *s, size_t n_more, size_t max,

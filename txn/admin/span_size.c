@@ -1,124 +1,174 @@
 #include "txn/admin/span_size.h"
 
-#include "base/clock.h"
+#include "base/admission.h"
 #include "storage/tablet/span_share.h"
-#include "txn/admin/admin.h"
-#include "txn/admin/distance.h"
-#include "txn/space_int.h"
+#include "txn/admin/tablet_list.h"
+#include "txn/gateway/fan_out.h"
+#include "txn/gateway/row_count.h"
 
-enum { SNAPSHOT_MS = 500, SNAPSHOT_ROUND_TRIPS = 8 }; /* how long one snapshot is used */
+/* The size of the keys of one span in one tablet. */
+struct part {
+    uint64_t estimate;  /* 0: there is none */
+    uint64_t exact_max; /* above this many counted bytes, a higher estimate is used */
+    uint64_t counted;
+};
 
 struct measurement {
     struct txn_space *space;
-    const struct txn_patience *how;
-    struct txn *snapshot; /* owned; NULL before the first span */
-    int64_t renew_mono;
-    struct txn_tablet tablet; /* the last one looked up, in mem; group 0: none */
-    struct arena mem;
+    tstamp began;
+    struct key_spans keys; /* of the parts, in order */
+    struct {
+        ARRAY_OF(struct part)
+    } parts;
 };
 
-/* A snapshot is renewed now and then, because a table's history may be short. */
-static enum status renew_snapshot(struct measurement *m, struct err *err)
-{
-    struct txn_options opts = {.mode = TXN_READ_ONLY,
-                               .deadline_mono_ns = m->how->deadline_mono_ns,
-                               .cancel = m->how->cancel};
-    enum status st = ST_OK;
-
-    if (m->snapshot != NULL && space_mono(m->space) < m->renew_mono)
-        return ST_OK;
-    txn_free(m->snapshot);
-    m->snapshot = NULL;
-    TRY(txn_begin(m->space, &opts, &m->snapshot, err));
-    txn_in_background(m->snapshot);
-    m->renew_mono = space_mono(m->space) + SNAPSHOT_MS * (int64_t)NS_PER_MS +
-                    SNAPSHOT_ROUND_TRIPS * txn_farthest_rtt_ns(m->space);
-out:
-    return st;
-}
-
-/* Counts the current rows, and stops above max_bytes. */
-static enum status count_rows(struct measurement *m, const struct txn_scan_options *span,
-                              uint64_t max_bytes, uint64_t *out, struct err *err)
-{
-    struct txn_scan *scan = NULL;
-    struct bytes key, value;
-    enum status st;
-
-    *out = 0;
-    TRY(renew_snapshot(m, err));
-    TRY(txn_scan_open(m->snapshot, span, &scan, err));
-    while (*out <= max_bytes && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
-        *out += key.len + value.len;
-out:
-    txn_scan_close(scan);
-    return st == ST_NOTFOUND ? ST_OK : st;
-}
-
 /* Returns the fraction of the tablet's bytes that lie in the span; negative if it is unknown. */
-static double share_of(struct txn_space *s, const struct txn_tablet *tablet,
-                       const struct txn_scan_options *span)
+static double share_of(struct txn_space *s, const struct txn_tablet *tablet, struct key_span span)
 {
     struct group *g = store_group(s->o.store, tablet->group);
 
     if (!tablet->measured)
         return -1;
-    if (bytes_eq(span->start, tablet->start) && bytes_eq(span->end, tablet->end))
+    if (bytes_eq(span.start, tablet->start) && bytes_eq(span.end, tablet->end))
         return 1;
     if (g == NULL || !group_is_member(g))
         return -1;
-    return tablet_span_share(group_tablet(g), span->start, span->end);
+    return tablet_span_share(group_tablet(g), span.start, span.end);
 }
 
-static enum status add_tablet(struct measurement *m, const struct txn_scan_options *span,
-                              uint64_t *io_bytes, struct err *err)
+static void add_parts(struct measurement *m, const struct txn_tablets *tablets,
+                      struct key_span whole)
 {
-    const struct txn_tablet *tablet = &m->tablet;
-    double share = share_of(m->space, tablet, span);
-    uint64_t estimate = share < 0 ? 0 : (uint64_t)(share * (double)tablet->bytes), counted = 0;
-    /* A whole large tablet is only checked for being empty. */
-    bool is_large = share >= 1 && estimate > SPAN_SIZE_EXACT_BYTES;
-    uint64_t max_bytes = share < 0 ? UINT64_MAX : is_large ? 0 : SPAN_SIZE_EXACT_BYTES;
-    enum status st = count_rows(m, span, max_bytes, &counted, err);
+    for (size_t i = txn_tablets_find(tablets, whole.start);
+         i < tablets->n && key_before_end(tablets->items[i].start, whole.end); i++) {
+        const struct txn_tablet *tablet = &tablets->items[i];
+        struct key_span span = key_span_intersect(whole, KEY_SPAN_OF(tablet));
+        double share = share_of(m->space, tablet, span);
+        uint64_t estimate = share < 0 ? 0 : (uint64_t)(share * (double)tablet->bytes);
+        /* A whole large tablet is only checked for being empty. */
+        bool is_large = share >= 1 && estimate > SPAN_SIZE_EXACT_BYTES;
 
-    if (st == ST_OK && counted > max_bytes && estimate > counted)
-        counted = estimate;
-    else if (st == ST_OK && counted > max_bytes) /* the estimate lags behind recent writes */
-        st = count_rows(m, span, UINT64_MAX, &counted, err);
-    if (st == ST_OK)
-        *io_bytes += counted;
+        *ARRAY_PUSH(&m->keys) = span;
+        *ARRAY_PUSH(&m->parts) = (struct part){estimate, is_large ? 0 : SPAN_SIZE_EXACT_BYTES, 0};
+    }
+}
+
+/* An estimate below the counted bytes lags behind recent writes, and all rows are counted. */
+static bool is_estimated(const struct part *p)
+{
+    return p->counted > p->exact_max && p->estimate > p->counted;
+}
+
+static size_t part_at(const struct measurement *m, struct bytes key)
+{
+    return fan_out_find_span(m->keys.items, m->keys.n, key);
+}
+
+static bool skip_to_part(void *arg, struct key_span *io_keys)
+{
+    const struct measurement *m = arg;
+    size_t i = part_at(m, io_keys->start);
+
+    while (i < m->keys.n && is_estimated(&m->parts.items[i]))
+        i++;
+    if (i < m->keys.n)
+        *io_keys = key_span_intersect(*io_keys, m->keys.items[i]);
+    return i < m->keys.n;
+}
+
+/* Each request reads at a timestamp of its own, because a table's history may be short. */
+static bool ask_count(void *arg, struct key_span keys, struct async_op *a)
+{
+    const struct measurement *m = arg;
+    const struct part *p = &m->parts.items[part_at(m, keys.start)];
+    const struct row_counter counter = {
+        .bytes_max = p->counted <= p->exact_max ? p->exact_max - p->counted : UINT64_MAX};
+    struct request *rq = &a->op.rq;
+
+    admission_check(); /* a tablet on this node is read on this thread */
+    op_init(&a->op, m->space, REQUEST_SCAN, &a->mem);
+    a->op.hands_back = true;
+    rq->background = true;
+    rq->start = keys.start;
+    rq->end = keys.end;
+    rq->max_rows = REQUEST_SLICE_ROWS;
+    rq->reducer = row_counter_pack(&counter, &a->mem);
+    if (space_now(m->space, &rq->t, NULL) != ST_OK)
+        rq->t = m->began;
+    return true;
+}
+
+static enum status take_count(void *arg, const struct op *op, struct key_span *io_covered,
+                              struct err *err)
+{
+    struct measurement *m = arg;
+    struct row_count count = {0};
+    enum status st;
+
+    TRY(op_result(op, err));
+    for (size_t i = 0; i < op->a.n_rows; i++) {
+        const struct request_row *row = &op->a.rows[i];
+
+        if (row->key.len == 0)
+            TRY(row_count_add(row->value, &count, err));
+        else
+            count.bytes += row->key.len + row->value.len;
+    }
+    m->parts.items[part_at(m, io_covered->start)].counted += count.bytes;
+    if (!op->a.done)
+        io_covered->end = op->a.resume;
+out:
     return st;
 }
 
-static enum status find_tablet(struct measurement *m, struct bytes key, struct err *err)
+static enum status count_parts(struct measurement *m, const struct txn_patience *how,
+                               struct err *err)
 {
-    const struct txn_tablet *t = &m->tablet;
+    const struct fan_out_work work = {
+        .arg = m, .narrow = skip_to_part, .prepare = ask_count, .take = take_count};
+    struct admission_ticket ticket;
+    enum status st = space_now(m->space, &m->began, err);
 
-    if (t->group != 0 && key_span_contains(KEY_SPAN_OF(t), key))
-        return ST_OK;
-    return txn_tablet_at(m->space, key, m->how, &m->mem, &m->tablet, err);
+    if (st != ST_OK)
+        return st;
+    if (m->space->admission != NULL)
+        admission_enter(&ticket, m->space->admission,
+                        (struct admission_claim){.tenant = ADMISSION_BACKGROUND,
+                                                 .is_helper = true,
+                                                 .cancel = how->cancel});
+    st = fan_out_run(m->space, (struct key_span){0}, &work, how, err);
+    if (m->space->admission != NULL)
+        admission_end(&ticket);
+    return st;
 }
 
 enum status txn_span_size(struct txn_space *s, const struct key_span *spans, size_t n,
                           const struct txn_patience *how, uint64_t *io_bytes, struct err *err)
 {
-    struct measurement m = {.space = s, .how = how};
-    enum status st = ST_OK;
+    struct measurement m = {.space = s};
+    struct txn_tablets tablets;
+    struct key_spans united = {0};
+    struct arena mem;
+    enum status st;
 
-    arena_init(&m.mem, 0);
-    for (const struct key_span *whole = spans; whole < spans + n; whole++) {
-        struct txn_scan_options part = {.end = whole->start};
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < n; i++)
+        if (!key_span_is_empty(spans[i]))
+            *ARRAY_PUSH(&united) = spans[i];
+    united.n = united.n > 1 ? key_spans_unite(united.items, united.n) : united.n;
+    TRY(txn_tablets_of_spans(s, united.items, united.n, how, &mem, &tablets, err));
+    for (size_t i = 0; i < united.n; i++)
+        add_parts(&m, &tablets, united.items[i]);
+    TRY(count_parts(&m, how, err));
+    for (size_t i = 0; i < m.parts.n; i++) {
+        const struct part *p = &m.parts.items[i];
 
-        for (bool more = !key_span_is_empty(*whole); more;
-             more = key_end_below(part.end, whole->end)) {
-            part.start = part.end;
-            TRY(find_tablet(&m, part.start, err));
-            part.end = key_end_min(m.tablet.end, whole->end);
-            TRY(add_tablet(&m, &part, io_bytes, err));
-        }
+        *io_bytes += is_estimated(p) ? p->estimate : p->counted;
     }
 out:
-    txn_free(m.snapshot);
-    arena_fini(&m.mem);
+    ARRAY_FINI(&united);
+    ARRAY_FINI(&m.keys);
+    ARRAY_FINI(&m.parts);
+    arena_fini(&mem);
     return st;
 }

@@ -11,7 +11,7 @@ enum { SPAN_SIZE_EXACT_BYTES = 2 * 1024 * 1024 };
 
 /* Adds the bytes of the keys and values in the spans to *io_bytes. Up to SPAN_SIZE_EXACT_BYTES of a
  * span in each tablet, the current rows are counted. Above that the tablet's own estimate is used,
- * which includes old versions. Consecutive spans in one tablet share their round trips. */
+ * which includes old versions. All tablets are asked at once, twice. */
 enum status txn_span_size(struct txn_space *s, const struct key_span *spans, size_t n,
                           const struct txn_patience *how, uint64_t *io_bytes,
                           struct err *err) MRD_CHECKED;

@@ -8,6 +8,7 @@
 #include "storage/group/group_erase.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
+#include "txn/admin/sweep.h"
 #include "txn/run.h"
 #include "txn/space_int.h"
 
@@ -266,48 +267,28 @@ out:
     return st;
 }
 
-static enum status request_close(struct txn_space *s, struct bytes key, tstamp t,
-                                 const struct txn_patience *how, struct err *err)
+/* Its empty commands are what lets the horizon of a tablet pass a moment where nobody writes any more. */
+static void close_at(struct txn_space *s, struct bytes key, tstamp t,
+                     const struct txn_patience *how)
 {
     struct op op;
-    enum status st;
 
     op_init(&op, s, REQUEST_CLOSE, NULL);
     op.rq.start = key;
     op.rq.t = t;
     op_limit(&op, how);
-    st = op_run(&op, err);
+    (void)!op_run(&op, NULL); /* after a failure its rows go with the next write */
     op_fini(&op);
-    return st;
 }
 
-/* Its empty commands are what lets the horizon of a tablet pass a moment where nobody writes any more. */
-static void close_at(struct txn_space *s, struct bytes key, tstamp t,
-                     const struct txn_patience *how)
-{
-    struct err err;
-
-    (void)request_close(s, key, t, how, &err); /* then its rows go with the next write */
-}
-
-enum status txn_fence_tablet(struct txn_space *s, struct bytes key, tstamp t,
-                             const struct txn_patience *how, struct err *err)
-{
-    enum status st = space_wait_after(s, t, space_mono(s) + s->o.op_timeout_ns, err);
-
-    return st == ST_OK ? request_close(s, key, t, how, err) : st;
-}
-
-/* kind: ERASE or SWEEP. */
-static enum status erase_at(struct txn_space *s, enum request_kind kind, node_id node,
-                            const struct group_erasure *what, const struct txn_patience *how,
-                            struct err *err)
+static enum status erase_at(struct txn_space *s, node_id node, const struct group_erasure *what,
+                            const struct txn_patience *how, struct err *err)
 {
     struct err why;
     struct op op;
     enum status st;
 
-    op_init(&op, s, kind, NULL);
+    op_init(&op, s, REQUEST_ERASE, NULL);
     op.node = node;
     op.once = true;
     op.rq.start = what->start;
@@ -332,44 +313,8 @@ static enum status erase_everywhere(struct txn_space *s, const struct txn_tablet
     TRY(space_now(s, &now, err));
     close_at(s, what->start, now, how);
     for (size_t i = 0; i < t->n_replicas; i++)
-        if (erase_at(s, REQUEST_ERASE, t->replicas[i], what, how, err) != ST_OK)
+        if (erase_at(s, t->replicas[i], what, how, err) != ST_OK)
             st = ST_RETRY;
-out:
-    return st;
-}
-
-static enum status sweep_reachable(struct txn_space *s, const struct txn_tablet *t,
-                                   const struct group_erasure *what, const struct txn_patience *how,
-                                   node_id *io_down, struct err *err)
-{
-    enum status st = ST_OK;
-
-    for (size_t i = 0; i < t->n_replicas; i++) {
-        node_id node = t->replicas[i];
-
-        if (node != s->o.node && !space_peer_up(s, node))
-            *io_down = node;
-        else if (erase_at(s, REQUEST_SWEEP, node, what, how, err) != ST_OK)
-            st = ST_RETRY;
-    }
-    return st;
-}
-
-/* A replica must have applied a command from after the drop. One is logged only when a reachable
- * replica is not done, so that waiting for a node that is down writes nothing. */
-enum status txn_sweep_tablet(struct txn_space *s, const struct txn_tablet *t,
-                             const struct txn_erasure *what, const struct txn_patience *how,
-                             node_id *io_down, struct err *err)
-{
-    const struct group_erasure part = {what->start, what->end, what->died};
-    tstamp now;
-    enum status st;
-
-    if (sweep_reachable(s, t, &part, how, io_down, err) == ST_OK)
-        return ST_OK;
-    TRY(space_now(s, &now, err));
-    close_at(s, part.start, now, how);
-    st = sweep_reachable(s, t, &part, how, io_down, err);
 out:
     return st;
 }
@@ -400,7 +345,7 @@ enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
                           "tablets of dropped tables have not been merged yet");
         part.end = goes_on ? t.end : what->end;
         all &= st == ST_REJECT;
-        all &= txn_sweep_tablet(s, &t, &part, how, &down, err) == ST_OK;
+        all &= txn_sweep_tablets(s, &(struct txn_tablets){&t, 1}, &part, how, &down, err) == ST_OK;
         part.start = t.end;
     }
     st = all ? ST_OK : ST_RETRY;

@@ -1,56 +1,10 @@
-/* What is asked of a space outside any transaction: outcomes, schema leases, digests. */
+/* What is asked of a space outside any transaction: schema leases and digests. */
 #include "base/check.h"
 #include "base/clock.h"
 #include "txn/admin/admin.h"
-#include "txn/admin/committed.h"
 #include "txn/space_int.h"
 
 enum { LEASE_TRIES = 100, DIGEST_TIMEOUT_S = 60 };
-
-/* One tablet after the other. look: whether it was committed, so that nothing need be logged where it never was. */
-static enum status ask_all(struct txn_space *s, struct txn_id id, bool look,
-                           const struct txn_patience *how, tstamp *out_ts, struct err *err)
-{
-    struct buf from = {0};
-    enum status st = ST_NOTFOUND;
-    struct arena mem;
-    bool done = false;
-
-    arena_init(&mem, 0);
-    while (!done && (st == ST_NOTFOUND || st == ST_ABORT)) {
-        struct op op;
-
-        op_init(&op, s, REQUEST_OUTCOME, &mem);
-        op.rq.commit.id = id;
-        op.rq.look = look;
-        op.rq.start = buf_bytes(&from);
-        op_limit(&op, how);
-        st = op_run(&op, err);
-        done = op.a.done;
-        *out_ts = op.a.ts;
-        buf_assign(&from, op.a.resume);
-        op_fini(&op);
-    }
-    arena_fini(&mem);
-    buf_fini(&from);
-    return st;
-}
-
-bool txn_has_committed(struct txn_space *s, struct txn_id id, const struct txn_patience *how)
-{
-    struct err ignored;
-    tstamp ts;
-
-    return ask_all(s, id, true, how, &ts, &ignored) == ST_OK;
-}
-
-enum status txn_outcome(struct txn_space *s, struct txn_id id, const struct txn_patience *how,
-                        tstamp *out_ts, struct err *err)
-{
-    enum status st = ask_all(s, id, true, how, out_ts, err);
-
-    return st == ST_NOTFOUND || st == ST_ABORT ? ask_all(s, id, false, how, out_ts, err) : st;
-}
 
 static enum status ask_lease(struct txn_space *s, const struct txn_patience *how,
                              struct leader_lease *out, struct err *err)
@@ -170,45 +124,6 @@ enum status txn_digest(struct txn_space *s, node_id node, struct bytes start, st
     if (st == ST_OK)
         *out = sum;
     arena_fini(&mem);
-    buf_fini(&from);
-    return st;
-}
-
-static enum status close_tablet(struct txn_space *s, tstamp t, struct buf *io_from, bool *out_done,
-                                struct err *err)
-{
-    struct op op;
-    struct arena mem;
-    struct route where;
-    enum status st;
-
-    op_init(&op, s, REQUEST_CLOSE, NULL);
-    op.rq.start = buf_bytes(io_from);
-    op.rq.t = t;
-    op_limit(&op, NULL);
-    TRY(op_run(&op, err));
-    op_fini(&op);
-    arena_init(&mem, 0);
-    where = routes_find(&s->routes, buf_bytes(io_from), false, &mem);
-    *out_done = where.range.end.len == 0;
-    buf_assign(io_from, where.range.end);
-    arena_fini(&mem);
-out:
-    return st;
-}
-
-enum status txn_stable_ts(struct txn_space *s, tstamp *out_ts, struct err *err)
-{
-    struct buf from = {0};
-    bool done = false;
-    tstamp now;
-    enum status st;
-
-    TRY(space_now(s, &now, err));
-    while (!done)
-        TRY(close_tablet(s, now, &from, &done, err));
-    *out_ts = now;
-out:
     buf_fini(&from);
     return st;
 }

@@ -3,7 +3,8 @@
 #include "base/clock.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/dropped_spans.h"
-#include "txn/admin/erase.h"
+#include "txn/admin/sweep.h"
+#include "txn/rpc/op_time.h"
 #include "txn/space_int.h"
 
 enum { POLL_MS = 50 };
@@ -76,33 +77,30 @@ static enum status pause_before_retry(struct txn_space *s, const struct txn_pati
     return ST_OK;
 }
 
-/* Goes over the range tablet by tablet. Each attempt looks the tablet up again: it may be split,
- * merged or moved meanwhile. */
-static enum status purge_range(struct txn_space *s, struct txn_erasure rest,
+/* Each attempt lists the tablets again: they may be split, merged or moved meanwhile. */
+static enum status purge_range(struct txn_space *s, struct txn_erasure range,
                                const struct txn_patience *how, node_id *io_down, struct err *err)
 {
-    struct buf next = {0};
+    struct txn_tablets tablets;
+    struct err why = {.st = ST_OK};
     struct arena mem;
-    enum status st = ST_OK;
+    enum status st;
 
     arena_init(&mem, 0);
-    while (bytes_cmp(rest.start, rest.end) < 0) {
-        struct txn_erasure part = rest;
-        struct txn_tablet t;
-
+    for (;;) {
+        st = txn_tablets_in(s, KEY_SPAN_OF(&range), how, &mem, &tablets, err);
+        if (st == ST_RETRY && why.st != ST_OK && txn_check_patience(s, how, NULL) == ST_RETRY &&
+            err != NULL)
+            *err = why; /* it says more than that the deadline has passed */
+        TRY(st);
+        if (txn_sweep_tablets(s, &tablets, &range, how, io_down, &why) == ST_OK)
+            break;
+        if (err != NULL)
+            *err = why;
+        TRY(pause_before_retry(s, how, err));
         arena_reset(&mem);
-        TRY(txn_tablet_at(s, rest.start, how, &mem, &t, err));
-        if (key_end_below(t.end, rest.end))
-            part.end = t.end;
-        if (txn_sweep_tablet(s, &t, &part, how, io_down, err) == ST_OK) {
-            buf_assign(&next, part.end);
-            rest.start = buf_bytes(&next);
-        } else {
-            TRY(pause_before_retry(s, how, err));
-        }
     }
 out:
-    buf_fini(&next);
     arena_fini(&mem);
     return st;
 }

@@ -7,6 +7,8 @@
 #include "txn/changes/change_waiter.h"
 #include "txn/changes/quiet_check.h"
 #include "txn/gateway/async_op.h"
+#include "txn/rpc/call_batch.h"
+#include "txn/rpc/op_time.h"
 
 enum {
     BUFFER_BYTES = 4 * 1024 * 1024, /* of the answers of all spans together */
@@ -40,6 +42,7 @@ struct change_reader {
     struct arena mem;
     struct heap spans; /* by head */
     struct async_group *group;
+    struct call_batch *batch; /* a reference */
     tstamp after, passed;
     int64_t round_at_mono; /* when a wait may send its next requests */
     int64_t ahead_ns;      /* the least time for which they may be parked */
@@ -62,6 +65,7 @@ struct change_reader *change_reader_open(struct txn_space *s, tstamp after)
     r->after = after;
     r->spans.less = precedes;
     r->group = async_group_new();
+    r->batch = call_batch_new(s, CALL_BATCH_FIRST);
     arena_init(&r->mem, 0);
     return r;
 }
@@ -110,6 +114,7 @@ void change_reader_close(struct change_reader *r)
     }
     heap_fini(&r->spans);
     async_group_unref(r->group);
+    call_batch_unref(r->batch);
     arena_fini(&r->mem);
     free(r);
 }
@@ -144,6 +149,8 @@ static void ask(struct change_reader *r, struct span *p, tstamp want)
         a->op.rq.limit = SIMULATED_ANSWER_BYTES;
     a->op.rq.background = true;
     async_group_add(r->group, a);
+    if (r->spans.n > 1)
+        async_op_use_batch(a, r->batch);
     async_op_start(a);
 }
 
@@ -174,6 +181,7 @@ static void ask_all(struct change_reader *r, tstamp want)
 {
     struct checks checks = {0};
 
+    call_batch_hold(r->batch);
     for (size_t i = 0; i < r->spans.n; i++) {
         struct span *p = r->spans.items[i];
 
@@ -183,6 +191,7 @@ static void ask_all(struct change_reader *r, tstamp want)
             ask(r, p, want);
         p->checked = want;
     }
+    call_batch_release_later(r->batch);
     for (size_t i = 0; i < checks.n; i++) {
         quiet_check_start(checks.items[i]);
         quiet_check_unref(checks.items[i]);
@@ -295,18 +304,6 @@ static enum status take_answers(struct change_reader *r, bool *out_any, struct e
     return st;
 }
 
-static enum status check_patience(const struct change_reader *r, const struct txn_patience *how,
-                                  struct err *err)
-{
-    if (how->cancel != NULL && __atomic_load_n(how->cancel, __ATOMIC_RELAXED))
-        return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
-                       "canceling statement due to user request");
-    if (how->deadline_mono_ns != 0 && space_mono(r->s) >= how->deadline_mono_ns)
-        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                       "the operation did not finish before its deadline");
-    return ST_OK;
-}
-
 static void skip_returned(struct change_reader *r)
 {
     struct span *p = heap_top(&r->spans);
@@ -342,7 +339,7 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
         if (MUTATED(stream_token_inside_commit) && p->head.at.ts == through &&
             p->head.at.key.len > 0)
             break;
-        TRY(check_patience(r, how, err));
+        TRY(txn_check_patience(r->s, how, err));
         ask_all(r, through);
         TRY(take_answers(r, &any, err));
         r->pending = !any && r->attached;
@@ -391,9 +388,11 @@ enum status change_reader_poll(struct change_reader *r, tstamp want, tstamp *out
     if (due && now < r->round_at_mono) {
         *out_pause_ns = r->round_at_mono - now;
     } else if (due) {
+        call_batch_hold(r->batch);
         for (size_t i = 0; i < r->spans.n; i++)
             if (is_unasked(r->spans.items[i], want))
                 ask(r, r->spans.items[i], want);
+        call_batch_release_later(r->batch);
         r->round_at_mono =
             now + (IDLE_ROUND_US + (int64_t)r->spans.n * IDLE_ROUND_SPAN_US) * NS_PER_US;
     }
@@ -420,7 +419,7 @@ enum status change_reader_wait(struct change_reader *r, int64_t wait_ns,
         left_ns = until - space_mono(r->s);
         if (left_ns <= 0)
             return space_now(r->s, out_through, err);
-        TRY(check_patience(r, how, err));
+        TRY(txn_check_patience(r->s, how, err));
         if (pause_ns < 0 || pause_ns > poll_ns)
             pause_ns = poll_ns;
         space_sleep(r->s, &r->group->waker, left_ns < pause_ns ? left_ns : pause_ns);

@@ -102,13 +102,14 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
         op_init(op, m->s, kinds[m->phase], NULL);
     if (m->phase > PREPARE)
         op->deadline_mono_ns = space_mono(m->s) + m->s->o.op_timeout_ns;
-    op->rq.part = (struct leader_part){.id = m->id,
-                                       .part = part,
-                                       .since = m->since,
-                                       .anchors = buf_bytes(&m->anchors),
-                                       .alias = t != NULL && part == 0 ? t->id : (struct txn_id){0},
-                                       .s = m->s_end,
-                                       .haste = t != NULL ? PART_SENT : m->haste};
+    op->rq.part =
+        (struct leader_part){.id = m->id,
+                             .part = part,
+                             .since = m->since,
+                             .anchors = buf_bytes(&m->anchors),
+                             .alias = t != NULL && part == m->home ? t->id : (struct txn_id){0},
+                             .s = m->s_end,
+                             .haste = t != NULL ? PART_SENT : m->haste};
     if (m->phase <= PREPARE) {
         op->addressed = op->rq.group = g->group;
         op->rq.ref.keeps_id = m->phase == COMMIT && txn_must_keep_id(t);
@@ -340,13 +341,26 @@ static void prepare_next(struct many *m)
     run_legs(m, PREPARE, first, m->n_asked);
 }
 
+static void refuse_too_many(struct many *m)
+{
+    struct err err;
+
+    (void)err_set(&err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                  "the transaction writes to %zu tablets, but the limit is %d", m->n_writers,
+                  RECORD_PARTS_MAX);
+    tell(m, err_hint(&err, "Divide it into smaller transactions."), &err);
+    many_free(m);
+}
+
 /* T8: revoking leases can take longer than a vote lasts, so a schema change does that first. It
  * sends the catalog's writes as a commit that cannot meet its bound. The leader takes the locks,
  * revokes the leases, and then refuses the commit but keeps both. */
 static void revoke_or_vote(struct many *m)
 {
-    if (m->t->schema && m->n_writers > 0 && m->n_legs > m->n_writers &&
-        m->legs[0]->group == TXN_CATALOG_GROUP)
+    if (m->n_writers > RECORD_PARTS_MAX)
+        refuse_too_many(m);
+    else if (m->t->schema && m->n_writers > 0 && m->n_legs > m->n_writers &&
+             m->legs[0]->group == TXN_CATALOG_GROUP)
         run_legs(m, REVOKE, 0, 1);
     else
         run_legs(m, VOTE, m->n_writers, m->n_legs);

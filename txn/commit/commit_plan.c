@@ -62,6 +62,31 @@ static void plan_writers(struct many *m)
     }
 }
 
+/* T46: the home takes part even if a rollback or a split has left it without writes. Its anchor is
+ * then its first key, which no split takes away. */
+static void plan_home(struct many *m)
+{
+    const struct txn *t = m->t;
+    struct leg *home;
+
+    m->home = 0;
+    if (t->home == 0 || m->n_legs == 0 || MUTATED(first_writer_stores_id))
+        return;
+    while (m->home < m->n_legs && m->legs[m->home]->group != t->home)
+        m->home++;
+    if (m->home < m->n_legs)
+        return;
+    if (MUTATED(home_without_writes_left_out)) {
+        m->home = 0;
+        return;
+    }
+    home = many_add_leg(m, t->home);
+    home->anchor = buf_bytes(&t->home_start);
+    for (; m->home > 0 && by_anchor(&m->legs[m->home - 1], &home) > 0; m->home--)
+        m->legs[m->home] = m->legs[m->home - 1];
+    m->legs[m->home] = home;
+}
+
 /* T18: a voter may have merged with the tablet after it. Pinned locks would then keep the
  * transaction from writing there until they expire. */
 static void plan_neighbors(struct many *m)
@@ -94,6 +119,7 @@ void many_plan(struct many *m)
         plan_ahead(m);
     else
         plan_writers(m);
+    plan_home(m);
     m->n_writers = m->n_legs;
     for (const struct txn_part *p = &m->t->part; p != NULL; p = p->more) {
         struct leg *g = NULL;
@@ -117,6 +143,9 @@ void many_plan(struct many *m)
     }
     for (size_t i = 1; i < m->n_writers; i++) /* participants are numbered in key order */
         ASSERT(bytes_cmp(m->legs[i - 1]->anchor, m->legs[i]->anchor) <= 0);
+    /* T46: the home's request is bound to its locks, so no other tablet can answer it. */
+    ASSERT(m->t->home == 0 || m->n_writers == 0 || m->legs[m->home]->term != 0 ||
+           m->legs[m->home]->group != m->t->home);
     if (m->n_legs > m->n_writers)
         plan_neighbors(m);
     buf_reset(&m->anchors);

@@ -49,6 +49,7 @@ struct many {
     tstamp s_end;          /* its timestamp; 0: it is not committed */
     struct buf anchors;
     size_t n_writers;
+    size_t home;       /* the writer that stores the id that the client knows (T46) */
     size_t n_asked;    /* ... of which so many have been asked to prepare */
     struct leg **legs; /* owned; those that write first, by key */
     size_t n_legs, cap_legs;

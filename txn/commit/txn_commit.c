@@ -603,6 +603,8 @@ void txn_free(struct txn *t)
     if (t->steps != NULL)
         step_log_free(t->steps);
     buf_fini(&t->part.first);
+    if (t->home != 0)
+        buf_fini(&t->home_start);
     for (struct txn_part *p = t->part.more, *more; p != NULL; p = more) {
         more = p->more;
         buf_fini(&p->first);

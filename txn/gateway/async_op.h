@@ -37,9 +37,15 @@ struct async_op *async_op_new(void);
 /* Starts a request that is not running. It is ended by async_op_cancel(), not by the deadline or
  * cancel flag of the statement. */
 void async_op_start(struct async_op *a);
+/* The same, but the first steps run on the caller's thread, and the deadline in `op` is kept. */
+void async_op_start_here(struct async_op *a);
+/* Makes a request that is not running travel in the batch. */
+void async_op_use_batch(struct async_op *a, struct call_batch *batch);
 /* Waits until the request is not running. Fails if t's statement is cancelled or times out. */
 enum status async_op_wait(struct async_op *a, const struct txn *t, struct err *err) MRD_CHECKED;
-/* Makes the request end soon, and waits for that. */
+/* Makes the request end soon. */
+void async_op_interrupt(struct async_op *a);
+/* The same for a request that is in no group, and waits for that. */
 void async_op_cancel(struct async_op *a);
 /* Does not wait: a running request is cancelled and frees itself. It must borrow nothing. */
 void async_op_free(struct async_op *a);

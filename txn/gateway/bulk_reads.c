@@ -3,14 +3,9 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "base/mutant.h"
-#include "txn/gateway/async_op.h"
+#include "txn/gateway/scattered_gets.h"
 
-enum {
-    KEY_BYTES_MAX = 4 * 1024 * 1024, /* in one request */
-    PARALLEL_MAX = 32,               /* requests at a time */
-    NS_PER_SCALE = NS_PER_MS / 2
-};
+enum { NS_PER_SCALE = NS_PER_MS / 2 };
 
 struct bulk {
     struct txn *t;
@@ -32,7 +27,7 @@ size_t txn_batch_scale(const struct txn *t)
     return scale < TXN_BATCH_SCALE_MAX ? (size_t)scale : TXN_BATCH_SCALE_MAX;
 }
 
-static void charge(struct txn_bulk *how, const struct mvcc_item *items, size_t n)
+void txn_bulk_charge(struct txn_bulk *how, const struct mvcc_item *items, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         size_t len = items[i].found ? items[i].value.len : 0;
@@ -56,29 +51,26 @@ static enum status get_in_small_batches(const struct bulk *b, enum txn_lock lock
         size_t n = b->n - at < TXN_GETS_MAX ? b->n - at : TXN_GETS_MAX;
 
         TRY(txn_get_many(b->t, &b->items[at], n, lock, b->mem, &got, err));
-        charge(b->how, &b->items[at], got);
+        txn_bulk_charge(b->how, &b->items[at], got);
     }
 out:
     return st;
 }
 
-/* Returns how many items from `at` on go into one request. *out_group is 0 if no route is known. */
-static size_t plan_request(const struct bulk *b, size_t at, group_id *out_group)
+/* Returns how many items from `at` on go into one request. */
+static size_t plan_request(const struct bulk *b, size_t at)
 {
-    size_t n = 0, bytes = 0;
     struct route where;
     struct arena mem;
+    size_t n = 1;
 
     arena_init(&mem, 0);
     where = routes_find(&b->t->s->routes, b->items[at].key, false, &mem);
-    do
-        bytes += b->items[at + n++].key.len;
-    while (at + n < b->n && n < TXN_BULK_KEYS_MAX && bytes < KEY_BYTES_MAX &&
-           !b->answered[at + n] &&
-           (where.group == 0 || range_holds(&where.range, b->items[at + n].key)));
+    while (at + n < b->n && n < TXN_BULK_KEYS_MAX && !b->answered[at + n] &&
+           (where.group == 0 || range_holds(&where.range, b->items[at + n].key)))
+        n++;
     arena_fini(&mem);
-    *out_group = where.group;
-    return n;
+    return gets_per_request(b->t, &b->items[at], n);
 }
 
 static void init_request(const struct bulk *b, size_t at, size_t n, struct op *op)
@@ -93,64 +85,19 @@ static void init_request(const struct bulk *b, size_t at, size_t n, struct op *o
 static void note_answered(const struct bulk *b, const struct op *op)
 {
     memset(&b->answered[op->rq.items - b->items], true, op->a.n_got);
-    charge(b->how, op->rq.items, op->a.n_got);
+    txn_bulk_charge(b->how, op->rq.items, op->a.n_got);
 }
 
-/* Takes the result of a parallel request that has ended. Even one that failed may hold locks. */
-static void finish_parallel(const struct bulk *b, struct op *op, tstamp asked)
+/* What this leaves unanswered, for whatever reason, is left to get_in_order(). */
+static enum status get_at_once(const struct bulk *b, struct err *err)
 {
-    struct txn *t = b->t;
-    size_t n_got;
+    struct op like;
 
-    if (!MUTATED(parallel_locks_forgotten))
-        txn_take_part(t, op);
-    txn_saw(t, &op->a.seen);
-    txn_tell_meter(t, op->rq.group, op->n_calls);
-    t->n_calls += op->n_calls;
-    n_got = op->st == ST_OK && !t->lost_locks ? op->a.n_got : 0;
-    for (size_t i = 0; i < op->rq.n_items; i++) {
-        struct mvcc_item *item = &op->rq.items[i];
-
-        item->found &= i < n_got;
-        item->value = item->found ? arena_copy(b->mem, item->value) : bytes_of(NULL, 0);
-        item->moved = bytes_of(NULL, 0);
-    }
-    if (n_got > 0) {
-        txn_note_stood(t, op, asked);
-        note_answered(b, op);
-    }
-}
-
-/* Sends one request to each of the next tablets, and advances *io_at past them. What they leave
- * unanswered, for whatever reason, is left to get_in_order(). */
-static enum status get_in_parallel(const struct bulk *b, size_t *io_at, struct err *err)
-{
-    tstamp asked = tt_now(b->t->s->o.tt).earliest;
-    struct async_op *ops[PARALLEL_MAX];
-    group_id group, previous = 0;
-    enum status st = ST_OK;
-    size_t n_ops = 0;
-
-    for (size_t n; *io_at < b->n && n_ops < PARALLEL_MAX; *io_at += n, previous = group) {
-        struct async_op *a;
-
-        n = plan_request(b, *io_at, &group);
-        if (group == 0 || group == previous || n == b->n)
-            continue;
-        a = ops[n_ops++] = async_op_new();
-        init_request(b, *io_at, n, &a->op);
-        a->op.lock_timeout_ns = NS_PER_MS;
-        txn_address(b->t, &a->op);
-        async_op_start(a);
-    }
-    for (size_t i = 0; i < n_ops; i++) {
-        if (st == ST_OK)
-            st = async_op_wait(ops[i], b->t, err);
-        async_op_cancel(ops[i]); /* it borrows the items */
-        finish_parallel(b, &ops[i]->op, asked);
-        async_op_free(ops[i]);
-    }
-    return st;
+    if (gives_up(b->how) || !gets_are_scattered(b->t, b->items, b->n, b->mode, b->how->order))
+        return ST_OK;
+    init_request(b, 0, b->n, &like);
+    like.a.mem = b->mem;
+    return gets_fan_out(b->t, &like, b->how, b->answered, err);
 }
 
 static enum status get_in_order(const struct bulk *b, struct err *err)
@@ -158,14 +105,13 @@ static enum status get_in_order(const struct bulk *b, struct err *err)
     enum status st = ST_OK;
 
     for (size_t at = 0; at < b->n && st == ST_OK; at++) {
-        group_id group;
         struct op op;
 
         if (b->answered[at])
             continue;
         if (gives_up(b->how))
             break;
-        init_request(b, at, plan_request(b, at, &group), &op);
+        init_request(b, at, plan_request(b, at), &op);
         op.a.mem = b->mem;
         st = txn_op_run(b->t, &op, err);
         if (st == ST_OK)
@@ -191,7 +137,7 @@ static enum status overlay_own_writes(const struct bulk *b, struct err *err)
         *item = (struct mvcc_item){.key = item->key, .found = !own->tombstone};
         if (item->found)
             item->value = arena_copy(b->mem, own->value);
-        charge(b->how, item, 1);
+        txn_bulk_charge(b->how, item, 1);
     }
 out:
     return st;
@@ -229,8 +175,7 @@ enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum t
     }
     TRY(txn_validate(t, err));
     b.answered = xcalloc(n, sizeof *b.answered);
-    for (size_t at = 0; io_how->order == TXN_ANY_ORDER && at < n && !gives_up(io_how);)
-        TRY(get_in_parallel(&b, &at, err));
+    TRY(get_at_once(&b, err));
     TRY(get_in_order(&b, err));
     TRY(overlay_own_writes(&b, err));
 out:

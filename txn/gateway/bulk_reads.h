@@ -10,13 +10,15 @@
 
 enum {
     TXN_BULK_KEYS_MAX = 32768, /* in one request */
+    /* txn_get_many() and txn_lock_rows() take so many, which pays if many tablets hold them. */
+    TXN_SCATTERED_KEYS_MAX = 1024,
     TXN_BATCH_SCALE_MAX = 256
 };
 
 enum txn_lock_order {
-    /* Locks are taken in key order, so two such calls never deadlock. One round trip per tablet. */
+    /* Locks are waited for in key order, so two such calls do not deadlock (T45). */
     TXN_KEY_ORDER,
-    TXN_ANY_ORDER /* all tablets at once */
+    TXN_ANY_ORDER /* it may keep later keys locked while it waits */
 };
 
 struct txn_bulk {
@@ -24,6 +26,9 @@ struct txn_bulk {
     size_t value_bytes_left; /* calls count it down, and may overshoot by one round of answers */
     bool incomplete;         /* set when it ran out: the remaining items are unread and not found */
 };
+
+/* Counts the values of answered items against value_bytes_left. */
+void txn_bulk_charge(struct txn_bulk *how, const struct mvcc_item *items, size_t n);
 
 /* Does what txn_get_many() does, for any number of items in ascending key order. Reads without
  * locks, and all reads at cluster version 1, still take a request for every TXN_GETS_MAX keys. */

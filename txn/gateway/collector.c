@@ -2,6 +2,7 @@
 
 #include "base/admission.h"
 #include "base/clock.h"
+#include "txn/gateway/row_count.h"
 
 enum { ROWS_PER_YIELD = 32 };
 
@@ -9,9 +10,10 @@ void collector_open(struct collector *c, const struct request *rq, struct answer
 {
     *c = (struct collector){.rq = rq, .a = a};
     a->n_rows = a->row_bytes = 0;
-    if (rq->reducer.len == 0 || rq->reducers == NULL)
+    if (rq->reducer.len == 0)
         return;
-    c->reducer = rq->reducers->open(rq->reducer);
+    c->reducers = rq->reducer.ptr[0] == ROW_COUNT_FORMAT ? &row_count_reducers : rq->reducers;
+    c->reducer = c->reducers != NULL ? c->reducers->open(rq->reducer) : NULL;
     c->until_mono = mono_now() + COLLECTOR_REDUCE_MS * (int64_t)NS_PER_MS;
 }
 
@@ -20,7 +22,7 @@ bool collector_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
     struct collector *c = arg;
     const struct request *rq = c->rq;
     enum txn_reduced fate =
-        c->reducer == NULL ? TXN_ROW_LEFT : rq->reducers->add(c->reducer, key, value);
+        c->reducer == NULL ? TXN_ROW_LEFT : c->reducers->add(c->reducer, key, value);
 
     if (fate == TXN_ROW_LEFT && (rq->filter == NULL || rq->filter(rq->filter_arg, key, value)))
         answer_add(c->a, key, ts, value);
@@ -52,7 +54,7 @@ void collector_close(struct collector *c)
 {
     if (c->reducer == NULL)
         return;
-    answer_add(c->a, bytes_of(NULL, 0), 0, c->rq->reducers->summary(c->reducer));
-    c->rq->reducers->close(c->reducer);
+    answer_add(c->a, bytes_of(NULL, 0), 0, c->reducers->summary(c->reducer));
+    c->reducers->close(c->reducer);
     c->reducer = NULL;
 }

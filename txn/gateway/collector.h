@@ -16,6 +16,7 @@ enum { COLLECTOR_REDUCE_MS = 10 }; /* of work for one summary */
 struct collector {
     const struct request *rq;
     struct answer *a;
+    const struct txn_reducers *reducers;
     void *reducer; /* owned; NULL: rows are only filtered */
     int64_t until_mono;
     unsigned n_rows; /* that it has been given */

@@ -12,6 +12,7 @@
 #include "txn/admin/version.h"
 #include "txn/core/keytree.h"
 #include "txn/gateway/prefetch_cache.h"
+#include "txn/gateway/scattered_gets.h"
 #include "txn/space_int.h"
 
 enum {
@@ -270,7 +271,9 @@ static enum status fetch_keys(struct txn *t, struct entry *const *entries, size_
     op.rq.n_items = n < TXN_GETS_MAX ? n : TXN_GETS_MAX;
     for (size_t i = 0; i < op.rq.n_items; i++)
         items[i] = (struct mvcc_item){.key = entries[i]->node.key};
-    TRY(txn_op_run(t, &op, err));
+    TRY(gets_are_scattered(t, items, op.rq.n_items, op.rq.mode, TXN_KEY_ORDER)
+            ? gets_run_scattered(t, &op, err)
+            : txn_op_run(t, &op, err));
     for (size_t i = 0; i < op.a.n_got; i++) {
         entries[i]->item = items[i];
         entries[i]->answered = true;

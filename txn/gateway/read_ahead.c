@@ -5,11 +5,10 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/time_account.h"
-#include "txn/admin/admin.h"
-#include "txn/admin/map.h"
+#include "txn/gateway/txn_fan_out.h"
+#include "txn/rpc/route_fetch.h"
 #include "txn/space_int.h"
 
-enum { ASK_MS = 500 }; /* so long a leader has to say where its tablet ends */
 enum { CANCEL_POLL_MS = 20, ROW_OVERHEAD_BYTES = sizeof(struct request_row) };
 
 enum lane_state {
@@ -209,26 +208,6 @@ void read_ahead_fini(struct read_ahead *ra)
     buf_fini(&ra->covered);
 }
 
-/* A hint; group 0: there is none. A node without replicas knows no borders until it has asked for them, which it does once. */
-static struct route tablet_at(struct txn *t, struct bytes key, struct arena *mem)
-{
-    struct txn_space *s = t->s;
-    struct txn_patience how = {space_mono(s) + ASK_MS * (int64_t)NS_PER_MS, t->cancel};
-    struct route where = routes_find(&s->routes, key, false, mem);
-    struct txn_tablet told;
-
-    if (where.group == 0)
-        where = map_find(s, key, false, 0, mem);
-    if (where.group != 0 || txn_tablet_at(s, key, &how, mem, &told, NULL) != ST_OK)
-        return where;
-    where = (struct route){
-        .range = {.start = told.start, .end = told.end, .generation = told.generation},
-        .group = told.group,
-        .leader = told.leader};
-    routes_learn(&s->routes, &where);
-    return where;
-}
-
 /* The scan itself has one of this node's processors. */
 static bool has_processor(const struct read_ahead *ra, const struct txn_space *s)
 {
@@ -247,12 +226,14 @@ static bool cover_tablet(struct read_ahead *ra, struct txn *t, const struct read
     struct route where;
 
     part.start = buf_bytes(&ra->covered);
-    where = tablet_at(t, part.start, mem);
+    where = route_fetch_find(t->s, KEY_SPAN_OF(&part), 0,
+                             &(struct txn_patience){t->deadline_mono_ns, t->cancel}, mem);
     if (where.group == 0 || !range_cut(&where.range, &part.start, &part.end)) {
         buf_assign(&ra->covered, scan->end); /* the scan does the rest alone */
         return false;
     }
-    if (!bytes_eq(part.start, scan->start)) {
+    if (!bytes_eq(part.start, scan->start) &&
+        !(scan->only_here && txn_is_remote(t, part.start, 0))) {
         struct lane *l =
             where.here && !has_processor(ra, t->s) ? NULL : lane_start(t, &part, where.here);
 

@@ -32,7 +32,8 @@ struct read_ahead_scan {
     struct bytes reducer;                     /* packed, or empty */
     struct bytes (*filter_packed)(void *arg); /* asked when a lane starts; may be NULL */
     void *filter_arg;
-    bool skips; /* it has a txn_scan_options.skip */
+    bool only_here; /* the tablets on other nodes need no lanes (remote_slices.h) */
+    bool skips;     /* it has a txn_scan_options.skip */
 };
 
 /* Starts lanes for the tablets behind the one that holds scan->start, as many as are known and have room. */

@@ -16,6 +16,7 @@
 #include "txn/gateway/probe.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/gateway/staging.h"
+#include "txn/gateway/txn_fan_out.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
@@ -47,7 +48,8 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t = xmalloc(sizeof *t);
     t->s = s;
     t->meter = (struct txn_meter){0};
-    t->n_calls = t->stale_group = 0;
+    t->n_calls = t->stale_group = t->home = 0;
+    t->home_start = (struct buf){0};
     t->prefetch = NULL;
     t->mode = opts->mode;
     t->isolation = opts->isolation;
@@ -87,7 +89,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->seen = (struct mvcc_read){0};
     t->answered = 0;
     t->has_writes = t->has_deleted = false;
-    t->n_savepoints = 0;
+    t->n_savepoints = t->n_refusals = 0;
     t->n_ahead = 0;
     t->view = t->local_view = 0;
     t->local = NULL;
@@ -936,6 +938,8 @@ enum status txn_answer(struct txn *t, struct err *err)
     TRY(txn_pass(t, err));
     if (t->state != TXN_OPEN) /* its commit has looked */
         goto out;
+    if (t->part.more != NULL && !MUTATED(shown_without_locks))
+        txn_check_locks_at_once(t);
     for (struct txn_part *p = &t->part, *next; p != NULL; p = next) {
         uint64_t hold = p->hold;
 

@@ -3,6 +3,7 @@
 #include "txn/gateway/late_reads.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/row_locks.h"
+#include "txn/gateway/scattered_gets.h"
 #include "txn/space_int.h"
 
 static void wake_nobody(void *arg)
@@ -70,11 +71,15 @@ struct way {
 static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n, struct way way,
                                 struct arena *mem, size_t *out_n, struct err *err)
 {
+    bool is_scattered = n > 1 && (way.promises & LOCK_UNWRITTEN) == 0 &&
+                        gets_are_scattered(t, items, n, way.mode, TXN_KEY_ORDER);
     struct group *g;
     struct op op;
     enum status st;
 
-    if (way.mode == 0) {
+    if (n > TXN_GETS_MAX && !is_scattered)
+        n = TXN_GETS_MAX;
+    if (way.mode == 0 && !is_scattered) {
         g = space_applied_at(t->s, items[0].key, items[0].key, false, t->read_ts);
         if (g == NULL && gets_at_once(t, items, n, mem, out_n))
             return ST_OK;
@@ -93,7 +98,7 @@ static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n
     op.a.mem = mem;
     op.rq.items = items;
     op.rq.n_items = n;
-    st = txn_op_run(t, &op, err);
+    st = is_scattered ? gets_run_scattered(t, &op, err) : txn_op_run(t, &op, err);
     if (st == ST_OK)
         *out_n = op.a.n_got;
     op_fini(&op);
@@ -230,7 +235,7 @@ static enum status get_many(struct txn *t, struct mvcc_item *items, size_t n, en
     struct private_range *range;
     enum status st;
 
-    ASSERT(n > 0 && n <= TXN_GETS_MAX);
+    ASSERT(n > 0 && n <= TXN_SCATTERED_KEYS_MAX);
     TRY(txn_usable(t, err));
     range = private_find(t, items[0].key);
     if (t->privates != NULL)
@@ -245,7 +250,7 @@ static enum status get_many(struct txn *t, struct mvcc_item *items, size_t n, en
             txn_want(t, items[i].key);
     }
     if (range != NULL)
-        return private_gets(t, range, items, n, mem, out_n, err);
+        return private_gets(t, range, items, n < TXN_GETS_MAX ? n : TXN_GETS_MAX, mem, out_n, err);
     if (txn_lock_mode(t, lock) != 0)
         TRY(txn_validate(t, err));
     way.mode = txn_lock_mode(t, lock);

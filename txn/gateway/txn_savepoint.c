@@ -7,6 +7,8 @@
 #include "txn/gateway/private.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/gateway/staging.h"
+#include "txn/gateway/txn_fan_out.h"
+#include "txn/gateway/unlock.h"
 #include "txn/space_int.h"
 
 enum { UNLOCK_TIMEOUT_S = 2 }; /* then the remaining locks stay until the transaction ends */
@@ -67,11 +69,43 @@ bool txn_wrote_after(const struct txn *t, uint64_t mark)
 
 uint32_t txn_lock_savepoint(const struct txn *t)
 {
-    return t->writes.n_marks > 0 && txn_can_await(t) ? t->n_savepoints : 0;
+    return t->has_writes && t->writes.n_marks > 0 && txn_can_await(t) ? t->n_savepoints : 0;
+}
+
+struct unlocking {
+    const struct txn *t;
+    uint32_t since;
+    const group_id *kept;
+    size_t n_kept;
+};
+
+static bool has_locks_to_release(void *arg, const struct txn_part *p)
+{
+    const struct unlocking *u = arg;
+
+    if (p->savepoint < u->since || p->at == 0 || p->term == 0)
+        return false;
+    for (size_t i = 0; i < u->n_kept; i++)
+        if (u->kept[i] == p->group)
+            return false;
+    return true;
+}
+
+static void prepare_unlock(void *arg, struct op *op)
+{
+    const struct unlocking *u = arg;
+
+    op->rq.ref.terms.savepoint = u->t->n_savepoints;
+    op->rq.number = u->since;
+}
+
+static void note_unlocked(void *arg, struct txn_part *p)
+{
+    p->savepoint = ((const struct unlocking *)arg)->since - 1;
 }
 
 /* Returns false if the locks stay. */
-static bool unlock_part(struct txn_part *p, uint32_t since, int64_t deadline_mono_ns)
+static bool unlock_part(struct txn_part *p, struct unlocking *u, int64_t deadline_mono_ns)
 {
     struct txn *t = p->txn;
 
@@ -81,8 +115,7 @@ static bool unlock_part(struct txn_part *p, uint32_t since, int64_t deadline_mon
         enum status st;
 
         txn_part_op_init(p, &op, REQUEST_UNLOCK);
-        op.rq.ref.terms.savepoint = t->n_savepoints;
-        op.rq.number = since;
+        prepare_unlock(u, &op);
         op.deadline_mono_ns = deadline_mono_ns; /* the statement's may have passed */
         op.lock_timeout_ns = 0;
         op.cancel = NULL;
@@ -97,32 +130,39 @@ static bool unlock_part(struct txn_part *p, uint32_t since, int64_t deadline_mon
 }
 
 /* Staged writes and sealed schema changes rely on their locks beyond a savepoint. */
-static bool may_unlock(const struct txn *t)
+bool txn_may_unlock(const struct txn *t)
 {
-    return t->state == TXN_OPEN && t->over == NULL && txn_can_await(t) && !t->schema &&
-           t->staging == NULL && t->n_savepoints < UINT32_MAX - 1;
+    return t->state == TXN_OPEN && t->over == NULL && txn_has_lock_terms(t) && !t->schema &&
+           t->staging == NULL && t->n_savepoints < UINT32_MAX - 2;
 }
 
-bool txn_unlock_since(struct txn *t, size_t savepoint)
+bool txn_unlock_from(struct txn *t, uint32_t since, const group_id *kept, size_t n_kept)
 {
-    uint32_t since = t->writes.marks[savepoint - 1].locks;
+    struct unlocking u = {t, since, kept, n_kept};
     int64_t deadline = space_mono(t->s) + UNLOCK_TIMEOUT_S * (int64_t)NS_PER_S;
     bool all = true;
 
-    ASSERT(savepoint <= t->writes.n_marks);
-    if (!may_unlock(t))
-        return false;
-    if (t->prefetch != NULL)
-        prefetch_forget(t); /* T29 */
     t->n_savepoints++;
+    txn_ask_parts(t, &(struct txn_parts_work){&u, REQUEST_UNLOCK, has_locks_to_release,
+                                              prepare_unlock, note_unlocked});
     for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
-        if (p->savepoint < since || p->at == 0 || p->term == 0)
+        if (!has_locks_to_release(&u, p))
             continue;
-        if (unlock_part(p, since, deadline))
-            p->savepoint = since - 1;
+        if (unlock_part(p, &u, deadline))
+            note_unlocked(&u, p);
         else
             all = false;
     }
     t->n_savepoints++; /* later requests tell a leader that copies of these are outdated */
     return all;
+}
+
+bool txn_unlock_since(struct txn *t, size_t savepoint)
+{
+    ASSERT(savepoint <= t->writes.n_marks);
+    if (!txn_can_await(t) || !txn_may_unlock(t))
+        return false;
+    if (t->prefetch != NULL)
+        prefetch_forget(t); /* T29 */
+    return txn_unlock_from(t, t->writes.marks[savepoint - 1].locks, NULL, 0);
 }

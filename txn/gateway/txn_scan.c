@@ -5,6 +5,7 @@
 #include "txn/gateway/collector.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/read_ahead.h"
+#include "txn/gateway/remote_slices.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/key_slack.h"
 #include "txn/space_int.h"
@@ -26,10 +27,12 @@ struct txn_scan {
     struct bytes (*filter_packed)(void *arg);  /* NULL once a leader does not know it */
     struct bytes (*reducer_packed)(void *arg); /* NULL once no more summaries are asked for */
     bool may_read_ahead;
-    bool is_long;   /* its first slice has not answered it */
-    bool is_costly; /* a tablet took more than one slice, or a message */
+    bool is_long;     /* its first slice has not answered it */
+    bool is_costly;   /* a tablet took more than one slice, or a message */
+    bool may_fan_out; /* it has not decided yet */
     struct read_ahead ahead;
-    uint64_t limit; /* of a skip scan: what is left of it, at least 1 */
+    struct remote_slices *remote; /* owned, or NULL */
+    uint64_t limit;               /* of a skip scan: what is left of it, at least 1 */
     uint32_t slice_rows;
     /* Committed rows, a slice at a time. */
     struct buf start, end; /* what is not fetched yet */
@@ -99,6 +102,8 @@ static void allow_parallel(struct txn_scan *sc, const struct txn_scan_options *o
     if (sc->t != t || o->reverse || o->limit != 0)
         return;
     sc->may_read_ahead = o->read_ahead && o->end.len > 0 && t->s->lane_pool != NULL;
+    /* T23: the nearest replicas serve a read of the past, not the leaders. */
+    sc->may_fan_out = o->read_ahead && o->end.len > 0 && !t->past;
     sc->reducer_packed = sc->has_own || wants_keys ? NULL : o->reducer_packed;
 }
 
@@ -148,12 +153,20 @@ out:
 size_t txn_scan_bytes(const struct txn_scan *sc)
 {
     return sizeof *sc + arena_capacity(&sc->mem) + sc->op.a.cap_rows * sizeof *sc->op.a.rows +
-           sc->ahead.n_lanes * READ_AHEAD_BYTES;
+           sc->ahead.n_lanes * READ_AHEAD_BYTES + remote_slices_bytes(sc->remote);
+}
+
+static void drop_read_ahead(struct txn_scan *sc)
+{
+    read_ahead_fini(&sc->ahead);
+    remote_slices_close(sc->remote);
+    sc->remote = NULL;
+    sc->may_fan_out = false;
 }
 
 void txn_scan_stop_read_ahead(struct txn_scan *sc)
 {
-    read_ahead_fini(&sc->ahead);
+    drop_read_ahead(sc);
     sc->may_read_ahead = false;
 }
 
@@ -165,7 +178,7 @@ void txn_scan_close(struct txn_scan *sc)
         wbuf_scan_end(sc->writes, sc->held);
     if (sc->t != sc->owner)
         txn_free(sc->t);
-    read_ahead_fini(&sc->ahead);
+    drop_read_ahead(sc);
     wbuf_reader_fini(&sc->own);
     answer_fini(&sc->op.a);
     arena_fini(&sc->mem);
@@ -316,7 +329,40 @@ static void fill_request(struct txn_scan *sc)
         rq->reducer = sc->reducer_packed(sc->filter_arg);
 }
 
-/* True: a lane has read the slice. Its rows are filtered here as those from another node are. */
+/* An aggregate asks all nodes from its first slice on. A scan for rows waits until that has not
+ * answered it, and leaves large tablets to the lanes if they can read a replica here. */
+static void consider_fan_out(struct txn_scan *sc)
+{
+    struct key_span rest = {buf_bytes(&sc->start), buf_bytes(&sc->end)};
+    struct admission_claim claim;
+    struct route route;
+
+    if (sc->reducer_packed == NULL && !sc->is_long)
+        return;
+    sc->may_fan_out = false;
+    if (sc->reducer_packed == NULL) {
+        route = routes_find(&sc->t->s->routes, rest.start, false, &sc->mem);
+        if (route.here && !bytes_eq(route.range.start, rest.start))
+            return;
+    }
+    sc->remote = remote_slices_open(sc->t, rest);
+    if (sc->remote != NULL && sc->t->s->admission != NULL && !admission_claim_helper(&claim))
+        drop_read_ahead(sc); /* throttled work stays on its own thread */
+    sc->is_long |= sc->remote != NULL;
+}
+
+static bool has_read_ahead(struct txn_scan *sc, const struct read_ahead_scan *rest)
+{
+    bool has_lanes = sc->may_read_ahead && sc->is_costly;
+
+    if (has_lanes && read_ahead_take(&sc->ahead, sc->t, rest->start, &sc->op.a))
+        return true;
+    if (has_lanes)
+        read_ahead_extend(&sc->ahead, sc->t, rest);
+    return sc->remote != NULL && remote_slices_take(sc->remote, rest, &sc->op.a);
+}
+
+/* True: a lane or another node has read the slice. Its rows are filtered here as those from another node are. */
 static bool take_read_ahead(struct txn_scan *sc)
 {
     const struct request *rq = &sc->op.rq;
@@ -329,10 +375,11 @@ static bool take_read_ahead(struct txn_scan *sc)
     struct answer *a = &sc->op.a;
     size_t kept = 0;
 
-    if (!read_ahead_take(&sc->ahead, sc->t, rq->start, a)) {
-        read_ahead_extend(&sc->ahead, sc->t, &rest);
+    if (sc->remote != NULL && !remote_slices_are_useful(sc->remote))
+        drop_read_ahead(sc);
+    rest.only_here = sc->remote != NULL;
+    if (!has_read_ahead(sc, &rest))
         return false;
-    }
     a->done = bytes_eq(a->resume, rq->end);
     for (size_t i = 0; i < a->n_rows; i++) {
         const struct request_row *row = &a->rows[i];
@@ -352,11 +399,13 @@ static enum status read_slice(struct txn_scan *sc, struct err *err)
     enum status st = ST_OK;
 
     begin_slice(sc);
+    if (sc->may_fan_out && sc->mode == 0)
+        consider_fan_out(sc);
     fill_request(sc);
     if (sc->mode != 0) {
-        read_ahead_fini(&sc->ahead); /* what was read without locks is of no use any more */
+        drop_read_ahead(sc); /* what was read without locks is of no use any more */
         TRY(txn_validate(sc->t, err));
-    } else if (sc->may_read_ahead && sc->is_costly && take_read_ahead(sc)) {
+    } else if ((sc->remote != NULL || sc->is_costly) && take_read_ahead(sc)) {
         return ST_OK;
     }
     if (sc->mode == 0)

@@ -4,6 +4,7 @@
 #include "base/mutant.h"
 #include "txn/gateway/isolation.h"
 #include "txn/gateway/late_reads.h"
+#include "txn/gateway/scattered_validate.h"
 #include "txn/gateway/unchanged.h"
 #include "txn/run.h"
 #include "txn/space_int.h"
@@ -184,10 +185,11 @@ static enum status validate_some(struct txn *t, struct readset *r, struct arena 
 enum status txn_lock_reads(struct txn *t, struct readset *r, struct err *err)
 {
     struct arena mem;
-    enum status st = ST_OK;
+    enum status st;
 
     arena_init(&mem, 0);
     readset_unite(r);
+    st = validate_scattered(t, r, err);
     for (size_t at = 0; at < r->n && st == ST_OK;)
         st = validate_some(t, r, &mem, &at, err);
     arena_fini(&mem);

@@ -48,7 +48,8 @@ static void serve_id(const struct notice *x, struct group *g, struct txn_id id, 
     }
 }
 
-/* A release that comes from the gateway itself is forwarded until the new leader acknowledges it. */
+/* A release that comes from the gateway itself is forwarded until the new leader acknowledges
+ * it. */
 static bool release(const struct notice *x, group_id group, struct txn_id id)
 {
     struct txn_space *s = x->s;

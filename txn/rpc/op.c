@@ -10,6 +10,7 @@
 #include "txn/rpc/op_call.h"
 #include "txn/rpc/op_reply.h"
 #include "txn/rpc/op_time.h"
+#include "txn/rpc/route_fetch.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
@@ -326,6 +327,8 @@ static node_id find_node(struct op *op)
     }
     key = request_key(&op->rq, &below);
     where = routes_find(&op->s->routes, key, below, NULL);
+    if (where.group == 0 && where.leader == 0)
+        route_fetch_start(op->s, key); /* for the requests that follow */
     if (where.leader == 0 && !where.here)
         return somebody(op, key, below);
     /* In turns: the node that is known here may have just been elected, and most others are far, or down. */
@@ -504,6 +507,9 @@ static void take_message(struct op *op, const struct op_reply *r)
         }
     } else if (what == WIRE_BROKEN) {
         settle(op, ST_UNKNOWN);
+    } else if (what == WIRE_WAITS && op->hands_back) {
+        op->handed_back = true;
+        end(op, ST_RETRY);
     } else if (what == WIRE_WAITS) {
         heard(op);
         op_note_wait(op);
@@ -815,7 +821,8 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->finished = NULL;
     op->told = (struct txn_told){0};
     op->pass = NULL;
-    op->may_yield = false;
+    op->batch = NULL;
+    op->may_yield = op->hands_back = op->handed_back = false;
     op->phase = OP_TRY;
     op->in_doubt = op->moved = op->repeated = op->follows = op->asks_around = false;
     op->leader = NULL;
@@ -882,6 +889,11 @@ enum status op_run(struct op *op, struct err *err)
         else if (op->n_calls != n_calls)
             op_account_send(op);
     }
+    return op_result(op, err);
+}
+
+enum status op_result(const struct op *op, struct err *err)
+{
     if (op->st != ST_OK && op->st != ST_NOTFOUND && err != NULL)
         *err = op->err;
     return op->st;
@@ -900,6 +912,8 @@ static bool run_async(struct task *j)
     /* A decision that has met a hand-over holds its locks until it is sent again. */
     if (op->phase == OP_PAUSED && op->pause_ns <= (int64_t)ALARM_MAX_US * NS_PER_US)
         space_alarm(s, op->due);
+    if (op->phase == OP_PARKED && op->batch != NULL && op->lock_timeout_ns != 0)
+        space_alarm(s, op->waits_since + op->lock_timeout_ns);
     if (op->phase != OP_OVER)
         return false;
     pthread_mutex_lock(&s->mu);

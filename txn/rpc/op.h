@@ -18,6 +18,7 @@
 #include "txn/rpc/request.h"
 #include "txn/txn.h"
 
+struct call_batch;
 struct txn_space;
 struct op_reply;
 
@@ -46,7 +47,11 @@ struct op {
      * pass is ended for it and pass->until is 0 after op_run. */
     struct gate_pass *pass;
     bool may_yield; /* a commit that can be retried: it gives way to a schema change (T8) */
+    struct call_batch *batch; /* sends its requests to other nodes; borrowed, or NULL */
+    /* It ends with ST_RETRY and `handed_back` where it would repeat a request that still waits. */
+    bool hands_back;
     /* The operation's own, as what follows. */
+    bool handed_back;
     enum op_phase phase;
     bool in_doubt; /* a commit left, and its answer was lost */
     group_id
@@ -91,6 +96,8 @@ int64_t op_lock_timeout_left(const struct op *op);
 void op_limit(struct op *op, const struct txn_patience *how); /* how NULL: as long as op_timeout */
 void op_fini(struct op *op);
 enum status op_run(struct op *op, struct err *err) MRD_CHECKED;
+/* Returns the status of an operation that has ended, and its error in err. */
+enum status op_result(const struct op *op, struct err *err) MRD_CHECKED;
 /* Runs a commit until it has been proposed on this node, and leaves it there: true, and `told` runs once. False: it will not run.
  * Either way op_run goes on from there. */
 bool op_leave(struct op *op);

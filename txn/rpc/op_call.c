@@ -1,5 +1,6 @@
 #include "txn/rpc/op_call.h"
 
+#include "txn/rpc/call_batch.h"
 #include "txn/rpc/op_reply.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
@@ -10,7 +11,6 @@ enum {
     WORK_MS = 600,        /* extends the deadline of a large request */
     FEW_ITEMS = 32,
     CALL_NS_PER_BYTE = NS_PER_US, /* extends the deadline for a slow network */
-    SMALL_BYTES = 64 * 1024       /* larger requests go by the bulk channel */
 };
 
 static bool is_large(const struct request *rq)
@@ -23,8 +23,8 @@ static int64_t park_ms(const struct op *op)
     return op->rq.kind == REQUEST_STAGE && op->s->o.hand == NULL ? STAGE_WAIT_MS : OP_WAIT_MS;
 }
 
-/* A lost connection ends the call at once, so this deadline is for lost messages. It grows with each
- * attempt, because the leader may only be slow. */
+/* A lost connection ends the call at once, so this deadline is for lost messages. It grows with
+ * each attempt, because the leader may only be slow. */
 static int64_t call_deadline(const struct op *op, node_id node, size_t bytes)
 {
     int64_t ms =
@@ -40,8 +40,8 @@ static int64_t call_deadline(const struct op *op, node_id node, size_t bytes)
     return op->deadline_mono_ns < deadline ? op->deadline_mono_ns : deadline;
 }
 
-/* Returns how long the leader may keep the request parked. A commit that it has not proposed by then
- * can still be cancelled in time. */
+/* Returns how long the leader may keep the request parked. A commit that it has not proposed by
+ * then can still be cancelled in time. */
 static uint32_t wait_there(struct op *op)
 {
     int64_t now = space_mono(op->s), until = now + park_ms(op) * NS_PER_MS;
@@ -59,22 +59,23 @@ void op_call(struct op *op, node_id node)
 {
     struct buf b = {0};
     int64_t deadline;
-    enum rpc_channel ch;
+    struct rpc_done done;
 
-    metric_add(op->s->m_remote, 1);
     if (request_locks(op->rq.kind))
         op->at = node;
     wire_put_request(&b, &op->rq, wait_there(op));
     deadline = call_deadline(op, node, b.len);
-    ch = b.len > SMALL_BYTES ? RPC_BULK : RPC_CONSENSUS;
     op->reply = op_reply_new(op, false);
     op->phase = OP_CALLED;
     op->called = node;
     op->n_calls++;
     op->called_mono = space_mono(op->s);
     op->call_until = deadline;
-    space_call(op->s, node, ch, WIRE_CALL, buf_bytes(&b), deadline,
-               (struct rpc_done){op_on_message, op->reply});
+    done = (struct rpc_done){op_on_message, op->reply};
+    if (op->batch != NULL)
+        call_batch_add(op->batch, node, buf_bytes(&b), deadline, done);
+    else
+        call_send(op->s, node, buf_bytes(&b), deadline, done);
     op->rq.commit.fresh = false; /* it may have been sent */
     buf_fini(&b);
 }

@@ -92,3 +92,15 @@ void op_limit(struct op *op, const struct txn_patience *how)
         op->deadline_mono_ns = how->deadline_mono_ns;
     op->cancel = how->cancel;
 }
+
+enum status txn_check_patience(const struct txn_space *s, const struct txn_patience *how,
+                               struct err *err)
+{
+    if (how != NULL && how->cancel != NULL && __atomic_load_n(how->cancel, __ATOMIC_RELAXED))
+        return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
+                       "canceling statement due to user request");
+    if (how != NULL && how->deadline_mono_ns != 0 && space_mono(s) >= how->deadline_mono_ns)
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                       "the operation did not finish before its deadline");
+    return ST_OK;
+}

@@ -8,10 +8,13 @@
 #ifndef MRD_TXN_OP_TIME_H
 #define MRD_TXN_OP_TIME_H
 
-#include <stdint.h>
+#include "txn/txn.h"
 
 struct op;
-struct txn_space;
+
+/* Fails if the caller is cancelled, or its deadline has passed. `how` may be NULL. */
+enum status txn_check_patience(const struct txn_space *s, const struct txn_patience *how,
+                               struct err *err) MRD_CHECKED;
 
 /* Accounts a sleep of the operation that began at from_mono and has just ended. */
 void op_account_sleep(const struct op *op, int64_t from_mono);

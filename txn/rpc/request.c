@@ -370,7 +370,7 @@ static enum status run_erase(struct leader *l, const struct request *rq, struct 
     return (rq->kind == REQUEST_SWEEP ? group_sweep : group_erase)(l->o.group, &what, err);
 }
 
-/* Whoever knows nothing but the id asks one tablet after the other. */
+/* The answer says where the tablet ends, for a gateway that must ask all of them. */
 static enum status run_outcome(struct leader *l, struct request *rq, struct answer *a,
                                struct leader_wait *w, struct err *err)
 {
@@ -457,6 +457,7 @@ static enum status run_tablet(struct leader *l, const struct request *rq, struct
     const struct tablet_range *r = leader_range(l);
     struct tablet *t = group_tablet(l->o.group);
     struct txn_tablet *out = arena_zalloc(a->mem, sizeof *out);
+    tstamp safe_ts = tablet_safe_ts(t); /* first, so that the members are at least as new */
     struct group_report report;
     struct tablet_size size;
 
@@ -474,7 +475,7 @@ static enum status run_tablet(struct leader *l, const struct request *rq, struct
                                .bytes = size.bytes,
                                .rows = size.rows,
                                .rates = load_rates(l->load),
-                               .safe_ts = tablet_safe_ts(t),
+                               .safe_ts = safe_ts,
                                .lag = report.last - least(report.everywhere, report.last),
                                .n_replicas = report.n_members};
     memcpy(out->replicas, report.members, sizeof out->replicas);

@@ -8,7 +8,6 @@
 #ifndef MRD_TXN_ROUTE_H
 #define MRD_TXN_ROUTE_H
 
-#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -16,8 +15,11 @@
 #include "base/ids.h"
 #include "storage/tablet/range.h"
 
-struct store;
 struct group;
+struct metrics;
+struct route_fetch;
+struct route_table;
+struct store;
 
 struct route {
     struct tablet_range range; /* its bytes belong to whoever gave it */
@@ -29,14 +31,13 @@ struct route {
 struct routes {
     struct store *store; /* borrowed */
     node_id self;
-    pthread_mutex_t mu;   /* lock 3; guards what follows */
-    struct route **known; /* owned, by start; each with its bytes behind it */
-    size_t n, cap;
+    struct route_table *known; /* owned */
+    struct route_fetch *fetch; /* owned */
 };
 
-enum { ROUTES_MAX = 65536 }; /* more are forgotten, all of them, and learnt again */
+enum { ROUTES_MAX = 1024 * 1024 }; /* beyond that, each new route replaces another */
 
-void routes_init(struct routes *r, struct store *s, node_id self);
+void routes_init(struct routes *r, struct store *s, node_id self, struct metrics *metrics);
 void routes_fini(struct routes *r);
 /* below: are the keys just below it there, an empty one being above all? */
 bool route_covers(const struct tablet_range *r, struct bytes key, bool below);
@@ -44,7 +45,9 @@ bool route_covers(const struct tablet_range *r, struct bytes key, bool below);
  * is NULL. */
 struct route routes_find(struct routes *r, struct bytes key, bool below, struct arena *mem);
 struct route routes_of(struct group *g); /* as its replica here knows it, which has the bytes */
-/* Returns the leader of a group, or 0 if it is unknown. Without a replica it takes linear time. */
+/* Returns the route of a tablet by its id, with the keys in mem. Its group is 0 if none is known. */
+struct route routes_of_group(struct routes *r, group_id group, struct arena *mem);
+/* Returns the leader of a group, or 0 if it is unknown. */
 node_id routes_leader_of(struct routes *r, group_id group);
 void routes_learn(struct routes *r, const struct route *hint);
 /* The group has answered for the key, there: what was known otherwise is history. */

@@ -12,8 +12,10 @@
 #include "txn/admin/version.h"
 #include "txn/changes/quiet_check.h"
 #include "txn/gateway/probe.h"
+#include "txn/rpc/batch_reply.h"
 #include "txn/rpc/notice.h"
-#include "txn/rpc/wire.h"
+#include "txn/rpc/route_fetch.h"
+#include "txn/rpc/wire_int.h"
 #include "txn/space_int.h"
 
 enum {
@@ -33,6 +35,8 @@ struct served {
     node_id from;
     uint64_t incarnation;
     struct rpc_token token;
+    struct batch_reply *batch; /* collects its answer, if it came with others; or NULL */
+    size_t place;              /* among them */
     struct arena mem;
     struct bytes payload; /* in mem */
     bool decoded;
@@ -94,7 +98,13 @@ static void answer(struct served *x, enum wire_what what, enum status st, const 
     if (!x->wants_reply)
         return;
     wire_put_answer(&b, &x->rq, what, st, &x->a, err, txn_cluster_version(x->v->s));
-    space_reply(x->v->s, x->token, ST_OK, buf_bytes(&b), NULL);
+    if (x->batch == NULL) {
+        space_reply(x->v->s, x->token, ST_OK, buf_bytes(&b), NULL);
+    } else if (!batch_reply_put(x->batch, x->place, buf_bytes(&b))) {
+        buf_reset(&b);
+        wire_put_answer(&b, &x->rq, WIRE_WAITS, ST_OK, &x->a, NULL, txn_cluster_version(x->v->s));
+        (void)batch_reply_put(x->batch, x->place, buf_bytes(&b)); /* this one is small */
+    }
     buf_fini(&b);
 }
 
@@ -178,7 +188,8 @@ static bool may_wait(struct served *x)
 {
     int64_t until = atomic_load(&x->wait_until), left = until - space_mono(x->v->s);
 
-    if (is_set(x->v, &x->v->stopping) || left <= 0)
+    if (is_set(x->v, &x->v->stopping) || left <= 0 ||
+        (x->batch != NULL && batch_reply_is_urgent(x->batch)))
         return false;
     if (left < (int64_t)SPACE_TICK_MS * NS_PER_MS / 2)
         space_alarm(x->v->s, until);
@@ -320,22 +331,50 @@ static bool may_park_reader(struct service *v)
     return may;
 }
 
-static bool serve_call(struct served *x)
+static void serve_routes(struct served *x)
+{
+    struct buf reply = {0};
+    struct err err;
+    enum status st = route_fetch_serve(x->v->s, x->payload, &reply) ? ST_OK : wire_malformed(&err);
+
+    if (x->wants_reply)
+        space_reply(x->v->s, x->token, st, buf_bytes(&reply), &err);
+    buf_fini(&reply);
+}
+
+/* Returns false if the message has been answered, and there is no request to run. */
+static bool begin_call(struct served *x)
 {
     struct err err;
     enum status st;
 
-    if (!x->decoded) {
-        st = decode(x, &err);
-        if (st != ST_OK) {
-            if (x->wants_reply)
-                space_reply(x->v->s, x->token, st, bytes_of(NULL, 0), &err);
-            return true;
-        }
-        if (x->rq.kind == REQUEST_CHANGES && !may_park_reader(x->v))
-            x->wait.looked = true;
+    if (x->batch == NULL && wire_has_version(x->payload, WIRE_VERSION_ROUTES)) {
+        serve_routes(x);
+        return false;
     }
-    return run_request(x);
+    st = decode(x, &err);
+    /* A commit is answered after its task has ended, so it does not belong in a batch. */
+    if (x->batch != NULL && (st != ST_OK || request_kind_has(x->rq.kind, KIND_WRITES))) {
+        (void)batch_reply_put(x->batch, x->place, bytes_of(NULL, 0)); /* it must come alone */
+        return false;
+    }
+    if (st != ST_OK) {
+        if (x->wants_reply)
+            space_reply(x->v->s, x->token, st, bytes_of(NULL, 0), &err);
+        return false;
+    }
+    if (x->batch != NULL && batch_reply_is_full(x->batch)) {
+        answer(x, WIRE_WAITS, ST_OK, NULL);
+        return false;
+    }
+    if (x->rq.kind == REQUEST_CHANGES && !may_park_reader(x->v))
+        x->wait.looked = true;
+    return true;
+}
+
+static bool serve_call(struct served *x)
+{
+    return (!x->decoded && !begin_call(x)) || run_request(x);
 }
 
 /* One-way messages. What is malformed is dropped. */
@@ -424,9 +463,12 @@ static bool run_admitted(struct task *j)
                                     .deadline_mono_ns =
                                         mono_now() + QUEUE_MAX_MS * (int64_t)NS_PER_MS};
     struct admission_ticket ticket;
+    struct served *x = (struct served *)j;
     bool ended;
 
-    admission_enter(&ticket, ((struct served *)j)->v->s->admission, claim);
+    if (x->batch != NULL && !x->decoded && batch_reply_is_full(x->batch))
+        return run(j); /* it is only handed back */
+    admission_enter(&ticket, x->v->s->admission, claim);
     admission_pin();
     ended = run(j);
     admission_unpin();
@@ -471,15 +513,18 @@ static void lose_gateway(struct service *v, node_id gateway, uint64_t process)
         leader_gateway_lost(space_leader(g), gateway, process);
 }
 
-static struct served *served_new(struct service *v, const struct rpc_msg *msg)
+static struct served *served_new(struct service *v, const struct rpc_msg *msg, struct bytes payload,
+                                 struct batch_reply *batch)
 {
     struct served *x = xcalloc(1, sizeof *x);
     bool long_work =
-        msg->type == WIRE_CALL && wire_has_reducer(msg->payload) && v->s->reducer_pool != NULL;
+        msg->type == WIRE_CALL && v->s->reducer_pool != NULL &&
+        (wire_has_reducer(payload) || (batch != NULL && wire_is_kind(payload, REQUEST_SCAN)));
 
     /* Commits and reads by key never wait for a thread behind aggregates. */
     task_init(&x->task, long_work ? v->s->reducer_pool : v->s->pool,
               long_work ? run_admitted : run);
+    x->batch = batch;
     x->v = v;
     x->refs = 1;
     x->type = msg->type;
@@ -488,29 +533,33 @@ static struct served *served_new(struct service *v, const struct rpc_msg *msg)
     x->incarnation = msg->incarnation;
     x->token = msg->token;
     arena_init(&x->mem, 0);
-    x->payload = arena_copy(&x->mem, msg->payload);
+    x->payload = arena_copy(&x->mem, payload);
     x->wait.wake = on_woken;
     x->wait.arg = x;
     atomic_init(&x->wait_until, INT64_MAX);
     return x;
 }
 
-static enum status admit_locked(struct service *v, struct served *x, struct err *err)
+static enum status check_room_locked(struct service *v, size_t max, struct err *err)
 {
     if (v->stopping)
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "node %u is shutting down",
                        v->s->o.node);
-    if (v->n >= SERVICE_REQUESTS_MAX)
+    if (v->n >= max)
         return err_set(err, ST_RETRY, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
                        "node %u has reached its limit of %d concurrent requests", v->s->o.node,
                        SERVICE_REQUESTS_MAX);
+    return ST_OK;
+}
+
+static void list_locked(struct service *v, struct served *x)
+{
     x->prev = NULL;
     x->next = v->head;
     if (x->next != NULL)
         x->next->prev = x;
     v->head = x;
     v->n++;
-    return ST_OK;
 }
 
 /* A read by key and a read index request (T22) take less time than waking a pool thread. The
@@ -521,7 +570,7 @@ static bool is_quick(struct served *x, int64_t received_mono)
     struct group *g;
     struct err err;
 
-    if (x->type != WIRE_CALL || s->o.hand != NULL ||
+    if (x->type != WIRE_CALL || s->o.hand != NULL || !wire_has_version(x->payload, WIRE_VERSION) ||
         mono_now() - received_mono > INLINE_MAX_US * (int64_t)NS_PER_US)
         return false;
     if (wire_is_kind(x->payload, REQUEST_POINT))
@@ -533,22 +582,50 @@ static bool is_quick(struct served *x, int64_t received_mono)
     return g != NULL && !tablet_has_intents(group_tablet(g));
 }
 
-void service_deliver(struct service *v, const struct rpc_msg *msg)
+/* Batches leave a quarter of the node's requests to those that come alone, such as commits. */
+static void deliver_batch(struct service *v, const struct rpc_msg *msg)
 {
-    struct served *x = served_new(v, msg);
-    bool runs_here = is_quick(x, msg->received_mono_ns), other;
+    struct bytes requests[CALL_BATCH_MAX];
+    struct served *members[CALL_BATCH_MAX];
+    enum call_batch_kind kind;
+    size_t n = batch_read(msg->payload, requests, &kind);
+    struct batch_reply *reply = n > 0 ? batch_reply_new(v->s, msg->token, kind, n) : NULL;
+    struct err err;
+    enum status st;
+
+    metric_add(v->s->m_served, (int64_t)n);
+    for (size_t i = 0; i < n; i++) {
+        members[i] = served_new(v, msg, requests[i], reply);
+        members[i]->place = i;
+    }
+    pthread_mutex_lock(&v->mu);
+    st = n > 0 ? check_room_locked(v, SERVICE_REQUESTS_MAX / 4 * 3, &err) : wire_malformed(&err);
+    for (size_t i = 0; st == ST_OK && i < n; i++) {
+        list_locked(v, members[i]);
+        batch_reply_join(reply, i, &members[i]->task);
+        task_kick(&members[i]->task); /* under the lock: it cannot be freed before the unlock */
+    }
+    pthread_mutex_unlock(&v->mu);
+    if (st == ST_OK)
+        return;
+    space_reply(v->s, msg->token, st, bytes_of(NULL, 0), &err);
+    for (size_t i = 0; i < n; i++)
+        served_unref(members[i]);
+    batch_reply_free(reply);
+}
+
+static void deliver_one(struct service *v, const struct rpc_msg *msg)
+{
+    struct served *x = served_new(v, msg, msg->payload, NULL);
+    bool runs_here = is_quick(x, msg->received_mono_ns);
     enum status st;
     struct err err;
 
     metric_add(v->s->m_served, msg->type == WIRE_CALL);
-    space_rouse(v->s);
     pthread_mutex_lock(&v->mu);
-    other = note_gateway_locked(v, msg->from, msg->incarnation);
-    pthread_mutex_unlock(&v->mu);
-    if (other)
-        lose_gateway(v, msg->from, msg->incarnation);
-    pthread_mutex_lock(&v->mu);
-    st = admit_locked(v, x, &err);
+    st = check_room_locked(v, SERVICE_REQUESTS_MAX, &err);
+    if (st == ST_OK)
+        list_locked(v, x);
     if (st == ST_OK && runs_here)
         task_claim(&x->task);
     else if (st == ST_OK)
@@ -561,6 +638,23 @@ void service_deliver(struct service *v, const struct rpc_msg *msg)
     if (msg->wants_reply)
         space_reply(v->s, msg->token, st, bytes_of(NULL, 0), &err);
     served_unref(x);
+}
+
+void service_deliver(struct service *v, const struct rpc_msg *msg)
+{
+    bool other;
+
+    space_rouse(v->s);
+    pthread_mutex_lock(&v->mu);
+    other = note_gateway_locked(v, msg->from, msg->incarnation);
+    pthread_mutex_unlock(&v->mu);
+    if (other)
+        lose_gateway(v, msg->from, msg->incarnation);
+    if (msg->type == WIRE_CALL && msg->wants_reply &&
+        wire_has_version(msg->payload, WIRE_VERSION_BATCH))
+        deliver_batch(v, msg);
+    else
+        deliver_one(v, msg);
 }
 
 static void on_rpc(void *arg, const struct rpc_msg *msg)

@@ -510,6 +510,12 @@ static bool is_in_range(const struct request *rq)
            rq->ref.id.start >= 0 && rq->t >= 0;
 }
 
+/* T46: a participant without writes stores the id that the client knows. */
+static bool has_work(const struct request *rq)
+{
+    return rq->commit.n_writes > 0 || rq->commit.ahead.count != 0 || rq->part.alias.start != 0;
+}
+
 static bool is_sound(const struct request *rq)
 {
     bool locks = rq->mode != 0;
@@ -537,7 +543,7 @@ static bool is_sound(const struct request *rq)
     case REQUEST_COMMIT:
         return rq->commit.id.start >= 0 && rq->commit.until >= 0;
     case REQUEST_PREPARE:
-        return (rq->commit.n_writes > 0 || rq->commit.ahead.count != 0) && rq->commit.until >= 0;
+        return has_work(rq) && rq->commit.until >= 0;
     case REQUEST_INTENTS:
         return rq->commit.n_writes > 0 && rq->number != 0;
     case REQUEST_STAGE:

@@ -29,6 +29,8 @@ enum {
     WIRE_VERSION = 7,
     WIRE_VERSION_FILTER = 8,  /* of a scan with a filter, which older nodes refuse */
     WIRE_VERSION_REDUCER = 9, /* likewise, with a reducer behind the filter, which may be empty */
+    WIRE_VERSION_BATCH = 10,  /* several requests in one WIRE_CALL (call_batch.h) */
+    WIRE_VERSION_ROUTES = 11, /* a WIRE_CALL for a part of the tablet map (route_fetch.h) */
     WIRE_HEARD_MAX = 4096     /* ids in one message */
 };
 
@@ -36,10 +38,15 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
 /* Bytes point into `in`; writes are allocated in mem. rq->ref.gateway is for the caller to fill. */
 enum status wire_get_request(struct bytes in, struct arena *mem, struct request *out,
                              uint32_t *out_wait_ms, struct err *err) MRD_CHECKED;
+static inline bool wire_has_version(struct bytes in, uint8_t version)
+{
+    return in.len > 0 && in.ptr[0] == version;
+}
+
 /* Without reading it: is it a scan with a reducer? */
 static inline bool wire_has_reducer(struct bytes in)
 {
-    return in.len > 0 && in.ptr[0] == WIRE_VERSION_REDUCER;
+    return wire_has_version(in, WIRE_VERSION_REDUCER);
 }
 
 /* Looks at a request's kind without decoding the rest. */

@@ -130,7 +130,7 @@ static void get_found(struct rd *rd, const struct request *rq, struct answer *a)
     a->n_got = (size_t)n;
 }
 
-static void put_where(struct buf *b, const struct route *where)
+void wire_put_where(struct buf *b, const struct route *where)
 {
     buf_put_u64(b, where->group);
     buf_put_u32(b, where->leader);
@@ -138,7 +138,7 @@ static void put_where(struct buf *b, const struct route *where)
     buf_put_u64(b, where->range.generation);
 }
 
-static void get_where(struct rd *rd, struct route *out)
+void wire_get_where(struct rd *rd, struct route *out)
 {
     *out = (struct route){.group = rd_u64(rd)};
     out->leader = rd_u32(rd);
@@ -344,7 +344,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
         put_fate(b, &a->fate);
         break;
     case REQUEST_WHERE:
-        put_where(b, &a->where);
+        wire_put_where(b, &a->where);
         break;
     case REQUEST_TABLET:
         put_tablet(b, a->tablet);
@@ -424,7 +424,7 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
         get_fate(rd, &a->fate);
         break;
     case REQUEST_WHERE:
-        get_where(rd, &a->where);
+        wire_get_where(rd, &a->where);
         break;
     case REQUEST_TABLET:
         get_tablet(rd, a);
@@ -546,7 +546,7 @@ void wire_put_answer(struct buf *b, const struct request *rq, enum wire_what wha
     buf_put_u64(b, rq->ref.term);
     buf_put_u64(b, rq->ref.hold);
     if (what == WIRE_ELSEWHERE) {
-        put_where(b, &a->where);
+        wire_put_where(b, &a->where);
     } else if (has_body(what, st)) {
         buf_put_u64(b, (uint64_t)a->seen.newest);
         buf_put_u64(b, a->seen.n_versions);
@@ -594,7 +594,7 @@ enum status wire_get_answer(struct bytes in, struct request *rq, enum wire_what 
         return wire_malformed(err);
     st = (enum status)sent;
     if (what == WIRE_ELSEWHERE) {
-        get_where(&rd, &a->where);
+        wire_get_where(&rd, &a->where);
     } else if (has_body((enum wire_what)what, st)) {
         get_seen(&rd, &a->seen);
         get_body(&rd, rq, a);

@@ -8,8 +8,8 @@
 #include "sql/exec/exec_residency.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "sql/recovery/cluster_restore/row_source.h"
-#include "txn/admin/admin.h"
 #include "txn/admin/shown.h"
+#include "txn/admin/tablet_list.h"
 
 enum {
     PART_BYTES_MIN = 2 << 20, /* of rows, before compression */
@@ -160,13 +160,14 @@ out:
 
 static enum status divide_by_tablets(struct round_planner *p, struct err *err)
 {
-    struct txn_tablet tablet = {.end = p->keys.start};
+    struct txn_tablets tablets;
     enum status st;
 
-    do {
-        add_part(p, tablet.end, "", 0);
-        TRY(txn_tablet_at(p->c->r->o.space, tablet.end, &p->c->how, &p->mem, &tablet, err));
-    } while (tablet.end.len > 0 && bytes_cmp(tablet.end, p->keys.end) < 0);
+    TRY(txn_tablets_in(p->c->r->o.space, KEY_SPAN_OF(&p->keys), &p->c->how, &p->mem, &tablets,
+                       err));
+    add_part(p, p->keys.start, "", 0);
+    for (size_t i = 1; i < tablets.n; i++)
+        add_part(p, tablets.items[i].start, "", 0);
 out:
     return st;
 }

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "sql/catalog/row.h"
 #include "sql/types/width.h"
+#include "txn/gateway/row_count.h"
 
 enum { SAMPLE_ROWS = 300 * STATS_TARGET }; /* as many as PostgreSQL takes */
 
@@ -25,21 +26,27 @@ struct gatherer {
     size_t n_columns;
     uint64_t rate; /* rows up to this hash are in */
     uint64_t n_rows;
+    struct arena *scan_mem;
+    struct bytes packed; /* in scan_mem: the row counter for packed_rate */
+    uint64_t packed_rate;
     struct arena mem[2]; /* the sample lies in mem[at] */
     int at;
     struct sampled *rows;
     size_t n, n_max; /* of the sample */
 };
 
-static uint64_t key_hash(struct bytes key)
+/* The tablets count the rows outside the sample themselves. */
+static struct bytes pack_counter(void *arg)
 {
-    uint64_t h = bytes_datum_hash(&(struct datum){.type = TYPE_BYTEA, .s = key});
+    struct gatherer *g = arg;
 
-    h = (h ^ h >> 31) * UINT64_C(0x9e3779b97f4a7c15);
-    return h ^ h >> 29;
+    if (g->packed.len == 0 || g->packed_rate != g->rate)
+        g->packed = row_counter_pack(&(struct row_counter){true, g->rate, UINT64_MAX}, g->scan_mem);
+    g->packed_rate = g->rate;
+    return g->packed;
 }
 
-/* Asked of every row, before it is copied. */
+/* Asked of every row that is in no summary, before it is copied. */
 static bool is_sampled(void *arg, struct bytes key, struct bytes value)
 {
     struct gatherer *g = arg;
@@ -48,7 +55,7 @@ static bool is_sampled(void *arg, struct bytes key, struct bytes value)
     if (row_is_mixed(g->t, &g->t->indexes[0]) && !row_is_of(g->t, key))
         return false;
     g->n_rows++;
-    return key_hash(key) <= g->rate;
+    return row_count_hash(key) <= g->rate;
 }
 
 static bool skip_other_tables(void *arg, struct bytes key, struct buf *out_start,
@@ -129,19 +136,25 @@ static void evaluate(const struct gatherer *g, struct datum *slots, struct arena
 static enum status read_rows(struct gatherer *g, struct err *err)
 {
     const struct table *t = g->t;
+    bool is_mixed = row_is_mixed(t, t->indexes);
     struct txn_scan_options o = {.lock = TXN_LOCK_NONE,
                                  .filter = is_sampled,
                                  .filter_arg = g,
-                                 .skip = row_is_mixed(t, t->indexes) ? skip_other_tables : NULL};
+                                 .skip = is_mixed ? skip_other_tables : NULL,
+                                 .read_ahead = !is_mixed,
+                                 .reducer_packed = is_mixed ? NULL : pack_counter};
+    struct row_count unsampled = {0};
     struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
     struct bytes key, value;
-    struct arena mem;
+    struct arena mem, scan_mem;
     struct datum *slots = xcalloc(t->n_columns, sizeof *slots);
     bool *want = xcalloc(t->n_columns, sizeof *want);
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
+    arena_init(&scan_mem, 0);
+    g->scan_mem = &scan_mem;
     for (size_t i = 0; i < g->n_columns; i++)
         want[g->columns[i]] = expression_of(g->o, g->columns[i]) == NULL;
     row_put_range(&start, &end, t, &t->indexes[0]);
@@ -149,18 +162,23 @@ static enum status read_rows(struct gatherer *g, struct err *err)
     o.end = buf_bytes(&end);
     TRY(txn_scan_open(g->o->txn, &o, &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
-        uint64_t hash = key_hash(key);
+        uint64_t hash = row_count_hash(key);
 
-        if (hash > g->rate) /* it came in before the rate fell */
+        if (key.len == 0)
+            TRY(row_count_add(value, &unsampled, err));
+        if (key.len == 0 || hash > g->rate) /* it came in before the rate fell */
             continue;
         arena_reset(&mem);
         TRY(row_decode(t, &t->indexes[0], key, value, want, slots, &mem, err));
         evaluate(g, slots, &mem);
         add_row(g, hash, slots, &mem);
     }
+    g->n_rows += unsampled.rows;
     st = st == ST_NOTFOUND ? ST_OK : st;
 out:
     txn_scan_close(scan);
+    g->scan_mem = NULL;
+    arena_fini(&scan_mem);
     arena_fini(&mem);
     buf_fini(&start);
     buf_fini(&end);

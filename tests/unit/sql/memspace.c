@@ -9,19 +9,21 @@
 #include "base/clock.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
-#include "txn/admin/admin.h"
 #include "txn/admin/distance.h"
 #include "txn/admin/erase.h"
 #include "txn/admin/locate.h"
 #include "txn/admin/space_admission.h"
 #include "txn/admin/span_size.h"
+#include "txn/admin/tablet_list.h"
 #include "txn/admin/version.h"
 #include "txn/commit/commit_hook.h"
+#include "txn/commit/outcome_home.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/local.h"
 #include "txn/gateway/near.h"
 #include "txn/gateway/prefetch.h"
+#include "txn/gateway/row_count.h"
 #include "txn/gateway/unchanged.h"
 #include "txn/key_slack.h"
 #include "txn/rpc/op_time.h"
@@ -441,7 +443,7 @@ enum status txn_get_many(struct txn *t, struct mvcc_item *items, size_t n, enum 
     enum { SLICE = 3 };
     size_t slice = n < SLICE ? n : SLICE;
 
-    ASSERT(n > 0 && n <= TXN_GETS_MAX);
+    ASSERT(n > 0 && n <= TXN_SCATTERED_KEYS_MAX);
     for (size_t i = 1; i < n; i++)
         ASSERT(bytes_cmp(items[i - 1].key, items[i].key) <= 0);
     for (size_t i = 0; i < slice; i++) {
@@ -681,9 +683,11 @@ static bool step_to_row(struct txn_scan *sc)
 /* A summary of the next few rows, as a tablet would make it. False: there is none. */
 static bool reduce_slice(struct txn_scan *sc)
 {
-    const struct txn_reducers *known = partial_reducers();
     struct txn_space *s = sc->txn->space;
     struct bytes packed = sc->reducer_packed(sc->filter_arg);
+    const struct txn_reducers *known = packed.len > 0 && packed.ptr[0] == ROW_COUNT_FORMAT
+                                           ? &row_count_reducers
+                                           : partial_reducers();
     void *reducer = packed.len == 0 ? NULL : known->open(packed);
     size_t n = 0;
 
@@ -1156,6 +1160,17 @@ enum status txn_outcome(struct txn_space *s, struct txn_id id, const struct txn_
                    "outcomes are not kept in memory");
 }
 
+enum status txn_outcome_at(struct txn_space *s, struct txn_id id, group_id home,
+                           const struct txn_patience *how, tstamp *out_ts, struct err *err)
+{
+    return txn_outcome(s, id, how, out_ts, err);
+}
+
+group_id txn_choose_home(struct txn *t)
+{
+    return 0;
+}
+
 enum status txn_split(struct txn_space *s, struct bytes at, bool stays,
                       const struct txn_patience *how, struct err *err)
 {
@@ -1183,18 +1198,36 @@ enum status txn_merge(struct txn_space *s, struct bytes at, const struct txn_pat
     return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "memory is one tablet");
 }
 
-enum status txn_fence_tablet(struct txn_space *s, struct bytes key, tstamp t,
-                             const struct txn_patience *how, struct err *err)
-{
-    return ST_OK; /* the members never change */
-}
-
 enum status txn_tablet_at(struct txn_space *s, struct bytes key, const struct txn_patience *how,
                           struct arena *mem, struct txn_tablet *out, struct err *err)
 {
     *out = (struct txn_tablet){
         .group = 1, .leader = 1, .generation = 1, .replicas = {1}, .n_replicas = 1};
     return ST_OK;
+}
+
+/* txn/admin/tablet_list.h */
+
+enum status txn_tablets_in(struct txn_space *s, struct key_span keys,
+                           const struct txn_patience *how, struct arena *mem,
+                           struct txn_tablets *out, struct err *err)
+{
+    *out = (struct txn_tablets){arena_alloc(mem, sizeof *out->items), 1};
+    return txn_tablet_at(s, keys.start, how, mem, out->items, err);
+}
+
+enum status txn_tablets_of_spans(struct txn_space *s, const struct key_span *spans, size_t n,
+                                 const struct txn_patience *how, struct arena *mem,
+                                 struct txn_tablets *out, struct err *err)
+{
+    return txn_tablets_in(s, (struct key_span){0}, how, mem, out, err);
+}
+
+enum status txn_tablets_after(struct txn_space *s, struct key_span keys, tstamp t,
+                              const struct txn_patience *how, struct arena *mem,
+                              struct txn_tablets *out, struct err *err)
+{
+    return txn_tablets_in(s, keys, how, mem, out, err); /* the members never change */
 }
 
 /* txn/admin/shown.h */

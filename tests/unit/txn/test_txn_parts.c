@@ -108,7 +108,7 @@ static void later_word_outdoes_a_replica(void **state)
     right.start = bytes_str("");
     right.generation = 0;
     routes_fini(&s->routes);
-    routes_init(&s->routes, s->o.store, s->o.node);
+    routes_init(&s->routes, s->o.store, s->o.node, s->o.metrics);
     routes_learn(&s->routes, &(struct route){.range = right, .group = 78, .leader = 9});
     assert_int_equal(routes_find(&s->routes, bytes_str("x"), false, NULL).group, here);
 }

@@ -7,8 +7,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/group/members.h"
-#include "txn/admin/admin.h"
 #include "txn/admin/dropped_spans.h"
+#include "txn/admin/tablet_list.h"
 
 enum { MEMBERS_WAIT_S = 10, LINK_WAIT_S = 5, LINK_POLL_MS = 20 };
 
@@ -184,20 +184,16 @@ enum status replica_digest_rows(const struct cluster_info *info, const struct tx
                                 group_row_fn fn, void *row_arg, struct err *err)
 {
     struct comparison c = {.info = info};
-    struct txn_tablet tablet = {.end = bytes_str("")};
+    struct txn_tablets tablets;
     struct arena mem;
     enum status st;
 
     arena_init(&mem, 0);
     TRY(txn_stable_ts(info->space, &c.ts, err));
     TRY(list_dropped(&c, how, &mem, err));
-    do {
-        struct bytes start = tablet.end;
-
-        TRY(txn_tablet_at(info->space, start, how, &mem, &tablet, err));
-        tablet.start = start; /* after a merge the keys before it have been compared already */
-        TRY(compare_tablet(&c, &tablet, err));
-    } while (tablet.end.len > 0);
+    TRY(txn_tablets_in(info->space, (struct key_span){0}, how, &mem, &tablets, err));
+    for (size_t i = 0; i < tablets.n; i++)
+        TRY(compare_tablet(&c, &tablets.items[i], err));
     ASSERT(c.n_nodes > 0); /* every tablet has a leader with data */
     qsort(c.nodes, c.n_nodes, sizeof *c.nodes, by_node);
     for (size_t i = 0; i < c.n_nodes; i++)
