@@ -186,18 +186,19 @@ void txn_snapshot_use(struct txn *t, tstamp ts);
  * writes or locks; worth a call before a statement that reads and writes. Nothing for the other levels. */
 enum status txn_validate(struct txn *t, struct err *err) MRD_CHECKED;
 
-/* Keys of one session: those that begin with this byte lie in its memory, and no other node or session knows of them. They are read
+/* Keys of one session: those that begin with this byte stay on this node (local.h), and no other node or session knows of them. They are read
  * and written as all others, also by transactions that are read-only, and are committed or not with their transaction, by
- * txn_commit_wait; where that ends in doubt, they are not. One open transaction at a time uses the store, from txn_use_local on. 53200 above bytes_max. */
-struct txn_local *txn_local_new(uint8_t first, size_t bytes_max);
+ * txn_commit_wait; where that ends in doubt, they are not. One open transaction at a time uses the store, from txn_use_local on. */
+struct txn_local *txn_local_new(uint8_t first, size_t memory_max);
 void txn_local_free(struct txn_local *l); /* NULL is fine */
 void txn_use_local(struct txn *t, struct txn_local *l);
 /* Deletes the keys in [start, end), which are such. */
 enum status txn_clear_local(struct txn *t, struct bytes start, struct bytes end,
                             struct err *err) MRD_CHECKED;
 /* Values in [start, end), in order of key, as the open transaction has left them. */
-void txn_local_each(const struct txn_local *l, struct bytes start, struct bytes end,
-                    void (*fn)(void *arg, struct bytes value), void *arg);
+enum status txn_local_each(const struct txn_local *l, struct bytes start, struct bytes end,
+                           void (*fn)(void *arg, struct bytes value), void *arg,
+                           struct err *err) MRD_CHECKED;
 
 /* Hears of each read and lock of a transaction, on its thread: which tablet answered (0: not known), after how many calls to other nodes. */
 struct txn_meter {

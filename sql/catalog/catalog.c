@@ -739,6 +739,7 @@ enum status catalog_with_checked_temp(struct catalog *base, const struct txn_loc
     struct gathering g = {.s = s, .err = err};
     struct buf start = {0}, end = {0};
     size_t first;
+    enum status st;
 
     s->under = catalog_ref(b->under != NULL ? b->under : base);
     s->pub.from = from;
@@ -751,7 +752,8 @@ enum status catalog_with_checked_temp(struct catalog *base, const struct txn_loc
     put_prefix(&start, CATALOG_LOCAL_DATABASE, CATALOG_TABLE_OBJECTS);
     put_prefix(&end, CATALOG_LOCAL_DATABASE, CATALOG_TABLE_OBJECTS);
     ASSERT(key_prefix_end(&end));
-    txn_local_each(local, buf_bytes(&start), buf_bytes(&end), gather_local, &g);
+    st = txn_local_each(local, buf_bytes(&start), buf_bytes(&end), gather_local, &g, err);
+    g.st = st != ST_OK ? st : g.st;
     if (g.st == ST_OK) {
         struct temp_overlay all = {g.objects, first, g.n, &s->mem, local, check};
 

@@ -162,7 +162,8 @@ static bool has_values(const struct temp_overlay *g, const struct table *t, size
     s.rows.n_parts = 0;
     arena_init(&s.mem, 0);
     row_put_range(&start, &end, t, &t->indexes[0]);
-    txn_local_each(g->rows, buf_bytes(&start), buf_bytes(&end), search_row, &s);
+    if (txn_local_each(g->rows, buf_bytes(&start), buf_bytes(&end), search_row, &s, NULL) != ST_OK)
+        s.found = true; /* as for a row that cannot be decoded */
     buf_fini(&start);
     buf_fini(&end);
     arena_fini(&s.mem);

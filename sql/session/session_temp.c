@@ -9,8 +9,10 @@
 #include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
 #include "sql/session/session_int.h"
+#include "txn/gateway/local.h"
 
-enum { BUDGET_SHARE = 4 }; /* a write buffer may take so much more memory than what it holds */
+enum { BUDGET_SHARE = 4 }; /* they spill at one of so many parts of a statement's memory */
+#define DEFAULT_TEMP_STORAGE ((size_t)16 << 30)
 
 /* CREATE says so itself. */
 static const struct qual_name *made_name(const struct stmt *t, bool *out_temporary,
@@ -233,8 +235,14 @@ static enum status show_temp(struct session *s, struct err *err)
     return ST_OK;
 }
 
+static enum status charge_tenants(void *tenancy, size_t bytes, struct err *err)
+{
+    return tenancy_charge_temp(tenancy, (int64_t)bytes, err);
+}
+
 static enum status open_store(struct session *s, struct err *err)
 {
+    const size_t limit = s->db->opts.temp_storage;
     uint8_t first;
     struct buf key = {0};
 
@@ -245,6 +253,7 @@ static enum status open_store(struct session *s, struct err *err)
     first = key.ptr[0];
     buf_fini(&key);
     s->local = txn_local_new(first, s->pool.budget / BUDGET_SHARE);
+    s->local->limits = (struct local_limits){limit != 0 ? limit : DEFAULT_TEMP_STORAGE, charge_tenants, &s->tenancy};
     s->temp_rules = text_rules_now();
     if (s->next_temp_id == 0) {
         s->next_temp_id = CATALOG_TEMP + 1;

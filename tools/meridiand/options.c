@@ -225,6 +225,11 @@ static enum status set_statement_memory(struct options *o, const char *value, st
     return set_memory(&o->statement_memory, "statement-memory", SQL_MEMORY_KIB_MIN, value, err);
 }
 
+static enum status set_temp_storage(struct options *o, const char *value, struct err *err)
+{
+    return set_memory(&o->temp_storage, "temp-storage", SQL_MEMORY_KIB_MIN, value, err);
+}
+
 static enum status set_sql_memory(struct options *o, const char *value, struct err *err)
 {
     return set_memory(&o->sql_memory, "sql-memory", SQL_MEMORY_KIB_MIN, value, err);
@@ -410,6 +415,9 @@ static const struct option_def defs[] = {
      "memory, less half of --cache). Near it statements spill to disk, and above it large ones "
      "fail.",
      .set = set_sql_memory},
+    {"temp-storage", "SIZE",
+     "Size limit of one session's temporary tables, which spill to the store (default 16GB).",
+     .set = set_temp_storage},
     {"op-timeout", "TIME",
      "Time that an operation waits for a tablet's leader before it fails (default 10s).",
      DURATION(op_timeout_ns)},

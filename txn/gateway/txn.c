@@ -110,6 +110,7 @@ void txn_use_local(struct txn *t, struct txn_local *l)
 {
     ASSERT(t->local == NULL);
     t->local = l;
+    l->room = &t->s->spill;
     local_begin(l);
     for (size_t i = 0; t->has_writes && i < t->writes.n_marks; i++)
         (void)wbuf_mark(&l->w);
@@ -552,8 +553,8 @@ enum status txn_own_value(struct txn *t, struct bytes key, const struct wbuf_val
 {
     *out = NULL;
     if (local_has(t->local, key))
-        *out = local_get(t->local, key, t->local_view);
-    else if (t->has_writes)
+        return local_get(t->local, key, t->local_view, out, err);
+    if (t->has_writes)
         return wbuf_get_at(&t->writes, key, t->view == 0 ? UINT64_MAX : t->view - 1, out, err);
     return ST_OK;
 }
@@ -827,7 +828,7 @@ enum status txn_wrote_since(struct txn *t, uint64_t view, struct bytes key, bool
                             struct err *err)
 {
     bool local = local_has(t->local, key);
-    const struct wbuf_value *own = local ? local_get(t->local, key, 0) : NULL;
+    const struct wbuf_value *own = NULL;
     struct private_range *range = private_find(t, key);
     enum status st = ST_OK;
 
@@ -836,8 +837,8 @@ enum status txn_wrote_since(struct txn *t, uint64_t view, struct bytes key, bool
         if (*out)
             return ST_OK;
     }
-    if (!local && t->has_writes)
-        TRY(wbuf_get(&t->writes, key, &own, err));
+    if (local || t->has_writes)
+        TRY(wbuf_get(local ? &t->local->w : &t->writes, key, &own, err));
     *out = own != NULL && own->seq > (local ? local_seen(t->local, view) : (uint32_t)view - 1);
 out:
     return st;

@@ -214,6 +214,7 @@ static enum status measure(struct quotas *q, uint32_t id, const struct txn_patie
         return st;
     if (st == ST_OK || *out_bytes > t->stored_bytes) /* a partial sum is a lower bound */
         t->stored_bytes = *out_bytes;
+    *out_bytes += t->temp_bytes;
     t->was_written |= st != ST_OK;
     t->measure_after_mono = end + (int64_t)fmin((double)pause_ns, (double)MEASURE_MAX_S * NS_PER_S);
     unlock_tenant(q, t);

@@ -182,7 +182,7 @@ static enum status refuse_locked(struct quotas *q, struct tenant *t, enum quota_
                   "%s \"%s\" exceeds its quota: %s = %" PRId64, t->is_role ? "role" : "database",
                   t->name, quota_name(kind), (int64_t)t->limits[kind]);
     if (err != NULL && kind == QUOTA_STORAGE)
-        (void)err_detail(err, "Its tables hold %" PRId64 " bytes.", t->stored_bytes);
+        (void)err_detail(err, "Its tables hold %" PRId64 " bytes.", t->stored_bytes + t->temp_bytes);
     return err == NULL
                ? ST_REJECT
                : err_hint(err, "%s, or ask a superuser to raise the quota. See SHOW QUOTAS.",
@@ -343,7 +343,7 @@ static enum status check_storage(struct quotas *q, struct tenant *t, struct err 
 bool tenant_is_full_locked(const struct tenant *t)
 {
     return t->limits[QUOTA_STORAGE] != QUOTA_UNLIMITED &&
-           t->stored_bytes > t->limits[QUOTA_STORAGE];
+           t->stored_bytes + t->temp_bytes > t->limits[QUOTA_STORAGE];
 }
 
 /* `connected` saves the search if it is that tenant. It may be NULL. */
@@ -357,6 +357,29 @@ static enum status check_storage_of(struct quotas *q, uint32_t id, struct tenant
     pthread_mutex_lock(&q->mu);
     st = check_storage(q, quotas_find_locked(q, id), err);
     pthread_mutex_unlock(&q->mu);
+    return st;
+}
+
+static void add_temp_bytes(struct tenancy *t, int64_t more)
+{
+    for (size_t i = 0; i < 2 && t->tenants[i] != NULL; i++) {
+        pthread_mutex_lock(&t->tenants[i]->mu);
+        t->tenants[i]->temp_bytes += more;
+        pthread_mutex_unlock(&t->tenants[i]->mu);
+    }
+    t->temp_bytes += more;
+}
+
+enum status tenancy_charge_temp(struct tenancy *t, int64_t bytes, struct err *err)
+{
+    const int64_t more = bytes - t->temp_bytes;
+    enum status st = ST_OK;
+
+    add_temp_bytes(t, more);
+    for (size_t i = 0; st == ST_OK && more > 0 && i < 2; i++)
+        st = check_storage(t->quotas, t->tenants[i], err);
+    if (st != ST_OK)
+        add_temp_bytes(t, -more);
     return st;
 }
 

@@ -42,6 +42,7 @@ struct tenancy {
     int64_t cpu_ns;                /* the thread's CPU clock at the last charge; 0: none yet */
     int64_t resume_mono;           /* the CPU that it has used is paid for at this time */
     struct tenant *throttled_by;
+    int64_t temp_bytes; /* its part of tenant.temp_bytes */
 };
 
 /* Counts a connection. Returns 53300 if the role or the database has too many in the cluster. */
@@ -63,6 +64,9 @@ enum status tenancy_admit(struct tenancy *t, struct err *err) MRD_CHECKED;
 void tenancy_charge_cpu(struct tenancy *t);
 /* Returns 53400 if the session's database, or the role `owner`, is above its storage quota. */
 enum status tenancy_check_storage(struct tenancy *t, uint32_t owner, struct err *err) MRD_CHECKED;
+/* Sets the size of the session's spilled temporary tables, which must be 0 at tenancy_close().
+ * Returns 53400, and changes nothing, if they would grow above a storage quota. */
+enum status tenancy_charge_temp(struct tenancy *t, int64_t bytes, struct err *err) MRD_CHECKED;
 
 enum { TENANT_NAME_MAX = 64 };
 

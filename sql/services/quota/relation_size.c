@@ -16,11 +16,12 @@ static void add_value(void *meter, struct bytes value)
 struct spans {
     ARRAY_OF(struct key_span)
     struct arena mem;
+    enum status st; /* of reading temporary tables */
 };
 
 /* Temporary tables are counted at once. */
 static void collect(struct size_meter *m, const struct table *t, size_t first, size_t end,
-                    struct spans *io)
+                    struct spans *io, struct err *err)
 {
     for (size_t i = first == 0 && t->n_levels > 0 ? 1 : first; i < end; i++) {
         struct buf low = {0}, high = {0};
@@ -29,8 +30,8 @@ static void collect(struct size_meter *m, const struct table *t, size_t first, s
         if (!catalog_is_temp(t->id))
             *ARRAY_PUSH(io) =
                 key_span_copy(&io->mem, (struct key_span){buf_bytes(&low), buf_bytes(&high)});
-        else if (m->local != NULL)
-            txn_local_each(m->local, buf_bytes(&low), buf_bytes(&high), add_value, m);
+        else if (m->local != NULL && io->st == ST_OK)
+            io->st = txn_local_each(m->local, buf_bytes(&low), buf_bytes(&high), add_value, m, err);
         buf_fini(&low);
         buf_fini(&high);
     }
@@ -38,9 +39,9 @@ static void collect(struct size_meter *m, const struct table *t, size_t first, s
 
 static enum status measure_and_free(struct size_meter *m, struct spans *spans, struct err *err)
 {
-    enum status st = ST_OK;
+    enum status st = spans->st;
 
-    if (spans->n > 0) {
+    if (st == ST_OK && spans->n > 0) {
         qsort(spans->items, spans->n, sizeof *spans->items, key_span_order);
         st = txn_span_size(m->space, spans->items, spans->n, &m->how, &m->bytes, err);
     }
@@ -55,7 +56,7 @@ enum status size_of_indexes(struct size_meter *m, const struct table *t, size_t 
     struct spans spans = {0};
 
     arena_init(&spans.mem, 0);
-    collect(m, t, first, end, &spans);
+    collect(m, t, first, end, &spans, err);
     return measure_and_free(m, &spans, err);
 }
 
@@ -88,7 +89,7 @@ enum status size_of_tenant(struct size_meter *m, const struct catalog *all, uint
 
         if (o->table != NULL &&
             ((o->owner == id && !is_in_closed_database(all, o)) || catalog_home(all, o) == id))
-            collect(m, o->table, 0, o->table->n_indexes, &spans);
+            collect(m, o->table, 0, o->table->n_indexes, &spans, err);
     }
     return measure_and_free(m, &spans, err);
 }

@@ -397,7 +397,7 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
         return st;
     ASSERT((t->mode == TXN_READ_ONLY) == (lock == TXN_LOCK_NONE));
     if (local_has(t->local, key)) {
-        const struct wbuf_value *v = local_get(t->local, key, t->local_view);
+        const struct wbuf_value *v = wbuf_find(&t->local->w, key, local_seen(t->local, t->local_view));
 
         if (v == NULL || v->tombstone)
             return ST_NOTFOUND;
@@ -868,7 +868,7 @@ enum status txn_wrote_since(struct txn *t, uint64_t view, struct bytes key, bool
     size_t w = find_write(t, key);
 
     if (local_has(t->local, key)) {
-        const struct wbuf_value *v = local_get(t->local, key, 0);
+        const struct wbuf_value *v = wbuf_find(&t->local->w, key, UINT64_MAX);
 
         *out = v != NULL && v->seq > local_seen(t->local, view);
         return ST_OK;
