@@ -261,6 +261,7 @@ struct txn_scan;
 struct txn_scan_options {
     struct bytes start, end; /* borrowed until txn_scan_open returns */
     bool reverse;
+    bool newest; /* sees all own writes, whatever view is in use */
     enum txn_lock lock;
     uint64_t limit;
     /* Pushed down: false drops a row before it is copied. Runs on any thread, must not block; NULL none. */

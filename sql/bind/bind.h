@@ -131,7 +131,7 @@ static inline bool rte_may_be_referenced(const struct rte *r)
 /* Returns whether a foreign key could name the columns of the index, were it not deferrable. */
 static inline bool index_is_plain_key(const struct table *t, const struct index *ix)
 {
-    bool plain = (ix->unique || ix->deferrable) && !ix->partial && ix->state == INDEX_PUBLIC;
+    bool plain = index_is_unique(ix) && !ix->partial && ix->state == INDEX_PUBLIC;
 
     for (size_t i = 0; plain && i < ix->n_parts; i++)
         plain = !t->columns[ix->parts[i].column].hidden;

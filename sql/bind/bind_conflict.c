@@ -117,7 +117,11 @@ static enum status bind_arbiter(struct binder *b, struct block *k, const struct 
 
     if (c->constraint != NULL) {
         ix = table_index(t, c->constraint);
-        if (ix == NULL || !index_is_unique(ix) || ix->state != INDEX_PUBLIC)
+        if (ix != NULL && ix->exclusion != NULL && c->action == CONFLICT_UPDATE)
+            return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                           "ON CONFLICT DO UPDATE not supported with exclusion constraints");
+        if (ix == NULL || (!index_is_unique(ix) && ix->exclusion == NULL) ||
+            ix->state != INDEX_PUBLIC)
             return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                            "constraint \"%s\" for table \"%s\" does not exist", c->constraint,
                            t->name);

@@ -136,7 +136,8 @@ struct index {
     const struct index_collations *collations; /* see index_collations.h; NULL: it has none */
     /* Of a partitioned table: its first id. The indexes of partitions name it in `parent_link`. */
     uint32_t link;
-    uint32_t parent_link; /* 0: it is not attached */
+    uint32_t parent_link;              /* 0: it is not attached */
+    const struct exclusion *exclusion; /* it is an exclusion constraint (exclusion.h); or NULL */
 };
 
 enum constraint_kind { CONSTRAINT_CHECK = 1, CONSTRAINT_FOREIGN_KEY = 2 };
@@ -272,7 +273,7 @@ const char *index_order_text(enum key_dir dir);
 /* As it was declared, whenever it is checked. */
 static inline bool index_is_unique(const struct index *ix)
 {
-    return ix->unique || ix->deferrable;
+    return ix->unique || (ix->deferrable && ix->exclusion == NULL);
 }
 /* An inverted index has no order, and any number of entries for a row. */
 static inline bool index_is_inverted(const struct index *ix)

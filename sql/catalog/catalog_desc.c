@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/catalog_int.h"
+#include "sql/catalog/exclusion.h"
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/roles.h"
 #include "sql/types/type_ops.h"
@@ -48,6 +49,7 @@ enum section {
     SECTION_INVERTED = 50,      /* an index, and the class of each part */
     SECTION_CLASSED_PARTS = 51, /* an index, and its classed_parts */
     SECTION_COLLATIONS = 52,    /* an index, and its index_collations */
+    SECTION_EXCLUSION = 55,     /* an index, and its struct exclusion */
     SECTION_CHANGES = 15,       /* empty */
     SECTION_REPLICATION = 16,
     SECTION_CACHE_LEASE = 18
@@ -153,7 +155,8 @@ const struct index *table_key_of(const struct table *t, const uint32_t *columns,
 bool table_has_deferrable_key(const struct table *t, const uint32_t *columns, size_t n)
 {
     for (size_t i = 0; i < t->n_indexes; i++) {
-        if (t->indexes[i].deferrable && index_is_over(t, &t->indexes[i], columns, n))
+        if (t->indexes[i].deferrable && t->indexes[i].exclusion == NULL &&
+            index_is_over(t, &t->indexes[i], columns, n))
             return true;
     }
     return false;
@@ -306,11 +309,16 @@ static void encode_index_sections(struct buf *out, const struct table *t)
         put_section(out, SECTION_NULLS_SAME, &content);
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
-        if (!t->indexes[i].deferrable)
-            continue;
-        buf_put_varint(&content, t->indexes[i].id);
-        buf_put_u8(&content, t->indexes[i].deferred);
-        put_section(out, SECTION_DEFERRABLE, &content);
+        if (t->indexes[i].deferrable) {
+            buf_put_varint(&content, t->indexes[i].id);
+            buf_put_u8(&content, t->indexes[i].deferred);
+            put_section(out, SECTION_DEFERRABLE, &content);
+        }
+        if (t->indexes[i].exclusion != NULL) {
+            buf_put_varint(&content, t->indexes[i].id);
+            exclusion_encode(&content, &t->indexes[i]);
+            put_section(out, SECTION_EXCLUSION, &content);
+        }
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         const struct index *ix = &t->indexes[i];
@@ -874,6 +882,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_ttl(&content, t);
         else if (tag == SECTION_DEFERRABLE)
             decode_deferrable(&content, t);
+        else if (tag == SECTION_EXCLUSION)
+            exclusion_decode(&content, mem, t, get_index(&content, t));
         else if (tag == SECTION_INVERTED)
             decode_inverted(&content, t);
         else if (tag == SECTION_CLASSED_PARTS)

@@ -130,7 +130,8 @@ static bool indexes_are_compatible(const struct table *was, const struct table *
             (was->indexes[i].state == INDEX_PUBLIC || was->rewrite.column != 0))
             return false;
     for (size_t i = 0; i < is->n_indexes; i++)
-        if (is->indexes[i].deferrable && table_index_by_id(was, is->indexes[i].id) == NULL)
+        if ((is->indexes[i].deferrable || is->indexes[i].exclusion != NULL) &&
+            table_index_by_id(was, is->indexes[i].id) == NULL)
             return false;
     return was->indexes[0].id == is->indexes[0].id;
 }

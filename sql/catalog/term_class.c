@@ -1,5 +1,6 @@
 #include "sql/catalog/term_class.h"
 
+#include "sql/catalog/exclusion.h"
 #include "sql/catalog/row.h"
 #include "sql/parse/deparse.h"
 
@@ -23,6 +24,8 @@ static const struct {
 
 const char *index_method_name(const struct index *ix)
 {
+    if (ix->exclusion != NULL)
+        return exclusion_method_name(ix->exclusion);
     return index_is_hash(ix) ? "hash" : index_is_inverted(ix) ? "gin" : "btree";
 }
 

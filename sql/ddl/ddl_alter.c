@@ -10,6 +10,7 @@
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_cycles.h"
+#include "sql/ddl/ddl_exclusion.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
@@ -573,7 +574,8 @@ static void copy_table(struct alter *a, struct change *c)
     size_t more = 1 + (parent != NULL ? parent->n_columns + parent->n_constraints : 0);
 
     for (size_t i = 0; i < a->s->n_actions; i++)
-        more += 2 + (a->s->actions[i].column != NULL ? a->s->actions[i].column->n_constraints : 0);
+        more += 2 + ddl_exclusion_columns(&a->s->actions[i].constraint) +
+                (a->s->actions[i].column != NULL ? a->s->actions[i].column->n_constraints : 0);
     a->b = (struct building){
         .c = c,
         .t = arena_alloc(c->mem, sizeof *a->b.t),
@@ -661,6 +663,8 @@ static enum status ask_rows(struct alter *a, struct err *err)
 {
     enum status st = ST_OK;
 
+    for (size_t i = 0; i < a->b.t->n_indexes; i++) /* the type of a part may have changed */
+        TRY(ddl_check_exclusion(a->b.t, &a->b.indexes[i], err));
     if (a->rewrite)
         TRY(ddl_absorb_builds(a->b.c, a->b.t, err));
     if (a->rewrite)

@@ -27,6 +27,7 @@
 #include "sql/ddl/ddl_sorted_fill.h"
 #include "sql/ddl/ddl_writers.h"
 #include "sql/ddl/index_settings.h"
+#include "sql/exec/exec_exclusion.h"
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_write.h"
@@ -244,6 +245,8 @@ enum status ddl_check_key(struct write_env *w, const struct index *ix, const str
     bool shared = false, asked = ix->deferrable;
     enum status st = ST_OK;
 
+    if (ix->exclusion != NULL)
+        return index_takes(ix, row) ? exclusion_check(w, ix, row, EXCLUSION_BUILD, err) : ST_OK;
     for (size_t i = 0; i < ix->n_parts; i++)
         asked &= ix->nulls_same || !row[ix->parts[i].column].null;
     if (asked)
@@ -526,7 +529,7 @@ static bool may_be_refused(const struct table *t, const struct index *ix)
 
     for (size_t i = 0; i < ix->n_parts; i++)
         computes |= t->columns[ix->parts[i].column].computed_sql != NULL;
-    return computes || index_is_unique(ix);
+    return computes || index_is_unique(ix) || ix->exclusion != NULL;
 }
 
 enum status ddl_check_index_built(const struct change *c, const char *name, struct err *err)

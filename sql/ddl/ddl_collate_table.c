@@ -113,7 +113,8 @@ static enum status collator_of_part(const struct change *c, const struct table *
     bool by_bytes = ix->collations != NULL && (ix->collations->by_bytes >> part & 1) != 0;
 
     *out = 0;
-    if (index_is_unique(ix) && has_nondeterministic_field(c->catalog, column->type))
+    if ((index_is_unique(ix) || ix->exclusion != NULL) &&
+        has_nondeterministic_field(c->catalog, column->type))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "a unique key cannot have a field with a nondeterministic collation");
     if (collation != COLLATION_NONE && !type_is_collatable(column->type))

@@ -7,6 +7,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_collation.h"
+#include "sql/ddl/ddl_exclusion.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_replication.h"
@@ -288,6 +289,8 @@ enum status ddl_add_constraint(struct building *b, const struct table_constraint
                            &(struct key_def){k->kind == TABLE_PRIMARY_KEY, k->name, k->columns,
                                              k->include, &k->options, k->pos},
                            err);
+    case TABLE_EXCLUDE:
+        return ddl_add_exclusion(b, k, err);
     case TABLE_CHECK:
         TRY(ddl_check_options("CHECK", &k->options, err));
         TRY(check_no_inherit(b, &k->options, err));
@@ -498,6 +501,8 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
     TRY(ddl_find_parent(c, s, &parent, err));
     n_like += (parent != NULL ? parent->n_columns : 0) +
               (s->partition_by != NULL ? s->partition_by->n_columns : 0);
+    for (size_t i = 0; i < s->n_constraints; i++)
+        n_like += ddl_exclusion_columns(&s->constraints[i]);
     n_constraints += parent != NULL ? parent->n_constraints : 0;
     if (s->n_columns + n_like > CATALOG_COLUMNS_MAX - 1)
         return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,

@@ -10,6 +10,7 @@
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_collation.h"
+#include "sql/ddl/ddl_exclusion.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/reject.h"
@@ -34,6 +35,8 @@ static const char *default_name(struct change *c, const struct request *q, const
 
     for (size_t i = 0; i < list.n; i++)
         names[i].name = columns[i];
+    if (ix->exclusion != NULL)
+        return ddl_exclusion_name(c, NULL, t, ix);
     if (q->role == INDEX_PRIMARY)
         return free_index_name(c, NULL, s->table.name, NULL, "pkey");
     return free_index_name(c, NULL, s->table.name, joined_names(c->mem, &list),
@@ -125,6 +128,26 @@ enum status ddl_check_room(const struct table *t, struct err *err)
                    "a table may have at most %d indexes", CATALOG_INDEXES_MAX);
 }
 
+enum status ddl_define_index(struct change *c, const struct create_index_stmt *s, struct table *t,
+                             struct index *io, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (s->columns[0].op != NULL)
+        TRY(ddl_sort_exclusion(c, s, io, &s, err));
+    io->partial = s->where != NULL;
+    if (io->partial)
+        TRY(ddl_add_computed(
+            c, t, (struct computed_part){s->where, true, s->storage, s->n_columns, false},
+            &io->where, err));
+    TRY(index_parts(c, s, t, io, err));
+    TRY(index_included(c, s, t, io, err));
+    TRY(ddl_check_exclusion(t, io, err));
+    TRY(ddl_collate_new_index(c, s, t, io, err));
+out:
+    return st;
+}
+
 /* A copy of the table with the index, which has no id and no name yet. */
 static enum status with_index(struct change *c, const struct request *q, const struct table *t,
                               struct table **out, struct err *err)
@@ -142,15 +165,8 @@ static enum status with_index(struct change *c, const struct request *q, const s
                          .nulls_same = s->options.nulls_same,
                          .constraint = q->role != INDEX_PLAIN,
                          .declared_primary = q->role == INDEX_PRIMARY,
-                         .state = INDEX_WRITE_ONLY,
-                         .partial = s->where != NULL};
-    if (ix->partial)
-        TRY(ddl_add_computed(
-            c, copy, (struct computed_part){s->where, true, s->storage, s->n_columns, false},
-            &ix->where, err));
-    TRY(index_parts(c, s, copy, ix, err));
-    TRY(index_included(c, s, copy, ix, err));
-    TRY(ddl_collate_new_index(c, s, copy, ix, err));
+                         .state = INDEX_WRITE_ONLY};
+    TRY(ddl_define_index(c, s, copy, ix, err));
     copy->n_indexes++;
     *out = copy;
 out:

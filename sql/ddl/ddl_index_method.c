@@ -89,8 +89,9 @@ static enum status check_ordered(const struct change *c, const struct create_ind
         return ST_OK;
     if (!type_is_range(column->type))
         return check_installed(c, s, col, column->type, extension_named("btree_gist"), err);
-    ddl_notice(c->env, SQLSTATE_FEATURE_NOT_SUPPORTED, "NOTICE",
-               "an index of ranges serves comparisons, but not overlap or containment");
+    if (col->op == NULL)
+        ddl_notice(c->env, SQLSTATE_FEATURE_NOT_SUPPORTED, "NOTICE",
+                   "an index of ranges serves comparisons, but not overlap or containment");
     return ST_OK;
 }
 
@@ -136,7 +137,7 @@ enum status ddl_choose_classes(const struct change *c, const struct create_index
             version_allows(txn_cluster_version(c->env->space), FEATURE_INDEX_CLASSES))
             io->classed_parts |= UINT32_C(1) << i;
     }
-    if (uses(s, "hash"))
+    if (uses(s, "hash") && io->exclusion == NULL)
         TRY(choose_hash(c, s, t, io, err));
 out:
     return st;

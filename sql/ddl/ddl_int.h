@@ -593,7 +593,7 @@ struct write_env;
 /* 23505 "could not create unique index", with the key. */
 enum status ddl_duplicated(struct write_env *w, const struct index *ix, const struct datum *row,
                            struct err *err) MRD_CHECKED;
-/* The same if the index is deferrable, and another row has this one's key. Both have their entries. */
+/* Checks a deferrable key (23505) or an exclusion constraint (23P01) for a row that has its entry. */
 enum status ddl_check_key(struct write_env *w, const struct index *ix, const struct datum *row,
                           struct err *err) MRD_CHECKED;
 /* ddl_rows.c: all rows of a table, which stay as they are until the change is committed. */
@@ -649,7 +649,7 @@ enum status ddl_choose_classes(const struct change *c, const struct create_index
 /* 54000 if the table can have no other index. */
 enum status ddl_check_room(const struct table *t, struct err *err) MRD_CHECKED;
 /* A constraint, by ALTER TABLE, cannot be dropped as an index. */
-enum index_role { INDEX_PLAIN, INDEX_UNIQUE, INDEX_PRIMARY };
+enum index_role { INDEX_PLAIN, INDEX_UNIQUE, INDEX_PRIMARY, INDEX_EXCLUSION };
 enum status ddl_create_index(const struct ddl_env *env, const struct create_index_stmt *s,
                              enum index_role role, tstamp *out_ts, struct err *err) MRD_CHECKED;
 

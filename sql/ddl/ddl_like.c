@@ -9,6 +9,7 @@
 #include "sql/catalog/temp_guard.h"
 #include "sql/catalog/temp_pins.h"
 #include "sql/ddl/ddl_collation.h"
+#include "sql/ddl/ddl_exclusion.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -147,6 +148,8 @@ static const char *index_name(struct building *b, const struct index *ix)
 
     for (size_t i = 0; i < list.n; i++)
         names[i].name = columns[i];
+    if (ix->exclusion != NULL)
+        return ddl_exclusion_name(b->c, b->t, b->t, ix);
     if (ix->primary || ix->declared_primary)
         return free_index_name(b->c, b->t, b->t->name, NULL, "pkey");
     return free_index_name(b->c, b->t, b->t->name, joined_names(b->c->mem, &list),
@@ -237,8 +240,9 @@ static bool is_copy(const struct table *t, const struct index *ix, const struct 
                     const struct index *model)
 {
     bool same = ix->n_parts == model->n_parts && ix->unique == model->unique &&
-                ix->deferrable == model->deferrable && ix->nulls_same == model->nulls_same &&
-                ix->partial == model->partial && ix->n_included == model->n_included;
+                ix->exclusion == model->exclusion && ix->deferrable == model->deferrable &&
+                ix->nulls_same == model->nulls_same && ix->partial == model->partial &&
+                ix->n_included == model->n_included;
 
     for (size_t i = 0; same && i < ix->n_parts; i++)
         same = ix->parts[i].dir == model->parts[i].dir &&

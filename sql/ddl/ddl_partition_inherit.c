@@ -40,9 +40,10 @@ bool ddl_index_matches(const struct change *c, const struct table *t, const stru
 {
     const struct index *want = of_parent;
     bool same = ix->n_parts == want->n_parts && ix->n_included == want->n_included &&
-                ix->unique == want->unique && ix->deferrable == want->deferrable &&
-                ix->deferred == want->deferred && ix->nulls_same == want->nulls_same &&
-                ix->partial == want->partial && ix->constraint == want->constraint &&
+                ix->exclusion == NULL && ix->unique == want->unique &&
+                ix->deferrable == want->deferrable && ix->deferred == want->deferred &&
+                ix->nulls_same == want->nulls_same && ix->partial == want->partial &&
+                ix->constraint == want->constraint &&
                 (want == table_primary_key(parent)) == (ix == table_primary_key(t));
 
     for (size_t i = 0; same && i < ix->n_parts + ix->n_included; i++)

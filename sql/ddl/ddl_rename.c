@@ -299,6 +299,17 @@ static enum status add_key(const struct ddl_env *env, const struct alter_table_s
     return ddl_create_index(env, &ix, role, out_ts, err);
 }
 
+/* An exclusion constraint that is added alone is built online, like an index. */
+static enum status add_exclusion(const struct ddl_env *env, const struct alter_table_stmt *s,
+                                 tstamp *out_ts, struct err *err)
+{
+    struct create_index_stmt ix = *s->actions[0].constraint.exclusion;
+
+    ix.name = s->actions[0].constraint.name;
+    ix.table = s->table;
+    return ddl_create_index(env, &ix, INDEX_EXCLUSION, out_ts, err);
+}
+
 static enum status alter_column(const struct ddl_env *env, const struct alter_table_stmt *s,
                                 enum alter_kind kind, const struct ident *column, struct err *err)
 {
@@ -428,11 +439,12 @@ enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_
     if (s->actions[0].kind == ALTER_REINDEX)
         return ddl_reindex(env, s, out_ts, err);
     if (s->view || s->matview || s->n_actions > 1 || s->actions[0].kind != ALTER_ADD_CONSTRAINT ||
-        con->kind != TABLE_UNIQUE || con->columns.n > CATALOG_KEY_PARTS_MAX ||
-        repeats_name(&con->columns))
+        (con->kind != TABLE_UNIQUE && con->kind != TABLE_EXCLUDE) ||
+        con->columns.n > CATALOG_KEY_PARTS_MAX || repeats_name(&con->columns))
         return change_or_verify(env, s, out_ts, err);
-    TRY(ddl_check_options("UNIQUE", &con->options, err));
-    st = add_key(env, s, INDEX_UNIQUE, out_ts, &why);
+    TRY(ddl_check_options(con->exclusion != NULL ? "EXCLUDE" : "UNIQUE", &con->options, err));
+    st = con->exclusion != NULL ? add_exclusion(env, s, out_ts, &why)
+                                : add_key(env, s, INDEX_UNIQUE, out_ts, &why);
     if (s->if_exists && st == ST_REJECT &&
         (strcmp(why.sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ||
          strcmp(why.sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0)) {

@@ -68,7 +68,7 @@ static enum status is_mentioned(struct alter *a, const struct column *c, bool *o
 
     *out = false;
     for (size_t i = 0; i < t->n_indexes; i++)
-        *out |= index_is_unique(&t->indexes[i]) &&
+        *out |= (index_is_unique(&t->indexes[i]) || t->indexes[i].exclusion != NULL) &&
                 index_has_part(&t->indexes[i], table_column_of_id(t, c->id));
     for (size_t i = 0; !*out && i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];

@@ -296,7 +296,8 @@ static enum status check_alter_action(const struct change *c, const struct qual_
     case ALTER_ADD_COLUMN:
         return creates_relation(x->column) ? check_create_beside(c, table, err) : ST_OK;
     case ALTER_ADD_CONSTRAINT: /* ddl_add_foreign_key() checks REFERENCES */
-        return x->constraint.kind == TABLE_PRIMARY_KEY || x->constraint.kind == TABLE_UNIQUE
+        return x->constraint.kind == TABLE_PRIMARY_KEY || x->constraint.kind == TABLE_UNIQUE ||
+                       x->constraint.kind == TABLE_EXCLUDE
                    ? check_create_beside(c, table, err)
                    : ST_OK;
     case ALTER_ADD_IDENTITY:

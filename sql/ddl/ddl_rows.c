@@ -187,7 +187,8 @@ static enum status write_anew(struct row_walk *w, const struct datum *row, struc
                           .pool = &w->pool,
                           .mem = &w->mem,
                           .table = w->a->b.t,
-                          .env = w->a->b.c->env->env};
+                          .env = w->a->b.c->env->env,
+                          .skips_exclusions = true};
     struct write_conflict conflict;
     enum status st = ST_OK;
 

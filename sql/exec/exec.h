@@ -57,6 +57,8 @@ struct run_pool {
                                  struct err *err);
     const struct trigger_call *trigger; /* the innermost that is running; or NULL */
     void *session;
+    struct txn_id exclusion_txn; /* the last transaction that has checked an exclusion constraint */
+    size_t n_exclusion_checks;   /* of that transaction */
     /* Tables that no residency keeps from taking rows, under the catalog with that `from`. */
     struct cleared_table {
         uint32_t id;

@@ -6,6 +6,7 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
+#include "sql/exec/exec_exclusion.h"
 #include "sql/exec/exec_foreign_batch.h"
 #include "sql/exec/exec_foreign_find.h"
 #include "sql/exec/exec_trigger.h"
@@ -274,7 +275,9 @@ static enum status note_keys(struct foreign *f, const struct sides *s, bool prim
 
         if (l->key->declared_primary == primary &&
             (l->key->nulls_same || count_nulls(fresh, l->columns, l->n) == 0) &&
-            (old == NULL || columns_differ(old, fresh, l->columns, l->n)))
+            (l->key->exclusion != NULL
+                 ? exclusion_is_due(l->key, old, fresh)
+                 : old == NULL || columns_differ(old, fresh, l->columns, l->n)))
             st = event_add(f,
                            &(struct event){.link = l,
                                            .kind = EVENT_KEY,

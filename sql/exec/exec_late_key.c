@@ -4,6 +4,7 @@
  * transactions that want the same key one waits for the other.
  */
 #include "base/check.h"
+#include "sql/exec/exec_exclusion.h"
 #include "sql/exec/exec_foreign_int.h"
 #include "txn/gateway/prefetch.h"
 
@@ -81,7 +82,7 @@ void key_prefetch(struct foreign *f, const struct event *e)
     struct buf start = {0}, end = {0};
     struct txn_scan_options o;
 
-    if (is_given_up(f, e))
+    if (e->link->key->exclusion != NULL || is_given_up(f, e))
         return;
     o = key_scan(e->link->child, e->link->key, row_of(f, e), &start, &end);
     txn_prefetch_key(f->e.txn, o.start, TXN_LOCK_EXCLUSIVE); /* keys are fetched before spans */
@@ -126,6 +127,8 @@ enum status settle_key(struct foreign *f, const struct event *e, struct err *err
     bool shared;
     enum status st = ST_OK;
 
+    if (l->key->exclusion != NULL)
+        return exclusion_check(&w, l->key, row, EXCLUSION_WRITE, err);
     if (is_given_up(f, e))
         return ST_OK;
     TRY(key_is_shared(&w, l->key, row, &shared, err));

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/terms.h"
+#include "sql/exec/exec_exclusion.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_moved.h"
 #include "sql/exec/exec_rewrite.h"
@@ -170,13 +171,31 @@ static enum status look_in(struct write_env *w, const struct datum *row, uint64_
     return ST_OK;
 }
 
+/* Only ON CONFLICT DO NOTHING looks there before the row is written, and only in its arbiters. */
+static enum status look_in_exclusions(struct write_env *w, const struct datum *row,
+                                      uint64_t arbiters, struct write_conflict *out,
+                                      struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 1; st == ST_OK && out->index == NULL && i < w->table->n_indexes; i++) {
+        const struct index *ix = &w->table->indexes[i];
+
+        if (ix->exclusion != NULL && !ix->deferrable && (arbiters == 0 || (arbiters >> i & 1) != 0))
+            st = exclusion_find_conflict(w, ix, row, out, err);
+    }
+    return st;
+}
+
 enum status write_find_conflict(struct write_env *w, const struct datum *row, uint64_t first,
                                 bool lock, struct write_conflict *out, struct err *err)
 {
     enum status st = ST_OK;
 
     *out = (struct write_conflict){0};
-    if (first != 0)
+    if (w->conflict == CONFLICT_NOTHING)
+        st = look_in_exclusions(w, row, first, out, err);
+    if (st == ST_OK && out->index == NULL && first != 0)
         st = look_in(w, row, first, lock, out, err);
     if (st == ST_OK && out->index == NULL)
         st = look_in(w, row, ~first, lock && first == 0, out, err);
@@ -260,12 +279,26 @@ static void count_write(const struct write_env *w, enum usage_counter counter)
         usage_add(w->env->usage, w->table->id, 0, counter, 1);
 }
 
+/* The row's entry has been written. A deferrable constraint is checked by exec_late_key.c. */
+static inline enum status check_exclusion(struct write_env *w, const struct index *ix,
+                                          const struct datum *old, const struct datum *fresh,
+                                          struct err *err)
+{
+    if (ix->exclusion == NULL || ix->deferrable || w->is_copy || w->skips_exclusions ||
+        !exclusion_is_due(ix, old, fresh))
+        return ST_OK;
+    return exclusion_check(w, ix, fresh, EXCLUSION_WRITE, err);
+}
+
 enum status write_insert(struct write_env *w, const struct datum *row, struct err *err)
 {
     enum status st = steps_record(w, NULL, row, err);
 
-    for (size_t i = 0; st == ST_OK && i < w->table->n_indexes; i++)
+    for (size_t i = 0; st == ST_OK && i < w->table->n_indexes; i++) {
         st = write_entry(w, &w->table->indexes[i], row, err);
+        if (st == ST_OK)
+            st = check_exclusion(w, &w->table->indexes[i], NULL, row, err);
+    }
     if (st != ST_OK)
         return st;
     count_write(w, USAGE_INSERTED);
@@ -371,7 +404,8 @@ static enum status drop_entry(struct write_env *w, const struct index *ix, const
         TRY(txn_row_leaves(w->txn, key, bytes_of(NULL, 0), err));
     TRY((is_tracked(w, ix) ? txn_delete_tracked : txn_delete)(w->txn, key, err));
     if (w->freed != NULL && !ix->primary &&
-        (is_unique_for(ix, row) || ix->deferrable || leads_to_children(w->table, ix)))
+        (is_unique_for(ix, row) || ix->deferrable || ix->exclusion != NULL ||
+         leads_to_children(w->table, ix)))
         st = freed_note(w->freed, w->txn, key, err);
 out:
     return st;
@@ -535,8 +569,11 @@ enum status write_update(struct write_env *w, const struct datum *old, const str
     bool pk_moves = parts_differ(&w->table->indexes[0], old, fresh);
     enum status st = steps_record(w, old, fresh, err);
 
-    for (size_t i = 0; st == ST_OK && i < w->table->n_indexes; i++)
+    for (size_t i = 0; st == ST_OK && i < w->table->n_indexes; i++) {
         st = update_entry(w, &w->table->indexes[i], pk_moves, old, fresh, err);
+        if (st == ST_OK)
+            st = check_exclusion(w, &w->table->indexes[i], old, fresh, err);
+    }
     if (st != ST_OK)
         return st;
     count_write(w, USAGE_UPDATED);

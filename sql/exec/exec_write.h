@@ -32,6 +32,7 @@ struct write_env {
     enum conflict_action conflict;     /* only DO UPDATE needs the lock of a row that is there */
     struct freed_keys *freed;          /* NULL: the transaction ends with the statement */
     bool is_copy;                      /* a rewrite repeats a write that has been counted */
+    bool skips_exclusions;             /* the caller checks them, or knows that they hold */
     const struct table *const *tables; /* write_look_ahead(): of each row; NULL: `table` */
     /* How to look ahead for thousands of rows; NULL: there are few. If it ends up `incomplete`,
      * the known keys are void. */
@@ -89,7 +90,7 @@ enum status key_is_shared(struct write_env *w, const struct index *ix, const str
 
 /* For the hidden key of a table without a primary key; seq: a number of its own within the transaction. */
 struct datum write_row_id(const struct txn *t, uint64_t seq, struct arena *mem);
-/* Without any check for duplicates. */
+/* Checks exclusion constraints that are not deferrable, but no unique keys. */
 enum status write_insert(struct write_env *w, const struct datum *row, struct err *err) MRD_CHECKED;
 /* Checks the keys that change. */
 enum status write_update(struct write_env *w, const struct datum *old, const struct datum *fresh,

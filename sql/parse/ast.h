@@ -636,14 +636,21 @@ struct column_def {
     size_t n_constraints;
 };
 
-enum table_constraint_kind { TABLE_PRIMARY_KEY, TABLE_UNIQUE, TABLE_CHECK, TABLE_FOREIGN_KEY };
+enum table_constraint_kind {
+    TABLE_PRIMARY_KEY,
+    TABLE_UNIQUE,
+    TABLE_CHECK,
+    TABLE_FOREIGN_KEY,
+    TABLE_EXCLUDE
+};
 
 struct table_constraint {
     enum table_constraint_kind kind;
-    const char *name;                   /* or NULL */
-    struct ident_list columns, include; /* INCLUDE: of a key */
-    struct expr *expr;                  /* CHECK */
-    struct references *references;      /* FOREIGN KEY */
+    const char *name;                    /* or NULL */
+    struct ident_list columns, include;  /* INCLUDE: of a key */
+    struct expr *expr;                   /* CHECK */
+    struct references *references;       /* FOREIGN KEY */
+    struct create_index_stmt *exclusion; /* EXCLUDE: its index, without a name and a table */
     struct constraint_options options;
     int pos;
 };
@@ -704,6 +711,7 @@ struct index_column {
     int pos;
     const char *opclass;               /* without its schema; or NULL */
     const struct qual_name *collation; /* or NULL */
+    const struct qual_name *op;        /* EXCLUDE: the operator after WITH; otherwise NULL */
 };
 
 /* Marks an index that placement_setup (sql/catalog/dump_options.h) creates, so pg_dump's own

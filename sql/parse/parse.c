@@ -74,6 +74,16 @@ static bool begins_rows_from(const struct token *t, struct lexer ahead)
            next.kind == TK_FROM && lex_next(&ahead, &next, &unsaid) == ST_OK && next.kind == TK_LP;
 }
 
+/* A column may be called exclude, too. */
+static bool begins_exclusion(const struct token *t, struct lexer ahead)
+{
+    struct token next;
+    struct err unsaid; /* it is found again when its turn comes */
+
+    return t->kind == TK_EXCLUDE && lex_next(&ahead, &next, &unsaid) == ST_OK &&
+           (next.kind == TK_USING || next.kind == TK_LP);
+}
+
 static bool is_name(const struct token *t, const char *name)
 {
     return t->kind == TK_ID && strcmp(t->str, name) == 0;
@@ -181,6 +191,8 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
             t.kind = TK_INTERLEAVE;
         if (begins_rows_from(&t, *lx))
             t.kind = TK_ROWS_LA;
+        if (begins_exclusion(&t, *lx))
+            t.kind = TK_EXCLUDE_LA;
         if (is_operator_name(&t, *lx))
             t.kind = TK_ID;
         if (is_interval_field(&t, before))

@@ -236,6 +236,26 @@ constraint_elem(A) ::= UNIQUE(T) nulls_distinct(N) LP names(L) RP opt_include(I)
     A->options.nulls_same = N != 0;
     A->pos = T.pos;
 }
+constraint_elem(A) ::= EXCLUDE_LA(T) opt_method(M) LP excluded_columns(L) RP opt_include(I) opt_definition(O) excluded_where(W). {
+    A = arena_zalloc(p->mem, sizeof *A);
+    A->options.created_with_table = is_created_with_table(O);
+    A->kind = TABLE_EXCLUDE;
+    A->exclusion = L;
+    A->pos = L->pos = T.pos;
+    check_index_options(p, M, O);
+    L->method = M;
+    L->include = I;
+    L->storage = O;
+    L->where = W;
+}
+%type excluded_columns {struct create_index_stmt *}
+excluded_columns(A) ::= excluded_column(C). { A = index_add(p, NULL, C); }
+excluded_columns(A) ::= excluded_columns(L) COMMA excluded_column(C). { A = index_add(p, L, C); }
+%type excluded_column {struct index_column *}
+excluded_column(A) ::= index_column(C) WITH any_op(O). { A = C; A->op = O; }
+%type excluded_where {struct expr *}
+excluded_where(A) ::= . { A = NULL; }
+excluded_where(A) ::= WHERE LP expr(E) RP. { A = E; }
 constraint_elem(A) ::= CHECK(T) LP expr(E) RP. {
     A = arena_zalloc(p->mem, sizeof *A);
     A->kind = TABLE_CHECK;
@@ -299,7 +319,7 @@ index_columns(A) ::= index_columns(L) COMMA index_column(C). { A = index_add(p, 
 %type index_column {struct index_column *}
 index_column(A) ::= index_key(E) opt_collate(L) opt_opclass(C) asc_desc(D) nulls(N). {
     A = arena_zalloc(p->mem, sizeof *A);
-    *A = (struct index_column){E, D != 0, (enum sort_nulls)N, E->pos, C, NULL};
+    *A = (struct index_column){E, D != 0, (enum sort_nulls)N, E->pos, C, NULL, NULL};
     index_column_collate(A, L);
 }
 %type index_key {struct expr *}

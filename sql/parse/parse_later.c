@@ -29,7 +29,6 @@ static const struct {
 } clauses[] = {
     {"commit", "prepared"},
     {"create table", "compression"},
-    {"create table", "exclude"},
     {"create table", "inherits"},
     {"create table", "of"},
     {"create table", "storage"},
@@ -52,7 +51,6 @@ static const struct {
 static const struct {
     const char *before, *here;
 } phrases[] = {
-    {"exclude", "("},
     {"tablesample", NULL},
 };
 

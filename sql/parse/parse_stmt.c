@@ -632,6 +632,8 @@ struct table_constraint *constraint_attributes(struct parser *p, struct table_co
 {
     for (size_t i = 0; i < attrs.n; i++)
         add_attribute(p, &c->options, &attrs.items[i]);
+    if (c->exclusion != NULL)
+        c->exclusion->options = c->options;
     return c;
 }
 

@@ -213,7 +213,7 @@ bool script_omit_index(const struct staged *g, const struct dump_statement *stat
                            strchr("5X", why->sqlstate[0]) == NULL &&
                            strcmp(why->sqlstate, SQLSTATE_READ_ONLY_SQL_TRANSACTION) != 0;
 
-    if (statement->index == NULL || strncmp(statement->sql, "CREATE", strlen("CREATE")) != 0 ||
+    if (!dump_creates_index(statement) ||
         (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
          strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
          strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) != 0 && !statements_fail &&

@@ -324,7 +324,7 @@ static enum status add_index(const struct staged *g, const struct dump_statement
                              struct err *err)
 {
     struct restore_run *run = g->run;
-    bool creates = strncmp(statement->sql, "CREATE", strlen("CREATE")) == 0;
+    bool creates = dump_creates_index(statement);
     const struct object *o;
     enum status st = restore_find_staged(run, statement->table->id, &o, err);
 

@@ -55,7 +55,7 @@ struct sql_database_options {
     int64_t slot_history_ns;    /* for which a replication slot holds history; 0: it holds none */
     struct memory_pool *memory; /* borrowed: for the catalog; may be NULL */
     size_t statement_memory; /* budget of one statement's arena, bytes; 0: 256 MiB; more is 53200 */
-    size_t temp_storage; /* bytes of a session's temporary tables; 0: 16 GiB; more is 53400 */
+    size_t temp_storage;     /* bytes of a session's temporary tables; 0: 16 GiB; more is 53400 */
     unsigned
         tablets; /* tests: each new index is cut into so many, up to SQL_TABLETS_MAX; 0, 1: none is */
     size_t tablets_max; /* at which only superusers may split tablets; 0: no limit */

@@ -53,7 +53,8 @@ void session_throttle(void *session)
 static bool action_builds_storage(const struct alter_action *a)
 {
     if (a->kind == ALTER_ADD_CONSTRAINT)
-        return a->constraint.kind == TABLE_PRIMARY_KEY || a->constraint.kind == TABLE_UNIQUE;
+        return a->constraint.kind == TABLE_PRIMARY_KEY || a->constraint.kind == TABLE_UNIQUE ||
+               a->constraint.kind == TABLE_EXCLUDE;
     return a->kind == ALTER_ADD_COLUMN || a->kind == ALTER_TYPE ||
            a->kind == ALTER_ATTACH_PARTITION;
 }

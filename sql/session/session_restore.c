@@ -10,6 +10,7 @@
 #include "placement/core/policy.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/exclusion.h"
 #include "sql/catalog/placement.h"
 #include "sql/parse/parse.h"
 #include "sql/session/session_int.h"
@@ -133,7 +134,7 @@ static const struct table_constraint *added_key(const struct stmt *stmt)
     const struct alter_action *x = stmt->alter_table->actions;
 
     if (stmt->alter_table->n_actions != 1 || x->kind != ALTER_ADD_CONSTRAINT ||
-        (x->constraint.kind != TABLE_PRIMARY_KEY && x->constraint.kind != TABLE_UNIQUE))
+        x->constraint.kind == TABLE_CHECK || x->constraint.kind == TABLE_FOREIGN_KEY)
         return NULL;
     return &x->constraint;
 }
@@ -374,7 +375,7 @@ static bool is_same_index(const struct table *t, const struct index *ix,
     for (size_t i = 0; same && i < ix->n_parts; i++) {
         const struct expr *e = wanted->columns[i].expr;
 
-        same = is_column(t, ix, i,
+        same = is_column(t, ix, ix->exclusion != NULL ? ix->exclusion->declared[i] : i,
                          e->kind == EXPR_COLUMN ? e->column.names[e->column.n_names - 1] : NULL);
     }
     return same;
@@ -386,6 +387,9 @@ static bool is_same_key(const struct table *t, const struct index *ix,
     bool same = (wanted->kind == TABLE_PRIMARY_KEY ? ix == table_primary_key(t) : ix->constraint) &&
                 ix->n_parts == wanted->columns.n && ix->n_included == wanted->include.n;
 
+    if (ix->exclusion != NULL || wanted->exclusion != NULL)
+        return ix->exclusion != NULL && wanted->exclusion != NULL &&
+               is_same_index(t, ix, wanted->exclusion);
     for (size_t i = 0; same && i < ix->n_parts; i++)
         same = is_column(t, ix, i, wanted->columns.items[i].name);
     return same;

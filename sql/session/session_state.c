@@ -81,7 +81,8 @@ static bool has_temp_objects(const struct session *s)
     buf_assign(&end, buf_bytes(&start));
     key_put_id(&start, CATALOG_TABLE_OBJECTS);
     key_put_id(&end, CATALOG_TABLE_OBJECTS + 1);
-    if (txn_local_each(s->local, buf_bytes(&start), buf_bytes(&end), note_row, &found, NULL) != ST_OK)
+    if (txn_local_each(s->local, buf_bytes(&start), buf_bytes(&end), note_row, &found, NULL) !=
+        ST_OK)
         found = true; /* the client must not assume that a reconnect loses nothing */
     buf_fini(&start);
     buf_fini(&end);

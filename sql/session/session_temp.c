@@ -253,7 +253,8 @@ static enum status open_store(struct session *s, struct err *err)
     first = key.ptr[0];
     buf_fini(&key);
     s->local = txn_local_new(first, s->pool.budget / BUDGET_SHARE);
-    s->local->limits = (struct local_limits){limit != 0 ? limit : DEFAULT_TEMP_STORAGE, charge_tenants, &s->tenancy};
+    s->local->limits = (struct local_limits){limit != 0 ? limit : DEFAULT_TEMP_STORAGE,
+                                             charge_tenants, &s->tenancy};
     s->temp_rules = text_rules_now();
     if (s->next_temp_id == 0) {
         s->next_temp_id = CATALOG_TEMP + 1;

@@ -340,7 +340,7 @@ static const char *not_null_name(const struct sink *s, const struct table *t, ui
 
 static bool is_key(const struct table *t, const struct index *ix)
 {
-    return ix->constraint || ix == table_primary_key(t);
+    return (ix->constraint && ix->exclusion == NULL) || ix == table_primary_key(t);
 }
 
 static void table_constraints(const struct sink *s, const struct table *t)

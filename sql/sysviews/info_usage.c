@@ -112,7 +112,8 @@ static enum status fill_constraint_table_usage(const struct virtual_source *from
         if (t == NULL || object_is_matview(o))
             continue;
         for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
-            if (t->indexes[i].constraint || &t->indexes[i] == table_primary_key(t))
+            if ((t->indexes[i].constraint && t->indexes[i].exclusion == NULL) ||
+                &t->indexes[i] == table_primary_key(t))
                 put_table_usage(from, out, o, o->schema, t->indexes[i].name);
         }
         for (size_t i = 0; i < t->n_constraints; i++) {

@@ -1,6 +1,7 @@
 /* pg_constraint, pg_description, pg_rewrite: what hangs on the users' objects. */
 #include <stdlib.h>
 
+#include "sql/catalog/exclusion.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/table_job.h"
@@ -42,12 +43,15 @@ static void put_inherited(struct datum *row, uint32_t parent)
 static void put_key(struct virtual_rows *out, const struct catalog *c, const struct table *t,
                     const struct index *ix)
 {
-    struct datum *row =
-        put_constraint(out, c, t, ix->id, ix->name, ix == table_primary_key(t) ? "p" : "u");
+    struct datum *row = put_constraint(out, c, t, ix->id, ix->name,
+                                       ix == table_primary_key(t) ? "p"
+                                       : ix->exclusion != NULL    ? "x"
+                                                                  : "u");
     int64_t columns[CATALOG_KEY_PARTS_MAX];
 
     for (size_t i = 0; i < ix->n_parts; i++)
-        columns[i] = pg_position(t, ix->parts[i].column);
+        columns[i] = pg_position(
+            t, ix->parts[ix->exclusion != NULL ? ix->exclusion->declared[i] : i].column);
     row[pg_constraint_condeferrable].b = ix->deferrable;
     row[pg_constraint_condeferred].b = ix->deferred;
     row[pg_constraint_conindid].i = pg_part_oid(c, t, ix->id);

@@ -492,6 +492,7 @@ static void put_index(const struct pg_text_source *from, struct virtual_rows *ou
     row[pg_index_indisunique].b = index_is_unique(ix);
     row[pg_index_indnullsnotdistinct].b = ix->nulls_same;
     row[pg_index_indisprimary].b = ix == table_primary_key(t);
+    row[pg_index_indisexclusion].b = ix->exclusion != NULL;
     row[pg_index_indimmediate].b = !ix->deferrable;
     row[pg_index_indisreplident].b = ix->replica_identity;
     row[pg_index_indisvalid].b = is_valid(from, t, ix);

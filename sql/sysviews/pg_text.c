@@ -3,6 +3,7 @@
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/exclusion.h"
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/term_class.h"
@@ -253,11 +254,41 @@ const char *pg_condition_text(const struct pg_text_source *from, const struct ta
     return ix->partial ? print(from, t, t->columns[ix->where].computed_sql, TYPE_BOOL, -1) : NULL;
 }
 
+const char *pg_exclusion_text(const struct pg_text_source *from, const struct table *t,
+                              const struct index *ix, const char *options)
+{
+    struct buf out = {0};
+
+    buf_printf(&out, "EXCLUDE USING %s (", index_method_name(ix));
+    for (size_t i = 0; i < ix->n_parts; i++) {
+        const size_t part = ix->exclusion->declared[i];
+
+        buf_printf(&out, "%s%s%s%s WITH %s", i > 0 ? ", " : "",
+                   pg_column_text(from, t, ix->parts[part].column),
+                   index_collate_text(from->catalog, from->env->path, t, ix, part, from->mem),
+                   index_order_text(ix->parts[part].dir), exclusion_operator(ix->exclusion, part));
+    }
+    buf_put_str(&out, ")");
+    pg_put_included(&out, t, ix);
+    buf_put_str(&out, options);
+    if (ix->partial)
+        buf_printf(&out, " WHERE (%s)", pg_condition_text(from, t, ix));
+    put_deferrable(&out, ix->deferrable, ix->deferred);
+    return buf_finish(&out, from->mem);
+}
+
+static void put_index_options(const struct pg_text_source *from, struct buf *out,
+                              const struct table *t, const struct index *ix);
+
 const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
                         const struct index *ix)
 {
     struct buf out = {0};
 
+    if (ix->exclusion != NULL) { /* pg_dump copies this text, and adds no options of its own */
+        put_index_options(from, &out, t, ix);
+        return pg_exclusion_text(from, t, ix, buf_finish(&out, from->mem));
+    }
     buf_put_str(&out, ix == table_primary_key(t) ? "PRIMARY KEY " : "UNIQUE ");
     buf_put_str(&out, ix->nulls_same ? "NULLS NOT DISTINCT " : "");
     put_parts(from, &out, t, ix, false);
@@ -311,7 +342,8 @@ static const char *zone_in_dump(const struct pg_text_source *from, const struct 
     const struct bind_options opts = {.catalog = from->catalog, .env = from->env, .mem = from->mem};
 
     for (size_t i = 0; dump_is_reading(from->env) && i < t->n_indexes; i++)
-        if (index_is_unique(&t->indexes[i]) && stored_zone_option(&opts, t, &t->indexes[i]) != NULL)
+        if ((index_is_unique(&t->indexes[i]) || t->indexes[i].exclusion != NULL) &&
+            stored_zone_option(&opts, t, &t->indexes[i]) != NULL)
             return stored_zone_option(&opts, t, ix);
     return NULL;
 }

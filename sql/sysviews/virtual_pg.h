@@ -52,7 +52,10 @@ const char *pg_domain_default_text(const struct pg_text_source *from, const stru
 /* Check number i of a domain. */
 const char *pg_domain_check_text(const struct pg_text_source *from, const struct domain *d,
                                  size_t i);
-/* "PRIMARY KEY (a, b)" */
+/* "EXCLUDE USING gist (a WITH =)". `options` is " WITH (...)" or empty. */
+const char *pg_exclusion_text(const struct pg_text_source *from, const struct table *t,
+                              const struct index *ix, const char *options);
+/* "PRIMARY KEY (a, b)", or the text of any other constraint that is an index. */
 const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
                         const struct index *ix);
 /* pg_trigger.c: "CREATE TRIGGER ..." */

@@ -40,6 +40,8 @@ enum status range_make(enum sql_type type, struct range r, struct arena *mem, st
 
 /* Compares the positions of two bounds, of either side, on the line of values. */
 int range_bound_cmp(const struct range_bound *a, const struct range_bound *b);
+/* Appends a code that sorts as range_bound_cmp() does. No code is a prefix of another. */
+void range_put_bound_key(struct buf *out, const struct range_bound *b);
 
 /* range_text.c */
 enum status range_in(const struct type_input *in, struct datum *out, struct err *err) MRD_CHECKED;

@@ -235,7 +235,7 @@ static uint64_t range_hash(const struct datum *d)
     return h + flags_of(&r);
 }
 
-static void put_bound_key(struct buf *out, const struct range_bound *b)
+void range_put_bound_key(struct buf *out, const struct range_bound *b)
 {
     buf_put_u8(out, (uint8_t)(2 + infinity_of(b)));
     if (b->value.null)
@@ -253,8 +253,8 @@ static void range_put_key(struct buf *out, const struct datum *d, enum key_dir d
     arena_init(&mem, 0);
     r = range_of(d, &mem);
     if (!r.empty) {
-        put_bound_key(&order, &r.lower);
-        put_bound_key(&order, &r.upper);
+        range_put_bound_key(&order, &r.lower);
+        range_put_bound_key(&order, &r.upper);
     }
     key_put_bytes(out, buf_bytes(&order), dir);
     buf_fini(&order);

@@ -79,7 +79,7 @@ static enum status next_own(struct txn_scan *sc, struct err *err)
 }
 
 /* The own writes that the scan sees, as they are now or as the view in use has them. */
-static enum status overlay(struct txn_scan *sc, bool local, struct err *err)
+static enum status overlay(struct txn_scan *sc, bool local, bool newest, struct err *err)
 {
     const struct txn *t = sc->owner;
     uint64_t seq;
@@ -87,7 +87,7 @@ static enum status overlay(struct txn_scan *sc, bool local, struct err *err)
     sc->writes = local ? &t->local->w : &sc->owner->writes;
     sc->held = seq = wbuf_scan_begin(sc->writes);
     sc->overlaid = true;
-    if (t->view != 0)
+    if (t->view != 0 && !newest)
         seq = local ? local_seen(t->local, t->local_view) : t->view - 1;
     return first_own(sc, seq, err);
 }
@@ -140,7 +140,7 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *o, struc
     buf_put(&sc->low, o->start.ptr, o->start.len);
     buf_put(&sc->high, o->end.ptr, o->end.len);
     if ((local || t->has_writes) && !sc->done)
-        TRY(overlay(sc, local, err));
+        TRY(overlay(sc, local, o->newest, err));
     sc->done |= local; /* there is nothing below them */
     allow_parallel(sc, o);
     *out = sc;

@@ -557,12 +557,6 @@ bool wbuf_scan_from(const struct wbuf *w, struct bytes from, bool reverse, uint6
     return find_near(w, from, true, (struct sight){.seq = seq, .reverse = reverse}, out_key, out);
 }
 
-bool wbuf_scan_after(const struct wbuf *w, struct bytes key, bool reverse, uint64_t seq,
-                     struct bytes *out_key, const struct wbuf_value **out)
-{
-    return find_near(w, key, false, (struct sight){.seq = seq, .reverse = reverse}, out_key, out);
-}
-
 /* Slices: copies of what comes next, from memory and engine. */
 
 struct slice {

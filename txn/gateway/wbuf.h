@@ -168,7 +168,5 @@ void wbuf_reader_fini(struct wbuf_reader *r);
 const struct wbuf_value *wbuf_find(const struct wbuf *w, struct bytes key, uint64_t seq);
 bool wbuf_scan_from(const struct wbuf *w, struct bytes from, bool reverse, uint64_t seq,
                     struct bytes *out_key, const struct wbuf_value **out);
-bool wbuf_scan_after(const struct wbuf *w, struct bytes key, bool reverse, uint64_t seq,
-                     struct bytes *out_key, const struct wbuf_value **out);
 
 #endif

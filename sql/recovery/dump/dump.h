@@ -33,6 +33,9 @@ struct dump_statement {
     bool is_stand_in; /* a later CREATE OR REPLACE gives the function or view its query */
 };
 
+/* Returns whether the statement creates its `index`, rather than adding to it. */
+bool dump_creates_index(const struct dump_statement *s);
+
 struct dump_options {
     const struct catalog *catalog; /* of one database */
     /* Must resolve names in `catalog`. With an empty search path, all names are qualified. */

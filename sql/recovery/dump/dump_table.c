@@ -57,9 +57,10 @@ static const struct constraint *interleaving(const struct dumper *d, const struc
     return NULL;
 }
 
+/* An exclusion constraint may call functions, so it is printed when an index would be. */
 static bool is_key(const struct table *t, const struct index *ix)
 {
-    return ix->constraint || ix == table_primary_key(t);
+    return (ix->constraint && ix->exclusion == NULL) || ix == table_primary_key(t);
 }
 
 /* An index ON ONLY a partitioned table is unfinished while a partition lacks it. If it were
@@ -394,17 +395,30 @@ static bool must_be_late(const struct dumper *d, const struct object *o, const s
     return late;
 }
 
+/* Returns a statement, without its text, that belongs to the index. */
+static struct dump_statement about_index(const struct dumper *d, const struct object *o,
+                                         const struct index *ix)
+{
+    return (struct dump_statement){.part = is_late(d, o, ix) ? DUMP_LATE_INDEX : DUMP_DEFINITION,
+                                   .table = o->table,
+                                   .index = ix,
+                                   .of = o};
+}
+
 static void emit_for_index(const struct dumper *d, const struct object *o, const struct index *ix,
                            const char *sql)
 {
-    const struct dump_statement statement = {.sql = sql,
-                                             .part = is_late(d, o, ix) ? DUMP_LATE_INDEX
-                                                                       : DUMP_DEFINITION,
-                                             .table = o->table,
-                                             .index = ix,
-                                             .of = o};
+    struct dump_statement statement = about_index(d, o, ix);
 
+    statement.sql = sql;
     d->o->emit(d->o->arg, &statement);
+}
+
+bool dump_creates_index(const struct dump_statement *s)
+{
+    return s->index != NULL &&
+           bytes_starts(bytes_str(s->sql),
+                        bytes_str(s->index->exclusion != NULL ? "ALTER TABLE" : "CREATE"));
 }
 
 static void put_zone(const struct dumper *d, struct buf *out, const struct table *t,
@@ -421,6 +435,19 @@ static void put_zone(const struct dumper *d, struct buf *out, const struct table
     arena_fini(&mem);
 }
 
+static void add_exclusion(const struct dumper *d, const struct object *o, const struct index *ix)
+{
+    struct buf zone = {0};
+
+    put_zone(d, &zone, o->table, ix);
+    emit_for_index(
+        d, o, ix,
+        arena_printf(d->mem, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
+                     dump_ident(ix->name, d->mem),
+                     pg_exclusion_text(&d->text, o->table, ix, buf_finish(&zone, d->mem))));
+    put_constraint_comment(d, o, ix->id, ix->name, about_index(d, o, ix));
+}
+
 /* Unlike pg_index_text(), it carries no option that only pg_dump needs. */
 void dump_create_index(const struct dumper *d, const struct object *table, const struct index *ix)
 {
@@ -435,6 +462,10 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     *printed |= UINT64_C(1) << at;
     dump_named_indexes(d, table, refs_of_part(refs_of(d->catalog, table), PART_INDEX, at), false);
     d->late_indexes[dump_index_of(d, table)] |= (uint64_t)must_be_late(d, table, ix) << at;
+    if (ix->exclusion != NULL) {
+        add_exclusion(d, table, ix);
+        return;
+    }
     buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
                dump_ident(ix->name, d->mem), dump_name(d, table),
                index_is_inverted(ix) ? arena_printf(d->mem, "USING %s ", index_method_name(ix))

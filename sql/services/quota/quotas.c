@@ -182,7 +182,8 @@ static enum status refuse_locked(struct quotas *q, struct tenant *t, enum quota_
                   "%s \"%s\" exceeds its quota: %s = %" PRId64, t->is_role ? "role" : "database",
                   t->name, quota_name(kind), (int64_t)t->limits[kind]);
     if (err != NULL && kind == QUOTA_STORAGE)
-        (void)err_detail(err, "Its tables hold %" PRId64 " bytes.", t->stored_bytes + t->temp_bytes);
+        (void)err_detail(err, "Its tables hold %" PRId64 " bytes.",
+                         t->stored_bytes + t->temp_bytes);
     return err == NULL
                ? ST_REJECT
                : err_hint(err, "%s, or ask a superuser to raise the quota. See SHOW QUOTAS.",

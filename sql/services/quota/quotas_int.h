@@ -30,7 +30,7 @@ struct tenant {
     int64_t refilled_mono;
     int64_t cpu_paid_mono; /* when the CPU used so far is paid for, at the tenant's share */
     int64_t stored_bytes, measure_after_mono;
-    bool was_written; /* since stored_bytes was measured */
+    bool was_written;   /* since stored_bytes was measured */
     int64_t temp_bytes; /* the spilled temporary tables of its sessions on this node */
 };
 

@@ -397,7 +397,8 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
         return st;
     ASSERT((t->mode == TXN_READ_ONLY) == (lock == TXN_LOCK_NONE));
     if (local_has(t->local, key)) {
-        const struct wbuf_value *v = wbuf_find(&t->local->w, key, local_seen(t->local, t->local_view));
+        const struct wbuf_value *v =
+            wbuf_find(&t->local->w, key, local_seen(t->local, t->local_view));
 
         if (v == NULL || v->tombstone)
             return ST_NOTFOUND;
@@ -562,6 +563,8 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *opts, st
     sc->reverse = opts->reverse;
     sc->local = local_has(t->local, opts->start);
     sc->seq = sc->local ? local_seen(t->local, t->local_view) : seen_seq(t);
+    if (opts->newest)
+        sc->seq = sc->local ? t->local->w.seq : t->seq;
     sc->filter = opts->filter;
     sc->filter_arg = opts->filter_arg;
     sc->reducer_packed = opts->reverse || opts->limit != 0 ? NULL : opts->reducer_packed;
