@@ -285,6 +285,8 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *opts, st
 /* ST_OK: key and value are good until the next call; an empty key: the value is a summary. ST_NOTFOUND: the end. */
 enum status txn_scan_next(struct txn_scan *sc, struct bytes *out_key, struct bytes *out_value,
                           struct err *err) MRD_CHECKED;
+/* Returns the commit timestamp of the last row, as txn_get() does. */
+tstamp txn_scan_row_ts(const struct txn_scan *sc);
 /* An upper bound of the memory that it holds for fetched rows. */
 size_t txn_scan_bytes(const struct txn_scan *sc);
 /* Drops what other threads have read ahead for it, and starts no more of that. */

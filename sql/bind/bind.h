@@ -118,8 +118,9 @@ struct rte {
     struct rte **members;
     /* QUERY, WITH, CALLS: the slot after the columns is true in each row. An outer join sets it to
      * NULL like a column, which tells a missing row from one whose columns are all NULL.
-     * TABLE: that slot has the row's checksum, for ctid. */
+     * TABLE: that slot has the row's mark (func_row_mark.h), with the parts that are needed. */
     bool marks_rows;
+    bool needs_checksum, needs_version;
 };
 
 /* Returns whether foreign keys may refer to its table, or to a partition of it. */

@@ -456,6 +456,8 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
     if (cast != NULL)
         return bind_expr(b, k, cast, out, err);
     TRY(bind_args(b, k, f, &args, err));
+    if (bind_commit_time(b, f, args, out))
+        return ST_OK;
     types = arena_alloc(b->mem, (f->args.n + 1) * sizeof *types);
     for (size_t i = 0; i < f->args.n; i++)
         types[i] = args[i]->type;

@@ -1,8 +1,9 @@
 /* The system columns that are computed from the row: ctid (sql/func/func_ctid.h), and the key of
- * the row's changes. */
+ * the row's changes. Also those of its stored version: xmin and the commit timestamp. */
 #include "sql/bind/bind_int.h"
 #include "sql/func/change_json.h"
 #include "sql/func/func_ctid.h"
+#include "sql/func/func_row_mark.h"
 #include "sql/reject.h"
 
 static struct bx *integer(struct binder *b, int64_t value, int pos)
@@ -25,6 +26,16 @@ static const char *name_of(const struct expr *e)
     return e->column.names[e->column.n_names - 1];
 }
 
+/* ON CONFLICT has a copy of its target in scope, for the proposed row. */
+static bool is_proposed_row(const struct block *k, const struct rte *r)
+{
+    bool is_listed = k->query == NULL || k->query->n_rtes == 0;
+
+    for (size_t i = 0; !is_listed && i < k->query->n_rtes; i++)
+        is_listed = k->query->rtes[i] == r;
+    return !is_listed && strcmp(r->alias, "excluded") == 0;
+}
+
 /* *out is the table of the block that e refers to, or NULL. */
 static enum status find_table(const struct block *k, const struct expr *e, struct rte **out,
                               struct err *err)
@@ -36,7 +47,7 @@ static enum status find_table(const struct block *k, const struct expr *e, struc
         const struct scope_column *c = &k->scope.cols[i];
 
         if (c->rte == NULL || c->rte->table == NULL || c->join != NULL ||
-            (alias != NULL && strcmp(c->table, alias) != 0))
+            is_proposed_row(k, c->rte) || (alias != NULL && strcmp(c->table, alias) != 0))
             continue;
         if (*out != NULL && *out != c->rte)
             return reject_at(err, e->pos, SQLSTATE_AMBIGUOUS_COLUMN,
@@ -65,13 +76,52 @@ static bool is_stored(const struct binder *b, const struct block *k)
            k->clause == CLAUSE_INDEX_WHERE;
 }
 
+/* Returns a call of `f` on the mark of a table of the block `home`. */
+static struct bx *read_mark(struct binder *b, const struct block *k, const struct block *home,
+                            struct rte *r, const struct func *f, int pos)
+{
+    struct bx **arg = arena_alloc(b->mem, sizeof *arg);
+    unsigned level = 0;
+
+    for (; k != home; k = k->outer)
+        level++;
+    r->marks_rows = true;
+    *arg = bx_var(b, level, rte_mark_slot(r), TYPE_BYTEA, -1, r->alias, "version");
+    return call(b, f, arg, 1, pos);
+}
+
+/* As in PostgreSQL, these columns need SELECT on the whole table. */
+static enum status bind_version(struct binder *b, const struct block *k, const struct block *home,
+                                struct rte *r, const struct expr *e, struct bx **out,
+                                struct err *err)
+{
+    const bool is_xmin = strcmp(name_of(e), "xmin") == 0;
+
+    if (catalog_is_temp(r->table->id))
+        return bind_unsupported(err, e->pos,
+                                arena_printf(b->mem, "%s of a temporary table", name_of(e)));
+    r->needs_version = r->reads_tableoid = r->asked = true;
+    *out = read_mark(b, k, home, r, is_xmin ? &func_mark_xmin : &func_mark_commit_ns, e->pos);
+    return ST_OK;
+}
+
+bool bind_commit_time(struct binder *b, const struct expr_func *f, struct bx **args,
+                      struct bx **out)
+{
+    if (f->args.n != 1 || args[0]->kind != BX_FUNC || args[0]->func.func != &func_mark_xmin ||
+        strcmp(f->name, "pg_xact_commit_timestamp") != 0 ||
+        (f->schema != NULL && strcmp(f->schema, "pg_catalog") != 0))
+        return false;
+    *out = call(b, &func_mark_commit_time, args[0]->func.args, 1, args[0]->pos);
+    return true;
+}
+
 /* The checksum tells something of every column, so it needs the right to read them all. *out stays
  * NULL if a view hides one. */
 static enum status bind_checksum(struct binder *b, struct block *k, struct block *home,
                                  struct rte *r, int pos, struct bx **out, struct err *err)
 {
     struct bx *value;
-    unsigned level = 0;
     enum status st = ST_OK;
 
     for (uint16_t c = 0; c < r->table->n_columns; c++) {
@@ -83,10 +133,8 @@ static enum status bind_checksum(struct binder *b, struct block *k, struct block
             return ST_OK;
         TRY(scope_value(b, k, home, at, pos, &value, err));
     }
-    for (; k != home; k = k->outer)
-        level++;
-    r->marks_rows = true;
-    *out = bx_var(b, level, rte_mark_slot(r), TYPE_INT8, -1, r->alias, "checksum");
+    r->needs_checksum = true;
+    *out = read_mark(b, k, home, r, &func_mark_checksum, pos);
 out:
     return st;
 }
@@ -127,10 +175,12 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
             return ST_OK;
         TRY(scope_value(b, k, home, at, e->pos, &args[i + 1], err));
     }
-    if (strcmp(name_of(e), "ctid") != 0) {
+    if (strcmp(name_of(e), CHANGE_KEY_COLUMN) == 0) {
         *out = call(b, &func_change_key, args, key->n_parts + 1, e->pos);
         return ST_OK;
     }
+    if (strcmp(name_of(e), "ctid") != 0)
+        return bind_version(b, k, home, r, e, out, err);
     args[key->n_parts + 1] = NULL;
     TRY(bind_checksum(b, k, home, r, e->pos, &args[key->n_parts + 1], err));
     if (args[key->n_parts + 1] != NULL)

@@ -206,9 +206,12 @@ enum status bind_items(struct binder *b, struct block *k, const struct expr_list
 enum status bind_unsupported(struct err *err, int pos, const char *what);
 
 /* bind_ctid.c */
-/* e names ctid. *out stays NULL if no table is in sight. */
+/* e names ctid or another system column. *out stays NULL if no table is in sight. */
 enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err) MRD_CHECKED;
+/* Binds pg_xact_commit_timestamp(xmin), from the row and not the number. False: it is another call. */
+bool bind_commit_time(struct binder *b, const struct expr_func *f, struct bx **args,
+                      struct bx **out);
 /* If *io is ctid = value, adds conditions on the primary key, so that the row is looked up. */
 enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
 /* If *io compares ctid with a list or an array, makes it fail for a number that has expired. */

@@ -11,6 +11,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/partition_image.h"
 #include "sql/func/change_json.h"
+#include "sql/func/func_row_mark.h"
 #include "sql/reject.h"
 
 struct bx *bx_var(struct binder *b, unsigned level, unsigned slot, enum sql_type type,
@@ -391,6 +392,9 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
     }
     if (found == NULL)
         TRY(bind_param_name(b, e, &found, err));
+    /* Earlier releases had no such columns, so a parameter of that name comes first. */
+    if (found == NULL && (strcmp(name, "xmin") == 0 || strcmp(name, COMMIT_TS_COLUMN) == 0))
+        TRY(bind_ctid(b, k, e, &found, err));
     if (found == NULL && table != NULL)
         TRY(bind_table_call(b, k, e, &found, err));
     if (found == NULL)

@@ -9,6 +9,8 @@
 /* How a field's content is laid out; stands in the low bits of its tag. */
 enum field_kind { FIELD_INT = 0, FIELD_DOUBLE = 1, FIELD_BYTES = 2 };
 enum { FIELD_KIND_BITS = 2 };
+/* The tag of an integer in column 0. No table has that column, so row_decode() passes it. */
+enum { ROW_FORMAT_STAMP = 0 };
 
 static enum field_kind kind_of(enum sql_type type)
 {
@@ -634,13 +636,42 @@ static __attribute__((noinline)) enum status decode_reordered(const struct table
     return st;
 }
 
+/* Reads the format, the table's version and the stamp, and returns the stamp or 0. */
+static uint32_t read_head(struct rd *r)
+{
+    (void)rd_u8(r);
+    (void)rd_varint(r);
+    if (rd_left(r) == 0 || *r->ptr != ROW_FORMAT_STAMP)
+        return 0;
+    (void)rd_u8(r);
+    return (uint32_t)rd_varint(r);
+}
+
 struct bytes row_value_fields(struct bytes value)
 {
     struct rd r = rd_of(value);
 
-    (void)rd_u8(&r);
-    (void)rd_varint(&r);
+    (void)read_head(&r);
     return bytes_of(r.ptr, rd_left(&r));
+}
+
+uint32_t row_value_stamp(struct bytes value)
+{
+    struct rd r = rd_of(value);
+
+    return read_head(&r);
+}
+
+void row_put_stamped(struct buf *out, struct bytes value, uint32_t stamp)
+{
+    const struct bytes fields = row_value_fields(value);
+    struct rd r = rd_of(value);
+
+    buf_put_u8(out, rd_u8(&r));
+    buf_put_varint(out, rd_varint(&r));
+    buf_put_u8(out, ROW_FORMAT_STAMP);
+    buf_put_varint(out, stamp);
+    buf_put(out, fields.ptr, fields.len);
 }
 
 /* How many leading parts of the index lead to all of them that are wanted. */

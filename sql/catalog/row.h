@@ -73,8 +73,11 @@ bool row_key_has_pk(const struct index *ix, const struct datum *row);
 /* Value of the entry. */
 void row_value(struct buf *out, const struct table *t, const struct index *ix,
                const struct datum *row);
-/* The fields of a value, without its format and the version of the table: equal for equal entries. */
+/* The fields of a value, without its format, the table's version and a stamp: equal for equal entries. */
 struct bytes row_value_fields(struct bytes value);
+/* A row's value may have a stamp, its xmin, before its fields. Returns 0 if it has none. */
+uint32_t row_value_stamp(struct bytes value);
+void row_put_stamped(struct buf *out, struct bytes value, uint32_t stamp);
 
 /* Fills slots[column] for every wanted column from an entry of index ix; a wanted column that the entry does not
  * hold is NULL (row_index_covers() says which can be asked for). Text points into key or value, or into mem. Decodes, and

@@ -20,6 +20,8 @@ static enum status require_type(const struct change *c, enum sql_type type, stru
         return cluster_require(c->env->space, FEATURE_NETWORK_TYPES, &how, err);
     if (type_is_range(t))
         return cluster_require(c->env->space, FEATURE_RANGE_TYPES, &how, err);
+    if (t == TYPE_XID)
+        return cluster_require(c->env->space, FEATURE_ROW_STAMPS, &how, err);
     if (t == TYPE_CITEXT)
         return cluster_require(c->env->space, FEATURE_EXTENSIONS, &how, err);
     if (t >= TYPE_TSVECTOR && t <= TYPE_REGCONFIG)

@@ -50,6 +50,7 @@ void run_pool_shrink(struct run_pool *p)
 void run_pool_fini(struct run_pool *p)
 {
     run_pool_shrink(p);
+    free(p->stamps.tables);
     *p = (struct run_pool){0};
 }
 

@@ -59,6 +59,11 @@ struct run_pool {
     void *session;
     struct txn_id exclusion_txn; /* the last transaction that has checked an exclusion constraint */
     size_t n_exclusion_checks;   /* of that transaction */
+    struct row_stamps {          /* of the open transaction: see exec_row_version.h */
+        uint32_t xmin;
+        uint32_t *tables; /* owned: the ids of those whose own rows have shown it */
+        size_t n_tables;
+    } stamps;
     /* Tables that no residency keeps from taking rows, under the catalog with that `from`. */
     struct cleared_table {
         uint32_t id;

@@ -1,12 +1,13 @@
 #include "sql/exec/exec_checksum.h"
 
 #include "sql/catalog/row.h"
+#include "sql/exec/exec_row_version.h"
 
 /* FNV-1a, because all nodes must agree, whatever their builds. */
 #define FNV_BASIS UINT64_C(0xcbf29ce484222325)
 #define FNV_PRIME UINT64_C(0x100000001b3)
 
-void checksum_stored_row(struct node *n, const struct rte *r, struct bytes value)
+static uint64_t checksum_of(const struct node *n, const struct rte *r, struct bytes value)
 {
     const struct table *t = r->table;
     const struct datum *row = n->frame->slots + r->slot;
@@ -22,8 +23,33 @@ void checksum_stored_row(struct node *n, const struct rte *r, struct bytes value
         if (column->missing != NULL && !column->missing->null && !column->hidden && row[c].null)
             sum = (sum ^ ~(uint64_t)column->id) * FNV_PRIME;
     }
-    sum ^= sum >> 32; /* a ctid may hold only the low bits */
-    n->frame->slots[rte_mark_slot(r)] = (struct datum){.type = TYPE_INT8, .i = (int64_t)sum};
+    return sum ^ sum >> 32; /* a ctid may hold only the low bits */
+}
+
+void checksum_stored_row(struct node *n, const struct rte *r, const struct mvcc_item *version)
+{
+    struct row_mark mark = {.checksum = r->needs_checksum ? checksum_of(n, r, version->value) : 0};
+
+    if (r->needs_version)
+        row_version_describe(&n->run->o, r->table, version, &mark);
+    n->frame->slots[rte_mark_slot(r)] = row_mark_datum(&mark, n->row_mem);
+}
+
+enum status checksum_locked_row(struct node *n, const struct rte *r, struct bytes key,
+                                struct bytes value, struct err *err)
+{
+    struct mvcc_item version = {.key = key, .value = value};
+    enum status st = ST_OK;
+
+    if (r->needs_version)
+        st = txn_get(n->run->o.txn, key, TXN_LOCK_EXCLUSIVE, n->row_mem, &value, &version.ts, err);
+    if (st == ST_NOTFOUND) { /* a trigger has written it since the statement's view */
+        version.ts = 0;
+        st = ST_OK;
+    }
+    if (st == ST_OK)
+        checksum_stored_row(n, r, &version);
+    return st;
 }
 
 void checksum_written_row(struct node *n, const struct rte *r)
@@ -33,6 +59,7 @@ void checksum_written_row(struct node *n, const struct rte *r)
     if (r->kind != RTE_TABLE) /* a view with INSTEAD OF triggers */
         return;
     buf_reset(value);
-    row_value(value, r->table, &r->table->indexes[0], n->frame->slots + r->slot);
-    checksum_stored_row(n, r, buf_bytes(value));
+    if (r->needs_checksum)
+        row_value(value, r->table, &r->table->indexes[0], n->frame->slots + r->slot);
+    checksum_stored_row(n, r, &(struct mvcc_item){.value = buf_bytes(value)});
 }

@@ -33,7 +33,7 @@ static enum status follow_own(struct node *n, struct mvcc_item *io, struct err *
     buf_reset(key);
     TRY(row_key(key, t, &t->indexes[0], row, err));
     io->key = arena_copy(n->row_mem, buf_bytes(key));
-    TRY(txn_get(n->run->o.txn, io->key, TXN_LOCK_LOOSE, n->row_mem, &io->value, NULL, err));
+    TRY(txn_get(n->run->o.txn, io->key, TXN_LOCK_LOOSE, n->row_mem, &io->value, &io->ts, err));
     TRY(lock_show(n, r, io, err));
 out:
     return st;

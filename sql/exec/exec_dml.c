@@ -570,7 +570,7 @@ static enum status updated_conflict(struct node *n, struct bytes old_key, struct
     TRY(row_decode(t, &t->indexes[0], old_key, old_value, d->query->rtes[0]->want, old, n->row_mem,
                    err));
     if (d->query->rtes[0]->marks_rows)
-        checksum_stored_row(n, d->query->rtes[0], old_value);
+        TRY(checksum_locked_row(n, d->query->rtes[0], old_key, old_value, err));
     TRY(policies_check(n, CHECK_CONFLICT, old, err));
     TRY(check_in_views(n, err));
     TRY(rules_compute(&rules, old, err));

@@ -67,6 +67,7 @@ struct node {
             struct lookups locked;   /* exec_lock.c */
             tstamp moment;           /* likewise: of what shows which rows are meant */
             struct bytes row_key;    /* of the row at hand; good until the node goes on */
+            tstamp point_ts;         /* the commit timestamp of the last point that was read */
             struct arena *early_mem; /* for the filters that the tablet asks; reset at each */
             enum text_rules rules;   /* for the early filter */
             struct own_key *own_key; /* likewise, where tables are interleaved; or NULL */

@@ -96,7 +96,7 @@ static enum status judge_locked(struct node *n, const struct rte *r, struct mvcc
         return ST_OK;
     arena_reset(n->row_mem);
     if (!row.found || row.ts > txn_moment(t))
-        TRY(txn_get(t, row.key, TXN_LOCK_LOOSE, n->row_mem, &row.value, NULL, err));
+        TRY(txn_get(t, row.key, TXN_LOCK_LOOSE, n->row_mem, &row.value, &row.ts, err));
     TRY(lock_show(n, r, &row, err));
     TRY(changes_key(n, r, r->key_update->values, out, err));
 out:

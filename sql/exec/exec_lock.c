@@ -122,7 +122,7 @@ enum status lock_show(struct node *n, const struct rte *r, const struct mvcc_ite
     TRY(row_decode(r->table, &r->table->indexes[0], item->key, item->value, all, slots, n->row_mem,
                    err));
     if (r->marks_rows)
-        checksum_stored_row(n, r, item->value);
+        checksum_stored_row(n, r, item);
     for (size_t i = 0; i < r->n_computed; i++)
         TRY(rules_value(r->table, &r->computed[i], &ev, slots, err));
 out:
@@ -260,7 +260,7 @@ static enum status look_again(struct node *n, struct bytes key, const struct mvc
     enum status st;
 
     if (r->n_partner_keys > 0 && txn_isolation_of(n->run->o.txn) == TXN_READ_COMMITTED) {
-        st = txn_get(n->run->o.txn, key, TXN_LOCK_LOOSE, n->row_mem, &old.value, NULL, err);
+        st = txn_get(n->run->o.txn, key, TXN_LOCK_LOOSE, n->row_mem, &old.value, &old.ts, err);
         if (st != ST_OK)
             return st == ST_NOTFOUND ? ST_OK : st;
         TRY(lock_show(n, r, &old, err));

@@ -1,4 +1,4 @@
-/* Leaves: table access, derived tables, series, virtual tables, VALUES. */
+/* Leaves: table access, derived tables, series, virtual tables. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -360,7 +360,8 @@ static enum status next_point(struct node *n, struct bytes *out_key, struct byte
     if (n->scan.spans.n == 1 && n->scan.at == 0) {
         TRY(scan_next_span(n, &span, err));
         *out_key = span.start;
-        return txn_get(n->run->o.txn, *out_key, lock_of(n), n->row_mem, out_value, NULL, err);
+        return txn_get(n->run->o.txn, *out_key, lock_of(n), n->row_mem, out_value,
+                       &n->scan.point_ts, err);
     }
     for (;;) {
         while ((item = lookups_next(l)) != NULL) {
@@ -368,6 +369,7 @@ static enum status next_point(struct node *n, struct bytes *out_key, struct byte
                 continue;
             *out_key = item->key;
             *out_value = item->value;
+            n->scan.point_ts = item->ts;
             return ST_OK;
         }
         if (n->scan.at == n->scan.spans.n)
@@ -663,7 +665,7 @@ enum status scan_show(struct node *n, const struct mvcc_item *row, struct err *e
         row_decode(t, &t->indexes[0], row->key, row->value, r->want, slots, n->row_mem, err);
 
     if (r->marks_rows && st == ST_OK)
-        checksum_stored_row(n, r, row->value);
+        checksum_stored_row(n, r, row);
     return st == ST_OK && r->n_computed > 0 ? compute(n, slots, err) : st;
 }
 
@@ -685,6 +687,16 @@ static enum status next_row(struct node *n, struct datum *slots, struct err *err
     TRY(scan_show(n, item, err));
 out:
     return st;
+}
+
+/* The path is the primary key, and this is its last entry. */
+static void mark_entry(struct node *n, struct bytes key, struct bytes value)
+{
+    struct mvcc_item row = {.key = key, .value = value};
+
+    if (n->plan->scan.rte->needs_version)
+        row.ts = n->plan->scan.point ? n->scan.point_ts : txn_scan_row_ts(n->scan.scan);
+    checksum_stored_row(n, n->plan->scan.rte, &row);
 }
 
 enum status scan_next(struct node *n, struct err *err)
@@ -718,7 +730,7 @@ enum status scan_read(struct node *n, struct err *err)
             TRY(row_decode(r->table, p->scan.index, key, value, p->scan.entry_want, slots,
                            n->row_mem, err));
             if (r->marks_rows)
-                checksum_stored_row(n, r, value);
+                mark_entry(n, key, value);
             if (r->n_computed > 0 && !p->scan.index_only)
                 TRY(compute(n, slots, err));
         } else {
@@ -773,28 +785,6 @@ enum status query_next(struct node *n, struct err *err)
         node_mark_row(n, r);
         TRY(passes(n, &pass, err));
     }
-out:
-    return st;
-}
-
-enum status values_next(struct node *n, struct err *err)
-{
-    const struct query *q = n->plan->values.query;
-    struct eval ev = node_eval(n);
-    enum status st = ST_OK;
-
-    if (!n->started) {
-        n->values.at = 0;
-        n->started = true;
-    }
-    if (n->values.at == q->n_rows)
-        return ST_NOTFOUND;
-    TRY(run_check(n->run, err));
-    arena_reset(n->row_mem);
-    for (size_t i = 0; i < q->n_visible; i++)
-        TRY(bx_eval(q->rows[n->values.at][i], &ev, &n->frame->slots[q->out_slot + i], err));
-    TRY(limit_row(n->frame->slots + q->out_slot, q->n_visible, err));
-    n->values.at++;
 out:
     return st;
 }

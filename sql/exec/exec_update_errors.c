@@ -20,7 +20,7 @@ static enum status compute_row(struct node *n, const struct rte *r, struct bytes
     enum status st;
 
     arena_reset(n->row_mem);
-    TRY(txn_get(n->run->o.txn, key, TXN_LOCK_LOOSE, n->row_mem, &old.value, NULL, err));
+    TRY(txn_get(n->run->o.txn, key, TXN_LOCK_LOOSE, n->row_mem, &old.value, &old.ts, err));
     TRY(lock_show(n, r, &old, err));
     row = ARENA_COPY(n->row_mem, n->frame->slots + r->slot, d->table->n_columns, 0);
     for (size_t c = 0; c < d->table->n_columns; c++)

@@ -116,7 +116,8 @@ const struct func *oper_same_type(enum cmp_op cmp, enum sql_type type)
         type = TYPE_TEXT;
     if (type == TYPE_CIDR)
         type = TYPE_INET;
-    if ((type >= TYPE_REGCLASS && type <= TYPE_REGROLE) || type == TYPE_REGCONFIG)
+    if ((type >= TYPE_REGCLASS && type <= TYPE_REGROLE) || type == TYPE_REGCONFIG ||
+        type == TYPE_XID)
         type = TYPE_OID;
     if (type_is_array(type))
         return cmp == CMP_NONE || type_ops(type)->key_class == TYPE_UNKNOWN

@@ -62,7 +62,6 @@ static bool is_later(const char *name)
                                         "path",
                                         "point",
                                         "polygon",
-                                        "xid",
                                         "xml",
                                         "aclitem",
                                         "pg_snapshot",

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/long_lived.h"
 #include "sql/catalog/names.h"
+#include "sql/exec/exec_row_version.h"
 #include "sql/func/func_ctid.h"
 #include "sql/session/currvals.h"
 #include "sql/session/eviction.h"
@@ -321,6 +322,7 @@ static void forget_txn(struct session *s)
     session_end_turn(s);
     deferred_forget(&s->deferred);
     moved_forget(&s->moved);
+    row_versions_forget(&s->pool.stamps);
     session_forget_own_catalog(s);
     pending_builds_clear(&s->pending_builds);
     catch_up_clear(&s->catch_up);
@@ -478,6 +480,10 @@ static enum status commit_txn(struct session *s, struct err *err)
         st = session_check_timeout(s, session_catch_up(s, err), err);
     if (st == ST_OK)
         st = session_end_temp(s, err);
+    if (st == ST_OK && s->pool.stamps.n_tables > 0) {
+        st = row_versions_stamp(&s->pool.stamps, s->txn, s->catalog, err);
+        row_versions_forget(&s->pool.stamps);
+    }
     if (st != ST_OK) {
         session_rollback_own(s);
         return st;

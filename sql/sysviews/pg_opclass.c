@@ -69,7 +69,8 @@ static enum sql_type class_type(enum sql_type type)
 {
     if (type_is_array(type) || type == TYPE_INT2VECTOR)
         return FUNC_ARRAY;
-    if ((type >= TYPE_REGCLASS && type <= TYPE_REGROLE) || type == TYPE_REGCONFIG)
+    if ((type >= TYPE_REGCLASS && type <= TYPE_REGROLE) || type == TYPE_REGCONFIG ||
+        type == TYPE_XID)
         return TYPE_OID;
     if (type_is_range(type))
         return TYPE_INT4RANGE;

@@ -69,6 +69,7 @@ static const char *const type_names[TYPE_ARRAYS] = {[TYPE_UNKNOWN] = "unknown",
                                                     [TYPE_TSVECTOR] = "tsvector",
                                                     [TYPE_TSQUERY] = "tsquery",
                                                     [TYPE_REGCONFIG] = "regconfig",
+                                                    [TYPE_XID] = "xid",
                                                     [TYPE_LSN] = "pg_lsn"};
 
 const char *pg_type_name(enum sql_type t, struct arena *mem)

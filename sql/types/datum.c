@@ -78,6 +78,7 @@ const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_un
                                                        [TYPE_TSVECTOR] = &type_tsvector,
                                                        [TYPE_TSQUERY] = &type_tsquery,
                                                        [TYPE_REGCONFIG] = &type_regconfig,
+                                                       [TYPE_XID] = &type_xid,
 #define ARRAY_ENTRY(T) [TYPE_ARRAY_OF(T)] = &type_arrays[TYPE_##T - TYPE_BOOL],
                                                        TYPES_OF_ITEMS(ARRAY_ENTRY)};
 

@@ -72,8 +72,9 @@ enum sql_type {
     TYPE_TSVECTOR,  /* see tsvector.h */
     TYPE_TSQUERY,   /* see tsquery.h */
     TYPE_REGCONFIG, /* see ts_config.h */
+    TYPE_XID,       /* xmin: an oid in all but its name */
     TYPE_ARRAYS, /* from here on, in the same order, the arrays of those above: type_array_of() */
-    TYPE_COUNT = TYPE_ARRAYS + TYPE_REGCONFIG
+    TYPE_COUNT = TYPE_ARRAYS + TYPE_XID
 };
 
 /*

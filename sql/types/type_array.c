@@ -342,4 +342,5 @@ const struct type_ops type_arrays[] = {
     ARRAY(TSVECTOR, "tsvector", "tsvector", 3643, TSVECTOR, NULL),
     ARRAY(TSQUERY, "tsquery", "tsquery", 3645, TSQUERY, NULL),
     ARRAY(REGCONFIG, "regconfig", "regconfig", 3735, OID, NULL),
+    ARRAY(XID, "xid", "xid", 1011, OID, NULL),
 };

@@ -112,6 +112,8 @@ const struct type_ops type_of_oid = {.info = {TYPE_OID, "oid", 26, 4, 'N'},
                                      .input = oid_in,
                                      .output = oid_out,
                                      OID_OPS};
+const struct type_ops type_xid = {
+    .info = {TYPE_XID, "xid", 28, 4, 'N'}, .input = oid_in, .output = oid_out, OID_OPS};
 const struct type_ops type_regclass = REG(TYPE_REGCLASS, "regclass", 2205);
 const struct type_ops type_regtype = REG(TYPE_REGTYPE, "regtype", 2206);
 const struct type_ops type_regproc = REG(TYPE_REGPROC, "regproc", 24);

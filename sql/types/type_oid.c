@@ -7,12 +7,15 @@ static const struct {
     uint32_t oid, array_oid;
     const char *name;
 } types[] = {
-    {28, 1011, "xid"},        {29, 1012, "cid"},           {142, 143, "xml"},
-    {600, 1017, "point"},     {601, 1018, "lseg"},         {602, 1019, "path"},
-    {603, 1020, "box"},       {604, 1027, "polygon"},      {628, 629, "line"},
-    {718, 719, "circle"},     {790, 791, "money"},         {1033, 1034, "aclitem"},
-    {1560, 1561, "bit"},      {1562, 1563, "bit varying"}, {3769, 3770, "regdictionary"},
-    {4072, 4073, "jsonpath"}, {5038, 5039, "pg_snapshot"}, {5069, 271, "xid8"},
+    {29, 1012, "cid"},           {142, 143, "xml"},
+    {600, 1017, "point"},        {601, 1018, "lseg"},
+    {602, 1019, "path"},         {603, 1020, "box"},
+    {604, 1027, "polygon"},      {628, 629, "line"},
+    {718, 719, "circle"},        {790, 791, "money"},
+    {1033, 1034, "aclitem"},     {1560, 1561, "bit"},
+    {1562, 1563, "bit varying"}, {3769, 3770, "regdictionary"},
+    {4072, 4073, "jsonpath"},    {5038, 5039, "pg_snapshot"},
+    {5069, 271, "xid8"},
 };
 
 enum status type_of_param(uint32_t oid, enum sql_type *out, struct err *err)

@@ -124,9 +124,9 @@ extern const struct type_ops type_int4range, type_int8range, type_numrange; /* t
 extern const struct type_ops type_tsrange, type_tstzrange, type_daterange;
 extern const struct type_ops type_citext; /* type_citext.c */
 
-extern const struct type_ops type_tsvector;  /* tsvector.c */
-extern const struct type_ops type_tsquery;   /* tsquery.c */
-extern const struct type_ops type_regconfig; /* type_catalog.c */
+extern const struct type_ops type_tsvector;            /* tsvector.c */
+extern const struct type_ops type_tsquery;             /* tsquery.c */
+extern const struct type_ops type_regconfig, type_xid; /* type_catalog.c */
 
 /* X(T) for each type that arrays can be made of: all but UNKNOWN. */
 /* clang-format off */
@@ -137,7 +137,7 @@ extern const struct type_ops type_regconfig; /* type_catalog.c */
     X(REGPROCEDURE) X(REGOPER) X(REGOPERATOR) X(REGNAMESPACE) X(REGCOLLATION)             \
     X(REGROLE) X(NAME) X(CHAR) X(INT2VECTOR) X(OIDVECTOR) X(RECORD) X(ENUM) X(LSN) \
     X(TID) X(REFCURSOR) X(INET) X(CIDR) X(MACADDR) X(MACADDR8) TYPES_OF_RANGES(X) X(CITEXT) \
-    X(TSVECTOR) X(TSQUERY) X(REGCONFIG)
+    X(TSVECTOR) X(TSQUERY) X(REGCONFIG) X(XID)
 #define TYPES_OF_RANGES(X) \
     X(INT4RANGE) X(INT8RANGE) X(NUMRANGE) X(TSRANGE) X(TSTZRANGE) X(DATERANGE)
 /* clang-format on */

@@ -150,6 +150,12 @@ out:
     return st;
 }
 
+tstamp txn_scan_row_ts(const struct txn_scan *sc)
+{
+    ASSERT(sc->own_taken || sc->next_row > 0);
+    return sc->own_taken ? 0 : sc->op.a.rows[sc->next_row - 1].ts;
+}
+
 size_t txn_scan_bytes(const struct txn_scan *sc)
 {
     return sizeof *sc + arena_capacity(&sc->mem) + sc->op.a.cap_rows * sizeof *sc->op.a.rows +

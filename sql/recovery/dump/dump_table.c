@@ -1,4 +1,5 @@
 /* A table: its columns, keys, indexes, constraints, policies and options. */
+#include "base/text.h"
 #include "placement/core/policy.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_settings.h"

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "txn/cache/cache_gateway.h"
+#include "txn/gateway/amend.h"
 #include "txn/gateway/isolation.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/near.h"
@@ -51,6 +52,18 @@ void txn_prefetch_record(struct txn *t)
 }
 
 bool txn_prefetch_stop_recording(struct txn *t)
+{
+    abort();
+}
+
+/* Row versions are tested on clusters. */
+tstamp txn_scan_row_ts(const struct txn_scan *sc)
+{
+    abort();
+}
+
+enum status txn_amend(struct txn *t, struct key_span span, txn_amend_fn *fn, void *arg,
+                      struct err *err)
 {
     abort();
 }
