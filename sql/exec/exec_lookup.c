@@ -6,7 +6,7 @@
 #include "txn/gateway/prefetch.h"
 
 enum { BATCH_FIRST = 8 };
-/* After a batch with so many requests to other nodes, the next may be a wide one. */
+/* After a call that has asked so many tablets on other nodes, the next batch may be a wide one. */
 enum { WIDE_AFTER_REQUESTS = 3, WIDE_BYTES = 2 * 1024 * 1024 };
 
 void lookups_begin(struct run *r, struct lookups *l, size_t batch)
@@ -85,20 +85,23 @@ static enum status read_all(struct node *n, struct lookups *l, enum txn_lock loc
                             const struct txn_locking *rows, struct err *err)
 {
     struct txn *t = n->run->o.txn;
-    uint64_t before = txn_round_trips(t);
+    uint64_t most_requests = 0;
     enum status st = ST_OK;
 
     lookups_sort(l);
     for (size_t done = 0, got; done < l->n; done += got) {
         struct mvcc_item *items = l->items + done;
         size_t left = l->n - done;
+        uint64_t before = txn_round_trips(t);
 
         st = rows != NULL ? txn_lock_rows(t, items, left, rows, l->mem, &got, err)
                           : txn_get_many(t, items, left, lock, l->mem, &got, err);
         TRY(st);
         TRY(check_budget(l->mem, err));
+        if (txn_round_trips(t) - before > most_requests)
+            most_requests = txn_round_trips(t) - before;
     }
-    plan_next_batch(n, l, txn_round_trips(t) - before);
+    plan_next_batch(n, l, most_requests);
 out:
     if (st != ST_OK)
         l->n = 0;

@@ -51,7 +51,7 @@ static enum status take_tablet(void *arg, const struct op *op, struct key_span *
     *d = (struct described){key_span_copy(l->mem, *io_covered), *t};
     d->tablet.start = arena_copy(l->mem, t->start);
     d->tablet.end = arena_copy(l->mem, t->end);
-    if (op->n_calls > 0)
+    if (op->n_calls > 0 && !routes_find(&l->s->routes, t->start, false, NULL).here)
         routes_learn(&l->s->routes,
                      &(struct route){
                          .range = {.start = t->start, .end = t->end, .generation = t->generation},

@@ -82,16 +82,23 @@ static void add_span(struct change_reader *r, struct bytes start, struct bytes e
     heap_push(&r->spans, p);
 }
 
-void change_reader_add(struct change_reader *r, struct bytes start, struct bytes end)
+/* Adds a span for each tablet, as far as their routes are known. */
+static void add_spans(struct change_reader *r, struct bytes start, struct bytes end,
+                      struct change_position at)
 {
     while (bytes_cmp(start, end) < 0) {
         struct bytes cut = routes_find(&r->s->routes, start, false, &r->mem).range.end;
 
         if (bytes_cmp(cut, start) <= 0 || bytes_cmp(cut, end) > 0)
             cut = end;
-        add_span(r, start, cut, (struct change_position){.ts = r->after + 1});
+        add_span(r, start, cut, at);
         start = cut;
     }
+}
+
+void change_reader_add(struct change_reader *r, struct bytes start, struct bytes end)
+{
+    add_spans(r, start, end, (struct change_position){.ts = r->after + 1});
 }
 
 static void drop_request(struct async_op **io)
@@ -154,6 +161,19 @@ static void ask(struct change_reader *r, struct span *p, tstamp want)
     async_op_start(a);
 }
 
+/* The requests between these two calls leave in one message for each node. */
+static void begin_requests(const struct change_reader *r)
+{
+    if (r->spans.n > 1)
+        call_batch_hold(r->batch);
+}
+
+static void end_requests(const struct change_reader *r)
+{
+    if (r->spans.n > 1)
+        call_batch_release_later(r->batch);
+}
+
 struct checks {
     ARRAY_OF(struct quiet_check *)
 };
@@ -181,7 +201,7 @@ static void ask_all(struct change_reader *r, tstamp want)
 {
     struct checks checks = {0};
 
-    call_batch_hold(r->batch);
+    begin_requests(r);
     for (size_t i = 0; i < r->spans.n; i++) {
         struct span *p = r->spans.items[i];
 
@@ -191,7 +211,7 @@ static void ask_all(struct change_reader *r, tstamp want)
             ask(r, p, want);
         p->checked = want;
     }
-    call_batch_release_later(r->batch);
+    end_requests(r);
     for (size_t i = 0; i < checks.n; i++) {
         quiet_check_start(checks.items[i]);
         quiet_check_unref(checks.items[i]);
@@ -272,7 +292,7 @@ static bool has_result(const struct span *p)
     return p->check != NULL && quiet_check_has_ended(p->check);
 }
 
-/* Takes all answers that have arrived. Keys that an answer does not cover become a span of their
+/* Takes all answers that have arrived. Keys that an answer does not cover become spans of their
  * own, at the position of the request (CS7). */
 static enum status take_answers(struct change_reader *r, bool *out_any, struct err *err)
 {
@@ -295,7 +315,7 @@ static enum status take_answers(struct change_reader *r, bool *out_any, struct e
         if (st == ST_OK && has_answer(p))
             st = take_answer(p, &from, &cut, err);
         if (st == ST_OK && !bytes_eq(cut, p->end)) {
-            add_span(r, cut, p->end, MUTATED(stream_cut_skips) ? p->head.at : from);
+            add_spans(r, cut, p->end, MUTATED(stream_cut_skips) ? p->head.at : from);
             p->end = arena_copy(&r->mem, cut);
         }
         heap_push(&r->spans, p);
@@ -388,11 +408,11 @@ enum status change_reader_poll(struct change_reader *r, tstamp want, tstamp *out
     if (due && now < r->round_at_mono) {
         *out_pause_ns = r->round_at_mono - now;
     } else if (due) {
-        call_batch_hold(r->batch);
+        begin_requests(r);
         for (size_t i = 0; i < r->spans.n; i++)
             if (is_unasked(r->spans.items[i], want))
                 ask(r, r->spans.items[i], want);
-        call_batch_release_later(r->batch);
+        end_requests(r);
         r->round_at_mono =
             now + (IDLE_ROUND_US + (int64_t)r->spans.n * IDLE_ROUND_SPAN_US) * NS_PER_US;
     }

@@ -152,6 +152,7 @@ static enum status lock_own_without_wait(struct txn *t, struct mvcc_item *own, s
 /* The items that are not own writes. */
 struct others {
     struct way way;
+    struct arena *scratch; /* of the arrays */
     struct mvcc_item *items;
     size_t *places;
     size_t n;
@@ -162,7 +163,7 @@ static enum status take_own(struct txn *t, struct mvcc_item *items, size_t n, en
                             struct arena *mem, struct others *rest, struct err *err)
 {
     struct mvcc_item *locked = lock == TXN_LOCK_EXCLUSIVE || lock >= TXN_LOCK_KEY_UPDATE
-                                   ? arena_alloc(mem, n * sizeof *locked)
+                                   ? arena_alloc(rest->scratch, n * sizeof *locked)
                                    : NULL;
     size_t n_locked = 0;
     enum status st = ST_OK;
@@ -202,12 +203,15 @@ static enum status gets_over_own(struct txn *t, struct mvcc_item *items, size_t 
                                  enum txn_lock lock, struct way way, struct arena *mem,
                                  size_t *out_n, struct err *err)
 {
-    struct others rest = {.way = way,
-                          .items = arena_alloc(mem, n * sizeof *rest.items),
-                          .places = arena_alloc(mem, n * sizeof *rest.places)};
+    struct arena own; /* a wide batch may take a call for each key, and would fill mem */
+    struct others rest = {.way = way, .scratch = n > TXN_GETS_MAX ? &own : mem};
     size_t n_got = 0;
     enum status st = ST_OK;
 
+    if (rest.scratch != mem)
+        arena_init(&own, 0);
+    rest.items = arena_alloc(rest.scratch, n * sizeof *rest.items);
+    rest.places = arena_alloc(rest.scratch, n * sizeof *rest.places);
     TRY(take_own(t, items, n, lock, mem, &rest, err));
     if (rest.n > 0)
         TRY(gets_committed(t, rest.items, rest.n, way, mem, &n_got, err));
@@ -215,6 +219,8 @@ static enum status gets_over_own(struct txn *t, struct mvcc_item *items, size_t 
         items[rest.places[i]] = rest.items[i];
     *out_n = n_got < rest.n ? rest.places[n_got] : n;
 out:
+    if (rest.scratch != mem)
+        arena_fini(&own);
     return st;
 }
 
