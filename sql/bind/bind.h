@@ -652,6 +652,8 @@ struct system_views {
     const struct virtual_table *(*find)(const char *schema, const char *name);
     uint32_t (*oid)(const struct virtual_table *v);
     const struct virtual_table *sequence; /* SELECT * FROM a sequence */
+    /* Returns the text that defines a view without `fill`. */
+    const char *(*query)(const struct virtual_table *v, struct arena *mem);
 };
 
 /* Does it give the same for the same row, whenever and in whichever session? */

@@ -3,6 +3,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/collated.h"
 #include "sql/func/func_array.h"
+#include "sql/func/func_hstore.h"
 #include "sql/reject.h"
 #include "sql/types/array.h"
 
@@ -185,6 +186,23 @@ out:
     return st;
 }
 
+static enum status bind_hstore_key(struct binder *b, struct block *k, const struct subscripts *s,
+                                   struct bx **out, struct err *err)
+{
+    const struct expr *e = s->items[0];
+    enum status st;
+
+    if (s->n > 1 || s->slice)
+        return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "hstore allows only one subscript");
+    TRY(bind_expr(b, k, e->subscript.low, out, err));
+    if (coerce(b, *out, TYPE_TEXT, CAST_ASSIGNMENT, out, NULL) != ST_OK)
+        return reject_at(err, e->pos, SQLSTATE_DATATYPE_MISMATCH,
+                         "hstore subscript must have type text");
+out:
+    return st;
+}
+
 enum status bind_subscript(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                            struct err *err)
 {
@@ -197,6 +215,10 @@ enum status bind_subscript(struct binder *b, struct block *k, const struct expr 
     TRY(bind_expr(b, k, s.of, &args[0], err));
     if (args[0]->type == TYPE_JSONB)
         return bind_json_subscripts(b, k, args[0], s.items, s.n, out, err);
+    if (args[0]->type == TYPE_HSTORE) {
+        TRY(bind_hstore_key(b, k, &s, &args[1], err));
+        return bind_operator(b, NULL, "->", args[0], args[1], e->pos, out, err);
+    }
     if (args[0]->type == TYPE_NAME && s.n == 1 && !s.slice) {
         TRY(bind_bounds(b, k, &s, args, &n, err));
         return call_array_func(b, &func_name_item, TYPE_CHAR, args, n, e->pos, out, err);
@@ -246,10 +268,15 @@ enum status bind_set_part(struct binder *b, struct block *k, const struct expr *
 
     if (c->type == TYPE_JSONB)
         return bind_set_json(b, k, part, array, value, out, err);
-    if (!type_is_array(c->type))
+    if (!type_is_array(c->type) && c->type != TYPE_HSTORE)
         return no_subscripts(array, part->pos, err);
     TRY(collect_subscripts(part, &s, err));
     args[0] = array;
+    if (c->type == TYPE_HSTORE) {
+        TRY(bind_hstore_key(b, k, &s, &args[1], err));
+        TRY(coerce(b, value, TYPE_TEXT, CAST_ASSIGNMENT, &args[2], err));
+        return call_array_func(b, &func_hstore_assign, c->type, args, 3, part->pos, out, err);
+    }
     if (s.slice)
         TRY(coerce_column(b, value, c, &args[1], err));
     else

@@ -415,6 +415,21 @@ static bool bypass_sequence_cache(void *arg, struct bx **e)
     return bx_each(*e, bypass_sequence_cache, arg);
 }
 
+/* A function such as json_populate_record() returns a row that must satisfy its domains. */
+static enum status check_shaped(struct binder *b, uint32_t domain, bool has_column_list,
+                                struct bx **io, struct err *err)
+{
+    enum sql_type type = (*io)->type;
+
+    if (type_is_composite(type) && domain != 0)
+        return bind_to_domain(b, *io, &(struct named_type){.domain = domain}, io, err);
+    if (type_is_composite(type))
+        return bind_row_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(type)), io,
+                                err);
+    return (*io)->func.func->routine == NULL && !has_column_list ? bind_shape_domains(b, io, err)
+                                                                 : ST_OK;
+}
+
 static enum status bind_builtin(struct binder *b, struct block *k, const struct expr *e,
                                 struct bx **out, struct err *err)
 {
@@ -424,6 +439,7 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
     enum sql_type *types, type;
     struct bx **args;
     struct expr ordered;
+    uint32_t row_domain;
     enum status st = ST_OK;
 
     if (call_has_names(f)) {
@@ -474,17 +490,15 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
                          "window function %s requires an OVER clause", func->name);
     if (func_is_setval(func))
         (void)bypass_sequence_cache(NULL, &args[1]); /* it never stops the walk */
+    row_domain = func->shaped ? args[0]->decl.domain : 0;
     TRY(bind_func_call(b, func, args, f->args.n, e->pos, out, err));
     if (f->args.n == 1)
         bind_declaration_query(b, func, f->args.items[0], args[0], out);
     if ((*out)->kind == BX_FUNC) {
         (*out)->func.worded = f->form == FUNC_SQL;
         TRY(bind_call_result(b, k, e, *out, err));
-        if (func->shaped && type_is_composite((*out)->type))
-            TRY(bind_row_domains(
-                b, catalog_object_by_id(b->opts->catalog, type_user_id((*out)->type)), out, err));
-        else if (func->shaped && func->routine == NULL && (k->from_call != e || k->from_shape < 0))
-            TRY(bind_shape_domains(b, out, err));
+        if (func->shaped)
+            TRY(check_shaped(b, row_domain, k->from_call == e && k->from_shape >= 0, out, err));
     }
 out:
     return st;

@@ -101,7 +101,7 @@ static struct datum kept_name(const struct binder *b, const struct datum *v)
 
     if (v->null)
         return datum_null(TYPE_TEXT);
-    if (v->type == TYPE_REGTYPE && type_mark_id(type_by_oid((uint32_t)v->i)) == CITEXT_MARK_ID)
+    if (v->type == TYPE_REGTYPE && type_is_of_extension(type_by_oid((uint32_t)v->i)))
         return (struct datum){.type = TYPE_TEXT,
                               .s = bytes_str(arena_printf(b->mem, "%u", (uint32_t)v->i))};
     ix = v->type == TYPE_REGCLASS ? pg_index(b->opts->catalog, v->i, &t) : NULL;

@@ -1,6 +1,8 @@
 /* INSERT, UPDATE, DELETE. */
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_dml_int.h"
+#include "sql/bind/bind_insert_parts.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/names.h"
@@ -197,7 +199,7 @@ enum status insert_columns(struct binder *b, const struct insert_stmt *s, const 
         if (c < 0)
             return no_column(id, d, err);
         for (size_t j = 0; j < n; j++) {
-            if (map[j] == c)
+            if (map[j] == c && !(inserts_part(s, i) && inserts_part(s, j)))
                 return reject_repeated_column(id->name, id->pos, err);
         }
         map[n++] = (uint16_t)c;
@@ -254,6 +256,12 @@ static enum status bind_insert_values(struct binder *b, struct block *outer,
             enum identity_value whose;
             struct bx *item;
 
+            if (inserts_part(s, i)) {
+                TRY(insert_generated(c, err));
+                TRY(bind_part_of_row(b, &k, &(struct inserted_row){s, t, map, q->rows[r]}, i,
+                                     v->rows[r].items[i], err));
+                continue;
+            }
             if (v->rows[r].items[i]->kind == EXPR_DEFAULT) {
                 TRY(insert_default(b, s, d, map[i], &q->rows[r][i], err));
                 continue;
@@ -309,6 +317,9 @@ static enum status bind_past_source(struct binder *b, const struct insert_stmt *
     const struct bind_past_source *past = b->opts->past_source;
     enum sql_type *types = arena_alloc(b->mem, (n_map + 1) * sizeof *types);
 
+    if (s->parts != NULL)
+        return bind_unsupported(err, s->source->pos,
+                                "inserting into parts of columns AS OF SYSTEM TIME");
     if (s->with.n > 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "an INSERT that reads AS OF SYSTEM TIME cannot begin with WITH");
@@ -324,6 +335,35 @@ static enum status bind_past_source(struct binder *b, const struct insert_stmt *
 static bool is_enum_literal(const struct query *source, size_t i, const struct column *c)
 {
     return type_user_id(c->type) != 0 && source->kind == QUERY_SELECT && source->untyped[i] != NULL;
+}
+
+/* A literal without a type takes that of the part, so it is used in place of the query's output. */
+static enum status bind_parts_of_query(struct binder *b, struct block *k,
+                                       const struct insert_stmt *s, struct dml *d,
+                                       const uint16_t *map, struct err *err)
+{
+    const struct query *q = d->source;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < q->n_visible; i++) {
+        const struct column *c = &d->table->columns[map[i]];
+        const struct bx *o = q->out_vars[i];
+        bool untyped = o->type == TYPE_UNKNOWN;
+        struct bx *v = untyped ? ARENA_COPY(b->mem, q->targets[i], 1, 0)
+                               : bx_var(b, 0, d->source_slot + (unsigned)i, o->type, o->typmod,
+                                        NULL, q->names[i]);
+
+        if (!inserts_part(s, i))
+            continue;
+        TRY(insert_generated(c, err));
+        TRY(bind_inserted_part(b, k, s->parts[i], c, v, &d->values[map[i]], err));
+        if (untyped && q->targets[i]->kind == BX_PARAM)
+            TRY(retype_output(b, d->source, i, b->opts->params->types[q->targets[i]->param], err));
+        else if (untyped)
+            TRY(retype_output(b, d->source, i, TYPE_TEXT, err));
+    }
+out:
+    return st;
 }
 
 static enum status bind_source(struct binder *b, struct block *k, const struct insert_stmt *s,
@@ -357,11 +397,13 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
         width = source->n_visible;
         TRY(check_width(s, d, width, n_map, s->source->pos, err));
         note_inserted(d, map, width);
+        d->source_slot = query_slots(k->query, width);
+        if (!coerced && s->parts != NULL)
+            TRY(bind_parts_of_query(b, k, s, d, map, err));
         for (size_t i = 0; i < width; i++) {
             if (source->out_vars[i]->type == TYPE_UNKNOWN)
                 TRY(retype_output(b, d->source, i, t->columns[map[i]].type, err));
         }
-        d->source_slot = query_slots(k->query, width);
         for (size_t i = 0; i < width; i++) {
             const struct bx *o = source->out_vars[i];
             enum identity_value whose;
@@ -369,10 +411,10 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
                                   source->names[i]);
 
             v->pos = source->targets[i]->pos;
-            if (coerced) {
+            if (coerced && d->values[map[i]] == NULL)
                 d->values[map[i]] = v;
+            if (d->values[map[i]] != NULL)
                 continue;
-            }
             if ((d->source == NULL && is_enum_literal(source, i, &t->columns[map[i]])) ||
                 (t->columns[map[i]].type == TYPE_INET && bx_is_address(source->targets[i])))
                 TRY(coerce(b, v, t->columns[map[i]].type, CAST_EXPLICIT, &v, err));

@@ -1,10 +1,13 @@
 /* Domains: what their values must obey, as expressions over one value. */
 #include <stdlib.h>
 
+#include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/field_domains.h"
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/domain_base.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/row_type.h"
 #include "sql/parse/parse.h"
 
 const struct domain *domain_of(const struct catalog *c, uint32_t id)
@@ -90,6 +93,27 @@ static enum status add_rules_of(const struct bind_options *opts, const struct ob
     return st;
 }
 
+/* A value of a domain over a composite type must also satisfy the domains of its fields. */
+static enum status add_field_rules(const struct bind_options *opts, enum sql_type base,
+                                   struct domain_rules *io, struct err *err)
+{
+    const struct domain_rules *fields = NULL;
+    enum status st = ST_OK;
+
+    if (opts->as_written || io->inner != NULL || !row_type_has_domain(opts->catalog, base))
+        return ST_OK;
+    TRY(bind_rules_of_fields(opts, base, &fields, err));
+    if (fields->of_items) {
+        io->inner = fields;
+        return ST_OK;
+    }
+    io->items = ARENA_COPY(opts->mem, io->items, io->n, fields->n);
+    for (size_t i = 0; i < fields->n; i++)
+        io->items[io->n++] = fields->items[i];
+out:
+    return st;
+}
+
 enum status bind_domain(const struct bind_options *opts, uint32_t id, bool of_items,
                         const struct domain_rules **out, struct err *err)
 {
@@ -116,6 +140,7 @@ enum status bind_domain(const struct bind_options *opts, uint32_t id, bool of_it
             break;
         }
     }
+    TRY(add_field_rules(opts, o->domain->base, r, err));
     *out = r;
 out:
     return st;

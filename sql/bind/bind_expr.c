@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "sql/bind/bind_hstore.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/bind_size.h"
 #include "sql/bind/citext_operators.h"
@@ -88,6 +89,8 @@ enum status bind_func_call(struct binder *b, const struct func *f, struct bx **a
 
         if (f->cmp != CMP_NONE)
             TRY(coerce_compared(b, args[i], want, &e->func.args[i], err));
+        else if (f->result == TYPE_HSTORE && type_is_composite(args[i]->type) && f->routine == NULL)
+            e->func.args[i] = args[i]; /* even a NULL has the fields of its type */
         else if (want != FUNC_ANY)
             TRY(coerce(b, args[i], want, CAST_IMPLICIT, &e->func.args[i], err));
         else if (f->sees_unknown && args[i]->kind == BX_CONST)
@@ -153,6 +156,8 @@ enum status bind_operator(struct binder *b, const char *schema, const char *op, 
     const struct func *f;
     enum status st = ST_OK;
 
+    if (means_hstore_operator(op, left, right))
+        return bind_hstore_operator(b, op, left, right, pos, out, err);
     if (left == NULL) {
         TRY(oper_prefix_resolve(schema, op, right->type, pos, &f, err));
         return bind_func_call(b, f, &right, 1, pos, out, err);

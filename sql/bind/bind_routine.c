@@ -280,7 +280,7 @@ static enum status bind_result(struct binder *b, const struct routine *r, const 
         else if (q->n_visible == 1 && columns[0]->type == TYPE_RECORD && f->result.rows_of != 0)
             TRY(bind_row_domains(b, catalog_object_by_id(b->opts->catalog, f->result.rows_of), out,
                                  err));
-        return ST_OK;
+        return give_domain(b, decl_of_function_type(b->opts->catalog, &f->result), out, err);
     }
     if (q->n_visible != 1)
         return mismatch(b, r, "Final statement must return exactly one column.", err);
@@ -343,7 +343,9 @@ static enum status bind_step(struct body *body, const struct stmt *stmt, struct 
 
     if (!allowed || (stmt->kind == STMT_SELECT && stmt->select->as_of != NULL)) {
         (void)bind_unsupported(err, 0, "this statement in a function");
-        return err_hint(err, "A function can contain SELECT, INSERT, UPDATE, DELETE and MERGE.");
+        return err_hint(err, allowed
+                                 ? "Put AS OF SYSTEM TIME on the statement that calls the function."
+                                 : "Create the function again, with its body in quotes.");
     }
     TRY(bind_stmt(&body->opts, stmt, out, err));
     body->opts.shared->writes |= out->dml != NULL || out->with_writes || out->locks;

@@ -463,10 +463,8 @@ out:
     return st;
 }
 
-/* For a column of a row type whose fields have domains. */
-static enum status bind_fields_of_column(const struct bind_options *opts, const struct table *t,
-                                         uint16_t column, const struct domain_rules **out,
-                                         struct err *err)
+enum status bind_rules_of_fields(const struct bind_options *opts, enum sql_type type,
+                                 const struct domain_rules **out, struct err *err)
 {
     struct bind_options own = *opts;
     struct row_binder r;
@@ -474,8 +472,8 @@ static enum status bind_fields_of_column(const struct bind_options *opts, const 
     enum status st;
 
     own.as_written = false;
-    row_binder_init(&r, &own, t, CLAUSE_CHECK);
-    value = bx_var(&r.b, 0, column, t->columns[column].type, -1, NULL, NULL);
+    row_binder_init(&r, &own, &(struct table){.name = ""}, CLAUSE_CHECK);
+    value = bx_var(&r.b, 0, 0, type, -1, NULL, NULL);
     st = bind_inner_domains(&r.b, &value, err);
     if (st == ST_OK) {
         ASSERT(value->kind == BX_TYPMOD);
@@ -498,9 +496,10 @@ enum status bind_column_domains(const struct bind_options *opts, const struct ta
             out->domains = arena_alloc(opts->mem, t->n_columns * sizeof *out->domains);
         d = &out->domains[out->n_domains++];
         d->column = i;
-        st = t->columns[i].domain == 0 ? bind_fields_of_column(opts, t, i, &d->domain, err)
-                                       : bind_domain(opts, t->columns[i].domain,
-                                                     t->columns[i].domain_items, &d->domain, err);
+        st = t->columns[i].domain == 0
+                 ? bind_rules_of_fields(opts, t->columns[i].type, &d->domain, err)
+                 : bind_domain(opts, t->columns[i].domain, t->columns[i].domain_items, &d->domain,
+                               err);
         if (st != ST_OK)
             return st;
     }

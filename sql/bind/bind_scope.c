@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/bind_sample.h"
+#include "sql/bind/bind_system_view.h"
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
@@ -240,10 +242,11 @@ static struct bx *partition_oid(struct binder *b, struct block *k, struct block 
     return bx_var(b, level, r->slot + column, TYPE_OID, -1, c->table, "tableoid");
 }
 
-/* tableoid, which no table has: the number of the relation. */
+/* tableoid, which no table has: the number of the relation. Or xmin of a table of the catalog. */
 static struct bx *bind_tableoid(struct binder *b, struct block *from, const char *schema,
-                                const char *table, int pos)
+                                const char *table, const struct expr *name)
 {
+    bool is_xmin = strcmp(name->column.names[name->column.n_names - 1], "xmin") == 0;
     unsigned level = 0;
 
     for (struct block *k = from; k != NULL; k = k->outer, level++) {
@@ -254,13 +257,15 @@ static struct bx *bind_tableoid(struct binder *b, struct block *from, const char
             if ((table != NULL && !is_of_table(c, schema, table)) || c->rte == NULL ||
                 c->join != NULL || (c->rte->virt == NULL && c->rte->table == NULL))
                 continue;
+            if (is_xmin)
+                return bind_catalog_xmin(b, c, level, name->pos);
             c->rte->asked = c->rte->reads_tableoid = true;
             if (b->opts->as_written)
                 return bx_var(b, level, c->rte->slot, TYPE_OID, -1, c->table, "tableoid");
             if (c->rte->table != NULL && c->rte->table->partitioning != NULL &&
                 c->rte->table->columns[c->rte->n_columns - 1].id == 0)
                 return partition_oid(b, from, k, c);
-            e = bx_new(b, BX_CONST, TYPE_OID, pos);
+            e = bx_new(b, BX_CONST, TYPE_OID, name->pos);
             e->konst.type = TYPE_OID;
             e->konst.i = c->rte->virt != NULL ? b->opts->catalog->views->oid(c->rte->virt)
                                               : pg_oid(c->rte->table->id);
@@ -379,7 +384,7 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
     enum status st = ST_OK;
 
     if (strcmp(name, "tableoid") == 0)
-        found = bind_tableoid(b, k, schema, table, e->pos);
+        found = bind_tableoid(b, k, schema, table, e);
     if (strcmp(name, "xmax") == 0)
         found = bind_xmax(b, k, schema, table);
     if (strcmp(name, "ctid") == 0 || strcmp(name, CHANGE_KEY_COLUMN) == 0)
@@ -393,6 +398,8 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
     if (found == NULL)
         TRY(bind_param_name(b, e, &found, err));
     /* Earlier releases had no such columns, so a parameter of that name comes first. */
+    if (found == NULL && strcmp(name, "xmin") == 0)
+        found = bind_tableoid(b, k, schema, table, e);
     if (found == NULL && (strcmp(name, "xmin") == 0 || strcmp(name, COMMIT_TS_COLUMN) == 0))
         TRY(bind_ctid(b, k, e, &found, err));
     if (found == NULL && table != NULL)
@@ -610,7 +617,9 @@ enum status bind_relation(struct binder *b, struct block *k, const struct qual_n
     struct rte *r = NULL;
     enum status st = ST_OK;
 
-    if (virt != NULL)
+    if (virt != NULL && virt->fill == NULL)
+        TRY(bind_derived_view(b, k, virt, &r, err));
+    else if (virt != NULL)
         r = rte_of_virtual(b, k, virt);
     else
         TRY(rte_of_object(b, k, name, &r, err));
@@ -738,6 +747,8 @@ static enum status bind_leaf(struct binder *b, struct block *k, const struct fro
     TRY(rename_columns(r, &item->alias, err));
     scope_add_rte(b, k, r);
     *out = jtree_leaf(b, k);
+    if (item->kind == FROM_TABLE && item->table.sample != NULL)
+        TRY(bind_sample(b, k, item, r, out, err));
 out:
     return st;
 }

@@ -7,6 +7,7 @@
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/row_type.h"
 #include "sql/types/type_name.h"
 
 static bool is_by_id(const struct type_name *name)
@@ -49,6 +50,8 @@ const struct expr *call_of_type(struct binder *b, const struct expr *e)
     struct expr *cast;
 
     if (f->args.n != 1 || f->variadic || func_exists(f->schema, f->name) ||
+        (strcmp(f->name, "hstore") == 0 && f->args.items[0]->kind != EXPR_CONST &&
+         names_find_type(b->opts->catalog, b->opts->env->path, &name) == NULL) ||
         (names_find_type(b->opts->catalog, b->opts->env->path, &name) == NULL &&
          extension_find_type(b->opts->catalog, b->opts->env->path, &name) == TYPE_UNKNOWN))
         return NULL;
@@ -206,6 +209,8 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
     else if (type_is_composite(to.type) && !is_null_cast(e))
         TRY(bind_row_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(to.type)), out,
                              err));
+    else if (row_type_has_domain(b->opts->catalog, to.type) && !is_null_cast(e))
+        TRY(bind_inner_domains(b, out, err));
 out:
     return st;
 }

@@ -177,6 +177,8 @@ static const char *why_read_only(const struct select_stmt *s, const struct query
     if (s->kind != SELECT_PLAIN || s->from.n != 1 || s->from.items[0]->kind != FROM_TABLE)
         return "Views that do not select from a single table or view are not automatically "
                "updatable.";
+    if (s->from.items[0]->table.sample != NULL)
+        return "Views containing TABLESAMPLE are not automatically updatable.";
     return NULL;
 }
 

@@ -13,7 +13,7 @@
 
 /* The tree that is bound with these notes is our own, so they point into it without const. */
 struct citext_notes {
-    const char *schema;
+    const char *schema, *hstore_schema; /* NULL: it is on the path, or not installed */
     struct arena *mem;
     bool for_dump, changed;
     struct note {
@@ -42,17 +42,26 @@ struct citext_notes {
     size_t n_targets;
 };
 
+static const char *hidden_schema(const struct catalog *c, const struct search_path *path,
+                                 uint32_t extension)
+{
+    const struct extension *e = extension_by_id(extension);
+    const struct object *installed = extension_installed(c, e);
+
+    return installed == NULL || extension_is_visible(c, path, e, NULL)
+               ? NULL
+               : extension_schema_name(c, installed);
+}
+
 static struct citext_notes *notes_new(const struct catalog *c, const struct search_path *path,
                                       bool for_dump, struct arena *mem)
 {
-    const struct extension *citext = extension_by_id(CITEXT_MARK_ID);
-    const struct object *installed = extension_installed(c, citext);
-    struct citext_notes q = {.mem = mem, .for_dump = for_dump};
+    struct citext_notes q = {.schema = hidden_schema(c, path, CITEXT_MARK_ID),
+                             .hstore_schema = hidden_schema(c, path, HSTORE_MARK_ID),
+                             .mem = mem};
 
-    if (installed == NULL || extension_is_visible(c, path, citext, NULL))
-        return NULL;
-    q.schema = extension_schema_name(c, installed);
-    return ARENA_COPY(mem, &q, 1, 0);
+    q.for_dump = for_dump && q.schema != NULL;
+    return q.schema == NULL && q.hstore_schema == NULL ? NULL : ARENA_COPY(mem, &q, 1, 0);
 }
 
 struct citext_notes *citext_notes_for_dump(const struct bind_options *opts,
@@ -357,11 +366,24 @@ static void qualify_operator(struct citext_notes *q, struct expr *e)
         qualify_in(q, e);
 }
 
+static bool has_hstore_operator(const struct citext_notes *q, const struct expr *e)
+{
+    enum sql_type left = e->op.left != NULL ? type_of(q, e->op.left) : TYPE_UNKNOWN;
+
+    return left == TYPE_HSTORE || strcmp(e->op.name, "#=") == 0 ||
+           (left == TYPE_UNKNOWN && type_of(q, e->op.right) == TYPE_HSTORE);
+}
+
 static void qualify(struct citext_notes *q, const struct note *n)
 {
     struct expr *e = n->e;
 
-    if (compares_rows(e)) {
+    if (e->kind == EXPR_OP && q->hstore_schema != NULL && has_hstore_operator(q, e)) {
+        e->op.schema = q->hstore_schema;
+        q->changed = true;
+    } else if (q->schema == NULL) {
+        return;
+    } else if (compares_rows(e)) {
         if (q->for_dump)
             qualify_rows(q, e);
     } else if (e->kind == EXPR_BETWEEN) {
@@ -625,9 +647,11 @@ void citext_respell(struct citext_notes *q, bool operators)
 {
     if (q == NULL)
         return;
-    respell_joins(q);
+    if (q->schema != NULL)
+        respell_joins(q);
     for (size_t i = 0; i < q->n; i++) {
-        respell(q, &q->items[i]);
+        if (q->schema != NULL)
+            respell(q, &q->items[i]);
         if (operators)
             qualify(q, &q->items[i]);
     }

@@ -19,5 +19,8 @@ enum status bind_row_domains(struct binder *b, const struct object *relation, st
 enum status bind_shape_domains(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
 /* The same for a value of a named row type, or an array of one. */
 enum status bind_inner_domains(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
+/* bind_rules.c: those checks as rules, for a type of which row_type_has_domain() is true. */
+enum status bind_rules_of_fields(const struct bind_options *opts, enum sql_type type,
+                                 const struct domain_rules **out, struct err *err) MRD_CHECKED;
 
 #endif

@@ -104,7 +104,8 @@ enum term_class {
     TERMS_TSVECTOR = 4,
     TERMS_TRIGRAM = 5,
     TERMS_SCALAR = 6, /* the classes of btree_gin */
-    TERMS_HASH = 7    /* the only part of a hash index */
+    TERMS_HASH = 7,   /* the only part of a hash index */
+    TERMS_HSTORE = 8
 };
 
 /* A write-only index is maintained by every writer and read by none. */
@@ -130,9 +131,8 @@ struct index {
     size_t n_included;
     bool partial; /* only rows whose computed column `where` is true have an entry */
     uint16_t where;
-    uint8_t classes[CATALOG_KEY_PARTS_MAX]; /* enum term_class of each part */
-    /* Of a unique index: bit i is set if part i names another class of strings than the default. */
-    uint32_t classed_parts;
+    uint8_t classes[CATALOG_KEY_PARTS_MAX];    /* enum term_class of each part */
+    const struct declared_options *declared;   /* see declared_options.h; or NULL */
     const struct index_collations *collations; /* see index_collations.h; NULL: it has none */
     /* Of a partitioned table: its first id. The indexes of partitions name it in `parent_link`. */
     uint32_t link;
@@ -227,9 +227,10 @@ struct table {
     uint32_t n_truncations;         /* how often it was truncated with changes on */
     bool unlogged;                  /* published only by name; its rows are as durable as any */
     enum replica_identity replica_identity;
-    bool row_security;       /* its policies apply: see sql/catalog/policy.h */
-    bool force_row_security; /* ... to its owner, too */
-    bool foreign_keys_off;   /* DISABLE TRIGGER ALL: its writes start no checks or actions */
+    const struct declared_options *declared; /* see declared_options.h; or NULL */
+    bool row_security;                       /* its policies apply: see sql/catalog/policy.h */
+    bool force_row_security;                 /* ... to its owner, too */
+    bool foreign_keys_off; /* DISABLE TRIGGER ALL: its writes start no checks or actions */
     /* The keys from and to it that existed at that time. If none is recorded, all are off. */
     const struct reference *disabled_keys;
     size_t n_disabled_keys;
@@ -376,6 +377,7 @@ struct function_def {
     struct function_type result; /* a record, where several go out */
     bool gives_rows, returns_void, returns_trigger;
     bool procedure;
+    bool has_utility; /* its SQL body has a statement without a plan, such as DROP TABLE */
     const struct aggregate_def *aggregate; /* it is one, and its body is empty; or NULL */
     enum function_language language;
     const struct function_setting *settings; /* in effect during a call; each has a value */

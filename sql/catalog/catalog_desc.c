@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/catalog_int.h"
+#include "sql/catalog/declared_options.h"
 #include "sql/catalog/exclusion.h"
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/roles.h"
@@ -46,11 +47,11 @@ enum section {
     SECTION_FOREIGN_KEYS_OFF = 38, /* empty */
     SECTION_DISABLED_KEY = 39,
     SECTION_ROW_SECURITY = 44,
-    SECTION_INVERTED = 50,      /* an index, and the class of each part */
-    SECTION_CLASSED_PARTS = 51, /* an index, and its classed_parts */
-    SECTION_COLLATIONS = 52,    /* an index, and its index_collations */
-    SECTION_EXCLUSION = 55,     /* an index, and its struct exclusion */
-    SECTION_CHANGES = 15,       /* empty */
+    SECTION_INVERTED = 50,   /* an index, and the class of each part */
+    SECTION_COLLATIONS = 52, /* an index, and its index_collations */
+    SECTION_EXCLUSION = 55,  /* an index, and its struct exclusion */
+    SECTION_DECLARED = 60,
+    SECTION_CHANGES = 15, /* empty */
     SECTION_REPLICATION = 16,
     SECTION_CACHE_LEASE = 18
 };
@@ -146,11 +147,14 @@ static void encode_index_sections(struct buf *out, const struct table *t)
             index_collations_encode(&content, &t->indexes[i]);
             put_section(out, SECTION_COLLATIONS, &content);
         }
-        if (t->indexes[i].classed_parts == 0)
+        if (t->indexes[i].declared == NULL)
             continue;
-        buf_put_varint(&content, t->indexes[i].id);
-        buf_put_varint(&content, t->indexes[i].classed_parts);
-        put_section(out, SECTION_CLASSED_PARTS, &content);
+        declared_options_encode(&content, t->indexes[i].id, t->indexes[i].declared);
+        put_section(out, SECTION_DECLARED, &content);
+    }
+    if (t->declared != NULL) {
+        declared_options_encode(&content, 0, t->declared);
+        put_section(out, SECTION_DECLARED, &content);
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (!t->indexes[i].nulls_same)
@@ -580,21 +584,13 @@ static void decode_nulls_same(struct rd *r, const struct table *t)
         ix->nulls_same = true;
 }
 
-static void decode_classed_parts(struct rd *r, const struct table *t)
-{
-    struct index *ix = get_index(r, t);
-
-    if (ix != NULL)
-        ix->classed_parts = (uint32_t)rd_varint(r);
-}
-
 static void decode_inverted(struct rd *r, const struct table *t)
 {
     struct index *ix = get_index(r, t);
 
     for (size_t i = 0; ix != NULL && i < ix->n_parts; i++) {
         ix->classes[i] = rd_u8(r);
-        r->bad |= ix->classes[i] == TERMS_NONE || ix->classes[i] > TERMS_HASH || ix->primary ||
+        r->bad |= ix->classes[i] == TERMS_NONE || ix->classes[i] > TERMS_HSTORE || ix->primary ||
                   ix->unique || (ix->classes[i] == TERMS_HASH && ix->n_parts > 1);
     }
 }
@@ -744,10 +740,10 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_deferrable(&content, t);
         else if (tag == SECTION_INVERTED)
             decode_inverted(&content, t);
-        else if (tag == SECTION_CLASSED_PARTS)
-            decode_classed_parts(&content, t);
         else if (tag == SECTION_COLLATIONS || tag == SECTION_EXCLUSION)
             decode_per_part(&content, tag, mem, t);
+        else if (tag == SECTION_DECLARED)
+            declared_options_decode(&content, mem, t);
         else if (tag == SECTION_NULLS_SAME)
             decode_nulls_same(&content, t);
         else if (tag == SECTION_INTERLEAVED)

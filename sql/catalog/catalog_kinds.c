@@ -15,6 +15,7 @@ enum {
     ENUM_FORMAT = 1,
     DOMAIN_FORMAT = 1,
     COMPOSITE_FORMAT = 1,
+    COMPOSITE_DOMAINS_FORMAT = 2,
     ROLE_FORMAT = 1,
     FUNCTION_FORMAT = 1,
     FUNCTION_EXTENDED_FORMAT = 2,
@@ -146,7 +147,12 @@ static const char *get_optional(struct rd *r, struct arena *mem)
     return s[0] == 0 ? NULL : s;
 }
 
-enum { ROUTINE_IS_PROCEDURE = 1, ROUTINE_IS_DEFINER = 2, ROUTINE_IS_TRIGGER = 4 };
+enum {
+    ROUTINE_IS_PROCEDURE = 1,
+    ROUTINE_IS_DEFINER = 2,
+    ROUTINE_IS_TRIGGER = 4,
+    ROUTINE_HAS_UTILITY = 8
+};
 
 /* The fields that FUNCTION_EXTENDED_FORMAT adds. */
 static void encode_extension(struct buf *out, const struct function_def *f)
@@ -154,7 +160,8 @@ static void encode_extension(struct buf *out, const struct function_def *f)
     buf_put_u8(out, (uint8_t)f->language);
     buf_put_u8(out, (uint8_t)((f->procedure ? ROUTINE_IS_PROCEDURE : 0) |
                               (f->options.definer == 't' ? ROUTINE_IS_DEFINER : 0) |
-                              (f->returns_trigger ? ROUTINE_IS_TRIGGER : 0)));
+                              (f->returns_trigger ? ROUTINE_IS_TRIGGER : 0) |
+                              (f->has_utility ? ROUTINE_HAS_UTILITY : 0)));
     buf_put_varint(out, f->n_settings);
     for (size_t i = 0; i < f->n_settings; i++) {
         put_string(out, f->settings[i].name);
@@ -169,10 +176,11 @@ static void decode_extension(struct rd *r, struct arena *mem, struct function_de
 
     f->language = (enum function_language)rd_u8(r);
     flags = rd_u8(r);
-    r->bad |= f->language > LANGUAGE_PLPGSQL ||
-              flags > (ROUTINE_IS_PROCEDURE | ROUTINE_IS_DEFINER | ROUTINE_IS_TRIGGER);
+    r->bad |= f->language > LANGUAGE_PLPGSQL || flags > (ROUTINE_IS_PROCEDURE | ROUTINE_IS_DEFINER |
+                                                         ROUTINE_IS_TRIGGER | ROUTINE_HAS_UTILITY);
     f->procedure = (flags & ROUTINE_IS_PROCEDURE) != 0;
     f->options.definer = (flags & ROUTINE_IS_DEFINER) != 0 ? 't' : 'f';
+    f->has_utility = (flags & ROUTINE_HAS_UTILITY) != 0;
     f->returns_trigger = (flags & ROUTINE_IS_TRIGGER) != 0;
     f->n_settings = get_count(r, FUNCTION_SETTINGS_MAX);
     f->settings = settings = arena_zalloc(mem, (f->n_settings + 1) * sizeof *settings);
@@ -362,10 +370,18 @@ static bool decode_domain(struct rd *r, struct arena *mem, struct object *o)
 
 static void encode_composite(struct buf *out, const struct composite *t)
 {
-    buf_put_u8(out, COMPOSITE_FORMAT);
+    bool has_domains = false;
+
+    for (size_t i = 0; i < t->n_columns; i++)
+        has_domains |= t->columns[i].domain != 0;
+    buf_put_u8(out, has_domains ? COMPOSITE_DOMAINS_FORMAT : COMPOSITE_FORMAT);
     buf_put_varint(out, t->n_columns);
     for (size_t i = 0; i < t->n_columns; i++)
         attribute_encode(out, &t->columns[i]);
+    for (size_t i = 0; has_domains && i < t->n_columns; i++) {
+        buf_put_varint(out, t->columns[i].domain);
+        buf_put_u8(out, t->columns[i].domain_items);
+    }
 }
 
 static bool decode_composite(struct rd *r, struct arena *mem, struct object *o)
@@ -379,7 +395,12 @@ static bool decode_composite(struct rd *r, struct arena *mem, struct object *o)
     t->columns = columns = arena_zalloc(mem, (t->n_columns + 1) * sizeof *columns);
     for (size_t i = 0; i < t->n_columns && !r->bad; i++)
         column_decode(r, mem, &columns[i]);
-    return !r->bad && format == COMPOSITE_FORMAT && rd_left(r) == 0;
+    for (size_t i = 0; format == COMPOSITE_DOMAINS_FORMAT && i < t->n_columns; i++) {
+        columns[i].domain = (uint32_t)rd_varint(r);
+        columns[i].domain_items = rd_u8(r) != 0;
+    }
+    return !r->bad && (format == COMPOSITE_FORMAT || format == COMPOSITE_DOMAINS_FORMAT) &&
+           rd_left(r) == 0;
 }
 
 static void encode_role(struct buf *out, const struct role *r)

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "sql/func/agg.h"
+#include "sql/func/func_poly.h"
 #include "sql/types/type_name.h"
 
 enum { OID_ANYENUM = 3500 };
@@ -43,8 +44,17 @@ bool function_is_extended(const struct function_def *f)
 
 /* Types */
 
-static const enum sql_type polymorphic[] = {FUNC_ELEMENT, FUNC_ARRAY, FUNC_COMPATIBLE,
-                                            FUNC_COMPATIBLE_ARRAY, TYPE_ENUM};
+static const enum sql_type polymorphic[] = {FUNC_ELEMENT,
+                                            FUNC_ARRAY,
+                                            FUNC_COMPATIBLE,
+                                            FUNC_COMPATIBLE_ARRAY,
+                                            TYPE_ENUM,
+                                            FUNC_NONARRAY,
+                                            FUNC_RANGE,
+                                            FUNC_MULTIRANGE,
+                                            FUNC_COMPATIBLE_RANGE,
+                                            FUNC_COMPATIBLE_MULTIRANGE,
+                                            FUNC_COMPATIBLE_NONARRAY};
 enum { N_POLYMORPHIC = sizeof polymorphic / sizeof polymorphic[0] };
 
 bool function_type_is_polymorphic(enum sql_type t)

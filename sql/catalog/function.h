@@ -26,7 +26,7 @@ static inline bool function_arg_goes_out(const struct function_arg *a)
 static inline bool function_is_interpreted(const struct function_def *f)
 {
     return f->language == LANGUAGE_PLPGSQL || f->procedure || f->options.definer == 't' ||
-           f->n_settings > 0;
+           f->n_settings > 0 || f->has_utility;
 }
 /* Returns whether the definition needs FEATURE_PROCEDURAL_ROUTINES. */
 bool function_is_extended(const struct function_def *f);

@@ -28,6 +28,8 @@ enum {
     PG_OID_BTREE = 403,
     PG_OID_HASH = 405,
     PG_OID_GIN = 2742,
+    PG_OID_GIST = 783,
+    PG_OID_BRIN = 3580,
     PG_OID_INTERNAL = 12, /* languages */
     PG_OID_SQL = 14,
     PG_OID_PLPGSQL = 15,

@@ -1,8 +1,6 @@
 #include "sql/catalog/term_class.h"
 
-#include "sql/catalog/exclusion.h"
 #include "sql/catalog/row.h"
-#include "sql/parse/deparse.h"
 
 static const struct {
     const char *name;
@@ -18,16 +16,12 @@ static const struct {
                [TERMS_TSVECTOR] = {"tsvector_ops", 10073, 1 << TERM_MATCHES},
                [TERMS_TRIGRAM] = {"gin_trgm_ops", 12970,
                                   1 << TERM_LIKE | 1 << TERM_SIMILAR | 1 << TERM_EQUALS},
+               [TERMS_HSTORE] = {"gin_hstore_ops", 12967,
+                                 1 << TERM_CONTAINS | 1 << TERM_HAS_KEY | 1 << TERM_HAS_ANY_KEY |
+                                     1 << TERM_HAS_ALL_KEYS},
                /* These two have a name and an oid for each type. */
                [TERMS_SCALAR] = {"btree_gin", 0, 1 << TERM_EQUALS},
                [TERMS_HASH] = {"hash", 0, 0}}; /* it is scanned in spans, not searched */
-
-const char *index_method_name(const struct index *ix)
-{
-    if (ix->exclusion != NULL)
-        return exclusion_method_name(ix->exclusion);
-    return index_is_hash(ix) ? "hash" : index_is_inverted(ix) ? "gin" : "btree";
-}
 
 const char *term_class_name(enum term_class class)
 {
@@ -44,7 +38,7 @@ enum term_class term_class_named(const char *name)
     for (enum term_class c = TERMS_ARRAY; c <= TERMS_TRIGRAM; c++)
         if (strcmp(classes[c].name, name) == 0)
             return c;
-    return TERMS_NONE;
+    return strcmp(name, classes[TERMS_HSTORE].name) == 0 ? TERMS_HSTORE : TERMS_NONE;
 }
 
 enum term_class term_class_default(enum sql_type type)
@@ -54,6 +48,8 @@ enum term_class term_class_default(enum sql_type type)
         return TERMS_ARRAY;
     if (type == TYPE_JSONB)
         return TERMS_JSONB;
+    if (type == TYPE_HSTORE)
+        return TERMS_HSTORE;
     if (type == TYPE_TSVECTOR)
         return TERMS_TSVECTOR;
     return !type_is_array(type) && row_check_key_type(&(struct column){.type = type}, NULL) == ST_OK
@@ -65,26 +61,9 @@ const struct extension *term_class_extension(enum term_class class)
 {
     if (class == TERMS_TRIGRAM)
         return extension_named("pg_trgm");
+    if (class == TERMS_HSTORE)
+        return extension_named("hstore");
     return class == TERMS_SCALAR ? extension_named("btree_gin") : NULL;
-}
-
-const char *term_class_text(const struct catalog *c, const struct search_path *path,
-                            enum term_class class, struct arena *mem)
-{
-    const struct extension *e = term_class_extension(class);
-    const struct object *installed = extension_installed(c, e);
-    struct buf schema = {0};
-    const char *text;
-
-    if (class != TERMS_JSONB_PATH && class != TERMS_TRIGRAM)
-        return "";
-    if (installed == NULL || (path != NULL && extension_is_visible(c, path, e, NULL)))
-        return arena_printf(mem, " %s", classes[class].name);
-    deparse_ident(&schema, extension_schema_name(c, installed));
-    text = arena_printf(mem, " %.*s.%s", (int)schema.len, (const char *)schema.ptr,
-                        classes[class].name);
-    buf_fini(&schema);
-    return text;
 }
 
 bool term_class_supports(enum term_class class, enum term_op op)

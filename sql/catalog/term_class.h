@@ -21,8 +21,6 @@ enum term_op {
     TERM_MATCHES
 };
 
-/* Returns what follows USING in the definition of an index. */
-const char *index_method_name(const struct index *ix);
 const char *term_class_name(enum term_class class);
 /* Returns TERMS_NONE if there is no such class. */
 enum term_class term_class_named(const char *name);
@@ -30,9 +28,6 @@ enum term_class term_class_default(enum sql_type type);
 uint32_t term_class_oid(enum term_class class);
 /* Returns the extension that provides the class, or NULL. */
 const struct extension *term_class_extension(enum term_class class);
-/* Returns what follows a part in CREATE INDEX: nothing for a default class. */
-const char *term_class_text(const struct catalog *c, const struct search_path *path,
-                            enum term_class class, struct arena *mem);
 bool term_class_supports(enum term_class class, enum term_op op);
 /* 42704 for TERMS_NONE; 42804 if the class is for another type. */
 enum status term_class_check(enum term_class class, enum sql_type type,

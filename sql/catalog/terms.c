@@ -8,6 +8,7 @@
 #include "sql/catalog/row.h"
 #include "sql/textsearch/trigram.h"
 #include "sql/types/array.h"
+#include "sql/types/hstore.h"
 #include "sql/types/json.h"
 #include "sql/types/tsquery.h"
 #include "sql/types/tsvector.h"
@@ -128,6 +129,22 @@ static size_t add_items(struct collector *c, enum term_kind kind, const struct d
     return it.n;
 }
 
+/* Adds a term for each pair, and with `keys` also one for each key. */
+static void add_pairs(struct collector *c, struct bytes hstore, bool keys)
+{
+    struct hstore_pair pair;
+
+    for (struct rd r = hstore_open(hstore); hstore_next(&r, &pair);) {
+        buf_reset(&c->code);
+        buf_put_bytes(&c->code, pair.key);
+        buf_put_u8(&c->code, pair.is_null);
+        buf_put(&c->code, pair.value.ptr, pair.value.len);
+        add(c, TERM_PATH, buf_bytes(&c->code));
+        if (keys)
+            add(c, TERM_KEY, pair.key);
+    }
+}
+
 /* Skips blanks and separators, and returns the next byte, or 0 at the end. */
 static uint8_t peek_json(struct json_iter *it)
 {
@@ -215,6 +232,9 @@ static void add_value(struct collector *c, enum term_class class, const struct d
         add_paths(c, seed_of(c->part, TERM_PATH), v->s);
         if (class == TERMS_JSONB)
             add_keys(c, v->s);
+        break;
+    case TERMS_HSTORE:
+        add_pairs(c, v->s, true);
         break;
     case TERMS_TSVECTOR:
         add_lexemes(c, tsvector_open(v->s, c->mem));
@@ -319,6 +339,8 @@ static void add_wanted(struct collector *c, enum term_class class, enum term_op 
                                         : trigrams_of_text(value->s, c->mem));
     } else if (class == TERMS_SCALAR) {
         add_scalar(c, value);
+    } else if (op == TERM_CONTAINS && class == TERMS_HSTORE) {
+        add_pairs(c, value->s, false);
     } else if (op == TERM_CONTAINS) {
         add_paths(c, seed_of(c->part, TERM_PATH), value->s);
     } else if (op == TERM_HAS_KEY) {

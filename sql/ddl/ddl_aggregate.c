@@ -10,7 +10,8 @@
  * them. */
 static struct func_types stand_ins(void)
 {
-    return (struct func_types){type_user(TYPE_ENUM, 1), type_user(TYPE_ENUM, 2)};
+    return (struct func_types){.element = type_user(TYPE_ENUM, 1),
+                               .compatible = type_user(TYPE_ENUM, 2)};
 }
 
 static enum sql_type declared_type(enum sql_type type)

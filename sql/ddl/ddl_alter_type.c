@@ -4,6 +4,7 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/collations.h"
 #include "sql/catalog/compatible.h"
+#include "sql/catalog/declared_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
@@ -182,15 +183,17 @@ static enum status check_indexes(const struct table *t, const struct column *c, 
     return ST_OK;
 }
 
-static enum status check_classes(const struct table *t, const struct column *c, enum sql_type was,
-                                 struct err *err)
+/* As in PostgreSQL, an index keeps the class that it has named. */
+static enum status check_classes(const struct table *t, const struct column *c, struct err *err)
 {
     enum status st = ST_OK;
 
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
         for (size_t i = 0; i < ix->n_parts; i++) {
-            if ((ix->classed_parts >> i & 1) != 0 && &t->columns[ix->parts[i].column] == c)
-                TRY(ddl_check_class_survives(ix->name, was, c->type, err));
+            if (ix->declared != NULL && ix->declared->method == NULL &&
+                &t->columns[ix->parts[i].column] == c)
+                TRY(ddl_check_operator_class(index_declared_class(ix, i), c->type,
+                                             index_is_unique(ix), err));
         }
     }
 out:
@@ -447,7 +450,7 @@ enum status alter_type(struct alter *a, const struct alter_action *x, struct err
     if (c->identity != IDENTITY_NONE)
         TRY(alter_retype_identity(a, c, err));
     TRY(check_indexes(a->b.t, c, err));
-    TRY(check_classes(a->b.t, c, was.type, err));
+    TRY(check_classes(a->b.t, c, err));
     TRY(check_referenced(a, c, err));
     same =
         x->expr == NULL && same_bytes(&was, c->type, c->typmod) && !collation_matters(a, &was, c);

@@ -60,13 +60,7 @@ static enum status set_type(const struct attributes *all, const struct alter_act
 {
     enum status st = ddl_column_type(all->c, x->type, io, err);
 
-    if (st == ST_OK)
-        st = ddl_collate(all->c, io->type, x->collation, &io->collation, err);
-    if (st != ST_OK || io->domain == 0)
-        return st;
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "attribute \"%s\" of a composite type cannot be of a domain", io->name);
-    return err_hint(err, "Use the domain's base type, and a CHECK constraint on the table.");
+    return st == ST_OK ? ddl_collate(all->c, io->type, x->collation, &io->collation, err) : st;
 }
 
 static enum status add(struct attributes *all, const struct alter_action *x, struct err *err)
@@ -284,6 +278,9 @@ static const struct object *pinned_by(const struct catalog *c, const struct ref_
         return caller_with_fields(c, l->from, type);
     if (l->from->domain == NULL || l->ref->form != REF_TYPE)
         return NULL;
+    /* Its checks select fields by name, and its default has a value for each. */
+    if (l->from->domain->default_sql != NULL || (!appends && l->from->domain->n_checks > 0))
+        return l->from;
     for (l = refs_to(c, l->from->id); l != NULL && user == NULL; l = l->next)
         user = pinned_by(c, l, type, now, appends);
     return user;

@@ -7,6 +7,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_collation.h"
+#include "sql/ddl/ddl_declared.h"
 #include "sql/ddl/ddl_exclusion.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
@@ -122,6 +123,7 @@ enum status ddl_add_key(struct building *b, const struct key_def *def, struct er
                         .included = included,
                         .n_included = def->include.n};
     TRY(ddl_collate_index(b->c, b->t, &ix, err));
+    TRY(ddl_declare_index_options(b->c, &ix, def->options->storage, err));
     /* The primary key is index 0 whatever came before it in the text. Rows cannot go by a deferrable
      * one, nor by sort keys (L2). */
     ix.primary = def->primary && !late && !index_has_sort_keys(&ix);

@@ -135,12 +135,8 @@ enum status ddl_create_domain(struct change *c, const struct type_stmt *s, struc
     TRY(ddl_check_new_type(c, &s->name, err));
     TRY(names_type(c->catalog, c->env->env->path, &def->type, &base, err));
     TRY(ddl_check_type_usage(c, named_type_declared(&base), err));
-    if (type_is_record(base.type) && type_user_id(base.type) != 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "domains over composite types are not supported");
-        return err_hint(err, "Use the composite type, and a CHECK constraint on the table.");
-    }
-    if (type_is_record(base.type) || type_array_of(base.type) == type_array_of(TYPE_REFCURSOR) ||
+    if ((type_is_record(base.type) && type_user_id(base.type) == 0) ||
+        type_array_of(base.type) == type_array_of(TYPE_REFCURSOR) ||
         type_array_of(base.type) == type_array_of(TYPE_TID))
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "\"%s\" is not a valid base type for a domain", type_called(base.type).s);

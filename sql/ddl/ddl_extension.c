@@ -52,7 +52,8 @@ static enum status check_installable(const struct change *c, const struct extens
     if (namesake != NULL && object_is_type(namesake))
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "type \"%s\" already exists",
                        namesake->name);
-    st = cluster_require(c->env->space, FEATURE_EXTENSIONS, &how, err);
+    st = cluster_require(c->env->space,
+                         e->type == TYPE_HSTORE ? FEATURE_HSTORE : FEATURE_EXTENSIONS, &how, err);
 out:
     return st;
 }

@@ -13,11 +13,15 @@
 #include "sql/ddl/ddl_cycles.h"
 #include "sql/ddl/ddl_function_replace.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/func/func_poly.h"
 #include "sql/parse/find_word.h"
+#include "sql/parse/parse.h"
+#include "sql/parse/stmt_kinds.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/reject.h"
 #include "sql/settings/settings.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "txn/admin/version.h"
 
 static enum status invalid(const char *why, struct err *err)
 {
@@ -30,13 +34,6 @@ static bool is_plain_name(const struct type_name *t)
 {
     return t->name != NULL && t->array_dims == 0 &&
            (t->schema == NULL || strcmp(t->schema, "pg_catalog") == 0);
-}
-
-/* anynonarray, anyrange and their like. */
-static bool is_later_polymorphic(const char *name)
-{
-    return strncmp(name, "any", 3) == 0 &&
-           (strstr(name, "nonarray") != NULL || strstr(name, "range") != NULL);
 }
 
 static enum status type_of_column(struct change *c, const struct ident_list *like,
@@ -89,9 +86,6 @@ static enum status resolve_type(struct change *c, const struct function_param *p
         return type_of_column(c, &p->like, out, err);
     if (p->type.setof)
         return invalid("functions cannot accept set arguments", err);
-    if (is_plain_name(&p->type) && is_later_polymorphic(p->type.name))
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "type \"%s\" is not supported yet", p->type.name);
     if (is_plain_name(&p->type))
         out->type = function_polymorphic_type(p->type.name);
     if (out->type != TYPE_UNKNOWN)
@@ -272,12 +266,7 @@ static enum status put(struct change *c, struct object *o, struct err *err)
 
 /* CREATE */
 
-static bool is_compatible(enum sql_type t)
-{
-    return t == FUNC_COMPATIBLE || t == FUNC_COMPATIBLE_ARRAY;
-}
-
-/* A polymorphic result wants an argument of its family. */
+/* A polymorphic result needs an argument of its family, and a range needs a range. */
 static enum status check_deducible(const struct function_def *f, enum sql_type result,
                                    struct err *err)
 {
@@ -285,7 +274,8 @@ static enum status check_deducible(const struct function_def *f, enum sql_type r
 
     for (size_t i = 0; (a = function_input(f, i)) != NULL; i++) {
         if (function_type_is_polymorphic(a->type.type) &&
-            is_compatible(a->type.type) == is_compatible(result))
+            func_type_is_compatible(a->type.type) == func_type_is_compatible(result) &&
+            (func_type_is_any_range(a->type.type) || !func_type_is_any_range(result)))
             return ST_OK;
     }
     return function_type_is_polymorphic(result) ? invalid("cannot determine result data type", err)
@@ -506,13 +496,44 @@ static enum status taken(const struct object *o, struct err *err)
                    "function \"%s\" already exists with same argument types", o->name);
 }
 
+static bool gives_result(const struct stmt *s)
+{
+    return s->kind == STMT_SELECT || (s->kind == STMT_INSERT && s->insert->returning.n > 0) ||
+           (s->kind == STMT_UPDATE && s->update->returning.n > 0) ||
+           (s->kind == STMT_DELETE && s->delete->returning.n > 0);
+}
+
+/* A statement without a plan may change what the later ones mean, so such a body is left to the
+ * interpreter. At an older cluster version, it stays as release 0.2.0 stores it where that would
+ * have accepted it. */
+static enum status note_utility(const struct change *c, struct function_def *io, struct err *err)
+{
+    struct stmt_list list;
+
+    if (io->language != LANGUAGE_SQL || io->form != BODY_STRING || io->aggregate != NULL ||
+        sql_parse(bytes_str(io->body.sql), c->mem, &list, NULL) != ST_OK ||
+        (!version_allows(txn_cluster_version(c->env->space), FEATURE_UTILITY_FUNCTIONS) &&
+         (io->procedure || io->n_settings > 0 || !ddl_checks_bodies(c))))
+        return ST_OK;
+    for (size_t i = 0; i < list.n; i++)
+        io->has_utility |= !stmt_is_planned(list.items[i]) || stmt_cursor(list.items[i]) != NULL;
+    if (!io->has_utility || io->returns_void || io->procedure || !ddl_checks_bodies(c) ||
+        gives_result(list.items[list.n - 1]))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION,
+                  "return type mismatch in function declared to return %s",
+                  function_type_text(c->catalog, c->env->env->path, &io->result, c->mem));
+    return err_detail(
+        err, "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.");
+}
+
 /* A SET clause can change what the names in a body mean, so such a body is only parsed. */
 static enum status check_body(const struct bind_options *opts, const struct object *o,
                               struct err *err)
 {
     const struct function_def *f = o->function;
 
-    if (f->language == LANGUAGE_SQL && !f->procedure && f->n_settings == 0)
+    if (f->language == LANGUAGE_SQL && !f->procedure && f->n_settings == 0 && !f->has_utility)
         return routine_check(opts, o, err);
     return pl_check(opts->catalog, opts->env, o, opts->mem, err);
 }
@@ -525,6 +546,12 @@ static enum status make_aggregate(struct change *c, const struct function_stmt *
 
     TRY(resolve_type(c, &s->definition.state, &state, err));
     TRY(check_deducible(io, state.type, err));
+    for (size_t i = 0; i < io->n_args; i++) {
+        if (func_type_is_any_range(io->args[i].type.type) || io->args[i].type.type == FUNC_NONARRAY)
+            return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                           "aggregates over type %s are not supported",
+                           func_declared(io->args[i].type.type).name);
+    }
     TRY(ddl_define_aggregate(c, &s->definition, &state, io, err));
 out:
     return st;
@@ -574,6 +601,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
     TRY(set_options(c, s, &f, err));
     if (f.form != BODY_STRING)
         TRY(routine_keep(&opts, &o, &f.body, err));
+    TRY(note_utility(c, &f, err));
     old = function_find(c->catalog, o.schema, o.name, &f);
     if (old != NULL) {
         TRY(s->replace ? check_owner(c, old, err) : taken(old, err));

@@ -3,10 +3,10 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
+#include "sql/ddl/ddl_declared.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_operator_class.h"
-#include "sql/types/range.h"
-#include "txn/admin/version.h"
+#include "sql/types/multirange.h"
 
 static bool uses(const struct create_index_stmt *s, const char *method)
 {
@@ -58,7 +58,9 @@ static enum status choose_class(const struct change *c, const struct create_inde
                                 const struct index_column *col, enum sql_type type, uint8_t *out,
                                 struct err *err)
 {
-    enum term_class class = col->opclass == NULL          ? term_class_default(type)
+    bool is_default = col->opclass == NULL || (type == TYPE_HSTORE && uses(s, "gist") &&
+                                               strcmp(col->opclass, "gist_hstore_ops") == 0);
+    enum term_class class = is_default                    ? term_class_default(type)
                             : names_gist_trigrams(s, col) ? TERMS_TRIGRAM
                                                           : term_class_named(col->opclass);
     enum status st;
@@ -87,7 +89,7 @@ static enum status check_ordered(const struct change *c, const struct create_ind
         return ddl_check_operator_class(col->opclass, column->type, s->unique, err);
     if (!uses(s, "gist") || col->opclass != NULL)
         return ST_OK;
-    if (!type_is_range(column->type))
+    if (!type_is_range(column->type) && !type_is_multirange(column->type))
         return check_installed(c, s, col, column->type, extension_named("btree_gist"), err);
     if (col->op == NULL)
         ddl_notice(c->env, SQLSTATE_FEATURE_NOT_SUPPORTED, "NOTICE",
@@ -125,7 +127,8 @@ enum status ddl_choose_classes(const struct change *c, const struct create_index
 
     for (size_t i = 0; i < io->n_parts; i++)
         inverted |= names_gist_trigrams(s, &s->columns[i]) ||
-                    (uses(s, "gist") && t->columns[io->parts[i].column].type == TYPE_TSVECTOR);
+                    (uses(s, "gist") && (t->columns[io->parts[i].column].type == TYPE_TSVECTOR ||
+                                         t->columns[io->parts[i].column].type == TYPE_HSTORE));
     if (inverted && s->include.n > 0)
         return unsupported(s, "included columns", err);
     for (size_t i = 0; i < io->n_parts; i++) {
@@ -133,12 +136,10 @@ enum status ddl_choose_classes(const struct change *c, const struct create_index
 
         TRY(inverted ? choose_class(c, s, &s->columns[i], column->type, &io->classes[i], err)
                      : check_ordered(c, s, &s->columns[i], column, err));
-        if (s->unique && ddl_is_special_class(s->columns[i].opclass, column->type) &&
-            version_allows(txn_cluster_version(c->env->space), FEATURE_INDEX_CLASSES))
-            io->classed_parts |= UINT32_C(1) << i;
     }
     if (uses(s, "hash") && io->exclusion == NULL)
         TRY(choose_hash(c, s, t, io, err));
+    TRY(ddl_declare_index(c, s, t, io, err));
 out:
     return st;
 }

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sql/types/range.h"
+#include "sql/types/multirange.h"
 
 enum { STEM_BYTES = 64 };
 
@@ -53,6 +53,10 @@ static enum fit fit_of(const char *name, enum sql_type type)
         return same_if(type_has_labels(type) && !type_is_array(type));
     if (strcmp(stem, "range") == 0)
         return same_if(type_is_range(type));
+    if (strcmp(stem, "multirange") == 0)
+        return same_if(type_is_multirange(type));
+    if (strcmp(stem, "btree_hstore") == 0 || strcmp(stem, "hash_hstore") == 0)
+        return same_if(type == TYPE_HSTORE);
     if (strcmp(stem, "record") == 0)
         return same_if(type_is_row(type));
     if (strcmp(stem, "record_image") == 0)
@@ -90,22 +94,4 @@ enum status ddl_check_operator_class(const char *name, enum sql_type type, bool 
                   "type %s",
                   name, type_called(type).s);
     return err_hint(err, "Cast the column to the type of the class instead.");
-}
-
-bool ddl_is_special_class(const char *name, enum sql_type type)
-{
-    return name != NULL && is_string(type) &&
-           (strstr(name, "_pattern_") != NULL || strcmp(name, "varchar_ops") == 0);
-}
-
-/* PostgreSQL keeps the class, and with it the equality of the old type. */
-enum status ddl_check_class_survives(const char *index, enum sql_type from, enum sql_type to,
-                                     struct err *err)
-{
-    if (fit_of_strings(from, to) == SAME_EQUALITY)
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "the operator class of unique index \"%s\" is not supported for type %s", index,
-                  type_called(to).s);
-    return err_hint(err, "Drop the index, and create it again after the change.");
 }

@@ -13,10 +13,4 @@
 enum status ddl_check_operator_class(const char *name, enum sql_type type, bool decides_equality,
                                      struct err *err) MRD_CHECKED;
 
-/* Returns whether the class, which suits the type, is one of strings other than the default. */
-bool ddl_is_special_class(const char *name, enum sql_type type);
-/* 0A000 unless a unique index with such a class means the same for the new type. */
-enum status ddl_check_class_survives(const char *index, enum sql_type from, enum sql_type to,
-                                     struct err *err) MRD_CHECKED;
-
 #endif

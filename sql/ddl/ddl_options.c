@@ -5,6 +5,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
+#include "sql/ddl/ddl_declared.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
 #include "sql/types/interval.h"
@@ -58,20 +59,6 @@ static enum status span_of(const struct table_option *o, int min_s, int max_days
     }
     *out_us = (int64_t)us;
     return ST_OK;
-}
-
-/* What PostgreSQL would do with its pages and its vacuum is taken, and changes nothing. */
-static enum status check_foreign(const struct table_option *o, struct err *err)
-{
-    static const char *const theirs[] = {
-        "fillfactor", "parallel_workers", "autovacuum_",       "toast",
-        "vacuum_",    "log_autovacuum_",  "user_catalog_table"};
-
-    for (size_t i = 0; i < sizeof theirs / sizeof theirs[0]; i++)
-        if (strncmp(o->name.name, theirs[i], strlen(theirs[i])) == 0)
-            return ST_OK;
-    return reject_at(err, o->name.pos, SQLSTATE_INVALID_PARAMETER_VALUE,
-                     "unrecognized parameter \"%s\"", o->name.name);
 }
 
 static bool is_ttl(const struct table_option *o)
@@ -342,7 +329,7 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
             continue;
         }
         if (strcmp(o->name.name, "history") != 0) {
-            TRY(check_foreign(o, err));
+            TRY(ddl_declare_table_option(c, t, o, resets, err));
             continue;
         }
         if (catalog_is_temp(t->id))

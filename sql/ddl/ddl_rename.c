@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_alter.h"
+#include "sql/ddl/ddl_declared.h"
 #include "sql/ddl/ddl_matview.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_restate.h"
@@ -229,11 +230,20 @@ static enum status change_alter(struct change *c, const void *arg, struct err *e
     const struct alter_table_stmt *s = q->s;
     const struct alter_action *x = &s->actions[0];
     const struct object *o = ddl_find(c, &s->table);
+    const struct index *ix;
     const struct table *t;
     enum status st;
 
     if (x->kind == ALTER_ATTACH_INDEX)
         return ddl_attach_index(c, s, err);
+    if (o == NULL && x->kind == ALTER_SET_OPTIONS && x->options.n > 0 && s->n_actions == 1 &&
+        (t = names_find_index(c->catalog, c->env->env->path, &s->table, &ix)) != NULL) {
+        c->schema = t->schema;
+        return ddl_alter_index_options(c, t, ix, x, err);
+    }
+    if (o != NULL && s->index && x->kind == ALTER_SET_OPTIONS)
+        return reject_at(err, s->table.pos, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not an index",
+                         o->name);
     if (o != NULL && ddl_check_matview_alter(o, s, err) != ST_OK)
         return ST_REJECT;
     if (o != NULL && ((o->view != NULL && x->kind == ALTER_RENAME_COLUMN) ||

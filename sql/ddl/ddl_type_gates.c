@@ -1,10 +1,14 @@
 /* The version gates of built-in types that release 0.1.0 cannot read in a descriptor. */
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/refs.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_int.h"
-#include "sql/types/range.h"
+#include "sql/func/func_poly.h"
+#include "sql/parse/find_word.h"
+#include "sql/types/multirange.h"
 #include "txn/admin/version.h"
 
 static enum status require_type(const struct change *c, enum sql_type type, struct err *err)
@@ -22,6 +26,11 @@ static enum status require_type(const struct change *c, enum sql_type type, stru
         return cluster_require(c->env->space, FEATURE_RANGE_TYPES, &how, err);
     if (t == TYPE_XID)
         return cluster_require(c->env->space, FEATURE_ROW_STAMPS, &how, err);
+    if (type_is_multirange(t) || t == FUNC_NONARRAY ||
+        (t >= FUNC_RANGE && t <= FUNC_COMPATIBLE_NONARRAY))
+        return cluster_require(c->env->space, FEATURE_MULTIRANGES, &how, err);
+    if (t == TYPE_HSTORE)
+        return cluster_require(c->env->space, FEATURE_HSTORE, &how, err);
     if (t == TYPE_CITEXT)
         return cluster_require(c->env->space, FEATURE_EXTENSIONS, &how, err);
     if (t >= TYPE_TSVECTOR && t <= TYPE_REGCONFIG)
@@ -51,6 +60,30 @@ static bool casts_to_row_type(const struct change *c, const struct object *o)
     return false;
 }
 
+static bool mixes_domains_and_rows(const struct object *o)
+{
+    for (size_t i = 0; o->composite != NULL && i < o->composite->n_columns; i++) {
+        if (o->composite->columns[i].domain != 0)
+            return true;
+    }
+    return o->domain != NULL && type_is_record(o->domain->base);
+}
+
+/* A stored query has its keywords in capitals, and quotes a name that is this keyword. */
+static bool samples(const struct view_def *query)
+{
+    return query != NULL && strstr(query->sql, " TABLESAMPLE ") != NULL &&
+           sql_text_has_word(query->sql, "tablesample", NULL);
+}
+
+static bool stores_sample(const struct object *o)
+{
+    return samples(object_query(o)) ||
+           (o->function != NULL && o->function->form != BODY_STRING &&
+            samples(&o->function->body)) ||
+           (o->policy != NULL && (samples(o->policy->using) || samples(o->policy->check)));
+}
+
 enum status ddl_require_types(const struct change *c, const struct object *o, struct err *err)
 {
     const struct function_def *f = o->function;
@@ -73,6 +106,14 @@ enum status ddl_require_types(const struct change *c, const struct object *o, st
         TRY(require_function_type(c, &f->args[i].type, err));
     if (f != NULL)
         TRY(require_function_type(c, &f->result, err));
+    if (mixes_domains_and_rows(o))
+        TRY(cluster_require(c->env->space, FEATURE_COMPOSITE_DOMAINS, &how, err));
+    if (stores_sample(o))
+        TRY(cluster_require(c->env->space, FEATURE_TABLE_SAMPLES, &how, err));
+    if (f != NULL && f->has_utility)
+        TRY(cluster_require(c->env->space, FEATURE_UTILITY_FUNCTIONS, &how, err));
+    if (f != NULL && f->aggregate != NULL)
+        TRY(require_function_type(c, &f->aggregate->state, err));
     if (f != NULL && f->aggregate != NULL)
         TRY(cluster_require(c->env->space, FEATURE_AGGREGATES, &how, err));
     if (!version_allows(txn_cluster_version(c->env->space), FEATURE_COMPOSITE_TYPES) &&

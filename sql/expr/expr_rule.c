@@ -193,14 +193,16 @@ static const struct bx *operand(const struct bx *e)
                : e;
 }
 
-/* An operator of citext may need its schema: without it, PostgreSQL would take that of text. */
+/* An extension's operator may need its schema. Without it, PostgreSQL would not find it. */
 static void put_sign(struct printer *p, enum sql_type left, const char *sign)
 {
-    if (left != TYPE_CITEXT || !name_is_sign(sign)) {
+    bool of_hstore = left == TYPE_HSTORE || strcmp(sign, "#=") == 0;
+
+    if ((left != TYPE_CITEXT && !of_hstore) || !name_is_sign(sign)) {
         put(p, sign);
         return;
     }
-    names_put_function(p->text.buf, CITEXT_MARK_ID);
+    names_put_function(p->text.buf, of_hstore ? HSTORE_MARK_ID : CITEXT_MARK_ID);
     buf_printf(p->text.buf, "\"%s\"", sign);
 }
 
@@ -399,7 +401,7 @@ static void print_func(struct printer *p, const struct bx *e)
         close(p);
     } else {
         open(p);
-        put(p, name);
+        put_sign(p, e->func.args[0]->type, name);
         put(p, " ");
         print_inside(p, e->func.args[0], e, true);
         close(p);

@@ -572,6 +572,17 @@ static const struct agg count_star = {.name = "count",
         .init = zero_text_state, .step = step_fn, .final = final_fn                   \
     }
 
+#define RANGE_AGG(fname, a, r, fn, is_guarded)                              \
+    {                                                                       \
+        .name = fname, .n_args = 1, .args = {TYPE_##a}, .result = TYPE_##r, \
+        .state_size = sizeof(struct array_state), .in_order = is_guarded,   \
+        .init = zero_array_state, .step = fn##_step, .final = fn##_final    \
+    }
+#define RANGE_AGGS(R, M)                                                                          \
+    RANGE_AGG("range_agg", R, M, range_agg, true), RANGE_AGG("range_agg", M, M, range_agg, true), \
+        RANGE_AGG("range_intersect_agg", R, R, range_intersect, false),                           \
+        RANGE_AGG("range_intersect_agg", M, M, range_intersect, false)
+
 static const struct agg table[] = {
     TYPES_OF_ITEMS(ARRAY_AGGS) JSON_AGG("json_agg", 1, JSON, json_array_step, json_array_final),
     JSON_AGG("jsonb_agg", 1, JSONB, json_array_step, jsonb_array_final),
@@ -615,6 +626,12 @@ static const struct agg table[] = {
     BITS("bit_and", bit_and_step),
     BITS("bit_or", bit_or_step),
     BITS("bit_xor", bit_xor_step),
+    RANGE_AGGS(INT4RANGE, INT4MULTIRANGE),
+    RANGE_AGGS(INT8RANGE, INT8MULTIRANGE),
+    RANGE_AGGS(NUMRANGE, NUMMULTIRANGE),
+    RANGE_AGGS(TSRANGE, TSMULTIRANGE),
+    RANGE_AGGS(TSTZRANGE, TSTZMULTIRANGE),
+    RANGE_AGGS(DATERANGE, DATEMULTIRANGE),
     AGG("bool_and", TYPE_BOOL, TYPE_BOOL, value_state, and_step, bool_final),
     AGG("every", TYPE_BOOL, TYPE_BOOL, value_state, and_step, bool_final),
     AGG("bool_or", TYPE_BOOL, TYPE_BOOL, value_state, or_step, bool_final),
@@ -643,6 +660,11 @@ enum { N_AGGS = sizeof table / sizeof table[0] };
 static bool known_schema(const char *schema)
 {
     return schema == NULL || strcmp(schema, "pg_catalog") == 0;
+}
+
+const struct agg *agg_at(size_t i)
+{
+    return i < N_AGGS ? &table[i] : i == N_AGGS ? &count_star : NULL;
 }
 
 bool agg_exists(const char *schema, const char *name)

@@ -41,6 +41,8 @@ struct agg {
                          struct datum *out, struct err *err);
 };
 
+/* Returns NULL after the last one. Ordered-set aggregates are not among them. */
+const struct agg *agg_at(size_t i);
 bool agg_exists(const char *schema, const char *name);
 
 /* As func_resolve(). `star`: count(*). */

@@ -37,6 +37,12 @@ struct array_state {
 enum status array_agg_step(AGG_STEP) MRD_CHECKED;
 enum status array_agg_final(AGG_FINAL) MRD_CHECKED;
 
+/* agg_range.c: these keep an array_state too. */
+enum status range_agg_step(AGG_STEP) MRD_CHECKED;
+enum status range_agg_final(AGG_FINAL) MRD_CHECKED;
+enum status range_intersect_step(AGG_STEP) MRD_CHECKED;
+enum status range_intersect_final(AGG_FINAL) MRD_CHECKED;
+
 /* agg_fold.c. Zeroed memory is the state of no rows. */
 struct value_state {
     struct datum value;

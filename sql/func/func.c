@@ -23,20 +23,21 @@ static const struct func_table *const func_tables[] = {
     &func_address_table,     &func_acl_table,         &func_control_table,    &func_notify_table,
     &func_lsn_table,         &func_replication_table, &func_extension_table,  &func_inet_table,
     &func_macaddr_table,     &func_range_table,       &func_tsvector_table,   &func_tsquery_table,
-    &func_text_search_table, &func_send_table,
+    &func_text_search_table, &func_send_table,        &func_multirange_table, &func_views_table,
+    &func_info_table,        &func_admin_table,
 };
 static const struct func_table *const meridian_tables[] = {&func_changes_table, &func_cache_table,
                                                            &change_json_table};
 static const struct func_table *const binary_tables[] = {
-    &oper_cmp_table,        &oper_arith_table,    &oper_time_table,     &oper_json_table,
-    &oper_json_edit_table,  &oper_regex_table,    &oper_array_table,    &oper_like_table,
-    &oper_bits_table,       &oper_jsonpath_table, &oper_text_table,     &oper_record_table,
-    &oper_lsn_table,        &oper_inet_table,     &oper_macaddr_table,  &oper_range_table,
-    &oper_citext_table,     &oper_trgm_table,     &oper_tsvector_table, &oper_tsquery_table,
-    &oper_text_search_table};
+    &oper_cmp_table,         &oper_arith_table,      &oper_time_table,     &oper_json_table,
+    &oper_json_edit_table,   &oper_regex_table,      &oper_array_table,    &oper_like_table,
+    &oper_bits_table,        &oper_jsonpath_table,   &oper_text_table,     &oper_record_table,
+    &oper_lsn_table,         &oper_inet_table,       &oper_macaddr_table,  &oper_range_table,
+    &oper_citext_table,      &oper_trgm_table,       &oper_tsvector_table, &oper_tsquery_table,
+    &oper_text_search_table, &oper_multirange_table, &oper_hstore_table};
 static const struct func_table *const prefix_tables[] = {
-    &oper_prefix_table, &prefix_bits_table,    &prefix_math_table,
-    &prefix_inet_table, &prefix_macaddr_table, &prefix_tsquery_table};
+    &oper_prefix_table,    &prefix_bits_table,    &prefix_math_table,  &prefix_inet_table,
+    &prefix_macaddr_table, &prefix_tsquery_table, &prefix_hstore_table};
 
 struct candidates {
     const struct func *item[CANDIDATES_MAX];
@@ -314,7 +315,8 @@ static bool is_in(const struct func_table *t, const struct func *f)
 bool func_asks_catalog(const struct func *f)
 {
     return is_in(&func_catalog_table, f) || is_in(&func_rights_table, f) ||
-           is_in(&func_address_table, f) || is_in(&func_acl_table, f);
+           is_in(&func_address_table, f) || is_in(&func_acl_table, f) ||
+           is_in(&func_views_table, f);
 }
 
 bool oper_is_trigram(const struct func *f)
@@ -543,6 +545,18 @@ static enum status no_operator(size_t left, const char *op, const char *l, const
                                "need to add explicit type casts.");
 }
 
+/* Untyped operands never mean hstore where they could mean a built-in type. */
+static void drop_hstore_operators(struct candidates *cs)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < cs->n; i++) {
+        if (cs->item[i]->args[0] != TYPE_HSTORE)
+            cs->item[n++] = cs->item[i];
+    }
+    cs->n = n;
+}
+
 enum status oper_resolve(const char *schema, const char *op, enum sql_type left,
                          enum sql_type right, int pos, const struct func **out, struct err *err)
 {
@@ -553,6 +567,8 @@ enum status oper_resolve(const char *schema, const char *op, enum sql_type left,
 
     if (known_schema(schema))
         gather(binary_tables, sizeof binary_tables / sizeof binary_tables[0], &c, &cs);
+    if (left == TYPE_UNKNOWN && right != TYPE_HSTORE)
+        drop_hstore_operators(&cs);
     if ((left == TYPE_UNKNOWN) != (right == TYPE_UNKNOWN)) {
         /* One untyped side is first tried as the type of the other one. */
         enum sql_type known = left == TYPE_UNKNOWN ? right : left;

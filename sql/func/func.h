@@ -143,8 +143,10 @@ static inline enum sql_type func_arg_type(const struct func *f, size_t i)
 
 /* What the polymorphic types of a function stand for in one call. */
 struct func_types {
-    enum sql_type element;    /* of FUNC_ARRAY; UNKNOWN: no argument says it */
-    enum sql_type compatible; /* of FUNC_COMPATIBLE_ARRAY */
+    enum sql_type element;                    /* of FUNC_ARRAY; UNKNOWN: no argument says it */
+    enum sql_type compatible;                 /* of FUNC_COMPATIBLE_ARRAY */
+    bool knows_range, knows_compatible_range; /* a range argument of that family has a type */
+    bool nonarray_is_element; /* in a user's function, FUNC_NONARRAY stands for `element` */
 };
 /* Does it tell of objects that its arguments name, as pg_get_viewdef() and has_table_privilege() do? */
 bool func_asks_catalog(const struct func *f);

@@ -433,6 +433,7 @@ static enum status format_type(FUNC_ARGS)
 {
     enum sql_type t = args[0].null ? TYPE_UNKNOWN : type_by_oid((uint32_t)args[0].i);
     int32_t typmod = args[1].null ? -1 : (int32_t)args[1].i;
+    struct bytes name;
 
     FUNC_UNUSED;
     if (args[0].null)
@@ -441,6 +442,9 @@ static enum status format_type(FUNC_ARGS)
         (void)func_put_text(bytes_str(func_result_only_name(args[0].i)), out);
     else if (func_polymorphic_name(args[0].i) != NULL)
         (void)func_put_text(bytes_str(func_polymorphic_name(args[0].i)), out);
+    else if (t == TYPE_UNKNOWN && env->catalog != NULL &&
+             env->catalog->name_of(env->catalog->arg, TYPE_REGTYPE, args[0].i, mem, &name) == ST_OK)
+        (void)func_put_text(name, out);
     else
         (void)func_put_text(
             bytes_str(t == TYPE_UNKNOWN                                 ? "???"

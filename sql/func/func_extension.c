@@ -24,6 +24,8 @@ static const struct extension all[] = {
      TYPE_UNKNOWN, NULL},
     {CITEXT_MARK_ID, "citext", "1.6", "text that is compared without regard to case",
      &func_citext_table, TYPE_CITEXT, NULL},
+    {HSTORE_MARK_ID, "hstore", "1.8", "sets of pairs of a key and a value", &func_hstore_table,
+     TYPE_HSTORE, NULL},
     {STATEMENTS_MARK_ID, "pg_stat_statements", "1.10", "statistics of the statements of all nodes",
      &no_functions, TYPE_UNKNOWN, NULL},
     {TRGM_MARK_ID, "pg_trgm", "1.6", "trigram indexes and the similarity of texts",

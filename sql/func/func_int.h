@@ -80,6 +80,12 @@ extern const struct func_table func_macaddr_table; /* func_macaddr.c */
 extern const struct func_table oper_macaddr_table, prefix_macaddr_table;
 extern const struct func_table func_range_table; /* func_range.c */
 extern const struct func_table oper_range_table;
+extern const struct func_table func_multirange_table, oper_multirange_table; /* func_multirange.c */
+extern const struct func_table func_hstore_table;                            /* func_hstore.c */
+extern const struct func_table oper_hstore_table, prefix_hstore_table;
+extern const struct func_table func_views_table;  /* func_views.c */
+extern const struct func_table func_info_table;   /* func_info.c */
+extern const struct func_table func_admin_table;  /* func_admin.c */
 extern const struct func_table func_citext_table; /* func_citext.c */
 extern const struct func_table oper_citext_table;
 extern const struct func_table func_pgcrypto_table; /* func_pgcrypto.c */

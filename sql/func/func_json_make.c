@@ -6,6 +6,7 @@
 #include "sql/func/func_json.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
+#include "sql/types/hstore.h"
 #include "sql/types/json.h"
 #include "sql/types/record.h"
 
@@ -111,6 +112,10 @@ void json_put_datum(const struct func_env *env, const struct datum *d, struct ar
     }
     if (type_is_row(d->type)) {
         put_record(env, d, "", mem, out);
+        return;
+    }
+    if (d->type == TYPE_HSTORE) {
+        hstore_put_json(d->s, false, out);
         return;
     }
     text = output(d, env, mem);

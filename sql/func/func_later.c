@@ -11,9 +11,6 @@ struct left_out {
 static const struct left_out groups[] = {
     {" ts_debug ts_lexize ts_rewrite ts_stat ",
      "See docs/sql/types-and-objects.md for the functions of full-text search."},
-    {" int4multirange int8multirange nummultirange datemultirange tsmultirange tstzmultirange"
-     " multirange range_agg range_intersect_agg ",
-     "Multiranges and aggregates of ranges are not supported. Use arrays of ranges."},
     {" point line lseg box path polygon circle ",
      "Geometric types are not supported. Store the coordinates in arrays of numbers."},
     {" xpath xpath_exists xmlagg xmlcomment xmlconcat xml_is_well_formed query_to_xml "

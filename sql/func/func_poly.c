@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/func/func.h"
 #include "sql/types/cast.h"
+#include "sql/types/multirange.h"
 #include "sql/types/type_ops.h"
 
 static const struct func_declared polymorphic[] = {
@@ -14,7 +15,12 @@ static const struct func_declared polymorphic[] = {
     {FUNC_ARRAY, 2277, "anyarray"},
     {FUNC_ELEMENT, 2283, "anyelement"},
     {FUNC_COMPATIBLE_ARRAY, 5078, "anycompatiblearray"},
-    {FUNC_COMPATIBLE, 5077, "anycompatible"}};
+    {FUNC_COMPATIBLE, 5077, "anycompatible"},
+    {FUNC_RANGE, 3831, "anyrange"},
+    {FUNC_MULTIRANGE, 4537, "anymultirange"},
+    {FUNC_COMPATIBLE_RANGE, 5080, "anycompatiblerange"},
+    {FUNC_COMPATIBLE_MULTIRANGE, 4538, "anycompatiblemultirange"},
+    {FUNC_COMPATIBLE_NONARRAY, 5079, "anycompatiblenonarray"}};
 
 static const struct {
     int64_t oid;
@@ -48,6 +54,13 @@ const char *func_polymorphic_name(int64_t oid)
     return oid == type_info(TYPE_ENUM)->oid ? type_info(TYPE_ENUM)->name : NULL;
 }
 
+uint32_t func_polymorphic_oid_at(size_t i)
+{
+    size_t n = sizeof polymorphic / sizeof polymorphic[0];
+
+    return i < n ? polymorphic[i].oid : i == n ? type_info(TYPE_ENUM)->oid : 0;
+}
+
 struct func_declared func_declared(enum sql_type t)
 {
     for (size_t i = 0; i < sizeof polymorphic / sizeof polymorphic[0]; i++) {
@@ -57,66 +70,100 @@ struct func_declared func_declared(enum sql_type t)
     return (struct func_declared){t, type_oid(t), type_info(t)->name};
 }
 
-/* One of the types that are all the same in a call, or arrays of it. An enum is that, too, where any will do. */
-static bool is_element(enum sql_type declared)
+bool func_type_is_compatible(enum sql_type t)
+{
+    return t == FUNC_COMPATIBLE || t == FUNC_COMPATIBLE_ARRAY ||
+           (t >= FUNC_COMPATIBLE_RANGE && t <= FUNC_COMPATIBLE_NONARRAY);
+}
+
+/* One of the types that are all the same in a call, or arrays or ranges of it. An enum is that, too, where any will do. */
+static bool is_element(const struct func *f, enum sql_type declared)
 {
     return declared == FUNC_ARRAY || declared == FUNC_ELEMENT || declared == TYPE_ENUM ||
-           declared == TYPE_ARRAY_OF(ENUM);
+           declared == TYPE_ARRAY_OF(ENUM) || declared == FUNC_RANGE ||
+           declared == FUNC_MULTIRANGE || (declared == FUNC_NONARRAY && f->user_args != NULL);
+}
+
+/* Returns the type of the items or bounds, if that is what the declared type fixes. Returns UNKNOWN
+ * if `t`, which is known, does not fit. */
+static enum sql_type element_in(enum sql_type declared, enum sql_type t)
+{
+    if (declared == FUNC_ARRAY || declared == TYPE_ARRAY_OF(ENUM) ||
+        declared == FUNC_COMPATIBLE_ARRAY)
+        return type_is_array(type_array_behind(t)) ? type_item_of(type_array_behind(t))
+                                                   : TYPE_UNKNOWN;
+    if (declared == FUNC_RANGE || declared == FUNC_COMPATIBLE_RANGE)
+        return type_is_range(t) ? range_subtype(t) : TYPE_UNKNOWN;
+    if (declared == FUNC_MULTIRANGE || declared == FUNC_COMPATIBLE_MULTIRANGE)
+        return type_is_multirange(t) ? range_subtype(multirange_range_type(t)) : TYPE_UNKNOWN;
+    return t;
 }
 
 static bool settle_element(const struct func *f, const enum sql_type *args, size_t n,
-                           enum sql_type *out)
+                           struct func_types *io)
 {
-    bool any_enum = false;
+    bool any_enum = false, any_nonarray = false;
 
-    *out = TYPE_UNKNOWN;
     for (size_t i = 0; i < n; i++) {
         enum sql_type declared = func_arg_type(f, i), t = args[i];
 
         any_enum |= declared == TYPE_ENUM;
-        if (!is_element(declared) || t == TYPE_UNKNOWN)
+        any_nonarray |= declared == FUNC_NONARRAY;
+        if (!is_element(f, declared) || t == TYPE_UNKNOWN)
             continue;
-        if (declared == FUNC_ARRAY || declared == TYPE_ARRAY_OF(ENUM)) {
-            t = type_array_behind(t);
-            if (!type_is_array(t))
-                return false;
-            t = type_item_of(t);
-        }
-        if (*out != TYPE_UNKNOWN && *out != t)
+        t = element_in(declared, t);
+        if (t == TYPE_UNKNOWN || (io->element != TYPE_UNKNOWN && io->element != t))
             return false;
-        *out = t;
+        io->element = t;
+        io->knows_range |= func_type_is_any_range(declared);
     }
-    return !any_enum || *out != TYPE_UNKNOWN; /* an untyped literal is none */
+    if (any_nonarray && type_is_array(io->element))
+        return false;
+    return !any_enum || io->element != TYPE_UNKNOWN; /* an untyped literal is none */
 }
 
+/* A range cannot be cast, so its subtype must be the common type. */
 static bool settle_compatible(const struct func *f, const enum sql_type *args, size_t n,
-                              enum sql_type *out)
+                              struct func_types *io)
 {
-    enum sql_type types[FUNC_USER_ARGS_MAX];
+    enum sql_type types[FUNC_USER_ARGS_MAX], subtype = TYPE_UNKNOWN;
     size_t n_types = 0;
 
-    *out = TYPE_UNKNOWN;
     for (size_t i = 0; i < n && i < FUNC_USER_ARGS_MAX; i++) {
         enum sql_type declared = func_arg_type(f, i), t = args[i];
 
-        if (declared == FUNC_COMPATIBLE_ARRAY && t != TYPE_UNKNOWN) {
-            t = type_array_behind(t);
-            if (!type_is_array(t))
-                return false;
-            t = type_item_of(t);
-        } else if (declared != FUNC_COMPATIBLE && declared != FUNC_COMPATIBLE_ARRAY) {
+        if (!func_type_is_compatible(declared))
             continue;
+        if (t != TYPE_UNKNOWN && (t = element_in(declared, t)) == TYPE_UNKNOWN)
+            return false;
+        if (t != TYPE_UNKNOWN && func_type_is_any_range(declared)) {
+            if (subtype != TYPE_UNKNOWN && subtype != t)
+                return false;
+            subtype = t;
         }
         types[n_types++] = t;
     }
+    io->knows_compatible_range = subtype != TYPE_UNKNOWN;
     return n_types == 0 ||
-           (type_common(types, n_types, f->name, 0, out, NULL) == ST_OK && !type_is_array(*out));
+           (type_common(types, n_types, f->name, 0, &io->compatible, NULL) == ST_OK &&
+            !type_is_array(io->compatible) &&
+            (subtype == TYPE_UNKNOWN || subtype == io->compatible));
 }
 
 bool func_settle(const struct func *f, const enum sql_type *args, size_t n, struct func_types *out)
 {
-    return settle_element(f, args, n, &out->element) &&
-           settle_compatible(f, args, n, &out->compatible);
+    *out = (struct func_types){.nonarray_is_element = f->user_args != NULL};
+    return settle_element(f, args, n, out) && settle_compatible(f, args, n, out);
+}
+
+/* Each subtype has at most one range type. Returns UNKNOWN if it has none. */
+static enum sql_type range_over(enum sql_type subtype, bool is_multirange)
+{
+    for (enum sql_type t = TYPE_INT4RANGE; type_is_range(t); t++) {
+        if (range_subtype(t) == subtype)
+            return is_multirange ? multirange_type_of(t) : t;
+    }
+    return TYPE_UNKNOWN;
 }
 
 enum sql_type func_type_in(const struct func_types *t, enum sql_type declared)
@@ -129,7 +176,12 @@ enum sql_type func_type_in(const struct func_types *t, enum sql_type declared)
         return declared;
     if (declared == FUNC_COMPATIBLE_ARRAY)
         return type_array_of(t->compatible);
-    return declared == FUNC_COMPATIBLE ? t->compatible : FUNC_ANY;
+    if (func_type_is_any_range(declared))
+        return range_over(func_type_is_compatible(declared) ? t->compatible : t->element,
+                          declared == FUNC_MULTIRANGE || declared == FUNC_COMPATIBLE_MULTIRANGE);
+    if (func_type_is_compatible(declared))
+        return t->compatible;
+    return t->nonarray_is_element ? t->element : FUNC_ANY;
 }
 
 void oper_sides(const struct func *op, enum sql_type left, enum sql_type right,
@@ -145,7 +197,11 @@ void oper_sides(const struct func *op, enum sql_type left, enum sql_type right,
 enum status func_check_types(const struct func *f, const struct func_types *t, struct err *err)
 {
     for (int i = 0; i < f->n_args; i++) {
-        if (is_element(func_arg_type(f, (size_t)i)) && t->element == TYPE_UNKNOWN)
+        enum sql_type declared = func_arg_type(f, (size_t)i);
+
+        if (func_type_is_any_range(declared)
+                ? !(func_type_is_compatible(declared) ? t->knows_compatible_range : t->knows_range)
+                : is_element(f, declared) && t->element == TYPE_UNKNOWN)
             return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                            "could not determine polymorphic type because input has type unknown");
     }

@@ -1,5 +1,6 @@
 /* Functions and operators of the range types. Each type has overloads of its own. */
 #include "sql/func/func_int.h"
+#include "sql/func/func_poly.h"
 #include "sql/types/range.h"
 
 /* Constructors: (lower, upper [, brackets]), where NULL stands for no bound. */
@@ -66,34 +67,6 @@ static bool neither_empty(const struct range *a, const struct range *b)
     return !a->empty && !b->empty;
 }
 
-static bool includes(const struct range *a, const struct range *b)
-{
-    return b->empty || (!a->empty && range_bound_cmp(&a->lower, &b->lower) <= 0 &&
-                        range_bound_cmp(&a->upper, &b->upper) >= 0);
-}
-
-static bool precedes(const struct range *a, const struct range *b)
-{
-    return neither_empty(a, b) && range_bound_cmp(&a->upper, &b->lower) < 0;
-}
-
-static bool intersect(const struct range *a, const struct range *b)
-{
-    return neither_empty(a, b) && !precedes(a, b) && !precedes(b, a);
-}
-
-/* Discrete ranges are canonical, so they too meet only in a value that exactly one of them has. */
-static bool meets(const struct range_bound *end, const struct range_bound *start)
-{
-    return !end->value.null && !start->value.null && end->inclusive != start->inclusive &&
-           datum_cmp(&end->value, &start->value) == 0;
-}
-
-static bool touch(const struct range *a, const struct range *b)
-{
-    return meets(&a->upper, &b->lower) || meets(&b->upper, &a->lower);
-}
-
 #define PREDICATE(fn, condition)                                             \
     static enum status fn(FUNC_ARGS)                                         \
     {                                                                        \
@@ -102,12 +75,12 @@ static bool touch(const struct range *a, const struct range *b)
         FUNC_UNUSED;                                                         \
         return func_put_truth(condition, out);                               \
     }
-PREDICATE(contains, includes(&a, &b))
-PREDICATE(contained, includes(&b, &a))
-PREDICATE(overlaps, intersect(&a, &b))
-PREDICATE(before, precedes(&a, &b))
-PREDICATE(after, precedes(&b, &a))
-PREDICATE(adjacent, touch(&a, &b))
+PREDICATE(contains, range_includes(&a, &b))
+PREDICATE(contained, range_includes(&b, &a))
+PREDICATE(overlaps, range_overlaps(&a, &b))
+PREDICATE(before, range_precedes(&a, &b))
+PREDICATE(after, range_precedes(&b, &a))
+PREDICATE(adjacent, range_touches(&a, &b))
 PREDICATE(ends_no_later, neither_empty(&a, &b) && range_bound_cmp(&a.upper, &b.upper) <= 0)
 PREDICATE(starts_no_earlier, neither_empty(&a, &b) && range_bound_cmp(&a.lower, &b.lower) >= 0)
 
@@ -137,7 +110,7 @@ static enum status unite(FUNC_ARGS)
 {
     struct range a = range_of(&args[0], mem), b = range_of(&args[1], mem);
 
-    if (neither_empty(&a, &b) && !intersect(&a, &b) && !touch(&a, &b))
+    if (neither_empty(&a, &b) && !range_overlaps(&a, &b) && !range_touches(&a, &b))
         return not_contiguous("union", err);
     return merge(env, args, n, mem, out, err);
 }
@@ -147,18 +120,12 @@ static enum status intersection(FUNC_ARGS)
     struct range a = range_of(&args[0], mem), b = range_of(&args[1], mem);
 
     FUNC_UNUSED;
-    a.empty = !intersect(&a, &b);
+    a.empty = !range_overlaps(&a, &b);
     if (range_bound_cmp(&b.lower, &a.lower) > 0)
         a.lower = b.lower;
     if (range_bound_cmp(&b.upper, &a.upper) < 0)
         a.upper = b.upper;
     return range_make(args[0].type, a, mem, out, err);
-}
-
-/* Returns the bound of what lies on the other side of b. */
-static struct range_bound complement(const struct range_bound *b)
-{
-    return (struct range_bound){b->value, !b->inclusive, !b->upper};
 }
 
 static enum status difference(FUNC_ARGS)
@@ -168,14 +135,14 @@ static enum status difference(FUNC_ARGS)
     bool rest_above = range_bound_cmp(&a.upper, &b.upper) > 0;
 
     FUNC_UNUSED;
-    if (!intersect(&a, &b))
+    if (!range_overlaps(&a, &b))
         return range_make(args[0].type, a, mem, out, err);
     if (rest_below && rest_above)
         return not_contiguous("difference", err);
     if (rest_below)
-        a.upper = complement(&b.lower);
+        a.upper = range_bound_beyond(&b.lower);
     else if (rest_above)
-        a.lower = complement(&b.upper);
+        a.lower = range_bound_beyond(&b.upper);
     else
         a.empty = true;
     return range_make(args[0].type, a, mem, out, err);
@@ -208,7 +175,23 @@ static enum status difference(FUNC_ARGS)
     X("tstzrange", TSTZRANGE, TIMESTAMPTZ) \
     X("daterange", DATERANGE, DATE)
 
-static const struct func functions[] = {EACH_RANGE(FUNCTIONS)};
+/* The functions behind the operators. */
+#define TYPE_R FUNC_RANGE
+#define TYPE_E FUNC_ELEMENT
+
+static const struct func functions[] = {
+    EACH_RANGE(FUNCTIONS) FUNC_BINARY("range_contains", R, R, BOOL, contains),
+    FUNC_BINARY("range_contains_elem", R, E, BOOL, contains),
+    FUNC_BINARY("range_contained_by", R, R, BOOL, contained),
+    FUNC_BINARY("elem_contained_by_range", E, R, BOOL, contained),
+    FUNC_BINARY("range_overlaps", R, R, BOOL, overlaps),
+    FUNC_BINARY("range_adjacent", R, R, BOOL, adjacent),
+    FUNC_BINARY("range_before", R, R, BOOL, before),
+    FUNC_BINARY("range_after", R, R, BOOL, after),
+    FUNC_BINARY("range_union", R, R, R, unite),
+    FUNC_BINARY("range_intersect", R, R, R, intersection),
+    FUNC_BINARY("range_minus", R, R, R, difference),
+};
 static const struct func operators[] = {EACH_RANGE(OPERATORS)};
 
 const struct func_table func_range_table = {functions, sizeof functions / sizeof functions[0]};

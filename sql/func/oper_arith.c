@@ -365,6 +365,9 @@ static const struct func table[] = {
     TIME_CAT(TYPE_TSRANGE),
     TIME_CAT(TYPE_TSTZRANGE),
     TIME_CAT(TYPE_DATERANGE),
+    TIME_CAT(TYPE_TSMULTIRANGE),
+    TIME_CAT(TYPE_TSTZMULTIRANGE),
+    TIME_CAT(TYPE_DATEMULTIRANGE),
     BINARY("||", TYPE_TEXT, TYPE_TIME, TYPE_TEXT, text_cat), /* rather than as an interval */
     BINARY("||", TYPE_TIME, TYPE_TEXT, TYPE_TEXT, text_cat),
 };

@@ -91,6 +91,13 @@ static const struct func table[] = {
     SAME(TYPE_CITEXT),
     SAME(TYPE_TSVECTOR),
     SAME(TYPE_TSQUERY),
+    SAME(TYPE_INT4MULTIRANGE),
+    SAME(TYPE_INT8MULTIRANGE),
+    SAME(TYPE_NUMMULTIRANGE),
+    SAME(TYPE_TSMULTIRANGE),
+    SAME(TYPE_TSTZMULTIRANGE),
+    SAME(TYPE_DATEMULTIRANGE),
+    SAME(TYPE_HSTORE),
     /* A real is compared with a number of another type in double precision. */
     ALL_SIGNS(TYPE_FLOAT4, TYPE_FLOAT8),
     ALL_SIGNS(TYPE_FLOAT8, TYPE_FLOAT4),

@@ -336,6 +336,7 @@ struct from_item {
         struct {
             struct qual_name name;
             bool only;
+            const struct table_sample *sample; /* ast_sample.h; or NULL */
         } table;
         struct {
             struct select_stmt *select; /* also VALUES */
@@ -499,6 +500,7 @@ struct insert_stmt {
     struct qual_name table;
     const char *alias; /* INSERT INTO t AS alias, or NULL */
     struct ident_list columns;
+    const struct expr **parts; /* for each column, as set_item.part; NULL: none has one */
     enum overriding overriding;
     struct select_stmt *source;   /* NULL: DEFAULT VALUES. Its VALUES may hold EXPR_DEFAULT */
     const struct copy_stmt *copy; /* or the client sends the rows: COPY FROM */
@@ -612,9 +614,10 @@ struct constraint_options {
     bool fixed;    /* NOT DEFERRABLE */
     bool deferred; /* INITIALLY DEFERRED */
     bool not_valid, no_inherit;
-    bool nulls_same;         /* UNIQUE NULLS NOT DISTINCT */
-    bool created_with_table; /* see sql/catalog/dump_options.h */
-    int pos;                 /* of the first of them; 0: none */
+    bool nulls_same;                     /* UNIQUE NULLS NOT DISTINCT */
+    bool created_with_table;             /* see sql/catalog/dump_options.h */
+    const struct table_options *storage; /* WITH (...) of a key; or NULL */
+    int pos;                             /* of the first of them; 0: none */
 };
 
 struct column_constraint {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "sql/parse/ast_sample.h"
 #include "sql/parse/keyword.h"
 #include "sql/types/interval.h"
 #include "sql/types/numeric.h"
@@ -480,6 +481,18 @@ static void put_subscript(struct buf *out, const struct expr *e)
     put(out, "]");
 }
 
+/* The target of an assignment has no parentheses before a field. */
+static void put_part(struct buf *out, const struct expr *e)
+{
+    if (e->kind != EXPR_FIELD) {
+        put_expr(out, e);
+        return;
+    }
+    put_part(out, e->field.arg);
+    put(out, ".");
+    deparse_ident(out, e->field.name);
+}
+
 static void put_number(struct buf *out, const char *fmt, int n)
 {
     char text[16];
@@ -711,6 +724,22 @@ static void put_join(struct buf *out, const struct from_item *f)
     put(out, ")");
 }
 
+static void put_sample(struct buf *out, const struct table_sample *s)
+{
+    if (s == NULL)
+        return;
+    put(out, " TABLESAMPLE ");
+    deparse_ident(out, s->method.name);
+    for (size_t i = 0; i < s->args.n; i++) {
+        put(out, i == 0 ? " (" : ", ");
+        put_expr(out, s->args.items[i]);
+    }
+    put(out, s->seed != NULL ? ") REPEATABLE (" : "");
+    if (s->seed != NULL)
+        put_expr(out, s->seed);
+    put(out, ")");
+}
+
 static void put_from_item(struct buf *out, const struct from_item *f)
 {
     struct alias alias = f->alias;
@@ -735,6 +764,7 @@ static void put_from_item(struct buf *out, const struct from_item *f)
     if (f->kind == FROM_FUNC && alias.name == NULL)
         alias.name = former_name(f->func.calls[0].call);
     put_alias(out, &alias);
+    put_sample(out, f->kind == FROM_TABLE ? f->table.sample : NULL);
 }
 
 static void put_from(struct buf *out, const char *word, const struct from_list *l)
@@ -958,7 +988,7 @@ static void put_set_list(struct buf *out, const struct set_list *l)
 
         put(out, i > 0 ? ", " : "");
         if (item->part != NULL) {
-            put_expr(out, item->part);
+            put_part(out, item->part);
         } else if (item->row_width == 1) {
             deparse_ident(out, item->column.name);
         } else {
@@ -1028,11 +1058,14 @@ static void put_insert(struct buf *out, const struct insert_stmt *s)
     put_with(out, &s->with);
     put(out, "INSERT INTO ");
     put_aliased(out, &s->table, s->alias);
-    if (s->columns.n > 0) {
-        put(out, " ");
-        put_idents(out, &s->columns);
+    for (size_t i = 0; i < s->columns.n; i++) {
+        put(out, i == 0 ? " (" : ", ");
+        if (s->parts != NULL && s->parts[i] != NULL)
+            put_part(out, s->parts[i]);
+        else
+            deparse_ident(out, s->columns.items[i].name);
     }
-    put(out, " ");
+    put(out, s->columns.n > 0 ? ") " : " ");
     put_inserted(out, s);
     put_conflict(out, &s->conflict);
     put_returning(out, &s->returning);

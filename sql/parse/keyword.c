@@ -393,7 +393,7 @@ static const struct keyword keywords[] = {
     {"system", TK_SYSTEM, KEYWORD_UNRESERVED},
     {"table", TK_TABLE, KEYWORD_RESERVED},
     {"tables", TK_ID, KEYWORD_UNRESERVED},
-    {"tablesample", TK_ID, KEYWORD_TYPE_FUNC},
+    {"tablesample", TK_TABLESAMPLE, KEYWORD_TYPE_FUNC},
     {"tablespace", TK_ID, KEYWORD_UNRESERVED},
     {"temp", TK_TEMP, KEYWORD_UNRESERVED},
     {"template", TK_ID, KEYWORD_UNRESERVED},

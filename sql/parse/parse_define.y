@@ -119,12 +119,14 @@ column_quals(A) ::= column_quals(D) COLLATE dotted(N). {
 %type column_constraint {struct column_constraint *}
 column_constraint(A) ::= NOT(T) NULL. { A = constraint_new(p, COLUMN_NOT_NULL, T.pos); }
 column_constraint(A) ::= NULL(T). { A = constraint_new(p, COLUMN_NULL, T.pos); }
-column_constraint(A) ::= UNIQUE(T) nulls_distinct(N) opt_definition. {
+column_constraint(A) ::= UNIQUE(T) nulls_distinct(N) opt_definition(O). {
     A = constraint_new(p, COLUMN_UNIQUE, T.pos);
+    A->options.storage = ARENA_COPY(p->mem, &O, 1, 0);
     A->options.nulls_same = N != 0;
 }
-column_constraint(A) ::= PRIMARY(T) KEY opt_definition. {
+column_constraint(A) ::= PRIMARY(T) KEY opt_definition(O). {
     A = constraint_new(p, COLUMN_PRIMARY_KEY, T.pos);
+    A->options.storage = ARENA_COPY(p->mem, &O, 1, 0);
 }
 %type opt_no_inherit {int}
 opt_no_inherit(A) ::= . { A = 0; }
@@ -222,6 +224,7 @@ fk_action(A) ::= SET DEFAULT. { A = FK_SET_DEFAULT; }
 constraint_elem(A) ::= PRIMARY(T) KEY LP names(L) RP opt_include(I) opt_definition(O). {
     A = arena_zalloc(p->mem, sizeof *A);
     A->options.created_with_table = is_created_with_table(O);
+    A->options.storage = ARENA_COPY(p->mem, &O, 1, 0);
     A->kind = TABLE_PRIMARY_KEY;
     A->columns = L;
     A->include = I;
@@ -230,6 +233,7 @@ constraint_elem(A) ::= PRIMARY(T) KEY LP names(L) RP opt_include(I) opt_definiti
 constraint_elem(A) ::= UNIQUE(T) nulls_distinct(N) LP names(L) RP opt_include(I) opt_definition(O). {
     A = arena_zalloc(p->mem, sizeof *A);
     A->options.created_with_table = is_created_with_table(O);
+    A->options.storage = ARENA_COPY(p->mem, &O, 1, 0);
     A->kind = TABLE_UNIQUE;
     A->columns = L;
     A->include = I;
@@ -414,6 +418,14 @@ alter_table(A) ::= REINDEX(T) ID(W) opt_concurrently colid(N). {
 %type reindexed {enum drop_kind}
 reindexed(A) ::= TABLE. { A = DROP_TABLE; }
 reindexed(A) ::= INDEX. { A = DROP_INDEX; }
+alter_table(A) ::= ALTER INDEX opt_if_exists(E) relation(R) alter_options(X). {
+    struct alter_table_stmt *a = alter_add(p, NULL, X);
+
+    a->table = R;
+    a->if_exists = E != 0;
+    a->index = true;
+    A = stmt_new(p, STMT_ALTER_TABLE, a);
+}
 alter_table(A) ::= ALTER INDEX opt_if_exists(E) relation(R) RENAME(T) TO colid(N). {
     struct alter_action x = {.kind = ALTER_RENAME, .new_name = N.name, .pos = T.pos};
     struct alter_table_stmt *a = alter_add(p, NULL, &x);
@@ -523,11 +535,13 @@ alter_action(A) ::= ALTER(T) opt_column colid(N) opt_set_data TYPE typename(Y) o
     A->type = Y;
     A->expr = E;
 }
-alter_action(A) ::= SET(T) LP storages(L) RP. {
+alter_action(A) ::= alter_options(A).
+%type alter_options {struct alter_action *}
+alter_options(A) ::= SET(T) LP storages(L) RP. {
     A = action_new(p, ALTER_SET_OPTIONS, (struct ident){NULL, 0}, T.pos);
     A->options = L;
 }
-alter_action(A) ::= RESET(T) LP storages(L) RP. {
+alter_options(A) ::= RESET(T) LP storages(L) RP. {
     A = action_new(p, ALTER_SET_OPTIONS, (struct ident){NULL, 0}, T.pos);
     A->options = L;
     A->resets = true;

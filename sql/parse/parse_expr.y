@@ -382,7 +382,7 @@ opt_else(A) ::= ELSE expr(X). { A = X; }
 /* ---- functions ---- */
 
 /* These can name a function but not a column. The other such keywords fall back to ID. */
-%token_class func_keyword CROSS|FULL|INNER|IS|ISNULL|JOIN|LIKE|NATURAL|NOTNULL|OUTER|SIMILAR.
+%token_class func_keyword CROSS|FULL|INNER|IS|ISNULL|JOIN|LIKE|NATURAL|NOTNULL|OUTER|SIMILAR|TABLESAMPLE.
 %type func_name {struct ident_list}
 func_name(A) ::= ID(T). { A = one_ident(p, ident_of(T)); }
 func_name(A) ::= DOUBLE(T). { A = one_ident(p, ident_of(T)); }

@@ -9,9 +9,11 @@
 #define MRD_SQL_PARSE_INT_H
 
 #include "base/arena.h"
+#include "base/arena_array.h"
 #include "base/status.h"
 #include "sql/parse/ast.h"
 #include "sql/parse/ast_partition.h"
+#include "sql/parse/ast_sample.h"
 #include "sql/parse/fingerprint.h"
 #include "sql/parse/lex.h"
 #include "sql/parse/parse.h"
@@ -443,5 +445,12 @@ void partition_hash_option(struct parser *p, struct partition_for *f, struct tok
                            struct token value);
 struct stmt *alter_partition_new(struct parser *p, enum alter_kind kind, struct token verb,
                                  struct qual_name parent, struct qual_name partition);
+
+/* parse_insert.c: `s` is NULL for the first item, and `part` for a whole column. */
+struct insert_stmt *insert_add_column(struct parser *p, struct insert_stmt *s, struct ident name,
+                                      const struct expr *part);
+/* parse_sample.c */
+struct from_item *from_sample(struct parser *p, struct from_item *table,
+                              struct table_sample sample);
 
 #endif

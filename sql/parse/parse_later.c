@@ -27,31 +27,12 @@ static const char *const statements[] = {
 static const struct {
     const char *begins, *here;
 } clauses[] = {
-    {"commit", "prepared"},
-    {"create table", "compression"},
-    {"create table", "inherits"},
-    {"create table", "of"},
-    {"create table", "storage"},
-    {"create table", "tablespace"},
-    {"create table", "using"},
-    {"create table", "varying"},
-    {"create index", "tablespace"},
-    {"create schema", "grant"},
-    {"create view", "materialized"},
-    {"create unique", "tablespace"},
-    {"insert into", "["},
-    {"rollback", "prepared"},
-    {"select", "tablesample"},
-    {"set xml", "option"},
-    {"with", "cycle"},
+    {"commit", "prepared"},     {"create table", "compression"}, {"create table", "inherits"},
+    {"create table", "of"},     {"create table", "storage"},     {"create table", "tablespace"},
+    {"create table", "using"},  {"create table", "varying"},     {"create index", "tablespace"},
+    {"create schema", "grant"}, {"create view", "materialized"}, {"create unique", "tablespace"},
+    {"rollback", "prepared"},   {"set xml", "option"},           {"with", "cycle"},
     {"with", "search"},
-};
-
-/* In any statement: two words, of which the grammar took the first for a name. NULL: whatever follows. */
-static const struct {
-    const char *before, *here;
-} phrases[] = {
-    {"tablesample", NULL},
 };
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
@@ -87,19 +68,6 @@ static void first_words(const struct parser *p, char *out)
         len += (size_t)snprintf(out + len, WORDS_SIZE - len + 1, "%s ", t.str);
         n++;
     }
-}
-
-/* The word before t, or "". */
-static const char *word_before(const struct parser *p, const struct token *t)
-{
-    const char *before = "";
-    struct lexer lx;
-    struct token u;
-
-    lex_init(&lx, bytes_of(p->text.ptr + p->begin, p->text.len - p->begin), p->mem);
-    while (lex_next(&lx, &u, NULL) == ST_OK && u.kind != 0 && p->begin + u.begin < t->begin)
-        before = u.str;
-    return before;
 }
 
 static bool begins_with(const char *words, const char *begin)
@@ -157,23 +125,6 @@ static bool is_split(const struct parser *p, const struct token *t)
     return has_word(p, t->begin, "split") || has_word(p, t->begin, "unsplit");
 }
 
-static bool is_phrase(struct parser *p, const struct token *t)
-{
-    const char *before = word_before(p, t);
-    char both[2 * WORDS_SIZE];
-
-    for (size_t i = 0; i < COUNT(phrases); i++) {
-        const char *here = phrases[i].here;
-
-        if (strcmp(before, phrases[i].before) != 0 || (here != NULL && strcmp(t->str, here) != 0))
-            continue;
-        (void)snprintf(both, sizeof both, "%s%s%s", before, here == NULL ? "" : " ",
-                       here == NULL ? "" : here);
-        return refuse(p, t, both, NULL);
-    }
-    return false;
-}
-
 bool parser_refuse_later(struct parser *p, const struct token *t)
 {
     char words[WORDS_SIZE + 1];
@@ -193,5 +144,5 @@ bool parser_refuse_later(struct parser *p, const struct token *t)
     for (size_t i = 0; i < COUNT(clauses); i++)
         if (begins_with(words, clauses[i].begins) && strcmp(t->str, clauses[i].here) == 0)
             return refuse(p, t, clauses[i].begins, clauses[i].here);
-    return is_phrase(p, t);
+    return false;
 }

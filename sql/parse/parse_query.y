@@ -175,6 +175,12 @@ from_list(A) ::= from(F). { A = from_add(p, (struct from_list){NULL, 0}, F); }
 from_list(A) ::= from_list(L) COMMA from(F). { A = from_add(p, L, F); }
 %type from {struct from_item *}
 from(A) ::= from_relation(F) opt_alias(N). { A = from_alias(F, N); }
+from(A) ::= from_relation(F) opt_alias(N) TABLESAMPLE colid(M) LP exprs(L) RP opt_seed(S). {
+    A = from_sample(p, from_alias(F, N), (struct table_sample){M, L, S});
+}
+%type opt_seed {struct expr *}
+opt_seed(A) ::= . { A = NULL; }
+opt_seed(A) ::= REPEATABLE LP expr(E) RP. { A = E; }
 from(A) ::= from_calls(F) opt_ordinality(O) call_alias(N). {
     A = from_alias(F, N);
     A->func.ordinality = O != 0;
@@ -429,9 +435,8 @@ insert_target(A) ::= relation(R) AS colid(N). {
 }
 %type insert_rest {struct insert_stmt *}
 insert_rest(A) ::= select(S). { A = arena_zalloc(p->mem, sizeof *A); A->source = S; }
-insert_rest(A) ::= LP names(L) RP select(S). {
-    A = arena_zalloc(p->mem, sizeof *A);
-    A->columns = L;
+insert_rest(A) ::= LP insert_columns(L) RP select(S). {
+    A = L;
     A->source = S;
 }
 insert_rest(A) ::= OVERRIDING overriding(O) VALUE select(S). {
@@ -439,11 +444,17 @@ insert_rest(A) ::= OVERRIDING overriding(O) VALUE select(S). {
     A->overriding = (enum overriding)O;
     A->source = S;
 }
-insert_rest(A) ::= LP names(L) RP OVERRIDING overriding(O) VALUE select(S). {
-    A = arena_zalloc(p->mem, sizeof *A);
-    A->columns = L;
+insert_rest(A) ::= LP insert_columns(L) RP OVERRIDING overriding(O) VALUE select(S). {
+    A = L;
     A->overriding = (enum overriding)O;
     A->source = S;
+}
+%type insert_columns {struct insert_stmt *}
+insert_columns(A) ::= colid(N). { A = insert_add_column(p, NULL, N, NULL); }
+insert_columns(A) ::= part(P). { A = insert_add_column(p, NULL, part_column(P), part_check(p, P)); }
+insert_columns(A) ::= insert_columns(L) COMMA colid(N). { A = insert_add_column(p, L, N, NULL); }
+insert_columns(A) ::= insert_columns(L) COMMA part(P). {
+    A = insert_add_column(p, L, part_column(P), part_check(p, P));
 }
 overriding(A) ::= USER. { A = OVERRIDING_USER; }
 overriding(A) ::= SYSTEM. { A = OVERRIDING_SYSTEM; }

@@ -52,26 +52,9 @@ static enum status typmod_of(const struct type_name *name, enum sql_type *io_typ
 /* Types that PostgreSQL's users know: theirs is no mistake in writing. */
 static bool is_later(const char *name)
 {
-    static const char *const names[] = {"box",
-                                        "cid",
-                                        "circle",
-                                        "event_trigger",
-                                        "line",
-                                        "lseg",
-                                        "money",
-                                        "path",
-                                        "point",
-                                        "polygon",
-                                        "xml",
-                                        "aclitem",
-                                        "pg_snapshot",
-                                        "txid_snapshot",
-                                        "int4multirange",
-                                        "int8multirange",
-                                        "nummultirange",
-                                        "datemultirange",
-                                        "tsmultirange",
-                                        "tstzmultirange"};
+    static const char *const names[] = {
+        "box",  "cid",   "circle",  "event_trigger", "line",    "lseg",        "money",
+        "path", "point", "polygon", "xml",           "aclitem", "pg_snapshot", "txid_snapshot"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (strcmp(name, names[i]) == 0)

@@ -381,6 +381,7 @@ static enum status assign_field(struct pl_frame *f, struct pl_target target,
     const char *name = f->program->variables[target.slot]->name;
     struct datum record = f->values[target.slot];
     struct record_place place;
+    struct record_field whole;
     size_t n = 0;
     enum status st = ST_OK;
 
@@ -404,6 +405,10 @@ static enum status assign_field(struct pl_frame *f, struct pl_target target,
             place.field.decl = decl_of_column(c);
     }
     TRY(frame_check(f, from, &place.field, 0, err));
+    whole = (struct record_field){.value = record,
+                                  .decl = decl_of_type(&f->slots[target.slot].type.base)};
+    if (whole.decl.domain != 0)
+        TRY(check_domain(f, &whole, err));
     TRY(frame_store(f, target.slot, &record, err));
 out:
     return st;

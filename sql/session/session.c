@@ -152,6 +152,7 @@ static enum status open_admitted(struct sql_database *db, const struct session_o
     s->client = xstrdup(opts->client_name != NULL ? opts->client_name : "");
     s->server = xstrdup(opts->server_name != NULL ? opts->server_name : "");
     s->settings = settings_new(s->user, opts->application_name);
+    settings_tell_connection(s->settings, s->server, opts->offers_tls, opts->uses_tls);
     if (db->opts.max_connections != 0)
         settings_tell_max_connections(s->settings, db->opts.max_connections);
     run_pool_init(&s->pool, db->opts.statement_memory);

@@ -135,10 +135,11 @@ struct session_options {
         *alias; /* the name by which the client asked for the database, if another; or NULL */
     const struct sql_login
         *login; /* NULL: it is trusted, and the superuser if there is no role of its name */
-    const char *client_name; /* address, for the log */
-    const char *server_name; /* address that the client has connected to */
-    uint32_t pid;            /* under which the client can have it cancelled: activity_id() */
-    uint32_t secret;         /* that it has to know; 0: none is good */
+    const char *client_name;   /* address, for the log */
+    const char *server_name;   /* address that the client has connected to */
+    bool offers_tls, uses_tls; /* the node; this connection */
+    uint32_t pid;              /* under which the client can have it cancelled: activity_id() */
+    uint32_t secret;           /* that it has to know; 0: none is good */
     /* Somebody who may do so wants the session to end: the statement that runs is cancelled right afterwards. Any thread, under a lock: it must not
      * block. NULL: sessions cannot be ended. */
     void (*end)(void *end_arg);

@@ -483,10 +483,18 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
         *out = bytes_str(pseudo);
         return ST_OK;
     }
+    if (reg == TYPE_REGTYPE && type == TYPE_UNKNOWN && virtual_pg_by_row_type(oid) != NULL) {
+        const struct virtual_table *v = virtual_pg_by_row_type(oid);
+
+        *out = bytes_str(strcmp(v->schema, "pg_catalog") == 0
+                             ? v->name
+                             : arena_printf(mem, "%s.%s", v->schema, v->name));
+        return ST_OK;
+    }
     if (reg == TYPE_REGTYPE) {
         if (type_user_id(type) != 0 && catalog_object_by_id(s->catalog, type_user_id(type)) == NULL)
             return ST_NOTFOUND;
-        if (type_mark_id(type) != type_user_id(type) &&
+        if (type_is_of_extension(type) &&
             extension_installed(s->catalog, extension_by_id(type_mark_id(type))) == NULL)
             return ST_NOTFOUND;
         *out = bytes_str(
@@ -529,6 +537,15 @@ static const char *setting(void *arg, const char *name)
     if (strcasecmp(name, "transaction_isolation") == 0)
         return isolation_name(session_isolation(s));
     return settings_get(s->settings, name, NULL);
+}
+
+static enum status view_rows(void *arg, const char *view, const struct func_columns *columns,
+                             struct arena *mem, struct func_view_rows *out, struct err *err)
+{
+    const struct session *s = arg;
+    const struct virtual_source from = {.catalog = s->catalog, .env = &s->env};
+
+    return virtual_pg_rows(&from, view, columns, mem, out, err);
 }
 
 static void each_setting(void *arg,
@@ -604,6 +621,7 @@ void session_open_facts(struct session *s)
                                      .txn_number = session_txn_number,
                                      .show_types = show_types,
                                      .setting = setting,
+                                     .view_rows = view_rows,
                                      .each_setting = each_setting,
                                      .each_cursor = session_each_cursor,
                                      .each_prepared = session_each_prepared,

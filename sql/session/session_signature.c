@@ -1,4 +1,5 @@
 /* regtype, regprocedure, regoper and regoperator: types, and functions and operators with what they take, as people write them. */
+#include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func_poly.h"
 #include "sql/parse/parse.h"
@@ -25,6 +26,20 @@ static enum status check_not_temporary(const struct session *s, const struct typ
 }
 
 /* The type as it stands behind :: in an expression. */
+/* Returns the oid of a pseudo-type or of a system view's row type, or 0. */
+static int64_t oid_without_values(const struct type_name *t)
+{
+    bool is_built_in = t->schema == NULL || strcmp(t->schema, "pg_catalog") == 0;
+
+    if (t->array_dims > 0)
+        return 0;
+    if (is_built_in && func_result_only_oid(t->name) != 0)
+        return func_result_only_oid(t->name);
+    if (is_built_in && function_polymorphic_type(t->name) != TYPE_UNKNOWN)
+        return func_declared(function_polymorphic_type(t->name)).oid;
+    return virtual_pg_row_type(t->schema, t->name);
+}
+
 enum status session_type_named(const struct session *s, struct bytes text, struct arena *mem,
                                int64_t *out, struct err *err)
 {
@@ -37,9 +52,8 @@ enum status session_type_named(const struct session *s, struct bytes text, struc
     if (e->kind != EXPR_CAST || e->cast.arg->kind != EXPR_CONST)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "invalid type name \"%.*s\"",
                        (int)text.len, (const char *)text.ptr);
-    if (e->cast.type.array_dims == 0 && func_result_only_oid(e->cast.type.name) != 0 &&
-        (e->cast.type.schema == NULL || strcmp(e->cast.type.schema, "pg_catalog") == 0)) {
-        *out = func_result_only_oid(e->cast.type.name);
+    if (oid_without_values(&e->cast.type) != 0) {
+        *out = oid_without_values(&e->cast.type);
         return ST_OK;
     }
     if (s->local != NULL && s->catalog != NULL)

@@ -1,5 +1,8 @@
 #include "sql/settings/setting_text.h"
 
+#include "sql/types/utf8.h"
+
+#include <ctype.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -113,6 +116,35 @@ const char *setting_put_date_style(const char *v, struct text_style style, char 
     return room;
 }
 
+bool setting_next_schema(const char **at, char *out, size_t size)
+{
+    const char *p = *at + strspn(*at, " ,");
+    bool quoted = *p == '"';
+    size_t n = 0;
+
+    if (*p == 0)
+        return false;
+    for (p += quoted; *p != 0 && (quoted ? *p != '"' || p[1] == '"' : *p != ',' && *p != ' ');
+         p++) {
+        if (quoted && *p == '"')
+            p++;
+        if (n + 1 < size)
+            out[n++] = quoted ? *p : (char)tolower((unsigned char)*p);
+    }
+    out[n] = 0;
+    *at = p + (quoted && *p == '"');
+    return true;
+}
+
+void setting_make_printable(char *name)
+{
+    utf8_repair(name);
+    for (char *at = name; *at != '\0'; at++) {
+        if ((unsigned char)*at < ' ' || *at == 0x7f)
+            *at = '?';
+    }
+}
+
 bool setting_in_range(const char *v, long least, long most)
 {
     char *end;
@@ -127,4 +159,22 @@ bool setting_is_fraction(const char *v)
     double n = strtod(v, &end);
 
     return end != v && *end == '\0' && n >= 0 && n <= 1;
+}
+
+/* PostgreSQL's levels of messages, the lowest first. */
+static const char *const levels[] = {"debug5", "debug4", "debug3", "debug2",  "debug1",
+                                     "log",    "info",   "notice", "warning", "error"};
+
+int setting_level_of(const char *name)
+{
+    for (int i = 0; i < (int)(sizeof levels / sizeof levels[0]); i++) {
+        if (strcasecmp(levels[i], name) == 0)
+            return i;
+    }
+    return strcasecmp(name, "debug") == 0 ? setting_level_of("debug2") : -1;
+}
+
+const char *setting_level_name(const char *name)
+{
+    return setting_level_of(name) >= 0 ? levels[setting_level_of(name)] : NULL;
 }

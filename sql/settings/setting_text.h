@@ -30,4 +30,14 @@ bool setting_read_date_style(const char *v, struct text_style *io);
 /* Prints `style` as `v` changes it. Returns NULL if `v` is not valid. */
 const char *setting_put_date_style(const char *v, struct text_style style, char *room);
 
+/* Reads the next name of a list, folded unless it is quoted. Returns false at the end. */
+bool setting_next_schema(const char **at, char *out, size_t size);
+/* Other roles see application_name, so invalid bytes and control characters become '?'. */
+void setting_make_printable(char *name);
+bool setting_in_range(const char *v, long least, long most);
+bool setting_is_fraction(const char *v);
+/* Return the rank of a level of messages, and its usual name; -1 and NULL for an unknown one. */
+int setting_level_of(const char *name);
+const char *setting_level_name(const char *name);
+
 #endif

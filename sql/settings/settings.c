@@ -1,6 +1,5 @@
 #include "sql/settings/settings.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +14,6 @@
 #include "sql/settings/unheeded.h"
 #include "sql/types/charset.h"
 #include "sql/types/ts_config.h"
-#include "sql/types/utf8.h"
 #include "sql/types/zone.h"
 
 enum setting_kind {
@@ -49,6 +47,7 @@ struct setting_def {
 };
 
 static const struct setting_def defs[] = {
+#include "sql/settings/inert.h"
 #include "sql/settings/settings.def"
 };
 enum {
@@ -152,12 +151,17 @@ static bool is_ordinary(int i)
     return i >= N_DEFS || (defs[i].kind != SET_FIXED && defs[i].kind != SET_ROLE);
 }
 
+static const char *first_value(const char *custom)
+{
+    return inert_named(custom) != NULL ? inert_named(custom)->value : "";
+}
+
 static const char *default_of(const struct settings *s, int i)
 {
     if (s->values[i].at_start != NULL)
         return s->values[i].at_start;
     if (i >= N_DEFS)
-        return "";
+        return first_value(name_of(s, i));
     return strcmp(defs[i].name, "session_authorization") == 0 ? s->user : defs[i].value;
 }
 
@@ -207,27 +211,6 @@ static void put(char **at, const char *value)
     *at = copy;
 }
 
-/* The next name of a list, folded unless it is quoted; false at the end. */
-static bool next_schema(const char **at, char *out, size_t size)
-{
-    const char *p = *at + strspn(*at, " ,");
-    bool quoted = *p == '"';
-    size_t n = 0;
-
-    if (*p == 0)
-        return false;
-    for (p += quoted; *p != 0 && (quoted ? *p != '"' || p[1] == '"' : *p != ',' && *p != ' ');
-         p++) {
-        if (quoted && *p == '"')
-            p++;
-        if (n + 1 < size)
-            out[n++] = quoted ? *p : (char)tolower((unsigned char)*p);
-    }
-    out[n] = 0;
-    *at = p + (quoted && *p == '"');
-    return true;
-}
-
 /* The schemas that a path names; $user is the current role's own. */
 static void set_path(struct settings *s, const char *text)
 {
@@ -240,26 +223,16 @@ static void set_path(struct settings *s, const char *text)
     for (size_t i = 0; i < s->path.n; i++)
         free(s->path_names[i]);
     s->path.n = 0;
-    while (s->path.n < PATH_MAX_SCHEMAS && next_schema(&text, name, sizeof name))
+    while (s->path.n < PATH_MAX_SCHEMAS && setting_next_schema(&text, name, sizeof name))
         s->path_names[s->path.n++] =
             xstrdup(strcmp(name, "$user") == 0 && role != NULL ? role : name);
     s->path.schemas = (const char *const *)s->path_names;
 }
 
-/* Other roles see application_name: invalid bytes and control characters become '?'. */
-static void make_printable(char *name)
-{
-    utf8_repair(name);
-    for (char *at = name; *at != '\0'; at++) {
-        if ((unsigned char)*at < ' ' || *at == 0x7f)
-            *at = '?';
-    }
-}
-
 void settings_name_program(struct settings *s, const char *name)
 {
     put(&s->values[APPLICATION_NAME].now, name);
-    make_printable(s->values[APPLICATION_NAME].now);
+    setting_make_printable(s->values[APPLICATION_NAME].now);
     put(&s->values[APPLICATION_NAME].at_start, s->values[APPLICATION_NAME].now);
 }
 
@@ -377,12 +350,13 @@ void settings_free(struct settings *s)
 const char *settings_get(struct settings *s, const char *name, const char **out_spelling)
 {
     int i = find_any(s, name);
+    const struct inert_setting *inert = i < 0 ? inert_named(name) : NULL;
 
-    if (i < 0)
+    if (i < 0 && inert == NULL)
         return NULL;
     if (out_spelling != NULL)
-        *out_spelling = name_of(s, i);
-    return s->values[i].now;
+        *out_spelling = i < 0 ? inert->name : name_of(s, i);
+    return i < 0 ? inert->value : s->values[i].now;
 }
 
 bool settings_is_restricted(const char *name)
@@ -394,7 +368,27 @@ bool settings_is_restricted(const char *name)
         if (strcasecmp(names[i], name) == 0)
             return true;
     }
-    return false;
+    return find(name) < 0 && inert_named(name) != NULL &&
+           inert_named(name)->access == INERT_SUPERUSER;
+}
+
+struct setting_facts settings_describe(const char *name)
+{
+    static const char *const types[SET_FIXED + 1] = {
+        [SET_BOOL] = "bool",      [SET_INT] = "integer",        [SET_FLOAT_DIGITS] = "integer",
+        [SET_TIME] = "integer",   [SET_BYTEA] = "enum",         [SET_INTERVALS] = "enum",
+        [SET_LEVEL] = "enum",     [SET_LOG_STATEMENT] = "enum", [SET_ISOLATION] = "enum",
+        [SET_SIMILARITY] = "real"};
+    const struct setting_def *d = find(name) >= 0 ? &defs[find(name)] : NULL;
+    struct setting_facts facts = {"string", NULL,
+                                  settings_is_restricted(name) ? "superuser" : "user", ""};
+
+    if (d != NULL)
+        facts = (struct setting_facts){types[d->kind] != NULL ? types[d->kind] : facts.type,
+                                       d->kind == SET_TIME ? "ms" : NULL,
+                                       d->kind == SET_FIXED ? "internal" : facts.context, d->value};
+    inert_describe(name, &facts);
+    return facts;
 }
 
 enum status settings_deny(const char *name, struct err *err)
@@ -416,10 +410,6 @@ struct search_path *settings_path(struct settings *s)
     return &s->path;
 }
 
-/* PostgreSQL's levels of messages, the lowest first. */
-static const char *const levels[] = {"debug5", "debug4", "debug3", "debug2",  "debug1",
-                                     "log",    "info",   "notice", "warning", "error"};
-
 static const char *const interval_styles[] = {[INTERVAL_POSTGRES] = "postgres",
                                               [INTERVAL_VERBOSE] = "postgres_verbose",
                                               [INTERVAL_STANDARD] = "sql_standard",
@@ -433,15 +423,6 @@ static int interval_style_of(const char *name)
             return i;
     }
     return -1;
-}
-
-static int level_of(const char *name)
-{
-    for (int i = 0; i < (int)(sizeof levels / sizeof levels[0]); i++) {
-        if (strcasecmp(levels[i], name) == 0)
-            return i;
-    }
-    return strcasecmp(name, "debug") == 0 ? level_of("debug2") : -1;
 }
 
 static const char *const log_classes[] = {"none", "ddl", "mod", "all"};
@@ -504,7 +485,7 @@ static const char *normalise(const struct setting_def *d, const char *v,
         return isolation_of_name(v) != ISOLATION_UNSET ? isolation_name(isolation_of_name(v))
                                                        : NULL;
     case SET_LEVEL:
-        return level_of(v) >= 0 ? levels[level_of(v)] : NULL;
+        return setting_level_name(v);
     case SET_LOG_STATEMENT:
         return log_class_of(v) >= 0 ? log_classes[log_class_of(v)] : NULL;
     case SET_TEXT_SEARCH:
@@ -625,7 +606,7 @@ static enum status set_custom(struct settings *s, const char *name, const char *
     if (i < 0) {
         i = count_values(s);
         s->custom_names[s->n_custom++] = xstrdup(name);
-        s->values[i].now = xstrdup("");
+        s->values[i].now = xstrdup(first_value(name));
     }
     if (!local || in_txn)
         change(s, i, value != NULL ? value : default_of(s, i), local, in_txn);
@@ -637,11 +618,16 @@ enum status settings_set(struct settings *s, const char *name, const char *value
 {
     int i = find(name);
     char room[ZONE_NAME_MAX];
+    const struct inert_setting *inert = i < 0 ? inert_named(name) : NULL;
     const char *kept;
     struct value *v;
 
     if (admit(s, name, value, err) != ST_OK)
         return ST_REJECT;
+    if (inert != NULL)
+        return inert_check(inert, &value, err) == ST_OK
+                   ? set_custom(s, inert->name, value, local, in_txn, err)
+                   : ST_REJECT;
     if (i < 0 && strchr(name, '.') != NULL)
         return set_custom(s, name, value, local, in_txn, err);
     if (i < 0)
@@ -656,13 +642,13 @@ enum status settings_set(struct settings *s, const char *name, const char *value
     if (defs[i].kind == SET_FIXED) {
         if (strcmp(v->now, kept) == 0)
             return ST_OK;
-        return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE, "parameter \"%s\" cannot be changed",
-                       defs[i].name);
+        return err_set(err, ST_REJECT, SQLSTATE_CANT_CHANGE_RUNTIME_PARAM,
+                       "parameter \"%s\" cannot be changed", defs[i].name);
     }
     if (!local || in_txn)
         change(s, i, kept, local, in_txn);
     if (i == APPLICATION_NAME)
-        make_printable(v->now);
+        setting_make_printable(v->now);
     return ST_OK;
 }
 
@@ -723,6 +709,15 @@ void settings_tell_byte_database(struct settings *s)
         put(&s->values[find(facts[i][0])].now, facts[i][1]);
         put(&s->values[find(facts[i][0])].at_start, facts[i][1]);
     }
+}
+
+void settings_tell_connection(struct settings *s, const char *address, bool offers_tls,
+                              bool uses_tls)
+{
+    if (strrchr(address, ':') != NULL)
+        put(&s->values[find("port")].now, strrchr(address, ':') + 1);
+    tell_fact(s, "ssl", offers_tls);
+    tell_fact(s, "connection ssl", uses_tls);
 }
 
 void settings_tell_hot_standby(struct settings *s, bool read_only)
@@ -869,9 +864,14 @@ void settings_each(struct settings *s,
                    void (*fn)(void *arg, const char *name, const char *value, const char *what),
                    void *arg)
 {
+    const struct inert_setting *inert;
+
     for (int i = 0; i < N_DEFS; i++)
         if (defs[i].what != NULL)
             fn(arg, defs[i].name, s->values[i].now, defs[i].what);
+    for (size_t i = 0; (inert = inert_at(i)) != NULL; i++)
+        if (inert->value != NULL)
+            fn(arg, inert->name, settings_get(s, inert->name, NULL), "For compatibility.");
 }
 
 static const char *committed_value(const struct settings *s, int i)
@@ -922,8 +922,8 @@ bool settings_read_only(const struct settings *s)
 bool settings_sends(struct settings *s, const char *severity)
 {
     return strcmp(severity, "INFO") == 0 ||
-           level_of(strcmp(severity, "DEBUG") == 0 ? "debug1" : severity) >=
-               level_of(settings_get(s, "client_min_messages", NULL));
+           setting_level_of(strcmp(severity, "DEBUG") == 0 ? "debug1" : severity) >=
+               setting_level_of(settings_get(s, "client_min_messages", NULL));
 }
 
 int64_t settings_timeout_ns(struct settings *s)

@@ -15,6 +15,7 @@
 
 #include "base/status.h"
 #include "sql/parse/ast.h"
+#include "sql/settings/inert.h"
 
 /* As SHOW has them; UNSET: there is no such level. */
 const char *isolation_name(enum isolation level);
@@ -34,6 +35,8 @@ void settings_free(struct settings *s);
 const char *settings_get(struct settings *s, const char *name, const char **out_spelling);
 /* Is it one that only a superuser may set? Who sets it sees to that. */
 bool settings_is_restricted(const char *name);
+/* Returns what pg_settings shows of a setting that settings_each() lists. */
+struct setting_facts settings_describe(const char *name);
 /* 42501 "permission denied to set parameter" */
 enum status settings_deny(const char *name, struct err *err);
 /* value NULL: back to its default. 42704, 22023, 55P02 as 25006 for those that cannot be changed. */
@@ -53,6 +56,9 @@ void settings_tell_superuser(struct settings *s, bool superuser);
 void settings_tell_byte_database(struct settings *s);
 void settings_tell_hot_standby(struct settings *s, bool read_only);
 void settings_tell_max_connections(struct settings *s, unsigned n);
+/* `address` is the server's end of the connection. */
+void settings_tell_connection(struct settings *s, const char *address, bool offers_tls,
+                              bool uses_tls);
 /* The transaction is over: LOCAL values go; after a rollback all values set in it go. */
 void settings_end_txn(struct settings *s, bool committed);
 /* A place in the transaction that its settings can go back to, as often as one likes. */

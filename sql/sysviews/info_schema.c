@@ -264,12 +264,13 @@ static void put_column_type(const struct sink *s, struct datum *row, const struc
 static struct datum *put_column(const struct sink *s, const char *schema, const char *table,
                                 const struct column *c, int64_t position)
 {
+    const struct domain *d = c->domain_items ? NULL : domain_of(s->from->catalog, c->domain);
     struct datum *row = ROW(s, columns);
 
     put_names(s, row, schema, table);
     pg_put_text(&row[pg_info_columns_column_name], c->name);
     pg_put_number(&row[pg_info_columns_ordinal_position], position);
-    put_yes(&row[pg_info_columns_is_nullable], !c->not_null);
+    put_yes(&row[pg_info_columns_is_nullable], !c->not_null && (d == NULL || !d->not_null));
     put_column_type(s, row, c);
     put_decimal(s, &row[pg_info_columns_dtd_identifier], position);
     put_yes(&row[pg_info_columns_is_self_referencing], false);

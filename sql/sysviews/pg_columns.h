@@ -385,7 +385,7 @@
     C(subscription, subbinary, BOOL) C(subscription, substream, BOOL)                             \
     C(subscription, subtwophasestate, CHAR) C(subscription, subdisableonerr, BOOL)                \
     C(subscription, subconninfo, TEXT) C(subscription, subslotname, NAME)                         \
-    C(subscription, subsynccommit, TEXT) C(subscription, subpublications, ARRAY_OF(TEXT))
+    C(subscription, subsynccommit, TEXT) C(subscription, subpublications, ARRAY_OF(TEXT)) C(subscription, subskiplsn, LSN)
 
 #define PG_DEFAULT_ACL(C)                                                                         \
     C(default_acl, oid, OID) C(default_acl, defaclrole, OID) C(default_acl, defaclnamespace, OID) \
@@ -407,11 +407,6 @@
     C(matviews, schemaname, NAME) C(matviews, matviewname, NAME) C(matviews, matviewowner, NAME)  \
     C(matviews, tablespace, NAME) C(matviews, hasindexes, BOOL) C(matviews, ispopulated, BOOL)    \
     C(matviews, definition, TEXT)
-
-#define PG_SHDEPEND(C)                                                                            \
-    C(shdepend, dbid, OID) C(shdepend, classid, OID) C(shdepend, objid, OID)                      \
-    C(shdepend, objsubid, INT4) C(shdepend, refclassid, OID) C(shdepend, refobjid, OID)           \
-    C(shdepend, deptype, CHAR)
 
 #define PG_INIT_PRIVS(C)                                                                          \
     C(init_privs, objoid, OID) C(init_privs, classoid, OID) C(init_privs, objsubid, INT4)         \
@@ -441,11 +436,6 @@
 #define PG_TRANSFORM(C)                                                                           \
     C(transform, oid, OID) C(transform, trftype, OID) C(transform, trflang, OID)                  \
     C(transform, trffromsql, REGPROC) C(transform, trftosql, REGPROC)
-
-#define PG_AMOP(C)                                                                                \
-    C(amop, oid, OID) C(amop, amopfamily, OID) C(amop, amoplefttype, OID)                         \
-    C(amop, amoprighttype, OID) C(amop, amopstrategy, INT2) C(amop, amoppurpose, CHAR)            \
-    C(amop, amopopr, OID) C(amop, amopmethod, OID) C(amop, amopsortfamily, OID)
 
 #define PG_AMPROC(C)                                                                              \
     C(amproc, oid, OID) C(amproc, amprocfamily, OID) C(amproc, amproclefttype, OID)               \
@@ -484,7 +474,7 @@
 
 #define PG_SUBSCRIPTION_REL(C)                                                                    \
     C(subscription_rel, srsubid, OID) C(subscription_rel, srrelid, OID)                           \
-    C(subscription_rel, srsubstate, CHAR)
+    C(subscription_rel, srsubstate, CHAR) C(subscription_rel, srsublsn, LSN)
 
 #define PG_STAT_ALL_TABLES(C)                                                                     \
     C(stat_all_tables, relid, OID) C(stat_all_tables, schemaname, NAME)                           \

@@ -5,6 +5,7 @@
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/cast.h"
 #include "sql/types/ts_config.h"
+#include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 
 enum status pg_fill_nothing(const struct virtual_source *from, struct virtual_rows *out,
@@ -84,10 +85,9 @@ static enum status fill_am(const struct virtual_source *from, struct virtual_row
     static const struct {
         int64_t oid;
         const char *name, *type;
-    } methods[] = {{PG_OID_HEAP, "heap", "t"},
-                   {PG_OID_BTREE, "btree", "i"},
-                   {PG_OID_HASH, "hash", "i"},
-                   {PG_OID_GIN, "gin", "i"}};
+    } methods[] = {{PG_OID_HEAP, "heap", "t"}, {PG_OID_BTREE, "btree", "i"},
+                   {PG_OID_HASH, "hash", "i"}, {PG_OID_GIN, "gin", "i"},
+                   {PG_OID_GIST, "gist", "i"}, {PG_OID_BRIN, "brin", "i"}};
 
     (void)from;
     (void)err;
@@ -230,7 +230,7 @@ static const char *cast_context(enum sql_type from, enum sql_type to)
 
 static bool has_listed_casts(enum sql_type t)
 {
-    return t != TYPE_RECORD && t != TYPE_ENUM && t != TYPE_CITEXT;
+    return t != TYPE_RECORD && t != TYPE_ENUM && !type_is_of_extension(t);
 }
 
 static enum status fill_cast(const struct virtual_source *from, struct virtual_rows *out,
@@ -271,13 +271,11 @@ PG_TABLE(event_trigger, PG_EVENT_TRIGGER);
 PG_TABLE(subscription, PG_SUBSCRIPTION);
 PG_TABLE(user_mapping, PG_USER_MAPPING);
 PG_TABLE(largeobject_metadata, PG_LARGEOBJECT_METADATA);
-PG_TABLE(shdepend, PG_SHDEPEND);
 PG_TABLE(init_privs, PG_INIT_PRIVS);
 PG_TABLE(ts_template, PG_TS_TEMPLATE);
 PG_TABLE(ts_dict, PG_TS_DICT);
 PG_TABLE(ts_config_map, PG_TS_CONFIG_MAP);
 PG_TABLE(transform, PG_TRANSFORM);
-PG_TABLE(amop, PG_AMOP);
 PG_TABLE(amproc, PG_AMPROC);
 PG_TABLE(shseclabel, PG_SHSECLABEL);
 PG_TABLE(parameter_acl, PG_PARAMETER_ACL);
@@ -304,7 +302,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(6100, 'r', subscription, pg_fill_nothing),
     PG_ENTRY(1418, 'r', user_mapping, pg_fill_nothing),
     PG_ENTRY(2995, 'r', largeobject_metadata, pg_fill_nothing),
-    PG_ENTRY(1214, 'r', shdepend, pg_fill_nothing),
     PG_ENTRY(3394, 'r', init_privs, pg_fill_nothing),
     PG_ENTRY(3601, 'r', ts_parser, fill_ts_parser),
     PG_ENTRY(3764, 'r', ts_template, pg_fill_nothing),
@@ -312,7 +309,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(3602, 'r', ts_config, fill_ts_config),
     PG_ENTRY(3603, 'r', ts_config_map, pg_fill_nothing),
     PG_ENTRY(3576, 'r', transform, pg_fill_nothing),
-    PG_ENTRY(2602, 'r', amop, pg_fill_nothing),
     PG_ENTRY(2603, 'r', amproc, pg_fill_nothing),
     PG_ENTRY(3592, 'r', shseclabel, pg_fill_nothing),
     PG_ENTRY(6243, 'r', parameter_acl, pg_fill_nothing),

@@ -12,34 +12,47 @@ struct pg_table {
     uint32_t oid;
     char kind; /* pg_class.relkind */
     struct virtual_table table;
+    const struct pg_derived *query; /* pg_derived.h: instead of table.fill; or NULL */
 };
 struct pg_tables {
     const struct pg_table *items;
     size_t n;
 };
-extern const struct pg_tables pg_relations;    /* pg_relations.c: what users define */
-extern const struct pg_tables pg_details;      /* pg_details.c: what hangs on it */
-extern const struct pg_tables pg_dependencies; /* pg_depend.c */
-extern const struct pg_tables pg_triggers;     /* pg_trigger.c */
-extern const struct pg_tables pg_row_policies; /* pg_policy.c */
-extern const struct pg_tables pg_partitioning; /* pg_partition.c */
-extern const struct pg_tables pg_fixed;        /* pg_fixed.c: what is always the same */
-extern const struct pg_tables pg_who;          /* pg_role.c: roles */
-extern const struct pg_tables pg_procs;        /* pg_proc.c */
-extern const struct pg_tables pg_types;        /* pg_type.c */
-extern const struct pg_tables info_schema;     /* info_schema.c */
-extern const struct pg_tables info_usage;      /* info_usage.c */
-extern const struct pg_tables pg_shown;        /* pg_shown.c: the views for people */
-extern const struct pg_tables pg_stats;        /* pg_stats.c */
-extern const struct pg_tables pg_activity;     /* pg_activity.c: what sessions do */
-extern const struct pg_tables pg_monitoring;   /* pg_monitoring.c */
-extern const struct pg_tables pg_extensions;   /* pg_extension.c */
-extern const struct pg_tables pg_opclasses;    /* pg_opclass.c */
-extern const struct pg_tables pg_usage;        /* pg_usage.c */
-extern const struct pg_tables pg_replication;  /* pg_replication.c */
-extern const struct pg_tables pg_statements;   /* virtual_statements.c */
+extern const struct pg_tables pg_relations;     /* pg_relations.c: what users define */
+extern const struct pg_tables pg_details;       /* pg_details.c: what hangs on it */
+extern const struct pg_tables pg_dependencies;  /* pg_depend.c */
+extern const struct pg_tables pg_triggers;      /* pg_trigger.c */
+extern const struct pg_tables pg_row_policies;  /* pg_policy.c */
+extern const struct pg_tables pg_partitioning;  /* pg_partition.c */
+extern const struct pg_tables pg_fixed;         /* pg_fixed.c: what is always the same */
+extern const struct pg_tables pg_who;           /* pg_role.c: roles */
+extern const struct pg_tables pg_procs;         /* pg_proc.c */
+extern const struct pg_tables pg_types;         /* pg_type.c */
+extern const struct pg_tables info_schema;      /* info_schema.c */
+extern const struct pg_tables info_usage;       /* info_usage.c */
+extern const struct pg_tables pg_shown;         /* pg_shown.c: the views for people */
+extern const struct pg_tables pg_stats;         /* pg_stats.c */
+extern const struct pg_tables pg_activity;      /* pg_activity.c: what sessions do */
+extern const struct pg_tables pg_monitoring;    /* pg_monitoring.c */
+extern const struct pg_tables pg_extensions;    /* pg_extension.c */
+extern const struct pg_tables pg_opclasses;     /* pg_opclass.c */
+extern const struct pg_tables pg_usage;         /* pg_usage.c */
+extern const struct pg_tables pg_replication;   /* pg_replication.c */
+extern const struct pg_tables pg_statements;    /* virtual_statements.c */
+extern const struct pg_tables pg_setting_views; /* pg_settings.c */
+extern const struct pg_tables pg_derived;       /* pg_derived.c */
+extern const struct pg_tables pg_absent;        /* pg_absent.c */
+extern const struct pg_tables info_derived;     /* info_derived.c */
 
+/* The argument of callbacks that add rows about these tables. */
+struct system_rows {
+    const struct virtual_source *from;
+    struct virtual_rows *out;
+};
 void pg_each_table(void (*fn)(void *arg, const struct pg_table *t), void *arg);
+/* The oids of its schema and of its row type. */
+uint32_t pg_table_schema(const struct pg_table *t);
+uint32_t pg_table_row_type(const struct pg_table *t);
 
 enum { PG_DATABASE = 5 }; /* oid of the one that there is */
 
@@ -47,12 +60,10 @@ enum { PG_DATABASE = 5 }; /* oid of the one that there is */
 /* column: + 1, of the relation's oid; `fill` asks pg_wants(). */
 #define PG_ENTRY_ABOUT(number, relkind, name, fill, column) \
     PG_ENTRY_IN(number, relkind, "pg_catalog", "pg_" #name, name##_columns, fill, column)
-#define PG_ENTRY_IN(number, relkind, schema, name, columns, fill, column)         \
-    {                                                                             \
-        number, relkind,                                                          \
-        {                                                                         \
-            schema, name, columns, sizeof columns / sizeof *columns, fill, column \
-        }                                                                         \
+#define PG_ENTRY_IN(number, relkind, schema, name, columns, fill, column)                         \
+    {                                                                                             \
+        number, relkind, {schema, name, columns, sizeof columns / sizeof *columns, fill, column}, \
+            NULL                                                                                  \
     }
 static inline bool pg_wants(const struct virtual_source *from, uint32_t oid)
 {
@@ -91,12 +102,12 @@ void pg_put_acl(struct datum *cell, const struct virtual_source *from, const str
 /* An array, or a vector, of whole numbers. */
 void pg_put_numbers(struct datum *cell, const int64_t *items, size_t n, struct arena *mem);
 
-/* pg_options.c: the reloptions of a table or view, and those of an index that a restore creates
+/* pg_options.c: the reloptions of a table or view, and those of an index, which a restore may create
  * with its table. */
 void pg_put_options(struct datum *cell, const struct virtual_source *from, const struct object *o,
                     struct arena *mem);
-void pg_put_created_with_table(struct datum *cell, const struct virtual_source *from,
-                               struct arena *mem);
+void pg_put_index_options(struct datum *cell, const struct virtual_source *from,
+                          const struct index *ix, bool is_created_with_table, struct arena *mem);
 /* Returns whether a dump creates the table's indexes with the table. */
 bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t);
 /* Returns whether a dump needs the index that `r` names before it loads rows. pg_dump cannot put a
@@ -112,6 +123,8 @@ const char *pg_placement_setting(const struct virtual_source *from, uint32_t dat
 
 /* pg_opclass.c: the operator class that orders index keys of this type; 0 if there is none. */
 uint32_t pg_opclass_of(enum sql_type type);
+/* The oid in pg_am of the index's method. */
+uint32_t pg_method_of(const struct index *ix);
 /* The class of part i of an index. */
 uint32_t pg_opclass_of_part(const struct table *t, const struct index *ix, size_t i);
 /* Calls fn with the oid of each class of an installed extension; its family has the same. */

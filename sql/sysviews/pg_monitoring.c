@@ -3,6 +3,7 @@
  * no archiver or background writer, so those views are zero.
  */
 #include "sql/sysviews/pg_int.h"
+#include "sql/types/time_words.h"
 #include "sql/types/zone.h"
 #include "sql/types/zone_names.h"
 
@@ -22,11 +23,15 @@
 
 #define PG_TIMEZONE_NAMES(C)                                                                      \
     C(tz, name, TEXT) C(tz, abbrev, TEXT) C(tz, utc_offset, INTERVAL) C(tz, is_dst, BOOL)
+
+#define PG_TIMEZONE_ABBREVS(C) \
+    C(abbr, abbrev, TEXT) C(abbr, utc_offset, INTERVAL) C(abbr, is_dst, BOOL)
 /* clang-format on */
 
 PG_TABLE(stat_bgwriter, PG_STAT_BGWRITER);
 PG_TABLE(stat_archiver, PG_STAT_ARCHIVER);
 PG_TABLE(timezone_names, PG_TIMEZONE_NAMES);
+PG_TABLE(timezone_abbrevs, PG_TIMEZONE_ABBREVS);
 
 static enum status fill_bgwriter(const struct virtual_source *from, struct virtual_rows *out,
                                  struct err *err)
@@ -76,9 +81,37 @@ static enum status fill_zones(const struct virtual_source *from, struct virtual_
     return ST_OK;
 }
 
+/* The name of a summer time has a D, or is one of the European ones. */
+static bool is_summer_time(const char *name, struct arena *mem)
+{
+    return strstr(name, "dt") != NULL || strstr(name, "dst") != NULL ||
+           strstr(" bst cest eest mest mesz ", arena_printf(mem, " %s ", name)) != NULL;
+}
+
+static enum status fill_abbreviations(const struct virtual_source *from, struct virtual_rows *out,
+                                      struct err *err)
+{
+    const char *name;
+    int32_t offset_s;
+
+    (void)from, (void)err;
+    for (size_t i = 0; (name = time_abbreviation_at(i, &offset_s)) != NULL; i++) {
+        struct datum *row = PG_ROW(out, timezone_abbrevs);
+        char *upper = arena_strdup(out->mem, name);
+
+        for (char *c = upper; *c != '\0'; c++)
+            *c = (char)(*c - 'a' + 'A');
+        pg_put_text(&row[pg_abbr_abbrev], upper);
+        row[pg_abbr_utc_offset].span = (struct interval){.us = offset_s * INT64_C(1000000)};
+        row[pg_abbr_is_dst].b = is_summer_time(name, out->mem);
+    }
+    return ST_OK;
+}
+
 static const struct pg_table tables[] = {
     PG_ENTRY(12903, 'v', stat_bgwriter, fill_bgwriter),
     PG_ENTRY(12904, 'v', stat_archiver, fill_archiver),
     PG_ENTRY(12907, 'v', timezone_names, fill_zones),
+    PG_ENTRY(12908, 'v', timezone_abbrevs, fill_abbreviations),
 };
 const struct pg_tables pg_monitoring = {tables, sizeof tables / sizeof tables[0]};

@@ -1,12 +1,15 @@
 /*
  * pg_opclass and pg_opfamily. Every index uses the default order of its key types, so these list
  * one B-tree class and one hash class for each type, and the classes of inverted indexes, under
- * PostgreSQL's names. Those of hash indexes and of extensions have oids of their own.
+ * PostgreSQL's names. The other classes that an index can declare order in the same way.
+ * Those of hash indexes and of extensions have oids of their own.
  */
+#include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/term_class.h"
+#include "sql/func/func_poly.h"
 #include "sql/sysviews/pg_int.h"
-#include "sql/types/range.h"
+#include "sql/types/multirange.h"
 
 PG_TABLE(opclass, PG_OPCLASS);
 PG_TABLE(opfamily, PG_OPFAMILY);
@@ -53,10 +56,26 @@ static const struct opclass {
     {10065, "uuid_ops", 2968, "uuid_ops", TYPE_UUID},
     {10043, "varbit_ops", 2002, "varbit_ops", TYPE_VARBIT},
     {10034, "record_ops", 2994, "record_ops", TYPE_RECORD},
+    {10080, "multirange_ops", 4199, "multirange_ops", TYPE_INT4MULTIRANGE},
+    {12966, "btree_hstore_ops", 12966, "btree_hstore_ops", TYPE_HSTORE},
+};
+/* The classes that are no default. */
+static const struct other_class {
+    uint32_t method;
+    struct opclass class;
+} others[] = {
+    {PG_OID_BTREE, {4217, "text_pattern_ops", 2095, "text_pattern_ops", TYPE_TEXT}},
+    {PG_OID_BTREE, {4218, "varchar_pattern_ops", 2095, "text_pattern_ops", TYPE_TEXT}},
+    {PG_OID_BTREE, {4219, "bpchar_pattern_ops", 2097, "bpchar_pattern_ops", TYPE_BPCHAR}},
+    {PG_OID_BTREE, {10044, "varchar_ops", 1994, "text_ops", TYPE_TEXT}},
+    {PG_OID_BTREE, {10008, "cidr_ops", 1974, "network_ops", TYPE_INET}},
+    {PG_OID_BTREE, {10036, "record_image_ops", 3194, "record_image_ops", TYPE_RECORD}},
+    {PG_OID_BTREE, {12968, "citext_pattern_ops", 12968, "citext_pattern_ops", TYPE_CITEXT}},
+    {PG_OID_GIST, {12969, "gist_trgm_ops", 12969, "gist_trgm_ops", TYPE_TEXT}},
 };
 enum {
     N_CLASSES = sizeof classes / sizeof classes[0],
-    ANYRANGE_OID = 3831,
+    N_OTHERS = sizeof others / sizeof others[0],
     BTREE_GIN_FIRST_OID = 12971,
     HASH_FIRST_OID = 10100 /* of the classes, and of their families */
 };
@@ -74,6 +93,8 @@ static enum sql_type class_type(enum sql_type type)
         return TYPE_OID;
     if (type_is_range(type))
         return TYPE_INT4RANGE;
+    if (type_is_multirange(type))
+        return TYPE_INT4MULTIRANGE;
     if (type_is_row(type))
         return TYPE_RECORD;
     if (type == TYPE_CIDR)
@@ -90,10 +111,53 @@ uint32_t pg_opclass_of(enum sql_type type)
     return 0;
 }
 
+const char *pg_opclass_name(enum sql_type type)
+{
+    for (size_t i = 0; i < N_CLASSES; i++) {
+        if (classes[i].type == class_type(type))
+            return classes[i].name;
+    }
+    return "";
+}
+
+static uint32_t input_type(enum sql_type type)
+{
+    return func_declared(type_is_range(type)        ? FUNC_RANGE
+                         : type_is_multirange(type) ? FUNC_MULTIRANGE
+                                                    : type)
+        .oid;
+}
+
+uint32_t pg_method_of(const struct index *ix)
+{
+    const char *name = index_method_name(ix);
+
+    return strcmp(name, "gist") == 0   ? PG_OID_GIST
+           : strcmp(name, "brin") == 0 ? PG_OID_BRIN
+           : index_is_hash(ix)         ? PG_OID_HASH
+           : index_is_inverted(ix)     ? PG_OID_GIN
+                                       : PG_OID_BTREE;
+}
+
+/* Returns 0 if the catalog has no class of this name. */
+static uint32_t class_named(const char *name)
+{
+    for (size_t i = 0; i < N_OTHERS + N_CLASSES; i++) {
+        const struct opclass *c = i < N_OTHERS ? &others[i].class : &classes[i - N_OTHERS];
+
+        if (strcmp(c->name, name) == 0)
+            return c->oid;
+    }
+    return 0;
+}
+
 uint32_t pg_opclass_of_part(const struct table *t, const struct index *ix, size_t i)
 {
     enum sql_type type = t->columns[ix->parts[i].column].type;
+    const char *declared = index_declared_class(ix, i);
 
+    if (declared != NULL && class_named(declared) != 0)
+        return class_named(declared);
     for (uint32_t k = 0; (ix->classes[i] == TERMS_SCALAR || index_is_hash(ix)) && k < N_CLASSES;
          k++)
         if (classes[k].type == class_type(type))
@@ -126,8 +190,7 @@ static void put_extension_class(struct virtual_rows *out, bool family,
     row[pg_opclass_opcname].s = bytes_str(c->name);
     row[pg_opclass_opcnamespace].i = pg_extension_schema(installed);
     row[pg_opclass_opcowner].i = PG_OID_OWNER;
-    row[pg_opclass_opcintype].i =
-        type_is_range(c->type) ? ANYRANGE_OID : func_declared(c->type).oid;
+    row[pg_opclass_opcintype].i = input_type(c->type);
     row[pg_opclass_opcdefault].b = is_default;
 }
 
@@ -136,6 +199,7 @@ static void put_extension_classes(struct virtual_rows *out, bool family, const s
 {
     const struct object *trgm = extension_installed(c, term_class_extension(TERMS_TRIGRAM));
     const struct object *scalar = extension_installed(c, term_class_extension(TERMS_SCALAR));
+    const struct object *hstore = extension_installed(c, term_class_extension(TERMS_HSTORE));
 
     if (trgm != NULL)
         put_extension_class(out, family, trgm,
@@ -143,6 +207,12 @@ static void put_extension_classes(struct virtual_rows *out, bool family, const s
                                               .name = term_class_name(TERMS_TRIGRAM),
                                               .type = TYPE_TEXT},
                             false);
+    if (hstore != NULL)
+        put_extension_class(out, family, hstore,
+                            &(struct opclass){.oid = term_class_oid(TERMS_HSTORE),
+                                              .name = term_class_name(TERMS_HSTORE),
+                                              .type = TYPE_HSTORE},
+                            true);
     for (uint32_t k = 0; scalar != NULL && k < N_CLASSES; k++) {
         struct opclass one = classes[k];
 
@@ -158,9 +228,12 @@ void pg_each_extension_class(const struct catalog *c,
 {
     const struct object *trgm = extension_installed(c, term_class_extension(TERMS_TRIGRAM));
     const struct object *scalar = extension_installed(c, term_class_extension(TERMS_SCALAR));
+    const struct object *hstore = extension_installed(c, term_class_extension(TERMS_HSTORE));
 
     if (trgm != NULL && !extension_is_staged(c, trgm))
         fn(arg, term_class_oid(TERMS_TRIGRAM), trgm);
+    if (hstore != NULL && !extension_is_staged(c, hstore))
+        fn(arg, term_class_oid(TERMS_HSTORE), hstore);
     for (uint32_t k = 0; scalar != NULL && k < N_CLASSES; k++)
         if (is_scalar(classes[k].type) && !extension_is_staged(c, scalar))
             fn(arg, BTREE_GIN_FIRST_OID + k, scalar);
@@ -180,7 +253,7 @@ static uint32_t hash_oid(const struct opclass *c)
     return HASH_FIRST_OID + (uint32_t)(c - classes);
 }
 
-static void put_class(struct virtual_rows *out, const struct opclass *c, bool is_hash)
+static struct datum *put_class(struct virtual_rows *out, const struct opclass *c, bool is_hash)
 {
     struct datum *row = PG_ROW(out, opclass);
 
@@ -190,9 +263,9 @@ static void put_class(struct virtual_rows *out, const struct opclass *c, bool is
     row[pg_opclass_opcnamespace].i = PG_OID_CATALOG;
     row[pg_opclass_opcowner].i = PG_OID_OWNER;
     row[pg_opclass_opcfamily].i = is_hash ? hash_oid(first_of_family(c)) : c->family_oid;
-    row[pg_opclass_opcintype].i =
-        type_is_range(c->type) ? ANYRANGE_OID : func_declared(c->type).oid;
+    row[pg_opclass_opcintype].i = input_type(c->type);
     row[pg_opclass_opcdefault].b = true;
+    return row;
 }
 
 static enum status fill_opclass(const struct virtual_source *from, struct virtual_rows *out,
@@ -201,8 +274,14 @@ static enum status fill_opclass(const struct virtual_source *from, struct virtua
     (void)err;
     put_extension_classes(out, false, from->catalog);
     for (const struct opclass *c = classes; c < classes + N_CLASSES; c++) {
-        put_class(out, c, false);
-        put_class(out, c, true);
+        (void)put_class(out, c, false);
+        (void)put_class(out, c, true);
+    }
+    for (const struct other_class *o = others; o < others + N_OTHERS; o++) {
+        struct datum *row = put_class(out, &o->class, false);
+
+        row[pg_opclass_opcmethod].i = o->method;
+        row[pg_opclass_opcdefault].b = false;
     }
     for (enum term_class c = TERMS_ARRAY; c <= TERMS_TSVECTOR; c++) {
         struct datum *row = PG_ROW(out, opclass);
@@ -243,6 +322,10 @@ static enum status fill_opfamily(const struct virtual_source *from, struct virtu
             continue;
         put_family(out, c->family_oid, PG_OID_BTREE, c->family);
         put_family(out, hash_oid(c), PG_OID_HASH, c->family);
+    }
+    for (const struct other_class *o = others; o < others + N_OTHERS; o++) {
+        if (strcmp(o->class.name, o->class.family) == 0)
+            put_family(out, o->class.family_oid, o->method, o->class.family);
     }
     for (enum term_class c = TERMS_ARRAY; c <= TERMS_TSVECTOR; c++)
         put_family(out, gin_families[c], PG_OID_GIN, term_class_name(c));

@@ -1,6 +1,7 @@
 /* pg_class.reloptions, and the database's policy as a setting: see dump_options.h. */
 #include "placement/core/policy.h"
 #include "sql/bind/refs.h"
+#include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
@@ -30,6 +31,12 @@ static void add_span(struct options *o, const char *name, int64_t us)
 
     (void)interval_text(&span, text);
     add(o, name, text);
+}
+
+static void add_declared(struct options *o, const struct declared_options *d)
+{
+    for (size_t i = 0; d != NULL && i < d->n; i++)
+        add(o, d->items[i].name, d->items[i].value);
 }
 
 static void finish(struct options *o, struct datum *cell)
@@ -94,7 +101,7 @@ static void put_index_setup(const struct pg_text_source *from, struct buf *out,
     if (ix->constraint || ix == table_primary_key(t)) {
         buf_printf(out, "ALTER TABLE %s ADD CONSTRAINT ", table);
         deparse_ident(out, ix->name);
-        buf_printf(out, " %s; ", pg_key_text(from, t, ix));
+        buf_printf(out, " %s; ", pg_key_text_with_options(from, t, ix));
     } else {
         buf_printf(out, "%s; ", pg_index_text(from, t, ix, 0));
     }
@@ -168,6 +175,8 @@ static void add_table(struct options *o, const struct object *table)
 {
     const struct table *t = table->table;
 
+    if (t->partitioning == NULL) /* PostgreSQL would refuse the dump */
+        add_declared(o, t->declared);
     if (table_declares_history(t))
         add_span(o, "history", t->history_ns / 1000);
     if (t->cache_lease_ns != 0)
@@ -208,12 +217,14 @@ void pg_put_options(struct datum *cell, const struct virtual_source *from, const
     finish(&options, cell);
 }
 
-void pg_put_created_with_table(struct datum *cell, const struct virtual_source *from,
-                               struct arena *mem)
+void pg_put_index_options(struct datum *cell, const struct virtual_source *from,
+                          const struct index *ix, bool is_created_with_table, struct arena *mem)
 {
     struct options options = {.from = {from->catalog, from->env, mem, false}};
 
-    add(&options, OPTION_CREATED_WITH_TABLE, "true");
+    add_declared(&options, ix->declared);
+    if (is_created_with_table)
+        add(&options, OPTION_CREATED_WITH_TABLE, "true");
     finish(&options, cell);
 }
 

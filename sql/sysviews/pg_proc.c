@@ -5,7 +5,9 @@
 #include "sql/func/func_send.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/builtin_oids.h"
+#include "sql/sysviews/pg_aggregate.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/types/multirange.h"
 
 static const char *const io_words[] = {
     [PG_INPUT] = "in", [PG_OUTPUT] = "out", [PG_RECEIVE] = "recv", [PG_SEND] = "send"};
@@ -31,7 +33,8 @@ static const char *io_name(enum sql_type t, enum pg_io io, struct arena *mem)
     bool apart = type_info(t)->category == 'D' || t == TYPE_INTERVAL || t == TYPE_NUMERIC ||
                  t == TYPE_UUID || t == TYPE_BIT || t == TYPE_VARBIT || t == TYPE_ENUM ||
                  t == TYPE_JSON || t == TYPE_JSONB || t == TYPE_LSN ||
-                 (t >= TYPE_CIDR && t <= TYPE_DATERANGE);
+                 (t >= TYPE_CIDR && t <= TYPE_DATERANGE) || type_is_multirange(t) ||
+                 t == TYPE_HSTORE;
 
     return type_is_array(t)
                ? arena_printf(mem, "array_%s", io_words[io])
@@ -72,11 +75,15 @@ uint32_t pg_proc_named(struct bytes name)
 {
     struct arena mem;
     struct search s = {.name = name, .mem = &mem};
+    struct aggregate_signature a;
     const struct func *f;
 
     for (size_t i = 0; (f = func_at(i)) != NULL; i++)
         if (bytes_eq(bytes_str(f->name), name))
             return oid_of(f);
+    for (size_t at = 0; aggregate_next_signature(&at, &a);)
+        if (bytes_eq(bytes_str(a.func.name), name))
+            return oid_of(&a.func);
     arena_init(&mem, 0);
     (void)each_io(is_sought, &s);
     arena_fini(&mem);
@@ -92,10 +99,21 @@ static const struct func *func_of(int64_t stored)
     return io >= 0 && io % 4 == PG_SEND ? func_send_of((enum sql_type)(io / 4)) : NULL;
 }
 
+/* Like func_of(), and among the aggregates too. */
+static const struct func *routine_of(int64_t oid, struct aggregate_signature *room)
+{
+    const struct func *f = func_of(oid);
+
+    return f != NULL || oid < BUILTIN_FIRST_FUNC || oid >= PG_OID_FIRST_OBJECT
+               ? f
+               : aggregate_of_oid(oid, room);
+}
+
 const char *pg_proc_name(int64_t oid, struct arena *mem)
 {
     struct search s = {.oid = builtin_current_oid(oid, false), .mem = mem};
-    const struct func *f = func_of(oid);
+    struct aggregate_signature room;
+    const struct func *f = routine_of(oid, &room);
 
     if (f != NULL)
         return f->name;
@@ -107,7 +125,8 @@ const char *pg_proc_name(int64_t oid, struct arena *mem)
 
 const char *pg_proc_arguments(int64_t oid, struct arena *mem)
 {
-    const struct func *f = func_of(oid);
+    struct aggregate_signature room;
+    const struct func *f = routine_of(oid, &room);
     const char *out = "";
 
     for (int i = 0; f != NULL && i < f->n_args; i++)
@@ -119,7 +138,8 @@ const char *pg_proc_arguments(int64_t oid, struct arena *mem)
 
 const char *pg_proc_result(int64_t oid)
 {
-    const struct func *f = func_of(oid);
+    struct aggregate_signature room;
+    const struct func *f = routine_of(oid, &room);
 
     return f == NULL ? NULL : func_declared(f->result).name;
 }
@@ -182,6 +202,7 @@ static bool is_array_input(const struct pg_signature *s)
 
 uint32_t pg_signature_oid(const struct pg_signature *s)
 {
+    struct aggregate_signature a;
     const struct func *f;
 
     if (is_array_input(s))
@@ -189,12 +210,16 @@ uint32_t pg_signature_oid(const struct pg_signature *s)
     for (size_t i = 0; (f = s->oper ? oper_at(i) : func_at(i)) != NULL; i++)
         if (takes(f, s))
             return s->oper ? builtin_oid(f, true) : oid_of(f);
+    for (size_t at = 0; !s->oper && aggregate_next_signature(&at, &a);)
+        if (takes(&a.func, s))
+            return oid_of(&a.func);
     return 0;
 }
 
 const char *pg_signature_text(int64_t oid, bool oper, struct arena *mem)
 {
-    const struct func *f = pg_builtin(oid, oper);
+    struct aggregate_signature room;
+    const struct func *f = oper ? pg_builtin(oid, true) : routine_of(oid, &room);
     const char *name = oper ? pg_oper_name(oid) : pg_proc_name(oid, mem), *copy;
     struct buf out = {0};
 
@@ -236,7 +261,7 @@ static struct datum *put_proc(struct virtual_rows *out, int64_t oid, const char 
     return row;
 }
 
-static void put_func(struct virtual_rows *out, const struct func *f)
+static struct datum *put_func(struct virtual_rows *out, const struct func *f)
 {
     static const char *const volatility[] = {
         [FUNC_IMMUTABLE] = "i", [FUNC_STABLE] = "s", [FUNC_VOLATILE] = "v"};
@@ -252,6 +277,9 @@ static void put_func(struct virtual_rows *out, const struct func *f)
     row[pg_proc_provariadic].i = f->variadic ? args[f->n_args - 1] : 0;
     row[pg_proc_prorettype].i = func_declared(f->result).oid;
     pg_put_numbers(&row[pg_proc_proargtypes], args, (size_t)f->n_args, out->mem);
+    if (f->window != WINDOW_NONE)
+        row[pg_proc_prokind].s = bytes_str("w");
+    return row;
 }
 
 static bool put_io(void *arg, enum sql_type t, enum pg_io io)
@@ -266,6 +294,7 @@ static bool put_io(void *arg, enum sql_type t, enum pg_io io)
 static enum status fill_proc(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
 {
+    struct aggregate_signature a;
     const struct func *f;
 
     (void)err;
@@ -274,7 +303,11 @@ static enum status fill_proc(const struct virtual_source *from, struct virtual_r
             pg_put_function(from, out, &from->catalog->objects[i]);
     }
     for (size_t i = 0; (f = func_at(i)) != NULL; i++)
-        put_func(out, f);
+        (void)put_func(out, f);
+    for (size_t at = 0; aggregate_next_signature(&at, &a);) {
+        a.func.lax = true;
+        put_func(out, &a.func)[pg_proc_prokind].s = bytes_str("a");
+    }
     (void)each_io(put_io, out);
     for (enum trigger_builtin b = TRIGGER_TSVECTOR; b <= TRIGGER_TSVECTOR_COLUMN; b++) {
         struct datum *row = put_proc(out, PG_OID_BUILTIN_TRIGGERS + b, trigger_builtin_name(b));
@@ -313,11 +346,27 @@ static uint32_t call_oid(struct aggregate_call call)
     return call.builtin != NULL ? pg_proc_named(bytes_str(call.builtin)) : pg_oid(call.id);
 }
 
-/* Those that users have defined. */
+/* The steps of a built-in aggregate are no functions that SQL could call. */
+static void put_builtin_aggregates(struct virtual_rows *out)
+{
+    struct aggregate_signature a;
+
+    for (size_t at = 0; aggregate_next_signature(&at, &a);) {
+        struct datum *row = PG_ROW(out, aggregate);
+
+        row[pg_aggregate_aggfnoid].i = oid_of(&a.func);
+        row[pg_aggregate_aggkind].s = pg_letter(out->mem, a.kind);
+        row[pg_aggregate_aggnumdirectargs].i = a.n_direct;
+        row[pg_aggregate_aggfinalmodify].s = row[pg_aggregate_aggmfinalmodify].s = bytes_str("r");
+        row[pg_aggregate_aggtranstype].i = func_declared(a.func.result).oid;
+    }
+}
+
 static enum status fill_aggregate(const struct virtual_source *from, struct virtual_rows *out,
                                   struct err *err)
 {
     (void)err;
+    put_builtin_aggregates(out);
     for (size_t i = 0; i < from->catalog->n_objects; i++) {
         const struct object *o = &from->catalog->objects[i];
         const struct aggregate_def *a = o->function != NULL ? o->function->aggregate : NULL;

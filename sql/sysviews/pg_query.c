@@ -283,6 +283,7 @@ static void print_from(struct printer *p, const struct from_item *item, const st
 {
     size_t i = w->next;
 
+    p->failed |= item->kind == FROM_TABLE && item->table.sample != NULL;
     if (item->kind == FROM_JOIN) {
         print_join(p, item, j, w);
         return;

@@ -176,36 +176,29 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
                                               .n_columns = ix->n_parts + ix->n_included});
 
         row[pg_class_relowner].i = pg_role_oid(o->owner);
-        if (index_is_inverted(ix))
-            row[pg_class_relam].i = index_is_hash(ix) ? PG_OID_HASH : PG_OID_GIN;
+        row[pg_class_relam].i = pg_method_of(ix);
         row[pg_class_relhassubclass].b = pg_index_has_partitions(from->catalog, t, ix);
         row[pg_class_relispartition].b = ix->parent_link != 0;
-        if (creates_indexes || (ix->primary && pg_creates_key(from->env, t)))
-            pg_put_created_with_table(&row[pg_class_reloptions], from, out->mem);
+        pg_put_index_options(&row[pg_class_reloptions], from, ix,
+                             creates_indexes || (ix->primary && pg_creates_key(from->env, t)),
+                             out->mem);
     }
 }
-
-/* The argument of the functions that add rows about the tables of pg_catalog. */
-struct system_rows {
-    const struct virtual_source *from;
-    struct virtual_rows *out;
-};
 
 static void put_system_class(void *arg, const struct pg_table *t)
 {
     const struct system_rows *rows = arg;
+    struct datum *row;
 
     if (!scope_has_builtin(rows->from, t->oid, t->table.name))
         return;
-    put_class(rows->out,
-              &(struct relation){.oid = t->oid,
-                                 .schema = t->oid >= PG_OID_INFO && t->oid < PG_OID_FIRST_OBJECT
-                                               ? PG_OID_INFO
-                                               : PG_OID_CATALOG,
-                                 .name = t->table.name,
-                                 .kind = t->kind,
-                                 .rows = t->kind == 'r' ? -1 : 0,
-                                 .n_columns = t->table.n_columns});
+    row = put_class(rows->out, &(struct relation){.oid = t->oid,
+                                                  .schema = pg_table_schema(t),
+                                                  .name = t->table.name,
+                                                  .kind = t->kind,
+                                                  .rows = t->kind == 'r' ? -1 : 0,
+                                                  .n_columns = t->table.n_columns});
+    row[pg_class_reltype].i = pg_table_row_type(t);
 }
 
 /* Where a sequence differs from its table in this, pg_dump writes ALTER SEQUENCE ... SET LOGGED. */

@@ -146,29 +146,6 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
     return st;
 }
 
-PG_TABLE(settings, PG_SETTINGS);
-
-static void put_setting(void *arg, const char *name, const char *value, const char *what)
-{
-    struct virtual_rows *out = arg;
-    struct datum *row = PG_ROW(out, settings);
-
-    pg_put_text(&row[pg_settings_name], arena_strdup(out->mem, name));
-    pg_put_text(&row[pg_settings_setting], arena_strdup(out->mem, value));
-    pg_put_text(&row[pg_settings_short_desc], what == NULL ? NULL : arena_strdup(out->mem, what));
-    pg_put_text(&row[pg_settings_context], "user");
-    pg_put_text(&row[pg_settings_vartype], "string");
-}
-
-static enum status fill_settings(const struct virtual_source *from, struct virtual_rows *out,
-                                 struct err *err)
-{
-    (void)err;
-    if (from->env->catalog != NULL)
-        from->env->catalog->each_setting(from->env->catalog->arg, put_setting, out);
-    return ST_OK;
-}
-
 PG_TABLE(cursors, PG_CURSORS);
 
 static void put_cursor(void *arg, const struct func_cursor *c)
@@ -227,7 +204,6 @@ static const struct pg_table shown[] = {
     PG_ENTRY(12038, 'v', matviews, fill_matviews),
     PG_ENTRY(12043, 'v', indexes, fill_indexes),
     PG_ENTRY(12048, 'v', sequences, fill_sequences),
-    PG_ENTRY(12104, 'v', settings, fill_settings),
     PG_ENTRY(12077, 'v', cursors, fill_cursors),
     PG_ENTRY(12095, 'v', prepared_statements, fill_prepared),
 };

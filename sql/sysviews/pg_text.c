@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/stored_settings.h"
+#include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/exclusion.h"
 #include "sql/catalog/index_collations.h"
@@ -241,8 +242,7 @@ static void put_parts(const struct pg_text_source *from, struct buf *out, const 
         buf_put_str(out, i > 0 ? ", " : "");
         buf_put_str(out, pg_column_text(from, t, ix->parts[i].column));
         buf_put_str(out, index_collate_text(from->catalog, from->env->path, t, ix, i, from->mem));
-        buf_put_str(out,
-                    term_class_text(from->catalog, from->env->path, ix->classes[i], from->mem));
+        buf_put_str(out, index_class_text(from->catalog, from->env->path, ix, i, from->mem));
         buf_put_str(out, directions ? index_order_text(ix->parts[i].dir) : "");
     }
     buf_put_str(out, ")");
@@ -280,8 +280,8 @@ const char *pg_exclusion_text(const struct pg_text_source *from, const struct ta
 static void put_index_options(const struct pg_text_source *from, struct buf *out,
                               const struct table *t, const struct index *ix);
 
-const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
-                        const struct index *ix)
+static const char *key_text(const struct pg_text_source *from, const struct table *t,
+                            const struct index *ix, const char *options)
 {
     struct buf out = {0};
 
@@ -293,8 +293,22 @@ const char *pg_key_text(const struct pg_text_source *from, const struct table *t
     buf_put_str(&out, ix->nulls_same ? "NULLS NOT DISTINCT " : "");
     put_parts(from, &out, t, ix, false);
     pg_put_included(&out, t, ix);
+    if (options != NULL)
+        buf_printf(&out, " WITH (%s)", options);
     put_deferrable(&out, ix->deferrable, ix->deferred);
     return buf_finish(&out, from->mem);
+}
+
+const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
+                        const struct index *ix)
+{
+    return key_text(from, t, ix, NULL);
+}
+
+const char *pg_key_text_with_options(const struct pg_text_source *from, const struct table *t,
+                                     const struct index *ix)
+{
+    return key_text(from, t, ix, declared_options_text(ix->declared, from->mem));
 }
 
 static const char *part_name(const struct column *c, struct arena *mem)
@@ -352,13 +366,16 @@ static void put_index_options(const struct pg_text_source *from, struct buf *out
                               const struct table *t, const struct index *ix)
 {
     const char *zone = zone_in_dump(from, t, ix);
+    const char *declared = declared_options_text(ix->declared, from->mem);
     bool is_early = pg_creates_indexes(from->catalog, from->env, t);
 
-    if (zone == NULL && !is_early)
+    if (zone == NULL && !is_early && declared == NULL)
         return;
-    buf_put_str(out, is_early ? " WITH (" OPTION_CREATED_WITH_TABLE "='true'" : " WITH (");
+    buf_printf(out, " WITH (%s", declared != NULL ? declared : "");
+    if (is_early)
+        buf_printf(out, "%s" OPTION_CREATED_WITH_TABLE "='true'", declared != NULL ? ", " : "");
     if (zone != NULL) {
-        buf_put_str(out, is_early ? ", " OPTION_TIME_ZONE "=" : OPTION_TIME_ZONE "=");
+        buf_printf(out, "%s" OPTION_TIME_ZONE "=", is_early || declared != NULL ? ", " : "");
         deparse_literal(out, &(struct datum){.type = TYPE_UNKNOWN, .s = bytes_str(zone)});
     }
     buf_put_u8(out, ')');

@@ -4,7 +4,7 @@
 #include "sql/catalog/names.h"
 #include "sql/func/func_poly.h"
 #include "sql/sysviews/pg_int.h"
-#include "sql/types/range.h"
+#include "sql/types/multirange.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 
@@ -75,7 +75,9 @@ static const char *const type_names[TYPE_ARRAYS] = {[TYPE_UNKNOWN] = "unknown",
 const char *pg_type_name(enum sql_type t, struct arena *mem)
 {
     t = type_kind(t);
-    return type_is_array(t) ? arena_printf(mem, "_%s", type_names[type_item_of(t)]) : type_names[t];
+    if (type_is_array(t))
+        return arena_printf(mem, "_%s", pg_type_name(type_item_of(t), mem));
+    return type_names[t] != NULL ? type_names[t] : type_info(t)->name;
 }
 
 struct pg_layout pg_layout(enum sql_type t)
@@ -89,7 +91,8 @@ struct pg_layout pg_layout(enum sql_type t)
     bool mac = one == TYPE_MACADDR || one == TYPE_MACADDR8;
     bool wide = (len == 8 && !mac) || one == TYPE_INTERVAL || one == TYPE_TIMETZ ||
                 type_is_row(one) || one == TYPE_INT8RANGE || one == TYPE_TSRANGE ||
-                one == TYPE_TSTZRANGE;
+                one == TYPE_TSTZRANGE || one == TYPE_INT8MULTIRANGE || one == TYPE_TSMULTIRANGE ||
+                one == TYPE_TSTZMULTIRANGE;
     struct pg_layout out = {.len = array ? -1 : len};
 
     out.align = wide ? 'd' : array || mac || len == 4 || len < 0 ? 'i' : len == 2 ? 's' : 'c';
@@ -120,6 +123,7 @@ static struct datum *put_type(struct virtual_rows *out, enum sql_type t)
         layout.len > 0 && layout.len <= 8 && t != TYPE_MACADDR && t != TYPE_MACADDR8;
     row[pg_type_typtype].s = bytes_str(type_is_record(t) && type_user_id(t) == 0 ? "p"
                                        : type_is_range(t)                        ? "r"
+                                       : type_is_multirange(t)                   ? "m"
                                                                                  : "b");
     row[pg_type_typcategory].s = pg_letter(out->mem, info->category);
     row[pg_type_typispreferred].b = type_ops(t)->preferred;
@@ -167,6 +171,8 @@ static void put_domain(const struct virtual_source *from, struct virtual_rows *o
     name_type(from, row, o, out->mem);
     row[pg_type_oid].i = type_oid(type);
     row[pg_type_typtype].s = bytes_str("d");
+    if (type_is_composite(d->base))
+        row[pg_type_typcategory].s = bytes_str("C");
     row[pg_type_typispreferred].b = false;
     row[pg_type_typarray].i = type_is_array(d->base) ? 0 : type_oid(type_array_of(type));
     row[pg_type_typnotnull].b = d->not_null;
@@ -210,21 +216,41 @@ static void put_builtin(const struct virtual_source *from, struct virtual_rows *
         put_type(out, t)[pg_type_typnamespace].i = pg_extension_schema(installed);
 }
 
-/* A type that only the result of a function can have. */
+/* A type that only the definition of a function can have. */
 static void put_pseudo_type(const struct virtual_source *from, struct virtual_rows *out,
-                            uint32_t oid)
+                            uint32_t oid, const char *name)
 {
     struct datum *row;
 
-    if (!scope_has_builtin(from, oid, func_result_only_name(oid)))
+    if (name[0] == '"')
+        name = arena_strndup(out->mem, name + 1, strlen(name) - 2);
+    if (!scope_has_builtin(from, oid, name))
         return;
     row = put_type(out, TYPE_INT4);
     row[pg_type_oid].i = oid;
-    row[pg_type_typname].s = bytes_str(func_result_only_name(oid));
+    row[pg_type_typname].s = bytes_str(name);
     row[pg_type_typtype].s = bytes_str("p");
     row[pg_type_typcategory].s = bytes_str("P");
     row[pg_type_typarray].i = row[pg_type_typinput].i = row[pg_type_typoutput].i = 0;
     row[pg_type_typreceive].i = row[pg_type_typsend].i = 0;
+}
+
+static void put_system_row_type(void *arg, const struct pg_table *t)
+{
+    const struct system_rows *rows = arg;
+    struct datum *row;
+
+    if (!scope_has_builtin(rows->from, pg_table_row_type(t), t->table.name) &&
+        !scope_has_builtin(rows->from, t->oid, t->table.name))
+        return;
+    row = put_type(rows->out, TYPE_RECORD);
+    row[pg_type_oid].i = pg_table_row_type(t);
+    row[pg_type_typname].s = bytes_str(t->table.name);
+    row[pg_type_typnamespace].i = pg_table_schema(t);
+    row[pg_type_typtype].s = bytes_str("c");
+    row[pg_type_typcategory].s = bytes_str("C");
+    row[pg_type_typrelid].i = t->oid;
+    row[pg_type_typarray].i = 0;
 }
 
 static enum status fill_type(const struct virtual_source *from, struct virtual_rows *out,
@@ -236,8 +262,11 @@ static enum status fill_type(const struct virtual_source *from, struct virtual_r
             scope_has_builtin(from, type_oid((enum sql_type)t),
                               pg_type_name((enum sql_type)t, out->mem)))
             put_builtin(from, out, (enum sql_type)t);
-    put_pseudo_type(from, out, FUNC_OID_VOID);
-    put_pseudo_type(from, out, FUNC_OID_TRIGGER);
+    for (uint32_t oid = FUNC_OID_VOID; oid <= FUNC_OID_TRIGGER; oid++)
+        put_pseudo_type(from, out, oid, func_result_only_name(oid));
+    for (uint32_t i = 0, oid; (oid = func_polymorphic_oid_at(i)) != 0; i++)
+        put_pseudo_type(from, out, oid, func_polymorphic_name(oid));
+    pg_each_table(put_system_row_type, &(struct system_rows){from, out});
     for (size_t i = 0; i < scope_n_objects(from); i++) {
         const struct object *o = scope_object_by_id(from, i);
         struct datum *row;
@@ -287,6 +316,7 @@ static enum status fill_range(const struct virtual_source *from, struct virtual_
 
         row[pg_range_rngtypid].i = type_oid(t);
         row[pg_range_rngsubtype].i = type_oid(range_subtype(t));
+        row[pg_range_rngmultitypid].i = type_oid(multirange_type_of(t));
         row[pg_range_rngsubopc].i = pg_opclass_of(range_subtype(t));
     }
     return ST_OK;

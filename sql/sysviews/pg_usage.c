@@ -229,6 +229,10 @@ static const struct pg_table tables[] = {
     PG_ENTRY(12196, 'v', statio_all_indexes, fill_index_io),
     USER_VIEW(12205, "pg_statio_user_indexes", statio_all_indexes_columns, fill_index_io),
     PG_ENTRY(12901, 'v', stat_database, fill_databases),
+    USER_VIEW(12950, "pg_stat_sys_tables", stat_all_tables_columns, pg_fill_nothing),
+    USER_VIEW(12951, "pg_statio_sys_tables", statio_all_tables_columns, pg_fill_nothing),
+    USER_VIEW(12952, "pg_stat_sys_indexes", stat_all_indexes_columns, pg_fill_nothing),
+    USER_VIEW(12953, "pg_statio_sys_indexes", statio_all_indexes_columns, pg_fill_nothing),
     PG_ENTRY(12902, 'v', stat_database_conflicts, fill_conflicts),
 };
 const struct pg_tables pg_usage = {tables, sizeof tables / sizeof tables[0]};

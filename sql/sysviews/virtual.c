@@ -587,4 +587,5 @@ static uint32_t oid_of(const struct virtual_table *v)
     return virtual_pg_oid(v->schema, v->name);
 }
 
-const struct system_views system_views = {virtual_table_find, oid_of, &virtual_sequence};
+const struct system_views system_views = {virtual_table_find, oid_of, &virtual_sequence,
+                                          virtual_pg_query};

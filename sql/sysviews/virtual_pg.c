@@ -4,20 +4,24 @@
  */
 #include "sql/sysviews/virtual_pg.h"
 
+#include "base/check.h"
+#include "base/text.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/temp_guard.h"
+#include "sql/sysviews/pg_derived.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
 #include "sql/types/type_ops.h"
 
 static const struct pg_tables *const groups[] = {
-    &pg_relations,  &pg_details,      &pg_dependencies, &pg_fixed, &pg_procs,    &pg_types,
-    &info_schema,   &pg_shown,        &pg_who,          &pg_stats, &pg_activity, &pg_statements,
-    &pg_monitoring, &pg_replication,  &pg_opclasses,    &pg_usage, &pg_triggers, &pg_row_policies,
-    &pg_extensions, &pg_partitioning, &info_usage};
+    &pg_relations, &pg_details,       &pg_dependencies, &pg_fixed,       &pg_procs,
+    &pg_types,     &info_schema,      &pg_shown,        &pg_who,         &pg_stats,
+    &pg_activity,  &pg_statements,    &pg_monitoring,   &pg_replication, &pg_opclasses,
+    &pg_usage,     &pg_triggers,      &pg_row_policies, &pg_extensions,  &pg_partitioning,
+    &info_usage,   &pg_setting_views, &pg_derived,      &pg_absent,      &info_derived};
 
 static const struct pg_table *find(const char *schema, const char *name, int64_t oid)
 {
@@ -62,6 +66,79 @@ uint32_t virtual_pg_oid(const char *schema, const char *name)
     const struct pg_table *t = find(schema, name, 0);
 
     return t == NULL ? 0 : t->oid;
+}
+
+uint32_t pg_table_schema(const struct pg_table *t)
+{
+    return t->oid >= PG_OID_INFO && t->oid < PG_OID_FIRST_OBJECT ? PG_OID_INFO : PG_OID_CATALOG;
+}
+
+/* PostgreSQL fixes only a few of these oids. The others follow from that of the relation, and lie
+ * above those of the built-in types. */
+uint32_t pg_table_row_type(const struct pg_table *t)
+{
+    enum { SHIFTED_BELOW = 7000, ROW_TYPE_SHIFT = 5700 };
+    static const uint32_t fixed[][2] = {{PG_OID_TYPE, 71},        {PG_OID_ATTRIBUTE, 75},
+                                        {PG_OID_PROC, 81},        {PG_OID_CLASS, 83},
+                                        {PG_OID_DATABASES, 1248}, {PG_OID_AUTHID, 2842}};
+
+    for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++) {
+        if (fixed[i][0] == t->oid)
+            return fixed[i][1];
+    }
+    return t->oid < SHIFTED_BELOW ? t->oid + ROW_TYPE_SHIFT : t->oid;
+}
+
+uint32_t virtual_pg_row_type(const char *schema, const char *name)
+{
+    const struct pg_table *t = find(schema, name, 0);
+
+    return t == NULL ? 0 : pg_table_row_type(t);
+}
+
+const struct virtual_table *virtual_pg_by_row_type(int64_t oid)
+{
+    for (size_t g = 0; oid < PG_OID_FIRST_OBJECT && g < sizeof groups / sizeof groups[0]; g++) {
+        for (size_t i = 0; i < groups[g]->n; i++) {
+            if (pg_table_row_type(&groups[g]->items[i]) == oid)
+                return &groups[g]->items[i].table;
+        }
+    }
+    return NULL;
+}
+
+const char *virtual_pg_query(const struct virtual_table *v, struct arena *mem)
+{
+    const struct pg_derived *query = find(v->schema, v->name, 0)->query;
+    struct buf sql = {0};
+
+    for (size_t i = 0; i < v->n_columns; i++) {
+        const char *name = v->columns[i].name, *value = query->values[i];
+
+        buf_printf(&sql, "%s CAST(%s AS %s) AS \"%s\"", i == 0 ? "SELECT" : ",",
+                   value != NULL ? value : name, type_info(v->columns[i].type)->name, name);
+    }
+    buf_printf(&sql, " %s", query->from);
+    return buf_finish(&sql, mem);
+}
+
+enum status virtual_pg_rows(const struct virtual_source *from, const char *name,
+                            const struct func_columns *columns, struct arena *mem,
+                            struct func_view_rows *out, struct err *err)
+{
+    const struct virtual_table *v = virtual_pg_find(NULL, name);
+    struct virtual_rows rows = {.mem = mem, .n_columns = v->n_columns};
+    enum status st = virtual_fill(v, from, &rows, err);
+
+    for (size_t i = 0, k = 0; i < columns->n; i++, k++) {
+        while (k < v->n_columns && strcmp(v->columns[k].name, columns->names[i]) != 0)
+            k++;
+        ASSERT(k < v->n_columns);
+        for (size_t r = 0; r < rows.n; r++)
+            rows.rows[r][i] = rows.rows[r][k];
+    }
+    *out = (struct func_view_rows){rows.rows, rows.n};
+    return st;
 }
 
 bool pg_relation(const struct catalog *c, const struct search_path *path, int64_t oid,

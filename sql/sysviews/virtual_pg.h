@@ -16,6 +16,15 @@ const struct virtual_table *virtual_pg_find(const char *schema, const char *name
 /* The same by its oid, and the oid by its name; 0: there is none. */
 const struct virtual_table *virtual_pg_by_oid(int64_t oid);
 uint32_t virtual_pg_oid(const char *schema, const char *name);
+/* The row type of such a table by its name, and the reverse; 0 and NULL: there is none. */
+uint32_t virtual_pg_row_type(const char *schema, const char *name);
+const struct virtual_table *virtual_pg_by_row_type(int64_t oid);
+/* Returns the query of a view that has no `fill` function. */
+const char *virtual_pg_query(const struct virtual_table *v, struct arena *mem);
+/* For func_catalog.view_rows. */
+enum status virtual_pg_rows(const struct virtual_source *from, const char *name,
+                            const struct func_columns *columns, struct arena *mem,
+                            struct func_view_rows *out, struct err *err) MRD_CHECKED;
 
 /* What pg_class has under an oid: an object, an index, or a table of pg_catalog. */
 struct pg_relation {
@@ -58,6 +67,11 @@ const char *pg_exclusion_text(const struct pg_text_source *from, const struct ta
 /* "PRIMARY KEY (a, b)", or the text of any other constraint that is an index. */
 const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
                         const struct index *ix);
+/* The same with its storage options, for a dump. */
+const char *pg_key_text_with_options(const struct pg_text_source *from, const struct table *t,
+                                     const struct index *ix);
+/* pg_opclass.c: the name of the type's default class; empty if it has none. */
+const char *pg_opclass_name(enum sql_type type);
 /* pg_trigger.c: "CREATE TRIGGER ..." */
 const char *pg_trigger_text(const struct pg_text_source *from, const struct object *o);
 /* pg_policy.c: "CREATE POLICY ..." */

@@ -9,7 +9,9 @@
 #include "sql/types/array.h"
 #include "sql/types/bits.h"
 #include "sql/types/cast_int.h"
+#include "sql/types/hstore.h"
 #include "sql/types/inet.h"
+#include "sql/types/multirange.h"
 #include "sql/types/numeric.h"
 
 static enum status range_error(enum sql_type t, struct err *err)
@@ -283,6 +285,22 @@ static const struct entry casts[TYPE_COUNT][TYPE_COUNT] = {
     TEXT_FORM(TSRANGE, false),
     TEXT_FORM(TSTZRANGE, false),
     TEXT_FORM(DATERANGE, false),
+    TEXT_FORM(INT4MULTIRANGE, true),
+    TEXT_FORM(INT8MULTIRANGE, true),
+    TEXT_FORM(NUMMULTIRANGE, true),
+    TEXT_FORM(TSMULTIRANGE, false),
+    TEXT_FORM(TSTZMULTIRANGE, false),
+    TEXT_FORM(DATEMULTIRANGE, false),
+    CAST(INT4RANGE, INT4MULTIRANGE, EXPLICIT, cast_to_multirange),
+    CAST(INT8RANGE, INT8MULTIRANGE, EXPLICIT, cast_to_multirange),
+    CAST(NUMRANGE, NUMMULTIRANGE, EXPLICIT, cast_to_multirange),
+    CAST(TSRANGE, TSMULTIRANGE, EXPLICIT, cast_to_multirange),
+    CAST(TSTZRANGE, TSTZMULTIRANGE, EXPLICIT, cast_to_multirange),
+    CAST(DATERANGE, DATEMULTIRANGE, EXPLICIT, cast_to_multirange),
+    TEXT_FORM(HSTORE, true),
+    ONE(TYPE_ARRAY_OF(TEXT), TYPE_HSTORE, EXPLICIT, true, false, cast_to_hstore),
+    CAST(HSTORE, JSON, EXPLICIT, cast_hstore_to_json),
+    CAST(HSTORE, JSONB, EXPLICIT, cast_hstore_to_json),
     RELABEL(CIDR, INET),
     CAST(INET, CIDR, ASSIGNMENT, cast_inet_to_cidr),
     CAST(MACADDR, MACADDR8, IMPLICIT, cast_to_macaddr8),

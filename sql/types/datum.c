@@ -14,6 +14,7 @@
 #include "sql/types/collator.h"
 #include "sql/types/composite.h"
 #include "sql/types/env.h"
+#include "sql/types/hstore.h"
 #include "sql/types/numeric.h"
 #include "sql/types/record.h"
 #include "sql/types/text_rules.h"
@@ -79,6 +80,13 @@ const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_un
                                                        [TYPE_TSQUERY] = &type_tsquery,
                                                        [TYPE_REGCONFIG] = &type_regconfig,
                                                        [TYPE_XID] = &type_xid,
+                                                       [TYPE_HSTORE] = &type_hstore,
+                                                       [TYPE_INT4MULTIRANGE] = &type_multiranges[0],
+                                                       [TYPE_INT8MULTIRANGE] = &type_multiranges[1],
+                                                       [TYPE_NUMMULTIRANGE] = &type_multiranges[2],
+                                                       [TYPE_TSMULTIRANGE] = &type_multiranges[3],
+                                                       [TYPE_TSTZMULTIRANGE] = &type_multiranges[4],
+                                                       [TYPE_DATEMULTIRANGE] = &type_multiranges[5],
 #define ARRAY_ENTRY(T) [TYPE_ARRAY_OF(T)] = &type_arrays[TYPE_##T - TYPE_BOOL],
                                                        TYPES_OF_ITEMS(ARRAY_ENTRY)};
 
@@ -269,7 +277,7 @@ static const struct charset *wire_charset(enum sql_type t, const struct func_env
         return NULL;
     return t == TYPE_UNKNOWN || t == TYPE_TEXT || t == TYPE_VARCHAR || t == TYPE_BPCHAR ||
                    t == TYPE_NAME || t == TYPE_JSON || t == TYPE_JSONB || t == TYPE_JSONPATH ||
-                   t == TYPE_CITEXT || has_words(t) || type_ops(t)->send == NULL
+                   t == TYPE_CITEXT || t == TYPE_HSTORE || has_words(t) || type_ops(t)->send == NULL
                ? env->style->charset
                : NULL;
 }
@@ -278,8 +286,9 @@ static enum status decode_wire(enum sql_type t, const struct charset *charset, s
                                struct arena *mem, struct err *err)
 {
     struct buf text = {0};
-    enum status st = has_words(t) ? ts_wire_decode(t, charset, *io, &text, err)
-                                  : charset_decode(charset, *io, &text, err);
+    enum status st = has_words(t)       ? ts_wire_decode(t, charset, *io, &text, err)
+                     : t == TYPE_HSTORE ? hstore_wire_decode(charset, *io, &text, err)
+                                        : charset_decode(charset, *io, &text, err);
 
     if (st == ST_OK && text.len > io->len)
         *io = arena_copy(mem, buf_bytes(&text));
@@ -295,6 +304,10 @@ void datum_send(const struct datum *d, const struct func_env *env, struct buf *o
     struct bytes text;
 
     ASSERT(!d->null);
+    if (charset != NULL && d->type == TYPE_HSTORE) {
+        hstore_wire_encode(charset, d->s, out);
+        return;
+    }
     if (type_is_array(d->type)) {
         array_send(d, env, out);
     } else if (type_is_row(d->type)) {

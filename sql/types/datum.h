@@ -68,13 +68,20 @@ enum sql_type {
     TYPE_TSRANGE,
     TYPE_TSTZRANGE,
     TYPE_DATERANGE,
-    TYPE_CITEXT,    /* text that is compared in lower case; it belongs to an extension */
-    TYPE_TSVECTOR,  /* see tsvector.h */
-    TYPE_TSQUERY,   /* see tsquery.h */
-    TYPE_REGCONFIG, /* see ts_config.h */
-    TYPE_XID,       /* xmin: an oid in all but its name */
+    TYPE_CITEXT,         /* text that is compared in lower case; it belongs to an extension */
+    TYPE_TSVECTOR,       /* see tsvector.h */
+    TYPE_TSQUERY,        /* see tsquery.h */
+    TYPE_REGCONFIG,      /* see ts_config.h */
+    TYPE_XID,            /* xmin: an oid in all but its name */
+    TYPE_INT4MULTIRANGE, /* in the order of the ranges: see multirange.h */
+    TYPE_INT8MULTIRANGE,
+    TYPE_NUMMULTIRANGE,
+    TYPE_TSMULTIRANGE,
+    TYPE_TSTZMULTIRANGE,
+    TYPE_DATEMULTIRANGE,
+    TYPE_HSTORE, /* see hstore.h; it belongs to an extension */
     TYPE_ARRAYS, /* from here on, in the same order, the arrays of those above: type_array_of() */
-    TYPE_COUNT = TYPE_ARRAYS + TYPE_XID
+    TYPE_COUNT = TYPE_ARRAYS + TYPE_HSTORE
 };
 
 /*

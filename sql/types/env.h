@@ -217,6 +217,12 @@ struct func_stop {
 /* What pg_table_size() and its relatives measure. */
 enum func_size { SIZE_OF_RELATION, SIZE_OF_INDEXES, SIZE_OF_ALL, SIZE_OF_DATABASE };
 
+struct func_columns; /* sql/func/func.h */
+struct func_view_rows {
+    struct datum **items;
+    size_t n;
+};
+
 struct func_user;
 struct job; /* txn/jobs/jobs.h */
 
@@ -297,6 +303,9 @@ struct func_catalog {
     /* Appends, as items of an array, the sessions for which session `pid` waits. Returns their
      * number. */
     size_t (*blockers)(void *arg, int64_t pid, struct buf *out);
+    /* Reads some columns of a view of pg_catalog. They are named in the view's order. */
+    enum status (*view_rows)(void *arg, const char *view, const struct func_columns *columns,
+                             struct arena *mem, struct func_view_rows *out, struct err *err);
     void (*note_call)(void *arg, const struct object *routine); /* may be NULL */
     void *arg;
     bool *seeded; /* setseed() sets it; may be NULL */

@@ -43,6 +43,40 @@ int range_bound_cmp(const struct range_bound *a, const struct range_bound *b);
 /* Appends a code that sorts as range_bound_cmp() does. No code is a prefix of another. */
 void range_put_bound_key(struct buf *out, const struct range_bound *b);
 
+/* Returns the bound of what lies on the other side of b. */
+static inline struct range_bound range_bound_beyond(const struct range_bound *b)
+{
+    return (struct range_bound){b->value, !b->inclusive, !b->upper};
+}
+
+static inline bool range_includes(const struct range *a, const struct range *b)
+{
+    return b->empty || (!a->empty && range_bound_cmp(&a->lower, &b->lower) <= 0 &&
+                        range_bound_cmp(&a->upper, &b->upper) >= 0);
+}
+
+static inline bool range_precedes(const struct range *a, const struct range *b)
+{
+    return !a->empty && !b->empty && range_bound_cmp(&a->upper, &b->lower) < 0;
+}
+
+static inline bool range_overlaps(const struct range *a, const struct range *b)
+{
+    return !a->empty && !b->empty && !range_precedes(a, b) && !range_precedes(b, a);
+}
+
+/* Discrete ranges are canonical, so they too meet only in a value that exactly one of them has. */
+static inline bool range_bounds_meet(const struct range_bound *end, const struct range_bound *start)
+{
+    return !end->value.null && !start->value.null && end->inclusive != start->inclusive &&
+           datum_cmp(&end->value, &start->value) == 0;
+}
+
+static inline bool range_touches(const struct range *a, const struct range *b)
+{
+    return range_bounds_meet(&a->upper, &b->lower) || range_bounds_meet(&b->upper, &a->lower);
+}
+
 /* range_text.c */
 enum status range_in(const struct type_input *in, struct datum *out, struct err *err) MRD_CHECKED;
 struct bytes range_out(const struct datum *d, const struct func_env *env, struct arena *mem);

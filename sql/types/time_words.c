@@ -93,26 +93,32 @@ enum word_kind time_word(const char *s, int *out_value)
     return WORD_NONE;
 }
 
+static const struct {
+    const char *name;
+    int minutes;
+} known[] = {
+    {"z", 0},      {"zulu", 0},    {"ut", 0},       {"utc", 0},     {"uct", 0},     {"gmt", 0},
+    {"wet", 0},    {"wetdst", 60}, {"bst", 60},     {"cet", 60},    {"met", 60},    {"mez", 60},
+    {"wat", 60},   {"cest", 120},  {"cetdst", 120}, {"mest", 120},  {"mesz", 120},  {"metdst", 120},
+    {"eet", 120},  {"sast", 120},  {"ist", 120},    {"idt", 180},   {"eest", 180},  {"eetdst", 180},
+    {"eat", 180},  {"msk", 180},   {"pkt", 300},    {"npt", 345},   {"ict", 420},   {"hkt", 480},
+    {"sgt", 480},  {"awst", 480},  {"pht", 480},    {"jst", 540},   {"kst", 540},   {"acst", 570},
+    {"aest", 600}, {"acdt", 630},  {"aedt", 660},   {"nzst", 720},  {"nzt", 720},   {"nzdt", 780},
+    {"ndt", -150}, {"adt", -180},  {"brt", -180},   {"art", -180},  {"nst", -210},  {"ast", -240},
+    {"clt", -180}, {"edt", -240},  {"est", -300},   {"cdt", -300},  {"cst", -360},  {"mdt", -360},
+    {"mst", -420}, {"pdt", -420},  {"pst", -480},   {"akdt", -480}, {"akst", -540}, {"hst", -600},
+};
+
+const char *time_abbreviation_at(size_t i, int32_t *out_zone_s)
+{
+    if (i >= sizeof known / sizeof known[0])
+        return NULL;
+    *out_zone_s = known[i].minutes * 60;
+    return known[i].name;
+}
+
 bool time_abbreviation(const char *s, int32_t *out_zone_s)
 {
-    static const struct {
-        const char *name;
-        int minutes;
-    } known[] = {
-        {"z", 0},      {"zulu", 0},   {"ut", 0},       {"utc", 0},      {"uct", 0},
-        {"gmt", 0},    {"wet", 0},    {"wetdst", 60},  {"bst", 60},     {"cet", 60},
-        {"met", 60},   {"mez", 60},   {"wat", 60},     {"cest", 120},   {"cetdst", 120},
-        {"mest", 120}, {"mesz", 120}, {"metdst", 120}, {"eet", 120},    {"sast", 120},
-        {"ist", 120},  {"idt", 180},  {"eest", 180},   {"eetdst", 180}, {"eat", 180},
-        {"msk", 180},  {"pkt", 300},  {"npt", 345},    {"ict", 420},    {"hkt", 480},
-        {"sgt", 480},  {"awst", 480}, {"pht", 480},    {"jst", 540},    {"kst", 540},
-        {"acst", 570}, {"aest", 600}, {"acdt", 630},   {"aedt", 660},   {"nzst", 720},
-        {"nzt", 720},  {"nzdt", 780}, {"ndt", -150},   {"adt", -180},   {"brt", -180},
-        {"art", -180}, {"nst", -210}, {"ast", -240},   {"clt", -180},   {"edt", -240},
-        {"est", -300}, {"cdt", -300}, {"cst", -360},   {"mdt", -360},   {"mst", -420},
-        {"pdt", -420}, {"pst", -480}, {"akdt", -480},  {"akst", -540},  {"hst", -600},
-    };
-
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (strcmp(known[i].name, s) == 0) {
             *out_zone_s = known[i].minutes * 60;

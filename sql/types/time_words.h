@@ -85,6 +85,8 @@ enum word_kind {
 enum word_kind time_word(const char *s, int *out_value);
 /* Abbreviations are offsets, not places: CET is +01 in summer, too. Seconds east of UTC. */
 bool time_abbreviation(const char *s, int32_t *out_zone_s);
+/* Returns number i of them, in lower case; NULL after the last. */
+const char *time_abbreviation_at(size_t i, int32_t *out_zone_s);
 /* Of intervals, extract() and date_trunc(); UNIT_NONE if there is none of this name. */
 enum time_unit time_unit_of(struct bytes name);
 

@@ -343,4 +343,11 @@ const struct type_ops type_arrays[] = {
     ARRAY(TSQUERY, "tsquery", "tsquery", 3645, TSQUERY, NULL),
     ARRAY(REGCONFIG, "regconfig", "regconfig", 3735, OID, NULL),
     ARRAY(XID, "xid", "xid", 1011, OID, NULL),
+    ARRAY(INT4MULTIRANGE, "int4multirange", "int4multirange", 6150, INT4MULTIRANGE, NULL),
+    ARRAY(INT8MULTIRANGE, "int8multirange", "int8multirange", 6157, INT8MULTIRANGE, NULL),
+    ARRAY(NUMMULTIRANGE, "nummultirange", "nummultirange", 6151, NUMMULTIRANGE, NULL),
+    ARRAY(TSMULTIRANGE, "tsmultirange", "tsmultirange", 6152, TSMULTIRANGE, NULL),
+    ARRAY(TSTZMULTIRANGE, "tstzmultirange", "tstzmultirange", 6153, TSTZMULTIRANGE, NULL),
+    ARRAY(DATEMULTIRANGE, "datemultirange", "datemultirange", 6155, DATEMULTIRANGE, NULL),
+    ARRAY(HSTORE, "hstore", "hstore", 12965, HSTORE, NULL),
 };

@@ -30,13 +30,20 @@ static inline int type_numeric_scale(int32_t typmod)
 /* "character varying(20)", as PostgreSQL's format_type() prints it; a user's type as type_called() does. */
 const char *type_name_format(enum sql_type type, int32_t typmod, struct arena *mem);
 
-enum { CITEXT_MARK_ID = 22 }; /* stored; see sql/func/func_extension.h */
+enum { CITEXT_MARK_ID = 22, HSTORE_MARK_ID = 27 }; /* stored; see sql/func/func_extension.h */
 
 /* Returns the id by which stored SQL names the type or its items: that of a user's type, or of the
  * extension that has it. 0 for a built-in type. */
 static inline uint32_t type_mark_id(enum sql_type t)
 {
+    if (t == TYPE_HSTORE || t == type_array_of(TYPE_HSTORE))
+        return HSTORE_MARK_ID;
     return t == TYPE_CITEXT || t == type_array_of(TYPE_CITEXT) ? CITEXT_MARK_ID : type_user_id(t);
+}
+
+static inline bool type_is_of_extension(enum sql_type t)
+{
+    return type_mark_id(t) != type_user_id(t);
 }
 
 #endif

@@ -128,6 +128,9 @@ extern const struct type_ops type_tsvector;            /* tsvector.c */
 extern const struct type_ops type_tsquery;             /* tsquery.c */
 extern const struct type_ops type_regconfig, type_xid; /* type_catalog.c */
 
+extern const struct type_ops type_multiranges[]; /* multirange.c: from TYPE_INT4MULTIRANGE on */
+extern const struct type_ops type_hstore;        /* hstore.c */
+
 /* X(T) for each type that arrays can be made of: all but UNKNOWN. */
 /* clang-format off */
 #define TYPES_OF_ITEMS(X)                                                                 \
@@ -137,7 +140,10 @@ extern const struct type_ops type_regconfig, type_xid; /* type_catalog.c */
     X(REGPROCEDURE) X(REGOPER) X(REGOPERATOR) X(REGNAMESPACE) X(REGCOLLATION)             \
     X(REGROLE) X(NAME) X(CHAR) X(INT2VECTOR) X(OIDVECTOR) X(RECORD) X(ENUM) X(LSN) \
     X(TID) X(REFCURSOR) X(INET) X(CIDR) X(MACADDR) X(MACADDR8) TYPES_OF_RANGES(X) X(CITEXT) \
-    X(TSVECTOR) X(TSQUERY) X(REGCONFIG) X(XID)
+    X(TSVECTOR) X(TSQUERY) X(REGCONFIG) X(XID) TYPES_OF_MULTIRANGES(X) X(HSTORE)
+#define TYPES_OF_MULTIRANGES(X) \
+    X(INT4MULTIRANGE) X(INT8MULTIRANGE) X(NUMMULTIRANGE) X(TSMULTIRANGE) X(TSTZMULTIRANGE) \
+    X(DATEMULTIRANGE)
 #define TYPES_OF_RANGES(X) \
     X(INT4RANGE) X(INT8RANGE) X(NUMRANGE) X(TSRANGE) X(TSTZRANGE) X(DATERANGE)
 /* clang-format on */

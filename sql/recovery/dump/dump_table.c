@@ -3,6 +3,7 @@
 #include "placement/core/policy.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_settings.h"
+#include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/matview.h"
@@ -163,7 +164,7 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
             continue;
         begin_element(out);
         buf_printf(out, "CONSTRAINT %s %s", dump_ident(ix->name, d->mem),
-                   pg_key_text(&d->text, t, ix));
+                   pg_key_text_with_options(&d->text, t, ix));
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
@@ -236,9 +237,12 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
                                     t->partitioning == NULL
                                 ? inherited_residency(d, t)
                                 : NULL;
-    const char *options[7], *zone = partition_zone(d, t);
+    const char *options[8], *zone = partition_zone(d, t);
+    const char *declared = declared_options_text(t->declared, d->mem);
     size_t n = 0;
 
+    if (declared != NULL)
+        options[n++] = declared;
     if (t->query != NULL && !t->unpopulated && d->o->rows_follow)
         options[n++] = OPTION_ROWS_FOLLOW;
     if (zone != NULL)
@@ -320,7 +324,7 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
         if (is_finished(d, t, ix) && is_key(t, ix) && last_column_of(ix) == i)
             dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
-                      dump_ident(ix->name, d->mem), pg_key_text(&d->text, t, ix));
+                      dump_ident(ix->name, d->mem), pg_key_text_with_options(&d->text, t, ix));
     }
 }
 
@@ -422,17 +426,20 @@ bool dump_creates_index(const struct dump_statement *s)
                         bytes_str(s->index->exclusion != NULL ? "ALTER TABLE" : "CREATE"));
 }
 
-static void put_zone(const struct dumper *d, struct buf *out, const struct table *t,
-                     const struct index *ix)
+static void put_index_options(const struct dumper *d, struct buf *out, const struct table *t,
+                              const struct index *ix)
 {
     struct arena mem; /* for the bodies of functions, which may be of any size */
     const struct bind_options opts = {.catalog = d->catalog, .env = d->o->env, .mem = &mem};
-    const char *zone;
+    const char *zone, *declared = declared_options_text(ix->declared, d->mem);
 
     arena_init(&mem, memory_statement_limit());
     zone = stored_zone_option(&opts, t, ix);
     if (zone != NULL)
-        buf_printf(out, " WITH (" OPTION_TIME_ZONE " = %s)", dump_literal(zone, d->mem));
+        buf_printf(out, " WITH (%s%s" OPTION_TIME_ZONE " = %s)", declared != NULL ? declared : "",
+                   declared != NULL ? ", " : "", dump_literal(zone, d->mem));
+    else if (declared != NULL)
+        buf_printf(out, " WITH (%s)", declared);
     arena_fini(&mem);
 }
 
@@ -440,7 +447,7 @@ static void add_exclusion(const struct dumper *d, const struct object *o, const 
 {
     struct buf zone = {0};
 
-    put_zone(d, &zone, o->table, ix);
+    put_index_options(d, &zone, o->table, ix);
     emit_for_index(
         d, o, ix,
         arena_printf(d->mem, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
@@ -469,19 +476,19 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     }
     buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
                dump_ident(ix->name, d->mem), dump_name(d, table),
-               index_is_inverted(ix) ? arena_printf(d->mem, "USING %s ", index_method_name(ix))
-                                     : "");
+               strcmp(index_method_name(ix), "btree") != 0
+                   ? arena_printf(d->mem, "USING %s ", index_method_name(ix))
+                   : "");
     for (size_t i = 0; i < ix->n_parts; i++)
-        buf_printf(&sql, "%s%s%s%s", i > 0 ? ", " : "",
-                   pg_column_text(&d->text, t, ix->parts[i].column),
-                   index_collate_text(d->catalog, d->o->env->path, t, ix, i, d->mem),
-                   index_is_inverted(ix) ? term_class_text(d->catalog, NULL, ix->classes[i], d->mem)
-                                         : index_order_text(ix->parts[i].dir));
+        buf_printf(
+            &sql, "%s%s%s%s%s", i > 0 ? ", " : "", pg_column_text(&d->text, t, ix->parts[i].column),
+            index_collate_text(d->catalog, d->o->env->path, t, ix, i, d->mem),
+            index_class_text(d->catalog, NULL, ix, i, d->mem), index_order_text(ix->parts[i].dir));
     for (size_t i = 0; i < ix->n_included; i++)
         buf_printf(&sql, "%s%s", i > 0 ? ", " : ") INCLUDE (",
                    pg_column_text(&d->text, t, ix->included[i]));
     buf_printf(&sql, ")%s", ix->nulls_same ? " NULLS NOT DISTINCT" : "");
-    put_zone(d, &sql, t, ix);
+    put_index_options(d, &sql, t, ix);
     if (ix->partial)
         buf_printf(&sql, " WHERE %s", pg_condition_text(&d->text, t, ix));
     emit_for_index(d, table, ix, arena_strndup(d->mem, (const char *)sql.ptr, sql.len));

@@ -62,7 +62,8 @@ static void types_names_and_oids_agree(void **state)
             continue;
         assert_int_equal(info->type, i);
         assert_int_equal(type_by_oid(info->oid), i);
-        if (i == TYPE_CITEXT || i == (int)TYPE_ARRAY_OF(CITEXT)) /* an extension has its name */
+        if (i == TYPE_CITEXT || i == (int)TYPE_ARRAY_OF(CITEXT) || i == TYPE_HSTORE ||
+            i == (int)TYPE_ARRAY_OF(HSTORE)) /* an extension has its name */
             continue;
         assert_true(type_by_name(info->name, &t));
         assert_int_equal(t, i);

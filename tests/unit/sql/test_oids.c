@@ -38,6 +38,7 @@ static void built_in_oids_are_below_those_of_users(void **state)
 {
     struct sqltest *t = *state;
 
+    run(t, "CREATE EXTENSION hstore");
     expect_unique_oids(t);
     expect_rows(t,
                 "SELECT max(oid::int) < 16384 FROM (SELECT oid FROM pg_proc UNION ALL "

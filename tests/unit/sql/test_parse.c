@@ -115,7 +115,6 @@ static const struct {
     {"create table t (a int) inherits (u)", "0A000",
      "CREATE TABLE ... INHERITS is not supported yet", 24},
     {"delete from t where a and current of c", "42601", "syntax error at or near \"of\"", 35},
-    {"select * from t tablesample system (1)", "0A000", "TABLESAMPLE is not supported yet", 29},
     {"alter table t split at values ()", "42601", "syntax error at or near \")\"", 32},
     {"alter index i split at (1)", "42601", "syntax error at or near \"(\"", 24},
     {"alter table t split", "42601", "syntax error at or near \"split\"", 15},

@@ -668,7 +668,7 @@ static void settings_set_show_reset(void **state)
     expect(t, "SET my.thing = 'x'", "SET");
     expect_rows(t, "SHOW my.thing", "x");
     expect(t, "SET server_version = '9'",
-           "ERROR 55006 parameter \"server_version\" cannot be changed");
+           "ERROR 55P02 parameter \"server_version\" cannot be changed");
 }
 
 static void settings_go_back_with_their_transaction(void **state)

@@ -1,0 +1,38 @@
+-- The catalog gives back operator classes, index methods and storage options.
+CREATE TABLE t (id int PRIMARY KEY WITH (fillfactor = 90), a text, b varchar(9), c char(2), at timestamp, r int4range, j jsonb, UNIQUE (a) WITH (deduplicate_items = off)) WITH (fillfactor = 70, autovacuum_enabled = false, toast.autovacuum_enabled = false);
+CREATE INDEX patterns ON t (a text_pattern_ops DESC, b varchar_pattern_ops, c bpchar_pattern_ops, id int4_ops) WITH (fillfactor = '50');
+CREATE INDEX defaults ON t (a text_ops, b text_ops, lower(a) pg_catalog.text_pattern_ops, b varchar_ops);
+CREATE INDEX blocks ON t USING brin (at timestamp_minmax_ops) WITH (pages_per_range = 4, autosummarize);
+CREATE INDEX inverted ON t USING gin (j jsonb_path_ops) WITH (fastupdate = off);
+SET client_min_messages = warning;
+CREATE INDEX ranges ON t USING gist (r);
+RESET client_min_messages;
+ALTER TABLE t ADD UNIQUE (b) WITH (fillfactor = 20);
+CREATE VIEW shown AS SELECT relname, amname, reloptions, pg_get_indexdef(c.oid) FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE c.oid IN (SELECT indexrelid FROM pg_index WHERE indrelid = 't'::regclass) OR relname = 't' ORDER BY 1;
+SELECT * FROM shown;
+SELECT opcname, opcdefault FROM pg_index, unnest(indclass::oid[]) WITH ORDINALITY k (class, n) JOIN pg_opclass o ON o.oid = class WHERE indexrelid = 'patterns'::regclass ORDER BY n;
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 't'::regclass ORDER BY 1;
+ALTER TABLE t SET (fillfactor = 80, autovacuum_vacuum_scale_factor = 0.05), RESET (autovacuum_enabled);
+ALTER INDEX patterns RESET (fillfactor);
+ALTER INDEX defaults SET (fillfactor = 30);
+ALTER TABLE inverted SET (gin_pending_list_limit = 100);
+ALTER TABLE t RENAME a TO renamed;
+ALTER TABLE t ALTER b TYPE text;
+SELECT * FROM shown;
+ALTER TABLE t SET (fillfactor = 5);
+ALTER TABLE t SET (autovacuum_enabled = 'perhaps');
+ALTER TABLE t SET (autovacuum_nonsense = 1);
+ALTER INDEX patterns SET (fastupdate = on);
+ALTER INDEX missing SET (fillfactor = 30);
+CREATE INDEX ON t (id) WITH (fillfactor = 101);
+ALTER TABLE t ALTER c TYPE int USING 1;
+-- Copies and partitions keep those of indexes.
+CREATE TABLE copied (LIKE t INCLUDING ALL);
+SELECT reloptions FROM pg_class WHERE relname = 'copied';
+SELECT regexp_replace(indexdef, '.* USING', '') FROM pg_indexes WHERE tablename = 'copied' ORDER BY 1;
+CREATE TABLE parted (a text) PARTITION BY LIST (a);
+CREATE INDEX ON parted (a text_pattern_ops) WITH (fillfactor = 40);
+CREATE TABLE part PARTITION OF parted DEFAULT WITH (fillfactor = 60);
+SELECT indexdef, reloptions FROM pg_indexes JOIN pg_class ON relname = tablename WHERE tablename = 'part';
+DROP VIEW shown;
+DROP TABLE t, copied, parted;

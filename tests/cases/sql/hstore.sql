@@ -1,0 +1,60 @@
+-- The extension hstore.
+SELECT 'a=>1'::hstore;
+CREATE EXTENSION hstore;
+SELECT ''::hstore, ' bb => 2 , a=>NULL, "c c"=>"NULL", a=>3, "q\""=>x\,y,'::hstore, 'a=>b=>c'::hstore;
+DO $$ BEGIN PERFORM 'a'::hstore; EXCEPTION WHEN others THEN RAISE division_by_zero; END $$;
+DO $$ BEGIN PERFORM 'a=>1 b=>2'::hstore; EXCEPTION WHEN others THEN RAISE division_by_zero; END $$;
+SELECT hstore('a', NULL), hstore(NULL, 'a'), hstore(ARRAY['a', '1', 'b', NULL]), hstore(ARRAY[['a', '1']]), hstore(ARRAY['a', 'b'], NULL), hstore(ARRAY['a'], ARRAY['1']), ARRAY['k', 'v']::hstore, hstore(ROW(1, true, NULL));
+SELECT hstore(ARRAY['a']);
+SELECT hstore(ARRAY[NULL, 'a']);
+SELECT hstore(ARRAY['a'], ARRAY['1', '2']);
+CREATE TABLE files (id int PRIMARY KEY, tags hstore NOT NULL DEFAULT '' CHECK (tags -> 'size' <> '0'), all_tags hstore[]);
+INSERT INTO files SELECT g, hstore('size', g::text) || hstore('k' || g % 7, (g % 3)::text) || CASE WHEN g % 50 = 0 THEN 'rare=>NULL'::hstore ELSE '' END FROM generate_series(1, 300) g;
+INSERT INTO files VALUES (0, 'size=>0');
+SELECT tags, tags -> 'size', tags -> ARRAY['k1', 'x', NULL], tags['k1'], tags ? 'rare', defined(tags, 'rare'), tags ?| '{x,k1}', tags ?& '{x,k1}', tags @> 'k1=>2', 'k1=>2' <@ tags FROM files WHERE id = 50;
+SELECT tags - 'size'::text, tags - ARRAY['size', 'rare'], tags - 'size=>1, k1=>2'::hstore, tags || 'size=>x', slice(tags, '{rare,x}'), delete(tags, 'k1') FROM files WHERE id = 50;
+SELECT akeys(tags), avals(tags), %% tags, %# tags, hstore_to_json(tags), hstore_to_jsonb_loose(tags || 'b=>t, z=>007'), tags::jsonb, to_json(f) FROM files f WHERE id = 50;
+SELECT e.*, skeys(tags), svals(tags) FROM files, each(tags) e WHERE id = 1 ORDER BY 1, 3;
+SELECT h FROM (VALUES (''::hstore), ('a=>b'), ('ab=>""'), ('a=>NULL'), ('a=>""'), ('a=>b, c=>d'), ('b=>a'), ('a=>b')) v (h) GROUP BY 1 ORDER BY 1;
+UPDATE files SET tags['new'] = 'x', tags['size'] = NULL, all_tags = ARRAY[tags] WHERE id = 2 RETURNING *;
+UPDATE files SET tags[NULL] = 'x' WHERE id = 2;
+SELECT tags['a']['b'] FROM files;
+-- Untyped operands still mean jsonb.
+SELECT '{"a": 1}'::jsonb ? 'a', '{"a": 1}'::jsonb - 'a';
+-- Indexes.
+CREATE INDEX by_tags ON files USING gin (tags);
+CREATE INDEX by_tags_too ON files USING gist (tags) WHERE tags ? 'rare';
+CREATE INDEX by_size ON files ((tags -> 'size'));
+CREATE UNIQUE INDEX by_all ON files (tags);
+SELECT count(*) FROM files WHERE tags ? 'rare';
+SELECT count(*) FROM files WHERE tags @> 'k3=>1';
+SELECT count(*) FROM files WHERE tags @> 'rare=>NULL, k1=>2';
+SELECT count(*) FROM files WHERE tags @> '';
+SELECT count(*) FROM files WHERE tags ?| '{rare,new}';
+SELECT count(*) FROM files WHERE tags ?& '{rare,k1}';
+SELECT id FROM files WHERE tags -> 'size' = '17';
+INSERT INTO files SELECT 1000, tags FROM files WHERE id = 1;
+-- Rows.
+CREATE DOMAIN small AS int CHECK (value < 10);
+CREATE TABLE points (x small, y varchar(2));
+SELECT * FROM populate_record(NULL::points, 'x=>1, z=>2');
+SELECT ROW(1, 'a')::points #= 'y=>NULL', (ROW(1, 'a')::points #= 'x=>2').x, hstore(NULL::points);
+SELECT ROW(1, 'a')::points #= 'x=>20';
+SELECT populate_record(NULL::points, 'y=>abc');
+CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN new := new #= hstore('y', (hstore(new) - hstore(old)) -> 'x'); RETURN new; END $$;
+CREATE TRIGGER note BEFORE UPDATE ON points FOR EACH ROW EXECUTE FUNCTION note();
+INSERT INTO points VALUES (1, 'a');
+UPDATE points SET x = 2 RETURNING *;
+-- Definitions name the extension's schema where it is not on the path.
+CREATE VIEW sizes AS SELECT tags -> 'size' AS size, akeys(tags) FROM files WHERE tags ? 'size';
+SET search_path = '';
+SELECT pg_get_indexdef(indexrelid) FROM pg_index WHERE indrelid = 'public.files'::regclass ORDER BY 1;
+SELECT pg_get_viewdef('public.sizes');
+SELECT tags OPERATOR(public.->) 'size' FROM public.files WHERE id = 1;
+RESET search_path;
+DROP EXTENSION hstore;
+DROP VIEW sizes;
+DROP TABLE files, points;
+DROP FUNCTION note;
+DROP DOMAIN small;
+DROP EXTENSION hstore;

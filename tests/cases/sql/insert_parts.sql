@@ -1,0 +1,25 @@
+-- Subscripts and fields in the column list of INSERT.
+CREATE TYPE pair AS (x int, y varchar(2));
+CREATE DOMAIN short AS int[] CHECK (cardinality(value) < 3);
+CREATE TABLE t (id serial, a int[] DEFAULT '{9}', p pair, j jsonb, s short);
+INSERT INTO t (a[1], a[3]) VALUES (1, '3'), (4, 6) RETURNING *;
+INSERT INTO t (p.y, a[2:3], p.x, id) VALUES ('ab', '{1,2}', 7, DEFAULT) RETURNING *;
+INSERT INTO t (a[2], p.x, j['k'], p.y) SELECT g, '5', '[1]', g FROM generate_series(1, 2) g RETURNING *;
+INSERT INTO t (a[1], a[1]) VALUES (1, 2) RETURNING a;
+PREPARE put AS INSERT INTO t (a[$1], p.x) SELECT $2, $3 RETURNING a, p;
+EXECUTE put(4, 5, 6);
+DEALLOCATE put;
+PREPARE put AS UPDATE t SET p.x = $1 WHERE a[4] = 5 RETURNING p;
+EXECUTE put(7);
+DEALLOCATE put;
+INSERT INTO t (a[1], a) VALUES (1, '{}');
+INSERT INTO t (a[1]) VALUES (DEFAULT);
+INSERT INTO t (p.z) VALUES (1);
+INSERT INTO t (p.y) VALUES ('abc');
+INSERT INTO t (id[1]) VALUES (1);
+INSERT INTO t (a[id]) VALUES (1);
+INSERT INTO t (a[id]) SELECT 1;
+INSERT INTO t (s[1:3]) VALUES ('{1,2,3}');
+DROP TABLE t;
+DROP TYPE pair;
+DROP DOMAIN short;

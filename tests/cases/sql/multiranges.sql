@@ -1,0 +1,41 @@
+-- Multiranges, and functions over any range.
+SELECT '{}'::int4multirange, ' { [1,3] , empty, (2,7), [9,10) } '::int4multirange;
+SELECT '{[1.0,2.0), [2.0,3), (3,4]}'::nummultirange, '{(,5),[3,)}'::int8multirange;
+SELECT '{["2024-01-01 10:00","2024-01-02 10:00")}'::tsmultirange, datemultirange(daterange('2024-01-01', '2024-01-05', '[]'));
+SELECT '[1,2)'::int4multirange;
+SELECT '{[1,2),}'::int4multirange;
+SELECT '{[1,2) [3,4)}'::int4multirange;
+SELECT '{[1,2)} x'::int4multirange;
+SELECT '{[3,2)}'::int4multirange;
+SELECT int4multirange(), int4multirange(NULL), int4multirange('[1,2)', '[5,6)'), multirange(numrange(1, 2)), int4range(1, 4)::int4multirange;
+SELECT int4multirange('[1,2)', NULL);
+SELECT int4multirange(VARIADIC ARRAY[int4range(1, 2), int4range(2, 9)]);
+SELECT lower(m), upper(m), isempty(m), lower_inc(m), upper_inf(m), range_merge(m), pg_typeof(lower(m)) FROM (VALUES ('{[1,3),[7,)}'::int4multirange), ('{}'), (NULL)) v (m);
+SELECT unnest('{[1,3),[7,9)}'::int4multirange);
+-- Every operator on every pair of a few sets.
+CREATE TABLE sets (m nummultirange PRIMARY KEY);
+INSERT INTO sets VALUES ('{}'), ('{(,)}'), ('{[1,2]}'), ('{[1,2)}'), ('{(2,3],[5,6)}'), ('{[1,3],[5,)}'), ('{(,1),[6,7]}'), ('{[2,2]}'), ('{[1,2),[3,5)}');
+INSERT INTO sets VALUES ('{[1.0,2.00]}');
+SELECT m FROM sets ORDER BY m;
+SELECT m FROM sets WHERE m > '{[1,2]}' ORDER BY m DESC;
+SELECT a.m, md5(string_agg(concat_ws(' ', a.m + b.m, a.m * b.m, a.m - b.m, a.m @> b.m, a.m <@ b.m, a.m && b.m, a.m << b.m, a.m >> b.m, a.m &< b.m, a.m &> b.m, a.m -|- b.m, a.m < b.m), ',' ORDER BY b.m)) FROM sets a, sets b GROUP BY 1 ORDER BY 1;
+SELECT a.m, md5(string_agg(concat_ws(' ', a.m @> r, r @> a.m, a.m <@ r, a.m && r, r << a.m, a.m >> r, r &< a.m, a.m &> r, r -|- a.m, a.m @> lower(r)), ',' ORDER BY r)) FROM sets a, sets b, range_merge(b.m) r GROUP BY 1 ORDER BY 1;
+SELECT count(*) FROM sets WHERE m @> '{[1,2]}' AND 1.5 <@ m;
+SELECT range_agg(m), range_intersect_agg(m) FILTER (WHERE m @> 1.5), range_intersect_agg(range_merge(m)), range_agg(range_merge(m)) FILTER (WHERE false) FROM sets;
+SELECT range_agg(r) OVER (ORDER BY r ROWS 1 PRECEDING) FROM (VALUES (int4range(1, 3)), ('[3,4)'), ('[8,9)'), ('empty')) v (r);
+SELECT ARRAY['{[1,2)}'::int4multirange, '{}'], to_json('{[1,2)}'::int4multirange), ROW('{[1,2),[3,4)}'::int4multirange);
+SELECT rngmultitypid::regtype, t.typtype FROM pg_range JOIN pg_type t ON t.oid = rngmultitypid ORDER BY rngtypid;
+DROP TABLE sets;
+-- Polymorphic functions.
+CREATE FUNCTION extent_of(anyrange) RETURNS anyelement LANGUAGE sql AS 'SELECT upper($1) - lower($1)';
+CREATE FUNCTION twice(r anyrange) RETURNS anymultirange LANGUAGE plpgsql AS 'BEGIN RETURN multirange(r) + multirange(r); END';
+CREATE FUNCTION holds(anycompatiblerange, anycompatible) RETURNS bool LANGUAGE sql AS 'SELECT $1 @> $2';
+CREATE FUNCTION single(anynonarray) RETURNS anyarray LANGUAGE sql AS 'SELECT ARRAY[$1]';
+CREATE FUNCTION unknowable(anyelement) RETURNS anyrange LANGUAGE sql AS 'SELECT NULL';
+SELECT extent_of(int4range(1, 5)), extent_of(numrange(1.5, 2)), twice(daterange('2024-01-01', NULL)), holds(numrange(1, 3), 2), single('a'::text);
+SELECT extent_of('[1,2)');
+SELECT extent_of(1);
+SELECT holds(int4range(1, 3), 2.5);
+SELECT single(ARRAY[1]);
+SELECT pg_get_function_arguments('holds'::regproc), pg_get_function_result('twice'::regproc);
+DROP FUNCTION extent_of, twice, holds, single;
