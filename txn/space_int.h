@@ -196,6 +196,7 @@ struct txn {
     struct wbuf writes;
     bool has_writes;       /* writes is in use */
     bool has_deleted;      /* it may have buffered a tombstone */
+    bool has_large_values; /* a fan-out for keys has dropped answers for lack of room */
     uint32_t n_savepoints; /* set or rolled back to so far; numbers its row locks (T37) */
     uint32_t n_refusals;   /* of its fan-outs for locks (T45) */
     uint32_t n_ahead;      /* parts that have gone ahead of the commit; 0: it carries them itself */

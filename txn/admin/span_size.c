@@ -85,7 +85,6 @@ static bool ask_count(void *arg, struct key_span keys, struct async_op *a)
         .bytes_max = p->counted <= p->exact_max ? p->exact_max - p->counted : UINT64_MAX};
     struct request *rq = &a->op.rq;
 
-    admission_check(); /* a tablet on this node is read on this thread */
     op_init(&a->op, m->space, REQUEST_SCAN, &a->mem);
     a->op.hands_back = true;
     rq->background = true;
@@ -124,8 +123,11 @@ out:
 static enum status count_parts(struct measurement *m, const struct txn_patience *how,
                                struct err *err)
 {
-    const struct fan_out_work work = {
-        .arg = m, .narrow = skip_to_part, .prepare = ask_count, .take = take_count};
+    const struct fan_out_work work = {.arg = m,
+                                      .narrow = skip_to_part,
+                                      .prepare = ask_count,
+                                      .take = take_count,
+                                      .is_long_work = true};
     struct admission_ticket ticket;
     enum status st = space_now(m->space, &m->began, err);
 

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/heap.h"
 #include "base/mutant.h"
@@ -11,7 +12,10 @@
 #include "txn/rpc/route_fetch.h"
 #include "txn/rpc/route_table.h"
 
-enum { CANCEL_POLL_MS = 20 };
+enum {
+    CANCEL_POLL_MS = 20,
+    HOLD_MS = 20 /* how long a request may wait for others to share its message */
+};
 
 /* Keys that are neither covered nor requested. Their bytes follow. */
 struct gap {
@@ -175,20 +179,34 @@ out:
     return st;
 }
 
+/* Returns until when the requests may be held. The thread queues only while it holds none. */
+static int64_t hold_requests(struct fan_out *f)
+{
+    if (f->work.is_long_work)
+        admission_check();
+    call_batch_hold(f->batch);
+    return space_mono(f->s) + HOLD_MS * (int64_t)NS_PER_MS;
+}
+
 /* What this node's tablets leave waits for the next step, so that it delays no message. */
 enum status fan_out_step(struct fan_out *f, size_t window, const struct txn_patience *how,
                          struct err *err)
 {
+    int64_t held_until;
     enum status st;
 
     ASSERT(window <= FAN_OUT_WINDOW);
     f->window = window;
-    call_batch_hold(f->batch);
+    held_until = hold_requests(f);
     TRY(take_ended(f, err));
     requeue_left(f);
     for (size_t n = 0; n < window && f->pieces.n < window && f->gaps.n > 0; n++) {
         TRY(txn_check_patience(f->s, how, err));
         TRY(request_next(f, how, err));
+        if (space_mono(f->s) >= held_until) { /* their deadlines run while local tablets are read */
+            call_batch_release(f->batch);
+            held_until = hold_requests(f);
+        }
     }
 out:
     requeue_left(f);

@@ -30,6 +30,7 @@ struct fan_out_work {
                         struct err *err);
     /* The requests take locks or borrow memory, so each is taken even after the end. */
     bool takes_all;
+    bool is_long_work; /* the thread has a ticket, and may queue between requests (admission.h) */
 };
 
 /* Returns when the span is covered. Only `how` limits the time of the whole; it may be NULL. */

@@ -103,6 +103,8 @@ bool gets_are_scattered(struct txn *t, const struct mvcc_item *items, size_t n, 
         return false;
     if (mode == 0 && t->past) /* T23: the nearest replica serves it, not the leader */
         return false;
+    if (order == TXN_KEY_ORDER && t->has_large_values)
+        return false;
     if (in_order && (t->n_refusals >= REFUSALS_MAX || !txn_may_unlock(t)))
         return false;
     buf_assign(&end, items[n - 1].key);
@@ -183,14 +185,19 @@ static enum status take_gets(void *arg, const struct op *op, struct key_span *io
 static void keep_prefix(struct gets *g)
 {
     size_t n_items = g->like->rq.n_items, prefix = 0, n_kept = 0;
+    bool dropped_any = false;
     group_id *kept;
 
     while (prefix < n_items && g->answered[prefix])
         prefix++;
     if (prefix == n_items)
         return;
-    for (size_t i = prefix; i < n_items; i++)
+    for (size_t i = prefix; i < n_items; i++) {
+        dropped_any |= g->answered[i];
         g->answered[i] = g->like->rq.items[i].found = false;
+    }
+    /* Otherwise every call would fetch the dropped values again, into the caller's memory. */
+    g->t->has_large_values |= dropped_any && g->how->value_bytes_left == 0;
     if (g->savepoint == 0)
         return;
     g->t->n_refusals++;

@@ -63,8 +63,14 @@ static enum status take_validated(void *arg, const struct op *op, struct key_spa
         return ST_OK;
     }
     spans = spans_in(v->reads, *io_covered, SIZE_MAX, &n);
-    for (size_t i = 0; i < n; i++)
-        readset_add(&v->left, key_span_intersect(spans[i], *io_covered));
+    for (size_t i = 0; i < n; i++) {
+        struct key_span span = key_span_intersect(spans[i], *io_covered);
+
+        if (key_span_is_single(span)) /* must not extend the span before it: readset_unite() */
+            readset_add_key(&v->left, span.start);
+        else
+            readset_add(&v->left, span);
+    }
     return ST_OK;
 }
 

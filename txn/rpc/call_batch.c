@@ -12,6 +12,7 @@ struct call {
     node_id node;
     uint64_t number; /* keeps the order of a node's requests */
     bool alone;
+    bool large_answer;
     struct buf request;
     int64_t deadline_mono_ns;
     struct rpc_done done;
@@ -86,11 +87,12 @@ static void enqueue(struct call_batch *b, struct call call)
     pthread_mutex_unlock(&b->mu);
 }
 
-void call_batch_add(struct call_batch *b, node_id node, struct bytes request,
+void call_batch_add(struct call_batch *b, node_id node, struct bytes request, bool large_answer,
                     int64_t deadline_mono_ns, struct rpc_done done)
 {
     struct call call = {.node = node,
                         .alone = request.len > CALL_SMALL_BYTES,
+                        .large_answer = large_answer,
                         .deadline_mono_ns = deadline_mono_ns,
                         .done = done};
 
@@ -149,12 +151,21 @@ static void on_reply(void *arg, enum status st, struct bytes reply, const struct
     free(m);
 }
 
+/* The reply returns on the channel of the call, and a large one must not delay consensus. */
+static void send_call(struct txn_space *s, node_id node, struct bytes payload, bool large_reply,
+                      int64_t deadline_mono_ns, struct rpc_done done)
+{
+    bool is_large = large_reply || payload.len > CALL_SMALL_BYTES;
+
+    metric_add(s->m_remote, 1);
+    space_call(s, node, is_large ? RPC_BULK : RPC_CONSENSUS, WIRE_CALL, payload, deadline_mono_ns,
+               done);
+}
+
 void call_send(struct txn_space *s, node_id node, struct bytes payload, int64_t deadline_mono_ns,
                struct rpc_done done)
 {
-    metric_add(s->m_remote, 1);
-    space_call(s, node, payload.len > CALL_SMALL_BYTES ? RPC_BULK : RPC_CONSENSUS, WIRE_CALL,
-               payload, deadline_mono_ns, done);
+    send_call(s, node, payload, false, deadline_mono_ns, done);
 }
 
 static void send_message(struct call_batch *b, const struct call *calls, size_t n)
@@ -162,6 +173,7 @@ static void send_message(struct call_batch *b, const struct call *calls, size_t 
     struct message *m = xmalloc(sizeof *m + n * sizeof *calls);
     struct buf payload = {0};
     int64_t deadline = 0;
+    bool large_reply = false;
 
     ASSERT(n > 1 && n <= CALL_BATCH_MAX);
     m->batch = call_batch_ref(b);
@@ -171,10 +183,11 @@ static void send_message(struct call_batch *b, const struct call *calls, size_t 
     for (size_t i = 0; i < n; i++) {
         m->calls[i] = calls[i];
         buf_put_bytes(&payload, buf_bytes(&calls[i].request));
+        large_reply |= calls[i].large_answer;
         if (calls[i].deadline_mono_ns > deadline)
             deadline = calls[i].deadline_mono_ns;
     }
-    call_send(b->s, calls[0].node, buf_bytes(&payload),
+    send_call(b->s, calls[0].node, buf_bytes(&payload), large_reply,
               deadline + CALL_BATCH_START_MS * (int64_t)NS_PER_MS, (struct rpc_done){on_reply, m});
     buf_fini(&payload);
 }

@@ -41,8 +41,9 @@ void call_batch_hold(struct call_batch *b);
 void call_batch_release(struct call_batch *b);
 /* Releases a hold so that the operations that are queued on the pool can still add theirs. */
 void call_batch_release_later(struct call_batch *b);
-/* Does what call_send() does. The deadline may be extended. */
-void call_batch_add(struct call_batch *b, node_id node, struct bytes request,
+/* Does what call_send() does. The deadline may be extended. Requests that expect a large answer go
+ * by the bulk channel when they share a message. */
+void call_batch_add(struct call_batch *b, node_id node, struct bytes request, bool large_answer,
                     int64_t deadline_mono_ns, struct rpc_done done);
 
 #endif

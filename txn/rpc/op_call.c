@@ -73,7 +73,7 @@ void op_call(struct op *op, node_id node)
     op->call_until = deadline;
     done = (struct rpc_done){op_on_message, op->reply};
     if (op->batch != NULL)
-        call_batch_add(op->batch, node, buf_bytes(&b), deadline, done);
+        call_batch_add(op->batch, node, buf_bytes(&b), op->rq.kind == REQUEST_SCAN, deadline, done);
     else
         call_send(op->s, node, buf_bytes(&b), deadline, done);
     op->rq.commit.fresh = false; /* it may have been sent */

@@ -179,6 +179,32 @@ static void answers_beyond_one_reply_arrive(void **state)
     txn_free(writer);
 }
 
+/* The gateway's own tablets answer first, and their values leave no room for the lower keys. */
+static void dropped_values_are_fetched_once(void **state)
+{
+    enum { LEN = 1024 * 1024, LOCAL = 4 };
+    struct mvcc_item items[TABLETS];
+    struct arena mem;
+    struct txn *t;
+    struct err err;
+
+    (void)state;
+    for (size_t i = TABLETS - LOCAL; i < TABLETS; i++)
+        let_lead(GATEWAY, starts[i]);
+    fill(LEN);
+    t = begin_ro(gateway(), 0);
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < TABLETS; i++)
+        items[i] = (struct mvcc_item){.key = bytes_str(starts[i])};
+    for (size_t at = 0, got; at < TABLETS; at += got)
+        must(txn_get_many(t, &items[at], TABLETS - at, TXN_LOCK_NONE, &mem, &got, &err), &err);
+    assert_in_range(mem.used / LEN, TABLETS, 2 * TABLETS - 1);
+    arena_fini(&mem);
+    txn_free(t);
+    for (size_t i = TABLETS - LOCAL; i < TABLETS; i++)
+        let_lead(LEADER, starts[i]);
+}
+
 /* The transaction is the youngest, so it wounds no holder. */
 static bool is_locked(const char *key)
 {
@@ -418,6 +444,7 @@ int main(void)
         cmocka_unit_test(locks_beyond_a_refusal_are_released),
         cmocka_unit_test(validation_reaches_every_tablet),
         cmocka_unit_test(answers_beyond_one_reply_arrive),
+        cmocka_unit_test(dropped_values_are_fetched_once),
         /* These change the tablets for good. */
         cmocka_unit_test(passed_slice_is_dropped),
         cmocka_unit_test(misses_fetch_many_routes),
