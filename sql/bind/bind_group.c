@@ -51,9 +51,17 @@ static bool counts_always(const struct query *q, size_t key)
     return true;
 }
 
+/* A COLLATE on the key may put several values of its column into one group. */
+static bool is_recollated(const struct bx *key)
+{
+    return key->decl.is_explicit && !collation_is_basic(key->decl.collation);
+}
+
 static bool is_key_slot(const struct query *q, unsigned slot, bool always)
 {
     for (size_t i = 0; i < q->n_group_keys; i++) {
+        if (always && is_recollated(q->group_keys[i]))
+            continue;
         if (q->group_keys[i]->kind == BX_VAR && q->group_keys[i]->var.level == 0 &&
             q->group_keys[i]->var.slot == slot && (!always || counts_always(q, i)))
             return true;

@@ -88,6 +88,22 @@ static enum status type_differs(struct binder *b, const struct with_query *w, si
     return err_position(err, pos);
 }
 
+/* The step was bound with the collation of the first rows, so it must not bring another. */
+static enum status check_collation(const struct with_query *w, size_t column, int pos,
+                                   struct err *err)
+{
+    struct bx *both[] = {w->query->out_vars[column], w->step->out_vars[column]};
+    uint32_t first = both[0]->decl.collation, overall = decl_common(both, 2).collation;
+
+    if (w->once || first == overall || (collation_is_basic(first) && collation_is_basic(overall)))
+        return ST_OK;
+    (void)reject_at(err, pos, SQLSTATE_COLLATION_MISMATCH,
+                    "recursive query \"%s\" column %zu has another collation in non-recursive "
+                    "term than overall",
+                    w->name, column + 1);
+    return err_hint(err, "Use the COLLATE clause to set the collation of the non-recursive term.");
+}
+
 /* What recurs has the types of its first rows. */
 static enum status fit_step(struct binder *b, struct with_query *w, const struct select_stmt *s,
                             struct err *err)
@@ -110,10 +126,12 @@ static enum status fit_step(struct binder *b, struct with_query *w, const struct
                                 q->kind == QUERY_SELECT ? q->targets[i]->pos : s->left->pos, err);
         TRY(retype_output(b, q, i, type, err));
         TRY(retype_output(b, step, i, type, err));
-        if (w->distinct)
-            TRY(need_order(type, err));
-        if (w->distinct)
-            TRY(bind_refuse_collator(b, FOR_EQUALITY, first, "a recursive UNION of a column", err));
+        TRY(check_collation(w, i, s->left->pos, err));
+        if (!w->distinct)
+            continue;
+        TRY(need_order(type, err));
+        TRY(bind_refuse_collator(b, FOR_EQUALITY, first, "a recursive UNION of a column", err));
+        TRY(bind_refuse_collator(b, FOR_EQUALITY, more, "a recursive UNION of a column", err));
     }
 out:
     return st;

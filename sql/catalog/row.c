@@ -1,6 +1,7 @@
 #include "sql/catalog/row.h"
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/terms.h"
@@ -356,7 +357,7 @@ static size_t id_excess(const struct table *t, const struct index *ix)
 static enum status finish_key(struct buf *out, const struct table *t, const struct index *ix,
                               const struct datum *row, struct err *err)
 {
-    if (index_is_stale(ix)) /* L3 */
+    if (index_is_stale(ix) && !MUTATED(stale_index_is_written)) /* L3 */
         return index_refuse_stale(t, ix, err);
     if (row_key_has_pk(ix, row))
         put_parts(out, &t->indexes[0], row);

@@ -90,6 +90,15 @@ CREATE FUNCTION same(a text, b text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE v text COLLATE public.nat := 'x9';
 BEGIN RETURN (a = b) || ' ' || (v < 'x10'); END $$;
 SELECT below(n, 'file10'), below(p, 'file10'), same(c, 'FILE9'), same(p, 'FILE9') FROM f WHERE id = 2;
+-- A primary key determines its row only if it is grouped by its own collation.
+CREATE TABLE keyed (k text PRIMARY KEY, v int);
+INSERT INTO keyed VALUES ('a', 1), ('A', 2);
+SELECT v FROM keyed GROUP BY k COLLATE ci;
+SELECT v FROM keyed GROUP BY k ORDER BY 1;
+-- A recursive query has the collation of its first rows.
+WITH RECURSIVE r (s, i) AS (SELECT 'a', 1 UNION ALL SELECT c::text, i + 1 FROM f, r WHERE id = i) TABLE r;
+WITH RECURSIVE r (s, i) AS (SELECT 'A' COLLATE ci, 6 UNION ALL SELECT c::text, i + 1 FROM f, r WHERE id = i + 1 AND s = 'a') TABLE r;
+DROP TABLE keyed;
 DROP FUNCTION below, same;
 DROP SEQUENCE calls;
 DROP TABLE f;
