@@ -291,12 +291,14 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
     struct bx *k = bx_new(b, BX_CONST, to, e->pos);
     enum status st = ST_OK;
 
+    k->konst.type = to;
     if (e->decl.collation != COLLATION_NONE && type_is_collatable(to))
         k->decl = e->decl;
     if (e->konst.null)
         k->konst = datum_null(to);
-    else if (to == TYPE_BYTEA && bind_stores_bytes(b->opts))
-        st = cast_of_byte_database.call(NULL, &e->konst, b->mem, &k->konst, err);
+    else if (cast_for_byte_database(e->type, to) != NULL && bind_stores_bytes(b->opts))
+        st = cast_for_byte_database(e->type, to)
+                 ->call(b->opts->env, &e->konst, b->mem, &k->konst, err);
     else
         st = datum_input_typmod(to, typmod, e->konst.s, literal_env(b, e->literal, to), b->mem,
                                 &k->konst, err);
@@ -418,8 +420,8 @@ enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_c
                          "cannot cast type %s to %s", type_called(e->type).s, type_called(to).s);
     if (type_is_record(to) && type_kind(to) == type_kind(e->type))
         return coerce_row(b, e, to, context, out, err);
-    if (to == TYPE_BYTEA && type_is_collatable(e->type) && bind_stores_bytes(b->opts))
-        cast = &cast_of_byte_database;
+    if (cast_for_byte_database(e->type, to) != NULL && bind_stores_bytes(b->opts))
+        cast = cast_for_byte_database(e->type, to);
     return apply_cast(b, e, cast, to, context, out, err);
 }
 

@@ -11,6 +11,7 @@
 #include "sql/func/func_byte_database.h"
 #include "sql/func/func_record.h"
 #include "sql/limits.h"
+#include "sql/types/charset.h"
 #include "sql/types/text_rules.h"
 #include "sql/types/type_name.h"
 
@@ -359,11 +360,33 @@ static struct type_decl declare_call(struct binder *b, const struct func **io,
     return operands;
 }
 
+static bool may_escape_unicode(const struct bx *json)
+{
+    if (json->kind == BX_CONST)
+        return !json->konst.null && charset_escapes_unicode(json->konst.s);
+    return json->kind != BX_CAST || json->cast.cast != &cast_checking_escapes;
+}
+
+static void check_json_arguments(struct binder *b, struct bx *call)
+{
+    for (size_t i = 0; i < call->func.n; i++) {
+        struct bx *arg = call->func.args[i];
+
+        if (arg->type != TYPE_JSON || !bind_stores_bytes(b->opts) || b->opts->as_written ||
+            !func_reads_json_strings(call->func.func, i) || !may_escape_unicode(arg))
+            continue;
+        call->func.args[i] = bx_new(b, BX_CAST, TYPE_JSON, arg->pos);
+        call->func.args[i]->cast.arg = arg;
+        call->func.args[i]->cast.cast = &cast_checking_escapes;
+    }
+}
+
 struct type_decl bx_declare(struct binder *b, struct bx *e)
 {
     struct type_decl all = plain;
 
     if (e->kind == BX_FUNC) {
+        check_json_arguments(b, e);
         set_decl(e, decl_of_call(b, e->func.func, e->func.args, e->func.n));
         all = declare_call(b, &e->func.func, e->func.args, e->func.n);
     } else if (e->kind == BX_ANY) {

@@ -210,7 +210,10 @@ enum status collation_collator(const struct catalog *c, uint32_t id, unsigned *o
     if (!collation_by_id(c, id, &k))
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "collation with OID %u does not exist on this node", id);
-    return k.def.by_icu ? collator_open(k.def.locale, k.def.deterministic, out, err) : ST_OK;
+    if (!k.def.by_icu)
+        return ST_OK;
+    return collator_open(k.def.locale, k.def.deterministic,
+                         k.object != NULL ? k.object->owner : COLLATOR_UNCHARGED, out, err);
 }
 
 void collation_put_name(struct buf *out, uint32_t id)

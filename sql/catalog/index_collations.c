@@ -11,7 +11,8 @@ void index_collations_open(struct index_collations *io)
         const struct index_locale *l = &io->locales[i];
         unsigned collator = 0;
 
-        if (collator_open(l->locale, l->deterministic, &collator, NULL) != ST_OK ||
+        if (collator_open(l->locale, l->deterministic, COLLATOR_UNCHARGED, &collator, NULL) !=
+                ST_OK ||
             strcmp(collator_version(collator), l->version) != 0)
             io->stale = l;
         for (size_t part = 0; part < CATALOG_KEY_PARTS_MAX; part++) {
@@ -26,7 +27,7 @@ enum status index_refuse_stale(const struct table *t, const struct index *ix, st
     const struct index_locale *l = ix->collations->stale;
     unsigned collator;
 
-    if (collator_open(l->locale, l->deterministic, &collator, err) != ST_OK)
+    if (collator_open(l->locale, l->deterministic, COLLATOR_UNCHARGED, &collator, err) != ST_OK)
         return ST_REJECT;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "index \"%s\" was built with another version of its collation", ix->name);

@@ -5,6 +5,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/row.h"
@@ -60,8 +61,10 @@ static bool is_founded(const struct temp_overlay *g, const struct object *o)
     for (size_t i = 0; o->table != NULL && i < o->table->n_columns; i++) {
         const struct column *c = &o->table->columns[i];
         uint32_t type = type_user_id(c->type);
+        uint32_t collation = c->hidden ? 0 : collation_object_id(c->collation);
 
         if ((type != 0 && gathered(g, type) == NULL) ||
+            (collation != 0 && gathered(g, collation) == NULL) ||
             (c->domain != 0 && gathered(g, c->domain) == NULL))
             return false;
     }

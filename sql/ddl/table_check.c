@@ -1,6 +1,7 @@
 #include "sql/ddl/table_check.h"
 
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/names.h"
 
 #include <xxhash.h>
@@ -308,6 +309,8 @@ static enum status digest_row(struct checker *c, const struct index *pk, struct 
     TRY(check_generated(c, err));
     TRY(ask_row(&c->ask, c->row, err));
     for (size_t i = 1; i < c->t->n_indexes; i++) {
+        if (index_is_stale(&c->t->indexes[i]))
+            continue;
         if (index_is_inverted(&c->t->indexes[i]))
             TRY(digest_terms(c, &c->t->indexes[i], &wanted[i], err));
         if (index_is_inverted(&c->t->indexes[i]) || !index_takes(&c->t->indexes[i], c->row))
@@ -489,6 +492,11 @@ static enum status check_indexes(struct checker *c, struct err *err)
     for (size_t i = 1; i < t->n_indexes; i++) {
         const struct index *ix = &t->indexes[i];
 
+        if (index_is_stale(ix)) {
+            TRY(report(c, ix, "outdated", NULL,
+                       "the index has another version of its collation, and needs REINDEX", err));
+            continue;
+        }
         found = (struct digest){0};
         TRY(visit(c, ix, digest_entry, &found, err));
         if (found.n == wanted[i].n && found.sum == wanted[i].sum)

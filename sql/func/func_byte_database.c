@@ -1,10 +1,9 @@
 #include "sql/func/func_byte_database.h"
 
-#include <strings.h>
-
 #include "sql/func/func_int.h"
 #include "sql/limits.h"
 #include "sql/types/charset.h"
+#include "sql/types/collator.h"
 #include "sql/types/utf8.h"
 
 #define ON_BYTES const struct func *f, FUNC_ARGS
@@ -44,13 +43,14 @@ out:
     return st;
 }
 
-/* Only the format "escape" takes other characters than ASCII. */
+/* The input of bytea converts by the charset of its environment, and a job has none. */
 static enum status decode(ON_BYTES)
 {
-    return args[1].s.len == strlen("escape") &&
-                   strncasecmp((const char *)args[1].s.ptr, "escape", args[1].s.len) == 0
-               ? with_raw_arguments(f, env, args, n, mem, out, err)
-               : f->call(env, args, n, mem, out, err);
+    const struct text_style style = {.charset = charset_of_bytes()};
+    struct func_env of_bytes = env != NULL ? *env : (struct func_env){0};
+
+    of_bytes.style = &style;
+    return f->call(&of_bytes, args, n, mem, out, err);
 }
 
 static enum status chr(ON_BYTES)
@@ -136,14 +136,47 @@ enum status func_call_on_bytes(ON_BYTES)
     return variant_of(f)->call(f, env, args, n, mem, out, err);
 }
 
-static enum status read_bytea(const struct func_env *env, const struct datum *in, struct arena *mem,
-                              struct datum *out, struct err *err)
+/* Casts */
+
+static enum status read_text(const struct func_env *env, const struct datum *in, struct arena *mem,
+                             struct datum *out, struct err *err)
 {
     const struct text_style style = {.charset = charset_of_bytes()};
+    struct func_env of_bytes = env != NULL ? *env : (struct func_env){0};
 
-    (void)env;
-    return datum_input(TYPE_BYTEA, in->s, &(struct func_env){.style = &style}, mem, out, err);
+    of_bytes.style = &style;
+    return datum_input(out->type, in->s, &of_bytes, mem, out, err);
 }
 
-const struct cast cast_of_byte_database = {
-    .from = TYPE_TEXT, .to = TYPE_BYTEA, .immutable = true, .call = read_bytea};
+const struct cast *cast_for_byte_database(enum sql_type from, enum sql_type to)
+{
+    static const struct cast casts[] = {
+        {.from = TYPE_TEXT, .to = TYPE_BYTEA, .immutable = true, .call = read_text},
+        {.from = TYPE_TEXT, .to = TYPE_CHAR, .immutable = true, .call = read_text},
+        {.from = TYPE_TEXT, .to = TYPE_JSONB, .immutable = true, .call = read_text}};
+    bool is_text = from == TYPE_UNKNOWN || (type_is_collatable(from) && !type_is_array(from));
+
+    for (size_t i = 0; i < sizeof casts / sizeof casts[0]; i++) {
+        if (casts[i].to == to && (is_text || (from == TYPE_JSON && to == TYPE_JSONB)))
+            return &casts[i];
+    }
+    return NULL;
+}
+
+static enum status check_escapes(const struct func_env *env, const struct datum *in,
+                                 struct arena *mem, struct datum *out, struct err *err)
+{
+    (void)env;
+    (void)mem;
+    *out = *in;
+    return charset_escapes_unicode(in->s) ? charset_refuse_unicode(err) : ST_OK;
+}
+
+const struct cast cast_checking_escapes = {
+    .from = TYPE_JSON, .to = TYPE_JSON, .immutable = true, .call = check_escapes};
+
+bool func_reads_json_strings(const struct func *f, size_t arg)
+{
+    return f->user_args == NULL && arg < (size_t)f->n_args && f->args[arg] == TYPE_JSON &&
+           strcmp(f->name, "json_typeof") != 0 && strcmp(f->name, "json_array_length") != 0;
+}

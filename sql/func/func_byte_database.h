@@ -18,7 +18,13 @@ const struct func *func_for_byte_database(const struct func *f, struct arena *me
 enum status func_call_on_bytes(const struct func *f, const struct func_env *env,
                                const struct datum *args, size_t n, struct arena *mem,
                                struct datum *out, struct err *err) MRD_CHECKED;
-/* From a string to bytea. It needs no environment, so a job and a session give the same. */
-extern const struct cast cast_of_byte_database;
+/* Returns the cast that replaces the usual one, or NULL. It does not take the charset from its
+ * environment, so a job and a session give the same. */
+const struct cast *cast_for_byte_database(enum sql_type from, enum sql_type to);
+
+/* A json may have escapes for characters that the database cannot hold. The argument of a function
+ * that would turn them into text must pass this cast, which fails with 0A000. */
+extern const struct cast cast_checking_escapes;
+bool func_reads_json_strings(const struct func *f, size_t arg);
 
 #endif

@@ -57,8 +57,8 @@ void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type)
         type.rows_of = type_user_id(type.base.type);
     detail = type.rows_of != 0 ? type.rows_of : (uint32_t)type.base.typmod;
     f->slots[slot] = (struct pl_slot){type, .signature = (uint64_t)type.base.type << 32 | detail};
-    f->slots[slot].signature ^= type.base.collation * UINT64_C(0x9e3779b97f4a7c15);
-    f->slots[slot].signature ^= type.base.domain * UINT64_C(0x9e3779b97f4a7c15);
+    f->slots[slot].signature ^=
+        ((uint64_t)type.base.collation << 32 | type.base.domain) * UINT64_C(0x9e3779b97f4a7c15);
     if (has_loose_fields(&f->slots[slot]))
         f->slots[slot].signature = 0;
     datum_set_null(&f->values[slot], type.base.type);

@@ -192,7 +192,8 @@ bool session_asks_temp(const struct session *s, const struct stmt *stmt)
     if (stmt->kind == STMT_CREATE_TABLE)
         return stmt->create_table->n_likes > 0;
     if (stmt->kind != STMT_ALTER_TABLE)
-        return stmt->kind == STMT_DROP || stmt->kind == STMT_FUNCTION;
+        return stmt->kind == STMT_DROP || stmt->kind == STMT_FUNCTION ||
+               stmt->kind == STMT_COLLATION;
     for (size_t i = 0; i < a->n_actions; i++)
         takes |= a->actions[i].kind == ALTER_DROP_COLUMN ||
                  a->actions[i].kind == ALTER_DROP_CONSTRAINT || a->actions[i].kind == ALTER_TYPE;

@@ -150,6 +150,16 @@ enum status charset_switch(struct charset *io, const struct encoding *e, struct 
     return ST_OK;
 }
 
+bool charset_escapes_unicode(struct bytes json)
+{
+    for (size_t i = 0; i + 5 < json.len; i++) {
+        if (json.ptr[i] == '\\' && json.ptr[++i] == 'u' &&
+            (memcmp(json.ptr + i + 1, "00", 2) != 0 || json.ptr[i + 3] > '7'))
+            return true;
+    }
+    return false;
+}
+
 enum status charset_refuse_unicode(struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

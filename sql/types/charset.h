@@ -65,6 +65,8 @@ static inline bool charset_passes_bytes(const struct charset *c)
 struct bytes charset_text_of_bytes(struct bytes raw, struct arena *mem);
 struct bytes charset_bytes_of_text(struct bytes text, struct arena *mem);
 
+/* Returns whether JSON or a JSON path has an escape for a character beyond ASCII. */
+bool charset_escapes_unicode(struct bytes json);
 /* 0A000: a database in SQL_ASCII has no Unicode characters beyond ASCII. */
 enum status charset_refuse_unicode(struct err *err);
 

@@ -13,6 +13,7 @@
 
 enum {
     REPLACEMENT_CHARACTER = 0xfffd,
+    BUCKETS = 4096,
     SHORT_TEXT = 256, /* bytes of a text that is converted on the stack */
     KEY_GUESS = 2,    /* bytes of a sort key for each byte of its text */
     KEY_GUESS_EXTRA = 16,
@@ -24,7 +25,11 @@ enum {
 
 struct collator {
     UCollator *icu;
+    uint32_t charged_to;
+    unsigned next; /* in its bucket, or 0 */
     bool deterministic;
+    /* With reordered scripts or digits, ICU's comparison may disagree with its sort keys. */
+    bool compares_keys;
     char locale[COLLATOR_LOCALE_MAX + 1];
     char version[U_MAX_VERSION_STRING_LENGTH + sizeof ".other"];
 };
@@ -34,11 +39,36 @@ struct collator {
 static struct {
     pthread_mutex_t mu;
     const struct collator *items[COLLATORS_MAX + 1];
-    unsigned n;
+    unsigned buckets[BUCKETS]; /* by the hash of the locale */
+    unsigned n, n_charged;
     bool is_other_release;
 } opened = {.mu = PTHREAD_MUTEX_INITIALIZER};
 
-static enum status add_locked(const char *locale, bool deterministic, struct err *err)
+static unsigned *bucket_of(const char *locale)
+{
+    return &opened.buckets[XXH3_64bits(locale, strlen(locale)) % BUCKETS];
+}
+
+static enum status check_room_locked(uint32_t role, struct err *err)
+{
+    bool is_charged = role != COLLATOR_UNCHARGED;
+    unsigned n_own = 0;
+
+    if (opened.n == COLLATORS_MAX || (is_charged && opened.n_charged == COLLATORS_CHARGED_MAX))
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "this node has used too many different ICU locales since its start");
+    for (unsigned i = 1; is_charged && i <= opened.n; i++)
+        n_own += opened.items[i]->charged_to == role;
+    if (n_own < COLLATORS_PER_ROLE)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                  "the collations of one role can have at most %d different ICU locales",
+                  COLLATORS_PER_ROLE);
+    return err_hint(err, "Those of dropped collations count until the node restarts.");
+}
+
+static enum status add_locked(const char *locale, bool deterministic, uint32_t role,
+                              struct err *err)
 {
     UErrorCode why = U_ZERO_ERROR;
     UVersionInfo version;
@@ -46,9 +76,8 @@ static enum status add_locked(const char *locale, bool deterministic, struct err
     struct collator *c;
     UCollator *icu;
 
-    if (opened.n == COLLATORS_MAX)
-        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "a node can use at most %d different ICU locales", COLLATORS_MAX);
+    if (check_room_locked(role, err) != ST_OK)
+        return ST_REJECT;
     if (strlen(locale) > COLLATOR_LOCALE_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "an ICU locale can have at most %d bytes", COLLATOR_LOCALE_MAX);
@@ -64,21 +93,30 @@ static enum status add_locked(const char *locale, bool deterministic, struct err
     u_versionToString(version, text);
     (void)snprintf(c->version, sizeof c->version, "%s%s", text,
                    opened.is_other_release ? ".other" : "");
+    c->compares_keys = ucol_getReorderCodes(icu, NULL, 0, &why) != 0; /* it only counts */
+    c->charged_to = role;
+    c->next = *bucket_of(locale);
     opened.items[++opened.n] = c;
+    opened.n_charged += role != COLLATOR_UNCHARGED;
+    *bucket_of(locale) = opened.n;
     return ST_OK;
 }
 
-enum status collator_open(const char *locale, bool deterministic, unsigned *out, struct err *err)
+enum status collator_open(const char *locale, bool deterministic, uint32_t role, unsigned *out,
+                          struct err *err)
 {
     enum status st = ST_OK;
-    unsigned i = 1;
+    unsigned i;
 
     pthread_mutex_lock(&opened.mu);
-    while (i <= opened.n && (opened.items[i]->deterministic != deterministic ||
-                             strcmp(opened.items[i]->locale, locale) != 0))
-        i++;
-    if (i > opened.n)
-        st = add_locked(locale, deterministic, err);
+    i = *bucket_of(locale);
+    while (i != 0 && (opened.items[i]->deterministic != deterministic ||
+                      strcmp(opened.items[i]->locale, locale) != 0))
+        i = opened.items[i]->next;
+    if (i == 0) {
+        st = add_locked(locale, deterministic, role, err);
+        i = opened.n;
+    }
     pthread_mutex_unlock(&opened.mu);
     if (st == ST_OK)
         *out = i;
@@ -195,18 +233,6 @@ static int compare(const struct collator *c, struct bytes a, struct bytes b)
     return order == UCOL_EQUAL && c->deterministic ? bytes_cmp(a, b) : (int)order;
 }
 
-int collated_cmp(const struct datum *a, const struct datum *b)
-{
-    struct arena mem;
-    int order;
-
-    DCHECK(type_user_id(a->type) == type_user_id(b->type));
-    arena_init(&mem, 0);
-    order = compare(opened.items[type_user_id(a->type)], comparable(a, &mem), comparable(b, &mem));
-    arena_fini(&mem);
-    return order;
-}
-
 static void put_sort_key(struct buf *out, const struct collator *c, const UChar *text, int32_t n)
 {
     int32_t len = KEY_GUESS * n + KEY_GUESS_EXTRA, room;
@@ -241,6 +267,33 @@ static void put_order(struct buf *out, const struct datum *d)
         buf_put(out, text.ptr, text.len);
     }
     arena_fini(&mem);
+}
+
+static int compare_keys(const struct datum *a, const struct datum *b)
+{
+    struct buf of_a = {0}, of_b = {0};
+    int order;
+
+    put_order(&of_a, a);
+    put_order(&of_b, b);
+    order = bytes_cmp(buf_bytes(&of_a), buf_bytes(&of_b));
+    buf_fini(&of_a);
+    buf_fini(&of_b);
+    return order;
+}
+
+int collated_cmp(const struct datum *a, const struct datum *b)
+{
+    struct arena mem;
+    int order;
+
+    DCHECK(type_user_id(a->type) == type_user_id(b->type));
+    if (opened.items[type_user_id(a->type)]->compares_keys)
+        return compare_keys(a, b);
+    arena_init(&mem, 0);
+    order = compare(opened.items[type_user_id(a->type)], comparable(a, &mem), comparable(b, &mem));
+    arena_fini(&mem);
+    return order;
 }
 
 uint64_t collated_hash(const struct datum *d)

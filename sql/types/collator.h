@@ -16,10 +16,19 @@
 #include "sql/types/datum.h"
 #include "sql/types/utf8.h"
 
-enum { COLLATORS_MAX = 4096, COLLATOR_LOCALE_MAX = 150 };
+enum {
+    COLLATORS_MAX = 65536,
+    COLLATORS_CHARGED_MAX = 49152, /* the rest is kept for built-in collations and for indexes */
+    COLLATORS_PER_ROLE = 256,
+    COLLATOR_LOCALE_MAX = 150
+};
 
-/* 22023 if ICU refuses the locale; 54000 if the process has COLLATORS_MAX others. */
-enum status collator_open(const char *locale, bool deterministic, unsigned *out,
+#define COLLATOR_UNCHARGED UINT32_MAX
+
+/* A new collator is charged to `role` for the life of the process, so that no role can use up the
+ * numbers. Pass COLLATOR_UNCHARGED for a locale that is built in, or that an index has.
+ * 22023 if ICU refuses the locale; 54000 at one of the limits above. */
+enum status collator_open(const char *locale, bool deterministic, uint32_t role, unsigned *out,
                           struct err *err) MRD_CHECKED;
 const char *collator_locale(unsigned collator);
 bool collator_is_deterministic(unsigned collator); /* true for 0 */

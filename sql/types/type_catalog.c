@@ -6,6 +6,7 @@
 #include "base/memory_guard.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
+#include "sql/types/charset.h"
 #include "sql/types/ts_config.h"
 #include "sql/types/type_ops.h"
 
@@ -220,6 +221,8 @@ static enum status char_in(const struct type_input *in, struct datum *out, struc
     uint8_t byte;
 
     (void)err;
+    if (in->env != NULL && in->env->style != NULL && charset_passes_bytes(in->env->style->charset))
+        t = charset_bytes_of_text(t, in->mem);
     if (is_octal_escape(t)) {
         byte = (uint8_t)((t.ptr[1] - '0') << 6 | (t.ptr[2] - '0') << 3 | (t.ptr[3] - '0'));
         t = arena_copy(in->mem, bytes_of(&byte, 1));

@@ -41,6 +41,12 @@ static struct bytes json_out(const struct datum *d, const struct func_env *env, 
     return d->s;
 }
 
+static bool escapes_too_much(const struct type_input *in)
+{
+    return in->env != NULL && in->env->style != NULL &&
+           charset_passes_bytes(in->env->style->charset) && charset_escapes_unicode(in->text);
+}
+
 static enum status jsonpath_in(const struct type_input *in, struct datum *out, struct err *err)
 {
     struct buf text = {0};
@@ -50,6 +56,8 @@ static enum status jsonpath_in(const struct type_input *in, struct datum *out, s
 
     if (st != ST_OK)
         return st;
+    if (escapes_too_much(in))
+        return charset_refuse_unicode(err);
     st = jsonpath_print(strict, path, &text, err);
     if (st == ST_OK)
         out->s = arena_copy(in->mem, buf_bytes(&text));
@@ -71,21 +79,9 @@ const struct type_ops type_json = {
     .get_key = bytes_get_key,
 };
 
-/* Returns whether the JSON text has an escape for a character beyond ASCII. */
-static bool escapes_unicode(struct bytes text)
-{
-    for (size_t i = 0; i + 5 < text.len; i++) {
-        if (text.ptr[i] == '\\' && text.ptr[++i] == 'u' &&
-            (memcmp(text.ptr + i + 1, "00", 2) != 0 || text.ptr[i + 3] > '7'))
-            return true;
-    }
-    return false;
-}
-
 static enum status jsonb_in(const struct type_input *in, struct datum *out, struct err *err)
 {
-    if (in->env != NULL && in->env->style != NULL &&
-        charset_passes_bytes(in->env->style->charset) && escapes_unicode(in->text))
+    if (escapes_too_much(in))
         return charset_refuse_unicode(err);
     return json_normalize(in->text, in->env, in->mem, &out->s, err);
 }

@@ -136,5 +136,8 @@ INSERT INTO labeled VALUES ('b', 'x11');
 DROP COLLATION IF EXISTS numeric_order, bytes;
 DROP TABLE files, t, labeled, derived;
 DROP DOMAIN label;
+CREATE TEMP TABLE own (id int, a text COLLATE ci UNIQUE);
 DROP COLLATION ci;
+DROP COLLATION ci CASCADE;
+INSERT INTO own VALUES (1) RETURNING *;
 DROP SCHEMA icu;
