@@ -89,7 +89,7 @@ bool backup_export_decode_reply(struct bytes payload, node_id node, struct backu
 
     out->n_complete = rd_varint(&in);
     out->reached = rd_bytes(&in);
-    out->st = backup_error_decode(&in, node, &out->err);
+    out->st = job_rpc_error_decode(&in, node, &out->err);
     out->piece = rd_raw(&in, rd_left(&in));
     return !in.bad;
 }
@@ -288,7 +288,7 @@ enum status backup_serve_export(struct backups *b, enum backup_request kind, str
     ASSERT(x.n_complete == 0 || x.advanced); /* BK7: a piece covers what is reported as done */
     buf_put_varint(out, x.n_complete);
     buf_put_bytes(out, buf_bytes(&x.reached));
-    backup_error_encode(out, txn_cluster_version(b->o.space), span_st, &span_err);
+    job_rpc_error_encode(out, txn_cluster_version(b->o.space), span_st, &span_err);
     if (x.advanced)
         TRY(put_piece(&x, out, err));
 out:

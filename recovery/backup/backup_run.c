@@ -56,7 +56,7 @@ struct round {
     struct backup_survey survey;
     struct work_spans *queues; /* one for each node of the survey, as are the shares */
     struct share *shares;
-    struct backup_calls *calls;
+    struct job_calls *calls;
     bool advanced;
     struct err *problem; /* why the round left something undone */
 };
@@ -242,8 +242,8 @@ static void send_next(struct round *r, size_t i)
     request.spans = spans.items;
     request.n_spans = share->n_sent = spans.n;
     backup_export_encode(&message, &request);
-    backup_calls_send(r->calls, r->survey.nodes[i].node, buf_bytes(&message),
-                      REQUEST_TIMEOUT_S * (int64_t)NS_PER_S);
+    job_calls_send(r->calls, r->survey.nodes[i].node, buf_bytes(&message),
+                   REQUEST_TIMEOUT_S * (int64_t)NS_PER_S);
     buf_fini(&message);
     ARRAY_FINI(&spans);
 }
@@ -263,7 +263,7 @@ static void note_failure(struct round *r, node_id node, struct key_span span, co
 }
 
 /* Records what node i has done, and removes it from its queue. */
-static enum status take_reply(struct round *r, size_t i, const struct backup_reply *reply,
+static enum status take_reply(struct round *r, size_t i, const struct job_reply *reply,
                               struct err *err)
 {
     struct backup_run *run = r->run;
@@ -314,7 +314,7 @@ static int by_entry_and_start(const void *a, const void *b)
 
 static enum status work_off_queues(struct round *r, struct err *err)
 {
-    struct backup_reply reply;
+    struct job_reply reply;
     enum status st;
 
     for (size_t i = 0; i < r->survey.n_nodes; i++) {
@@ -323,7 +323,7 @@ static enum status work_off_queues(struct round *r, struct err *err)
         send_next(r, i);
     }
     report_progress(r);
-    while ((st = backup_calls_next(r->calls, r->run->o.folder->cancel, &r->mem, &reply, err)) ==
+    while ((st = job_calls_next(r->calls, r->run->o.folder->cancel, &r->mem, &reply, err)) ==
            ST_OK) {
         size_t i = 0;
 
@@ -368,7 +368,7 @@ static enum status run_round(struct round *r, const struct work_spans *work, int
     enum status st;
 
     arena_init(&r->mem, 0);
-    r->calls = backup_calls_new(run->b->rpc);
+    r->calls = job_calls_new(run->b->rpc);
     TRY(backup_survey(run->b, &survey, &r->mem, &r->survey, err));
     r->queues = arena_zalloc(&r->mem, r->survey.n_nodes * sizeof *r->queues);
     r->shares = arena_zalloc(&r->mem, r->survey.n_nodes * sizeof *r->shares);
@@ -381,7 +381,7 @@ static enum status run_round(struct round *r, const struct work_spans *work, int
 out:
     for (size_t i = 0; i < r->survey.n_nodes; i++)
         ARRAY_FINI(&r->queues[i]);
-    backup_calls_free(r->calls);
+    job_calls_free(r->calls);
     arena_fini(&r->mem);
     return st;
 }

@@ -115,8 +115,7 @@ static struct surveyed_replica read_replica(struct rd *in)
     return replica;
 }
 
-static void read_node(const struct backup_reply *reply, struct arena *mem,
-                      struct surveyed_node *out)
+static void read_node(const struct job_reply *reply, struct arena *mem, struct surveyed_node *out)
 {
     struct rd in, counter;
     size_t n = 0;
@@ -155,11 +154,11 @@ static void put_keys(const struct backups *b, const char *name, struct buf *out)
 enum status backup_survey(struct backups *b, const struct backup_survey_options *options,
                           struct arena *mem, struct backup_survey *out, struct err *err)
 {
-    struct backup_calls *calls = backup_calls_new(b->rpc);
+    struct job_calls *calls = job_calls_new(b->rpc);
     node_id ids[STORE_NODES_MAX];
     size_t n = store_node_ids(b->o.store, ids);
     struct surveyed_node *nodes = arena_alloc(mem, n * sizeof *nodes);
-    struct backup_reply reply;
+    struct job_reply reply;
     struct buf request = {0};
     enum status st = ST_OK;
 
@@ -169,15 +168,15 @@ enum status backup_survey(struct backups *b, const struct backup_survey_options 
     buf_put_u64(&request, (uint64_t)options->trim_ts);
     put_keys(b, options->destination, &request);
     for (size_t i = 0; i < n; i++)
-        backup_calls_send(calls, ids[i], buf_bytes(&request), SURVEY_TIMEOUT_S * (int64_t)NS_PER_S);
+        job_calls_send(calls, ids[i], buf_bytes(&request), SURVEY_TIMEOUT_S * (int64_t)NS_PER_S);
     for (size_t i = 0; i < n; i++) {
-        TRY(backup_calls_next(calls, options->cancel, mem, &reply, err));
+        TRY(job_calls_next(calls, options->cancel, mem, &reply, err));
         read_node(&reply, mem, &nodes[i]);
     }
     qsort(nodes, n, sizeof *nodes, by_node);
     *out = (struct backup_survey){nodes, n};
 out:
-    backup_calls_free(calls);
+    job_calls_free(calls);
     buf_fini(&request);
     return st;
 }

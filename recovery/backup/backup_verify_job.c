@@ -90,7 +90,7 @@ enum status backup_serve_verify(struct backups *b, struct rd *in, const bool *ca
     if (__atomic_load_n(cancel, __ATOMIC_RELAXED))
         TRY(verdict);
     encode_result(out, &result);
-    backup_error_encode(out, txn_cluster_version(b->o.space), verdict, err);
+    job_rpc_error_encode(out, txn_cluster_version(b->o.space), verdict, err);
 out:
     arena_fini(&mem);
     return st;
@@ -124,9 +124,9 @@ static enum status verify_region(struct backups *b, const struct backup_folder *
                                  const char *region, struct backup_verification *io,
                                  struct err *err)
 {
-    struct backup_calls *calls = backup_calls_new(b->rpc);
+    struct job_calls *calls = job_calls_new(b->rpc);
     struct backup_verification part;
-    struct backup_reply reply;
+    struct job_reply reply;
     struct buf request = {0};
     struct arena mem;
     struct rd in;
@@ -138,8 +138,8 @@ static enum status verify_region(struct backups *b, const struct backup_folder *
     TRY(find_node_in(b, folder, region, &mem, &node, err));
     buf_put_u8(&request, BACKUP_REQUEST_VERIFY);
     encode_chain(&request, folder, io->t);
-    backup_calls_send(calls, node, buf_bytes(&request), REGION_TIMEOUT_S * (int64_t)NS_PER_S);
-    TRY(backup_calls_next(calls, folder->cancel, &mem, &reply, err));
+    job_calls_send(calls, node, buf_bytes(&request), REGION_TIMEOUT_S * (int64_t)NS_PER_S);
+    TRY(job_calls_next(calls, folder->cancel, &mem, &reply, err));
     *err = reply.err;
     TRY(reply.st);
     in = rd_of(reply.payload);
@@ -149,9 +149,9 @@ static enum status verify_region(struct backups *b, const struct backup_folder *
     io->n_digests += part.n_digests;
     io->n_rows += part.n_rows;
     memcpy(io->damaged, part.damaged, sizeof io->damaged);
-    st = backup_error_decode(&in, node, err);
+    st = job_rpc_error_decode(&in, node, err);
 out:
-    backup_calls_free(calls);
+    job_calls_free(calls);
     buf_fini(&request);
     arena_fini(&mem);
     return st;

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/rpc_types.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backup_pieces.h"
 #include "recovery/backup/backups_int.h"
@@ -15,6 +16,7 @@
 
 enum {
     BACKGROUND_NICENESS = 10,
+    REQUESTS_MAX = 32, /* that a node serves at once */
     /* A schedule is lagging once it has missed this many backups, and this long more. */
     LAGGING_PERIODS = 3,
     LAGGING_SLACK_S = 30
@@ -77,7 +79,14 @@ struct backups *backups_new(const struct backups_options *opts)
         opts->changed_keys_bytes != 0 ? opts->changed_keys_bytes : BACKUP_CHANGED_KEYS_BYTES;
     pthread_mutex_init(&b->mu, NULL);
     register_metrics(b);
-    b->rpc = backup_rpc_new(opts->rpc, txn_cluster_version(opts->space), serve, b);
+    b->rpc = job_rpc_new(&(struct job_rpc_options){.rpc = opts->rpc,
+                                                   .version = txn_cluster_version(opts->space),
+                                                   .feature = "backups",
+                                                   .thread_name = "mrd-backup",
+                                                   .type = BACKUP_RPC,
+                                                   .requests_max = REQUESTS_MAX,
+                                                   .serve = serve,
+                                                   .arg = b});
     backup_job_register(b);
     backup_cleanup_register(b);
     backup_verify_register(b);
@@ -90,7 +99,7 @@ void backups_stop(struct backups *b)
 {
     if (b == NULL)
         return;
-    backup_rpc_stop(b->rpc);
+    job_rpc_stop(b->rpc);
     backup_end_tracking(b, INT64_MAX);
 }
 
@@ -98,7 +107,7 @@ void backups_free(struct backups *b)
 {
     if (b == NULL)
         return;
-    backup_rpc_free(b->rpc);
+    job_rpc_free(b->rpc);
     pthread_mutex_destroy(&b->mu);
     free(b);
 }

@@ -6,9 +6,9 @@
 
 #include <pthread.h>
 
-#include "recovery/backup/backup_rpc.h"
 #include "recovery/backup/backups.h"
 #include "storage/tablet/changed_keys.h"
+#include "txn/jobs/job_rpc.h"
 #include "txn/jobs/job_task.h"
 #include "txn/run.h"
 
@@ -24,7 +24,7 @@ struct backups {
     struct backups_options o;
     char region[LOCALITY_NAME_MAX + 1];
     struct backup_catalog_source catalog;
-    struct backup_rpc *rpc;
+    struct job_rpc *rpc;
     struct changed_keys_budget changed_keys;
 
     pthread_mutex_t mu;        /* guards the next three; taken before a changed-key list's mutex */

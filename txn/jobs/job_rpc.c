@@ -2,7 +2,7 @@
  * A call is a request id and the request. A one-way message with only the id cancels it. The reply
  * is a status, followed by the payload or the error.
  */
-#include "recovery/backup/backup_rpc.h"
+#include "txn/jobs/job_rpc.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -14,14 +14,13 @@
 #include "base/cond.h"
 #include "base/err_text.h"
 #include "base/err_wire.h"
-#include "base/rpc_types.h"
 #include "base/version.h"
 
 enum { CANCEL_POLL_MS = 20 };
 
 /* A request that this node serves. */
 struct served {
-    struct backup_rpc *owner;
+    struct job_rpc *owner;
     struct rpc_token token;
     uint64_t id;
     struct buf request;
@@ -30,22 +29,18 @@ struct served {
     _Atomic bool ended; /* its thread does nothing more */
 };
 
-struct backup_rpc {
-    struct rpc *rpc;
-    const struct cluster_version *version;
-    enum status (*serve)(void *arg, struct bytes request, const bool *cancel, struct buf *out,
-                         struct err *err);
-    void *arg;
+struct job_rpc {
+    struct job_rpc_options o;
     _Atomic uint64_t next_id;
     pthread_mutex_t mu; /* a leaf; guards what follows */
     bool stopped;
-    struct served *served[BACKUP_REQUESTS_MAX];
+    struct served **served; /* owned; o.requests_max places */
 };
 
 /* Errors */
 
-void backup_error_encode(struct buf *out, const struct cluster_version *version, enum status st,
-                         const struct err *err)
+void job_rpc_error_encode(struct buf *out, const struct cluster_version *version, enum status st,
+                          const struct err *err)
 {
     buf_put_u8(out, (uint8_t)st);
     if (st == ST_OK)
@@ -57,7 +52,7 @@ void backup_error_encode(struct buf *out, const struct cluster_version *version,
         err_put_texts(out, err);
 }
 
-enum status backup_error_decode(struct rd *in, node_id node, struct err *out)
+enum status job_rpc_error_decode(struct rd *in, node_id node, struct err *out)
 {
     enum status st = rd_u8(in);
     char sqlstate[sizeof out->sqlstate] = "";
@@ -69,8 +64,8 @@ enum status backup_error_decode(struct rd *in, node_id node, struct err *out)
     err_clear(&sent);
     err_read_texts(in, &sent);
     if (in->bad)
-        return err_set(out, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
-                       "malformed backup reply from node %u", node);
+        return err_set(out, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "malformed reply from node %u",
+                       node);
     /* A node whose store has failed is stopping. That is as temporary as a crash. */
     if (st == ST_FATAL && strcmp(sqlstate, SQLSTATE_IO_ERROR) == 0) {
         st = ST_RETRY;
@@ -89,22 +84,22 @@ enum status backup_error_decode(struct rd *in, node_id node, struct err *out)
 static void *run_served(void *arg)
 {
     struct served *s = arg;
-    struct backup_rpc *r = s->owner;
+    struct job_rpc *r = s->owner;
     struct buf reply = {0};
     struct err err;
     enum status st;
 
-    (void)pthread_setname_np(pthread_self(), "mrd-backup");
+    (void)pthread_setname_np(pthread_self(), r->o.thread_name);
     err_clear(&err);
     buf_put_u8(&reply, ST_OK);
-    st = r->serve(r->arg, buf_bytes(&s->request), &s->cancel, &reply, &err);
+    st = r->o.serve(r->o.arg, buf_bytes(&s->request), &s->cancel, &reply, &err);
     if (st != ST_OK && __atomic_load_n(&s->cancel, __ATOMIC_RELAXED))
         st = err_set(&err, ST_RETRY, SQLSTATE_ADMIN_SHUTDOWN, "the request was interrupted");
     if (st != ST_OK) {
         buf_reset(&reply);
-        backup_error_encode(&reply, r->version, st, &err);
+        job_rpc_error_encode(&reply, r->o.version, st, &err);
     }
-    rpc_reply(r->rpc, s->token, ST_OK, buf_bytes(&reply), NULL);
+    rpc_reply(r->o.rpc, s->token, ST_OK, buf_bytes(&reply), NULL);
     buf_fini(&reply);
     atomic_store(&s->ended, true);
     return NULL;
@@ -124,12 +119,12 @@ static void join(struct served **place)
 }
 
 /* Starts a thread for the request. Returns false if the node cannot take it now. */
-static bool start_locked(struct backup_rpc *r, const struct rpc_msg *msg, uint64_t id,
+static bool start_locked(struct job_rpc *r, const struct rpc_msg *msg, uint64_t id,
                          struct bytes request)
 {
     struct served **place = NULL, *s;
 
-    for (size_t i = 0; !r->stopped && i < BACKUP_REQUESTS_MAX; i++) {
+    for (size_t i = 0; !r->stopped && i < r->o.requests_max; i++) {
         if (r->served[i] != NULL && atomic_load(&r->served[i]->ended))
             join(&r->served[i]);
         if (r->served[i] == NULL)
@@ -150,9 +145,9 @@ static bool start_locked(struct backup_rpc *r, const struct rpc_msg *msg, uint64
     return true;
 }
 
-static void cancel_locked(struct backup_rpc *r, const struct rpc_msg *msg, uint64_t id)
+static void cancel_locked(struct job_rpc *r, const struct rpc_msg *msg, uint64_t id)
 {
-    for (size_t i = 0; !r->stopped && i < BACKUP_REQUESTS_MAX; i++) {
+    for (size_t i = 0; !r->stopped && i < r->o.requests_max; i++) {
         struct served *s = r->served[i];
 
         if (s != NULL && s->id == id && s->token.peer == msg->from)
@@ -162,7 +157,7 @@ static void cancel_locked(struct backup_rpc *r, const struct rpc_msg *msg, uint6
 
 static void on_message(void *arg, const struct rpc_msg *msg)
 {
-    struct backup_rpc *r = arg;
+    struct job_rpc *r = arg;
     struct rd in = rd_of(msg->payload);
     uint64_t id = rd_u64(&in);
     bool refused = false;
@@ -175,54 +170,49 @@ static void on_message(void *arg, const struct rpc_msg *msg)
         cancel_locked(r, msg, id);
     pthread_mutex_unlock(&r->mu);
     if (refused)
-        rpc_reply(r->rpc, msg->token,
+        rpc_reply(r->o.rpc, msg->token,
                   err_set(&err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "it is busy or stopping"),
                   bytes_of(NULL, 0), &err);
 }
 
-struct backup_rpc *backup_rpc_new(struct rpc *rpc, const struct cluster_version *version,
-                                  enum status (*serve)(void *arg, struct bytes request,
-                                                       const bool *cancel, struct buf *out,
-                                                       struct err *err),
-                                  void *arg)
+struct job_rpc *job_rpc_new(const struct job_rpc_options *options)
 {
-    struct backup_rpc *r = xcalloc(1, sizeof *r);
+    struct job_rpc *r = xcalloc(1, sizeof *r);
 
-    r->rpc = rpc;
-    r->version = version;
-    r->serve = serve;
-    r->arg = arg;
+    r->o = *options;
+    r->served = xcalloc(r->o.requests_max, sizeof *r->served);
     pthread_mutex_init(&r->mu, NULL);
-    rpc_register(rpc, BACKUP_RPC, BACKUP_RPC, on_message, r);
+    rpc_register(r->o.rpc, r->o.type, r->o.type, on_message, r);
     return r;
 }
 
-void backup_rpc_stop(struct backup_rpc *r)
+void job_rpc_stop(struct job_rpc *r)
 {
     pthread_mutex_lock(&r->mu);
     r->stopped = true; /* from now on no other thread looks at `served` */
     pthread_mutex_unlock(&r->mu);
-    for (size_t i = 0; i < BACKUP_REQUESTS_MAX; i++) {
+    for (size_t i = 0; i < r->o.requests_max; i++) {
         if (r->served[i] != NULL)
             __atomic_store_n(&r->served[i]->cancel, true, __ATOMIC_RELAXED);
     }
-    for (size_t i = 0; i < BACKUP_REQUESTS_MAX; i++) {
+    for (size_t i = 0; i < r->o.requests_max; i++) {
         if (r->served[i] != NULL)
             join(&r->served[i]);
     }
 }
 
-void backup_rpc_free(struct backup_rpc *r)
+void job_rpc_free(struct job_rpc *r)
 {
     ASSERT(r->stopped);
     pthread_mutex_destroy(&r->mu);
+    free(r->served);
     free(r);
 }
 
 /* Calling */
 
 struct call {
-    struct backup_calls *owner;
+    struct job_calls *owner;
     node_id node;
     uint64_t id;
     /* Guarded by the owner's mutex. */
@@ -232,17 +222,17 @@ struct call {
     struct buf reply;
 };
 
-struct backup_calls {
-    struct backup_rpc *r;
+struct job_calls {
+    struct job_rpc *r;
     pthread_mutex_t mu; /* a leaf; guards what follows */
     pthread_cond_t arrived;
     ARRAY_OF(struct call *) /* whose replies were not taken; changed only by the caller */
     size_t refs;            /* the caller's, and one for each call that is not done */
 };
 
-struct backup_calls *backup_calls_new(struct backup_rpc *r)
+struct job_calls *job_calls_new(struct job_rpc *r)
 {
-    struct backup_calls *c = xcalloc(1, sizeof *c);
+    struct job_calls *c = xcalloc(1, sizeof *c);
 
     c->r = r;
     c->refs = 1;
@@ -257,7 +247,7 @@ static void call_free(struct call *call)
     free(call);
 }
 
-static void unref_and_unlock(struct backup_calls *c)
+static void unref_and_unlock(struct job_calls *c)
 {
     bool last = --c->refs == 0;
 
@@ -272,7 +262,7 @@ static void unref_and_unlock(struct backup_calls *c)
     free(c);
 }
 
-void backup_calls_free(struct backup_calls *c)
+void job_calls_free(struct job_calls *c)
 {
     struct buf id = {0};
 
@@ -281,7 +271,7 @@ void backup_calls_free(struct backup_calls *c)
     for (size_t i = 0; i < c->n; i++) {
         buf_reset(&id);
         buf_put_u64(&id, c->items[i]->id);
-        rpc_send(c->r->rpc, c->items[i]->node, RPC_BULK, BACKUP_RPC, buf_bytes(&id));
+        rpc_send(c->r->o.rpc, c->items[i]->node, RPC_BULK, c->r->o.type, buf_bytes(&id));
     }
     buf_fini(&id);
     pthread_mutex_lock(&c->mu);
@@ -291,7 +281,7 @@ void backup_calls_free(struct backup_calls *c)
 static void on_reply(void *arg, enum status st, struct bytes reply, const struct err *err)
 {
     struct call *call = arg;
-    struct backup_calls *c = call->owner;
+    struct job_calls *c = call->owner;
 
     pthread_mutex_lock(&c->mu);
     call->done = true;
@@ -304,8 +294,7 @@ static void on_reply(void *arg, enum status st, struct bytes reply, const struct
     unref_and_unlock(c);
 }
 
-void backup_calls_send(struct backup_calls *c, node_id node, struct bytes request,
-                       int64_t timeout_ns)
+void job_calls_send(struct job_calls *c, node_id node, struct bytes request, int64_t timeout_ns)
 {
     struct call *call = xcalloc(1, sizeof *call);
     struct buf message = {0};
@@ -319,22 +308,23 @@ void backup_calls_send(struct backup_calls *c, node_id node, struct bytes reques
     *ARRAY_PUSH(c) = call;
     c->refs++;
     pthread_mutex_unlock(&c->mu);
-    rpc_call(c->r->rpc, node, RPC_BULK, BACKUP_RPC, buf_bytes(&message), mono_now() + timeout_ns,
-             (struct rpc_done){on_reply, call});
+    rpc_call(c->r->o.rpc, node, RPC_BULK, c->r->o.type, buf_bytes(&message),
+             mono_now() + timeout_ns, (struct rpc_done){on_reply, call});
     buf_fini(&message);
 }
 
-static void decode_reply(const struct call *call, struct arena *mem, struct backup_reply *out)
+static void decode_reply(const struct call *call, struct arena *mem, struct job_reply *out)
 {
-    *out = (struct backup_reply){.node = call->node, .answered = true};
+    *out = (struct job_reply){.node = call->node, .answered = true};
     if (call->st == ST_OK) {
         struct rd in = rd_of(arena_copy(mem, buf_bytes(&call->reply)));
 
-        out->st = backup_error_decode(&in, call->node, &out->err);
+        out->st = job_rpc_error_decode(&in, call->node, &out->err);
         out->payload = rd_raw(&in, rd_left(&in));
     } else if (strcmp(call->err.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0) {
         (void)err_set(&out->err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "node %u runs a release that does not support backups", call->node);
+                      "node %u runs a release that does not support %s", call->node,
+                      call->owner->r->o.feature);
         out->st = err_hint(&out->err, "Upgrade all nodes. The upgrade need not be finalized.");
     } else {
         out->answered = false;
@@ -343,32 +333,47 @@ static void decode_reply(const struct call *call, struct arena *mem, struct back
     }
 }
 
-static struct call *take_done_locked(struct backup_calls *c)
+/* Returns the index of a call that is done, or c->n if the wait has ended without one. */
+static size_t await_locked(struct job_calls *c, const bool *cancel, int64_t until_mono)
 {
-    for (size_t i = 0; i < c->n; i++) {
-        struct call *call = c->items[i];
+    while (cancel == NULL || !__atomic_load_n(cancel, __ATOMIC_RELAXED)) {
+        int64_t left = until_mono - mono_now(), poll = CANCEL_POLL_MS * (int64_t)NS_PER_MS;
+        struct timespec until;
 
-        if (call->done) {
-            ARRAY_REMOVE(c, i);
-            return call;
-        }
+        for (size_t i = 0; i < c->n; i++)
+            if (c->items[i]->done)
+                return i;
+        if (left <= 0)
+            break;
+        until = cond_deadline(left < poll ? left : poll);
+        (void)pthread_cond_timedwait(&c->arrived, &c->mu, &until); /* the loop checks */
     }
-    return NULL;
+    return c->n;
 }
 
-enum status backup_calls_next(struct backup_calls *c, const bool *cancel, struct arena *mem,
-                              struct backup_reply *out, struct err *err)
+bool job_calls_await(struct job_calls *c, const bool *cancel, int64_t until_mono)
+{
+    bool has_arrived;
+
+    pthread_mutex_lock(&c->mu);
+    has_arrived = await_locked(c, cancel, until_mono) < c->n;
+    pthread_mutex_unlock(&c->mu);
+    return has_arrived;
+}
+
+enum status job_calls_next(struct job_calls *c, const bool *cancel, struct arena *mem,
+                           struct job_reply *out, struct err *err)
 {
     struct call *call = NULL;
+    size_t i;
 
     if (c->n == 0)
         return ST_NOTFOUND;
     pthread_mutex_lock(&c->mu);
-    while ((cancel == NULL || !__atomic_load_n(cancel, __ATOMIC_RELAXED)) &&
-           (call = take_done_locked(c)) == NULL) {
-        struct timespec until = cond_deadline(CANCEL_POLL_MS * (int64_t)NS_PER_MS);
-
-        (void)pthread_cond_timedwait(&c->arrived, &c->mu, &until); /* the loop checks */
+    i = await_locked(c, cancel, INT64_MAX);
+    if (i < c->n) {
+        call = c->items[i];
+        ARRAY_REMOVE(c, i);
     }
     pthread_mutex_unlock(&c->mu);
     if (call == NULL)
