@@ -479,7 +479,7 @@ static void look_for_need(struct driver *d)
     view_fini(&v);
     used = COURSE_LOOK_SHARE * (thread_cpu_ns() - used);
     pause = pause > used ? pause : used;
-    d->look_mono = mono_now() + pause;
+    driver_pause_looks(d, fingerprint, pause);
     pthread_mutex_lock(&d->mu);
     d->absences.gap_ns = GAP_LOOKS * pause;
     pthread_mutex_unlock(&d->mu);

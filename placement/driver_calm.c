@@ -8,7 +8,7 @@
 #include "base/rpc.h"
 #include "placement/driver_int.h"
 
-enum { CALM_MS_PER_TABLET = 30, CALM_MAX_MS = 120000 };
+enum { CALM_MS_PER_TABLET = 30, CALM_MAX_MS = 120000, PAUSE_FIXED_S = 30 };
 
 uint32_t driver_fingerprint(struct driver *d)
 {
@@ -45,6 +45,18 @@ uint32_t driver_fingerprint(struct driver *d)
 bool driver_is_calm(const struct driver *d, uint32_t fingerprint)
 {
     return fingerprint != 0 && fingerprint == d->calm_fingerprint && mono_now() < d->calm_mono;
+}
+
+/* A plan that regroups a large cluster is costly, but its pause must not delay a repair. */
+void driver_pause_looks(struct driver *d, uint32_t fingerprint, int64_t pause_ns)
+{
+    int64_t now = mono_now(), fixed_ns = PAUSE_FIXED_S * (int64_t)NS_PER_S;
+
+    d->look_mono = now + (pause_ns < fixed_ns ? pause_ns : fixed_ns);
+    if (pause_ns > fixed_ns && d->calm_mono < now + pause_ns) {
+        d->calm_fingerprint = fingerprint;
+        d->calm_mono = now + pause_ns;
+    }
 }
 
 void driver_note_calm(struct driver *d, const struct view *v, uint32_t fingerprint)

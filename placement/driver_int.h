@@ -90,6 +90,8 @@ struct driver {
 uint32_t driver_fingerprint(struct driver *d);
 /* Whether a look can be left out. */
 bool driver_is_calm(const struct driver *d, uint32_t fingerprint);
+/* Puts off the next look. A long pause ends early when the fingerprint changes. */
+void driver_pause_looks(struct driver *d, uint32_t fingerprint, int64_t pause_ns);
 /* The view has found nothing to do. The fingerprint was taken before it. */
 void driver_note_calm(struct driver *d, const struct view *v, uint32_t fingerprint);
 

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "placement/core/hotspots.h"
-#include "placement/core/places.h"
+#include "placement/core/replica_sets.h"
 
 enum {
     SHARE = 10, /* a difference of one in so many is no reason to move anything */
@@ -625,6 +625,53 @@ static void settle(struct planner *pl, bool (*share)(struct planner *pl, size_t 
     }
 }
 
+static bool may_have(void *planner, size_t tablet, const struct layout *layout)
+{
+    struct planner *pl = planner;
+    const struct plan_tablet *tb = &pl->tablets[tablet];
+
+    return tb->back == NULL && !tb->stays && !tb->defers_balance &&
+           may_stay(pl, tb, &(struct history){.now = *layout}) &&
+           keeps_promise(pl, tb->policy, layout);
+}
+
+static void shift_all(struct planner *pl, const struct layout *to)
+{
+    for (size_t i = 0; i < pl->n; i++)
+        if (!layout_same(&pl->tablets[i].is.now, &to[i]))
+            (void)shift(pl, i, &to[i]);
+}
+
+/* L14. The proposal replaces the balanced placement only if it has few peers after being balanced
+ * itself. So the next plan has no reason to change it. */
+static void reduce_peers(struct planner *pl)
+{
+    const struct replica_sets_input in = {&pl->places, pl->tablets, pl->n, may_have, pl};
+    struct layout *balanced, *proposed;
+
+    for (size_t i = 0; i < pl->n; i++)
+        if (pl->aims[i] != NULL && pl->aims[i]->by_policy) /* repairs and policies go first */
+            return;
+    if (pl->plan->n_stuck > 0 || pl->t->n <= REPLICA_SETS_PEERS_MAX + 1 ||
+        replica_sets_most_peers(pl->t, pl->tablets, pl->n) <= REPLICA_SETS_PEERS_MAX)
+        return;
+    balanced = xcalloc(2 * pl->n, sizeof *balanced);
+    proposed = balanced + pl->n;
+    for (size_t i = 0; i < pl->n; i++) {
+        balanced[i] = pl->tablets[i].is.now;
+        proposed[i] = pl->aims[i] != NULL ? pl->aims[i]->was : balanced[i];
+    }
+    if (replica_sets_propose(&in, proposed)) {
+        shift_all(pl, proposed);
+        for (size_t i = 0; i < pl->places.n_regions; i++)
+            pl->places.regions[i].uneven = false;
+        settle(pl, share_bytes);
+        if (replica_sets_most_peers(pl->t, pl->tablets, pl->n) > REPLICA_SETS_PEERS_MAX)
+            shift_all(pl, balanced);
+    }
+    free(balanced);
+}
+
 /* One step for each that comes out elsewhere, however often it changed hands until then. */
 static void settle_leaders(struct planner *pl)
 {
@@ -716,8 +763,10 @@ void plan_make(const struct topology *t, struct plan_tablet *tablets, size_t n, 
     balances = sees_all(&pl) || MUTATED(balance_in_the_dark);
     for (size_t i = 0; i < n; i++)
         aim(&pl, i);
-    if (balances && !t->unmeasured)
+    if (balances && !t->unmeasured) {
         settle(&pl, share_bytes);
+        reduce_peers(&pl);
+    }
     for (size_t i = 0; i < n; i++)
         step_back(&pl, i);
     repair_all(&pl);

@@ -1,6 +1,6 @@
 # Planner and driver under faults: what decides, compiled once more with its mutants.
 file(GLOB placement CONFIGURE_DEPENDS *.c ${CMAKE_SOURCE_DIR}/placement/core/*.c)
-list(FILTER placement EXCLUDE REGEX /plan_bench.c$)
+list(FILTER placement EXCLUDE REGEX "/(plan_bench|cluster_model).c$")
 add_executable(placement-sim ${placement} ${CMAKE_SOURCE_DIR}/placement/driver_moves.c
   ${CMAKE_SOURCE_DIR}/storage/group/members.c ${CMAKE_SOURCE_DIR}/storage/paxos/config.c)
 target_compile_options(placement-sim PRIVATE ${MRD_WARNINGS})
@@ -19,3 +19,9 @@ add_executable(placement-bench plan_bench.c)
 target_compile_options(placement-bench PRIVATE ${MRD_WARNINGS})
 target_link_libraries(placement-bench PRIVATE mrd_placement_core)
 mrd_release_only(placement-bench)
+
+# Peers of a node and the time of a repair in a large cluster. No test runs it.
+add_executable(placement-model cluster_model.c)
+target_compile_options(placement-model PRIVATE ${MRD_WARNINGS})
+target_link_libraries(placement-model PRIVATE mrd_placement_core)
+mrd_release_only(placement-model)
