@@ -10,7 +10,7 @@
 #include "base/fork_join.h"
 #include "base/text.h"
 #include "placement/driver_int.h"
-#include "txn/admin/admin.h"
+#include "txn/admin/tablet_list.h"
 #include "txn/jobs/jobs_int.h"
 
 enum {
@@ -218,34 +218,32 @@ void driver_free(struct driver *d)
 
 /* The side of the work */
 
-/* By their leaders' word, each: what a look at the nodes shows may lack a tablet. */
+static enum status check_tablet_has_left(const struct txn_tablet *t, node_id node, struct err *err)
+{
+    for (size_t i = 0; i < t->n_replicas; i++)
+        if (t->replicas[i] == node)
+            return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                           "tablet %llu still has a replica on node %u",
+                           (unsigned long long)t->group, node);
+    if (t->leader == node) /* no member any more, but its transfer is deferred */
+        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "tablet %llu is still led by node %u",
+                       (unsigned long long)t->group, node);
+    return ST_OK;
+}
+
+/* J7: asks every leader, because a look at the nodes may lack a tablet. Each request has a timeout
+ * of its own. A deadline for all of them would never be met by a cluster that is large enough. */
 static enum status check_empty(struct driver *d, node_id node, struct err *err)
 {
-    struct bytes at = bytes_of(NULL, 0);
-    struct txn_tablet t;
+    const struct txn_patience how = {.cancel = &d->stop};
+    struct txn_tablets all;
     struct arena mem;
     enum status st;
 
     arena_init(&mem, 0);
-    do {
-        const struct txn_patience how = {
-            .cancel = &d->stop, .deadline_mono_ns = mono_now() + CONFIRM_MS * (int64_t)NS_PER_MS};
-
-        TRY(txn_tablet_at(d->o.space, at, &how, &mem, &t, err));
-        for (size_t i = 0; i < t.n_replicas; i++)
-            if (t.replicas[i] == node) {
-                st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-                             "tablet %llu still has a replica on node %u",
-                             (unsigned long long)t.group, node);
-                goto out;
-            }
-        if (t.leader == node) { /* no member any more, but its transfer is deferred */
-            st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-                         "tablet %llu is still led by node %u", (unsigned long long)t.group, node);
-            goto out;
-        }
-        at = t.end;
-    } while (at.len > 0);
+    TRY(txn_tablets_in(d->o.space, (struct key_span){0}, &how, &mem, &all, err));
+    for (size_t i = 0; i < all.n; i++)
+        TRY(check_tablet_has_left(&all.items[i], node, err));
 out:
     arena_fini(&mem);
     return st;

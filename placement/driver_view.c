@@ -5,12 +5,13 @@
 #include "base/clock.h"
 #include "placement/driver_int.h"
 #include "placement/pins.h"
-#include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
+#include "txn/admin/tablet_list.h"
 
 enum {
     CUT_S = 2, /* a split has so long to find a quiet moment */
-    ASK_S = 2  /* for the leader of one tablet */
+    ASK_S = 2, /* for the leaders of all tablets, plus the next for each */
+    ASK_US_PER_TABLET = 1000
 };
 
 _Static_assert((int)VIEW_CATALOG_GROUP == (int)TXN_CATALOG_GROUP, "the core knows no txn/");
@@ -143,22 +144,22 @@ out:
     return st;
 }
 
-/* A look lacks the tablets whose leader did not answer. So the keys are walked, tablet by tablet. */
+/* A look lacks the tablets whose leader did not answer, so it is compared with a list of all. A
+ * client waits for this, so a silent leader gets less than the operation timeout. */
 static enum status check_seen(struct driver *d, struct view *v, struct err *err)
 {
-    struct txn_tablet t = {.group = 0};
+    const struct txn_patience how = {
+        mono_now() + ASK_S * (int64_t)NS_PER_S + (int64_t)v->n * ASK_US_PER_TABLET * NS_PER_US,
+        &d->stop};
+    struct txn_tablets all;
     enum status st;
 
-    do {
-        const struct txn_patience how = {
-            .cancel = &d->stop, .deadline_mono_ns = mono_now() + ASK_S * (int64_t)NS_PER_S};
-
-        TRY(txn_tablet_at(d->o.space, t.end, &how, &v->mem, &t, err));
-        if (view_tablet(v, t.group) == NULL)
+    TRY(txn_tablets_in(d->o.space, (struct key_span){0}, &how, &v->mem, &all, err));
+    for (size_t i = 0; i < all.n; i++)
+        if (view_tablet(v, all.items[i].group) == NULL)
             return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                            "the leader of tablet %llu has not reported",
-                           (unsigned long long)t.group);
-    } while (t.end.len > 0);
+                           (unsigned long long)all.items[i].group);
 out:
     return st;
 }
