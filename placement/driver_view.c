@@ -148,9 +148,9 @@ out:
  * client waits for this, so a silent leader gets less than the operation timeout. */
 static enum status check_seen(struct driver *d, struct view *v, struct err *err)
 {
-    const struct txn_patience how = {
-        mono_now() + ASK_S * (int64_t)NS_PER_S + (int64_t)v->n * ASK_US_PER_TABLET * NS_PER_US,
-        &d->stop};
+    const struct txn_patience how = {mono_now() + ASK_S * (int64_t)NS_PER_S +
+                                         (int64_t)v->n * ASK_US_PER_TABLET * NS_PER_US,
+                                     &d->stop};
     struct txn_tablets all;
     enum status st;
 

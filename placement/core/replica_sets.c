@@ -304,7 +304,7 @@ static bool put_in(struct search *s, size_t node, struct layout *io)
     return false;
 }
 
-/* Replaces a replica by a random node of its zone that has room for peers, but is none of `node`. */
+/* Replaces a replica by a random node of its zone that has room, and is no peer of `node`. */
 static bool choose_partner(struct search *s, size_t node, struct layout *io, size_t replica)
 {
     const struct places *ps = s->in->places;

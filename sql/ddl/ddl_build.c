@@ -25,6 +25,7 @@
 #include "sql/ddl/ddl_job_share.h"
 #include "sql/ddl/ddl_pace.h"
 #include "sql/ddl/ddl_sorted_fill.h"
+#include "sql/ddl/ddl_spread.h"
 #include "sql/ddl/ddl_writers.h"
 #include "sql/ddl/index_settings.h"
 #include "sql/exec/exec_exclusion.h"
@@ -437,10 +438,10 @@ enum status chunk_fill_from(struct chunk *k, struct job_slice *s, struct bytes f
     struct buf start = {0}, end = {0};
     enum status st = ST_OK;
 
-    row_put_range(&start, &end, k->table, &k->table->indexes[0]);
+    TRY(ddl_slice_keys(s, k->table, &start, &end, err));
     if (s->bound.len == 0)
         TRY(find_bound(k, buf_bytes(&start), buf_bytes(&end), &s->bound, err));
-    if (!MUTATED(backfill_chases_writers))
+    if (!MUTATED(backfill_chases_writers) && key_end_below(buf_bytes(&s->bound), buf_bytes(&end)))
         buf_assign(&end, buf_bytes(&s->bound));
     if (from.len > 0)
         buf_assign(&start, from);
@@ -652,6 +653,20 @@ out:
     return st;
 }
 
+/* Returns the primary index for a rewrite, or NULL if the work is no longer wanted. The job's row
+ * does not fence a piece (J10). But its chunk commits within this catalog's schema lease, and so
+ * before the change that ends the job. */
+static const struct index *index_to_fill(const struct build *b, const struct table *table)
+{
+    const struct index *ix = table_index_by_id(table, b->index_id);
+
+    if (table != NULL && table->rewrite.first_index == b->index_id)
+        return &table->indexes[0];
+    if (ix != NULL && ix->state == INDEX_PUBLIC && job_piece_span(b->slice) != NULL)
+        return NULL;
+    return ix;
+}
+
 /* One transaction. The catalog is that of now: other changes may run beside the filling. */
 static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct err *err)
 {
@@ -671,9 +686,7 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     arena_init(&row_mem, 0);
     TRY(catalog_cache_current(b->env->cache, &how, &lease, &catalog, err));
     table = catalog_table_by_id(catalog, b->table_id);
-    ix = table != NULL && table->rewrite.first_index == b->index_id
-             ? &table->indexes[0]
-             : table_index_by_id(table, b->index_id);
+    ix = index_to_fill(b, table);
     if (ix == NULL) {
         st = index_gone(err);
         goto out;
@@ -719,10 +732,14 @@ enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint3
                            uint32_t index_id, struct err *err)
 {
     struct build b = {.env = env, .slice = s, .table_id = table_id, .index_id = index_id};
-    int64_t began = mono_now();
+    int64_t began;
     size_t n_bytes = 0;
-    enum status st;
+    bool is_spread;
+    enum status st = ddl_spread_slice(env, s, table_id, PHASE_PUBLISH, &is_spread, err);
 
+    if (st != ST_OK || is_spread)
+        return st;
+    began = mono_now();
     if (s->pace == 0)
         s->pace = PACE_ROWS_USUAL;
     /* Chunks shrink towards a row that stays locked, until that one is waited for alone. */

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/table_job.h"
+#include "txn/jobs/job_pieces.h"
 
 enum {
     /* A job keeps its thread between slices, and nothing tells of its cancellation. */
@@ -102,6 +103,8 @@ enum status job_share_step(struct ddl_env *env,
     struct share share = {s->job.id, database_of(env, &s->job), step, INT64_MAX};
     enum status st;
 
+    if (job_piece_span(s) != NULL) /* the job's own task holds the share */
+        return step(env, s, err);
     if (!hold(env->shares, share))
         return put_off(s, err);
     st = step(env, s, err);

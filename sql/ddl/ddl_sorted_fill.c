@@ -21,13 +21,13 @@
 #include "sql/ddl/ddl_entry_sorter.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_pace.h"
+#include "sql/ddl/ddl_spread.h"
 #include "txn/admin/distance.h"
 #include "txn/admin/version.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/jobs/job_scratch.h"
 
 enum {
-    TABLE_ROWS_MIN = 20001,
     MEMORY_BYTES = 16 * 1024 * 1024,
     /* A round ends with so many bytes of entries, or after reading for so long. That bounds its
      * temporary file, the history that it needs, and the work that a crash loses. */
@@ -151,10 +151,11 @@ static enum status attach(const struct ddl_env *env, const struct chunk *k, stru
     const struct ddl_env limited = {
         .space = env->space, .cancel = s->stop, .deadline_mono_ns = s->deadline_mono_ns};
     struct sorted_fill *f;
-    bool is_large;
-    enum status st;
+    bool is_large = job_piece_span(s) != NULL;
+    enum status st = ST_OK;
 
-    TRY(ddl_has_rows(&limited, k->table, TABLE_ROWS_MIN, &is_large, err));
+    if (!is_large)
+        TRY(ddl_has_rows(&limited, k->table, DDL_LARGE_TABLE_ROWS, &is_large, err));
     f = xcalloc(1, sizeof *f);
     f->memory = env->memory != 0 && env->memory < MEMORY_BYTES ? env->memory : MEMORY_BYTES;
     f->round_bytes = is_large ? ROUND_BYTES_MAX : 0;
@@ -358,7 +359,10 @@ static enum status write_entries(struct sorted_fill *f, struct chunk *k, struct 
 
     if (next_entries(f, s, &e, err) != ST_OK)
         return start_over(f, err);
-    st = txn_get_written(k->txn, e.found, e.n, f->round.since, s->mem, err);
+    /* The entries of other pieces lie between these. */
+    st = txn_get_written(k->txn, e.found, e.n, f->round.since,
+                         job_piece_span(s) != NULL ? TXN_WRITTEN_KEYS : TXN_WRITTEN_SPAN, s->mem,
+                         err);
     if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0)
         return start_over(f, err);
     TRY(st);
@@ -380,8 +384,8 @@ enum status sorted_fill_step(struct sorted_fill *f, struct chunk *k, struct job_
 void sorted_fill_committed(struct sorted_fill *f, struct job_slice *s, tstamp ts)
 {
     if (!f->round.is_read) {
-        keep_rows(f, ts);
-        if (f->round.is_read && s->pace < PACE_ROWS_USUAL) /* locked rows no longer matter */
+        keep_rows(f, ts != 0 ? ts : job_slice_earliest(s)); /* a piece has written nothing */
+        if (f->round.is_read && s->pace < PACE_ROWS_USUAL)  /* locked rows no longer matter */
             s->pace = PACE_ROWS_USUAL;
         return;
     }

@@ -16,6 +16,7 @@
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_job_share.h"
+#include "sql/ddl/ddl_spread.h"
 #include "sql/parse/parse.h"
 #include "txn/admin/version.h"
 
@@ -306,18 +307,20 @@ static enum status ask_rows(const struct verify *v, struct ask *a, struct err *e
     enum status st = ST_OK;
 
     memset(all, true, t->n_columns);
-    row_put_range(&start, &end, t, &t->indexes[0]);
+    TRY(ddl_slice_keys(s, t, &start, &end, err));
     /* Rows that were written anew meanwhile stand elsewhere: they are asked from the first on. */
-    if (s->job.at.len > start.len && memcmp(s->job.at.ptr + 1, start.ptr, start.len) == 0) {
-        buf_reset(&start);
-        buf_put(&start, s->job.at.ptr + 1, s->job.at.len - 1);
+    if (s->job.at.len > 1) {
+        struct bytes from = bytes_of(s->job.at.ptr + 1, s->job.at.len - 1);
+
+        if (job_piece_span(s) != NULL || bytes_starts(from, buf_bytes(&start)))
+            buf_assign(&start, from);
     }
     row_leave_out_others(&o, t, &t->indexes[0]);
     o.start = buf_bytes(&start);
     o.end = buf_bytes(&end);
     buf_put_u8(&next, PHASE_ASK);
-    TRY(txn_scan_open(a->o.txn, &o, &scan, err));
-    while (n < s->pace && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
+    st = key_before_end(o.start, o.end) ? txn_scan_open(a->o.txn, &o, &scan, err) : ST_NOTFOUND;
+    while (st == ST_OK && n < s->pace && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         TRY(row_decode(t, &t->indexes[0], key, value, all, row, &a->row_mem, err));
         TRY(ask_row(a, row, err));
         if (++n == s->pace) {
@@ -414,10 +417,14 @@ static enum status step_verify(void *arg, struct job_slice *s, struct err *err)
 {
     struct verify v = verify_of(arg, s);
     struct txn *t = NULL;
-    enum status st = ST_OK;
+    bool is_spread;
+    enum status st;
 
     if (s->job.at.len > 0 && s->job.at.ptr[0] == PHASE_VALID)
         return change(&v, change_valid, err);
+    st = ddl_spread_slice(v.env, s, v.table_id, PHASE_VALID, &is_spread, err);
+    if (st != ST_OK || is_spread)
+        return st;
     if (s->pace == 0 || s->pace > SLICE_ROWS)
         s->pace = SLICE_ROWS;
     if (s->pace == 1) /* one row takes as long as it needs */

@@ -59,7 +59,7 @@
 #include "txn/admin/idle_close.h"
 #include "txn/admin/lock_memory.h"
 #include "txn/admin/space_admission.h"
-#include "txn/jobs/jobs.h"
+#include "txn/jobs/job_pieces.h"
 #include "txn/txn.h"
 
 enum { HAND_OVER_S = 1, HISTORY_ROUND_S = 5 };
@@ -281,6 +281,7 @@ static void open_jobs(struct server *sv, const struct options *o, struct logger 
                                 .incarnation = store_incarnation(sv->store)};
 
     sv->jobs = jobs_new(&opts);
+    jobs_enable_pieces(sv->jobs, sv->rpc);
 }
 
 static void open_backups(struct server *sv, const struct options *o, struct logger *log)
@@ -929,7 +930,6 @@ void server_close(struct server *sv)
     if (sv->db != NULL)
         sql_database_close(sv->db);
     scrub_stop(sv->scrub);
-    jobs_free(sv->jobs);
     splits_free(sv->splits);
     leaders_free(sv->leaders);
     driver_free(sv->driver);
@@ -940,6 +940,7 @@ void server_close(struct server *sv)
     if (sv->rpc != NULL)
         rpc_close(sv->rpc);
     tls_context_close(sv->rpc_tls);
+    jobs_free(sv->jobs);
     scrub_close(sv->scrub);
     health_free(sv->health);
     backups_free(sv->backups);

@@ -78,7 +78,7 @@ static void init_request(const struct bulk *b, size_t at, size_t n, struct op *o
     txn_op_init(b->t, op, REQUEST_GETS, b->mode);
     op->rq.items = &b->items[at];
     op->rq.n_items = n;
-    if (b->mode == REQUEST_WRITTEN)
+    if (b->mode >= REQUEST_WRITTEN)
         op->rq.t = b->since;
 }
 
@@ -186,13 +186,13 @@ out:
 }
 
 enum status txn_get_written(struct txn *t, struct mvcc_item *items, size_t n, tstamp since,
-                            struct arena *mem, struct err *err)
+                            enum txn_written_locks locks, struct arena *mem, struct err *err)
 {
     struct txn_bulk how = {.order = TXN_KEY_ORDER, .value_bytes_left = SIZE_MAX};
     struct bulk b = {.t = t,
                      .items = items,
                      .n = n,
-                     .mode = REQUEST_WRITTEN,
+                     .mode = locks == TXN_WRITTEN_SPAN ? REQUEST_WRITTEN : REQUEST_WRITTEN_KEYS,
                      .since = since,
                      .how = &how,
                      .mem = mem};

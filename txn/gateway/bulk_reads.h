@@ -35,12 +35,16 @@ void txn_bulk_charge(struct txn_bulk *how, const struct mvcc_item *items, size_t
 enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
                         struct txn_bulk *io_how, struct arena *mem, struct err *err) MRD_CHECKED;
 
-/* Locks ascending keys exclusively, perhaps with those between them, and finds the ones that have a
- * version. A tombstone is found with an empty value. So a key that is not found has not been
- * written after `since`. 72000: that cannot be known, because the history no longer reaches back so
- * far. The transaction must not have written anything, and FEATURE_HEADS must be in force. */
+/* A lock on the span of many keys is cheaper, but also blocks the keys between them. */
+enum txn_written_locks { TXN_WRITTEN_SPAN, TXN_WRITTEN_KEYS };
+
+/* Locks ascending keys exclusively, and finds the ones that have a version. A tombstone is found
+ * with an empty value. So a key that is not found has not been written after `since`. 72000: that
+ * cannot be known, because the history no longer reaches back so far. The transaction must not have
+ * written anything, and FEATURE_HEADS must be in force. */
 enum status txn_get_written(struct txn *t, struct mvcc_item *items, size_t n, tstamp since,
-                            struct arena *mem, struct err *err) MRD_CHECKED;
+                            enum txn_written_locks locks, struct arena *mem,
+                            struct err *err) MRD_CHECKED;
 
 /* Returns the factor by which batches must grow so that round trips do not dominate: 1 in a local
  * network, and 2 per millisecond to the farthest node, up to TXN_BATCH_SCALE_MAX. */

@@ -47,7 +47,7 @@ struct job_calls *job_calls_new(struct job_rpc *r);
 /* Cancels the requests that are in flight, without waiting. */
 void job_calls_free(struct job_calls *c);
 void job_calls_send(struct job_calls *c, node_id node, struct bytes request, int64_t timeout_ns);
-/* Waits until a reply has arrived, *cancel is set or that time has come. Returns whether one has. */
+/* Waits for a reply, for *cancel or for that time. Returns whether a reply has arrived. */
 bool job_calls_await(struct job_calls *c, const bool *cancel, int64_t until_mono);
 /* Waits for the next reply, whose payload goes into mem. ST_NOTFOUND: no request is in flight.
  * 57014: *cancel, which may be NULL, was set. */

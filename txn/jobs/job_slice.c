@@ -8,8 +8,9 @@
 #include "base/cond.h"
 #include "base/err_wire.h"
 #include "base/memory_pool.h"
+#include "base/mutant.h"
 #include "txn/admin/version.h"
-#include "txn/jobs/jobs_int.h"
+#include "txn/jobs/job_pieces_int.h"
 
 enum {
     BACKOFF_MS = 2, /* doubled with each failure in a row */
@@ -47,8 +48,15 @@ enum status job_save(struct job_slice *s, struct txn *t, struct err *err)
 {
     struct job_task *task = s->task;
     struct job stored;
-    enum status st = job_read(t, task->id, TXN_LOCK_EXCLUSIVE, s->mem, &stored, err);
+    enum status st;
 
+    if (task->piece != NULL) { /* J10: it is published when the slice has succeeded */
+        job_encode(&task->next_row, &s->job);
+        if (MUTATED(piece_reported_early))
+            (void)piece_publish(task);
+        return ST_OK;
+    }
+    st = job_read(t, task->id, TXN_LOCK_EXCLUSIVE, s->mem, &stored, err);
     /* A stopped task may have a successor on this node, which the row does not reveal. */
     if (st == ST_NOTFOUND ||
         (st == ST_OK && (!is_unchanged(task, &stored) || job_task_is_stopped(task)))) {
@@ -168,6 +176,8 @@ static enum status undo(struct job_task *task, const struct err *failure, struct
     s->job.waits_for = "";
     if (failure != NULL)
         note_failure(s, failure);
+    if (task->piece != NULL) /* the job's own task undoes the work */
+        return job_save(s, NULL, err);
     if (kind->run != NULL)
         return job_attempts_end(task, err);
     return kind->undo != NULL ? kind->undo(kind->arg, s, err) : job_save_alone(s, err);
@@ -178,11 +188,16 @@ static enum status do_slice(struct job_task *task, struct err *err)
     const struct job_kind *kind = task->kind;
     struct job_slice *s = &task->s;
     struct jobs *j = task->jobs;
+    struct tt_interval now = tt_now(j->o.tt);
     struct err failure;
     enum status st;
 
     reload(task);
-    s->now = tt_now(j->o.tt).latest; /* void: it cannot be saved */
+    s->now = now.latest; /* void: it cannot be saved */
+    task->earliest = now.earliest;
+    if (task->piece != NULL && tt_is_void(now))
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                       "clock error of node %u is unbounded", j->o.node);
     s->deadline_mono_ns = jobs_slice_deadline(j);
     s->lock_timeout_ns = lock_timeout(task);
     s->job.waits_for = "";
@@ -197,6 +212,8 @@ static enum status do_slice(struct job_task *task, struct err *err)
     if (st == ST_OK || jobs_is_transient(st, err) || task->lost || job_task_is_stopped(task) ||
         jobs_stopping(j))
         return st;
+    if (task->piece != NULL && st == ST_FATAL && strcmp(err->sqlstate, SQLSTATE_IO_ERROR) == 0)
+        return ST_RETRY; /* this node is stopping, and another will take the piece */
     failure = *err;
     st = undo(task, &failure, err);
 out:
@@ -224,6 +241,8 @@ static bool after_commit(struct job_task *task)
     buf_assign(&task->row, buf_bytes(&task->next_row));
     task->s.age = 0;
     task->fails = 0;
+    if (task->piece != NULL)
+        return piece_publish(task);
     task->has_ended_job = job_ended(job);
     if (task->has_ended_job)
         log_end(task->jobs, job);
@@ -266,6 +285,10 @@ bool job_task_work(struct job_task *task)
 
 void job_task_leave(struct job_task *task)
 {
+    if (task->piece != NULL) {
+        piece_note_over(task);
+        return;
+    }
     atomic_store(&task->over, true);
     jobs_note_saved(task->jobs);
 }
@@ -322,6 +345,7 @@ void job_task_free(struct job_task *task)
 {
     if (task->has_thread)
         pthread_join(task->thread, NULL);
+    job_spread_free(task->spread);
     if (task->scratch != NULL)
         task->release_scratch(task->scratch);
     pthread_cond_destroy(&task->wake);

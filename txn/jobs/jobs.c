@@ -8,7 +8,7 @@
 #include "base/cond.h"
 #include "base/memory_pool.h"
 #include "txn/admin/distance.h"
-#include "txn/jobs/jobs_int.h"
+#include "txn/jobs/job_pieces_int.h"
 #include "txn/run.h"
 
 enum {
@@ -413,6 +413,7 @@ int64_t jobs_round(struct jobs *j)
     j->kicked = false;
     pthread_mutex_unlock(&j->mu);
     reap(j);
+    piece_host_round(j);
     if (kicked || mono_now() >= j->look_mono) {
         j->look_mono = mono_now() + j->o.look_ns;
         look(j);
@@ -491,6 +492,7 @@ void jobs_stop(struct jobs *j)
     __atomic_store_n(&j->stop, true, __ATOMIC_RELAXED);
     pthread_cond_broadcast(&j->changed);
     pthread_mutex_unlock(&j->mu);
+    piece_host_stop(j);
 }
 
 void jobs_free(struct jobs *j)
@@ -498,6 +500,7 @@ void jobs_free(struct jobs *j)
     if (j == NULL)
         return;
     free_tasks(j);
+    piece_host_free(j);
     arena_fini(&j->mem);
     pthread_cond_destroy(&j->changed);
     pthread_mutex_destroy(&j->mu);

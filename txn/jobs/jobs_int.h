@@ -16,6 +16,8 @@ struct job_task {
     const struct job_kind *kind;
     uint64_t id;
     enum job_state state; /* JOB_RUNNING or JOB_CANCELLING */
+    struct job_piece
+        *piece; /* owns the task, which the runner does not know; NULL: the job's own */
 
     /* Only the runner uses these. */
     struct job_task *next;
@@ -33,7 +35,9 @@ struct job_task {
     unsigned fails;       /* in a row */
     bool lost;            /* job_save() has found the row changed */
     bool has_ended_job;
-    void *scratch; /* owned; see job_scratch.h */
+    tstamp earliest;           /* it had passed when the slice began */
+    struct job_spread *spread; /* owned; NULL unless it directs pieces */
+    void *scratch;             /* owned; see job_scratch.h */
     void (*release_scratch)(void *scratch);
 
     /* Likewise, for the current attempt of a kind that has `run`. */
@@ -67,7 +71,9 @@ struct jobs {
     struct job_kind kinds[JOBS_KINDS_MAX];
     size_t n_kinds;
     struct job_gate gate;
-    const char *spill_dir; /* borrowed; may be NULL */
+    const char *spill_dir;         /* borrowed; may be NULL */
+    struct piece_host *piece_host; /* owned; NULL without jobs_enable_pieces() */
+    _Atomic uint32_t n_spreads;
 
     /* Of the runner. */
     struct job_task *tasks; /* owned */

@@ -273,7 +273,7 @@ static enum status run_gets(struct leader *l, struct request *rq, struct answer 
 {
     if (rq->visible)
         return run_visible(l, rq, a, w, err);
-    if (rq->mode == REQUEST_WRITTEN)
+    if (rq->mode == REQUEST_WRITTEN || rq->mode == REQUEST_WRITTEN_KEYS)
         return request_run_written(l, rq, a, w, err);
     if (rq->mode >= REQUEST_AWAIT)
         return await_keys(l, rq, a, w, err);

@@ -31,8 +31,8 @@ enum {
     REQUEST_NEW_KEY
 };
 
-/* The mode of GETS for txn_get_written(), with `t` as its `since`. */
-enum { REQUEST_WRITTEN = REQUEST_NEW_KEY + 1 };
+/* Modes of GETS for txn_get_written(), with `t` as its `since`. The second locks no span. */
+enum { REQUEST_WRITTEN = REQUEST_NEW_KEY + 1, REQUEST_WRITTEN_KEYS };
 
 struct request {
     enum request_kind kind;

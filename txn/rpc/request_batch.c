@@ -87,7 +87,7 @@ static enum status try_lock_span(struct leader *l, struct request *rq, struct le
     *out_n = 0;
     while (n < rq->n_items && range_holds(leader_range(l), rq->items[n].key))
         n++;
-    if (n < SPAN_KEYS_MIN)
+    if (n < SPAN_KEYS_MIN || rq->mode == REQUEST_WRITTEN_KEYS)
         return ST_OK;
     buf_assign(&end, rq->items[n - 1].key);
     buf_put_u8(&end, 0);

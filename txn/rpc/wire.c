@@ -495,7 +495,7 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
 
 static bool mode_is_sound(const struct request *rq)
 {
-    if (rq->mode == REQUEST_WRITTEN)
+    if (rq->mode == REQUEST_WRITTEN || rq->mode == REQUEST_WRITTEN_KEYS)
         return rq->kind == REQUEST_GETS && !rq->visible;
     if (rq->mode >= REQUEST_AWAIT && rq->mode <= REQUEST_NEW_KEY)
         return (rq->kind == REQUEST_GET || rq->kind == REQUEST_GETS) && !rq->visible;

@@ -20,7 +20,7 @@ struct world {
     struct plan_tablet *tablets;
 };
 
-/* Node i is in region or zone i % 3. Each tablet has a random node of each, among the first n_used. */
+/* Node i is in zone i % 3. Each tablet has a random node of each zone, among the first n_used. */
 static void open_world(struct world *w, size_t n_regions, const char *policy, size_t n_used)
 {
     struct rng rng;
@@ -56,7 +56,7 @@ static size_t most_peers(const struct world *w)
     return replica_sets_most_peers(&w->t, w->tablets, TABLETS);
 }
 
-/* Plans, and returns how many steps change members. Each leaves a replica in every zone (L3, L5). */
+/* Plans, and counts the steps that change members. Each leaves a replica in every zone (L5). */
 static size_t plan(struct world *w)
 {
     size_t n = 0;
@@ -136,7 +136,7 @@ static void repair_copies_only_what_was_lost_and_balancing_follows(void **state)
     arena_fini(&w.mem);
 }
 
-/* The pinned tablets alone give their nodes too many peers, so moving the others would be in vain. */
+/* The pinned tablets alone give their nodes too many peers. */
 static void nothing_moves_for_a_limit_that_cannot_be_met(void **state)
 {
     struct world w;

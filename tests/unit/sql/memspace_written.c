@@ -5,8 +5,9 @@
 struct memspace_written memspace_written;
 
 enum status txn_get_written(struct txn *t, struct mvcc_item *items, size_t n, tstamp since,
-                            struct arena *mem, struct err *err)
+                            enum txn_written_locks locks, struct arena *mem, struct err *err)
 {
+    (void)locks;
     memspace_written.n_calls++;
     if (since < memspace_written.horizon) {
         memspace_written.n_refused++;

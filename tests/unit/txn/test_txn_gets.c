@@ -233,10 +233,33 @@ static void written_keys_are_locked(void **state)
 
         if (n >= WORLD_NODES)
             must(txn_lock_key(other, bytes_str("v051"), TXN_LOCK_EXCLUSIVE, &err), &err);
-        must(txn_get_written(t, items, N, txn_id_of(t).start, &mem, &err), &err);
+        must(txn_get_written(t, items, N, txn_id_of(t).start, TXN_WRITTEN_SPAN, &mem, &err), &err);
         assert_int_equal(lock_briefly(other, "v199"), ST_OK);
         assert_int_equal(lock_briefly(other, "v000"), ST_REJECT);
         assert_int_equal(lock_briefly(other, "v198"), ST_REJECT);
+        txn_free(other);
+        txn_free(t);
+    }
+    arena_fini(&mem);
+}
+
+static void written_keys_can_be_locked_without_their_span(void **state)
+{
+    enum { N = 100 };
+    struct mvcc_item items[N];
+    struct arena mem;
+    struct err err;
+
+    (void)state;
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < N; i++)
+        items[i] = (struct mvcc_item){.key = bytes_str(arena_printf(&mem, "v%03zu", 2 * i))};
+    for (size_t n = 0; n < WORLD_NODES; n++) {
+        struct txn *t = begin_rw(world_space(&w, n)), *other = begin_rw(world_space(&w, n));
+
+        must(txn_get_written(t, items, N, txn_id_of(t).start, TXN_WRITTEN_KEYS, &mem, &err), &err);
+        assert_int_equal(lock_briefly(other, "v051"), ST_OK);
+        assert_int_equal(lock_briefly(other, "v052"), ST_REJECT);
         txn_free(other);
         txn_free(t);
     }
@@ -247,7 +270,7 @@ static enum status get_written(size_t node, struct mvcc_item *items, tstamp sinc
                                struct arena *mem, struct err *err)
 {
     struct txn *t = begin_rw(world_space(&w, node));
-    enum status st = txn_get_written(t, items, 3, since, mem, err);
+    enum status st = txn_get_written(t, items, 3, since, TXN_WRITTEN_SPAN, mem, err);
 
     txn_free(t);
     return st;
@@ -297,6 +320,7 @@ int main(void)
         cmocka_unit_test(gets_key_too_long_is_rejected),
         cmocka_unit_test(background_work_is_no_load),
         cmocka_unit_test(written_keys_are_locked),
+        cmocka_unit_test(written_keys_can_be_locked_without_their_span),
         cmocka_unit_test(written_keys_include_tombstones_within_the_history),
     };
 

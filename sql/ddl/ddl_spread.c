@@ -1,0 +1,73 @@
+#include "sql/ddl/ddl_spread.h"
+
+#include "sql/catalog/row.h"
+#include "sql/ddl/ddl_int.h"
+#include "txn/admin/admin.h"
+
+static enum status is_worth_spreading(const struct ddl_env *env, struct job_slice *s,
+                                      const struct table *t, struct key_span keys, bool *out,
+                                      struct err *err)
+{
+    const struct txn_patience how = {s->deadline_mono_ns, s->stop};
+    const struct ddl_env limited = {
+        .space = env->space, .cancel = s->stop, .deadline_mono_ns = s->deadline_mono_ns};
+    struct txn_tablet first;
+    enum status st;
+
+    TRY(txn_tablet_at(env->space, keys.start, &how, s->mem, &first, err));
+    if (key_end_below(first.end, keys.end))
+        TRY(ddl_has_rows(&limited, t, DDL_LARGE_TABLE_ROWS, out, err));
+out:
+    return st;
+}
+
+enum status ddl_spread_slice(const struct ddl_env *env, struct job_slice *s, uint32_t table_id,
+                             uint8_t final_phase, bool *out_spread, struct err *err)
+{
+    const struct txn_patience how = {s->deadline_mono_ns, s->stop};
+    struct buf start = {0}, end = {0};
+    struct txn_schema_lease lease;
+    struct catalog *catalog = NULL;
+    const struct table *t;
+    struct key_span keys;
+    enum status st;
+
+    *out_spread = job_is_spread(s);
+    if (!*out_spread && (!job_may_spread(s) || s->pace != 0)) /* a slice has set the pace */
+        return ST_OK;
+    TRY(catalog_cache_current(env->cache, &how, &lease, &catalog, err));
+    t = catalog_table_by_id(catalog, table_id);
+    if (t == NULL) { /* the kind's own slice reports that */
+        *out_spread = false;
+        goto out;
+    }
+    row_put_range(&start, &end, t, &t->indexes[0]);
+    keys = (struct key_span){buf_bytes(&start), buf_bytes(&end)};
+    if (!*out_spread)
+        TRY(is_worth_spreading(env, s, t, keys, out_spread, err));
+    if (*out_spread)
+        st = job_spread_step(s, keys, bytes_of(&final_phase, 1), err);
+out:
+    catalog_unref(catalog);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+enum status ddl_slice_keys(const struct job_slice *s, const struct table *t, struct buf *out_start,
+                           struct buf *out_end, struct err *err)
+{
+    const struct key_span *piece = job_piece_span(s);
+
+    row_put_range(out_start, out_end, t, &t->indexes[0]);
+    if (piece == NULL)
+        return ST_OK;
+    if (bytes_cmp(piece->start, buf_bytes(out_start)) < 0 ||
+        key_end_below(buf_bytes(out_end), piece->end))
+        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+                       "could not serialize access: table \"%s\" was rewritten or truncated",
+                       t->name);
+    buf_assign(out_start, piece->start);
+    buf_assign(out_end, piece->end);
+    return ST_OK;
+}
