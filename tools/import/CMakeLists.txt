@@ -3,7 +3,7 @@
 find_package(ZLIB REQUIRED)
 find_file(MARIADB_HEADER mariadb/mysql.h REQUIRED)
 
-file(GLOB sources CONFIGURE_DEPENDS *.c)
+file(GLOB sources CONFIGURE_DEPENDS *.c follow/*.c)
 add_library(mrd_import STATIC ${sources})
 target_compile_options(mrd_import PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_import PUBLIC mrd_shell PRIVATE ZLIB::ZLIB ${CMAKE_DL_LIBS})

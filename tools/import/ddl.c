@@ -67,7 +67,11 @@ static void parse_default(struct parser *p, struct source_column *c)
         return;
     if (t->kind == TOKEN_WORD && t->text[0] == '_') /* a character set introducer */
         t = (statement_skip(s), statement_peek(s, 0));
-    if (t->kind == TOKEN_STRING || t->kind == TOKEN_NUMBER || t->kind == TOKEN_BINARY) {
+    if (statement_at_any(s, "TRUE FALSE")) {
+        c->default_kind = DEFAULT_LITERAL;
+        c->default_form = FIELD_NUMBER;
+        c->default_value = bytes_str(token_is(t, "TRUE") ? "1" : "0");
+    } else if (t->kind == TOKEN_STRING || t->kind == TOKEN_NUMBER || t->kind == TOKEN_BINARY) {
         c->default_kind = DEFAULT_LITERAL;
         c->default_form = t->kind == TOKEN_STRING   ? FIELD_STRING
                           : t->kind == TOKEN_NUMBER ? FIELD_NUMBER
@@ -77,6 +81,7 @@ static void parse_default(struct parser *p, struct source_column *c)
     } else if (statement_at_any(s, "CURRENT_TIMESTAMP NOW LOCALTIME LOCALTIMESTAMP CURDATE")) {
         c->default_kind = DEFAULT_NOW;
     } else {
+        c->default_kind = DEFAULT_EXPRESSION;
         note(p, "the default expression of column", c->name);
     }
     skip_expression(s);
@@ -117,6 +122,7 @@ static void parse_other_attribute(struct parser *p, struct source_column *c)
         statement_skip(s);
     } else if (statement_accept(s, "COLUMN_FORMAT") || statement_accept(s, "STORAGE") ||
                statement_at_any(s, "NULL SIGNED VIRTUAL STORED PERSISTENT COMPRESSED VISIBLE")) {
+        c->is_compressed |= statement_at_any(s, "COMPRESSED");
         statement_skip(s);
     } else {
         if (statement_peek(s, 0)->kind == TOKEN_WORD)
@@ -159,7 +165,7 @@ static struct source_column parse_column(struct parser *p)
     struct source_column c = {.name = statement_name(p->s, p->mem), .length = -1, .scale = -1};
 
     parse_type(p, &c);
-    while (!at_element_end(p->s))
+    while (!at_element_end(p->s) && !statement_at_any(p->s, "FIRST AFTER"))
         parse_attribute(p, &c);
     return c;
 }
@@ -185,6 +191,7 @@ static bool parse_key_parts(struct parser *p, struct source_key *key)
             part.column = statement_name(s, p->mem);
         else
             plain = false;
+        p->table->n_hidden_columns += !plain;
         if (plain && statement_accept(s, "(")) {
             part.prefix = (int)statement_number(s, INT_MAX);
             statement_expect(s, ")");
@@ -195,6 +202,7 @@ static bool parse_key_parts(struct parser *p, struct source_key *key)
         *ARRAY_PUSH(&key->parts) = part;
     } while (statement_accept(s, ","));
     statement_expect(s, ")");
+    p->table->n_hidden_columns += token_is(statement_peek(s, 1), "HASH");
     if (key->name == NULL)
         key->name = key->parts.items[0].column;
     return plain;
@@ -255,8 +263,10 @@ static void parse_key(struct parser *p, const char *name)
         statement_skip(s);
     if (!parse_key_parts(p, &key))
         unsupported = key.kind == KEY_INDEX ? "expression index" : "unique expression index";
-    if (key.kind == KEY_FOREIGN && !parse_references(p, &key))
+    if (key.kind == KEY_FOREIGN && !parse_references(p, &key)) {
         unsupported = "cross-database foreign key";
+        p->table->has_unlogged_changes |= key_cascades(&key);
+    }
     skip_element(s);
     if (unsupported == NULL) {
         *ARRAY_PUSH(&p->table->keys) = key;
@@ -301,6 +311,12 @@ static bool accept_option(struct statement *s, const char *phrase)
     return true;
 }
 
+static void note_versioning(struct parser *p)
+{
+    note(p, "its", "system versioning, with the history of its rows,");
+    p->table->has_unlogged_changes = true;
+}
+
 static void parse_table_options(struct parser *p)
 {
     struct statement *s = p->s;
@@ -311,6 +327,8 @@ static void parse_table_options(struct parser *p)
             t->charset = statement_name(s, p->mem);
         else if (accept_option(s, "COLLATE"))
             t->collation = statement_name(s, p->mem);
+        else if (accept_option(s, "ENGINE"))
+            t->engine = statement_name(s, p->mem);
         else if (accept_option(s, "COMMENT"))
             t->comment = statement_name(s, p->mem);
         else if (accept_option(s, "AUTO_INCREMENT"))
@@ -318,7 +336,7 @@ static void parse_table_options(struct parser *p)
         else if (statement_accept(s, "PARTITION BY"))
             note(p, "its", "partitioning");
         else if (statement_accept(s, "WITH SYSTEM VERSIONING"))
-            note(p, "its", "system versioning, with the history of its rows,");
+            note_versioning(p);
         else if (statement_at_any(s, "SELECT CREATE INSERT"))
             statement_fail(s, "the end of the statement");
         else
@@ -326,18 +344,23 @@ static void parse_table_options(struct parser *p)
     }
 }
 
-void ddl_create_table(struct statement *s, struct schema *schema, struct source_table *table)
+static void parse_table(struct parser *p)
 {
-    struct parser p = {s, &schema->mem, table};
+    struct statement *s = p->s;
 
     statement_expect(s, "(");
     do
-        parse_element(&p);
+        parse_element(p);
     while (statement_accept(s, ","));
     statement_expect(s, ")");
-    if (table->columns.n == 0)
+    if (p->table->columns.n == 0)
         statement_fail(s, "a column");
-    parse_table_options(&p);
+    parse_table_options(p);
+}
+
+void ddl_create_table(struct statement *s, struct schema *schema, struct source_table *table)
+{
+    parse_table(&(struct parser){s, &schema->mem, table});
 }
 
 static void modify_column(struct parser *p)
@@ -373,4 +396,139 @@ void ddl_alter_table(struct statement *s, struct schema *schema, struct source_t
     } while (statement_accept(s, ","));
     if (!statement_ended(s))
         statement_fail(s, "the end of the statement");
+}
+
+/* Moves the last column to the place that FIRST or AFTER names. */
+static void place_column(struct parser *p)
+{
+    struct source_column *columns = p->table->columns.items;
+    size_t last = p->table->columns.n - 1, place = last;
+    struct source_column added = columns[last];
+
+    if (statement_accept(p->s, "FIRST")) {
+        place = 0;
+    } else if (statement_accept(p->s, "AFTER")) {
+        struct source_column *before = source_table_column(p->table, statement_name(p->s, p->mem));
+
+        if (before == NULL || before == &columns[last])
+            statement_fail(p->s, "a column of the table");
+        else
+            place = (size_t)(before - columns) + 1;
+    }
+    memmove(&columns[place + 1], &columns[place], (last - place) * sizeof *columns);
+    columns[place] = added;
+}
+
+static void add_element(struct parser *p)
+{
+    size_t n_columns = p->table->columns.n;
+
+    parse_element(p);
+    if (p->table->columns.n > n_columns)
+        place_column(p);
+}
+
+static void parse_addition(struct parser *p)
+{
+    struct statement *s = p->s;
+
+    (void)statement_accept(s, "COLUMN");
+    if (statement_accept(s, "IF NOT EXISTS") &&
+        source_table_column(p->table, statement_peek(s, 0)->text) != NULL) {
+        skip_element(s);
+    } else if (statement_at_any(s, "PARTITION SYSTEM PRIMARY")) {
+        statement_fail(s, "a column or an index");
+    } else if (statement_accept(s, "(")) {
+        do
+            add_element(p);
+        while (statement_accept(s, ","));
+        statement_expect(s, ")");
+    } else {
+        add_element(p);
+    }
+}
+
+static void parse_additions(struct parser *p)
+{
+    struct statement *s = p->s;
+
+    do {
+        if (statement_accept(s, "ADD"))
+            parse_addition(p);
+        else if (statement_at_any(s, "ALGORITHM LOCK FORCE AUTO_INCREMENT COMMENT") ||
+                 statement_accept(s, "ENGINE = InnoDB") || statement_accept(s, "DISABLE KEYS") ||
+                 statement_accept(s, "ENABLE KEYS"))
+            skip_element(s);
+        else
+            statement_fail(s, "ADD");
+    } while (statement_accept(s, ","));
+}
+
+static void parse_create_index(struct parser *p)
+{
+    struct statement *s = p->s;
+    struct source_key key = {.kind = statement_accept(s, "UNIQUE") ? KEY_UNIQUE : KEY_INDEX};
+    bool supported = !statement_accept(s, "FULLTEXT") && !statement_accept(s, "SPATIAL");
+
+    statement_expect(s, "INDEX");
+    (void)statement_accept(s, "IF NOT EXISTS");
+    key.name = statement_name(s, p->mem);
+    if (statement_accept(s, "USING"))
+        statement_skip(s);
+    statement_expect(s, "ON");
+    (void)statement_object_name(s, p->mem);
+    if (parse_key_parts(p, &key) && supported) {
+        *ARRAY_PUSH(&p->table->keys) = key;
+    } else {
+        note(p, "index", key.name);
+        source_key_fini(&key);
+    }
+    while (!statement_ended(s))
+        statement_skip(s);
+}
+
+static void parse_defining_statement(struct parser *p)
+{
+    struct statement *s = p->s;
+
+    if (p->table->columns.n == 0) {
+        statement_expect(s, "CREATE TABLE");
+        (void)statement_name(s, &s->mem);
+        parse_table(p);
+    } else if (statement_accept(s, "CREATE")) {
+        parse_create_index(p);
+    } else {
+        statement_expect(s, "ALTER");
+        (void)statement_accept(s, "ONLINE");
+        statement_expect(s, "TABLE");
+        (void)statement_accept(s, "IF EXISTS");
+        (void)statement_object_name(s, &s->mem);
+        parse_additions(p);
+    }
+    if (!statement_ended(s))
+        statement_fail(s, "the end of the statement");
+}
+
+enum status ddl_parse_definition(struct schema *schema, struct source_table *table, struct err *err)
+{
+    struct statement s;
+    struct parser p = {&s, &schema->mem, table};
+    struct lexer lexer;
+    struct scanner in;
+    enum status st;
+
+    scanner_init_memory(&in, table->sql);
+    lexer_init(&lexer, &in);
+    statement_init(&s);
+    do {
+        TRY(lexer_next(&lexer, err));
+        TRY(statement_read(&s, &lexer, err));
+        if (!statement_ended(&s) || table->columns.n == 0)
+            parse_defining_statement(&p);
+        TRY(statement_status(&s, err));
+    } while (lexer.token.kind != TOKEN_END_OF_INPUT);
+out:
+    statement_fini(&s);
+    lexer_fini(&lexer);
+    return st;
 }

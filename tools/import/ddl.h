@@ -13,5 +13,9 @@
 /* Each parses the rest of a statement, from after the table's name. */
 void ddl_create_table(struct statement *s, struct schema *schema, struct source_table *table);
 void ddl_alter_table(struct statement *s, struct schema *schema, struct source_table *table);
+/* Parses table->sql. Only statements that add columns, keys or constraints may follow its CREATE
+ * TABLE. */
+enum status ddl_parse_definition(struct schema *schema, struct source_table *table,
+                                 struct err *err);
 
 #endif

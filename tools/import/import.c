@@ -1,6 +1,7 @@
 #include "tools/import/import.h"
 
 #include "tools/import/error.h"
+#include "tools/import/follow/move.h"
 #include "tools/import/load.h"
 #include "tools/import/report.h"
 #include "tools/import/tables.h"
@@ -55,6 +56,10 @@ static int import(const struct import_options *options)
     /* Connecting first saves reading large files only to find that the destination is wrong. */
     if (!options->dry_run)
         TRY(destination_connect(options->to, &c, &err));
+    if (options->action != ACTION_IMPORT) {
+        st = move_run(c, options, &complete, &err);
+        goto out;
+    }
     TRY(import_plan_init(&plan, options, &err));
     TRY(translate_plan(&plan, &err));
     if (options->dry_run)

@@ -7,7 +7,7 @@
 #include "tools/import/error.h"
 #include "tools/import/text.h"
 
-enum { JOBS_DEFAULT = 4, JOBS_MAX = 64, MAX_REJECTS_DEFAULT = 1000 };
+enum { JOBS_DEFAULT = 4, JOBS_MAX = 64, MAX_REJECTS_DEFAULT = 1000, RATE_DEFAULT = 50000 };
 
 static const char usage[] =
     "usage: meridian import [flags] SOURCE...\n"
@@ -37,6 +37,25 @@ static const char usage[] =
     "                       this option file.\n"
     "  --latin1-as-utf8     Read values of latin1 columns as UTF-8 if they are valid as such.\n"
     "\n"
+    "Moving from running MySQL servers (give each step the same sources and flags):\n"
+    "  --follow             Copy the sources, then apply their binary logs until interrupted.\n"
+    "  --shard-by EXPR      SQL expression that gives the position of a row's source, from 1.\n"
+    "                       Several sources require this or --shard-column.\n"
+    "  --skip N/GTID        With --follow, pass over this statement of source N, and read the\n"
+    "                       definitions of its tables again; may be repeated.\n"
+    "  --recopy PATTERN     With --follow, copy the source tables that match this shell pattern\n"
+    "                       again, or with N/PATTERN those of source N; may be repeated.\n"
+    "  --compare            Compare each source with Meridian, and name the rows that differ.\n"
+    "  --rate N             Rows per second that a comparison reads from a source, or 0 for no\n"
+    "                       limit (default 50000).\n"
+    "  --cutover N          Compare source N, wait until it is read-only and applied, and let\n"
+    "                       the application write its rows in Meridian.\n"
+    "  --reverse            Write Meridian's changes to the sources that are cut over, until\n"
+    "                       interrupted.\n"
+    "  --revert N           Stop writes to the rows of source N in Meridian, write the last\n"
+    "                       changes to it, and compare.\n"
+    "  --finish             Remove the write guards and the stored progress.\n"
+    "\n"
     "CSV:\n"
     "  --columns NAME,...   Names of the fields, for files without a header line.\n"
     "  --delimiter CHAR     Field separator, or the word tab (default: the most frequent of\n"
@@ -49,8 +68,8 @@ static const char usage[] =
     "$MYSQL_PWD.\n"
     "\n"
     "Exit codes: 0 all rows are imported and verified; 1 the import failed; 2 no connection; 3 it\n"
-    "is verified, but rows were rejected or a foreign key is missing or not valid; 64 invalid\n"
-    "flags.\n";
+    "is verified, but rows were rejected or a foreign key is missing or not valid, or a\n"
+    "comparison has found differences; 64 invalid flags.\n";
 
 enum flag {
     FLAG_JOBS = 'j',
@@ -68,6 +87,16 @@ enum flag {
     FLAG_DELIMITER,
     FLAG_NULL,
     FLAG_ENCODING,
+    FLAG_SHARD_BY,
+    FLAG_SKIP,
+    FLAG_RECOPY,
+    FLAG_RATE,
+    FLAG_FOLLOW, /* this and the next five are in the order of enum import_action */
+    FLAG_COMPARE,
+    FLAG_CUTOVER,
+    FLAG_REVERSE,
+    FLAG_REVERT,
+    FLAG_FINISH,
     FLAG_HELP
 };
 
@@ -87,6 +116,16 @@ static const struct option flags[] = {
     {"delimiter", required_argument, NULL, FLAG_DELIMITER},
     {"null", required_argument, NULL, FLAG_NULL},
     {"encoding", required_argument, NULL, FLAG_ENCODING},
+    {"follow", no_argument, NULL, FLAG_FOLLOW},
+    {"shard-by", required_argument, NULL, FLAG_SHARD_BY},
+    {"skip", required_argument, NULL, FLAG_SKIP},
+    {"recopy", required_argument, NULL, FLAG_RECOPY},
+    {"compare", no_argument, NULL, FLAG_COMPARE},
+    {"rate", required_argument, NULL, FLAG_RATE},
+    {"cutover", required_argument, NULL, FLAG_CUTOVER},
+    {"reverse", no_argument, NULL, FLAG_REVERSE},
+    {"revert", required_argument, NULL, FLAG_REVERT},
+    {"finish", no_argument, NULL, FLAG_FINISH},
     {"help", no_argument, NULL, FLAG_HELP},
     {0},
 };
@@ -122,6 +161,16 @@ static enum status set_delimiter(struct import_options *o, const char *text, str
     return ST_OK;
 }
 
+static enum status set_action(struct import_options *o, enum import_action action,
+                              const char *shard, struct err *err)
+{
+    if (o->action != ACTION_IMPORT)
+        return import_error(err, "only one of --follow, --compare, --cutover, --reverse, --revert "
+                                 "and --finish can be given");
+    o->action = action;
+    return shard != NULL ? units_number("the source", shard, 1, INT32_MAX, &o->shard, err) : ST_OK;
+}
+
 static enum status set_flag(struct import_options *o, enum flag flag, char *value, struct err *err)
 {
     switch (flag) {
@@ -133,6 +182,22 @@ static enum status set_flag(struct import_options *o, enum flag flag, char *valu
     case FLAG_DRY_RUN:
         o->dry_run = true;
         break;
+    case FLAG_FOLLOW:
+    case FLAG_COMPARE:
+    case FLAG_CUTOVER:
+    case FLAG_REVERSE:
+    case FLAG_REVERT:
+    case FLAG_FINISH:
+        return set_action(o, (enum import_action)(ACTION_FOLLOW + flag - FLAG_FOLLOW), value, err);
+    case FLAG_SHARD_BY:
+        o->shard_by = value;
+        break;
+    case FLAG_SKIP:
+    case FLAG_RECOPY:
+        *ARRAY_PUSH(flag == FLAG_SKIP ? &o->skip : &o->recopy) = value;
+        break;
+    case FLAG_RATE:
+        return units_number("--rate", value, 0, INT32_MAX, &o->rate, err);
     case FLAG_TABLE:
         *ARRAY_PUSH(&o->tables) = value;
         break;
@@ -186,6 +251,25 @@ static enum status refuse_flag(int result, const char *argument, struct err *err
     return err_hint(err, "See meridian import --help.");
 }
 
+static enum status check_action(const struct import_options *o, struct err *err)
+{
+    if (o->action != ACTION_FOLLOW && o->skip.n + o->recopy.n > 0)
+        return import_error(err, "--skip and --recopy require --follow");
+    if (o->action == ACTION_IMPORT)
+        return o->shard_by == NULL ? ST_OK : import_error(err, "--shard-by requires --follow");
+    if (o->into != NULL || o->latin1_as_utf8)
+        return import_error(err, "--into and --latin1-as-utf8 cannot be used with --follow");
+    if (o->dry_run && o->action != ACTION_FOLLOW)
+        return import_error(err, "of the steps of a move, only --follow has a --dry-run");
+    if (o->shard_by != NULL && o->shard_column != NULL)
+        return import_error(err, "only one of --shard-by and --shard-column can be given");
+    if (o->sources.n > 1 && o->shard_by == NULL && o->shard_column == NULL)
+        return import_error(err, "following several sources requires --shard-column or --shard-by");
+    if ((size_t)o->shard > o->sources.n)
+        return import_error(err, "there is no source %d", (int)o->shard);
+    return ST_OK;
+}
+
 enum status import_options_parse(struct import_options *o, int argc, char **argv, struct err *err)
 {
     enum status st = ST_OK;
@@ -194,6 +278,7 @@ enum status import_options_parse(struct import_options *o, int argc, char **argv
     *o = (struct import_options){.schema = "public",
                                  .null_text = "",
                                  .jobs = JOBS_DEFAULT,
+                                 .rate = RATE_DEFAULT,
                                  .max_rejects = MAX_REJECTS_DEFAULT};
     arena_init(&o->mem, 0);
     while ((flag = getopt_long(argc, argv, ":j:", flags, NULL)) != -1) {
@@ -207,6 +292,7 @@ enum status import_options_parse(struct import_options *o, int argc, char **argv
         (void)import_error(err, "no source is given");
         return err_hint(err, "See meridian import --help.");
     }
+    TRY(check_action(o, err));
 out:
     return st;
 }
@@ -215,5 +301,7 @@ void import_options_fini(struct import_options *o)
 {
     ARRAY_FINI(&o->sources);
     ARRAY_FINI(&o->tables);
+    ARRAY_FINI(&o->recopy);
+    ARRAY_FINI(&o->skip);
     arena_fini(&o->mem);
 }

@@ -7,10 +7,26 @@
 #include "tools/import/mysql_config.h"
 #include "tools/import/schema.h"
 
+enum import_action {
+    ACTION_IMPORT,
+    ACTION_FOLLOW,
+    ACTION_COMPARE,
+    ACTION_CUTOVER,
+    ACTION_REVERSE,
+    ACTION_REVERT,
+    ACTION_FINISH
+};
+
 /* Strings are NULL if their flag is absent and has no default. */
 struct import_options {
     struct strings sources; /* as given, so they may contain passwords */
     struct strings tables;  /* patterns; empty selects all tables */
+    enum import_action action;
+    int64_t shard;         /* of --cutover or --revert */
+    int64_t rate;          /* rows per second that a comparison reads; 0 for no limit */
+    struct strings recopy; /* patterns, each with an optional source */
+    struct strings skip;   /* GTIDs, each with its source */
+    const char *shard_by;
     const char *to, *schema, *into, *shard_column;
     const char *format, *encoding;
     const char *columns, *null_text;

@@ -11,8 +11,10 @@
 
 enum { LARGE_FILE_BYTES = 64 << 20 };
 
-static bool is_selected(const struct import_options *o, const char *name)
+bool import_plan_selects(const struct import_options *o, const char *name)
 {
+    if (strcmp(name, REVERSE_POSITION_TABLE) == 0)
+        return false;
     for (size_t i = 0; i < o->tables.n; i++)
         if (fnmatch(o->tables.items[i], name, 0) == 0)
             return true;
@@ -21,7 +23,7 @@ static bool is_selected(const struct import_options *o, const char *name)
 
 const char *import_plan_target_name(struct import_plan *p, const char *source_name)
 {
-    if (p->options->into != NULL && is_selected(p->options, source_name))
+    if (p->options->into != NULL && import_plan_selects(p->options, source_name))
         return p->options->into;
     return text_target_name(&p->mem, source_name);
 }
@@ -167,6 +169,21 @@ static bool defines_a_table(const struct import_plan *p, const struct source *so
     return false;
 }
 
+static enum status add_streams(struct import_plan *p, const struct source *source,
+                               struct schema *schema, struct err *err)
+{
+    enum status st = ST_OK;
+
+    schema_trace_serial_ids(schema);
+    for (size_t i = 0; st == ST_OK && i < schema->tables.n; i++) {
+        const struct source_table *t = schema->tables.items[i];
+
+        if (import_plan_selects(p->options, t->name) && (t->columns.n > 0 || t->n_rows > 0))
+            st = add_stream(p, source, t, &schema->mem, err);
+    }
+    return st;
+}
+
 static enum status add_source(struct import_plan *p, const struct source *source, struct err *err)
 {
     struct schema *schema = arena_alloc(&p->mem, sizeof *schema);
@@ -179,13 +196,7 @@ static enum status add_source(struct import_plan *p, const struct source *source
     TRY(source->type->describe(source, schema, err));
     if (schema->tables.n == 0 && schema->notes.n == 0)
         TRY(import_error(err, "the source has no tables"));
-    schema_trace_serial_ids(schema);
-    for (size_t i = 0; i < schema->tables.n; i++) {
-        const struct source_table *t = schema->tables.items[i];
-
-        if (is_selected(p->options, t->name) && (t->columns.n > 0 || t->n_rows > 0))
-            TRY(add_stream(p, source, t, &schema->mem, err));
-    }
+    TRY(add_streams(p, source, schema, err));
     for (size_t i = 0; i < schema->notes.n; i++)
         import_plan_note(p, "%s", schema->notes.items[i]);
 out:
@@ -252,14 +263,38 @@ static enum status init_sources(struct import_plan *p, struct err *err)
     return ST_OK;
 }
 
+static void init_empty(struct import_plan *p, const struct import_options *options)
+{
+    *p = (struct import_plan){.options = options};
+    arena_init(&p->mem, 0);
+    p->sql_schema = text_quoted(&p->mem, '"', options->schema);
+}
+
+enum status import_plan_init_source(struct import_plan *p, const struct source *source,
+                                    enum status (*describe)(void *, struct schema *, struct err *),
+                                    void *arg, struct err *err)
+{
+    struct schema *schema;
+    enum status st;
+
+    init_empty(p, source->options);
+    schema = arena_alloc(&p->mem, sizeof *schema);
+    schema_init(schema);
+    *ARRAY_PUSH(&p->schemas) = schema;
+    TRY(describe(arg, schema, err));
+    TRY(add_streams(p, source, schema, err));
+    for (size_t i = 0; i < p->tables.n; i++)
+        TRY(add_columns(p, p->tables.items[i], err));
+out:
+    return st;
+}
+
 enum status import_plan_init(struct import_plan *p, const struct import_options *options,
                              struct err *err)
 {
     enum status st;
 
-    *p = (struct import_plan){.options = options};
-    arena_init(&p->mem, 0);
-    p->sql_schema = text_quoted(&p->mem, '"', options->schema);
+    init_empty(p, options);
     TRY(init_sources(p, err));
     for (size_t i = 0; i < options->sources.n; i++)
         TRY(add_source(p, &p->sources[i], err));
@@ -272,8 +307,10 @@ out:
 
 void import_plan_fini(struct import_plan *p)
 {
-    for (size_t i = 0; i < p->tables.n; i++)
+    for (size_t i = 0; i < p->tables.n; i++) {
+        ARRAY_FINI(&p->tables.items[i]->indexes);
         ARRAY_FINI(&p->tables.items[i]->foreign_keys);
+    }
     for (size_t i = 0; i < p->schemas.n; i++)
         schema_fini(p->schemas.items[i]);
     ARRAY_FINI(&p->schemas);

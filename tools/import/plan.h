@@ -11,12 +11,19 @@
 #include "tools/import/convert.h"
 #include "tools/import/source.h"
 
+/* The table in which --reverse keeps its position at a source. It is never imported. */
+#define REVERSE_POSITION_TABLE "meridian_import_position"
+
 struct target_column {
     const char *name;
     const struct source_column *source; /* NULL for the shard column */
     /* Its type and not_null come from the destination's catalog. */
     struct conversion conversion;
+    const char *sql;       /* its definition in CREATE TABLE */
+    const char *type_name; /* in the destination */
+    bool loses_default;    /* the translation has left it out */
     bool has_sequence;
+    bool is_generated; /* the destination computes it */
     _Atomic int64_t n_converted[N_RULES];
 };
 
@@ -36,6 +43,7 @@ struct target_table {
     size_t n_columns;
     const char *column_list; /* quoted */
     const char *create_sql;  /* the table, its indexes and its comments */
+    struct strings indexes;  /* the CREATE INDEX statements of create_sql */
     struct {
         ARRAY_OF(struct foreign_key)
     } foreign_keys;
@@ -84,9 +92,15 @@ struct import_plan {
 /* Reads and merges the definitions of all sources. Needs import_plan_fini() even if it fails. */
 enum status import_plan_init(struct import_plan *p, const struct import_options *options,
                              struct err *err);
+/* The same for the tables that `describe` defines for one source, of which there may be none. */
+enum status import_plan_init_source(struct import_plan *p, const struct source *source,
+                                    enum status (*describe)(void *, struct schema *, struct err *),
+                                    void *arg, struct err *err);
 void import_plan_fini(struct import_plan *p);
 /* Returns the name of the table that a source's table of this name goes into. */
 const char *import_plan_target_name(struct import_plan *p, const char *source_name);
+/* Returns whether --table selects a source's table of this name. */
+bool import_plan_selects(const struct import_options *o, const char *name);
 
 #define import_plan_note(p, ...) strings_add_once(&(p)->notes, &(p)->mem, __VA_ARGS__)
 

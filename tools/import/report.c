@@ -11,7 +11,7 @@
 enum { REJECTS_SHOWN = 10 };
 
 /* Names come from the source. A line break in one would end a comment of the script. */
-static MRD_PRINTF(2, 3) void print_line(FILE *to, const char *fmt, ...)
+void report_line(FILE *to, const char *fmt, ...)
 {
     struct buf line = {0};
     va_list args;
@@ -24,6 +24,7 @@ static MRD_PRINTF(2, 3) void print_line(FILE *to, const char *fmt, ...)
     ASSERT(len >= 0);
     text_put_printable(&line, text);
     (void)fprintf(to, "%s\n", text_of(&line));
+    (void)fflush(to);
     buf_fini(&line);
     free(text);
 }
@@ -37,17 +38,17 @@ void report_schema(const struct import_plan *p)
 
         (void)fputs(t->create_sql, stdout);
         for (size_t k = 0; k < t->foreign_keys.n; k++)
-            print_line(stdout, "-- after the load: %s;", t->foreign_keys.items[k].add_sql);
+            report_line(stdout, "-- after the load: %s;", t->foreign_keys.items[k].add_sql);
         (void)putchar('\n');
     }
     for (size_t i = 0; i < p->notes.n; i++)
-        print_line(stdout, "-- note: %s", p->notes.items[i]);
+        report_line(stdout, "-- note: %s", p->notes.items[i]);
 }
 
 void report_notes(const struct import_plan *p, size_t *io_n_printed)
 {
     while (*io_n_printed < p->notes.n)
-        print_line(stdout, "note: %s", p->notes.items[(*io_n_printed)++]);
+        report_line(stdout, "note: %s", p->notes.items[(*io_n_printed)++]);
     (void)fflush(stdout);
 }
 
@@ -56,9 +57,9 @@ static void print_conversions(const struct target_table *t)
     for (size_t i = 0; i < t->n_columns; i++)
         for (enum rule rule = RULE_NONE + 1; rule < N_RULES; rule++)
             if (t->columns[i].n_converted[rule] > 0)
-                print_line(stdout, "note: table %s: column %s: %s: %" PRId64, t->name,
-                           t->columns[i].name, rule_description(rule),
-                           (int64_t)t->columns[i].n_converted[rule]);
+                report_line(stdout, "note: table %s: column %s: %s: %" PRId64, t->name,
+                            t->columns[i].name, rule_description(rule),
+                            (int64_t)t->columns[i].n_converted[rule]);
 }
 
 struct rejects {
@@ -77,8 +78,8 @@ static enum status print_rejects(struct mrd_conn *c, void *arg, struct err *err)
 
         if (!mrd_is_null(rows, 3))
             (void)snprintf(line, sizeof line, " (line %" PRId64 ")", mrd_get_int64(rows, 3));
-        print_line(stdout, "rejected: %s: table %s, row %" PRId64 "%s: %s", mrd_get_text(rows, 0),
-                   mrd_get_text(rows, 1), mrd_get_int64(rows, 2), line, mrd_get_text(rows, 4));
+        report_line(stdout, "rejected: %s: table %s, row %" PRId64 "%s: %s", mrd_get_text(rows, 0),
+                    mrd_get_text(rows, 1), mrd_get_int64(rows, 2), line, mrd_get_text(rows, 4));
     }
     mrd_rows_close(rows);
     return st;
@@ -91,17 +92,17 @@ static void print_totals(const struct import_plan *p)
     for (size_t i = 0; i < p->tables.n; i++)
         if ((int)strlen(p->tables.items[i]->name) > width)
             width = (int)strlen(p->tables.items[i]->name);
-    print_line(stdout, "%-*s %12s %9s %12s  %-16s  %s", width, "table", "source rows", "rejected",
-               "table rows", "checksum", "result");
+    report_line(stdout, "%-*s %12s %9s %12s  %-16s  %s", width, "table", "source rows", "rejected",
+                "table rows", "checksum", "result");
     for (size_t i = 0; i < p->tables.n; i++) {
         const struct target_table *t = p->tables.items[i];
 
-        print_line(stdout, "%-*s %12" PRId64 " %9" PRId64 " %12" PRId64 "  %016" PRIx64 "  %s",
-                   width, t->name, t->n_loaded + t->n_rejected, t->n_rejected, t->n_found,
-                   t->found_checksum,
-                   verify_matches(t)           ? "verified"
-                   : t->n_found != t->n_loaded ? "ROW COUNT DIFFERS"
-                                               : "CHECKSUM DIFFERS");
+        report_line(stdout, "%-*s %12" PRId64 " %9" PRId64 " %12" PRId64 "  %016" PRIx64 "  %s",
+                    width, t->name, t->n_loaded + t->n_rejected, t->n_rejected, t->n_found,
+                    t->found_checksum,
+                    verify_matches(t)           ? "verified"
+                    : t->n_found != t->n_loaded ? "ROW COUNT DIFFERS"
+                                                : "CHECKSUM DIFFERS");
     }
 }
 
@@ -120,18 +121,18 @@ enum status report_result(struct mrd_conn *c, const struct import_plan *p, struc
     }
     print_totals(p);
     if (n_rejected > 0)
-        print_line(stdout, "Rejected rows: %" PRId64 ". They are in %s." JOURNAL_REJECTS ".",
-                   n_rejected, p->options->schema);
+        report_line(stdout, "Rejected rows: %" PRId64 ". They are in %s." JOURNAL_REJECTS ".",
+                    n_rejected, p->options->schema);
     return ST_OK;
 }
 
 void report_error(const struct err *err)
 {
     (void)fflush(stdout);
-    print_line(stderr, "meridian import: %s%s%s", err->context, err->context[0] != '\0' ? ": " : "",
-               err->msg);
+    report_line(stderr, "meridian import: %s%s%s", err->context,
+                err->context[0] != '\0' ? ": " : "", err->msg);
     if (err->detail[0] != '\0')
-        print_line(stderr, "DETAIL:  %s", err->detail);
+        report_line(stderr, "DETAIL:  %s", err->detail);
     if (err->hint[0] != '\0')
-        print_line(stderr, "HINT:  %s", err->hint);
+        report_line(stderr, "HINT:  %s", err->hint);
 }

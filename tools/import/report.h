@@ -4,9 +4,13 @@
 #ifndef MRD_TOOLS_IMPORT_REPORT_H
 #define MRD_TOOLS_IMPORT_REPORT_H
 
+#include <stdio.h>
+
 #include "tools/import/destination.h"
 #include "tools/import/plan.h"
 
+/* Prints one line without control characters. Any thread may call it. */
+void report_line(FILE *to, const char *fmt, ...) MRD_PRINTF(2, 3);
 /* Prints the translated schema as a script, with notes and foreign keys as comments. */
 void report_schema(const struct import_plan *p);
 /* Prints the notes from *io_n_printed on. */

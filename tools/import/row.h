@@ -4,6 +4,7 @@
 #ifndef MRD_TOOLS_IMPORT_ROW_H
 #define MRD_TOOLS_IMPORT_ROW_H
 
+#include "base/arena.h"
 #include "base/array.h"
 #include "base/bytes.h"
 
@@ -60,6 +61,14 @@ static inline void row_add(struct row *row, enum field_form form, struct bytes v
 static inline struct bytes row_value(const struct row *row, size_t i)
 {
     return bytes_of(row->data.ptr + row->fields.items[i].offset, row->fields.items[i].len);
+}
+
+/* Returns a copy of field i with a terminating zero; "" if the row has no such field. */
+static inline const char *row_text(const struct row *row, size_t i, struct arena *mem)
+{
+    struct bytes value = i < row->fields.n ? row_value(row, i) : bytes_str("");
+
+    return arena_strndup(mem, (const char *)value.ptr, value.len);
 }
 
 static inline void row_add_name(struct row *row, const char *name)

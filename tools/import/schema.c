@@ -110,11 +110,29 @@ void schema_trace_serial_ids(struct schema *s)
     }
 }
 
+bool action_cascades(const char *action)
+{
+    return same_text(action, "CASCADE") || same_text(action, "SET NULL");
+}
+
+bool key_cascades(const struct source_key *key)
+{
+    return action_cascades(key->on_delete) || action_cascades(key->on_update);
+}
+
 struct source_column *source_table_column(const struct source_table *t, const char *name)
 {
     for (size_t i = 0; i < t->columns.n; i++)
         if (strcasecmp(t->columns.items[i].name, name) == 0)
             return &t->columns.items[i];
+    return NULL;
+}
+
+const struct source_key *source_table_primary_key(const struct source_table *t)
+{
+    for (size_t i = 0; i < t->keys.n; i++)
+        if (t->keys.items[i].kind == KEY_PRIMARY)
+            return &t->keys.items[i];
     return NULL;
 }
 

@@ -13,7 +13,7 @@ struct strings {
     ARRAY_OF(const char *)
 };
 
-enum default_kind { DEFAULT_NONE, DEFAULT_LITERAL, DEFAULT_NOW };
+enum default_kind { DEFAULT_NONE, DEFAULT_LITERAL, DEFAULT_NOW, DEFAULT_EXPRESSION };
 
 struct source_column {
     const char *name;
@@ -22,7 +22,7 @@ struct source_column {
     struct strings labels;           /* of an ENUM or SET */
     const char *charset, *collation; /* NULL if the table's apply */
     const char *comment;
-    bool is_unsigned, not_null, auto_increment, generated;
+    bool is_unsigned, not_null, auto_increment, generated, is_compressed;
     bool holds_json;      /* MariaDB's JSON: text with a json_valid() check */
     bool holds_serial_id; /* it is AUTO_INCREMENT, or references such a column */
     bool has_exact_text;  /* the labels and the default were read as values, not from metadata */
@@ -58,10 +58,14 @@ struct source_table {
     struct {
         ARRAY_OF(struct source_key)
     } keys;
-    const char *charset, *collation, *comment;
-    int64_t next_id;      /* the AUTO_INCREMENT option */
-    int64_t n_rows;       /* exact for a file, an estimate for a server */
-    struct strings notes; /* parts of the definition that are not translated */
+    const char *charset, *collation, *comment, *engine;
+    /* A server's CREATE TABLE, followed by the statements of its log that have extended it. */
+    struct bytes sql;
+    bool has_unlogged_changes; /* its rows can change in ways that cannot be followed */
+    size_t n_hidden_columns;   /* the most that its indexes can have added */
+    int64_t next_id;           /* the AUTO_INCREMENT option */
+    int64_t n_rows;            /* exact for a file, an estimate for a server */
+    struct strings notes;      /* parts of the definition that are not translated */
 };
 
 struct schema {
@@ -84,8 +88,13 @@ void schema_note_object(struct schema *s, const char *kind, const char *name);
 void schema_trace_serial_ids(struct schema *s);
 
 void source_key_fini(struct source_key *key);
+/* Return whether the source changes rows for this key or action without logging them. */
+bool key_cascades(const struct source_key *key);
+bool action_cascades(const char *action);
 /* Column names are compared in any case. Returns NULL if there is no such column. */
 struct source_column *source_table_column(const struct source_table *t, const char *name);
+/* Returns NULL if the table has none. */
+const struct source_key *source_table_primary_key(const struct source_table *t);
 enum charset source_column_charset(const struct source_table *t, const struct source_column *c);
 /* Returns whether the column can hold bytes that have no equivalent in Unicode. */
 bool source_column_may_lose_text(const struct source_table *t, const struct source_column *c);

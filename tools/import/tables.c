@@ -10,7 +10,7 @@ struct step {
     struct import_plan *plan;
     struct target_table *table;
     const struct foreign_key *key;
-    bool key_exists;
+    bool validates, key_exists;
 };
 
 static const char *literal(struct import_plan *p, const char *text)
@@ -29,7 +29,8 @@ static enum status create_schema(struct mrd_conn *c, void *arg, struct err *err)
                             literal(p, p->options->schema)));
     if (!exists)
         TRY(destination_run(c, err, "CREATE SCHEMA IF NOT EXISTS %s", p->sql_schema));
-    TRY(journal_create(c, p, err));
+    if (p->options->action == ACTION_IMPORT)
+        TRY(journal_create(c, p, err));
 out:
     return st;
 }
@@ -61,6 +62,8 @@ static enum status describe_column(struct import_plan *p, const struct target_ta
             continue;
         how->type = value_type_named(mrd_get_text(attributes, 1), how->origin != ORIGIN_CSV);
         how->not_null = mrd_get_bool(attributes, 2);
+        column->type_name = arena_strdup(&p->mem, mrd_get_text(attributes, 1));
+        column->is_generated = mrd_get_bool(attributes, 4);
         column->has_sequence = mrd_get_bool(attributes, 3) && how->type.kind == VALUE_NUMBER;
         if (how->type.kind == VALUE_OPAQUE)
             import_plan_note(p, "table %s: the checksum covers only whether column %s (%s) is NULL",
@@ -85,15 +88,17 @@ static enum status describe_table(struct mrd_conn *c, void *arg, struct err *err
     enum status st;
 
     TRY(destination_query(c, &attributes, err,
-                          "WITH RECURSIVE a (n, name, type, typmod, not_null, has_default, depth)"
+                          "WITH RECURSIVE a (n, name, type, typmod, not_null, has_default,"
+                          " generated, depth)"
                           " AS (SELECT attnum, attname, atttypid, atttypmod, attnotnull,"
-                          " attidentity <> '' OR atthasdef, 0 FROM pg_attribute"
+                          " attidentity <> '' OR atthasdef, attgenerated <> '', 0"
+                          " FROM pg_attribute"
                           " WHERE attrelid = %s::regclass AND attnum > 0 AND NOT attisdropped"
                           " UNION ALL SELECT n, name, typbasetype, typtypmod,"
-                          " not_null OR typnotnull, has_default, depth + 1"
+                          " not_null OR typnotnull, has_default, generated, depth + 1"
                           " FROM a JOIN pg_type t ON t.oid = a.type WHERE typtype = 'd')"
                           " SELECT DISTINCT ON (n) name, format_type(type, typmod), not_null,"
-                          " has_default FROM a ORDER BY n, depth DESC",
+                          " has_default, generated FROM a ORDER BY n, depth DESC",
                           literal(s->plan, t->sql_name)));
     for (size_t i = 0; i < t->n_columns; i++) {
         TRY(describe_column(s->plan, t, &t->columns[i], attributes, err));
@@ -115,14 +120,26 @@ static enum status register_table(struct mrd_conn *c, void *arg, struct err *err
     return st == ST_OK ? journal_read_totals(c, s->plan, s->table, err) : st;
 }
 
+enum status tables_create(struct mrd_conn *c, struct import_plan *p, struct target_table *t,
+                          struct err *err)
+{
+    return destination_transaction(c, create_table, &(struct step){.plan = p, .table = t}, err);
+}
+
+enum status tables_describe(struct mrd_conn *c, struct import_plan *p, struct target_table *t,
+                            struct err *err)
+{
+    return destination_retry(c, describe_table, &(struct step){.plan = p, .table = t}, err);
+}
+
 static enum status prepare_table(struct mrd_conn *c, struct import_plan *p, struct target_table *t,
                                  struct err *err)
 {
     struct step s = {.plan = p, .table = t};
 
-    if (destination_transaction(c, create_table, &s, err) != ST_OK ||
-        destination_retry(c, describe_table, &s, err) != ST_OK ||
-        destination_transaction(c, register_table, &s, err) != ST_OK)
+    if (tables_create(c, p, t, err) != ST_OK || tables_describe(c, p, t, err) != ST_OK ||
+        (p->options->action == ACTION_IMPORT &&
+         destination_transaction(c, register_table, &s, err) != ST_OK))
         return err_context(err, "table %s", t->name);
     return ST_OK;
 }
@@ -186,8 +203,9 @@ static enum status add_foreign_key(struct mrd_conn *c, void *arg, struct err *er
     if (!exists)
         TRY(destination_run(c, err, "%s NOT VALID", s->key->add_sql));
     s->key_exists = true;
-    TRY(destination_run(c, err, "ALTER TABLE %s VALIDATE CONSTRAINT %s", s->table->sql_name,
-                        text_quoted(&p->mem, '"', s->key->name)));
+    if (s->validates)
+        TRY(destination_run(c, err, "ALTER TABLE %s VALIDATE CONSTRAINT %s", s->table->sql_name,
+                            text_quoted(&p->mem, '"', s->key->name)));
 out:
     return st;
 }
@@ -216,26 +234,44 @@ static void note_rejected_parents(struct import_plan *p, const struct target_tab
     }
 }
 
-static enum status finish_table(struct mrd_conn *c, struct import_plan *p, struct target_table *t,
-                                size_t *io_n_failed, struct err *err)
+static enum status add_foreign_keys(struct mrd_conn *c, struct step *s, size_t *io_n_failed,
+                                    struct err *err)
 {
-    struct step s = {.plan = p, .table = t};
-    enum status st;
+    struct import_plan *p = s->plan;
+    const struct target_table *t = s->table;
 
-    TRY(destination_retry(c, advance_sequences, &s, err));
-    TRY(destination_retry(c, analyze, &s, err));
     for (size_t i = 0; i < t->foreign_keys.n; i++) {
-        s.key = &t->foreign_keys.items[i];
-        s.key_exists = false;
-        note_rejected_parents(p, t, s.key);
-        if (destination_retry(c, add_foreign_key, &s, err) == ST_OK)
+        s->key = &t->foreign_keys.items[i];
+        s->key_exists = false;
+        note_rejected_parents(p, t, s->key);
+        if (destination_retry(c, add_foreign_key, s, err) == ST_OK)
             continue;
         if (!text_in_list(bytes_of(err->sqlstate, 2), "0A 23 42"))
             return err->st;
         ++*io_n_failed;
-        import_plan_note(p, "table %s: foreign key %s %s: %s", t->name, s.key->name,
-                         s.key_exists ? "is left NOT VALID" : "is not created", err->msg);
+        import_plan_note(p, "table %s: foreign key %s %s: %s", t->name, s->key->name,
+                         s->key_exists ? "is left NOT VALID" : "is not created", err->msg);
     }
+    return ST_OK;
+}
+
+enum status tables_add_foreign_keys(struct mrd_conn *c, struct import_plan *p,
+                                    struct target_table *t, size_t *io_n_failed, struct err *err)
+{
+    return add_foreign_keys(c, &(struct step){.plan = p, .table = t}, io_n_failed, err);
+}
+
+static enum status finish_table(struct mrd_conn *c, struct import_plan *p, struct target_table *t,
+                                size_t *io_n_failed, struct err *err)
+{
+    struct step s = {.plan = p, .table = t, .validates = true};
+    enum status st;
+
+    /* A cutover has advanced the sequences, and the application is using them. */
+    if (p->options->action == ACTION_IMPORT)
+        TRY(destination_retry(c, advance_sequences, &s, err));
+    TRY(destination_retry(c, analyze, &s, err));
+    TRY(add_foreign_keys(c, &s, io_n_failed, err));
 out:
     return st;
 }

@@ -90,6 +90,12 @@ void text_put_hex(struct buf *out, struct bytes data)
     out->len += 2 * data.len;
 }
 
+void text_put_uuid(struct buf *out, const uint8_t uuid[16])
+{
+    for (size_t i = 0; i < 16; i++)
+        buf_printf(out, "%s%02x", i == 4 || i == 6 || i == 8 || i == 10 ? "-" : "", uuid[i]);
+}
+
 void text_put_copy_value(struct buf *out, struct bytes value)
 {
     static const char special[] = "\\\t\n\r", letters[] = "\\tnr";

@@ -31,6 +31,7 @@ void text_put_from_latin1(struct buf *out, struct bytes latin1);
 /* The reverse. Returns false if latin1 lacks one of the characters. */
 bool text_put_as_latin1(struct buf *out, struct bytes utf8);
 void text_put_hex(struct buf *out, struct bytes data);
+void text_put_uuid(struct buf *out, const uint8_t uuid[16]);
 
 /* Appends a value in COPY's text format. The result is valid UTF-8 for any bytes. */
 void text_put_copy_value(struct buf *out, struct bytes value);

@@ -51,7 +51,7 @@ static bool is_in_primary_key(const struct source_table *table, const struct sou
     return false;
 }
 
-static void put_default(struct translation *t, const struct target_column *c,
+static void put_default(struct translation *t, struct target_column *c,
                         const struct conversion *how)
 {
     const struct source_column *source = c->source;
@@ -59,6 +59,8 @@ static void put_default(struct translation *t, const struct target_column *c,
     uint64_t hash = 0;
     struct converted v;
 
+    if (source->default_kind == DEFAULT_EXPRESSION)
+        return;
     if (source->default_kind == DEFAULT_NOW) {
         buf_printf(&t->sql, " DEFAULT %s",
                    kind == VALUE_DATE          ? "CURRENT_DATE"
@@ -69,6 +71,7 @@ static void put_default(struct translation *t, const struct target_column *c,
     v = convert_value(how, source->default_form, CHARSET_UTF8, source->default_value, &t->scratch,
                       &hash);
     if (v.problem != NULL) {
+        c->loses_default = true;
         import_plan_note(t->plan, "table %s: the default of column %s is not translated: %s",
                          t->table->name, c->name, v.problem);
     } else if (!v.is_null) {
@@ -96,13 +99,13 @@ static void put_labels(struct translation *t, const struct target_column *c,
     buf_printf(&t->sql, "))");
 }
 
-static void put_column(struct translation *t, const struct target_column *c)
+static void put_column(struct translation *t, struct target_column *c)
 {
     const struct source_column *source = c->source;
     const char *type = source != NULL ? column_type_name(source, t->mem) : "integer NOT NULL";
     struct conversion how = c->conversion;
 
-    buf_printf(&t->sql, "    %s %s", text_quoted(t->mem, '"', c->name), type);
+    buf_printf(&t->sql, "%s %s", text_quoted(t->mem, '"', c->name), type);
     if (source == NULL)
         return;
     how.type = value_type_named(type, true);
@@ -176,10 +179,12 @@ static void put_index(struct translation *t, const struct source_key *key, enum 
     const char *suffix = style == STYLE_LOWERCASE ? "lower_key"
                          : key->kind == KEY_INDEX ? "idx"
                                                   : "key";
+    size_t start = t->sql.len;
 
     buf_printf(&t->sql, "CREATE %sINDEX %s ON %s ", key->kind != KEY_INDEX ? "UNIQUE " : "",
                text_quoted(t->mem, '"', unique_name(t, key->name, suffix)), t->table->sql_name);
     put_key(t, key, style);
+    *ARRAY_PUSH(&t->table->indexes) = arena_strdup(t->mem, text_of(&t->sql) + start);
     buf_printf(&t->sql, ";\n");
 }
 
@@ -268,8 +273,12 @@ static void translate_table(struct translation *t)
     buf_reset(&t->sql);
     buf_printf(&t->sql, "CREATE TABLE %s (\n", table->sql_name);
     for (size_t i = 0; i < table->n_columns; i++) {
-        buf_printf(&t->sql, "%s", i > 0 ? ",\n" : "");
+        size_t start;
+
+        buf_printf(&t->sql, "%s    ", i > 0 ? ",\n" : "");
+        start = t->sql.len;
         put_column(t, &table->columns[i]);
+        table->columns[i].sql = arena_strdup(t->mem, text_of(&t->sql) + start);
     }
     for (size_t k = 0; k < n_keys; k++) {
         if (keys[k].kind == KEY_PRIMARY) {

@@ -1,0 +1,160 @@
+#include "tools/import/follow/changes.h"
+
+#include <stdio.h>
+
+#include "base/check.h"
+#include "tools/import/text.h"
+
+void changes_fini(struct changes *c)
+{
+    arena_fini(&c->mem);
+    ARRAY_FINI(&c->list);
+}
+
+bool changes_are_full(const struct changes *c)
+{
+    return c->list.n + 2 > CHANGES_MAX || c->mem.used >= CHUNK_BYTES_MAX;
+}
+
+/* All records of one run come from the log, or all from a query, so a key has one spelling. */
+static bool same_row(const struct change *a, const struct change *b)
+{
+    for (size_t i = 0; a->table == b->table && i < a->table->n_key; i++)
+        if (!same_text(a->record[a->table->key[i]], b->record[a->table->key[i]]))
+            return false;
+    return a->table == b->table;
+}
+
+void changes_add(struct changes *c, struct change change)
+{
+    size_t slot = record_hash_key(change.table, change.record) % CHANGES_SLOTS;
+
+    for (; c->slots[slot] != 0; slot = (slot + 1) % CHANGES_SLOTS) {
+        struct change *earlier = &c->list.items[c->slots[slot] - 1];
+
+        if (same_row(earlier, &change)) {
+            change.may_exist = earlier->may_exist;
+            *earlier = change;
+            return;
+        }
+    }
+    ASSERT(c->list.n < CHANGES_MAX);
+    *ARRAY_PUSH(&c->list) = change;
+    c->slots[slot] = (uint16_t)c->list.n;
+}
+
+static int compare_tables(const void *left, const void *right)
+{
+    const struct change *a = left, *b = right;
+
+    return (a->table > b->table) - (a->table < b->table);
+}
+
+static void clear(struct changes *c)
+{
+    c->list.n = 0;
+    memset(c->slots, 0, sizeof c->slots);
+    arena_reset(&c->mem);
+}
+
+static enum status visit_keys(struct changes *c, bool only_existing, changes_visitor visit,
+                              void *arg, struct err *err)
+{
+    const char **chunk[CHUNK_ROWS_MAX];
+    enum status st = ST_OK;
+    size_t n = 0;
+
+    if (c->list.n > 0)
+        qsort(c->list.items, c->list.n, sizeof *c->list.items, compare_tables);
+    for (size_t i = 0; st == ST_OK && i < c->list.n; i++) {
+        const struct change *change = &c->list.items[i];
+
+        if (change->may_exist || !only_existing)
+            chunk[n++] = change->record;
+        if (n > 0 &&
+            (n == CHUNK_ROWS_MAX || i + 1 == c->list.n || change[1].table != change->table)) {
+            st = visit(arg, change->table, chunk, n, err);
+            n = 0;
+        }
+    }
+    return st;
+}
+
+enum status changes_visit(struct changes *c, changes_visitor visit, void *arg, struct err *err)
+{
+    enum status st = visit_keys(c, false, visit, arg, err);
+
+    clear(c);
+    return st;
+}
+
+static enum status delete_rows(void *arg, const struct followed_table *t, const char ***records,
+                               size_t n, struct err *err)
+{
+    struct shard *s = arg;
+    struct buf condition = {0};
+    enum status st;
+
+    record_put_destination_keys(&condition, t, records, n);
+    st = destination_run(s->destination, err, "DELETE FROM %s WHERE %s", t->target->sql_name,
+                         text_of(&condition));
+    buf_fini(&condition);
+    return st;
+}
+
+static long read_lines(void *arg, char *into, size_t size)
+{
+    struct rd *lines = arg;
+    size_t n = rd_left(lines) < size ? rd_left(lines) : size;
+
+    memcpy(into, rd_take(lines, n), n);
+    return (long)n;
+}
+
+static enum status copy_lines(struct shard *s, const struct followed_table *t, struct bytes text,
+                              struct err *err)
+{
+    struct rd lines = rd_of(text);
+    const struct mrd_copy io = {.read = read_lines, .arg = &lines};
+    enum status st =
+        destination_status(s->destination, mrd_copy(s->destination, t->copy_sql, &io, NULL), err);
+    const char *sqlstate = err->sqlstate;
+
+    if (st != ST_REJECT)
+        return st;
+    /* The message of a data exception can quote the value. */
+    if (sqlstate[0] == '2' && sqlstate[1] == '2')
+        (void)snprintf(err->msg, sizeof err->msg, "%s", sqlstate_name(sqlstate));
+    (void)err_context(err, "table %s", t->target->name);
+    if (strcmp(sqlstate, SQLSTATE_UNIQUE_VIOLATION) == 0 && s->options->shard_by != NULL)
+        return err_hint(err, "Two sources have the same key, or --shard-by is wrong for a row.");
+    return err_hint(err,
+                    "Change the table in Meridian; or correct the row at the source, and "
+                    "follow with --recopy %s.",
+                    t->definition->name);
+}
+
+enum status changes_write(struct changes *c, struct shard *s, struct err *err)
+{
+    struct buf lines = {0};
+    enum status st;
+
+    if (c->list.n == 0)
+        return ST_OK;
+    TRY(shard_begin(s, err));
+    TRY(visit_keys(c, true, delete_rows, s, err));
+    for (size_t i = 0; i < c->list.n; i++) {
+        const struct change *change = &c->list.items[i];
+
+        if (!change->is_deleted)
+            record_put_copy_line(&lines, change->table, change->record);
+        if (lines.len > 0 && (i + 1 == c->list.n || change[1].table != change->table)) {
+            TRY(copy_lines(s, change->table, buf_bytes(&lines), err));
+            buf_reset(&lines);
+        }
+    }
+out:
+    buf_fini(&lines);
+    clear(c);
+    return st;
+}

@@ -1,0 +1,51 @@
+/*
+ * changes.h - the net effect of a run of row changes, and writing it to the destination.
+ *
+ * Only the last state of each row is kept. It is written by deleting all changed keys and then
+ * copying the rows, so rows that exchange a unique value never collide. Thread: the owner's.
+ */
+#ifndef MRD_TOOLS_IMPORT_FOLLOW_CHANGES_H
+#define MRD_TOOLS_IMPORT_FOLLOW_CHANGES_H
+
+#include "tools/import/follow/shard.h"
+
+enum { CHANGES_MAX = 5000, CHANGES_SLOTS = 16384 };
+
+struct change {
+    const struct followed_table *table;
+    const char **record;
+    bool is_deleted;
+    bool may_exist; /* the destination can have a row with its key */
+};
+
+/* Zeroed memory with an initialized arena is empty. */
+struct changes {
+    struct arena mem; /* the records */
+    struct {
+        ARRAY_OF(struct change)
+    } list;
+    uint16_t slots[CHANGES_SLOTS]; /* a hash table of positions in `list`, from 1 */
+};
+
+/* Receives up to CHUNK_ROWS_MAX records of one table. */
+typedef enum status (*changes_visitor)(void *arg, const struct followed_table *t,
+                                       const char ***records, size_t n, struct err *err);
+
+void changes_fini(struct changes *c);
+/* Returns whether they must be written before the next row. Until then, two more always fit. */
+bool changes_are_full(const struct changes *c);
+void changes_add(struct changes *c, struct change change);
+/* Writes the changes in the shard's transaction, and empties them. */
+enum status changes_write(struct changes *c, struct shard *s, struct err *err);
+/* Passes the changed keys to a function instead, and empties them. */
+enum status changes_visit(struct changes *c, changes_visitor visit, void *arg, struct err *err);
+
+/* Returns whether the source has also changed other rows when it replaced `old` by `new`, which is
+ * NULL for a delete. InnoDB does not log the actions of foreign keys. */
+bool cascade_is_needed(const struct shard *s, const struct followed_table *t, const char **old,
+                       const char **new);
+/* Repeats those actions in the shard's transaction. All earlier changes must be written. */
+enum status cascade_apply(struct shard *s, const struct followed_table *t, const char **old,
+                          const char **new, struct err *err);
+
+#endif

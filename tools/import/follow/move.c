@@ -1,0 +1,239 @@
+#include "tools/import/follow/move.h"
+
+#include <pthread.h>
+
+#include "base/check.h"
+#include "tools/import/error.h"
+#include "tools/import/follow/guard.h"
+#include "tools/import/follow/steps.h"
+#include "tools/import/report.h"
+#include "tools/import/tables.h"
+#include "tools/import/text.h"
+#include "tools/import/translate.h"
+
+struct runner {
+    struct shard shard;
+    shard_work step;
+    struct step_result result;
+    pthread_t thread;
+    bool has_failed;
+};
+
+static enum status name_source(const struct source *source, struct err *err)
+{
+    char inner[sizeof err->context];
+
+    memcpy(inner, err->context, sizeof inner);
+    return err_context(err, "source %d%s%s", source->shard, inner[0] != '\0' ? ": " : "", inner);
+}
+
+/* Reading the first event proves the privilege, and that the log is not purged. */
+static enum status check_log(struct server *server, struct err *err)
+{
+    struct mysql_client *log = NULL;
+    struct gtid_set position = {0};
+    struct bytes event;
+    enum status st;
+
+    TRY(server_position(server, &position, NULL, err));
+    TRY(server_open_log(server, &position, &log, err));
+    TRY(mysql_client_event(log, &event, err));
+out:
+    mysql_client_close(log);
+    ARRAY_FINI(&position);
+    return st;
+}
+
+static enum status check_source(const struct source *source, struct err *err)
+{
+    struct server server = {.source = source};
+    struct stored_tables list = {0};
+    struct table_set *tables = NULL;
+    struct schema schema;
+    enum status st;
+
+    schema_init(&schema);
+    TRY(server_connect(&server, err));
+    TRY(check_log(&server, err));
+    TRY(source_mysql_describe(server.client, &schema, err));
+    for (size_t i = 0; i < schema.tables.n; i++) {
+        const struct source_table *t = schema.tables.items[i];
+
+        if (import_plan_selects(source->options, t->name))
+            *ARRAY_PUSH(&list) = (struct stored_table){.name = t->name, .sql = t->sql};
+    }
+    TRY(table_set_new(source, &list, &tables, err));
+    TRY(table_set_check(tables, err));
+out:
+    table_set_free(tables);
+    ARRAY_FINI(&list);
+    schema_fini(&schema);
+    server_disconnect(&server);
+    return st == ST_OK ? ST_OK : name_source(source, err);
+}
+
+static enum status create_guard(struct mrd_conn *c, void *plan, struct err *err)
+{
+    return guard_create(c, plan, err);
+}
+
+static enum status create_state(struct mrd_conn *c, void *plan, struct err *err)
+{
+    return shards_create(c, plan, err);
+}
+
+/* The stored state comes last, so that an interrupted start is repeated. */
+static enum status begin_move(struct mrd_conn *c, const struct import_options *options,
+                              struct err *err)
+{
+    size_t n_notes_printed = 0, n_failed_keys = 0;
+    struct import_plan plan;
+    enum status st;
+
+    TRY(import_plan_init(&plan, options, err));
+    TRY(translate_plan(&plan, err));
+    for (size_t i = 0; i < options->sources.n; i++)
+        TRY(check_source(&plan.sources[i], err));
+    if (c == NULL) {
+        report_schema(&plan);
+        goto out;
+    }
+    TRY(tables_prepare(c, &plan, err));
+    TRY(destination_transaction(c, create_guard, &plan, err));
+    for (size_t i = 0; i < plan.tables.n; i++)
+        TRY(guard_table(c, &plan, plan.tables.items[i], err));
+    for (size_t i = 0; i < plan.tables.n; i++)
+        TRY(tables_add_foreign_keys(c, &plan, plan.tables.items[i], &n_failed_keys, err));
+    report_notes(&plan, &n_notes_printed);
+    TRY(destination_transaction(c, create_state, &plan, err));
+out:
+    import_plan_fini(&plan);
+    return st;
+}
+
+static enum status drop_state(struct mrd_conn *c, void *arg, struct err *err)
+{
+    const struct shard *s = arg;
+    enum status st = guard_drop(c, s->sql_schema, err);
+
+    if (st != ST_OK)
+        return st;
+    return destination_run(
+        c, err, "DROP TABLE IF EXISTS %s." SHARD_STATUS ", %s." SHARD_TABLES ", %s." UNIQUE_INDEXES,
+        s->sql_schema, s->sql_schema, s->sql_schema);
+}
+
+static enum status load(struct shard *s, void *arg, struct err *err)
+{
+    (void)arg;
+    return shard_load(s, err);
+}
+
+/* Ends a move in which all sources are cut over, or abandons one in which none is. */
+static enum status finish_move(struct runner *runners, size_t n, bool *io_complete, struct err *err)
+{
+    struct shard *first = &runners[0].shard;
+    size_t n_cut_over = 0, n_followed = 0, n_failed_keys = 0, n_notes_printed;
+    enum status st;
+
+    for (size_t i = 0; i < n; i++) {
+        TRY(shard_retry(&runners[i].shard, load, NULL, err));
+        n_cut_over += runners[i].shard.state == SHARD_CUT_OVER;
+        n_followed += runners[i].shard.state < SHARD_CUT_OVER;
+    }
+    if (n_cut_over < n && n_followed < n) {
+        (void)import_error(err, "%zu of %zu sources are cut over", n_cut_over, n);
+        return err_hint(err, "Cut over all sources, or revert all.");
+    }
+    n_notes_printed = first->tables->plan.notes.n;
+    if (n_cut_over == n)
+        TRY(tables_finish(first->destination, &first->tables->plan, &n_failed_keys, err));
+    report_notes(&first->tables->plan, &n_notes_printed);
+    TRY(destination_transaction(first->destination, drop_state, first, err));
+    report_line(stdout, "the move is %s", n_cut_over == n ? "finished" : "abandoned");
+    *io_complete &= n_failed_keys == 0;
+out:
+    return st;
+}
+
+/* A source that stops reports that at once, and the others go on. */
+static void *run_step(void *arg)
+{
+    struct runner *r = arg;
+    struct err err;
+    enum status st = shard_retry(&r->shard, r->step, &r->result, &err);
+
+    r->has_failed = st != ST_OK && st != ST_NOTFOUND;
+    if (r->has_failed) {
+        (void)name_source(r->shard.source, &err);
+        report_error(&err);
+        if (r->step == step_follow || r->step == step_reverse)
+            shard_record_error(&r->shard, &err);
+    }
+    return NULL;
+}
+
+static enum status run_steps(struct runner *runners, size_t n, bool *io_complete, struct err *err)
+{
+    static const shard_work steps[] = {
+        [ACTION_FOLLOW] = step_follow,   [ACTION_COMPARE] = step_compare,
+        [ACTION_CUTOVER] = step_cutover, [ACTION_REVERSE] = step_reverse,
+        [ACTION_REVERT] = step_revert,
+    };
+    size_t n_failed = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        int code;
+
+        runners[i].step = steps[runners[i].shard.options->action];
+        code = pthread_create(&runners[i].thread, NULL, run_step, &runners[i]);
+        ASSERT(code == 0);
+    }
+    for (size_t i = 0; i < n; i++) {
+        (void)pthread_join(runners[i].thread, NULL); /* It is joinable. */
+        n_failed += runners[i].has_failed;
+        *io_complete &= !runners[i].result.is_incomplete;
+    }
+    return n_failed == 0 ? ST_OK : import_error(err, "%zu of %zu sources failed", n_failed, n);
+}
+
+static enum status check_state(struct mrd_conn *c, void *sources, struct err *err)
+{
+    return shards_check(c, sources, err);
+}
+
+enum status move_run(struct mrd_conn *c, const struct import_options *options, bool *io_complete,
+                     struct err *err)
+{
+    size_t n = options->sources.n, n_open = 0;
+    struct source *sources = xcalloc(n, sizeof *sources);
+    struct runner *runners = xcalloc(n, sizeof *runners);
+    enum status st = ST_OK;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < n; i++) {
+        TRY(source_init(&sources[i], options, (int)i + 1, &mem, err));
+        if (sources[i].type != &source_type_mysql)
+            TRY(import_error(err, "source %zu is a file, which cannot be followed", i + 1));
+        if (c != NULL && (options->shard == 0 || options->shard == sources[i].shard))
+            TRY(shard_open(&runners[n_open++].shard, &sources[i], err));
+    }
+    st = c != NULL ? destination_retry(c, check_state, sources, err) : ST_NOTFOUND;
+    if (st == ST_NOTFOUND && options->action != ACTION_FOLLOW) {
+        (void)import_error(err, "no move is in progress in schema %s", options->schema);
+        TRY(err_hint(err, "Begin one with --follow."));
+    }
+    TRY(st == ST_NOTFOUND ? begin_move(c, options, err) : st);
+    if (options->action == ACTION_FINISH)
+        TRY(finish_move(runners, n_open, io_complete, err));
+    else
+        TRY(run_steps(runners, n_open, io_complete, err));
+out:
+    for (size_t i = 0; i < n_open; i++)
+        shard_close(&runners[i].shard);
+    free(runners);
+    free(sources);
+    arena_fini(&mem);
+    return st;
+}

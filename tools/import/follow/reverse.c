@@ -1,0 +1,388 @@
+/*
+ * reverse.c - the way back: writes Meridian's changes to a source that is cut over.
+ *
+ * A round chooses a timestamp, takes the changed keys up to it from the change stream, and replaces
+ * those rows at the source by their values at that timestamp. It is one transaction of the source,
+ * which also stores the timestamp there. Nothing loops, because the log of a source that is cut
+ * over is not applied, and following resumes after the last round.
+ */
+#include "tools/import/follow/steps.h"
+
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "tools/import/error.h"
+#include "tools/import/follow/compare.h"
+#include "tools/import/follow/guard.h"
+#include "tools/import/text.h"
+
+enum { ROUND_PAUSE_MS = 200, IDLE_SAVE_S = 60, STATEMENT_BYTES = 1 << 20 };
+
+/* The stored timestamp of a way back that has ended. */
+static const int64_t closed = -1;
+
+struct reversal {
+    struct shard *shard;
+    int64_t cutover_ns; /* identifies the source's row; 0 until it is read */
+    int64_t stored_ns;  /* in that row */
+    int64_t applied_ns; /* later than that if nothing has changed since */
+    int64_t until_ns;   /* of the current round */
+    bool in_transaction;
+    struct arena mem;
+    struct records rows;
+    struct buf sql;
+};
+
+typedef enum status (*chunk_writer)(struct reversal *r, const struct followed_table *t,
+                                    const char ***keys, size_t n, struct err *err);
+
+static enum status run_sql(struct reversal *r, struct err *err)
+{
+    enum status st = mysql_client_run(r->shard->server.client, text_of(&r->sql), err);
+
+    buf_reset(&r->sql);
+    return st;
+}
+
+static enum status query_integer(struct reversal *r, int64_t *out, struct err *err)
+{
+    struct bytes value;
+    enum status st =
+        mysql_client_values(r->shard->server.client, text_of(&r->sql), &r->mem, &value, 1, err);
+
+    buf_reset(&r->sql);
+    *out = st == ST_OK && value.ptr != NULL ? strtoll((const char *)value.ptr, NULL, 10) : 0;
+    return st;
+}
+
+static enum status read_position(struct reversal *r, int64_t *out_ns, struct err *err)
+{
+    buf_printf(&r->sql,
+               "SELECT applied FROM " REVERSE_POSITION_TABLE " WHERE cutover = %" PRId64
+               " FOR UPDATE",
+               r->cutover_ns);
+    return query_integer(r, out_ns, err);
+}
+
+static enum status open_source(struct reversal *r, struct err *err)
+{
+    struct shard *s = r->shard;
+    int64_t found;
+    enum status st;
+
+    TRY(server_connect(&s->server, err));
+    TRY(shard_describe(s, err));
+    buf_put_str(&r->sql, "SELECT count(*) FROM information_schema.triggers"
+                         " WHERE trigger_schema = DATABASE()");
+    TRY(query_integer(r, &found, err));
+    if (found > 0) {
+        (void)import_error(err, "the source has triggers, which would change the rows again");
+        return err_hint(err, "Drop them until the source is reverted.");
+    }
+    /* Meridian has run the actions of foreign keys, and their results are among the changes. */
+    buf_put_str(&r->sql, "SET foreign_key_checks = 0,"
+                         " sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO'");
+    TRY(run_sql(r, err));
+    buf_put_str(&r->sql, "CREATE TABLE IF NOT EXISTS " REVERSE_POSITION_TABLE
+                         " (cutover bigint PRIMARY KEY, applied bigint NOT NULL) ENGINE = InnoDB");
+    TRY(run_sql(r, err));
+    r->cutover_ns = s->cutover_ns;
+    buf_printf(&r->sql,
+               "INSERT IGNORE INTO " REVERSE_POSITION_TABLE " VALUES (%" PRId64 ", %" PRId64 ")",
+               r->cutover_ns, r->cutover_ns);
+    TRY(run_sql(r, err));
+    TRY(read_position(r, &r->stored_ns, err));
+    r->applied_ns = r->stored_ns;
+out:
+    return st;
+}
+
+static enum status begin(struct reversal *r, struct err *err)
+{
+    int64_t stored_ns;
+    enum status st;
+
+    if (r->in_transaction)
+        return ST_OK;
+    TRY(mysql_client_run(r->shard->server.client, "BEGIN", err));
+    TRY(read_position(r, &stored_ns, err));
+    if (stored_ns != r->stored_ns)
+        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+                       "another process is writing to the source");
+    r->in_transaction = true;
+out:
+    return st;
+}
+
+static enum status commit(struct reversal *r, int64_t applied_ns, struct err *err)
+{
+    enum status st;
+
+    TRY(begin(r, err));
+    buf_printf(&r->sql,
+               "UPDATE " REVERSE_POSITION_TABLE " SET applied = %" PRId64
+               " WHERE cutover = %" PRId64,
+               applied_ns, r->cutover_ns);
+    TRY(run_sql(r, err));
+    TRY(mysql_client_run(r->shard->server.client, "COMMIT", err));
+    r->in_transaction = false;
+    r->stored_ns = applied_ns;
+out:
+    return st;
+}
+
+static enum status delete_chunk(struct reversal *r, const struct followed_table *t,
+                                const char ***keys, size_t n, struct err *err)
+{
+    if (begin(r, err) != ST_OK)
+        return err->st;
+    buf_printf(&r->sql, "DELETE FROM %s WHERE ", text_quoted(&r->mem, '`', t->definition->name));
+    record_put_source_keys(&r->sql, t, keys, n);
+    return run_sql(r, err);
+}
+
+/* Appends the names of the columns that the source stores, or their values in a record. */
+static void put_tuple(struct buf *sql, const struct followed_table *t, const char **record)
+{
+    const char *separator = "(";
+
+    for (size_t i = t->shard != NULL; i < t->target->n_columns; i++) {
+        const struct target_column *c = &t->target->columns[i];
+
+        if (c->source->generated)
+            continue;
+        buf_put_str(sql, separator);
+        if (record != NULL)
+            record_put_source_value(sql, c, record[i]);
+        else
+            text_put_quoted(sql, '`', c->source->name);
+        separator = ", ";
+    }
+    buf_put_u8(sql, ')');
+}
+
+/* A key can occur in several chunks, so the rows are deleted once more. */
+static enum status insert_chunk(struct reversal *r, const struct followed_table *t,
+                                const char ***keys, size_t n, struct err *err)
+{
+    struct mrd_conn *c = r->shard->destination;
+    enum status st;
+
+    r->rows.n = 0;
+    TRY(destination_run(c, err, "BEGIN AS OF SYSTEM TIME %" PRId64, r->until_ns));
+    TRY(records_look_up(c, t, keys, n, &r->mem, &r->rows, err));
+    TRY(destination_run(c, err, "COMMIT"));
+    if (r->rows.n > 0)
+        TRY(delete_chunk(r, t, r->rows.items, r->rows.n, err));
+    for (size_t i = 0; i < r->rows.n; i++) {
+        if (r->sql.len == 0) {
+            buf_printf(&r->sql, "INSERT INTO %s ", text_quoted(&r->mem, '`', t->definition->name));
+            put_tuple(&r->sql, t, NULL);
+            buf_put_str(&r->sql, " VALUES ");
+        } else {
+            buf_put_u8(&r->sql, ',');
+        }
+        put_tuple(&r->sql, t, r->rows.items[i]);
+        if (r->sql.len >= STATEMENT_BYTES || i + 1 == r->rows.n)
+            TRY(run_sql(r, err));
+    }
+out:
+    if (st == ST_REJECT) {
+        (void)err_context(err, "table %s", t->target->name);
+        (void)err_hint(err, "Correct the row in Meridian, or the table at the source.");
+    }
+    return st;
+}
+
+static enum status query_changes(struct reversal *r, const struct followed_table *t,
+                                 int64_t after_ns, struct mrd_rows **out, struct err *err)
+{
+    struct buf key = {0};
+    enum status st;
+
+    for (size_t i = 0; i < t->n_key; i++)
+        buf_printf(&key, ", (key->>%zu)::%s", i, t->target->columns[t->key[i]].type_name);
+    st = destination_query(r->shard->destination, out, err,
+                           "SELECT op, commit_ts%s FROM meridian.changes(ARRAY[%s],"
+                           " after => '%" PRId64 "', prefix => '[%s]')",
+                           text_of(&key), text_quoted(&r->mem, '\'', t->target->sql_name), after_ns,
+                           t->shard != NULL ? t->shard : "");
+    buf_fini(&key);
+    return st;
+}
+
+/* Appends the keys that one call of the change stream returns, and advances *io_at_ns. */
+static enum status read_keys(struct reversal *r, const struct followed_table *t, int64_t *io_at_ns,
+                             struct records *out, struct arena *mem, struct err *err)
+{
+    struct mrd_rows *rows;
+    enum status st = query_changes(r, t, *io_at_ns, &rows, err);
+
+    while (st == ST_OK && mrd_next(rows) == MRD_OK &&
+           (*io_at_ns = mrd_get_int64(rows, 1)) <= r->until_ns) {
+        const char *op = mrd_get_text(rows, 0), **key;
+
+        if (strcmp(op, "truncate") == 0)
+            st = import_error(err, "table %s was truncated or rewritten", t->target->name);
+        if (!text_in_list(bytes_str(op), "insert update delete"))
+            continue;
+        key = arena_zalloc(mem, t->target->n_columns * sizeof *key);
+        for (size_t i = 0; i < t->n_key; i++)
+            key[t->key[i]] = arena_strdup(mem, mrd_get_text(rows, 2 + i));
+        *ARRAY_PUSH(out) = key;
+    }
+    mrd_rows_close(rows);
+    return st;
+}
+
+/* Passes the keys that the round changes to `write`. Sets *out_any if there is one. */
+static enum status scan_changes(struct reversal *r, const struct followed_table *t,
+                                chunk_writer write, bool *out_any, struct err *err)
+{
+    struct records keys = {0};
+    enum status st = ST_OK;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    for (int64_t at_ns = r->applied_ns; at_ns < r->until_ns; keys.n = 0) {
+        arena_reset(&mem);
+        TRY(read_keys(r, t, &at_ns, &keys, &mem, err));
+        for (size_t i = 0; i < keys.n; i += CHUNK_ROWS_MAX) {
+            *out_any = true;
+            arena_reset(&r->mem);
+            TRY(write(r, t, keys.items + i,
+                      keys.n - i < CHUNK_ROWS_MAX ? keys.n - i : CHUNK_ROWS_MAX, err));
+        }
+    }
+out:
+    arena_reset(&r->mem);
+    ARRAY_FINI(&keys);
+    arena_fini(&mem);
+    return st;
+}
+
+/* All old rows go before any new one comes, so that they cannot collide in a unique key. */
+static enum status run_round(struct reversal *r, struct err *err)
+{
+    struct shard *s = r->shard;
+    enum status st = ST_OK;
+
+    if (r->stored_ns == closed || s->tables->n == 0)
+        return ST_OK;
+    TRY(destination_integer(s->destination, &r->until_ns, err,
+                            "SELECT max(commit_ts) FROM meridian.changes(ARRAY[%s])",
+                            text_quoted(&r->mem, '\'', s->tables->items[0].target->sql_name)));
+    for (size_t i = 0; i < s->tables->n; i++) {
+        bool has_changes = false;
+
+        TRY(scan_changes(r, &s->tables->items[i], delete_chunk, &has_changes, err));
+        if (has_changes)
+            TRY(scan_changes(r, &s->tables->items[i], insert_chunk, &has_changes, err));
+    }
+    if (r->in_transaction || r->until_ns - r->stored_ns > (int64_t)IDLE_SAVE_S * NS_PER_S)
+        TRY(commit(r, r->until_ns, err));
+    if (r->until_ns > r->applied_ns)
+        r->applied_ns = r->until_ns;
+out:
+    return st;
+}
+
+static void reversal_fini(struct reversal *r)
+{
+    arena_fini(&r->mem);
+    ARRAY_FINI(&r->rows);
+    buf_fini(&r->sql);
+}
+
+enum status step_reverse(struct shard *s, void *arg, struct err *err)
+{
+    struct reversal r = {.shard = s};
+    enum status st;
+
+    (void)arg;
+    arena_init(&r.mem, 0);
+    for (;;) {
+        TRY(shard_load(s, err));
+        if (s->state == SHARD_CUT_OVER && r.cutover_ns != s->cutover_ns) {
+            TRY(open_source(&r, err));
+            shard_report(s, "writing Meridian's changes to the source");
+        }
+        if (s->state == SHARD_CUT_OVER) {
+            TRY(shard_describe(s, err));
+            TRY(run_round(&r, err));
+        }
+        mono_sleep_until(mono_now() + (int64_t)ROUND_PAUSE_MS * NS_PER_MS);
+    }
+out:
+    reversal_fini(&r);
+    return st;
+}
+
+/* The values of a column that was added in Meridian have nowhere to go. */
+static enum status count_lost_columns(struct shard *s, int64_t *io_n, struct err *err)
+{
+    for (size_t i = 0; i < s->tables->n; i++) {
+        const struct target_table *t = s->tables->items[i].target;
+        int64_t n_columns;
+
+        if (destination_integer(s->destination, &n_columns, err,
+                                "SELECT count(*) FROM pg_attribute WHERE attrelid = %s::regclass"
+                                " AND attnum > 0 AND NOT attisdropped",
+                                text_quoted(&s->mem, '\'', t->sql_name)) != ST_OK)
+            return err->st;
+        if ((size_t)n_columns > t->n_columns) {
+            shard_report(s, "table %s has columns in Meridian that the source lacks", t->name);
+            ++*io_n;
+        }
+    }
+    return ST_OK;
+}
+
+static enum status close_guard(struct shard *s, struct err *err)
+{
+    enum status st;
+
+    TRY(shard_begin(s, err));
+    TRY(destination_run(s->destination, err,
+                        "DELETE FROM %s." GUARD_OPEN_SOURCES " WHERE source = %d", s->sql_schema,
+                        s->source->shard));
+    s->state = SHARD_REVERTING;
+    TRY(shard_commit(s, err));
+out:
+    return st;
+}
+
+enum status step_revert(struct shard *s, void *arg, struct err *err)
+{
+    struct step_result *result = arg;
+    struct reversal r = {.shard = s};
+    int64_t now_ns = 0, n_differences = 0;
+    enum status st;
+
+    arena_init(&r.mem, 0);
+    TRY(shard_load(s, err));
+    if (s->state < SHARD_CUT_OVER && !result->has_started)
+        TRY(import_error(err, "it is not cut over"));
+    result->has_started = true;
+    if (s->state >= SHARD_CUT_OVER) {
+        TRY(open_source(&r, err));
+        TRY(run_round(&r, err)); /* A backlog or a failure does not stop the application yet. */
+        TRY(close_guard(s, err));
+        TRY(destination_status(s->destination, mrd_commit_timestamp(s->destination, &now_ns), err));
+        while (r.stored_ns != closed && r.applied_ns < now_ns && s->tables->n > 0)
+            TRY(run_round(&r, err));
+        TRY(server_begin_snapshot(&s->server, &s->position, err));
+        TRY(compare_rows(s, now_ns, NULL, &n_differences, err));
+    }
+    if (s->state == SHARD_REVERTING && n_differences == 0) {
+        TRY(commit(&r, closed, err));
+        s->state = SHARD_FOLLOWING;
+        TRY(shard_commit(s, err));
+    }
+    shard_report(s, n_differences == 0 ? "reverted: make the source writable" : "not reverted");
+    TRY(count_lost_columns(s, &n_differences, err));
+    result->is_incomplete = n_differences > 0;
+out:
+    reversal_fini(&r);
+    return st;
+}

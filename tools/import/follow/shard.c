@@ -1,0 +1,395 @@
+#include "tools/import/follow/shard.h"
+
+#include <inttypes.h>
+#include <sys/random.h>
+#include <xxhash.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "tools/import/error.h"
+#include "tools/import/report.h"
+#include "tools/import/text.h"
+
+#define HOLD_END "now() + interval '10 seconds'"
+
+enum { RETRY_S = 120, PAUSE_MIN_MS = 5, PAUSE_MAX_MS = 1000, PROGRESS_INTERVAL_S = 5 };
+
+static const char *const state_names[] = {"copying", "following", "cut over", "reverting"};
+static const char *const phase_names[] = {"waiting", "copying", "copied"};
+
+const char *shard_state_name(enum shard_state state)
+{
+    return state_names[state];
+}
+
+static size_t find_name(const char *const *names, size_t n, const char *name)
+{
+    while (--n > 0 && strcmp(names[n], name) != 0)
+        continue;
+    return n;
+}
+
+/* Describes the flags that decide where rows go. */
+static const char *describe_settings(const struct import_options *o, struct arena *mem)
+{
+    struct buf text = {0};
+
+    buf_printf(&text, "%zu sources", o->sources.n);
+    if (o->shard_column != NULL)
+        buf_printf(&text, " --shard-column %s", o->shard_column);
+    if (o->shard_by != NULL)
+        buf_printf(&text, " --shard-by %s", o->shard_by);
+    for (size_t i = 0; i < o->tables.n; i++)
+        buf_printf(&text, " --table %s", o->tables.items[i]);
+    return buf_finish(&text, mem);
+}
+
+enum status shards_create(struct mrd_conn *c, struct import_plan *p, struct err *err)
+{
+    enum status st = destination_run(
+        c, err,
+        "CREATE TABLE IF NOT EXISTS %s." SHARD_STATUS " (source integer PRIMARY KEY,"
+        " url text NOT NULL, state text NOT NULL DEFAULT 'copying',"
+        " position text NOT NULL DEFAULT '', rows_copied bigint NOT NULL DEFAULT 0,"
+        " transactions bigint NOT NULL DEFAULT 0, lag_seconds bigint, updated_at timestamptz,"
+        " differences bigint, compared_at timestamptz, error text, settings text NOT NULL,"
+        " version bigint NOT NULL DEFAULT 0, holder bigint, held_until timestamptz,"
+        " cutover_timestamp bigint NOT NULL DEFAULT 0);"
+        "CREATE TABLE IF NOT EXISTS %s." SHARD_TABLES " (source integer, name text,"
+        " phase text NOT NULL, resume text, definition bytea NOT NULL, PRIMARY KEY (source, name));"
+        "CREATE TABLE IF NOT EXISTS %s." UNIQUE_INDEXES " (statement text, source integer,"
+        " is_added boolean NOT NULL, PRIMARY KEY (statement, source))",
+        p->sql_schema, p->sql_schema, p->sql_schema);
+
+    for (size_t i = 0; st == ST_OK && i < p->options->sources.n; i++)
+        st = destination_run(c, err,
+                             "INSERT INTO %s." SHARD_STATUS " (source, url, settings)"
+                             " VALUES (%zu, %s, %s) ON CONFLICT DO NOTHING",
+                             p->sql_schema, i + 1, text_quoted(&p->mem, '\'', p->sources[i].name),
+                             text_quoted(&p->mem, '\'', describe_settings(p->options, &p->mem)));
+    return st;
+}
+
+static bool same_database(const char *url, const char *other)
+{
+    const char *a = strchr(url + strlen("mysql://"), '/');
+    const char *b = strchr(other + strlen("mysql://"), '/');
+
+    return a != NULL && b != NULL &&
+           bytes_eq(bytes_of(a, strcspn(a, "?")), bytes_of(b, strcspn(b, "?")));
+}
+
+/* A failover changes the host of a source, but neither its database nor its place in the list. */
+static enum status check_source(const struct source *sources, struct mrd_rows *stored,
+                                struct arena *mem, struct err *err)
+{
+    const struct import_options *o = sources->options;
+    size_t i = (size_t)mrd_get_int64(stored, 0) - 1;
+    const char *url = mrd_get_text(stored, 1), *settings = mrd_get_text(stored, 2);
+
+    if (strcmp(settings, describe_settings(o, mem)) != 0 || i >= o->sources.n) {
+        (void)import_error(err, "the move began with other sources or flags");
+        return err_detail(err, "They were: %s.", settings);
+    }
+    for (size_t k = 0; k < o->sources.n; k++) {
+        if (k == i ? same_database(url, sources[k].name) : strcmp(url, sources[k].name) != 0)
+            continue;
+        (void)import_error(err, "source %zu was %s", i + 1, url);
+        return err_hint(err, "List the sources in the same order as before.");
+    }
+    return ST_OK;
+}
+
+enum status shards_check(struct mrd_conn *c, const struct source *sources, struct err *err)
+{
+    struct mrd_rows *rows;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    st = destination_query(c, &rows, err, "SELECT source, url, settings FROM %s." SHARD_STATUS,
+                           text_quoted(&mem, '"', sources->options->schema));
+    if (st == ST_REJECT && text_in_list(bytes_str(err->sqlstate), "42P01 3F000"))
+        st = ST_NOTFOUND;
+    while (st == ST_OK && mrd_next(rows) == MRD_OK)
+        st = check_source(sources, rows, &mem, err);
+    mrd_rows_close(rows);
+    arena_fini(&mem);
+    return st;
+}
+
+enum status shard_open(struct shard *s, const struct source *source, struct err *err)
+{
+    struct buf schema = {0};
+    ssize_t n;
+
+    *s = (struct shard){.source = source,
+                        .options = source->options,
+                        .server.source = source,
+                        .progress_count = -1};
+    arena_init(&s->mem, 0);
+    text_put_quoted(&schema, '"', s->options->schema);
+    (void)text_of(&schema);
+    s->sql_schema = (char *)schema.ptr;
+    n = getrandom(&s->id, sizeof s->id, 0);
+    ASSERT(n == sizeof s->id);
+    s->id &= INT64_MAX;
+    if (destination_connect(s->options->to, &s->destination, err) != ST_OK)
+        return err->st;
+    /* The source has run its own triggers and foreign keys already. */
+    if (destination_run(s->destination, err, "SET session_replication_role = replica") != ST_OK)
+        return err_hint(err, "Following requires a superuser in the destination.");
+    return ST_OK;
+}
+
+void shard_close(struct shard *s)
+{
+    server_disconnect(&s->server);
+    mrd_close(s->destination);
+    table_set_free(s->tables);
+    ARRAY_FINI(&s->position);
+    arena_fini(&s->mem);
+    free(s->sql_schema);
+}
+
+void shard_report(const struct shard *s, const char *fmt, ...)
+{
+    char text[1024];
+    va_list args;
+
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    report_line(stdout, "source %d: %s", s->source->shard, text);
+}
+
+static void abandon_work(struct shard *s)
+{
+    server_disconnect(&s->server);
+    s->holds = false;
+    if (!mrd_connected(s->destination) || (mrd_txn_state(s->destination) != MRD_IDLE &&
+                                           mrd_run(s->destination, "ROLLBACK", NULL) != MRD_OK))
+        (void)mrd_reconnect(s->destination); /* if it fails, so does the next attempt */
+}
+
+enum status shard_retry(struct shard *s, shard_work work, void *arg, struct err *err)
+{
+    bool is_endless = s->options->action == ACTION_FOLLOW || s->options->action == ACTION_REVERSE;
+    int64_t since_ns = 0, pause_ms = PAUSE_MIN_MS;
+    char reported[sizeof err->msg] = "";
+
+    for (;;) {
+        int64_t start_ns = mono_now();
+        enum status st = work(s, arg, err);
+
+        if (st == ST_OK || st == ST_NOTFOUND)
+            return st;
+        abandon_work(s);
+        if (since_ns == 0 || mono_now() - start_ns > (int64_t)PROGRESS_INTERVAL_S * NS_PER_S) {
+            since_ns = mono_now();
+            pause_ms = PAUSE_MIN_MS;
+            reported[0] = '\0';
+        }
+        if ((st != ST_RETRY && strcmp(err->sqlstate, SQLSTATE_CONNECTION_FAILURE) != 0) ||
+            (!is_endless && mono_now() - since_ns > (int64_t)RETRY_S * NS_PER_S))
+            return err->st = ST_REJECT;
+        if (strcmp(err->sqlstate, SQLSTATE_SERIALIZATION_FAILURE) != 0 &&
+            strcmp(reported, err->msg) != 0) {
+            shard_report(s, "retrying: %s", err->msg);
+            memcpy(reported, err->msg, sizeof reported);
+        }
+        mono_sleep_until(mono_now() + pause_ms * NS_PER_MS);
+        pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;
+    }
+}
+
+static enum status load_tables(struct shard *s, struct err *err)
+{
+    struct stored_tables stored = {0};
+    struct mrd_rows *rows;
+    uint64_t hash = 1;
+    enum status st;
+
+    TRY(destination_query(s->destination, &rows, err,
+                          "SELECT name, phase, resume, definition FROM %s." SHARD_TABLES
+                          " WHERE source = %d ORDER BY name",
+                          s->sql_schema, s->source->shard));
+    while (mrd_next(rows) == MRD_OK) {
+        struct stored_table t = {.name = arena_strdup(&s->mem, mrd_get_text(rows, 0))};
+
+        for (size_t i = 0; i < 4; i++)
+            hash = XXH3_64bits_withSeed(mrd_get_text(rows, i), strlen(mrd_get_text(rows, i)), hash);
+        t.phase = (enum table_phase)find_name(phase_names, 3, mrd_get_text(rows, 1));
+        t.resume = mrd_is_null(rows, 2) ? NULL : arena_strdup(&s->mem, mrd_get_text(rows, 2));
+        t.sql.ptr = mrd_get_bytes(rows, 3, &t.sql.len);
+        t.sql = arena_copy(&s->mem, t.sql);
+        *ARRAY_PUSH(&stored) = t;
+    }
+    if (hash != s->tables_hash) {
+        table_set_free(s->tables);
+        s->tables_hash = 0;
+        TRY(table_set_new(s->source, &stored, &s->tables, err));
+        s->tables_hash = hash;
+    }
+out:
+    mrd_rows_close(rows);
+    ARRAY_FINI(&stored);
+    return st;
+}
+
+/* If the tables change after the state is read, the version is stale and the next commit fails. */
+enum status shard_load(struct shard *s, struct err *err)
+{
+    struct mrd_rows *rows;
+    enum status st;
+
+    arena_reset(&s->mem);
+    TRY(destination_query(s->destination, &rows, err,
+                          "SELECT state, position, version, rows_copied, transactions,"
+                          " cutover_timestamp, holder <> %" PRId64 " AND held_until > now()"
+                          " FROM %s." SHARD_STATUS " WHERE source = %d",
+                          s->id, s->sql_schema, s->source->shard));
+    if (mrd_next(rows) != MRD_OK)
+        TRY(ST_NOTFOUND);
+    s->state = (enum shard_state)find_name(state_names, 4, mrd_get_text(rows, 0));
+    s->version = mrd_get_int64(rows, 2);
+    s->n_rows_copied = mrd_get_int64(rows, 3);
+    s->n_transactions = mrd_get_int64(rows, 4);
+    s->cutover_ns = mrd_get_int64(rows, 5);
+    s->is_held = mrd_get_bool(rows, 6);
+    TRY(gtid_set_parse(&s->position, mrd_get_text(rows, 1), err));
+out:
+    mrd_rows_close(rows);
+    if (st == ST_OK)
+        st = load_tables(s, err);
+    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ? ST_NOTFOUND
+                                                                                   : st;
+}
+
+enum status shard_describe(struct shard *s, struct err *err)
+{
+    return table_set_describe(s->tables, PHASE_COPYING, s->destination, err);
+}
+
+static enum status overtaken(struct err *err)
+{
+    return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+                   "another process is applying the log");
+}
+
+enum status shard_hold(struct shard *s, struct err *err)
+{
+    int64_t taken;
+    enum status st;
+
+    TRY(destination_integer(s->destination, &taken, err,
+                            "UPDATE %s." SHARD_STATUS " SET version = version + 1,"
+                            " holder = %" PRId64 ", held_until = " HOLD_END " WHERE source = %d"
+                            " AND (holder <> %" PRId64 " AND held_until > now()) IS NOT TRUE"
+                            " RETURNING 1",
+                            s->sql_schema, s->id, s->source->shard, s->id));
+    s->holds = taken != 0;
+    TRY(s->holds ? shard_load(s, err) : overtaken(err));
+out:
+    return st;
+}
+
+enum status shard_begin(struct shard *s, struct err *err)
+{
+    if (mrd_txn_state(s->destination) != MRD_IDLE)
+        return ST_OK;
+    return destination_run(s->destination, err, "BEGIN");
+}
+
+static void show_progress(struct shard *s)
+{
+    int64_t count = s->n_rows_copied + s->n_transactions;
+
+    if (s->options->action != ACTION_FOLLOW ||
+        (s->state == s->progress_state &&
+         (mono_now() < s->progress_due_ns || count == s->progress_count)))
+        return;
+    shard_report(s,
+                 "%s: %" PRId64 " rows copied, %" PRId64 " transactions applied, lag %" PRId64 " s",
+                 state_names[s->state], s->n_rows_copied, s->n_transactions, s->lag_s);
+    s->progress_due_ns = mono_now() + (int64_t)PROGRESS_INTERVAL_S * NS_PER_S;
+    s->progress_count = count;
+    s->progress_state = s->state;
+}
+
+enum status shard_commit(struct shard *s, struct err *err)
+{
+    int64_t updated;
+    enum status st;
+
+    TRY(destination_integer(
+        s->destination, &updated, err,
+        "UPDATE %s." SHARD_STATUS " SET version = version + 1, url = %s, state = '%s',"
+        " position = '%s', rows_copied = %" PRId64 ", transactions = %" PRId64 ","
+        " lag_seconds = %" PRId64 ", cutover_timestamp = %" PRId64 ", updated_at = now(),"
+        " error = NULL, holder = %" PRId64 ", held_until = %s"
+        " WHERE source = %d AND version = %" PRId64 " RETURNING 1",
+        s->sql_schema, text_quoted(&s->mem, '\'', s->source->name), state_names[s->state],
+        gtid_set_text(&s->position, &s->mem), s->n_rows_copied, s->n_transactions, s->lag_s,
+        s->cutover_ns, s->id, s->holds ? HOLD_END : "NULL", s->source->shard, s->version));
+    TRY(updated ? ST_OK : overtaken(err));
+    if (mrd_txn_state(s->destination) != MRD_IDLE)
+        TRY(destination_run(s->destination, err, "COMMIT"));
+    s->version++;
+    show_progress(s);
+out:
+    arena_reset(&s->mem);
+    /* --finish has dropped the table, which the next load finds out. */
+    return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ? overtaken(err)
+                                                                                   : st;
+}
+
+enum status shard_save_table(struct shard *s, const struct followed_table *t, struct err *err)
+{
+    struct buf definition = {0};
+    enum status st;
+
+    s->tables_hash = 0;
+    text_put_hex(&definition, t->definition->sql);
+    TRY(shard_begin(s, err));
+    TRY(destination_run(s->destination, err,
+                        "INSERT INTO %s." SHARD_TABLES " VALUES (%d, %s, '%s', %s, '\\x%s')"
+                        " ON CONFLICT (source, name) DO UPDATE SET phase = excluded.phase,"
+                        " resume = excluded.resume",
+                        s->sql_schema, s->source->shard,
+                        text_quoted(&s->mem, '\'', t->definition->name), phase_names[t->phase],
+                        t->resume != NULL ? text_quoted(&s->mem, '\'', t->resume) : "NULL",
+                        text_of(&definition)));
+out:
+    buf_fini(&definition);
+    return st;
+}
+
+enum status shard_define(struct shard *s, struct table_set *tables, struct err *err)
+{
+    enum status st;
+
+    TRY(table_set_check(tables, err));
+    TRY(table_set_create(tables, s->tables, s->destination, err));
+    TRY(shard_begin(s, err));
+    TRY(destination_run(s->destination, err, "DELETE FROM %s." SHARD_TABLES " WHERE source = %d",
+                        s->sql_schema, s->source->shard));
+    for (size_t i = 0; i < tables->n; i++)
+        TRY(shard_save_table(s, &tables->items[i], err));
+    TRY(shard_commit(s, err));
+    TRY(load_tables(s, err));
+out:
+    return st;
+}
+
+void shard_record_error(struct shard *s, const struct err *cause)
+{
+    struct buf text = {0};
+    struct err ignored;
+
+    text_put_printable(&text, cause->msg);
+    (void)destination_run(
+        s->destination, &ignored, "UPDATE %s." SHARD_STATUS " SET error = %s WHERE source = %d",
+        s->sql_schema, text_quoted(&s->mem, '\'', text_of(&text)), s->source->shard);
+    buf_fini(&text);
+}
