@@ -13,6 +13,7 @@
 #include "sql/bind/routine.h"
 #include "sql/bind/triggers.h"
 #include "sql/catalog/collations.h"
+#include "sql/catalog/declared_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/index_collations.h"
@@ -333,6 +334,8 @@ static void add_index(struct walker *w, const struct table *t, const struct inde
     for (size_t i = 0; i < ix->n_parts + ix->n_included; i++) {
         const struct extension *e = i < ix->n_parts ? term_class_extension(ix->classes[i]) : NULL;
 
+        if (e == NULL && i < ix->n_parts && ix->exclusion == NULL)
+            e = declared_method_extension(ix, i, t->columns[index_column(ix, i)].type);
         add_key_column(w, &t->columns[index_column(ix, i)]);
         add(w, (struct ref){.id = e != NULL ? e->id : 0});
         if (ix->collations != NULL && i < ix->n_parts)

@@ -7,6 +7,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/term_class.h"
 #include "sql/parse/deparse.h"
+#include "sql/types/multirange.h"
 
 const char *index_method_name(const struct index *ix)
 {
@@ -22,6 +23,17 @@ const struct extension *declared_class_extension(const char *name)
     if (strcmp(name, "gist_trgm_ops") == 0)
         return term_class_extension(TERMS_TRIGRAM);
     return strncmp(name, "citext_", strlen("citext_")) == 0 ? extension_named("citext") : NULL;
+}
+
+const struct extension *declared_method_extension(const struct index *ix, size_t part,
+                                                  enum sql_type type)
+{
+    bool is_ordered_gist = strcmp(index_method_name(ix), "gist") == 0 && !index_is_inverted(ix);
+
+    return is_ordered_gist && index_declared_class(ix, part) == NULL && !type_is_range(type) &&
+                   !type_is_multirange(type)
+               ? extension_named("btree_gist")
+               : NULL;
 }
 
 const char *index_class_text(const struct catalog *c, const struct search_path *path,

@@ -33,6 +33,9 @@ static inline const char *index_declared_class(const struct index *ix, size_t pa
 const char *index_method_name(const struct index *ix);
 /* Returns the extension that has a declared class, or NULL. */
 const struct extension *declared_class_extension(const char *name);
+/* Returns btree_gist if a part of this type in an index USING gist needs it, else NULL. */
+const struct extension *declared_method_extension(const struct index *ix, size_t part,
+                                                  enum sql_type type);
 /* Returns what follows a part in CREATE INDEX: nothing for a default class. A NULL path has no
  * schemas. */
 const char *index_class_text(const struct catalog *c, const struct search_path *path,

@@ -5,6 +5,7 @@
 #include "sql/catalog/collations.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/declared_options.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
@@ -183,17 +184,38 @@ static enum status check_indexes(const struct table *t, const struct column *c, 
     return ST_OK;
 }
 
-/* As in PostgreSQL, an index keeps the class that it has named. */
-static enum status check_classes(const struct table *t, const struct column *c, struct err *err)
+/* Nothing says which types the classes of gist and brin accept, so a named one keeps its type. */
+static enum status check_method(const struct change *ch, const struct index *ix, size_t part,
+                                enum sql_type was, enum sql_type type, struct err *err)
 {
+    const struct extension *e = declared_method_extension(ix, part, type);
+
+    if (index_declared_class(ix, part) != NULL && !index_is_inverted(ix) && type != was)
+        return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                       "operator class \"%s\" does not accept data type %s",
+                       index_declared_class(ix, part), type_called(type).s);
+    if (e == NULL || extension_installed(ch->catalog, e) != NULL)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                   "data type %s has no default operator class for access method \"gist\"",
+                   type_called(type).s);
+}
+
+/* As in PostgreSQL, an index keeps the method and the class that it has named. */
+static enum status check_classes(const struct alter *a, const struct column *c, enum sql_type was,
+                                 struct err *err)
+{
+    const struct table *t = a->b.t;
     enum status st = ST_OK;
 
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
-        for (size_t i = 0; i < ix->n_parts; i++) {
-            if (ix->declared != NULL && ix->declared->method == NULL &&
-                &t->columns[ix->parts[i].column] == c)
-                TRY(ddl_check_operator_class(index_declared_class(ix, i), c->type,
-                                             index_is_unique(ix), err));
+        for (size_t i = 0; ix->declared != NULL && i < ix->n_parts; i++) {
+            if (&t->columns[ix->parts[i].column] != c)
+                continue;
+            TRY(ix->declared->method != NULL
+                    ? check_method(a->b.c, ix, i, was, c->type, err)
+                    : ddl_check_operator_class(index_declared_class(ix, i), c->type,
+                                               index_is_unique(ix), err));
         }
     }
 out:
@@ -450,7 +472,7 @@ enum status alter_type(struct alter *a, const struct alter_action *x, struct err
     if (c->identity != IDENTITY_NONE)
         TRY(alter_retype_identity(a, c, err));
     TRY(check_indexes(a->b.t, c, err));
-    TRY(check_classes(a->b.t, c, err));
+    TRY(check_classes(a, c, was.type, err));
     TRY(check_referenced(a, c, err));
     same =
         x->expr == NULL && same_bytes(&was, c->type, c->typmod) && !collation_matters(a, &was, c);

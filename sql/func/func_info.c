@@ -1,4 +1,6 @@
 /* The helper functions of information_schema, which drivers call with a type's oid and typmod. */
+#include "sql/func/func_info.h"
+
 #include "sql/func/func_int.h"
 #include "sql/types/record.h"
 #include "sql/types/type_name.h"
@@ -62,14 +64,18 @@ static int64_t time_precision(enum sql_type t, int32_t typmod)
     return typmod < 0 || (typmod & ANY_PRECISION) == ANY_PRECISION ? 6 : typmod & ANY_PRECISION;
 }
 
-#define OF_TYPE(fn)                                                                           \
-    static enum status call_##fn(FUNC_ARGS)                                                   \
-    {                                                                                         \
-        int64_t v = fn(type_by_oid((uint32_t)args[0].i), (int32_t)args[1].i);                 \
-                                                                                              \
-        FUNC_UNUSED;                                                                          \
-        *out = (struct datum){.type = TYPE_INT4, .null = v == NONE || v > INT32_MAX, .i = v}; \
-        return ST_OK;                                                                         \
+static struct datum measure(int64_t v)
+{
+    return v == NONE || v > INT32_MAX ? datum_null(TYPE_INT4)
+                                      : (struct datum){.type = TYPE_INT4, .i = v};
+}
+
+#define OF_TYPE(fn)                                                               \
+    static enum status call_##fn(FUNC_ARGS)                                       \
+    {                                                                             \
+        FUNC_UNUSED;                                                              \
+        *out = measure(fn(type_by_oid((uint32_t)args[0].i), (int32_t)args[1].i)); \
+        return ST_OK;                                                             \
     }
 OF_TYPE(max_length)
 OF_TYPE(octet_length)
@@ -79,18 +85,38 @@ OF_TYPE(scale)
 OF_TYPE(time_precision)
 
 /* The fields of an interval type in capitals, such as DAY TO SECOND(3). */
-static enum status interval_type(FUNC_ARGS)
+static struct datum interval_fields(enum sql_type t, int32_t typmod, struct arena *mem)
 {
-    const char *name = args[0].i == type_oid(TYPE_INTERVAL)
-                           ? type_name_format(TYPE_INTERVAL, (int32_t)args[1].i, mem)
-                           : "";
+    const char *name = t == TYPE_INTERVAL ? type_name_format(t, typmod, mem) : "";
     char *fields = strchr(name, ' ') != NULL ? arena_strdup(mem, strchr(name, ' ') + 1) : NULL;
 
-    FUNC_UNUSED;
     for (char *c = fields; c != NULL && *c != '\0'; c++)
         *c = *c >= 'a' && *c <= 'z' ? (char)(*c - 'a' + 'A') : *c;
-    *out = func_text(fields);
+    return func_text(fields);
+}
+
+static enum status interval_type(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    *out = interval_fields(type_by_oid((uint32_t)args[0].i), (int32_t)args[1].i, mem);
     return ST_OK;
+}
+
+void info_put_length(struct datum cells[static 2], enum sql_type t, int32_t typmod)
+{
+    cells[0] = measure(max_length(t, typmod));
+    cells[1] = measure(octet_length(t, typmod));
+}
+
+void info_put_precision(struct datum cells[static 5], enum sql_type t, int32_t typmod,
+                        struct arena *mem)
+{
+    cells[0] = measure(precision(t, typmod));
+    cells[1] = measure(radix(t, typmod));
+    cells[2] = measure(scale(t, typmod));
+    cells[3] = measure(time_precision(t, typmod));
+    cells[4] = interval_fields(t, typmod, mem);
+    cells[4].type = TYPE_VARCHAR;
 }
 
 static struct datum field(const struct datum *row, const char *name, enum sql_type type,

@@ -8,6 +8,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
+#include "sql/func/func_info.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/info_visible.h"
 #include "sql/sysviews/pg_int.h"
@@ -167,47 +168,6 @@ static void views(const struct sink *s, const struct object *o)
 
 PG_TABLE(info_columns, INFO_COLUMNS);
 
-static void put_length(struct datum cells[static 2], enum sql_type t, int32_t typmod)
-{
-    enum { CHARS, BYTES };
-    enum { CHAR_BYTES_MAX = 4, TEXT_BYTES_MAX = 1 << 30 };
-    int64_t chars = typmod - TYPMOD_HEADER;
-
-    if ((t == TYPE_BIT || t == TYPE_VARBIT) && typmod >= 0)
-        pg_put_number(&cells[CHARS], typmod);
-    if (t != TYPE_TEXT && t != TYPE_VARCHAR && t != TYPE_BPCHAR)
-        return;
-    pg_put_number(&cells[BYTES], typmod < 0 ? TEXT_BYTES_MAX : chars * CHAR_BYTES_MAX);
-    if (typmod >= 0)
-        pg_put_number(&cells[CHARS], chars);
-}
-
-static void put_precision(struct datum cells[static 4], enum sql_type t, int32_t typmod)
-{
-    enum { PRECISION, RADIX, SCALE, TIME_PRECISION };
-    bool whole = t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8;
-    bool real = t == TYPE_FLOAT4 || t == TYPE_FLOAT8;
-
-    if (whole || real) {
-        pg_put_number(&cells[PRECISION], t == TYPE_FLOAT4   ? 24
-                                         : t == TYPE_FLOAT8 ? 53
-                                                            : 8 * type_info(t)->wire_len);
-        pg_put_number(&cells[RADIX], 2);
-    } else if (t == TYPE_NUMERIC) {
-        pg_put_number(&cells[RADIX], 10);
-    }
-    if (whole)
-        pg_put_number(&cells[SCALE], 0);
-    if (t == TYPE_NUMERIC && typmod >= 0) {
-        pg_put_number(&cells[PRECISION], type_numeric_precision(typmod));
-        pg_put_number(&cells[SCALE], type_numeric_scale(typmod));
-    }
-    if (t == TYPE_DATE)
-        pg_put_number(&cells[TIME_PRECISION], 0);
-    else if (type_info(t)->category == 'D' || t == TYPE_INTERVAL)
-        pg_put_number(&cells[TIME_PRECISION], typmod < 0 || t == TYPE_INTERVAL ? 6 : typmod);
-}
-
 static void put_identity(const struct sink *s, struct datum *row, const struct table *t,
                          const struct column *c)
 {
@@ -257,8 +217,8 @@ static void put_column_type(const struct sink *s, struct datum *row, const struc
         put_object(s, &row[pg_info_columns_domain_catalog],
                    catalog_object_by_id(s->from->catalog, c->domain));
     pg_put_collation_names(s->from, &row[pg_info_columns_collation_catalog], c->collation);
-    put_length(&row[pg_info_columns_character_maximum_length], c->type, c->typmod);
-    put_precision(&row[pg_info_columns_numeric_precision], c->type, c->typmod);
+    info_put_length(&row[pg_info_columns_character_maximum_length], c->type, c->typmod);
+    info_put_precision(&row[pg_info_columns_numeric_precision], c->type, c->typmod, s->out->mem);
 }
 
 static struct datum *put_column(const struct sink *s, const char *schema, const char *table,
@@ -377,7 +337,7 @@ static void table_constraints(const struct sink *s, const struct table *t)
             (void)put_constraint(s, t, not_null_name(s, t, i), "CHECK");
 }
 
-static void check_constraints(const struct sink *s, const struct table *t)
+static void table_checks(const struct sink *s, const struct table *t)
 {
     struct datum *row;
 
@@ -543,10 +503,37 @@ static void constraint_column_usage(const struct sink *s, const struct table *t)
 #define FILL_BY_TABLE(fn)  FILL_BY(fn, scope_table, scope_n_tables)
 #define FILL_BY_OBJECT(fn) FILL_BY(fn, scope_object, scope_n_objects)
 FILL_BY_TABLE(table_constraints)
-FILL_BY_TABLE(check_constraints)
+FILL_BY_TABLE(table_checks)
 FILL_BY_TABLE(referential_constraints)
 FILL_BY_TABLE(key_column_usage)
 FILL_BY_TABLE(constraint_column_usage)
+
+static void domain_checks(const struct sink *s, const struct object *o)
+{
+    for (size_t i = 0; i < o->domain->n_checks; i++) {
+        struct datum *row = ROW(s, check_constraints);
+
+        put_names(s, row, catalog_schema_name(s->from->catalog, o->schema),
+                  o->domain->checks[i].name);
+        pg_put_text(&row[pg_info_check_constraints_check_clause],
+                    pg_domain_check_text(&s->text, o->domain, i) + strlen("CHECK "));
+    }
+}
+
+/* A scope does not know the names of a domain's checks, so all domains are looked at. */
+static enum status fill_check_constraints(const struct virtual_source *from,
+                                          struct virtual_rows *out, struct err *err)
+{
+    struct sink s = sink_of(from, out);
+
+    for (size_t i = 0; i < from->catalog->n_objects; i++) {
+        const struct object *o = &from->catalog->objects[i];
+
+        if (o->domain != NULL && info_shows(from, o))
+            domain_checks(&s, o);
+    }
+    return fill_table_checks(from, out, err);
+}
 
 /* sequences: those of identity columns are left out */
 
@@ -743,8 +730,9 @@ static void domains(const struct sink *s, const struct object *o)
                     type_user_id(d->base) != 0 ? "USER-DEFINED"
                                                : arena_strdup(s->out->mem, type_called(d->base).s));
     if (d->over == 0) {
-        put_length(&row[pg_info_domains_character_maximum_length], d->base, d->typmod);
-        put_precision(&row[pg_info_domains_numeric_precision], d->base, d->typmod);
+        info_put_length(&row[pg_info_domains_character_maximum_length], d->base, d->typmod);
+        info_put_precision(&row[pg_info_domains_numeric_precision], d->base, d->typmod,
+                           s->out->mem);
     }
     pg_put_collation_names(s->from, &row[pg_info_domains_collation_catalog], d->collation);
     pg_put_text(&row[pg_info_domains_domain_default], pg_domain_default_text(&s->text, d));

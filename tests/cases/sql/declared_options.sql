@@ -36,3 +36,18 @@ CREATE TABLE part PARTITION OF parted DEFAULT WITH (fillfactor = 60);
 SELECT indexdef, reloptions FROM pg_indexes JOIN pg_class ON relname = tablename WHERE tablename = 'part';
 DROP VIEW shown;
 DROP TABLE t, copied, parted;
+-- An index keeps its method and its classes, and needs their extension.
+CREATE EXTENSION btree_gist;
+CREATE TABLE ranged (k int, d int4range, a inet, n int);
+CREATE INDEX both_parts ON ranged USING gist (k, d);
+DROP EXTENSION btree_gist;
+DROP EXTENSION btree_gist CASCADE;
+CREATE INDEX ON ranged USING gist (d);
+CREATE INDEX ON ranged USING gist (a inet_ops);
+CREATE INDEX ON ranged USING brin (n int4_minmax_multi_ops);
+ALTER TABLE ranged ALTER d TYPE text;
+ALTER TABLE ranged ALTER a TYPE text;
+ALTER TABLE ranged ALTER n TYPE text;
+ALTER TABLE ranged ALTER d TYPE int8range USING NULL;
+SELECT indexdef FROM pg_indexes WHERE tablename = 'ranged' ORDER BY indexname;
+DROP TABLE ranged;
