@@ -4,6 +4,17 @@
 #include "sql/ddl/ddl_int.h"
 #include "txn/admin/admin.h"
 
+/* The checks of an exclusion constraint lock wide spans of its index, so pieces that fill one would
+ * only wait for each other. */
+static bool fills_exclusion(const struct table *t)
+{
+    for (size_t i = 0; i < t->n_indexes; i++)
+        if (t->indexes[i].exclusion != NULL &&
+            (t->indexes[i].state != INDEX_PUBLIC || t->rewrite.column != 0))
+            return true;
+    return false;
+}
+
 static enum status is_worth_spreading(const struct ddl_env *env, struct job_slice *s,
                                       const struct table *t, struct key_span keys, bool *out,
                                       struct err *err)
@@ -43,7 +54,7 @@ enum status ddl_spread_slice(const struct ddl_env *env, struct job_slice *s, uin
     }
     row_put_range(&start, &end, t, &t->indexes[0]);
     keys = (struct key_span){buf_bytes(&start), buf_bytes(&end)};
-    if (!*out_spread)
+    if (!*out_spread && !fills_exclusion(t))
         TRY(is_worth_spreading(env, s, t, keys, out_spread, err));
     if (*out_spread)
         st = job_spread_step(s, keys, bytes_of(&final_phase, 1), err);

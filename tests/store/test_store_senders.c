@@ -51,6 +51,7 @@ static struct cluster *open_cluster(uint64_t bytes_per_s)
 
     cluster_open(c, &(struct cluster_options){.n_more = 1,
                                               .localities = localities,
+                                              .lease_ns = 3LL * NS_PER_S,
                                               .checkpoint_interval_ns = 50 * NS_PER_MS,
                                               .keep_slots = 8,
                                               .snapshot_bytes_per_s = bytes_per_s});

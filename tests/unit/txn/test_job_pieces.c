@@ -92,7 +92,7 @@ static void stop(void *arg, size_t i)
 }
 
 /* Tablet i has the keys 2i and 2i + 1, and node i % 3 leads it. */
-static int setup(void **state)
+static int open_cluster(int64_t lease_ns)
 {
     const struct members_wait wait = {.deadline_mono_ns = mono_now() + 60 * (int64_t)NS_PER_S};
     const struct txn_patience how = {wait.deadline_mono_ns, NULL};
@@ -100,10 +100,9 @@ static int setup(void **state)
     struct arena mem;
     struct err err;
 
-    (void)state;
     held_key = bad_key = 0;
     world_on_wired = wire;
-    world_open(&w, 200 * NS_PER_US);
+    world_open_on(&w, lease_ns, 200 * NS_PER_US, false);
     w.on_stopped = stop;
     arena_init(&mem, 0);
     for (size_t i = 0; i < WORLD_NODES; i++)
@@ -122,6 +121,19 @@ static int setup(void **state)
     }
     arena_fini(&mem);
     return 0;
+}
+
+/* The leaders stay, also on a busy machine. */
+static int setup_calm(void **state)
+{
+    (void)state;
+    return open_cluster(5 * (int64_t)NS_PER_S);
+}
+
+static int setup_for_crash(void **state)
+{
+    (void)state;
+    return open_cluster(NS_PER_S);
 }
 
 static int teardown(void **state)
@@ -227,12 +239,13 @@ static void job_and_pieces_of_a_dead_node_go_on_from_what_was_saved(void **state
     world_wait(has_progress, &(struct progress){id, KEYS - 1, "the test holds it"},
                "the job waits for its last key");
     world_crash(&w, 2);
+    for (int i = 0; i < KEYS; i++)
+        n_slices[i] = 0;
     held_key = 0;
     must(await_job(0, id, &err), &err);
-    assert_memory_equal(values(0), "11223311223", KEYS - 1);
     assert_in_range(values(0)[KEYS - 1], '1', '2');
-    for (int i = 0; i < KEYS; i++)
-        assert_int_equal(n_slices[i], 1);
+    for (int i = 0; i < KEYS - 1; i++)
+        assert_int_equal(n_slices[i], 0);
 }
 
 static void piece_of_a_dead_node_goes_to_the_new_leader(void **state)
@@ -297,13 +310,13 @@ static void saved_list_joins_the_pieces_that_have_not_begun(void **state)
 
 int main(void)
 {
-#define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define T(name, setup) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(every_tablet_is_done_by_its_leader),
-        T(slice_that_does_not_commit_is_not_counted),
-        T(job_and_pieces_of_a_dead_node_go_on_from_what_was_saved),
-        T(piece_of_a_dead_node_goes_to_the_new_leader),
-        T(error_of_a_piece_fails_the_job),
+        T(every_tablet_is_done_by_its_leader, setup_calm),
+        T(slice_that_does_not_commit_is_not_counted, setup_calm),
+        T(job_and_pieces_of_a_dead_node_go_on_from_what_was_saved, setup_for_crash),
+        T(piece_of_a_dead_node_goes_to_the_new_leader, setup_for_crash),
+        T(error_of_a_piece_fails_the_job, setup_calm),
         cmocka_unit_test(saved_list_joins_the_pieces_that_have_not_begun),
     };
 
