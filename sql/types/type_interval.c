@@ -104,13 +104,13 @@ static enum status interval_typmod_in(const int64_t *mods, size_t n, int32_t *ou
 
 static const char *interval_name(int32_t typmod, struct arena *mem)
 {
-    int fields = interval_fields(typmod);
+    const char *fields = interval_fields_text(interval_fields(typmod));
     int digits = typmod & INTERVAL_ALL_DIGITS;
     char precision[16] = "";
 
     if (digits != INTERVAL_ALL_DIGITS)
         (void)snprintf(precision, sizeof precision, "(%d)", digits);
-    return arena_printf(mem, "interval%s%s", interval_fields_text(fields), precision);
+    return arena_printf(mem, "interval%s%s", fields != NULL ? fields : "", precision);
 }
 
 static enum status interval_apply(int32_t typmod, enum cast_context context, struct arena *mem,
