@@ -206,6 +206,8 @@ struct txn {
     struct wbuf *moves;        /* owned (row_moves.h); NULL: no row has changed its key */
     struct privates *privates; /* owned (private.h); NULL: it has no such range */
     struct step_log *steps;    /* owned (steps.h); NULL: no published row was written */
+    struct large_keys *large;  /* owned (large.h); NULL: it has met no large value */
+    bool reads_as_stored;      /* txn_read_as_stored */
     struct txn_local *local;   /* or NULL */
     uint64_t local_view;       /* as txn_view_use() was told */
     struct op op;              /* the commit */
@@ -241,6 +243,9 @@ enum status txn_own_value(struct txn *t, struct bytes key, const struct wbuf_val
 void txn_use_writes(struct txn *t); /* txn.writes is in use from now on */
 /* Buffers a write of any kind. */
 enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *err) MRD_CHECKED;
+/* The same for a write that is stored as it is (large.h). */
+enum status txn_buffer_stored(struct txn *t, const struct record_write *w,
+                              struct err *err) MRD_CHECKED;
 void txn_saw(struct txn *t, const struct mvcc_read *seen);
 /* What was read has passed, and is chosen: as txn_answer, of a transaction whose commit proves its locks. */
 enum status txn_pass(struct txn *t, struct err *err) MRD_CHECKED;

@@ -41,7 +41,7 @@ struct txn_hand;
 enum {
     TXN_WRITES_MAX_BYTES =
         1024 * 1024 * 1024,                  /* keys and values of one transaction; more is 54000 */
-    TXN_VALUE_MAX_BYTES = 8 * 1024 * 1024,   /* one of them; likewise */
+    TXN_VALUE_MAX_BYTES = 8 * 1024 * 1024,   /* a longer value is stored in pieces (T47) */
     TXN_VALUE_SLACK_BYTES = 2 * 1024 * 1024, /* see txn_allow_slack() */
     TXN_LOCKS_MAX =
         100000, /* ranges that one transaction has locked, and some hundred keys count as one; more is 53400 */

@@ -14,7 +14,7 @@
 #include "sql/types/charset.h"
 
 enum {
-    COPY_ROW_MAX = 32 * 1024 * 1024,       /* bytes of one row as it comes; more is 54000 */
+    COPY_ROW_MAX = 160 * 1024 * 1024,      /* bytes of one row as it comes; more is 54000 */
     COPY_DUMP_ROW_MAX = 256 * 1024 * 1024, /* in a dump, since text can far exceed a stored value */
     COPY_KEEP_MIN = 512 * 1024,            /* bytes that are kept even if memory is short */
     COPY_KEEP_MAX = 16 * 1024 * 1024       /* bytes that are kept to be read again */

@@ -20,7 +20,7 @@ ENCODED_ENUMS = {
     "expr_wire.c": "code", "jobs.h": "job_state job_wish", "request_kinds.h": "request_kind",
     "record.h": "record_kind record_flags", "tablet_int.h": "state_kind", "xacts.h": "xact_state",
     "intents.h": "intents_state", "mvcc_int.h": "mvcc_kind mvcc_region",
-    "log_rows.h": "row_kind", "exclusion.h": "exclusion_method",
+    "log_rows.h": "row_kind", "exclusion.h": "exclusion_method", "large_format.h": "large_kind",
     "worker_int.h": "item", "group.h": "group_wish", "config.h": "paxos_part",
     "paxos.h": "paxos_entry_kind paxos_msg_kind", "support.h": "support_kind",
     "snapshot_msg.h": "snapshot_msg_kind", "rpc_int.h": "frame_kind msg_kind",

@@ -7,6 +7,7 @@
 #include "txn/changes/change_waiter.h"
 #include "txn/changes/quiet_check.h"
 #include "txn/gateway/async_op.h"
+#include "txn/gateway/large.h"
 #include "txn/rpc/call_batch.h"
 #include "txn/rpc/op_time.h"
 
@@ -40,7 +41,8 @@ struct span {
 struct change_reader {
     struct txn_space *s;
     struct arena mem;
-    struct heap spans; /* by head */
+    struct arena large; /* the rows of the last change, if they are large values */
+    struct heap spans;  /* by head */
     struct async_group *group;
     struct call_batch *batch; /* a reference */
     tstamp after, passed;
@@ -67,6 +69,7 @@ struct change_reader *change_reader_open(struct txn_space *s, tstamp after)
     r->group = async_group_new();
     r->batch = call_batch_new(s, CALL_BATCH_FIRST);
     arena_init(&r->mem, 0);
+    arena_init(&r->large, 0);
     return r;
 }
 
@@ -123,6 +126,7 @@ void change_reader_close(struct change_reader *r)
     async_group_unref(r->group);
     call_batch_unref(r->batch);
     arena_fini(&r->mem);
+    arena_fini(&r->large);
     free(r);
 }
 
@@ -335,6 +339,19 @@ static void skip_returned(struct change_reader *r)
     heap_top_changed(&r->spans);
 }
 
+/* Only stubs are tracked. Their pieces are read from the history, which blocks any reader. */
+static enum status join_large_rows(struct change_reader *r, const struct txn_patience *how,
+                                   struct row_change *io, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (io->has_old)
+        st = large_join_at(r->s, io->at.ts - 1, how, io->at.key, &io->old_value, &r->large, err);
+    if (st == ST_OK && io->has_new)
+        st = large_join_at(r->s, io->at.ts, how, io->at.key, &io->new_value, &r->large, err);
+    return st;
+}
+
 enum status change_reader_next(struct change_reader *r, tstamp through,
                                const struct txn_patience *how, struct row_change *out,
                                struct err *err)
@@ -344,6 +361,7 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
     bool any;
 
     skip_returned(r);
+    arena_reset(&r->large);
     r->pending = false;
     if (through > r->passed && !MUTATED(stream_delivers_early)) { /* CS8 */
         TRY(change_clock_wait(r->s, through, err));
@@ -354,7 +372,7 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
             ASSERT(p->head.at.ts > r->after); /* CS7 */
             r->returned = true;
             *out = p->head;
-            return ST_OK;
+            return join_large_rows(r, how, out, err);
         }
         if (MUTATED(stream_token_inside_commit) && p->head.at.ts == through &&
             p->head.at.key.len > 0)

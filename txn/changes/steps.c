@@ -5,6 +5,7 @@
 #include "base/keycodec.h"
 #include "txn/admin/version.h"
 #include "txn/changes/tracked.h"
+#include "txn/gateway/large.h"
 #include "txn/space_int.h"
 
 enum { STEP_FORMAT = 1 };
@@ -121,6 +122,8 @@ static enum status write_step(struct txn *t, struct bytes key, struct err *err)
     struct step_piece p = {.id = t->steps->last, .row_key = key};
     struct buf *value = &t->steps->value;
     const struct wbuf_value *own;
+    struct bytes whole;
+    struct arena mem;
     enum status st;
 
     TRY(find_own(t, key, &own, err));
@@ -129,7 +132,12 @@ static enum status write_step(struct txn *t, struct bytes key, struct err *err)
     p.rewrites = own != NULL;
     p.has_row = own != NULL && !own->tombstone;
     buf_assign(value, p.has_row ? own->value : bytes_of(NULL, 0)); /* the next write may move it */
-    st = write_pieces(t, p, buf_bytes(value), err);
+    whole = buf_bytes(value);
+    arena_init(&mem, 0);
+    st = large_join_own(t, key, &whole, &mem, err);
+    if (st == ST_OK)
+        st = write_pieces(t, p, whole, err);
+    arena_fini(&mem);
 out:
     return st;
 }

@@ -10,6 +10,7 @@
 #include "txn/commit/commit_many.h"
 #include "txn/commit/commit_retry.h"
 #include "txn/commit/txn_name.h"
+#include "txn/gateway/large.h"
 #include "txn/gateway/late_reads.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/private.h"
@@ -602,6 +603,8 @@ void txn_free(struct txn *t)
         row_moves_free(t);
     if (t->steps != NULL)
         step_log_free(t->steps);
+    if (t->large != NULL)
+        large_keys_free(t->large);
     buf_fini(&t->part.first);
     if (t->home != 0)
         buf_fini(&t->home_start);

@@ -1,5 +1,6 @@
 #include "txn/gateway/amend.h"
 
+#include "txn/gateway/large.h"
 #include "txn/space_int.h"
 
 enum { SLICE_BYTES = 64 * 1024, SLICE_ROWS = 256 };
@@ -50,8 +51,12 @@ static enum status amend_buffered(struct amendment *a, struct err *err)
 
         TRY(wbuf_slice(&a->t->writes, buf_bytes(&from), SLICE_BYTES, SLICE_ROWS, &mem, &rows, &n,
                        err));
-        for (i = 0; i < n && bytes_cmp(rows[i].key, a->span.end) < 0; i++)
+        for (i = 0; i < n && bytes_cmp(rows[i].key, a->span.end) < 0; i++) {
+            if (large_is_own_piece(a->t, rows[i].key))
+                continue;
+            TRY(large_join_own(a->t, rows[i].key, &rows[i].value, &mem, err));
             TRY(amend(a, rows[i], err));
+        }
         more = n > 0 && i == n;
         if (more) {
             buf_assign(&from, rows[n - 1].key);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/gateway/large.h"
 #include "txn/gateway/scattered_gets.h"
 
 enum { NS_PER_SCALE = NS_PER_MS / 2 };
@@ -154,6 +155,25 @@ static bool goes_in_bulk(const struct bulk *b)
     return true;
 }
 
+static enum status join_large_values(struct bulk *b, enum txn_lock lock, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < b->n; i++) {
+        struct mvcc_item *item = &b->items[i];
+
+        if (!item->found || large_kind_of(item->value) != LARGE_STUB || b->t->reads_as_stored)
+            continue;
+        b->how->incomplete |= large_get_stub(item->value).len > b->how->value_bytes_left;
+        item->found = !b->how->incomplete;
+        if (!item->found)
+            continue;
+        b->how->value_bytes_left -= large_get_stub(item->value).len;
+        st = large_join(b->t, item, lock, b->mem, err);
+    }
+    return st;
+}
+
 enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
                         struct txn_bulk *io_how, struct arena *mem, struct err *err)
 {
@@ -178,6 +198,7 @@ enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum t
     TRY(get_at_once(&b, err));
     TRY(get_in_order(&b, err));
     TRY(overlay_own_writes(&b, err));
+    TRY(join_large_values(&b, lock, err));
 out:
     if (t->lost_locks && st != ST_ABORT)
         st = txn_fail_lost_locks(t, err);
@@ -207,6 +228,7 @@ enum status txn_get_written(struct txn *t, struct mvcc_item *items, size_t n, ts
     TRY(txn_validate(t, err));
     b.answered = xcalloc(n + 1, sizeof *b.answered);
     TRY(get_in_order(&b, err));
+    TRY(join_large_values(&b, TXN_LOCK_SHARED, err));
 out:
     free(b.answered);
     return st;

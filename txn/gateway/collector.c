@@ -2,6 +2,7 @@
 
 #include "base/admission.h"
 #include "base/clock.h"
+#include "txn/core/large_format.h"
 #include "txn/gateway/row_count.h"
 
 enum { ROWS_PER_YIELD = 32 };
@@ -17,14 +18,21 @@ void collector_open(struct collector *c, const struct request *rq, struct answer
     c->until_mono = mono_now() + COLLECTOR_REDUCE_MS * (int64_t)NS_PER_MS;
 }
 
+/* The reducers of SQL take whole rows, so a large value is left to the gateway (T47). */
+static inline enum txn_reduced reduce(struct collector *c, struct bytes key, struct bytes value)
+{
+    if (large_kind_of(value) == LARGE_NONE || c->reducers == &row_count_reducers)
+        return c->reducers->add(c->reducer, key, value);
+    return large_kind_of(value) == LARGE_PIECE ? TXN_ROW_TAKEN : TXN_ROW_LEFT;
+}
+
 bool collector_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
 {
     struct collector *c = arg;
     const struct request *rq = c->rq;
-    enum txn_reduced fate =
-        c->reducer == NULL ? TXN_ROW_LEFT : c->reducers->add(c->reducer, key, value);
+    enum txn_reduced fate = c->reducer == NULL ? TXN_ROW_LEFT : reduce(c, key, value);
 
-    if (fate == TXN_ROW_LEFT && (rq->filter == NULL || rq->filter(rq->filter_arg, key, value)))
+    if (fate == TXN_ROW_LEFT && large_passes(rq->filter, rq->filter_arg, key, value))
         answer_add(c->a, key, ts, value);
     if (++c->n_rows % ROWS_PER_YIELD == 0)
         admission_yield();

@@ -11,6 +11,7 @@
 #include "base/mutant.h"
 #include "txn/admin/version.h"
 #include "txn/core/keytree.h"
+#include "txn/core/large_format.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/scattered_gets.h"
 #include "txn/space_int.h"
@@ -421,7 +422,7 @@ static bool answer_scan(struct prefetch *p, const struct read_kind *kind, const 
     for (size_t i = 0; i < e->slice.n_rows; i++) {
         const struct request_row *row = &e->slice.rows[i];
 
-        if (rq->filter == NULL || rq->filter(rq->filter_arg, row->key, row->value))
+        if (large_passes(rq->filter, rq->filter_arg, row->key, row->value))
             answer_add(a, row->key, row->ts, row->value);
     }
     a->done = e->slice.resume.len == 0;

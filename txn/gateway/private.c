@@ -381,6 +381,7 @@ static enum status use_reader(const struct txn *t, tstamp ts, struct txn **io, s
     if (*io == NULL)
         TRY(txn_begin(t->s, &opts, io, err));
     (*io)->read_ts = ts;
+    (*io)->reads_as_stored = true; /* the pieces of a value may be in either layer */
     txn_set_deadline(*io, t->deadline_mono_ns);
 out:
     return st;

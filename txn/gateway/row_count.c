@@ -4,6 +4,7 @@
 #include <xxhash.h>
 
 #include "base/check.h"
+#include "txn/core/large_format.h"
 
 struct reducer {
     struct row_counter counter;
@@ -53,10 +54,11 @@ static void *open_counter(struct bytes packed)
 static enum txn_reduced count_row(void *reducer, struct bytes key, struct bytes value)
 {
     struct reducer *r = reducer;
+    const bool is_row = large_kind_of(value) != LARGE_PIECE;
 
-    if (r->counter.samples && row_count_hash(key) <= r->counter.rate)
+    if (is_row && r->counter.samples && row_count_hash(key) <= r->counter.rate)
         return TXN_ROW_LEFT;
-    r->count.rows++;
+    r->count.rows += is_row;
     r->count.bytes += key.len + value.len;
     return r->count.bytes > r->counter.bytes_max ? TXN_ROW_TAKEN_LAST : TXN_ROW_TAKEN;
 }

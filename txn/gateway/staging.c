@@ -204,6 +204,7 @@ static enum status meet_tablets(struct txn *t, struct err *err)
     const struct staging *g = t->staging;
     struct txn_bulk how = {.order = TXN_ANY_ORDER, .value_bytes_left = SLICE_BYTES};
     struct mvcc_item *items = xcalloc(g->n + 1, sizeof *items);
+    const bool was_as_stored = t->reads_as_stored;
     group_id previous = 0;
     struct arena mem;
     size_t n = 0;
@@ -219,7 +220,9 @@ static enum status meet_tablets(struct txn *t, struct err *err)
         previous = group;
     }
     arena_init(&mem, 0);
+    t->reads_as_stored = true; /* a large value may be half written */
     st = txn_get_all(t, items, n, TXN_LOCK_EXCLUSIVE, &how, &mem, err);
+    t->reads_as_stored = was_as_stored;
     arena_fini(&mem);
     free(items);
     return st;

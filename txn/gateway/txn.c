@@ -1,6 +1,7 @@
 #include "txn/txn.h"
 #include "base/reason.h"
 #include "storage/mvcc/mvcc_changes.h"
+#include "txn/gateway/large.h"
 
 #include <stdlib.h>
 
@@ -98,7 +99,8 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->staging = NULL;
     t->moves = NULL;
     t->steps = NULL;
-    t->name_guarded = false;
+    t->large = NULL;
+    t->name_guarded = t->reads_as_stored = false;
     t->commit_before = TSTAMP_MAX;
     txn_tables_init(&t->tables);
     metric_add(s->m_begun, 1);
@@ -591,8 +593,9 @@ out:
     return st;
 }
 
-enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct arena *mem,
-                    struct bytes *out_value, tstamp *out_ts, struct err *err)
+static enum status get_stored(struct txn *t, struct bytes key, enum txn_lock lock,
+                              struct arena *mem, struct bytes *out_value, tstamp *out_ts,
+                              struct err *err)
 {
     int mode = txn_key_mode(t, key, lock);
     const struct wbuf_value *own;
@@ -625,6 +628,22 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
         st = noted != ST_OK ? noted : st;
     }
 out:
+    return st;
+}
+
+enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct arena *mem,
+                    struct bytes *out_value, tstamp *out_ts, struct err *err)
+{
+    struct mvcc_item row;
+    enum status st = get_stored(t, key, lock, mem, out_value, &row.ts, err);
+
+    if (st == ST_OK && out_ts != NULL)
+        *out_ts = row.ts;
+    if (st != ST_OK || large_kind_of(*out_value) != LARGE_STUB)
+        return st;
+    row = (struct mvcc_item){.key = key, .ts = row.ts, .value = *out_value};
+    st = large_join(t, &row, lock, mem, err);
+    *out_value = row.value;
     return st;
 }
 
@@ -689,7 +708,7 @@ void txn_use_writes(struct txn *t)
 }
 
 /* A deletion may say where the row has gone. */
-enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *err)
+enum status txn_buffer_stored(struct txn *t, const struct record_write *w, struct err *err)
 {
     struct bytes key = w->key, value = w->value, to = w->moved;
     struct table_loan *loan = t->tables.loan;
@@ -703,10 +722,6 @@ enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *
     }
     TRY(check_writable(t, err));
     TRY(loan != NULL && loan->is_out ? loan->reclaim(loan, true, err) : ST_OK);
-    if (value.len > TXN_VALUE_MAX_BYTES + (t->has_slack ? TXN_VALUE_SLACK_BYTES : 0))
-        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "a row of %zu bytes exceeds the limit of %d", value.len,
-                       TXN_VALUE_MAX_BYTES);
     if (range == NULL)
         txn_want(t, key);
     TRY(txn_validate(t, err));
@@ -721,6 +736,12 @@ enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *
     st = wbuf_write(&t->writes, w, TXN_WRITES_MAX_BYTES, err);
 out:
     return st;
+}
+
+enum status txn_buffer(struct txn *t, const struct record_write *w, struct err *err)
+{
+    return w->value.len > TXN_VALUE_MAX_BYTES || t->large != NULL ? large_write(t, w, err)
+                                                                  : txn_buffer_stored(t, w, err);
 }
 
 enum status txn_put(struct txn *t, struct bytes key, struct bytes value, struct err *err)
@@ -760,40 +781,6 @@ enum status txn_move_tracked(struct txn *t, struct bytes key, struct bytes to, s
     enum status st = txn_check_key(t->s, to, err);
 
     return st != ST_OK ? st : txn_buffer(t, &w, err);
-}
-
-enum status txn_written(struct txn *t, struct bytes start, struct bytes end, struct arena *mem,
-                        struct txn_write **out, size_t *out_n, struct err *err)
-{
-    enum { SLICE = 64 };
-    struct buf from = {0}, all = {0};
-    enum status st = ST_OK;
-    bool more = t->has_writes;
-
-    buf_assign(&from, start);
-    for (size_t want = 2; more; want = SLICE) { /* many spans hold one write */
-        struct record_write *rows;
-        size_t n, i;
-
-        TRY(wbuf_slice(&t->writes, buf_bytes(&from), 64 * 1024, want, mem, &rows, &n, err));
-        for (i = 0; i < n && bytes_cmp(rows[i].key, end) < 0; i++)
-            if (!mvcc_note_is_step(rows[i].moved))
-                buf_put(&all, &(struct txn_write){rows[i].key, rows[i].value, rows[i].tombstone},
-                        sizeof **out);
-        more = n > 0 && i == n;
-        if (more) {
-            buf_assign(&from, rows[n - 1].key);
-            buf_put_u8(&from, 0);
-        }
-    }
-    *out_n = all.len / sizeof **out;
-    *out = arena_alloc(mem, all.len + 1);
-    if (all.len > 0)
-        memcpy(*out, all.ptr, all.len);
-out:
-    buf_fini(&from);
-    buf_fini(&all);
-    return st;
 }
 
 /* Views: the number of the last write, plus one. */

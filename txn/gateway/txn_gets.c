@@ -1,5 +1,6 @@
 /* Many reads with one question. */
 #include "base/check.h"
+#include "txn/gateway/large.h"
 #include "txn/gateway/late_reads.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/row_locks.h"
@@ -269,7 +270,9 @@ out:
 enum status txn_get_many(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
                          struct arena *mem, size_t *out_n, struct err *err)
 {
-    return get_many(t, items, n, lock, (struct way){.asked = lock}, mem, out_n, err);
+    enum status st = get_many(t, items, n, lock, (struct way){.asked = lock}, mem, out_n, err);
+
+    return st == ST_OK ? large_join_all(t, items, *out_n, lock, mem, err) : st;
 }
 
 static uint8_t promises_of(const struct txn *t, const struct txn_locking *how)
@@ -294,7 +297,7 @@ enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,
     for (size_t i = 0; st == ST_OK && t->isolation == TXN_REPEATABLE_READ && i < *out_n; i++)
         if (how->wait == TXN_WAITS && items[i].found && items[i].ts > t->read_ts)
             txn_want(t, items[i].key);
-    return st;
+    return st == ST_OK ? large_join_all(t, items, *out_n, how->lock, mem, err) : st;
 }
 
 enum status txn_leave_unwritten(struct txn *t, struct mvcc_item *items, size_t n, struct arena *mem,

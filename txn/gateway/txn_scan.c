@@ -3,6 +3,7 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "txn/gateway/collector.h"
+#include "txn/gateway/large.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/read_ahead.h"
 #include "txn/gateway/remote_slices.h"
@@ -47,6 +48,7 @@ struct txn_scan {
     bool has_own, own_taken; /* own.row comes next; it was handed out, and the one behind it does */
     struct wbuf_reader own;
     struct buf low, high; /* the whole range */
+    struct arena large;   /* the last row, if that is a large value */
 };
 
 static struct bytes upper(const struct buf *end)
@@ -135,6 +137,7 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *o, struc
         o->limit > 0 && o->limit < REQUEST_SLICE_ROWS ? (uint32_t)o->limit : REQUEST_SLICE_ROWS;
     sc->done = o->end.len > 0 && bytes_cmp(o->start, o->end) >= 0;
     arena_init(&sc->mem, 0);
+    arena_init(&sc->large, 0);
     buf_put(&sc->start, o->start.ptr, o->start.len);
     buf_put(&sc->end, o->end.ptr, o->end.len);
     buf_put(&sc->low, o->start.ptr, o->start.len);
@@ -158,8 +161,9 @@ tstamp txn_scan_row_ts(const struct txn_scan *sc)
 
 size_t txn_scan_bytes(const struct txn_scan *sc)
 {
-    return sizeof *sc + arena_capacity(&sc->mem) + sc->op.a.cap_rows * sizeof *sc->op.a.rows +
-           sc->ahead.n_lanes * READ_AHEAD_BYTES + remote_slices_bytes(sc->remote);
+    return sizeof *sc + arena_capacity(&sc->mem) + arena_capacity(&sc->large) +
+           sc->op.a.cap_rows * sizeof *sc->op.a.rows + sc->ahead.n_lanes * READ_AHEAD_BYTES +
+           remote_slices_bytes(sc->remote);
 }
 
 static void drop_read_ahead(struct txn_scan *sc)
@@ -188,6 +192,7 @@ void txn_scan_close(struct txn_scan *sc)
     wbuf_reader_fini(&sc->own);
     answer_fini(&sc->op.a);
     arena_fini(&sc->mem);
+    arena_fini(&sc->large);
     buf_fini(&sc->start);
     buf_fini(&sc->end);
     buf_fini(&sc->low);
@@ -390,8 +395,7 @@ static bool take_read_ahead(struct txn_scan *sc)
     for (size_t i = 0; i < a->n_rows; i++) {
         const struct request_row *row = &a->rows[i];
 
-        if (row->key.len == 0 || sc->filter == NULL ||
-            sc->filter(sc->filter_arg, row->key, row->value))
+        if (row->key.len == 0 || large_passes(sc->filter, sc->filter_arg, row->key, row->value))
             a->rows[kept++] = *row;
     }
     a->n_rows = kept;
@@ -546,15 +550,15 @@ static bool take_own(struct txn_scan *sc, struct bytes *out_key, struct bytes *o
     const struct record_write *own = &sc->own.row;
 
     sc->own_taken = true;
-    if (own->tombstone || (sc->filter != NULL && !sc->filter(sc->filter_arg, own->key, own->value)))
+    if (own->tombstone || !large_passes(sc->filter, sc->filter_arg, own->key, own->value))
         return false;
     *out_key = own->key;
     *out_value = own->value;
     return true;
 }
 
-enum status txn_scan_next(struct txn_scan *sc, struct bytes *out_key, struct bytes *out_value,
-                          struct err *err)
+static inline enum status next_stored(struct txn_scan *sc, struct bytes *out_key,
+                                      struct bytes *out_value, struct err *err)
 {
     struct request_row *row;
     enum status st;
@@ -581,4 +585,50 @@ enum status txn_scan_next(struct txn_scan *sc, struct bytes *out_key, struct byt
     }
 out:
     return st;
+}
+
+/* The pieces are read with the own writes that the scan sees. */
+static enum status join(struct txn_scan *sc, struct mvcc_item *io, struct err *err)
+{
+    struct txn *t = sc->owner;
+    const uint64_t view = t->local_view, own = sc->overlaid ? sc->own.seq + 1 : TXN_VIEW_EMPTY;
+    enum status st;
+
+    arena_reset(&sc->large);
+    txn_view_use(t, local_has(t->local, io->key) ? own << LOCAL_VIEW_SHIFT | TXN_VIEW_EMPTY : own);
+    st = large_join(t, io, sc->mode == 0 ? TXN_LOCK_LOOSE : TXN_LOCK_SHARED, &sc->large, err);
+    txn_view_use(t, view);
+    return st;
+}
+
+/* Goes on from a stub or a piece, to the next row that the caller is to see. */
+static __attribute__((noinline)) enum status next_whole(struct txn_scan *sc, struct bytes *io_key,
+                                                        struct bytes *io_value, struct err *err)
+{
+    enum status st = ST_OK;
+
+    while (!sc->owner->reads_as_stored && io_key->len > 0 &&
+           large_kind_of(*io_value) != LARGE_NONE) {
+        if (large_kind_of(*io_value) == LARGE_STUB) {
+            struct mvcc_item row = {.key = *io_key, .value = *io_value};
+
+            TRY(join(sc, &row, err));
+            *io_value = row.value;
+            if (sc->filter == NULL || sc->filter(sc->filter_arg, row.key, row.value))
+                break;
+        }
+        TRY(next_stored(sc, io_key, io_value, err));
+    }
+out:
+    return st;
+}
+
+enum status txn_scan_next(struct txn_scan *sc, struct bytes *out_key, struct bytes *out_value,
+                          struct err *err)
+{
+    enum status st = next_stored(sc, out_key, out_value, err);
+
+    return st == ST_OK && large_kind_of(*out_value) != LARGE_NONE
+               ? next_whole(sc, out_key, out_value, err)
+               : st;
 }

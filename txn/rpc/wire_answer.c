@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/err_wire.h"
 #include "txn/admin/admin.h"
+#include "txn/core/large_format.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/rpc/wire_int.h"
 
@@ -72,8 +73,7 @@ static void get_rows(struct rd *rd, const struct request *rq, struct answer *a)
 
         /* a summary that was not requested */
         rd->bad |= key.len == 0 && rq->reducer.len == 0 && rq->kind != REQUEST_SCANS;
-        if (!rd->bad &&
-            (key.len == 0 || rq->filter == NULL || rq->filter(rq->filter_arg, key, value)))
+        if (!rd->bad && (key.len == 0 || large_passes(rq->filter, rq->filter_arg, key, value)))
             answer_add(a, key, ts, value);
     }
 }

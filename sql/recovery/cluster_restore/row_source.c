@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/catalog.h"
+#include "txn/gateway/large.h"
 
 static struct key_span database_span(unsigned database, struct arena *mem)
 {
@@ -89,6 +90,7 @@ static enum status open_scan(struct row_source *s, struct err *err)
         return ST_NOTFOUND;
     TRY(txn_begin(s->own.space, &opts, &s->txn, err));
     txn_in_background(s->txn);
+    txn_read_as_stored(s->txn);
     TRY(txn_scan_open(
         s->txn, &(struct txn_scan_options){.start = buf_bytes(&s->position), .end = s->scan_end},
         &s->scan, err));

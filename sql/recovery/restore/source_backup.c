@@ -4,19 +4,30 @@
 #include "base/check.h"
 #include "sql/recovery/restore/backup_catalog.h"
 #include "sql/recovery/restore/source.h"
+#include "txn/core/large_format.h"
 
 struct backups_source {
     struct restore_source source;
     struct backup_folder folder;
     struct backup_reader *reader;
     struct backup_scan *scan;
-    bool time_by_table; /* SALVAGED_CONSISTENT */
+    bool time_by_table;        /* SALVAGED_CONSISTENT */
+    const struct table *table; /* of the cursor; may be NULL */
+    struct buf large;          /* the last row, if that is a large value */
 };
 
 struct salvaged_table restore_source_salvaged(const struct restore_source *s, const struct table *t)
 {
     return salvaged_find(((const struct backups_source *)s)->reader,
                          t->n_levels > 0 ? t->levels[0].table : t->id);
+}
+
+static struct backup_scan *open_scan(struct backups_source *b, struct key_span span)
+{
+    if (b->time_by_table && b->table != NULL)
+        return backup_scan_open_at(b->reader, span,
+                                   restore_source_salvaged(&b->source, b->table).read_at);
+    return backup_scan_open(b->reader, span, BACKUP_SCAN_LIVE);
 }
 
 static enum status backups_seek(struct restore_source *s, const struct table *t, struct bytes start,
@@ -28,23 +39,55 @@ static enum status backups_seek(struct restore_source *s, const struct table *t,
     (void)err;
     if (b->scan != NULL)
         backup_scan_close(b->scan);
-    if (b->time_by_table && t != NULL)
-        b->scan = backup_scan_open_at(b->reader, span, restore_source_salvaged(s, t).read_at);
-    else
-        b->scan = backup_scan_open(b->reader, span, BACKUP_SCAN_LIVE);
+    b->table = t;
+    b->scan = open_scan(b, span);
     return ST_OK;
+}
+
+/* The pieces have a scan of their own, because interleaved rows may come before them. */
+static enum status join_large(struct backups_source *b, struct backup_record *io, struct err *err)
+{
+    const struct large_stub stub = large_get_stub(io->value);
+    struct buf start = {0}, end = {0};
+    struct backup_record piece;
+    struct backup_scan *scan;
+    uint8_t *whole;
+    enum status st = ST_OK;
+
+    large_put_piece_key(&start, io->key, 0);
+    large_put_piece_key(&end, io->key, LARGE_PIECES_MAX - 1);
+    buf_put_u8(&end, 1);
+    scan = open_scan(b, (struct key_span){buf_bytes(&start), buf_bytes(&end)});
+    buf_reset(&b->large);
+    whole = buf_extend(&b->large, stub.len);
+    for (size_t i = 0; st == ST_OK && i < large_n_pieces(stub); i++) {
+        st = backup_scan_next(scan, &piece, err);
+        if (st == ST_NOTFOUND || (st == ST_OK && !large_take_piece(stub, i, piece.value, whole)))
+            st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                         "the backup lacks a piece of a large row");
+    }
+    io->value = buf_bytes(&b->large);
+    backup_scan_close(scan);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
 }
 
 static enum status backups_next(struct restore_source *s, struct bytes *out_key,
                                 struct bytes *out_value, struct err *err)
 {
+    struct backups_source *b = (struct backups_source *)s;
     struct backup_record record;
-    enum status st = backup_scan_next(((struct backups_source *)s)->scan, &record, err);
+    enum status st;
 
-    if (st == ST_OK) {
-        *out_key = record.key;
-        *out_value = record.value;
-    }
+    do {
+        TRY(backup_scan_next(b->scan, &record, err));
+    } while (large_kind_of(record.value) == LARGE_PIECE);
+    if (large_kind_of(record.value) == LARGE_STUB)
+        TRY(join_large(b, &record, err));
+    *out_key = record.key;
+    *out_value = record.value;
+out:
     return st;
 }
 
@@ -57,6 +100,7 @@ static void backups_close(struct restore_source *s)
     if (b->reader != NULL)
         backup_reader_close(b->reader);
     catalog_unref(s->all);
+    buf_fini(&b->large);
     free(b);
 }
 

@@ -212,7 +212,7 @@ static void binary_is_measured_before_it_is_read(void **state)
         CASE(HEADER "\0\3", "22P04 row field count is 3, expected 2"),
         CASE(HEADER "\0\2\0\0\0\5x", "22P04 unexpected EOF in COPY data"),
         CASE(HEADER "\0\2\377\377\377\376", "22P04 invalid field size"),
-        CASE(HEADER "\0\2\177\377\377\377", "54000 row longer than 33554432 bytes in COPY data"),
+        CASE(HEADER "\0\2\177\377\377\377", "54000 row longer than 167772160 bytes in COPY data"),
         CASE("PGCOPY", "22P04 COPY file signature not recognized"),
         CASE("PGCOPY\n\377\r\nx", "22P04 COPY file signature not recognized"),
         CASE(SIGNATURE "\0\0", "22P04 invalid COPY file header (missing flags)"),

@@ -1,4 +1,5 @@
 #include "txn/admin/admin.h"
+#include "txn/core/large_format.h"
 #include "txn/key_slack.h"
 #include "txn_fixture.h"
 
@@ -379,7 +380,7 @@ static void rollback_gives_locks_up(void **state)
 static void limits_exceeded_are_named(void **state)
 {
     struct txn *t = begin_rw(leader_space()), *ro = begin_ro(leader_space(), 0);
-    static uint8_t big[TXN_VALUE_MAX_BYTES + 1];
+    static uint8_t big[LARGE_VALUE_MAX_BYTES + 1];
     struct err err;
 
     (void)state;

@@ -23,7 +23,7 @@ enum {
     WIRE_OUT_KEEP = 128 * 1024,   /* a write buffer larger than this is given back */
     WIRE_HOLD_MAX = 256 * 1024,   /* messages longer than this together are not read again */
     WIRE_STARTUP_MAX = 10 * 1024, /* a start-up packet, as PostgreSQL limits it */
-    WIRE_MESSAGE_MAX = 64 * 1024 * 1024
+    WIRE_MESSAGE_MAX = 160 * 1024 * 1024 /* holds the largest row in hexadecimal */
 };
 
 struct wire {
