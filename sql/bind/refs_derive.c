@@ -14,6 +14,7 @@
 #include "sql/bind/triggers.h"
 #include "sql/catalog/collations.h"
 #include "sql/catalog/declared_options.h"
+#include "sql/catalog/exclusion.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/index_collations.h"
@@ -342,6 +343,8 @@ static void add_index(struct walker *w, const struct table *t, const struct inde
             add_collation(w, ix->collations->declared[i]);
         has_plain_column |= !t->columns[index_column(ix, i)].hidden;
     }
+    if (exclusion_extension(t, ix) != NULL)
+        add(w, (struct ref){.id = exclusion_extension(t, ix)->id});
     if (!has_plain_column)
         add_owner(w, t->id, 0);
     if (ix->partial)

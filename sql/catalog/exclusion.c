@@ -1,6 +1,7 @@
 #include "sql/catalog/exclusion.h"
 
 #include "sql/catalog/catalog_int.h"
+#include "sql/types/multirange.h"
 #include "sql/types/range.h"
 
 const char *exclusion_method_name(const struct exclusion *x)
@@ -11,6 +12,19 @@ const char *exclusion_method_name(const struct exclusion *x)
 const char *exclusion_operator(const struct exclusion *x, size_t part)
 {
     return part < x->n_equal ? "=" : part < x->n_equal + x->n_overlap ? "&&" : "<>";
+}
+
+const struct extension *exclusion_extension(const struct table *t, const struct index *ix)
+{
+    if (ix->exclusion == NULL || ix->exclusion->method != EXCLUSION_GIST)
+        return NULL;
+    for (size_t i = 0; i < ix->n_parts; i++) {
+        const enum sql_type type = t->columns[ix->parts[i].column].type;
+
+        if (!type_is_range(type) && !type_is_multirange(type))
+            return extension_named("btree_gist");
+    }
+    return NULL;
 }
 
 void exclusion_encode(struct buf *out, const struct index *ix)

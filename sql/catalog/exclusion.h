@@ -9,6 +9,7 @@
 #define MRD_SQL_EXCLUSION_H
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/extension.h"
 
 /* Descriptors store these numbers. The method changes nothing but the definition's text. */
 enum exclusion_method { EXCLUSION_BTREE = 1, EXCLUSION_GIST = 2, EXCLUSION_HASH = 3 };
@@ -22,6 +23,8 @@ struct exclusion {
 const char *exclusion_method_name(const struct exclusion *x);
 /* Returns "=", "&&" or "<>". */
 const char *exclusion_operator(const struct exclusion *x, size_t part);
+/* Returns btree_gist if the index is a constraint that needs it, or else NULL. */
+const struct extension *exclusion_extension(const struct table *t, const struct index *ix);
 
 void exclusion_encode(struct buf *out, const struct index *ix);
 /* Sets io->exclusion, in mem. io may be NULL if r is bad already. */

@@ -664,7 +664,7 @@ static enum status ask_rows(struct alter *a, struct err *err)
     enum status st = ST_OK;
 
     for (size_t i = 0; i < a->b.t->n_indexes; i++) /* the type of a part may have changed */
-        TRY(ddl_check_exclusion(a->b.t, &a->b.indexes[i], err));
+        TRY(ddl_check_exclusion(a->b.c, a->b.t, &a->b.indexes[i], err));
     if (a->rewrite)
         TRY(ddl_absorb_builds(a->b.c, a->b.t, err));
     if (a->rewrite)

@@ -85,9 +85,11 @@ out:
     return st;
 }
 
-enum status ddl_check_exclusion(const struct table *t, const struct index *ix, struct err *err)
+enum status ddl_check_exclusion(const struct change *c, const struct table *t,
+                                const struct index *ix, struct err *err)
 {
     const struct exclusion *x = ix->exclusion;
+    const struct extension *e = exclusion_extension(t, ix);
 
     if (x == NULL)
         return ST_OK;
@@ -107,7 +109,11 @@ enum status ddl_check_exclusion(const struct table *t, const struct index *ix, s
                       exclusion_operator(x, i), type_called(type).s);
         return err_hint(err, "They support = and <> for ordered types, and && for range types.");
     }
-    return ST_OK;
+    if (e == NULL || extension_installed(c->catalog, e) != NULL)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                  "only range types have an operator class for access method \"gist\"");
+    return err_hint(err, "Run CREATE EXTENSION %s.", e->name);
 }
 
 const char *ddl_exclusion_name(struct change *c, const struct table *building,

@@ -17,9 +17,10 @@ static inline size_t ddl_exclusion_columns(const struct table_constraint *k)
 enum status ddl_sort_exclusion(struct change *c, const struct create_index_stmt *s,
                                struct index *io, const struct create_index_stmt **out,
                                struct err *err) MRD_CHECKED;
-/* Returns 0A000 if the constraint cannot work on this table or on the types of its parts. */
-enum status ddl_check_exclusion(const struct table *t, const struct index *ix,
-                                struct err *err) MRD_CHECKED;
+/* Returns 0A000 if the constraint cannot work on this table or on the types of its parts, and
+ * 42704 if it lacks its extension. */
+enum status ddl_check_exclusion(const struct change *c, const struct table *t,
+                                const struct index *ix, struct err *err) MRD_CHECKED;
 /* Chooses the default name. `building` is as for free_index_name(). */
 const char *ddl_exclusion_name(struct change *c, const struct table *building,
                                const struct table *t, const struct index *ix);

@@ -142,7 +142,7 @@ enum status ddl_define_index(struct change *c, const struct create_index_stmt *s
             &io->where, err));
     TRY(index_parts(c, s, t, io, err));
     TRY(index_included(c, s, t, io, err));
-    TRY(ddl_check_exclusion(t, io, err));
+    TRY(ddl_check_exclusion(c, t, io, err));
     TRY(ddl_collate_new_index(c, s, t, io, err));
 out:
     return st;

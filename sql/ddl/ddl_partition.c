@@ -237,7 +237,7 @@ enum status ddl_follow_partitioning(struct change *c, struct table *t, struct er
     indexes = arena_alloc(c->mem, t->n_indexes * sizeof *indexes);
     t->indexes = memcpy(indexes, t->indexes, t->n_indexes * sizeof *indexes);
     for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
-        TRY(ddl_check_exclusion(t, &indexes[i], err));
+        TRY(ddl_check_exclusion(c, t, &indexes[i], err));
         if (index_is_unique(&indexes[i]))
             TRY(check_unique(t, &indexes[i], err));
         if (indexes[i].link == 0)

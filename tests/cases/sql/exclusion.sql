@@ -131,4 +131,12 @@ CREATE TABLE ex_bad (r int4range, EXCLUDE USING gist (q WITH &&));
 CREATE TABLE ex_bad (k int, EXCLUDE (k WITH =)) PARTITION BY LIST (k);
 DROP TABLE ex, ex_like, ex_leases, ex_equal, ex_zoo, ex_late;
 DROP FUNCTION ex_hide;
+-- Only scalar columns depend on the extension.
+CREATE TABLE ex (k int, r int4range, EXCLUDE USING gist (k WITH =), EXCLUDE USING gist (r WITH &&));
 DROP EXTENSION btree_gist;
+DROP EXTENSION btree_gist CASCADE;
+SELECT conname FROM pg_constraint WHERE conrelid = 'ex'::regclass;
+ALTER TABLE ex ADD EXCLUDE USING gist (k gist_int4_ops WITH =);
+CREATE TABLE ex_equal (r int4range, EXCLUDE USING gist (r WITH =));
+ALTER TABLE ex_equal ALTER r TYPE int USING lower(r);
+DROP TABLE ex, ex_equal;
