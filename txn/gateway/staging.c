@@ -8,6 +8,7 @@
 #include "txn/commit/txn_name.h"
 #include "txn/gateway/async_op.h"
 #include "txn/gateway/bulk_reads.h"
+#include "txn/gateway/large.h"
 
 enum {
     BATCH_BYTES = 128 * 1024 - 64, /* sixteen fill a slot of the log */
@@ -16,6 +17,7 @@ enum {
     WRITE_OVERHEAD = 8, /* bytes in a batch besides key and value, at most */
     /* Bytes in flight. Small commits of others queue behind them, so they are no more than the
      * round trip requires. */
+    BATCH_PIECES = 4, /* deletions of pieces of large values */
     WINDOW_MIN = 2 * BATCH_BYTES,
     WINDOW_PER_SCALE = 32 * 1024,
     SLICE_BYTES = 4 * 1024 * 1024, /* read from the buffer at a time, at the commit */
@@ -65,6 +67,12 @@ static void queue_batch(struct staging *g, const struct record_write *writes, si
     *ARRAY_PUSH(g) = b;
 }
 
+/* A batch is resolved in one transaction of the engine, with the pieces that it deletes. */
+static size_t weight_of(const struct txn *t, const struct record_write *w)
+{
+    return w->tombstone && large_is_own_piece(t, w->key) ? BATCH_BYTES / BATCH_PIECES : size_of(w);
+}
+
 /* Cuts writes, which ascend by key, into batches. */
 static void queue_writes(struct txn *t, const struct record_write *writes, size_t n_writes)
 {
@@ -74,10 +82,10 @@ static void queue_writes(struct txn *t, const struct record_write *writes, size_
     arena_init(&mem, 0);
     for (size_t at = 0, end; at < n_writes; at = end) {
         struct route where = routes_find(&t->s->routes, writes[at].key, false, &mem);
-        size_t bytes = size_of(&writes[at]);
+        size_t bytes = weight_of(t, &writes[at]);
 
         for (end = at + 1; end < n_writes && end - at < keys_max; end++) {
-            bytes += size_of(&writes[end]);
+            bytes += weight_of(t, &writes[end]);
             if (bytes > BATCH_BYTES ||
                 (where.group != 0 && !range_holds(&where.range, writes[end].key)))
                 break;

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "storage/cluster/store_version.h"
+#include "txn/core/large_format.h"
 #include "txn/gateway/staging.h"
 #include "txn/space_int.h"
 
@@ -27,6 +28,9 @@ bool txn_is_large(const struct txn *t)
 {
     const struct sizes *s = sizes_of(t);
 
+    /* The deletions of pieces are small, but each moves a whole piece into the history (T47). */
+    if (t->large != NULL && t->has_writes && t->writes.tree.n >= LARGE_PIECES_MAX)
+        return true;
     return t->has_writes && (wbuf_is_spilled(&t->writes) || t->writes.bytes > s->entry_bytes ||
                              t->writes.tree.n > s->entry_keys);
 }
