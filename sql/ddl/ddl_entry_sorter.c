@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/terms.h"
+#include "sql/exec/entry_size.h"
 #include "sql/exec/exec_sorter.h"
 #include "sql/exec/exec_spill.h"
 
@@ -46,8 +47,8 @@ void entry_list_reset(struct entry_list *l)
     l->n = 0;
 }
 
-static void add_entry(struct entry_list *l, const struct table *t, const struct index *ix,
-                      struct bytes key, const struct datum *row)
+static enum status add_entry(struct entry_list *l, const struct table *t, const struct index *ix,
+                             struct bytes key, const struct datum *row, struct err *err)
 {
     struct entry_head h = {.key_len = (uint32_t)key.len};
     size_t start = l->bytes.len;
@@ -58,6 +59,7 @@ static void add_entry(struct entry_list *l, const struct table *t, const struct 
     h.value_len = (uint32_t)(l->bytes.len - start - sizeof h - key.len);
     memcpy(l->bytes.ptr + start, &h, sizeof h);
     l->n++;
+    return entry_check_size(ix, h.value_len, err);
 }
 
 enum status entry_list_add_row(struct entry_list *l, const struct table *t, const struct index *ix,
@@ -68,15 +70,13 @@ enum status entry_list_add_row(struct entry_list *l, const struct table *t, cons
     struct terms terms;
     enum status st = ST_OK;
 
-    if (!index_is_inverted(ix)) {
-        add_entry(l, t, ix, key, row);
-        return ST_OK;
-    }
+    if (!index_is_inverted(ix))
+        return add_entry(l, t, ix, key, row, err);
     terms = terms_of_row(ix, row, mem);
     for (size_t i = 0; i < terms.n; i++) {
         buf_reset(&term_key);
         TRY(row_term_key(&term_key, t, ix, &terms.items[i], row, err));
-        add_entry(l, t, ix, buf_bytes(&term_key), row);
+        TRY(add_entry(l, t, ix, buf_bytes(&term_key), row, err));
     }
 out:
     buf_fini(&term_key);

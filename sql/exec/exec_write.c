@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/terms.h"
+#include "sql/exec/entry_size.h"
 #include "sql/exec/exec_exclusion.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_moved.h"
@@ -251,6 +252,7 @@ static enum status put_entry(struct write_env *w, const struct index *ix, const 
     TRY(entry_key(w, &w->pool->key, ix, row, err));
     buf_reset(&w->pool->value);
     row_value(&w->pool->value, w->table, ix, row);
+    TRY(entry_check_size(ix, w->pool->value.len, err));
     if (ix->primary && !w->is_copy) /* a rewrite repeats an update as a delete and an insert */
         TRY(txn_begin_row(w->txn, buf_bytes(&w->pool->key), err));
     TRY((is_tracked(w, ix) ? txn_put_tracked : txn_put)(w->txn, buf_bytes(&w->pool->key),

@@ -142,10 +142,11 @@ static enum status correct_note(struct txn *t, struct bytes key, struct move m, 
     TRY(wbuf_get(&t->writes, key, &own, err));
     if (own == NULL || bytes_eq(own->moved, note))
         return ST_OK;
-    TRY(txn_buffer(t,
-                   &(struct record_write){key, arena_copy(mem, own->value), own->tombstone, note,
-                                          own->tracked},
-                   err));
+    /* The value may be a stub, whose pieces must stay (T47). */
+    TRY(txn_buffer_stored(t,
+                          &(struct record_write){key, arena_copy(mem, own->value), own->tombstone,
+                                                 note, own->tracked},
+                          err));
     if (note.len == 0)
         wbuf_drop_note(&t->writes, key);
 out:
