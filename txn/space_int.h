@@ -104,6 +104,7 @@ struct txn_space {
     struct nearest
         nearest[SPACE_NEAREST]; /* by the group's number; two that share a place take turns */
     size_t n_many; /* commits over several groups, also those that their transaction has left */
+    struct many *recoveries;  /* ... that this node is finishing for their gateways (T15) */
     struct many *decided;     /* ... whose parts may be forgotten, from the next tick on */
     struct op *ops;           /* asynchronous ones */
     struct release *releases; /* owned; to be sent again */
@@ -111,7 +112,7 @@ struct txn_space {
     struct op renew;          /* of the schema lease; in ops while it runs */
     bool renewing;
     struct metric *m_served;
-    struct metric *m_remote, *m_points, *m_retries, *m_begun, *m_unknown, *m_circles,
+    struct metric *m_remote, *m_recoveries, *m_points, *m_retries, *m_begun, *m_unknown, *m_circles,
         *m_schema_left, *m_lanes, *m_commit_retries;
 };
 

@@ -22,10 +22,25 @@ enum {
 
 static void next_phase(struct many *m);
 
+static void unlist_recovery(struct many *m)
+{
+    struct many **at = &m->s->recoveries;
+
+    if (!m->is_listed)
+        return;
+    pthread_mutex_lock(&m->s->mu);
+    while (*at != m)
+        at = &(*at)->next;
+    *at = m->next;
+    pthread_mutex_unlock(&m->s->mu);
+    m->is_listed = false;
+}
+
 static void many_free(struct many *m)
 {
     struct txn_space *s = m->s;
 
+    unlist_recovery(m);
     for (size_t i = 0; i < m->n_legs; i++)
         free(m->legs[i]);
     free(m->legs);
@@ -463,6 +478,7 @@ static void forget_later(struct many *m)
     struct txn_space *s = m->s;
     bool stopped;
 
+    unlist_recovery(m);
     pthread_mutex_lock(&s->mu);
     stopped = atomic_load(&s->stopped);
     if (!stopped) {
@@ -577,6 +593,26 @@ out:
 
 /* Looking after what others have left. */
 
+/* T15: a recovery asks and tells all participants, so a node needs only one at a time for an
+ * attempt. One in more haste may overtake it. Returns false if `m` is not needed. */
+static bool list_recovery(struct many *m)
+{
+    struct txn_space *s = m->s;
+    const struct many *other;
+
+    pthread_mutex_lock(&s->mu);
+    other = s->recoveries;
+    while (other != NULL && !(txn_id_eq(other->id, m->id) && other->haste >= m->haste))
+        other = other->next;
+    m->is_listed = other == NULL;
+    if (m->is_listed) {
+        m->next = s->recoveries;
+        s->recoveries = m;
+    }
+    pthread_mutex_unlock(&s->mu);
+    return m->is_listed;
+}
+
 static void look_after(struct txn_space *s, const struct leader_part *p, tstamp ended)
 {
     struct many *m = many_new(s);
@@ -584,6 +620,11 @@ static void look_after(struct txn_space *s, const struct leader_part *p, tstamp 
     m->id = p->id;
     m->since = p->since;
     m->haste = p->haste;
+    if (!list_recovery(m)) {
+        many_free(m);
+        return;
+    }
+    metric_add(s->m_recoveries, 1);
     m->s_end = ended;
     buf_put(&m->anchors, p->anchors.ptr, p->anchors.len);
     m->n_writers = record_n_anchors(p->anchors);

@@ -32,7 +32,8 @@ struct leg {
 };
 
 struct many {
-    struct many *next; /* in space.decided */
+    struct many *next; /* in space.recoveries, and later in space.decided */
+    bool is_listed;    /* in space.recoveries */
     struct txn_space *s;
     struct txn *t; /* NULL: it has been told, or there is none */
     struct txn_done done;

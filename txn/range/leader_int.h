@@ -101,6 +101,7 @@ struct lcommit {
     tstamp
         firm_until; /* PREPARE: up to then read locks are relied on that the log does not hold; 0: none are */
     int64_t asked_mono; /* when somebody last looked after it */
+    int64_t width_ms;   /* the extra silence that its number of participants allows */
     bool orphaned;      /* its gateway has been lost since then */
     tstamp
         decided; /* PREPARE: it is committed, with that timestamp, and has handed its locks on; 0: that is not known */

@@ -20,7 +20,9 @@ enum {
         1000, /* a part that is prepared and has heard nothing for so long is looked after; */
     HINDERS_MS = 100, /* ... if an older transaction waits for it */
     FIRM_MS = 500,    /* so long read locks are firm, and a leader that hands over waits for them */
-    FIRM_ROUND_TRIPS = 3 /* added to that: from a vote to the last PREPARE of a schema change */
+    FIRM_ROUND_TRIPS = 3, /* added to that: from a vote to the last PREPARE of a schema change */
+    WIDE_PARTS = 16,      /* for each so many participants ... */
+    WIDE_MS = 64          /* ... GRACE_MS and SILENT_MS are so much longer */
 };
 
 /* A log remembers what has ended until then, counted from `since`; and so it takes nothing that is older. */
@@ -47,6 +49,12 @@ static struct lcommit *find_part(struct leader *l, const struct leader_part *p,
                                  enum record_kind kind)
 {
     return leader_find_part(l, p->id, p->part, kind);
+}
+
+/* T15: a commit in many tablets takes longer, and recovery must not abort it for that. */
+static int64_t width_ms(struct bytes anchors)
+{
+    return (int64_t)(record_n_anchors(anchors) / WIDE_PARTS) * WIDE_MS;
 }
 
 static int64_t round_trips_ns(const struct leader *l)
@@ -355,6 +363,7 @@ static enum status prepare_part(struct leader *l, struct leader_ref *ref,
     lc->done_arg = c->done_arg;
     lc->proof = c->proof;
     lc->asked_mono = leader_mono(l);
+    lc->width_ms = width_ms(p->anchors);
     readmark_write_begin(l->marks, &lc->mark);
     txn_preempt(l->o.hand);
     leader_lock_mu(l);
@@ -611,7 +620,7 @@ static bool waits_for_locks_locked(struct leader *l, const struct leader_part *p
 static bool may_come_locked(struct leader *l, const struct leader_part *p, tstamp latest)
 {
     if (p->haste == PART_SENT ||
-        latest >= p->since + (tstamp)GRACE_MS * NS_PER_MS + round_trips_ns(l))
+        latest >= p->since + (GRACE_MS + width_ms(p->anchors)) * NS_PER_MS + round_trips_ns(l))
         return false;
     return p->haste == PART_MAY_COME || !waits_for_locks_locked(l, p);
 }
@@ -699,6 +708,7 @@ static void recover_part(void *arg, const struct xact *a)
     c->has_id = rec.alias.start != 0;
     c->node.id = rec.alias;
     c->asked_mono = leader_mono(l);
+    c->width_ms = width_ms(rec.anchors);
     c->txn = x;
     x->commit = c;
     x->unlisted = true;
@@ -761,7 +771,7 @@ size_t leader_silent(struct leader *l, int64_t mono_ns, size_t n_max, struct are
         if (c->kind != RECORD_PREPARE || !c->applied || c->ended || silent_ms < HINDERS_MS)
             continue;
         hinders = hinders_locked(l, c);
-        if ((silent_ms < SILENT_MS && !hinders && !c->orphaned) ||
+        if ((silent_ms < SILENT_MS + c->width_ms && !hinders && !c->orphaned) ||
             tablet_xact(tablet_of(l), c->part_node.id, c->part, mem, &x) != ST_OK)
             continue;
         c->asked_mono = mono_ns;
