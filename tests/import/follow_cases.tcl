@@ -21,7 +21,8 @@ proc new_move {database servers statements args} {
 
 proc compare {} {
     lassign [step --compare] code out
-    return [list $code {*}[lsort [lsearch -all -inline -not [split [string trim $out] \n] *compared*]]]
+    set lines [lsearch -all -inline -not [split [string trim $out] \n] *compared*]
+    return [list $code {*}[lsort $lines]]
 }
 
 proc sqlstate {statement} {
@@ -62,7 +63,7 @@ test follow-1.2 {every type goes back unchanged} server {
     set cut [cut_over 1]
     sql "INSERT INTO types.kinds (id, $columns) SELECT id + 40, $columns FROM types.kinds
         WHERE id < 10"
-    sqlstate "UPDATE types.kinds SET twice = i4 * 2::bigint, half = i2 / 2.0 WHERE id > 40"
+    sql "UPDATE types.kinds SET half = i2 / 2.0 WHERE id > 40"
     list $cut [step --revert 1] [expr {[at 1 "$checksum WHERE id < 10 ORDER BY 1"] eq
         [at 1 "$checksum WHERE id > 40 ORDER BY 1"]}]
 } {0 {0 {source 1: compared 20 rows: 0 differences
@@ -132,6 +133,20 @@ test follow-1.6 {a copy resumes after its last batch, while the table changes} s
     list [follow 1] [compare] [sql "SELECT rows_copied FROM resumed.meridian_import_status"]
 } {ok 0 6400}
 
+test follow-1.7 {hidden columns of indexes are skipped, and labels come from the log} server {
+    new_move hidden 1 {
+        CREATE TABLE t (id int PRIMARY KEY, s text, j json, e enum('why?', 'b'), z set('?', 'c')
+            /*M!100400 , UNIQUE (s) */
+            /*!80017 , KEY ((id + 1)), KEY ((CAST(j AS UNSIGNED ARRAY))) */, CHECK (id > 0))}
+    follow 1
+    at 1 "SET GLOBAL binlog_row_metadata = FULL"
+    at 1 "ALTER TABLE t ADD n int; INSERT INTO t VALUES (1, 'a', '\[1, 2\]', 'why?', '?,c', 7);
+        UPDATE t SET id = 2; SET GLOBAL binlog_row_metadata = MINIMAL"
+    set result [list [catch_up 1] [compare] [sql "SELECT id, e, z, n FROM hidden.t"]]
+    at 1 "UPDATE t SET id = 3"
+    list {*}$result [string match {*requires binlog_row_metadata*} [await_output follow HINT]]
+} {ok 0 {{2 why? ?,c 7}} 1}
+
 test follow-2.1 {added tables, columns and indexes reach the shards one after the other} server {
     new_move grown {1 2} {CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1)} \
         --shard-column shard
@@ -187,19 +202,31 @@ test follow-2.3 {what the log lacks stops the source, and --recopy goes on} serv
 {{stopped before: ALTER TABLE t ADD made datetime DEFAULT CURRENT_TIMESTAMP} 0}\
 {{table t: column made: no such day in the calendar} 0}}
 
-test follow-2.4 {a purged log is named} server {
+test follow-2.4 {an XA transaction that a snapshot has missed stops the source} server {
+    kill_step follow
+    at 1 "XA START 'y'; UPDATE t SET v = 9; XA END 'y'; XA PREPARE 'y'"
+    spawn_step follow --follow --recopy t
+    await_output follow "source 1: following"
+    at 1 "XA COMMIT 'y'"
+    regexp {source 1: (stopped[^\n]*).*--skip ([^\s,]+)} [await_output follow HINT] - said skip
+    spawn_step follow --follow --skip $skip --recopy t
+    list $said [catch_up 1] [sql "SELECT v FROM lacking.t"]
+} {{stopped before the commit of an XA transaction with unknown rows} ok 9}
+
+test follow-2.5 {a purged log is named} server {
     kill_step follow
     at 1 "UPDATE t SET v = 5; FLUSH BINARY LOGS"
     cluster::wait "the log to be purged" 60000 {
-        server::run 1 "PURGE BINARY LOGS TO '[lindex [split [server::run 1 {SHOW BINARY LOGS}] \n] end 0]'"
-        expr {[llength [split [server::run 1 "SHOW BINARY LOGS"] \n]] == 1}
+        set logs [split [server::run 1 "SHOW BINARY LOGS"] \n]
+        server::run 1 "PURGE BINARY LOGS TO '[lindex $logs end 0]'"
+        expr {[llength $logs] == 1}
     }
     set result [step --follow]
     spawn_step follow --follow --recopy 1/*
     list [lindex $result 0] [lines $result HINT*] [catch_up 1] [sql "SELECT v FROM lacking.t"]
-} {1 {{HINT: If the log is purged, follow with --recopy '1/*'.}} ok 5}
+} {1 {{HINT: If the log is purged or unreadable, follow with --recopy '1/*'.}} ok 5}
 
-test follow-2.5 {unsuitable settings and tables are refused before anything is created} server {
+test follow-2.6 {unsuitable settings and tables are refused before anything is created} server {
     new_move refused 1 {CREATE TABLE t (id int PRIMARY KEY)}
     set said [lmap {change undo} {
         {SET GLOBAL binlog_format = MIXED} {SET GLOBAL binlog_format = ROW}
@@ -224,11 +251,13 @@ table u cannot be followed: the character set is not utf8, latin1, ascii or bina
 test follow-3.1 {only the rows of a source that is cut over can be written} server {
     new_move split {1 2} {
         CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, user int NOT NULL, v text);
-        INSERT INTO t VALUES (@N@0, @N@, 'old'), (@N@1, @N@, 'old')} --shard-by {("user" - 1) % 2 + 1}
+        INSERT INTO t VALUES (@N@0, @N@, 'old'), (@N@1, @N@, 'old')} \
+        --shard-by {("user" - 1) % 2 + 1}
     follow {1 2}
+    at 1 "INSERT INTO t VALUES (500000, 1, 'gone'); DELETE FROM t WHERE id = 500000"
     set before [sqlstate "INSERT INTO split.t VALUES (5, 1, 'early')"]
     list [string match {*source 1 is not cut over*} $before] [cut_over 1] \
-        [sql "INSERT INTO split.t (\"user\", v) VALUES (3, 'new') RETURNING id > 11"] \
+        [sql "INSERT INTO split.t (\"user\", v) VALUES (3, 'new') RETURNING id > 500000"] \
         [lmap statement {
             {UPDATE split.t SET v = 'new' WHERE id = 10} {DELETE FROM split.t WHERE id = 11}
             {DELETE FROM split.t WHERE id = 20} {UPDATE split.t SET "user" = 2 WHERE id = 10}
@@ -254,6 +283,41 @@ test follow-3.3 {a finished move leaves only the tables} server {
     list [cut_over 1] [cut_over 2] [step --finish] [sqlstate "TRUNCATE split.t"] \
         [sql "SELECT tablename FROM pg_tables WHERE schemaname = 'split'"]
 } {0 0 {0 {the move is finished}} ok t}
+
+test follow-3.4 {the way back names a row that the source refuses, and goes on after it} server {
+    new_move strict 1 {CREATE TABLE t (id int PRIMARY KEY, n int unsigned)}
+    follow 1
+    cut_over 1
+    sql "INSERT INTO strict.t VALUES (1, 1), (2, -1)"
+    set refused [step --revert 1]
+    sql "UPDATE strict.t SET n = 2 WHERE id = 2"
+    list [lindex $refused 0] [lines $refused DETAIL*] [lindex [step --revert 1] 0] \
+        [at 1 "SELECT sum(n) FROM t"]
+} {1 {{DETAIL: Its key is (id) = (2).}} 0 3}
+
+# MySQL logs cascades since 9.6, and then no row is missed.
+test follow-3.5 {no row that a cascade has missed gets through a cutover} server {
+    new_move accents 1 {
+        CREATE TABLE p (k varchar(9) PRIMARY KEY);
+        CREATE TABLE c (id int PRIMARY KEY, k varchar(9),
+            FOREIGN KEY (k) REFERENCES p (k) ON DELETE CASCADE);
+        INSERT INTO p VALUES ('e'); INSERT INTO c VALUES (1, _utf8mb4 x'c3a9')}
+    follow 1
+    spawn_step cutover --cutover 1
+    await_output cutover ready
+    at 1 "DELETE FROM p; SET GLOBAL read_only = ON"
+    set said [await_output cutover "cut over"]
+    expr {[string match {*row (id) = (1) is missing at the source*not cut over*} $said] ||
+        ($flavor eq "mysql" && [sql "SELECT count(*) FROM accents.c"] == 0)}
+} 1
+
+test follow-3.6 {--finish reports a unique index that only some sources have} server {
+    new_move uneven {1 2} {CREATE TABLE t (id int PRIMARY KEY, n int)} --shard-column shard
+    follow {1 2}
+    at 2 "ALTER TABLE t ADD UNIQUE (n)"
+    catch_up {1 2}
+    list [cut_over 1] [cut_over 2] [string match {3 {note: only some*t_n_key*}} [step --finish]]
+} {0 0 1}
 
 test follow-4.1 {following continues from a promoted replica} server {
     kill_step follow

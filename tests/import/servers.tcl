@@ -47,7 +47,8 @@ proc server::spawn {i} {
     variable port
     variable pid
     set root [cluster::root]
-    set pid($i) [exec setpriv --pdeathsig KILL $program {*}[options $i] --socket=$root/source$i.sock \
+    set pid($i) [exec setpriv --pdeathsig KILL $program {*}[options $i] \
+        --socket=$root/source$i.sock \
         --bind-address=127.0.0.1 --port=$port($i) --skip-name-resolve --server-id=$i \
         --log-bin=log --relay-log=relay --binlog-format=ROW --sync-binlog=1 {*}[expr {
             $::flavor eq "mariadb" ? "--log-slave-updates" :
@@ -92,14 +93,21 @@ proc step {args} {
     return [import {*}$args {*}$::move]
 }
 
-# Starts a step in the background, with its output in a new file.
+# Starts a step in the background, in place of the last one of this name.
 proc spawn_step {name args} {
+    kill_step $name
+    file delete [cluster::root]/$name.out
     set ::step_pid($name) [exec setpriv --pdeathsig KILL $::meridian import --to [destination] \
         {*}$args {*}$::move >& [cluster::root]/$name.out &]
 }
 
+# A step that has exited may have left its pid to another process.
 proc kill_step {name} {
-    catch {exec kill -9 $::step_pid($name)}
+    catch {
+        if {[lindex [slurp /proc/$::step_pid($name)/stat] 3] == [pid]} {
+            exec kill -9 $::step_pid($name)
+        }
+    }
 }
 
 proc output {name} {

@@ -11,6 +11,8 @@ CREATE TABLE "public"."users" (
 CREATE UNIQUE INDEX "users_email_key" ON "public"."users" ("email");
 CREATE UNIQUE INDEX "users_email_lower_key" ON "public"."users" (lower("email"));
 CREATE INDEX "users_by_name_idx" ON "public"."users" ("name", "born" DESC);
+CREATE OR REPLACE FUNCTION "public"."users_changed_on_update"() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN IF NEW."changed" IS NOT DISTINCT FROM OLD."changed" AND NEW::text <> OLD::text THEN NEW."changed" := statement_timestamp(); END IF; RETURN NEW; END';
+CREATE TRIGGER "users_changed_on_update" BEFORE UPDATE ON "public"."users" FOR EACH ROW EXECUTE FUNCTION "public"."users_changed_on_update"();
 COMMENT ON TABLE "public"."users" IS 'accounts';
 COMMENT ON COLUMN "public"."users"."email" IS 'the user''s login';
 
@@ -18,12 +20,13 @@ CREATE TABLE "public"."files" (
     "owner" bigint NOT NULL,
     "path" character varying(100) NOT NULL,
     "size" bigint NOT NULL,
-    "kilobytes" integer,
+    "kilobytes" integer GENERATED ALWAYS AS (div("size", nullif(1024, 0))) STORED,
     "body" text,
     PRIMARY KEY ("owner", "path")
 );
 CREATE UNIQUE INDEX "files_body_start_key" ON "public"."files" (substr("body", 1, 8));
 CREATE UNIQUE INDEX "files_body_start_lower_key" ON "public"."files" (lower(substr("body", 1, 8)));
+ALTER TABLE "public"."files" ADD CONSTRAINT "files_size_check" CHECK (("size" < 4294967295));
 -- after the load: ALTER TABLE "public"."files" ADD CONSTRAINT "files_owned_fkey" FOREIGN KEY ("owner") REFERENCES "public"."users" ("id") ON DELETE CASCADE;
 
 CREATE TABLE "public"."kinds" (
@@ -52,9 +55,6 @@ CREATE TABLE "public"."unused" (
     PRIMARY KEY ("id")
 );
 
--- note: table users: ON UPDATE of column changed is not translated
--- note: table files: the check constraint of column size is not translated
--- note: table files: the expression of generated column kilobytes is not translated
 -- note: table files: FULLTEXT index words is not translated
 -- note: table kinds: zerofill of column z is not translated
 -- note: trigger log_user is not translated

@@ -1,5 +1,6 @@
 /*
- * Reads binary logs of real servers, and mutations of them. FUZZ_ROUNDS sets how many.
+ * Reads binary logs of real servers, and mutations of them. FUZZ_ROUNDS sets how many. It
+ * runs in the directory of this file.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -141,10 +142,10 @@ static void values_are_those_that_were_written(void **state)
                                           "in6=1::2:3:4:5:6:0", "in6=::1.2.3.4", NULL};
 
     (void)state;
-    expect_values(FIXTURES "/mariadb.binlog", common);
-    expect_values(FIXTURES "/mariadb.binlog", mariadb);
-    expect_values(FIXTURES "/mysql.binlog", common);
-    expect_values(FIXTURES "/mysql.binlog", (const char *const[]){"j=\"s\"", NULL});
+    expect_values("mariadb.binlog", common);
+    expect_values("mariadb.binlog", mariadb);
+    expect_values("mysql.binlog", common);
+    expect_values("mysql.binlog", (const char *const[]){"j=\"s\"", NULL});
 }
 
 static void a_flipped_bit_fails_the_checksum(void **state)
@@ -157,7 +158,7 @@ static void a_flipped_bit_fails_the_checksum(void **state)
 
     (void)state;
     arena_init(&log.mem, 0);
-    log_file_open(&f, FIXTURES "/mysql.binlog");
+    log_file_open(&f, "mysql.binlog");
     last = f.events.items[f.events.n - 1];
     assert_int_equal(binlog_parse(&log, last, &e, &err), ST_OK);
     f.data.ptr[f.data.len - CHECKSUM_BYTES - 1] ^= 1;
@@ -224,8 +225,8 @@ static void fuzz(const char *path)
 static void mutated_events_are_read_or_refused(void **state)
 {
     (void)state;
-    fuzz(FIXTURES "/mariadb.binlog");
-    fuzz(FIXTURES "/mysql.binlog");
+    fuzz("mariadb.binlog");
+    fuzz("mysql.binlog");
 }
 
 static void gtid_sets_merge_and_compare(void **state)

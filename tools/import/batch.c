@@ -91,7 +91,9 @@ static struct converted convert_field(struct batch_reader *r, const struct targe
 
     if (field == SIZE_MAX) {
         value_hash_null(io_hash);
-        return (struct converted){.is_null = true, .rule = RULE_GENERATED_VALUE_ABSENT};
+        return (struct converted){.is_null = true,
+                                  .rule = column->is_generated ? RULE_GENERATED_VALUE_COMPUTED
+                                                               : RULE_GENERATED_VALUE_ABSENT};
     }
     if (r->stream->columns != NULL)
         how.column_charset = r->stream->columns[i].charset;
@@ -121,16 +123,20 @@ static void add_row(struct batch_reader *r, struct batch *b)
         struct target_column *column = &table->columns[i];
         struct converted v = convert_field(r, column, i - n_added, &row.hash);
 
-        if (v.is_null)
-            buf_put(&b->text, "\\N", 2);
-        else
-            text_put_copy_value(&b->text, v.text);
-        buf_put_u8(&b->text, i + 1 < table->n_columns ? '\t' : '\n');
+        if (!column->is_generated) {
+            if (v.is_null)
+                buf_put(&b->text, "\\N", 2);
+            else
+                text_put_copy_value(&b->text, v.text);
+            buf_put_u8(&b->text, '\t');
+        }
         if (v.problem != NULL && row.reason == NULL)
             row.reason = arena_printf(&b->mem, "column %s: %s", column->name, v.problem);
         if (v.rule != RULE_NONE && r->counts_rules)
             column->n_converted[v.rule]++;
     }
+    b->text.len -= b->text.len > row.offset; /* the last separator */
+    buf_put_u8(&b->text, '\n');
     row.len = b->text.len - row.offset;
     *ARRAY_PUSH(&b->rows) = row;
 }

@@ -9,7 +9,6 @@
 struct commit {
     const struct import_plan *plan;
     struct batch *batch;
-    const char *copy_sql;
     int64_t rejects_allowed;
     bool isolates_rows; /* the server refused the batch as a whole */
     struct commit_result result;
@@ -43,7 +42,8 @@ static enum status copy_rows(struct mrd_conn *conn, struct commit *c, size_t fir
     c->next_row = first;
     c->end_row = first + n;
     c->sent_of_row = 0;
-    if (destination_status(conn, mrd_copy(conn, c->copy_sql, &io, NULL), err) == ST_OK)
+    if (destination_status(conn, mrd_copy(conn, c->batch->stream->table->copy_sql, &io, NULL),
+                           err) == ST_OK)
         return ST_OK;
     if (strcmp(err->sqlstate, SQLSTATE_FOREIGN_KEY_VIOLATION) == 0)
         return err_hint(err, "Drop the foreign key, or import the referenced table first with "
@@ -167,7 +167,6 @@ enum status commit_batch(struct mrd_conn *conn, const struct import_plan *p, str
     struct commit c = {.plan = p, .batch = b, .rejects_allowed = rejects_allowed};
     enum status st;
 
-    c.copy_sql = arena_printf(&b->mem, "COPY %s (%s) FROM STDIN", t->sql_name, t->column_list);
     st = destination_transaction(conn, write_batch, &c, err);
     if (st == ST_ABORT)
         st = destination_transaction(conn, write_batch, &c, err);

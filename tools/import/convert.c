@@ -31,6 +31,8 @@ const char *rule_description(enum rule rule)
         [RULE_LATIN1_READ_AS_UTF8] = "latin1 values that were read as UTF-8",
         [RULE_LATIN1_LOOKS_LIKE_UTF8] = "latin1 values that look like UTF-8 (see --latin1-as-utf8)",
         [RULE_GENERATED_VALUE_ABSENT] = "generated values that the dump lacks and that are NULL",
+        [RULE_GENERATED_VALUE_COMPUTED] =
+            "generated values that the dump lacks and that are not verified",
     };
 
     return descriptions[rule];
@@ -101,7 +103,10 @@ static void decode(const struct conversion *how, enum field_form form, enum char
     } else if (how->origin == ORIGIN_TEXT) {
         bool is_raw = form == FIELD_BINARY || row_charset == CHARSET_BINARY;
 
-        decode_text(how, is_raw ? how->column_charset : row_charset, scratch, v);
+        if (form == FIELD_UTF8)
+            decode_text(how, CHARSET_UTF8, scratch, v);
+        else
+            decode_text(how, is_raw ? how->column_charset : row_charset, scratch, v);
     }
 }
 
@@ -122,7 +127,41 @@ static struct bytes without_zero_fraction(struct bytes text)
     return len > 1 && text.ptr[len - 1] == '.' ? bytes_of(text.ptr, len - 1) : text;
 }
 
-static void normalize(const struct conversion *how, struct converted *v)
+/* Writes a number such as 1.5E+3 with plain digits. Other text is left for the check to refuse. */
+static void expand_exponent(struct buf *out, struct converted *v)
+{
+    enum { TEXT_BYTES_MAX = 127, EXPONENT_MAX = 1000 };
+    char text[TEXT_BYTES_MAX + 1] = "", *digits, *end;
+    long whole, n, point;
+
+    if (v->text.len == 0 || v->text.len > TEXT_BYTES_MAX ||
+        (memchr(v->text.ptr, 'e', v->text.len) == NULL &&
+         memchr(v->text.ptr, 'E', v->text.len) == NULL))
+        return;
+    memcpy(text, v->text.ptr, v->text.len);
+    digits = text + (text[0] == '-' || text[0] == '+');
+    whole = (long)strspn(digits, "0123456789");
+    if (digits[whole] == '.')
+        memmove(digits + whole, digits + whole + 1, strlen(digits + whole));
+    n = (long)strspn(digits, "0123456789");
+    if (n == 0 || (digits[n] | 0x20) != 'e' || memchr(v->text.ptr, 0, v->text.len) != NULL ||
+        !text_is_digit(digits[n + 1 + (digits[n + 1] == '-' || digits[n + 1] == '+')]))
+        return;
+    point = strtol(digits + n + 1, &end, 10);
+    if (*end != '\0' || point > EXPONENT_MAX || point < -EXPONENT_MAX)
+        return;
+    point += whole;
+    buf_reset(out);
+    buf_put_str(out, text[0] == '-' ? "-" : "");
+    for (long i = point > 0 ? 0 : point - 1; i < n || i < point; i++) {
+        buf_put_str(out, i == point ? "." : "");
+        buf_put_u8(out, i >= 0 && i < n ? (uint8_t)digits[i] : '0');
+    }
+    v->text = buf_bytes(out);
+}
+
+static void normalize(const struct conversion *how, struct convert_scratch *scratch,
+                      struct converted *v)
 {
     enum value_kind kind = how->type.kind;
 
@@ -134,6 +173,8 @@ static void normalize(const struct conversion *how, struct converted *v)
         return;
     }
     v->text = text_trim(v->text);
+    if (kind == VALUE_NUMBER)
+        expand_exponent(&scratch->second, v);
     if (how->origin == ORIGIN_CSV && v->text.len == 0) {
         v->is_null = true;
     } else if (kind == VALUE_NUMBER && how->type.limit == 0) {
@@ -157,7 +198,7 @@ struct converted convert_value(const struct conversion *how, enum field_form for
     if (!v.is_null && how->origin != ORIGIN_CSV)
         decode(how, form, row_charset, scratch, &v);
     if (!v.is_null && v.problem == NULL)
-        normalize(how, &v);
+        normalize(how, scratch, &v);
     if (v.is_null)
         value_hash_null(io_hash);
     else if (v.problem == NULL)

@@ -36,6 +36,36 @@ static void skip_expression(struct statement *s)
         statement_skip(s);
 }
 
+/* Consumes what skip_expression() does, and returns a copy. */
+static struct expression take_expression(struct parser *p)
+{
+    const struct token *first = statement_peek(p->s, 0);
+    struct token *tokens;
+    size_t n;
+
+    skip_expression(p->s);
+    n = (size_t)(statement_peek(p->s, 0) - first);
+    tokens = arena_alloc(p->mem, (n + 1) * sizeof *tokens);
+    for (size_t i = 0; i < n; i++) {
+        struct bytes text = bytes_of(first[i].text, first[i].len + 1);
+
+        tokens[i] = first[i];
+        tokens[i].text = (const char *)arena_copy(p->mem, text).ptr;
+        if (first[i].has_double_quotes && p->table->has_ansi_quotes)
+            tokens[i].kind = TOKEN_QUOTED_NAME;
+    }
+    return (struct expression){tokens, n};
+}
+
+static void parse_check(struct parser *p, const char *name)
+{
+    struct source_check check = {name, take_expression(p)};
+
+    if (!statement_accept(p->s, "NOT ENFORCED"))
+        *ARRAY_PUSH(&p->table->checks) = check;
+    (void)statement_accept(p->s, "ENFORCED");
+}
+
 static void parse_type(struct parser *p, struct source_column *c)
 {
     struct statement *s = p->s;
@@ -58,31 +88,42 @@ static void parse_type(struct parser *p, struct source_column *c)
     statement_expect(s, ")");
 }
 
+static bool is_literal(const struct token *t)
+{
+    return t->kind == TOKEN_STRING || t->kind == TOKEN_NUMBER || t->kind == TOKEN_BINARY;
+}
+
 static void parse_default(struct parser *p, struct source_column *c)
 {
     struct statement *s = p->s;
-    const struct token *t = statement_peek(s, 0);
+    /* MySQL 8 prints the literal default of a TEXT, BLOB or JSON column in parentheses. */
+    size_t n_open = token_is_symbol(statement_peek(s, 0), '(');
+    const struct token *t = statement_peek(s, n_open);
+    size_t n_introducers = t->kind == TOKEN_WORD && t->text[0] == '_';
 
-    if (statement_accept(s, "NULL"))
+    if (statement_accept(s, "NULL") || statement_accept(s, "( NULL )"))
         return;
-    if (t->kind == TOKEN_WORD && t->text[0] == '_') /* a character set introducer */
-        t = (statement_skip(s), statement_peek(s, 0));
-    if (statement_at_any(s, "TRUE FALSE")) {
-        c->default_kind = DEFAULT_LITERAL;
-        c->default_form = FIELD_NUMBER;
-        c->default_value = bytes_str(token_is(t, "TRUE") ? "1" : "0");
-    } else if (t->kind == TOKEN_STRING || t->kind == TOKEN_NUMBER || t->kind == TOKEN_BINARY) {
+    t = statement_peek(s, n_open + n_introducers);
+    if (is_literal(t) &&
+        (n_open == 0 || token_is_symbol(statement_peek(s, n_introducers + 2), ')'))) {
         c->default_kind = DEFAULT_LITERAL;
         c->default_form = t->kind == TOKEN_STRING   ? FIELD_STRING
                           : t->kind == TOKEN_NUMBER ? FIELD_NUMBER
                                                     : FIELD_BINARY;
         c->default_value = arena_copy(p->mem, bytes_of(t->text, t->len + 1));
         c->default_value.len--;
+        if (n_open == 0 && n_introducers > 0)
+            statement_skip(s);
+    } else if (statement_at_any(s, "TRUE FALSE")) {
+        c->default_kind = DEFAULT_LITERAL;
+        c->default_form = FIELD_NUMBER;
+        c->default_value = bytes_str(token_is(t, "TRUE") ? "1" : "0");
     } else if (statement_at_any(s, "CURRENT_TIMESTAMP NOW LOCALTIME LOCALTIMESTAMP CURDATE")) {
         c->default_kind = DEFAULT_NOW;
     } else {
         c->default_kind = DEFAULT_EXPRESSION;
-        note(p, "the default expression of column", c->name);
+        c->expression = take_expression(p);
+        return;
     }
     skip_expression(s);
 }
@@ -92,11 +133,12 @@ static void parse_column_check(struct parser *p, struct source_column *c)
     struct statement *s = p->s;
 
     if (token_is(statement_peek(s, 1), "json_valid") && token_is(statement_peek(s, 4), ")") &&
-        token_is(statement_peek(s, 5), ")"))
+        token_is(statement_peek(s, 5), ")")) {
         c->holds_json = true;
-    else
-        note(p, "the check constraint of column", c->name);
-    statement_skip(s);
+        statement_skip(s);
+    } else {
+        parse_check(p, c->name);
+    }
 }
 
 static void add_column_key(struct parser *p, const struct source_column *c, enum key_kind kind)
@@ -113,13 +155,12 @@ static void parse_other_attribute(struct parser *p, struct source_column *c)
     struct statement *s = p->s;
 
     if (statement_accept(s, "ON UPDATE")) {
-        note(p, "ON UPDATE of column", c->name);
+        c->updates_time = true;
         skip_expression(s);
     } else if (statement_accept(s, "GENERATED ALWAYS AS") || statement_accept(s, "AS")) {
         c->generated = true;
-        note(p, "the expression of generated column", c->name);
         (void)statement_accept(s, "ROW");
-        statement_skip(s);
+        c->expression = take_expression(p);
     } else if (statement_accept(s, "COLUMN_FORMAT") || statement_accept(s, "STORAGE") ||
                statement_at_any(s, "NULL SIGNED VIRTUAL STORED PERSISTENT COMPRESSED VISIBLE")) {
         c->is_compressed |= statement_at_any(s, "COMPRESSED");
@@ -128,6 +169,7 @@ static void parse_other_attribute(struct parser *p, struct source_column *c)
         if (statement_peek(s, 0)->kind == TOKEN_WORD)
             note(p, arena_printf(p->mem, "%.64s of column", statement_peek(s, 0)->text), c->name);
         c->is_unsigned |= statement_at_any(s, "ZEROFILL");
+        p->table->has_unlogged_changes |= statement_at_any(s, "REFERENCES");
         statement_skip(s);
     }
 }
@@ -162,15 +204,17 @@ static void parse_attribute(struct parser *p, struct source_column *c)
 
 static struct source_column parse_column(struct parser *p)
 {
-    struct source_column c = {.name = statement_name(p->s, p->mem), .length = -1, .scale = -1};
+    struct source_column c = {.length = -1, .scale = -1};
 
+    p->table->has_ansi_quotes |= statement_peek(p->s, 0)->has_double_quotes;
+    c.name = statement_name(p->s, p->mem);
     parse_type(p, &c);
     while (!at_element_end(p->s) && !statement_at_any(p->s, "FIRST AFTER"))
         parse_attribute(p, &c);
     return c;
 }
 
-/* Parses an optional name and the parts. Returns false if a part is an expression. */
+/* Parses an optional name and the parts. Returns false if a part is not understood. */
 static bool parse_key_parts(struct parser *p, struct source_key *key)
 {
     struct statement *s = p->s;
@@ -187,12 +231,14 @@ static bool parse_key_parts(struct parser *p, struct source_key *key)
     do {
         struct key_part part = {.column = "expression"};
 
-        if (!token_is_symbol(statement_peek(s, 0), '('))
+        if (!token_is_symbol(statement_peek(s, 0), '(')) {
             part.column = statement_name(s, p->mem);
-        else
-            plain = false;
-        p->table->n_hidden_columns += !plain;
-        if (plain && statement_accept(s, "(")) {
+        } else {
+            part.expression = take_expression(p);
+            plain &= key->kind == KEY_INDEX || key->kind == KEY_UNIQUE;
+            p->table->n_hidden_columns++;
+        }
+        if (statement_accept(s, "(")) {
             part.prefix = (int)statement_number(s, INT_MAX);
             statement_expect(s, ")");
         }
@@ -273,6 +319,7 @@ static void parse_key(struct parser *p, const char *name)
         return;
     }
     note(p, unsupported, key.name);
+    p->table->loses_constraint |= key.kind != KEY_INDEX;
     source_key_fini(&key);
 }
 
@@ -285,7 +332,7 @@ static void parse_element(struct parser *p)
     if (statement_accept(s, "CONSTRAINT") && !statement_at_any(s, constraints))
         name = statement_name(s, p->mem);
     if (statement_accept(s, "CHECK")) {
-        note(p, "check constraint", name != NULL ? name : "without a name");
+        parse_check(p, name != NULL ? name : "row");
         skip_element(s);
     } else if (statement_accept(s, "PERIOD FOR")) {
         note(p, "period", statement_name(s, p->mem));

@@ -22,7 +22,7 @@ static enum status check_verification(const struct import_plan *p, struct err *e
     return ST_OK;
 }
 
-/* Sets *out_complete if no row was rejected and all foreign keys are valid. */
+/* Sets *out_complete if no row was rejected and all defaults and constraints are in force. */
 static enum status run(struct mrd_conn *c, struct import_plan *p, bool *out_complete,
                        struct err *err)
 {
@@ -38,7 +38,7 @@ static enum status run(struct mrd_conn *c, struct import_plan *p, bool *out_comp
     TRY(check_verification(p, err));
     TRY(tables_finish(c, p, &n_failed_keys, err));
     report_notes(p, &n_notes_printed);
-    *out_complete = n_failed_keys == 0;
+    *out_complete = n_failed_keys == 0 && !p->loses_meaning;
     for (size_t i = 0; i < p->tables.n; i++)
         *out_complete &= p->tables.items[i]->n_rejected == 0;
 out:

@@ -223,11 +223,19 @@ static enum status read_number(struct lexer *lx, struct err *err)
     return ST_OK;
 }
 
+static bool at_number(struct scanner *in)
+{
+    size_t n = scanner_peek(in, 0) == '-';
+
+    return text_is_digit(scanner_peek(in, n + (scanner_peek(in, n) == '.')));
+}
+
 static enum status read_token(struct lexer *lx, struct err *err)
 {
     struct scanner *in = &lx->in;
     int c = scanner_peek(in, 0);
 
+    lx->token.has_double_quotes = c == '"';
     if (c == EOF) {
         lx->token.kind = TOKEN_END_OF_INPUT;
         return scanner_status(in, err);
@@ -241,7 +249,7 @@ static enum status read_token(struct lexer *lx, struct err *err)
         lx->token.kind = c == '`' ? TOKEN_QUOTED_NAME : TOKEN_STRING;
         return read_quoted(lx, err);
     }
-    if (text_is_digit(c) || (c == '-' && text_is_digit(scanner_peek(in, 1))))
+    if (at_number(in))
         return read_number(lx, err);
     if (((c | 0x20) == 'x' || (c | 0x20) == 'b') && scanner_peek(in, 1) == '\'') {
         in->at++;

@@ -25,6 +25,7 @@ struct token {
     const char *text; /* has a terminating zero, and may contain others */
     size_t len;       /* a token longer than twice ROW_BYTES_MAX is truncated */
     int64_t line;
+    bool has_double_quotes; /* a string, or a name under the sql_mode ANSI_QUOTES */
 };
 
 struct lexer {

@@ -108,10 +108,26 @@ static bool is_transient(unsigned code)
            code == ER_LOCK_DEADLOCK || code == ER_TABLE_DEF_CHANGED;
 }
 
+/* Returns a replacement for a message that would quote a value, or NULL. */
+static const char *describe_without_value(unsigned code)
+{
+    enum { ER_MYSQL_INVALID_JSON = 3140 };
+
+    if (code == ER_DUP_ENTRY || code == ER_DUP_ENTRY_WITH_KEY_NAME)
+        return "duplicate entry for a unique key";
+    if (code == ER_TRUNCATED_WRONG_VALUE || code == ER_TRUNCATED_WRONG_VALUE_FOR_FIELD ||
+        code == ER_ILLEGAL_VALUE_FOR_TYPE || code == ER_WRONG_VALUE ||
+        code == ER_INVALID_CHARACTER_STRING || code == ER_MYSQL_INVALID_JSON)
+        return "incorrect value for a column";
+    return NULL;
+}
+
 static enum status server_error(const struct mysql_client *c, struct err *err)
 {
     unsigned code = c->lib.error_code(c->mysql);
 
+    if (describe_without_value(code) != NULL)
+        return import_error(err, "%s (error %u)", describe_without_value(code), code);
     return err_set(err, is_transient(code) ? ST_RETRY : ST_REJECT,
                    code == ER_NO_SUCH_TABLE     ? SQLSTATE_UNDEFINED_TABLE
                    : code == ER_BAD_FIELD_ERROR ? SQLSTATE_UNDEFINED_COLUMN

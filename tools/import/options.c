@@ -68,7 +68,7 @@ static const char usage[] =
     "$MYSQL_PWD.\n"
     "\n"
     "Exit codes: 0 all rows are imported and verified; 1 the import failed; 2 no connection; 3 it\n"
-    "is verified, but rows were rejected or a foreign key is missing or not valid, or a\n"
+    "is verified, but rows were rejected or a default or constraint is not in force, or a\n"
     "comparison has found differences; 64 invalid flags.\n";
 
 enum flag {

@@ -60,6 +60,7 @@ static uint64_t fingerprint(const struct source_table *t)
         sum += XXH3_64bits_withSeed(c->default_value.ptr, c->default_value.len,
                                     hash_string(c->name, flags));
     }
+    sum += t->checks.n;
     for (size_t k = 0; k < t->keys.n; k++) {
         const struct source_key *key = &t->keys.items[k];
         uint64_t hash = key->kind;
@@ -154,6 +155,7 @@ static enum status add_stream(struct import_plan *p, const struct source *source
     }
     if (own->next_id > t->next_id)
         t->next_id = own->next_id;
+    p->loses_meaning |= own->loses_constraint;
     for (size_t i = 0; i < own->notes.n; i++)
         import_plan_note(p, "table %s: %s", t->name, own->notes.items[i]);
     if (check_columns(own, scratch, err) != ST_OK)
@@ -309,6 +311,7 @@ void import_plan_fini(struct import_plan *p)
 {
     for (size_t i = 0; i < p->tables.n; i++) {
         ARRAY_FINI(&p->tables.items[i]->indexes);
+        ARRAY_FINI(&p->tables.items[i]->rules);
         ARRAY_FINI(&p->tables.items[i]->foreign_keys);
     }
     for (size_t i = 0; i < p->schemas.n; i++)

@@ -42,8 +42,10 @@ struct target_table {
     struct target_column *columns;
     size_t n_columns;
     const char *column_list; /* quoted */
+    const char *copy_sql;    /* COPY FROM for the columns that are not generated */
     const char *create_sql;  /* the table, its indexes and its comments */
     struct strings indexes;  /* the CREATE INDEX statements of create_sql */
+    struct strings rules;    /* its statements that add checks and triggers */
     struct {
         ARRAY_OF(struct foreign_key)
     } foreign_keys;
@@ -87,6 +89,7 @@ struct import_plan {
         ARRAY_OF(struct stream)
     } streams; /* those of one source are adjacent */
     struct strings notes;
+    bool loses_meaning; /* a default or a constraint is not translated */
 };
 
 /* Reads and merges the definitions of all sources. Needs import_plan_fini() even if it fails. */
@@ -103,5 +106,7 @@ const char *import_plan_target_name(struct import_plan *p, const char *source_na
 bool import_plan_selects(const struct import_options *o, const char *name);
 
 #define import_plan_note(p, ...) strings_add_once(&(p)->notes, &(p)->mem, __VA_ARGS__)
+/* Adds a note about a default or a constraint that is not translated. */
+#define import_plan_loss(p, ...) ((p)->loses_meaning = true, import_plan_note(p, __VA_ARGS__))
 
 #endif

@@ -16,6 +16,7 @@ enum charset { CHARSET_UTF8, CHARSET_LATIN1, CHARSET_BINARY, CHARSET_OTHER };
 enum field_form {
     FIELD_NULL,
     FIELD_STRING, /* in the row's character set, unless the column is binary */
+    FIELD_UTF8,   /* a string that names this character set */
     FIELD_NUMBER, /* an unquoted number of a dump */
     FIELD_BINARY  /* the bytes that the column stores */
 };

@@ -27,6 +27,7 @@ static void table_fini(struct source_table *t)
         source_key_fini(&t->keys.items[i]);
     ARRAY_FINI(&t->columns);
     ARRAY_FINI(&t->keys);
+    ARRAY_FINI(&t->checks);
     ARRAY_FINI(&t->notes);
 }
 

@@ -13,6 +13,19 @@ struct strings {
     ARRAY_OF(const char *)
 };
 
+struct token;
+
+/* The tokens of an expression, which is translated once all columns are known. */
+struct expression {
+    const struct token *tokens;
+    size_t n_tokens; /* 0 if there is none */
+};
+
+struct source_check {
+    const char *name;
+    struct expression condition;
+};
+
 enum default_kind { DEFAULT_NONE, DEFAULT_LITERAL, DEFAULT_NOW, DEFAULT_EXPRESSION };
 
 struct source_column {
@@ -29,12 +42,15 @@ struct source_column {
     enum default_kind default_kind;
     enum field_form default_form;
     struct bytes default_value;
+    struct expression expression; /* of a generated column, or of DEFAULT_EXPRESSION */
+    bool updates_time;            /* ON UPDATE CURRENT_TIMESTAMP */
 };
 
 struct key_part {
     const char *column;
     int prefix; /* indexed characters or bytes; 0 for all */
     bool descending;
+    struct expression expression; /* in place of the column, in an index */
 };
 
 enum key_kind { KEY_PRIMARY, KEY_UNIQUE, KEY_INDEX, KEY_FOREIGN };
@@ -58,6 +74,11 @@ struct source_table {
     struct {
         ARRAY_OF(struct source_key)
     } keys;
+    struct {
+        ARRAY_OF(struct source_check)
+    } checks;
+    bool has_ansi_quotes;  /* its definition has names in double quotes */
+    bool loses_constraint; /* one of its notes is about a constraint */
     const char *charset, *collation, *comment, *engine;
     /* A server's CREATE TABLE, followed by the statements of its log that have extended it. */
     struct bytes sql;

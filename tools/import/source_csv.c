@@ -18,6 +18,7 @@ struct csv {
     int delimiter;
     size_t n_columns; /* 0 until the header is read */
     struct buf field;
+    bool has_first_line, ends_in_delimiter; /* if the first line does, all must */
 };
 
 static bool is_line_end(int c)
@@ -164,6 +165,21 @@ static enum status read_record(struct csv *c, struct row *row, struct err *err)
     return st;
 }
 
+/* Removes the empty field after a delimiter that ends the line. */
+static enum status drop_last_field(struct csv *c, struct row *row, struct err *err)
+{
+    bool is_empty = row->fields.n > 1 && row_value(row, row->fields.n - 1).len == 0;
+
+    if (!c->has_first_line)
+        c->ends_in_delimiter = is_empty && row->fields.n > c->n_columns;
+    c->has_first_line = true;
+    if (c->ends_in_delimiter && !is_empty)
+        return import_error(err, "line %" PRId64 " does not end in a delimiter like the first one",
+                            row->line);
+    row->fields.n -= c->ends_in_delimiter;
+    return ST_OK;
+}
+
 static enum status add_column(struct csv *c, struct row *row, struct bytes name, struct err *err)
 {
     name = text_trim(name);
@@ -201,6 +217,8 @@ static enum status read_header(struct csv *c, struct row *row, struct err *err)
     st = read_record(c, row, err);
     if (st == ST_NOTFOUND)
         return import_error(err, "the file is empty");
+    if (st == ST_OK)
+        st = drop_last_field(c, row, err);
     for (size_t i = 0; st == ST_OK && i < row->fields.n; i++)
         st = add_column(c, row, row_value(row, i), err);
     return st;
@@ -213,6 +231,8 @@ static enum status csv_next(void *reader, struct row *row, struct err *err)
 
     if (st == ST_OK)
         st = read_record(c, row, err);
+    if (st == ST_OK)
+        st = drop_last_field(c, row, err);
     if (st != ST_OK || row->fields.n == c->n_columns)
         return st;
     (void)import_error(err, "line %" PRId64 " has %zu fields, but the header has %zu", row->line,

@@ -83,31 +83,62 @@ out:
     return st;
 }
 
-static enum status read_value(struct dump *d, struct row *row, struct err *err)
+/* Reads a literal, which can follow the name of its character set. */
+static enum status read_literal(struct dump *d, struct row *row, struct err *err)
 {
     const struct token *t = &d->lexer.token;
-    bool is_binary = false;
+    bool is_binary = token_is(t, "_binary");
+    bool is_utf8 = t->kind == TOKEN_WORD &&
+                   text_in_list(bytes_of(t->text, t->len), "N _utf8 _utf8mb3 _utf8mb4");
 
-    if (lexer_next(&d->lexer, err) != ST_OK)
+    if ((is_binary || is_utf8) && lexer_next(&d->lexer, err) != ST_OK)
         return err->st;
-    if (token_is(t, "_binary")) {
-        is_binary = true;
-        if (lexer_next(&d->lexer, err) != ST_OK)
-            return err->st;
-    }
-    if (row->fields.n == ROW_FIELDS_MAX)
-        return syntax_error(d, "at most 4096 values", err);
     if (t->kind == TOKEN_NUMBER)
         row_add(row, FIELD_NUMBER, bytes_of(t->text, t->len));
+    else if (is_utf8 && (t->kind == TOKEN_STRING || t->kind == TOKEN_BINARY))
+        row_add(row, FIELD_UTF8, bytes_of(t->text, t->len));
     else if (t->kind == TOKEN_STRING && !is_binary)
         row_add(row, FIELD_STRING, bytes_of(t->text, t->len));
     else if (t->kind == TOKEN_STRING || t->kind == TOKEN_BINARY)
         row_add(row, FIELD_BINARY, bytes_of(t->text, t->len));
     else if (token_is(t, "NULL"))
         row_add(row, FIELD_NULL, bytes_str(""));
+    else if (token_is(t, "TRUE") || token_is(t, "FALSE"))
+        row_add(row, FIELD_NUMBER, bytes_str(token_is(t, "TRUE") ? "1" : "0"));
     else
         return syntax_error(d, "a literal value", err);
     return lexer_next(&d->lexer, err);
+}
+
+static enum status expect(struct dump *d, const char *text, struct err *err)
+{
+    return token_is(&d->lexer.token, text) ? lexer_next(&d->lexer, err)
+                                           : syntax_error(d, text, err);
+}
+
+/* mydumper writes JSON as CONVERT("..." USING UTF8MB4), which relabels bytes without changes. */
+static enum status read_value(struct dump *d, struct row *row, struct err *err)
+{
+    struct field *field;
+    enum status st;
+
+    TRY(lexer_next(&d->lexer, err));
+    if (row->fields.n == ROW_FIELDS_MAX)
+        return syntax_error(d, "at most 4096 values", err);
+    if (!token_is(&d->lexer.token, "CONVERT"))
+        return read_literal(d, row, err);
+    TRY(lexer_next(&d->lexer, err));
+    TRY(expect(d, "(", err));
+    TRY(read_literal(d, row, err));
+    TRY(expect(d, "USING", err));
+    TRY(expect(d, "utf8mb4", err));
+    TRY(expect(d, ")", err));
+    field = &row->fields.items[row->fields.n - 1];
+    if (field->form == FIELD_BINARY ||
+        (field->form == FIELD_STRING && d->charset == CHARSET_BINARY))
+        field->form = FIELD_UTF8;
+out:
+    return st;
 }
 
 /* Reads one row, and the comma or delimiter after it. */

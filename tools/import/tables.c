@@ -106,6 +106,15 @@ static enum status describe_table(struct mrd_conn *c, void *arg, struct err *err
         text_put_quoted(&list, '"', t->columns[i].name);
     }
     t->column_list = arena_strdup(&s->plan->mem, text_of(&list));
+    buf_reset(&list);
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].is_generated)
+            continue;
+        buf_put_str(&list, list.len > 0 ? ", " : "");
+        text_put_quoted(&list, '"', t->columns[i].name);
+    }
+    t->copy_sql =
+        arena_printf(&s->plan->mem, "COPY %s (%s) FROM STDIN", t->sql_name, text_of(&list));
 out:
     buf_fini(&list);
     mrd_rows_close(attributes);

@@ -28,7 +28,8 @@ static bool hash_row(void *arg, const char *data, size_t len)
         struct bytes field = bytes_of(data, (size_t)((tab != NULL ? tab : end) - data));
 
         data += field.len + 1;
-        if (bytes_eq(field, bytes_str("\\N"))) {
+        if (bytes_eq(field, bytes_str("\\N")) ||
+            s->table->columns[i].n_converted[RULE_GENERATED_VALUE_COMPUTED] > 0) {
             value_hash_null(&hash);
             continue;
         }

@@ -308,7 +308,9 @@ static bool read_columns(struct binlog_table *t, struct arena *mem)
         metadata = rd_of(part);
         read_labels(t, field == METADATA_SET_LABELS ? TYPE_SET : TYPE_ENUM, &metadata, mem);
     }
-    return !r.bad && !metadata.bad;
+    if (r.bad || metadata.bad)
+        t->columns = NULL;
+    return t->columns != NULL;
 }
 
 enum status binlog_read_row(struct binlog *log, struct binlog_event *event,

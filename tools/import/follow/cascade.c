@@ -52,6 +52,25 @@ bool cascade_is_needed(const struct shard *s, const struct followed_table *t, co
     return false;
 }
 
+bool cascade_may_miss_rows(const struct table_set *set, const struct followed_table *t)
+{
+    for (size_t k = 0; k < t->definition->keys.n; k++) {
+        const struct source_key *key = &t->definition->keys.items[k];
+        const struct followed_table *parent =
+            key_cascades(key) ? table_set_find(set, key->parent) : NULL;
+
+        for (size_t i = 0; parent != NULL && i < key->parts.n; i++) {
+            const char *type = source_table_column(t->definition, key->parts.items[i].column)->type;
+
+            if (text_in_list(bytes_str(type), "char varchar"))
+                return true;
+        }
+        if (parent != NULL && parent != t && cascade_may_miss_rows(set, parent))
+            return true;
+    }
+    return false;
+}
+
 static void put_statement(struct buf *sql, const struct parent_change *p,
                           const struct followed_table *child, const struct source_key *key,
                           const char *action, struct arena *mem)

@@ -50,6 +50,11 @@ static int compare_tables(const void *left, const void *right)
     return (a->table > b->table) - (a->table < b->table);
 }
 
+static bool ends_table(const struct changes *c, size_t i)
+{
+    return i + 1 == c->list.n || c->list.items[i + 1].table != c->list.items[i].table;
+}
+
 static void clear(struct changes *c)
 {
     c->list.n = 0;
@@ -71,8 +76,7 @@ static enum status visit_keys(struct changes *c, bool only_existing, changes_vis
 
         if (change->may_exist || !only_existing)
             chunk[n++] = change->record;
-        if (n > 0 &&
-            (n == CHUNK_ROWS_MAX || i + 1 == c->list.n || change[1].table != change->table)) {
+        if (n > 0 && (n == CHUNK_ROWS_MAX || ends_table(c, i))) {
             st = visit(arg, change->table, chunk, n, err);
             n = 0;
         }
@@ -116,8 +120,8 @@ static enum status copy_lines(struct shard *s, const struct followed_table *t, s
 {
     struct rd lines = rd_of(text);
     const struct mrd_copy io = {.read = read_lines, .arg = &lines};
-    enum status st =
-        destination_status(s->destination, mrd_copy(s->destination, t->copy_sql, &io, NULL), err);
+    enum status st = destination_status(
+        s->destination, mrd_copy(s->destination, t->target->copy_sql, &io, NULL), err);
     const char *sqlstate = err->sqlstate;
 
     if (st != ST_REJECT)
@@ -148,7 +152,7 @@ enum status changes_write(struct changes *c, struct shard *s, struct err *err)
 
         if (!change->is_deleted)
             record_put_copy_line(&lines, change->table, change->record);
-        if (lines.len > 0 && (i + 1 == c->list.n || change[1].table != change->table)) {
+        if (lines.len > 0 && ends_table(c, i)) {
             TRY(copy_lines(s, change->table, buf_bytes(&lines), err));
             buf_reset(&lines);
         }

@@ -44,7 +44,10 @@ enum status changes_visit(struct changes *c, changes_visitor visit, void *arg, s
  * NULL for a delete. InnoDB does not log the actions of foreign keys. */
 bool cascade_is_needed(const struct shard *s, const struct followed_table *t, const char **old,
                        const char **new);
-/* Repeats those actions in the shard's transaction. All earlier changes must be written. */
+/* Returns whether a cascade reaches the table through a text key. The source matches those by its
+ * collation, which can also ignore accents and trailing blanks. */
+bool cascade_may_miss_rows(const struct table_set *set, const struct followed_table *t);
+/* Repeats the actions in the shard's transaction. All earlier changes must be written. */
 enum status cascade_apply(struct shard *s, const struct followed_table *t, const char **old,
                           const char **new, struct err *err);
 

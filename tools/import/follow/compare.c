@@ -206,8 +206,9 @@ enum status compare_rows(struct shard *s, int64_t as_of_ns, struct gtid_set *io_
     TRY(destination_run(s->destination, err, "BEGIN AS OF SYSTEM TIME %" PRId64, as_of_ns));
     if (io_since != NULL)
         TRY(replay_visit(s, io_since, &s->position, compare_keys, &c, err));
-    for (size_t i = 0; io_since == NULL && i < s->tables->n; i++)
-        TRY(compare_table(&c, &s->tables->items[i], err));
+    for (size_t i = 0; i < s->tables->n; i++)
+        if (io_since == NULL || cascade_may_miss_rows(s->tables, &s->tables->items[i]))
+            TRY(compare_table(&c, &s->tables->items[i], err));
     TRY(destination_run(s->destination, err, "COMMIT"));
     TRY(mysql_client_run(s->server.client, "ROLLBACK", err));
     TRY(destination_run(s->destination, err,
@@ -250,9 +251,6 @@ enum status compare_align(struct shard *s, int64_t *out_ns, struct err *err)
     if (s->state == SHARD_FOLLOWING) {
         TRY(server_begin_snapshot(&s->server, &snapshot, err));
         TRY(replay_apply(s, &snapshot, err));
-        if (!gtid_set_includes(&snapshot, &s->position))
-            TRY(err_set(err, ST_RETRY, SQLSTATE_DATA_EXCEPTION,
-                        "the snapshot is older than the applied position"));
     }
     s->holds = false;
     TRY(shard_commit(s, err));

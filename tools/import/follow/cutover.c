@@ -25,22 +25,32 @@ struct cutover {
     } advanced_to; /* by table: no lower value will come from its sequence */
 };
 
+/* Reads the highest id that the source has assigned, also to a row that is gone. */
+static enum status read_counter(struct shard *s, const struct followed_table *t, int64_t *out_used,
+                                struct err *err)
+{
+    static const char option[] = " AUTO_INCREMENT=";
+    const char *sql = arena_printf(&s->mem, "SHOW CREATE TABLE %s",
+                                   text_quoted(&s->mem, '`', t->definition->name));
+    const char *at = NULL;
+    struct bytes shown[2];
+    enum status st = mysql_client_values(s->server.client, sql, &s->mem, shown, 2, err);
+
+    if (st == ST_OK && shown[1].ptr != NULL)
+        at = strstr((const char *)shown[1].ptr, "\n) ENGINE=");
+    at = at != NULL ? strstr(at, option) : NULL;
+    *out_used = at != NULL ? strtoll(at + strlen(option), NULL, 10) - 1 : 0;
+    return st;
+}
+
 static enum status advance_sequence(struct shard *s, const struct followed_table *t,
                                     const struct target_column *c, int64_t *io_advanced_to,
                                     struct err *err)
 {
-    struct bytes highest;
     int64_t used;
     enum status st;
 
-    TRY(mysql_client_values(s->server.client,
-                            arena_printf(&s->mem, "SELECT max(%s) FROM %s",
-                                         text_quoted(&s->mem, '`', c->source->name),
-                                         text_quoted(&s->mem, '`', t->definition->name)),
-                            &s->mem, &highest, 1, err));
-    used = highest.ptr != NULL ? strtoll((const char *)highest.ptr, NULL, 10) : 0;
-    if (used < t->definition->next_id - 1)
-        used = t->definition->next_id - 1;
+    TRY(read_counter(s, t, &used, err));
     if (used < *io_advanced_to)
         return ST_OK;
     /* The lead also covers the values that other sessions take between the read and the write. */

@@ -1,5 +1,7 @@
 #include "tools/import/follow/log_statement.h"
 
+#include <xxhash.h>
+
 #include "tools/import/error.h"
 #include "tools/import/statement.h"
 #include "tools/import/text.h"
@@ -120,6 +122,16 @@ static enum statement_effect classify_definition(struct classifier *c)
     return EFFECT_NONE;
 }
 
+static enum statement_effect take_xid(struct classifier *c, enum statement_effect effect)
+{
+    while (!statement_ended(&c->s)) {
+        const struct token *t = statement_take(&c->s);
+
+        c->out->xid = XXH3_64bits_withSeed(t->text, t->len, c->out->xid);
+    }
+    return effect;
+}
+
 static enum statement_effect classify(struct classifier *c)
 {
     struct statement *s = &c->s;
@@ -129,9 +141,14 @@ static enum statement_effect classify(struct classifier *c)
             statement_skip(s);
     if (statement_accept(s, "BEGIN") || statement_accept(s, "XA START"))
         return EFFECT_BEGIN;
-    if (statement_accept(s, "COMMIT") || statement_accept(s, "XA COMMIT") ||
-        statement_accept(s, "XA ROLLBACK"))
-        return EFFECT_COMMIT; /* The rows of an XA transaction come earlier, with its PREPARE. */
+    if (statement_accept(s, "COMMIT"))
+        return EFFECT_COMMIT;
+    if (statement_accept(s, "XA END"))
+        return take_xid(c, EFFECT_XA_END);
+    if (statement_accept(s, "XA COMMIT"))
+        return take_xid(c, EFFECT_XA_COMMIT);
+    if (statement_accept(s, "XA ROLLBACK"))
+        return take_xid(c, EFFECT_XA_ROLLBACK);
     if (statement_accept(s, "ROLLBACK"))
         return statement_ended(s) ? EFFECT_ROLLBACK : EFFECT_UNDO;
     if (statement_at_any(s, "CREATE ALTER DROP RENAME"))

@@ -12,8 +12,11 @@ enum statement_effect {
     EFFECT_NONE,
     EFFECT_BEGIN,
     EFFECT_COMMIT,
-    EFFECT_ROLLBACK,    /* of the transaction */
-    EFFECT_UNDO,        /* to a savepoint */
+    EFFECT_ROLLBACK,  /* of the transaction */
+    EFFECT_UNDO,      /* to a savepoint */
+    EFFECT_XA_END,    /* of a transaction that is then prepared */
+    EFFECT_XA_COMMIT, /* of one that was prepared under an earlier GTID */
+    EFFECT_XA_ROLLBACK,
     EFFECT_NEW_TABLE,   /* the database may have a table that is not followed yet */
     EFFECT_TRUNCATE,    /* of a followed table */
     EFFECT_ALTER,       /* of a followed table, which may be an addition */
@@ -23,6 +26,7 @@ enum statement_effect {
 
 struct log_statement {
     enum statement_effect effect;
+    uint64_t xid;          /* the hash of an XA transaction's name */
     struct strings tables; /* the followed ones that it changes; valid until those are redefined */
 };
 

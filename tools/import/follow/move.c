@@ -129,11 +129,49 @@ static enum status load(struct shard *s, void *arg, struct err *err)
     return shard_load(s, err);
 }
 
+static bool has_more_than(const struct table_set *set, const struct table_set *first)
+{
+    for (size_t i = 0; i < set->n; i++) {
+        const struct followed_table *t = table_set_find(first, set->items[i].definition->name);
+
+        if (t == NULL || t->definition->keys.n != set->items[i].definition->keys.n)
+            return true;
+    }
+    return false;
+}
+
+static enum status finish_tables(struct shard *s, bool *io_complete, struct err *err)
+{
+    struct import_plan *p = &s->tables->plan;
+    size_t n_failed_keys = 0, n_notes_printed = p->loses_meaning ? 0 : p->notes.n;
+    enum status st = tables_finish(s->destination, p, &n_failed_keys, err);
+
+    report_notes(p, &n_notes_printed);
+    *io_complete &= n_failed_keys == 0 && !p->loses_meaning;
+    return st;
+}
+
+static enum status report_waiting_indexes(const struct shard *s, bool *io_complete, struct err *err)
+{
+    struct mrd_rows *rows;
+    enum status st = destination_query(s->destination, &rows, err,
+                                       "SELECT statement FROM %s." UNIQUE_INDEXES " GROUP BY 1"
+                                       " HAVING bool_or(is_added) AND count(*) < %zu ORDER BY 1",
+                                       s->sql_schema, s->options->sources.n);
+
+    while (st == ST_OK && mrd_next(rows) == MRD_OK) {
+        report_line(stdout, "note: only some sources have run: %s", mrd_get_text(rows, 0));
+        *io_complete = false;
+    }
+    mrd_rows_close(rows);
+    return st;
+}
+
 /* Ends a move in which all sources are cut over, or abandons one in which none is. */
 static enum status finish_move(struct runner *runners, size_t n, bool *io_complete, struct err *err)
 {
     struct shard *first = &runners[0].shard;
-    size_t n_cut_over = 0, n_followed = 0, n_failed_keys = 0, n_notes_printed;
+    size_t n_cut_over = 0, n_followed = 0;
     enum status st;
 
     for (size_t i = 0; i < n; i++) {
@@ -145,13 +183,13 @@ static enum status finish_move(struct runner *runners, size_t n, bool *io_comple
         (void)import_error(err, "%zu of %zu sources are cut over", n_cut_over, n);
         return err_hint(err, "Cut over all sources, or revert all.");
     }
-    n_notes_printed = first->tables->plan.notes.n;
+    for (size_t i = 0; n_cut_over == n && i < n; i++)
+        if (i == 0 || has_more_than(runners[i].shard.tables, first->tables))
+            TRY(finish_tables(&runners[i].shard, io_complete, err));
     if (n_cut_over == n)
-        TRY(tables_finish(first->destination, &first->tables->plan, &n_failed_keys, err));
-    report_notes(&first->tables->plan, &n_notes_printed);
+        TRY(report_waiting_indexes(first, io_complete, err));
     TRY(destination_transaction(first->destination, drop_state, first, err));
     report_line(stdout, "the move is %s", n_cut_over == n ? "finished" : "abandoned");
-    *io_complete &= n_failed_keys == 0;
 out:
     return st;
 }

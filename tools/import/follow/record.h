@@ -23,11 +23,11 @@ struct followed_table {
     const struct source_table *definition;
     struct target_table *target;
     enum table_phase phase;
-    const char *resume;   /* the source's condition for the rows that are not copied yet, or NULL */
-    const char *owner;    /* the destination's condition for the rows of this source */
-    const char *shard;    /* the value of the shard column, or NULL if there is none */
-    const char *copy_sql; /* COPY ... FROM STDIN */
-    size_t *key;          /* the columns of the primary key, with the shard column */
+    const char *resume; /* the source's condition for the rows that are not copied yet, or NULL */
+    const char *owner;  /* the destination's condition for the rows of this source */
+    const char *shard;  /* the value of the shard column, or NULL if there is none */
+    bool is_described;  /* `target` has the types of the destination */
+    size_t *key;        /* the columns of the primary key, with the shard column */
     size_t n_key;
     bool is_cascade_parent; /* a cascading foreign key references it */
 };

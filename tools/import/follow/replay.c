@@ -8,6 +8,7 @@
 
 /* The longest that changes are collected, and the interval of the status of an idle source. */
 enum { BATCH_MS = 200, IDLE_COMMIT_MS = 1000 };
+enum { HISTORY_WAIT_S = 10 };
 
 struct replay {
     struct shard *shard;
@@ -19,6 +20,9 @@ struct replay {
     struct changes changes;
     struct row row;
     struct convert_scratch scratch;
+    struct {
+        ARRAY_OF(uint64_t)
+    } prepared; /* XA transactions that were read, and that have written no followed table */
     int64_t committed_ns;
     bool is_dirty; /* the position has moved since the last commit */
     /* The current transaction of the source. */
@@ -171,6 +175,27 @@ out:
     return st;
 }
 
+/* The rows of an XA transaction are logged when it is prepared. If that was before the start of
+ * this reading, they can be missing from both the snapshot and the applied log. */
+static enum status resolve_prepared(struct replay *r, const struct log_statement *statement,
+                                    struct err *err)
+{
+    struct shard *s = r->shard;
+
+    r->has_begin = false;
+    for (size_t i = 0; i < r->prepared.n; i++) {
+        if (r->prepared.items[i] == statement->xid) {
+            ARRAY_REMOVE(&r->prepared, i);
+            return ST_OK;
+        }
+    }
+    if (statement->effect == EFFECT_XA_ROLLBACK || log_statement_is_skipped(s, &r->id))
+        return ST_OK;
+    (void)import_error(err, "stopped before the commit of an XA transaction with unknown rows");
+    return err_hint(err, "Follow with --skip %d/%s, and --recopy for each table that it wrote.",
+                    s->source->shard, gtid_text(&r->id, &s->mem));
+}
+
 static enum status read_statement(struct replay *r, const struct binlog_event *e, struct err *err)
 {
     struct log_statement statement;
@@ -189,6 +214,13 @@ static enum status read_statement(struct replay *r, const struct binlog_event *e
         break;
     case EFFECT_COMMIT:
         r->has_begin = false;
+        break;
+    case EFFECT_XA_END:
+        *ARRAY_PUSH(&r->prepared) = statement.xid;
+        break;
+    case EFFECT_XA_COMMIT:
+    case EFFECT_XA_ROLLBACK:
+        st = resolve_prepared(r, &statement, err);
         break;
     case EFFECT_NEW_TABLE:
         if (r->visit == NULL)
@@ -247,12 +279,17 @@ static bool is_done(const struct replay *r)
     return r->shard->state == SHARD_COPYING;
 }
 
-/* A source that lacks an applied transaction has lost it, or is a replica that lags. */
+/* A source that lacks an applied transaction has lost it, or is a replica that lags. MySQL sends a
+ * transaction shortly before it counts as committed, so the check waits a little. */
 static enum status check_history(struct replay *r, struct err *err)
 {
+    int64_t deadline_ns = mono_now() + (int64_t)HISTORY_WAIT_S * NS_PER_S;
     struct gtid_set committed = {0};
-    enum status st = server_position(&r->shard->server, &committed, NULL, err);
+    enum status st;
 
+    while ((st = server_position(&r->shard->server, &committed, NULL, err)) == ST_OK &&
+           !gtid_set_includes(&committed, r->position) && mono_now() < deadline_ns)
+        mono_sleep_until(mono_now() + (int64_t)BATCH_MS * NS_PER_MS);
     if (st == ST_OK && !gtid_set_includes(&committed, r->position)) {
         (void)import_error(err, "the server lacks transactions that are applied in Meridian");
         st = err_hint(err, "Give a server that has them, or follow with --recopy '%d/*'.",
@@ -270,16 +307,21 @@ static enum status read_log(struct replay *r, struct err *err)
     enum status st;
 
     TRY(check_history(r, err));
+    /* The log can be ahead of what a new snapshot sees. */
+    if (r->until != NULL && !gtid_set_includes(r->until, r->position))
+        return err_set(err, ST_RETRY, SQLSTATE_DATA_EXCEPTION,
+                       "the snapshot is older than the applied position");
     if (is_done(r))
         return ST_OK;
     TRY(server_open_log(&r->shard->server, r->position, &c, err));
     while (!is_done(r)) {
         st = mysql_client_event(c, &data, err);
+        if (st == ST_OK)
+            st = binlog_parse(&r->log, data, &event, err);
         if (st == ST_REJECT)
-            (void)err_hint(err, "If the log is purged, follow with --recopy '%d/*'.",
+            (void)err_hint(err, "If the log is purged or unreadable, follow with --recopy '%d/*'.",
                            r->shard->source->shard);
         TRY(st);
-        TRY(binlog_parse(&r->log, data, &event, err));
         TRY(handle_event(r, &event, err));
         if (!r->is_open && is_older(r, r->is_dirty ? BATCH_MS : IDLE_COMMIT_MS))
             TRY(commit(r, err));
@@ -301,6 +343,7 @@ static enum status run(struct replay *r, struct err *err)
     binlog_fini(&r->log);
     changes_fini(&r->changes);
     row_fini(&r->row);
+    ARRAY_FINI(&r->prepared);
     convert_scratch_fini(&r->scratch);
     return st;
 }

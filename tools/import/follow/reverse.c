@@ -161,11 +161,33 @@ static void put_tuple(struct buf *sql, const struct followed_table *t, const cha
     buf_put_u8(sql, ')');
 }
 
+/* Inserts the rows from *io_at on that fit into a statement of about `max_bytes`. */
+static enum status insert_rows(struct reversal *r, const struct followed_table *t, size_t *io_at,
+                               size_t max_bytes, struct err *err)
+{
+    const char *separator = " VALUES ";
+    size_t at = *io_at;
+    enum status st;
+
+    buf_printf(&r->sql, "INSERT INTO %s ", text_quoted(&r->mem, '`', t->definition->name));
+    put_tuple(&r->sql, t, NULL);
+    do {
+        buf_put_str(&r->sql, separator);
+        put_tuple(&r->sql, t, r->rows.items[at++]);
+        separator = ",";
+    } while (at < r->rows.n && r->sql.len < max_bytes);
+    st = run_sql(r, err);
+    if (st == ST_OK)
+        *io_at = at;
+    return st;
+}
+
 /* A key can occur in several chunks, so the rows are deleted once more. */
 static enum status insert_chunk(struct reversal *r, const struct followed_table *t,
                                 const char ***keys, size_t n, struct err *err)
 {
     struct mrd_conn *c = r->shard->destination;
+    size_t at = 0;
     enum status st;
 
     r->rows.n = 0;
@@ -174,23 +196,19 @@ static enum status insert_chunk(struct reversal *r, const struct followed_table 
     TRY(destination_run(c, err, "COMMIT"));
     if (r->rows.n > 0)
         TRY(delete_chunk(r, t, r->rows.items, r->rows.n, err));
-    for (size_t i = 0; i < r->rows.n; i++) {
-        if (r->sql.len == 0) {
-            buf_printf(&r->sql, "INSERT INTO %s ", text_quoted(&r->mem, '`', t->definition->name));
-            put_tuple(&r->sql, t, NULL);
-            buf_put_str(&r->sql, " VALUES ");
-        } else {
-            buf_put_u8(&r->sql, ',');
-        }
-        put_tuple(&r->sql, t, r->rows.items[i]);
-        if (r->sql.len >= STATEMENT_BYTES || i + 1 == r->rows.n)
-            TRY(run_sql(r, err));
-    }
+    while (st == ST_OK && at < r->rows.n)
+        st = insert_rows(r, t, &at, STATEMENT_BYTES, err);
+    if (st != ST_REJECT)
+        return st;
+    /* Single rows show which one is refused. The transaction is never committed. */
+    TRY(mysql_client_run(r->shard->server.client, "SET autocommit = 0", err));
+    st = ST_REJECT;
+    for (struct err single; at + 1 < r->rows.n && insert_rows(r, t, &at, 0, &single) == ST_OK;)
+        continue;
+    (void)err_detail(err, "Its key is %s.", record_key_text(t, r->rows.items[at], &r->mem));
+    (void)err_context(err, "table %s: the source refuses a row", t->target->name);
+    (void)err_hint(err, "Correct the row in Meridian, or the table at the source.");
 out:
-    if (st == ST_REJECT) {
-        (void)err_context(err, "table %s", t->target->name);
-        (void)err_hint(err, "Correct the row in Meridian, or the table at the source.");
-    }
     return st;
 }
 

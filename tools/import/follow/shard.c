@@ -176,7 +176,7 @@ enum status shard_retry(struct shard *s, shard_work work, void *arg, struct err 
 {
     bool is_endless = s->options->action == ACTION_FOLLOW || s->options->action == ACTION_REVERSE;
     int64_t since_ns = 0, pause_ms = PAUSE_MIN_MS;
-    char reported[sizeof err->msg] = "";
+    char reported[sizeof err->sqlstate] = "";
 
     for (;;) {
         int64_t start_ns = mono_now();
@@ -194,9 +194,9 @@ enum status shard_retry(struct shard *s, shard_work work, void *arg, struct err 
             (!is_endless && mono_now() - since_ns > (int64_t)RETRY_S * NS_PER_S))
             return err->st = ST_REJECT;
         if (strcmp(err->sqlstate, SQLSTATE_SERIALIZATION_FAILURE) != 0 &&
-            strcmp(reported, err->msg) != 0) {
+            strcmp(reported, err->sqlstate) != 0) {
             shard_report(s, "retrying: %s", err->msg);
-            memcpy(reported, err->msg, sizeof reported);
+            memcpy(reported, err->sqlstate, sizeof reported);
         }
         mono_sleep_until(mono_now() + pause_ms * NS_PER_MS);
         pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;

@@ -91,26 +91,16 @@ void table_set_free(struct table_set *set)
 static enum status describe_table(struct table_set *set, struct followed_table *t,
                                   struct mrd_conn *c, struct err *err)
 {
-    struct buf list = {0};
-
     if (tables_describe(c, &set->plan, t->target, err) != ST_OK)
         return err_context(err, "table %s", t->target->name);
     for (size_t i = 0; i < t->target->n_columns; i++) {
         const struct target_column *column = &t->target->columns[i];
 
-        if (column->conversion.type.kind == VALUE_OPAQUE) {
-            buf_fini(&list);
+        if (column->conversion.type.kind == VALUE_OPAQUE)
             return import_error(err, "table %s: values of column %s (%s) cannot be compared",
                                 t->target->name, column->name, column->type_name);
-        }
-        if (column->is_generated)
-            continue;
-        buf_put_str(&list, list.len > 0 ? ", " : "");
-        text_put_quoted(&list, '"', column->name);
     }
-    t->copy_sql = arena_printf(&set->plan.mem, "COPY %s (%s) FROM STDIN", t->target->sql_name,
-                               text_of(&list));
-    buf_fini(&list);
+    t->is_described = true;
     return ST_OK;
 }
 
@@ -120,7 +110,7 @@ enum status table_set_describe(struct table_set *set, enum table_phase from, str
     enum status st = ST_OK;
 
     for (size_t i = 0; st == ST_OK && i < set->n; i++)
-        if (set->items[i].phase >= from && set->items[i].copy_sql == NULL)
+        if (set->items[i].phase >= from && !set->items[i].is_described)
             st = describe_table(set, &set->items[i], c, err);
     return st;
 }
@@ -182,7 +172,7 @@ static const char *find_obstacle(const struct table_set *set, const struct follo
     if (d->engine == NULL || strcasecmp(d->engine, "InnoDB") != 0)
         return "its engine is not InnoDB";
     if (d->has_unlogged_changes)
-        return "it has system versioning, or a cascading foreign key to another database";
+        return "it has system versioning, or a foreign key whose actions cannot be repeated";
     if (is_in_cycle)
         return "its cascading foreign keys form a cycle with another table";
     for (size_t k = 0; k < d->keys.n; k++)
@@ -239,7 +229,7 @@ static bool has_known_value(const struct target_column *column, struct arena *me
     const struct source_column *c = column->source;
     struct bytes value = c->default_value;
 
-    if (c->auto_increment || c->generated)
+    if (c->auto_increment || c->generated || c->updates_time)
         return false;
     if (c->default_kind == DEFAULT_NONE)
         return !c->not_null || implicit_default(c, mem) != NULL;
@@ -329,6 +319,10 @@ static enum status extend_table(struct mrd_conn *c, void *arg, struct err *err)
     }
     for (size_t i = 0; i < t->indexes.n; i++)
         TRY(add_index(c, x, t->indexes.items[i], err));
+    for (size_t i = 0; x->before != NULL && i < t->rules.n; i++)
+        if (!strings_contain(&x->before->rules, t->rules.items[i]))
+            import_plan_note(x->plan, "when all sources have the change, run: %s",
+                             t->rules.items[i]);
 out:
     return st;
 }
