@@ -15,6 +15,7 @@ enum { GROWTH_ALLOWANCE = 4096, GROWTH_FACTOR = 64, EXPONENT_CAP = 1000000 };
 static bool is_refusal_of_value(const struct err *err)
 {
     return strncmp(err->sqlstate, "22", 2) == 0 ||
+           strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0 ||
            strcmp(err->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;
 }
 

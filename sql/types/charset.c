@@ -160,6 +160,11 @@ bool charset_escapes_unicode(struct bytes json)
     return false;
 }
 
+bool charset_lacks_escaped(const struct charset *c, struct bytes json)
+{
+    return charset_passes_bytes(c) && charset_escapes_unicode(json);
+}
+
 enum status charset_refuse_unicode(struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

@@ -67,6 +67,8 @@ struct bytes charset_bytes_of_text(struct bytes text, struct arena *mem);
 
 /* Returns whether JSON or a JSON path has an escape for a character beyond ASCII. */
 bool charset_escapes_unicode(struct bytes json);
+/* The same, but only in a database in SQL_ASCII, which cannot hold that character. */
+bool charset_lacks_escaped(const struct charset *c, struct bytes json);
 /* 0A000: a database in SQL_ASCII has no Unicode characters beyond ASCII. */
 enum status charset_refuse_unicode(struct err *err);
 

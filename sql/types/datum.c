@@ -290,6 +290,9 @@ static enum status decode_wire(enum sql_type t, const struct charset *charset, s
                      : t == TYPE_HSTORE ? hstore_wire_decode(charset, *io, &text, err)
                                         : charset_decode(charset, *io, &text, err);
 
+    if (st == ST_OK && (t == TYPE_JSONB || t == TYPE_JSONPATH) &&
+        charset_lacks_escaped(charset, *io))
+        st = charset_refuse_unicode(err);
     if (st == ST_OK && text.len > io->len)
         *io = arena_copy(mem, buf_bytes(&text));
     buf_fini(&text);

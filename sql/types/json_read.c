@@ -5,6 +5,7 @@
 
 #include "base/arena_array.h"
 #include "sql/limits.h"
+#include "sql/types/charset.h"
 #include "sql/types/json.h"
 #include "sql/types/numeric.h"
 
@@ -331,6 +332,8 @@ enum status json_normalize(struct bytes text, const struct func_env *env, struct
                        .err = err};
     enum status st;
 
+    if (r.env->style != NULL && charset_lacks_escaped(r.env->style->charset, text))
+        return charset_refuse_unicode(err);
     arena_init(&keys, 0);
     st = read_all(&r);
     if (st == ST_OK)

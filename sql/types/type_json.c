@@ -41,12 +41,6 @@ static struct bytes json_out(const struct datum *d, const struct func_env *env, 
     return d->s;
 }
 
-static bool escapes_too_much(const struct type_input *in)
-{
-    return in->env != NULL && in->env->style != NULL &&
-           charset_passes_bytes(in->env->style->charset) && charset_escapes_unicode(in->text);
-}
-
 static enum status jsonpath_in(const struct type_input *in, struct datum *out, struct err *err)
 {
     struct buf text = {0};
@@ -56,7 +50,8 @@ static enum status jsonpath_in(const struct type_input *in, struct datum *out, s
 
     if (st != ST_OK)
         return st;
-    if (escapes_too_much(in))
+    if (in->env != NULL && in->env->style != NULL &&
+        charset_lacks_escaped(in->env->style->charset, in->text))
         return charset_refuse_unicode(err);
     st = jsonpath_print(strict, path, &text, err);
     if (st == ST_OK)
@@ -81,8 +76,6 @@ const struct type_ops type_json = {
 
 static enum status jsonb_in(const struct type_input *in, struct datum *out, struct err *err)
 {
-    if (escapes_too_much(in))
-        return charset_refuse_unicode(err);
     return json_normalize(in->text, in->env, in->mem, &out->s, err);
 }
 

@@ -39,6 +39,8 @@ SELECT '"\u4e00"'::json #>> '{}';
 SELECT value FROM docs, json_each_text(j);
 SELECT a FROM docs, json_to_record(j) r (a text);
 SELECT j::jsonb FROM docs;
+SELECT to_jsonb(j) FROM docs;
+SELECT jsonb_agg(d) FROM docs d;
 SELECT '$."\u4e00"'::jsonpath;
 SELECT '{"a": "\u0041"}'::json ->> 'a', to_json(t) #>> '{}' = t, to_json(t)::jsonb #>> '{}' = t FROM docs;
 SELECT decode(E'\303\251', 'escape'), decode(t, 'escape'), decode('e9', 'hex'), E'\351'::"char", t::"char" FROM docs;
