@@ -329,6 +329,10 @@ static void mem_close(struct engine *base)
         sync_log_locked(d);
         set_tree(&d->data_checkpoint, d->now[ENGINE_DATA]);
         pthread_mutex_unlock(&d->mu);
+    } else if (base->behind.is_incomplete && (d = lock_disk(mem(base), NULL)) != NULL) {
+        /* A2: WiredTiger then stays open, and is recovered from its last checkpoint. */
+        set_tree(&d->now[ENGINE_DATA], d->data_checkpoint);
+        pthread_mutex_unlock(&d->mu);
     }
     free(base);
 }
