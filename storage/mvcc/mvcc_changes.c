@@ -134,12 +134,21 @@ static enum status check_floor(struct engine_cursor *c, struct bytes floor_key, 
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
+/* A table's span ends in the same database. Any other is one of keys that belong to no table, even
+ * if a tablet's boundary among them looks like a prefix. */
+static struct bytes prefix_of_span(struct bytes start, struct bytes end)
+{
+    bool leaves_database = start.len > 0 && end.len > 0 && end.ptr[0] != start.ptr[0];
+
+    return leaves_database ? bytes_of(start.ptr, 0) : mvcc_table_prefix(start);
+}
+
 /* Lists the entries of the span. Lowers *io_next if it stops before `through`. */
 static enum status list_entries(struct engine_cursor *c, const struct mvcc_changes *what,
                                 struct arena *mem, struct positions *out,
                                 struct change_position *io_next, struct err *err)
 {
-    struct bytes prefix = mvcc_table_prefix(what->start), from_key = what->from.key;
+    struct bytes prefix = prefix_of_span(what->start, what->end), from_key = what->from.key;
     struct buf floor_key = {0}, seek = {0}, key = {0};
     size_t n_examined = 0;
     enum status st;
