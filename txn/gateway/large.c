@@ -131,6 +131,7 @@ enum status large_write(struct txn *t, const struct record_write *w, struct err 
         large_put_stub(&value, stub);
         head.value = buf_bytes(&value);
     }
+    ASSERT(!cuts || (is_known(t, w->key) && large_n_pieces(stub) <= LARGE_PIECES_MAX)); /* T47 */
     if (is_known(t, w->key))
         TRY(write_pieces(t, w, stub, err));
     st = txn_buffer_stored(t, &head, err);
@@ -177,6 +178,7 @@ enum status large_join(struct txn *t, struct mvcc_item *io, enum txn_lock lock, 
     uint8_t *whole;
     enum status st = ST_OK;
 
+    ASSERT(large_kind_of(io->value) == LARGE_STUB); /* T47 */
     if (t->reads_as_stored)
         return ST_OK;
     if (!arena_has_room(mem, stub.len))
