@@ -59,6 +59,7 @@ static struct {
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names */
 int __real_pthread_mutex_unlock(pthread_mutex_t *mutex);
+int __real_pthread_rwlock_unlock(pthread_rwlock_t *lock);
 int __real_pthread_attr_getstack(const pthread_attr_t *attr, void **out_low, size_t *out_size);
 long __real_sysconf(int name);
 
@@ -254,26 +255,60 @@ int __wrap_pthread_attr_getstack(const pthread_attr_t *attr, void **out_low, siz
 
 /* Locks. */
 
-int __wrap_pthread_mutex_lock(pthread_mutex_t *mutex)
+static void maybe_preempt(void)
 {
     if (rng_chance(&sched.rng, sched.preempt)) {
         bool stalls = rng_below(&sched.rng, STALL_RATIO) == 0;
 
         (void)block(NULL, stalls ? sched.now + rng_between(&sched.rng, 0, STALL_MAX_NS) : 0);
     }
-    while (pthread_mutex_trylock(mutex) != 0) {
-        sched.n_lock_waiters++;
-        (void)block(mutex, NEVER);
-        sched.n_lock_waiters--;
-    }
+}
+
+static void await_unlock(const void *lock)
+{
+    sched.n_lock_waiters++;
+    (void)block(lock, NEVER);
+    sched.n_lock_waiters--;
+}
+
+static void announce_unlock(const void *lock)
+{
+    if (sched.n_lock_waiters > 0)
+        wake(lock, SIZE_MAX);
+}
+
+int __wrap_pthread_mutex_lock(pthread_mutex_t *mutex)
+{
+    maybe_preempt();
+    while (pthread_mutex_trylock(mutex) != 0)
+        await_unlock(mutex);
     return 0;
 }
 
 int __wrap_pthread_mutex_unlock(pthread_mutex_t *mutex)
 {
-    if (sched.n_lock_waiters > 0)
-        wake(mutex, SIZE_MAX);
+    announce_unlock(mutex);
     return __real_pthread_mutex_unlock(mutex);
+}
+
+int __wrap_pthread_rwlock_rdlock(pthread_rwlock_t *lock)
+{
+    while (pthread_rwlock_tryrdlock(lock) != 0)
+        await_unlock(lock);
+    return 0;
+}
+
+int __wrap_pthread_rwlock_wrlock(pthread_rwlock_t *lock)
+{
+    while (pthread_rwlock_trywrlock(lock) != 0)
+        await_unlock(lock);
+    return 0;
+}
+
+int __wrap_pthread_rwlock_unlock(pthread_rwlock_t *lock)
+{
+    announce_unlock(lock);
+    return __real_pthread_rwlock_unlock(lock);
 }
 
 /* Deadlines are on CLOCK_MONOTONIC. */

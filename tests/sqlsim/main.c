@@ -1,5 +1,7 @@
 /* The options of sql-sim. Each run has a child process, so that a crash is a finding. */
 #include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -9,16 +11,42 @@
 #include "tests/mutants/choose.h"
 #include "tests/sqlsim/world.h"
 
-enum { OUTPUT_BYTES = 2048, RUN_CPU_MAX_S = 120, EXIT_USAGE = 64 };
+enum { OUTPUT_BYTES = 2048, RUN_CPU_MAX_S = 120, ASLEEP_MAX_S = 10, EXIT_USAGE = 64 };
 
 struct arguments {
     uint64_t first, last;
     bool traces;
 };
 
+static bool is_asleep(pid_t child)
+{
+    char path[32], state = 'R';
+    FILE *file;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)child);
+    if ((file = fopen(path, "r")) == NULL)
+        return false;
+    if (fscanf(file, "%*s (%*[^)]) %c", &state) != 1)
+        state = 'R';
+    (void)fclose(file); /* it was only read */
+    return state == 'S';
+}
+
+/* Waits until the child prints or ends. Returns false if it sleeps in the kernel instead: it has
+ * made a blocking call that fibers.c does not replace, and no other fiber can run to wake it. */
+static bool await_output(pid_t child, int fd)
+{
+    int asleep_s = 0;
+
+    while (asleep_s < ASLEEP_MAX_S && poll(&(struct pollfd){fd, POLLIN, 0}, 1, 1000) == 0)
+        asleep_s = is_asleep(child) ? asleep_s + 1 : 0;
+    return asleep_s < ASLEEP_MAX_S;
+}
+
 /* Returns true if the run passed. What it printed is in `output`. */
 static bool run_child(uint64_t seed, bool traces, char output[static OUTPUT_BYTES])
 {
+    bool is_stuck;
     size_t len = 0;
     int ends[2], status;
     ssize_t n;
@@ -34,13 +62,18 @@ static bool run_child(uint64_t seed, bool traces, char output[static OUTPUT_BYTE
         _exit(0);
     }
     (void)close(ends[1]); /* nothing was written through it */
+    is_stuck = !traces && !await_output(child, ends[0]); /* a trace can wait for its reader */
+    if (is_stuck && kill(child, SIGKILL) != 0)
+        abort();
     while ((n = read(ends[0], output + len, OUTPUT_BYTES - 1 - len)) > 0)
         len += (size_t)n;
     output[len] = '\0';
     (void)close(ends[0]); /* it was only read */
     if (waitpid(child, &status, 0) != child)
         abort();
-    if (WIFSIGNALED(status))
+    if (is_stuck)
+        (void)snprintf(output, OUTPUT_BYTES, "FAILED: blocked in a call that is not simulated\n");
+    else if (WIFSIGNALED(status))
         (void)snprintf(output, OUTPUT_BYTES, "FAILED: signal %d\n", WTERMSIG(status));
     return status == 0;
 }
