@@ -410,17 +410,25 @@ out:
     return st;
 }
 
-/* PK3. Only the worker gives a tablet intents to resolve, so one that has none has no other writer. */
+/* Returns the batch whose write_mu comes next in the order of the groups, or NULL. Only the worker
+ * gives a tablet intents to resolve, so one that has none has no other writer (PK3). */
+static struct apply *next_to_lock(struct apply *applies, size_t n)
+{
+    struct apply *next = NULL;
+
+    for (struct apply *a = applies; a < applies + n; a++)
+        if (!a->holds_write_mu && atomic_load(&a->tablet->n_unmoved) > 0 &&
+            (next == NULL || a->tablet->group < next->tablet->group))
+            next = a;
+    return MUTATED(apply_beside_resolver) ? NULL : next;
+}
+
 static enum status commit(struct engine_txn *x, struct apply *applies, size_t n, struct err *err)
 {
     enum status st;
 
-    for (struct apply *a = applies; a < applies + n; a++) {
-        a->holds_write_mu =
-            atomic_load(&a->tablet->n_unmoved) > 0 && !MUTATED(apply_beside_resolver);
-        if (a->holds_write_mu)
-            pthread_mutex_lock(&a->tablet->write_mu);
-    }
+    for (struct apply *a; (a = next_to_lock(applies, n)) != NULL; a->holds_write_mu = true)
+        pthread_mutex_lock(&a->tablet->write_mu);
     st = unstored_commit(x, applies, n, err);
     for (struct apply *a = applies; a < applies + n; a++)
         if (a->holds_write_mu)

@@ -85,7 +85,7 @@ struct tablet {
     struct changed_keys changed_keys;
     pthread_mutex_t sweep_mu; /* lock 7: who removes or replaces rows otherwise than by applying */
     /* Held while versions are committed, if the worker and a resolver of intents may both do so
-     * (PK3). It is taken after sweep_mu. */
+     * (PK3). It is taken after sweep_mu, and for several tablets in the order of their groups. */
     pthread_mutex_t write_mu;
 
     /* The worker's; of whoever installs a snapshot, while the worker keeps its hands off. */

@@ -315,6 +315,31 @@ static void tablets_that_share_a_transaction_advance_together_or_not_at_all(void
     tablet_close(right);
 }
 
+/* ThreadSanitizer reports it if the two rounds take the tablets' locks in different orders. */
+static void tablets_with_intents_share_a_transaction_in_either_order(void **state)
+{
+    struct world *w = *state;
+    struct tablet *tablets[2] = {w->t};
+
+    assert_int_equal(tablet_open(w->e, 2, &tablets[1], NULL), ST_OK);
+    tablet_begin_with(tablets[1], &(struct tablet_range){.start = bytes_str("m")});
+    for (size_t round = 0; round < 2; round++) {
+        struct tablet_batch both[2];
+
+        for (size_t i = 0; i < 2; i++) {
+            both[i ^ round] = batch_of(w, tablets[i], 100 + (tstamp)round, i == 0 ? "a" : "x");
+            atomic_store(&tablets[i]->n_unmoved, 1);
+        }
+        assert_int_equal(tablet_apply_together(both, 2, NULL), ST_OK);
+        for (size_t i = 0; i < 2; i++) {
+            assert_int_equal(tablet_applied(tablets[i]), round + 1);
+            assert_int_equal(pthread_mutex_trylock(&tablets[i]->write_mu), 0);
+            pthread_mutex_unlock(&tablets[i]->write_mu);
+        }
+    }
+    tablet_close(tablets[1]);
+}
+
 static void schema_and_cap_survive_a_restart(void **state)
 {
     struct world *w = *state;
@@ -421,6 +446,7 @@ int main(void)
         T(malformed_payload_is_fatal_and_leaves_nothing),
         T(failed_commit_can_be_applied_again),
         T(tablets_that_share_a_transaction_advance_together_or_not_at_all),
+        T(tablets_with_intents_share_a_transaction_in_either_order),
         T(schema_and_cap_survive_a_restart),
         T(replicas_of_one_log_have_the_same_versions_and_state),
     };
