@@ -26,7 +26,7 @@ set(one_thread base/base base/keycodec base/lineage base/scram
   timesvc/tt_bound timesvc/tt_bound_world timesvc/tt_clockbound timesvc/tt_source timesvc/tt_suspect
   storage/ask storage/horizons storage/intents storage/lag storage/mvcc storage/mvcc_dead storage/mvcc_export storage/paxos storage/paxos_change storage/paxos_lend
   storage/apply_round storage/mvcc_week
-  storage/paxos_notify storage/paxos_one storage/plog storage/record storage/sizing storage/snapshot storage/support storage/tablet storage/timers
+  storage/paxos_notify storage/paxos_one storage/plog storage/record storage/sizing storage/snapshot storage/support storage/timers
   txn/keytree txn/load txn/lock txn/proof txn/readset txn/tsalloc txn/wants txn/wbuf
   recovery/backup_damage recovery/backup_folder recovery/backup_reader
   placement/drill placement/gray placement/plan placement/policy placement/predict placement/survive placement/topology placement/view)
