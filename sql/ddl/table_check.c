@@ -9,12 +9,14 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/bind/stored_settings.h"
+#include "sql/catalog/exclusion.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/exec/exec_exclusion.h"
 #include "sql/reject.h"
 #include "sql/types/array.h"
 #include "sql/types/datum_same.h"
@@ -481,6 +483,113 @@ static enum status find_stale(struct checker *c, const struct index *ix, struct 
     return judge_entry(c, ix, said, key, value, err);
 }
 
+/* Pass 3: exclusion constraints and deferrable keys, whose entries may conflict although each
+ * matches its row. Only entries with the same values in the = parts can, and they form a group. */
+
+struct group {
+    struct buf first_key;
+    struct buf key, value; /* of the last entry that can conflict; empty at first */
+};
+
+static bool can_conflict(struct checker *c, const struct index *ix, const struct datum *row)
+{
+    if (ix->exclusion != NULL)
+        return exclusion_can_conflict(ix, row, c->mem);
+    for (size_t i = 0; !ix->nulls_same && i < ix->n_parts; i++) {
+        if (row[ix->parts[i].column].null)
+            return false;
+    }
+    return true;
+}
+
+static bool same_group(const struct index *ix, const struct datum *a, const struct datum *b)
+{
+    for (size_t i = 0; i < (ix->exclusion != NULL ? ix->exclusion->n_equal : ix->n_parts); i++) {
+        const struct datum *u = &a[ix->parts[i].column], *v = &b[ix->parts[i].column];
+
+        if (u->null || v->null ? u->null != v->null : index_part_cmp(ix, i, u, v) != 0)
+            return false;
+    }
+    return true;
+}
+
+static enum status report_conflict(struct checker *c, const struct index *ix,
+                                   const struct datum *row, const struct datum *other,
+                                   struct err *err)
+{
+    return report(c, ix, "violated", row,
+                  text_of(c, "the row conflicts with the row ", key_text(c, c->t->indexes, other)),
+                  err);
+}
+
+/* Compares a row with the earlier entries of its group, which `o` covers. */
+static enum status search_group(struct checker *c, const struct index *ix, const struct datum *row,
+                                struct txn_scan_options o, struct err *err)
+{
+    struct txn_scan *scan = NULL;
+    struct bytes key, value;
+    enum status st;
+
+    TRY(txn_scan_open(c->txn, &o, &scan, err));
+    while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
+        const struct arena_mark mark = arena_mark(c->mem);
+        struct datum *other;
+
+        TRY(go_on(c, err));
+        TRY(decode_entry(c, ix, key, value, &other, err));
+        if (exclusion_rows_conflict(ix, row, other, c->mem)) {
+            st = report_conflict(c, ix, row, other, err);
+            break;
+        }
+        arena_cut(c->mem, &mark);
+    }
+out:
+    txn_scan_close(scan);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status find_conflict(struct checker *c, const struct index *ix, struct bytes key,
+                                 struct bytes value, void *arg, struct err *err)
+{
+    struct group *g = arg;
+    struct datum *row, *last = NULL;
+    enum status st;
+
+    key = arena_copy(c->mem, key); /* a second scan may be opened */
+    value = arena_copy(c->mem, value);
+    TRY(decode_entry(c, ix, key, value, &row, err));
+    if (!can_conflict(c, ix, row))
+        return ST_OK;
+    if (g->key.len > 0)
+        TRY(decode_entry(c, ix, buf_bytes(&g->key), buf_bytes(&g->value), &last, err));
+    if (last == NULL || !same_group(ix, row, last))
+        buf_assign(&g->first_key, key);
+    else if (ix->exclusion == NULL || exclusion_rows_conflict(ix, row, last, c->mem))
+        TRY(report_conflict(c, ix, row, last, err));
+    else if (!exclusion_is_sorted(ix))
+        TRY(search_group(c, ix, row,
+                         (struct txn_scan_options){
+                             .start = buf_bytes(&g->first_key), .end = key, .lock = TXN_LOCK_NONE},
+                         err));
+    buf_assign(&g->key, key);
+    buf_assign(&g->value, value);
+out:
+    return st;
+}
+
+static enum status check_conflicts(struct checker *c, const struct index *ix, struct err *err)
+{
+    struct group g = {0};
+    enum status st = ST_OK;
+
+    if (ix->state == INDEX_PUBLIC && (ix->exclusion != NULL || ix->deferrable))
+        st = visit(c, ix, find_conflict, &g, err);
+    buf_fini(&g.first_key);
+    buf_fini(&g.key);
+    buf_fini(&g.value);
+    return st;
+}
+
 static enum status check_indexes(struct checker *c, struct err *err)
 {
     const struct table *t = c->t;
@@ -499,8 +608,10 @@ static enum status check_indexes(struct checker *c, struct err *err)
         }
         found = (struct digest){0};
         TRY(visit(c, ix, digest_entry, &found, err));
-        if (found.n == wanted[i].n && found.sum == wanted[i].sum)
+        if (found.n == wanted[i].n && found.sum == wanted[i].sum) {
+            TRY(check_conflicts(c, ix, err));
             continue;
+        }
         if (ix->state == INDEX_PUBLIC)
             TRY(visit(c, &t->indexes[0], find_missing, (void *)(uintptr_t)ix, err));
         TRY(visit(c, ix, find_stale, NULL, err));

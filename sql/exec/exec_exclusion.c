@@ -57,7 +57,7 @@ static const struct datum *part_of(const struct index *ix, const struct datum *r
 }
 
 /* No operator is true of NULL, and an empty range overlaps nothing. */
-static bool can_conflict(const struct index *ix, const struct datum *row, struct arena *mem)
+bool exclusion_can_conflict(const struct index *ix, const struct datum *row, struct arena *mem)
 {
     const struct exclusion *x = ix->exclusion;
 
@@ -77,21 +77,34 @@ static bool overlap(const struct datum *a, const struct datum *b, struct arena *
     return range_bound_cmp(&x.lower, &y.upper) <= 0 && range_bound_cmp(&y.lower, &x.upper) <= 0;
 }
 
+bool exclusion_rows_conflict(const struct index *ix, const struct datum *a, const struct datum *b,
+                             struct arena *mem)
+{
+    const struct exclusion *x = ix->exclusion;
+
+    if (!exclusion_can_conflict(ix, a, mem) || !exclusion_can_conflict(ix, b, mem))
+        return false;
+    for (size_t i = x->n_equal; i < ix->n_parts; i++) {
+        const struct datum *u = part_of(ix, a, i), *v = part_of(ix, b, i);
+
+        if (i < x->n_equal + x->n_overlap ? !overlap(u, v, mem) : index_part_cmp(ix, i, u, v) == 0)
+            return false;
+    }
+    return true;
+}
+
+bool exclusion_is_sorted(const struct index *ix)
+{
+    const struct exclusion *x = ix->exclusion;
+
+    return x->n_overlap <= 1 && x->n_equal + x->n_overlap == ix->n_parts;
+}
+
 /* Records the conflict of two rows of the group, if they have one. */
 static bool conflict(struct search *s, const struct datum *a, const struct entry *b)
 {
-    const struct exclusion *x = s->ix->exclusion;
-
-    if (a == NULL || b->row == NULL || !can_conflict(s->ix, a, &s->mem) ||
-        !can_conflict(s->ix, b->row, &s->mem))
+    if (a == NULL || b->row == NULL || !exclusion_rows_conflict(s->ix, a, b->row, &s->mem))
         return false;
-    for (size_t i = x->n_equal; i < s->ix->n_parts; i++) {
-        const struct datum *u = part_of(s->ix, a, i), *v = part_of(s->ix, b->row, i);
-
-        if (i < x->n_equal + x->n_overlap ? !overlap(u, v, &s->mem)
-                                          : index_part_cmp(s->ix, i, u, v) == 0)
-            return false;
-    }
     s->first = a;
     s->second = *b;
     return true;
@@ -263,8 +276,6 @@ out:
 
 static enum status run_search(struct search *s, struct err *err)
 {
-    const struct exclusion *x = s->ix->exclusion;
-    const bool is_sorted = x->n_overlap <= 1 && x->n_equal + x->n_overlap == s->ix->n_parts;
     struct txn *t = s->w->txn;
     size_t savepoint = 0;
     enum status st = ST_OK;
@@ -273,7 +284,7 @@ static enum status run_search(struct search *s, struct err *err)
         TRY(claim(s, err));
         savepoint = txn_can_await(t) ? txn_savepoint(t) : 0;
     }
-    TRY(is_sorted ? search_neighbors(s, err) : search_group(s, err));
+    TRY(exclusion_is_sorted(s->ix) ? search_neighbors(s, err) : search_group(s, err));
     if (savepoint != 0)
         (void)txn_unlock_since(t, savepoint); /* a lock that stays only makes others wait */
 out:
@@ -362,7 +373,7 @@ enum status exclusion_check(struct write_env *w, const struct index *ix, const s
 
     search_init(&s, w, ix, row);
     s.is_written = true;
-    if (!can_conflict(ix, row, &s.mem))
+    if (!exclusion_can_conflict(ix, row, &s.mem))
         goto out;
     if (s.takes_locks)
         TRY(escalate_if_due(w, err));
@@ -385,7 +396,7 @@ enum status exclusion_find_conflict(struct write_env *w, const struct index *ix,
     if (index_is_stale(ix))
         return index_refuse_stale(w->table, ix, err);
     search_init(&s, w, ix, row);
-    if (!index_takes(ix, row) || !can_conflict(ix, row, &s.mem))
+    if (!index_takes(ix, row) || !exclusion_can_conflict(ix, row, &s.mem))
         goto out;
     if (s.takes_locks) {
         TRY(escalate_if_due(w, err));

@@ -11,6 +11,14 @@
 /* Returns whether writing `fresh` over `old`, which is NULL for an insert, needs a check. */
 bool exclusion_is_due(const struct index *ix, const struct datum *old, const struct datum *fresh);
 
+/* Returns false for a row that conflicts with no other, as when a part is NULL. */
+bool exclusion_can_conflict(const struct index *ix, const struct datum *row, struct arena *mem);
+/* Compares two rows that have the same values in the = parts. */
+bool exclusion_rows_conflict(const struct index *ix, const struct datum *a, const struct datum *b,
+                             struct arena *mem);
+/* Returns whether any conflict in the index implies one between adjacent entries. */
+bool exclusion_is_sorted(const struct index *ix);
+
 enum exclusion_cause { EXCLUSION_WRITE, EXCLUSION_BUILD }; /* chooses the error's text */
 /* Checks a row whose entry has been written, of which only the index's parts are needed. Waits for
  * the writers of conflicting rows, and makes later ones wait. 23P01. */
