@@ -17,8 +17,12 @@ enum status restore_sequence_read(struct restore_source *s, const struct object 
 
     sequence_key(&start, sequence->id);
     sequence_key(&end, sequence->id + 1);
-    TRY(s->ops->seek(s, NULL, buf_bytes(&start), buf_bytes(&end), err));
-    st = s->ops->next(s, &key, &value, err);
+    if (s->ops->sequence != NULL) {
+        st = s->ops->sequence(s, buf_bytes(&start), &value, err);
+    } else {
+        TRY(s->ops->seek(s, NULL, buf_bytes(&start), buf_bytes(&end), err));
+        st = s->ops->next(s, &key, &value, err);
+    }
     if (st == ST_NOTFOUND)
         st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                      "sequence \"%s\" has no position at the source", sequence->name);

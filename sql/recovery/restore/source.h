@@ -20,6 +20,9 @@ struct restore_source_ops {
     /* Returns the next key and value, valid until the next call. ST_NOTFOUND at the end. */
     enum status (*next)(struct restore_source *s, struct bytes *out_key, struct bytes *out_value,
                         struct err *err);
+    /* Optional. Returns the row of a sequence by its key, or ST_NOTFOUND. */
+    enum status (*sequence)(struct restore_source *s, struct bytes key, struct bytes *out_value,
+                            struct err *err);
     void (*close)(struct restore_source *s);
 };
 

@@ -1,7 +1,9 @@
 /* FROM a destination: a reader of its backups. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
+#include "sql/catalog/sequence.h"
 #include "sql/recovery/restore/backup_catalog.h"
 #include "sql/recovery/restore/source.h"
 #include "txn/core/large_format.h"
@@ -14,6 +16,10 @@ struct backups_source {
     bool time_by_table;        /* SALVAGED_CONSISTENT */
     const struct table *table; /* of the cursor; may be NULL */
     struct buf large;          /* the last row, if that is a large value */
+    struct arena mem;
+    struct {
+        ARRAY_OF(struct backup_record)
+    } sequences; /* the rows of all of them, in key order; empty until one is requested */
 };
 
 struct salvaged_table restore_source_salvaged(const struct restore_source *s, const struct table *t)
@@ -91,6 +97,57 @@ out:
     return st;
 }
 
+static enum status load_sequences(struct backups_source *b, struct err *err)
+{
+    const struct catalog *all = b->source.all;
+    struct buf start = {0}, end = {0};
+    struct backup_record record;
+    struct backup_scan *scan;
+    enum status st;
+
+    ASSERT(all->n_objects > 0); /* it has the sequence that was requested */
+    sequence_key(&start, 0);
+    sequence_key(&end, all->objects[all->n_objects - 1].id + 1);
+    scan = backup_scan_open(b->reader, (struct key_span){buf_bytes(&start), buf_bytes(&end)},
+                            BACKUP_SCAN_LIVE);
+    while ((st = backup_scan_next(scan, &record, err)) == ST_OK) {
+        record.key = arena_copy(&b->mem, record.key);
+        record.value = arena_copy(&b->mem, record.value);
+        *ARRAY_PUSH(&b->sequences) = record;
+    }
+    if (st != ST_NOTFOUND)
+        b->sequences.n = 0;
+    backup_scan_close(scan);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static int by_key(const void *key, const void *record)
+{
+    return bytes_cmp(*(const struct bytes *)key, ((const struct backup_record *)record)->key);
+}
+
+/* A scan reads a block of each backup in the chain, and the reader's cache may hold fewer. So one
+ * scan serves all sequences. */
+static enum status backups_sequence(struct restore_source *s, struct bytes key,
+                                    struct bytes *out_value, struct err *err)
+{
+    struct backups_source *b = (struct backups_source *)s;
+    enum status st = b->sequences.n == 0 ? load_sequences(b, err) : ST_OK;
+    const struct backup_record *found;
+
+    if (st != ST_OK)
+        return st;
+    found = b->sequences.n == 0
+                ? NULL
+                : bsearch(&key, b->sequences.items, b->sequences.n, sizeof *found, by_key);
+    if (found == NULL)
+        return ST_NOTFOUND;
+    *out_value = found->value;
+    return ST_OK;
+}
+
 static void backups_close(struct restore_source *s)
 {
     struct backups_source *b = (struct backups_source *)s;
@@ -101,16 +158,20 @@ static void backups_close(struct restore_source *s)
         backup_reader_close(b->reader);
     catalog_unref(s->all);
     buf_fini(&b->large);
+    ARRAY_FINI(&b->sequences);
+    arena_fini(&b->mem);
     free(b);
 }
 
 static struct backups_source *source_new(const struct backup_folder *folder)
 {
-    static const struct restore_source_ops ops = {backups_seek, backups_next, backups_close};
+    static const struct restore_source_ops ops = {backups_seek, backups_next, backups_sequence,
+                                                  backups_close};
     struct backups_source *b = xcalloc(1, sizeof *b);
 
     b->source.ops = &ops;
     b->folder = *folder;
+    arena_init(&b->mem, 0);
     return b;
 }
 

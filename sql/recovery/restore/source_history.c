@@ -77,7 +77,7 @@ enum status restore_source_history(struct txn_space *space, tstamp ts,
                                    const struct txn_patience *how, struct restore_source **out,
                                    struct err *err)
 {
-    static const struct restore_source_ops ops = {history_seek, history_next, history_close};
+    static const struct restore_source_ops ops = {history_seek, history_next, NULL, history_close};
     struct history *h = xcalloc(1, sizeof *h);
     enum status st;
 
