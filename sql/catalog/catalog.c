@@ -821,17 +821,6 @@ uint32_t catalog_defaults_schema(const struct catalog *c, const struct object *d
     return in != NULL && in->kind == OBJECT_DATABASE ? 0 : id;
 }
 
-uint32_t catalog_database(const struct catalog *c, const char *name)
-{
-    if (strcmp(name, CATALOG_DATABASE_NAME) == 0)
-        return CATALOG_THE_DATABASE;
-    for (size_t i = 0; i < c->n_objects; i++)
-        if (c->objects[i].kind == OBJECT_DATABASE && c->objects[i].id != CATALOG_THE_DATABASE &&
-            strcmp(c->objects[i].name, name) == 0)
-            return c->objects[i].id;
-    return 0;
-}
-
 static bool is_shared_by_none(const struct catalog *c)
 {
     for (size_t i = 0; i < c->n_objects; i++)

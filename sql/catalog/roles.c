@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/shared_names.h"
 
 static const struct role superuser = {.attributes = ROLE_SUPERUSER | ROLE_INHERIT |
                                                     ROLE_CREATEROLE | ROLE_CREATEDB | ROLE_LOGIN |
@@ -89,7 +90,7 @@ const struct object *roles_find(const struct catalog *c, const struct func_user 
     if (o == NULL && user != NULL && user->superuser_name != NULL &&
         strcmp(user->superuser_name, name) == 0)
         return roles_by_id(c, CATALOG_SUPERUSER);
-    return o;
+    return o != NULL ? o : shared_name_as_shown(c, OBJECT_ROLE, name);
 }
 
 const struct object *roles_by_id(const struct catalog *c, uint32_t id)

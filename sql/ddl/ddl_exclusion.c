@@ -6,13 +6,12 @@
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/range.h"
+#include "sql/types/type_name.h"
 
 enum operator_rank { RANK_EQUAL, RANK_OVERLAP, RANK_UNEQUAL, RANKS };
 
 static enum operator_rank rank_of(const struct qual_name *op)
 {
-    if (op->schema != NULL && strcmp(op->schema, "pg_catalog") != 0)
-        return RANKS;
     return strcmp(op->name, "=") == 0                                   ? RANK_EQUAL
            : strcmp(op->name, "&&") == 0                                ? RANK_OVERLAP
            : strcmp(op->name, "<>") == 0 || strcmp(op->name, "!=") == 0 ? RANK_UNEQUAL
@@ -34,9 +33,20 @@ static enum status choose_method(const struct create_index_stmt *s, enum exclusi
     return ddl_check_index_method(s, err);
 }
 
-static enum status check_operator(const struct exclusion *x, const struct qual_name *op,
-                                  struct err *err)
+/* A dump names the schema of an extension whose type has operators of its own. */
+static bool has_operators(const struct catalog *c, const char *schema)
 {
+    return schema == NULL || strcmp(schema, "pg_catalog") == 0 ||
+           extension_is_visible(c, NULL, extension_by_id(CITEXT_MARK_ID), schema) ||
+           extension_is_visible(c, NULL, extension_by_id(HSTORE_MARK_ID), schema);
+}
+
+static enum status check_operator(const struct catalog *c, const struct exclusion *x,
+                                  const struct qual_name *op, struct err *err)
+{
+    if (!has_operators(c, op->schema))
+        return reject_at(err, op->pos, SQLSTATE_UNDEFINED_FUNCTION,
+                         "operator does not exist: %s.%s", op->schema, op->name);
     if (rank_of(op) == RANK_EQUAL || (rank_of(op) != RANKS && x->method == EXCLUSION_GIST))
         return ST_OK;
     if (x->method == EXCLUSION_GIST)
@@ -66,7 +76,7 @@ enum status ddl_sort_exclusion(struct change *c, const struct create_index_stmt 
     TRY(ddl_check_options("EXCLUDE", &s->options, err));
     TRY(choose_method(s, &x->method, err));
     for (size_t i = 0; i < s->n_columns; i++) {
-        TRY(check_operator(x, s->columns[i].op, err));
+        TRY(check_operator(c->catalog, x, s->columns[i].op, err));
         x->n_equal += rank_of(s->columns[i].op) == RANK_EQUAL;
         x->n_overlap += rank_of(s->columns[i].op) == RANK_OVERLAP;
     }

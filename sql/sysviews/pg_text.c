@@ -5,6 +5,7 @@
 #include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/exclusion.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/term_class.h"
@@ -15,6 +16,7 @@
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "sql/types/type_name.h"
 
 /* It was bound before, in the same way. NULL: that fails all the same. */
 static const char *print_tree(const struct pg_text_source *from, const struct table *t,
@@ -254,6 +256,25 @@ const char *pg_condition_text(const struct pg_text_source *from, const struct ta
     return ix->partial ? print(from, t, t->columns[ix->where].computed_sql, TYPE_BOOL, -1) : NULL;
 }
 
+static const char *exclusion_operator_text(const struct pg_text_source *from, const struct table *t,
+                                           const struct index *ix, size_t part)
+{
+    const enum sql_type type = t->columns[ix->parts[part].column].type;
+    const struct extension *e = type_is_of_extension(type) && !type_is_array(type)
+                                    ? extension_by_id(type_mark_id(type))
+                                    : NULL;
+    const struct object *installed = extension_installed(from->catalog, e);
+    const char *sign = exclusion_operator(ix->exclusion, part);
+    struct buf out = {0};
+
+    if (installed == NULL || extension_is_visible(from->catalog, from->env->path, e, NULL))
+        return sign;
+    buf_put_str(&out, "OPERATOR(");
+    deparse_ident(&out, extension_schema_name(from->catalog, installed));
+    buf_printf(&out, ".%s)", sign);
+    return buf_finish(&out, from->mem);
+}
+
 const char *pg_exclusion_text(const struct pg_text_source *from, const struct table *t,
                               const struct index *ix, const char *options)
 {
@@ -266,7 +287,8 @@ const char *pg_exclusion_text(const struct pg_text_source *from, const struct ta
         buf_printf(&out, "%s%s%s%s WITH %s", i > 0 ? ", " : "",
                    pg_column_text(from, t, ix->parts[part].column),
                    index_collate_text(from->catalog, from->env->path, t, ix, part, from->mem),
-                   index_order_text(ix->parts[part].dir), exclusion_operator(ix->exclusion, part));
+                   index_order_text(ix->parts[part].dir),
+                   exclusion_operator_text(from, t, ix, part));
     }
     buf_put_str(&out, ")");
     pg_put_included(&out, t, ix);
