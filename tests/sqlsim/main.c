@@ -61,7 +61,7 @@ static bool run_child(uint64_t seed, bool traces, char output[static OUTPUT_BYTE
         world_run(seed, traces);
         _exit(0);
     }
-    (void)close(ends[1]); /* nothing was written through it */
+    (void)close(ends[1]);                                /* nothing was written through it */
     is_stuck = !traces && !await_output(child, ends[0]); /* a trace can wait for its reader */
     if (is_stuck && kill(child, SIGKILL) != 0)
         abort();

@@ -122,6 +122,16 @@ static bool keeps_values(enum sql_type from, int32_t from_typmod, enum sql_type 
     return type_kind(from) == type_kind(to) && (from_typmod == to_typmod || to_typmod < 0);
 }
 
+static bool same_row_types(const struct restore_check *c, enum sql_type was, enum sql_type is);
+
+static enum status refuse_attributes(const struct restore_check *c, const struct object *then,
+                                     struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                  "type %s had other attributes at the source", check_shown(c, then));
+    return err_hint(err, "Create it as it was, or restore the whole database under another name.");
+}
+
 static enum status check_base_type(const struct restore_check *c, const struct object *then,
                                    const struct object *now, struct err *err)
 {
@@ -131,7 +141,7 @@ static enum status check_base_type(const struct restore_check *c, const struct o
         is_string(to->base) && to->typmod >= 0 && (from->typmod < 0 || to->typmod < from->typmod);
 
     if (!shorter && keeps_values(from->base, from->typmod, to->base, to->typmod))
-        return ST_OK;
+        return same_row_types(c, from->base, to->base) ? ST_OK : refuse_attributes(c, then, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                   "domain %s has base type %s, but had %s at the source", check_shown(c, then),
                   type_name_format(to->base, to->typmod, c->then->mem),
@@ -139,8 +149,6 @@ static enum status check_base_type(const struct restore_check *c, const struct o
     return err_hint(err, "Create the domain with its former base type, or restore the whole "
                          "database under another name.");
 }
-
-static bool same_row_types(const struct restore_check *c, enum sql_type was, enum sql_type is);
 
 /* Rows are converted through their text, which has the fields by position, at every depth. */
 static bool same_attributes(const struct restore_check *c, const struct object *then,
@@ -167,14 +175,18 @@ static bool same_row_types(const struct restore_check *c, enum sql_type was, enu
     return !type_is_record(was) || (then != NULL && now != NULL && same_attributes(c, then, now));
 }
 
-static enum status check_attributes(const struct restore_check *c, const struct object *then,
-                                    const struct object *now, struct err *err)
+/* Do the values of `o` consist of values of this row type? */
+static bool holds_rows_of(const struct object *o, const struct object *type)
 {
-    if (same_attributes(c, then, now))
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                  "type %s had other attributes at the source", check_shown(c, then));
-    return err_hint(err, "Restore the whole database under another name.");
+    return type->domain == NULL && (o->domain != NULL ? type_user_id(o->domain->base) == type->id
+                                                      : object_column_of_type(o, type->id) != NULL);
+}
+
+static const char *missing_state(const struct object *o)
+{
+    return o->function != NULL                         ? SQLSTATE_UNDEFINED_FUNCTION
+           : object_is_type(o) || o->collation != NULL ? SQLSTATE_UNDEFINED_OBJECT
+                                                       : SQLSTATE_UNDEFINED_TABLE;
 }
 
 static void require_object(void *arg, const struct object *needed)
@@ -189,19 +201,16 @@ static void require_object(void *arg, const struct object *needed)
     if (found != NULL) {
         if (needed->labels != NULL)
             s->st = check_labels(c, needed, found, s->err);
-        else if (object_column_of_type(s->object, needed->id) != NULL && needed->domain == NULL)
-            s->st = check_attributes(c, needed, found, s->err);
+        else if (holds_rows_of(s->object, needed) && !same_attributes(c, needed, found))
+            s->st = refuse_attributes(c, needed, s->err);
         else if (needed->domain != NULL && found->domain != NULL)
             s->st = check_base_type(c, needed, found, s->err);
         return;
     }
     if (object_is_matview(s->object)) /* it is left out, as a view is */
         return;
-    s->st = err_set(s->err, ST_REJECT,
-                    needed->function != NULL ? SQLSTATE_UNDEFINED_FUNCTION
-                    : object_is_type(needed) ? SQLSTATE_UNDEFINED_OBJECT
-                                             : SQLSTATE_UNDEFINED_TABLE,
-                    "%s %s does not exist", object_kind_name(needed->kind), check_shown(c, needed));
+    s->st = err_set(s->err, ST_REJECT, missing_state(needed), "%s %s does not exist",
+                    object_kind_name(needed->kind), check_shown(c, needed));
     (void)err_detail(s->err, "%s %s needs it.", s->object->table != NULL ? "Table" : "Type",
                      check_shown(c, s->object));
     (void)err_hint(s->err, "%s, or restore the whole database under another name.",

@@ -8,6 +8,8 @@
 #include "sql/bind/stored_values.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/index_collations.h"
+#include "sql/catalog/marks.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/rules_in_force.h"
@@ -53,7 +55,8 @@ struct loader {
     struct table_rules rules;
     struct table checked; /* `to`, with only the constraints and domains that are checked */
     bool checks_rows, checks_keys;
-    bool has_other_rules; /* the table depends on the text rules, and the source had others */
+    uint64_t checked_late; /* bit i: index i is an exclusion or a deferrable key, and is checked */
+    bool has_other_rules;  /* the table depends on the text rules, and the source had others */
 };
 
 bool restore_must_validate(const struct restore_spec *r, const struct catalog *c,
@@ -87,6 +90,43 @@ static bool has_computed_part(const struct table *t, const struct index *ix)
     for (size_t i = 0; i < ix->n_parts; i++)
         computed |= t->columns[ix->parts[i].column].computed_sql != NULL;
     return computed;
+}
+
+static bool names_object(const struct table *t, uint16_t column)
+{
+    const char *sql = t->columns[column].computed_sql;
+    struct mark m;
+
+    return mark_next(&sql, &m);
+}
+
+/* Does the index compute anything with a user's function, type or collation? */
+static bool computes_with_objects(const struct table *t, const struct index *ix)
+{
+    bool does = ix->partial && names_object(t, ix->where);
+
+    for (size_t i = 0; i < ix->n_parts; i++)
+        does |= names_object(t, ix->parts[i].column);
+    return does;
+}
+
+/* Could rows that did not conflict in the index at the source conflict in it today? A restored
+ * database brings its own functions and collations, but not its version of ICU. */
+static bool may_conflict_today(const struct loader *l, const struct index *ix)
+{
+    const struct index *was = table_index(l->o->from, ix->name);
+
+    if (l->o->request->latest || l->has_other_rules) /* `latest` mixes tablets of several times */
+        return true;
+    if (was != NULL && index_is_stale(was))
+        return true;
+    if (l->o->request->kind == RESTORE_DATABASE)
+        return false;
+    if (index_merges_spellings(ix) || (was != NULL && index_merges_spellings(was)))
+        return true;
+    if (ix->unique || ix->collations != NULL || (was != NULL && was->collations != NULL))
+        return has_computed_part(l->to, ix);
+    return computes_with_objects(l->to, ix);
 }
 
 /* Does the source's domain, or one below it, have a valid check with this text? */
@@ -151,12 +191,16 @@ static void choose_checks(struct loader *l)
             columns[i].domain = 0;
         l->checks_rows |= columns[i].domain != 0;
     }
-    /* The tablets of `latest` may be from different times. */
-    l->checks_keys = o->request->latest || l->has_other_rules;
-    if (o->request->kind == RESTORE_DATABASE)
-        return;
-    for (size_t i = 0; i < t->n_indexes; i++)
-        l->checks_keys |= t->indexes[i].unique && has_computed_part(t, &t->indexes[i]);
+    l->checks_keys = false;
+    l->checked_late = 0;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const struct index *ix = &t->indexes[i];
+
+        if (ix->unique)
+            l->checks_keys |= may_conflict_today(l, ix);
+        else if (ix->exclusion != NULL || ix->deferrable)
+            l->checked_late |= (uint64_t)may_conflict_today(l, ix) << i;
+    }
 }
 
 static enum status use_catalog(struct loader *l, struct catalog *c_take, struct err *err)
@@ -308,7 +352,7 @@ static enum status insert_rows(struct loader *l, struct txn *t, struct datum *co
     struct known_keys known;
     enum status st = ST_OK;
 
-    w.skips_exclusions = !l->checks_keys;
+    w.skips_exclusions = true;
     if (l->checks_keys) {
         TRY(write_look_ahead(&w, rows, l->batch.n, 0, &l->rows_mem, &known, err));
         w.known = &known;
@@ -319,8 +363,10 @@ static enum status insert_rows(struct loader *l, struct txn *t, struct datum *co
         if (conflict.index != NULL)
             return write_duplicate(&w, conflict.index, rows[i], err);
         TRY(insert_row(l, &w, rows[i], err));
-        for (size_t k = 0; l->has_other_rules && k < l->to->n_indexes; k++)
-            TRY(ddl_check_key(&w, &l->to->indexes[k], rows[i], err));
+        for (size_t k = 0; l->checked_late != 0 && k < l->to->n_indexes; k++) {
+            if ((l->checked_late >> k & 1) != 0)
+                TRY(ddl_check_key(&w, &l->to->indexes[k], rows[i], err));
+        }
     }
 out:
     return st;

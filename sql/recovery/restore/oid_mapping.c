@@ -9,17 +9,56 @@
 #include "sql/catalog/roles.h"
 #include "sql/recovery/restore/successors.h"
 
-/* Types are compared by their qualified names, since their ids change too. */
+/* The name of a staging schema ends with the id of the source's schema. */
+static const char *staging_schema_of(const struct oid_mapping *m, uint32_t id, struct arena *mem)
+{
+    return arena_printf(mem, "%.*s_%u", (int)(strrchr(m->schema, '_') - m->schema), m->schema, id);
+}
+
+static uint32_t id_of_type(const struct function_type *t)
+{
+    return t->rows_of != 0 ? t->rows_of : t->domain != 0 ? t->domain : type_user_id(t->type);
+}
+
+/* Types are compared by name, since their ids change too. A staged one has another schema. */
+static bool same_type(const struct oid_mapping *m, const struct function_type *was,
+                      const struct function_type *is, struct arena *mem)
+{
+    const struct object *then = catalog_object_by_id(m->from, id_of_type(was));
+    const struct object *now = catalog_object_by_id(m->to, id_of_type(is));
+    const char *schema;
+
+    if (then == NULL || now == NULL)
+        return then == now && was->type == is->type;
+    schema = catalog_schema_name(m->to, now->schema);
+    return strcmp(then->name, now->name) == 0 && was->domain_items == is->domain_items &&
+           type_is_array(was->type) == type_is_array(is->type) &&
+           (strcmp(schema, catalog_schema_name(m->from, then->schema)) == 0 ||
+            (is_staging_name(m->schema) &&
+             strcmp(schema, staging_schema_of(m, then->schema, mem)) == 0));
+}
+
+static bool same_inputs(const struct oid_mapping *m, const struct function_def *was,
+                        const struct function_def *is, struct arena *mem)
+{
+    for (size_t i = 0;; i++) {
+        const struct function_arg *a = function_input(was, i), *b = function_input(is, i);
+
+        if (a == NULL || b == NULL)
+            return a == b;
+        if (!same_type(m, &a->type, &b->type, mem))
+            return false;
+    }
+}
+
 static const struct object *find_function(const struct oid_mapping *m, uint32_t schema,
                                           const struct object *was, struct arena *mem)
 {
-    const struct search_path none = {0};
-    const char *wanted = function_types_text(m->from, &none, was->function, ",", mem);
     size_t n;
     const struct object *const *all = catalog_functions(m->to, schema, was->name, &n);
 
     for (size_t i = 0; i < n; i++) {
-        if (strcmp(function_types_text(m->to, &none, all[i]->function, ",", mem), wanted) == 0)
+        if (same_inputs(m, was->function, all[i]->function, mem))
             return all[i];
     }
     return NULL;
@@ -36,12 +75,6 @@ static const struct object *find_in(const struct oid_mapping *m, const char *sch
     o = was->function != NULL ? find_function(m, schema, was, mem)
                               : catalog_object(m->to, schema, was->name);
     return o != NULL && o->kind == was->kind ? o : NULL;
-}
-
-/* The name of a staging schema ends with the id of the source's schema. */
-static const char *staging_schema_of(const struct oid_mapping *m, uint32_t id, struct arena *mem)
-{
-    return arena_printf(mem, "%.*s_%u", (int)(strrchr(m->schema, '_') - m->schema), m->schema, id);
 }
 
 /* Returns a table that was restored from `was` if `namesake`, which may be NULL, is none. */

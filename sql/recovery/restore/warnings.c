@@ -1,16 +1,19 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
 #include <strings.h>
 
+#include "base/text.h"
 #include "sql/bind/bind.h"
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/partition.h"
 #include "sql/ddl/ddl_cycles.h"
 #include "sql/parse/find_word.h"
@@ -328,6 +331,35 @@ static bool has_changed(const struct restore_check *c, const struct object *then
            has_other_order(then->labels, now->labels);
 }
 
+static bool same_collation(const struct restore_check *c, uint32_t was, uint32_t is)
+{
+    struct named_collation then, now;
+
+    if (!collation_by_id(c->then->catalog, was, &then) || !collation_by_id(c->now, is, &now) ||
+        (then.object == NULL && now.object == NULL))
+        return was == is;
+    return then.def.by_icu == now.def.by_icu && then.def.deterministic == now.def.deterministic &&
+           same_text(then.def.locale, now.def.locale);
+}
+
+/* Does today's collation, domain or row type compare text in another way? */
+static bool has_other_collation(const struct restore_check *c, const struct object *then,
+                                const struct object *now)
+{
+    size_t n, n_now;
+    const struct column *was = object_columns(then, &n), *is = object_columns(now, &n_now);
+
+    if (then->collation != NULL)
+        return !same_collation(c, pg_oid(then->id), pg_oid(now->id));
+    if (then->domain != NULL)
+        return !same_collation(c, then->domain->collation, now->domain->collation);
+    for (size_t i = 0; then->composite != NULL && i < n && i < n_now; i++) {
+        if (!same_collation(c, was[i].collation, is[i].collation))
+            return true;
+    }
+    return false;
+}
+
 /* Only advice: a position that cannot be read gives no warning. */
 static void warn_of_sequence(const struct restore_check *c, const struct object *then,
                              const struct object *now)
@@ -365,7 +397,12 @@ static void warn_of_need(void *arg, const struct object *needed)
                                      "%s %s has changed; restored rows keep their generated values "
                                      "until their inputs are updated",
                                      object_kind_name(needed->kind), check_shown(c, needed)));
-    else if (needed->domain != NULL)
+    else if (c->request->kind == RESTORE_TABLES && has_other_collation(c, needed, now))
+        c->warn(c->arg, arena_printf(c->then->mem,
+                                     "%s %s compares text differently today, which changes the "
+                                     "order of restored values and which of them are equal",
+                                     object_kind_name(needed->kind), check_shown(c, needed)));
+    else if (needed->domain != NULL || needed->composite != NULL)
         dump_each_need(c->then, needed, warn_of_need, arg);
 }
 
@@ -549,6 +586,12 @@ void check_warn(const struct restore_check *c)
             continue;
         warn_of_columns(c, &m);
         warn_of_generated(c, &m);
+    }
+    for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_objects; i++) {
+        const struct object *o = catalog_object_by_id(then, r->objects[i]);
+
+        if (object_is_type(o))
+            dump_each_need(c->then, o, warn_of_need, &needs);
     }
     if (r->kind != RESTORE_DATABASE)
         warn_of_feedings(&needs);
