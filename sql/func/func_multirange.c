@@ -1,6 +1,7 @@
 /* Functions and operators of multiranges. A range operand counts as the multirange of it alone. */
 #include "sql/func/func_int.h"
 #include "sql/func/func_poly.h"
+#include "sql/func/func_range.h"
 #include "sql/func/func_rows.h"
 #include "sql/types/multirange.h"
 
@@ -36,40 +37,12 @@ static enum status of_range(FUNC_ARGS)
     return construct(multirange_type_of(args[0].type), args, n, mem, out, err);
 }
 
-/* Returns the smallest range that contains the range or multirange. */
-static struct range extent(const struct datum *d, struct arena *mem)
-{
-    struct multirange m = multirange_of(d, mem);
-    struct range none =
-        range_unbounded(type_is_range(d->type) ? d->type : multirange_range_type(d->type));
-
-    none.empty = true;
-    return m.n == 0 ? none
-                    : (struct range){.lower = m.items[0].lower, .upper = m.items[m.n - 1].upper};
-}
-
 static enum status merge(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    return range_make(multirange_range_type(args[0].type), extent(&args[0], mem), mem, out, err);
+    return range_make(multirange_range_type(args[0].type), range_extent(&args[0], mem), mem, out,
+                      err);
 }
-
-#define PART(fn, value)                         \
-    static enum status fn(FUNC_ARGS)            \
-    {                                           \
-        struct range r = extent(&args[0], mem); \
-                                                \
-        FUNC_UNUSED;                            \
-        *out = value;                           \
-        return ST_OK;                           \
-    }
-PART(lower, r.lower.value)
-PART(upper, r.upper.value)
-PART(is_empty, datum_bool(r.empty))
-PART(lower_inc, datum_bool(r.lower.inclusive))
-PART(upper_inc, datum_bool(r.upper.inclusive))
-PART(lower_inf, datum_bool(!r.empty && r.lower.value.null))
-PART(upper_inf, datum_bool(!r.empty && r.upper.value.null))
 
 /* s->at counts the bytes of the ranges that were returned. */
 static enum status unnest(ROWS_ARGS)
@@ -87,20 +60,6 @@ static enum status unnest(ROWS_ARGS)
 
 /* Positions */
 
-#define POSITION(fn, condition)                                            \
-    static enum status fn(FUNC_ARGS)                                       \
-    {                                                                      \
-        struct range a = extent(&args[0], mem), b = extent(&args[1], mem); \
-                                                                           \
-        FUNC_UNUSED;                                                       \
-        return func_put_truth(!a.empty && !b.empty && (condition), out);   \
-    }
-POSITION(before, range_precedes(&a, &b))
-POSITION(after, range_precedes(&b, &a))
-POSITION(adjacent, range_touches(&a, &b))
-POSITION(ends_no_later, range_bound_cmp(&a.upper, &b.upper) <= 0)
-POSITION(starts_no_earlier, range_bound_cmp(&a.lower, &b.lower) >= 0)
-
 /* An element stands for the range that holds only it. */
 static struct multirange operand(const struct datum *d, struct arena *mem)
 {
@@ -109,7 +68,7 @@ static struct multirange operand(const struct datum *d, struct arena *mem)
     if (type_is_range(d->type) || type_is_multirange(d->type))
         return multirange_of(d, mem);
     point = arena_alloc(mem, sizeof *point);
-    *point = (struct range){.lower = {*d, true, false}, .upper = {*d, true, true}};
+    *point = range_extent(d, mem);
     return (struct multirange){point, 1};
 }
 
@@ -206,13 +165,13 @@ static const struct func functions[] = {
     MAKE("datemultirange", DATEMULTIRANGE, DATERANGE),
     FUNC_UNARY("multirange", R, M, of_range),
     FUNC_UNARY("range_merge", M, R, merge),
-    FUNC_UNARY("lower", M, E, lower),
-    FUNC_UNARY("upper", M, E, upper),
-    FUNC_UNARY("isempty", M, BOOL, is_empty),
-    FUNC_UNARY("lower_inc", M, BOOL, lower_inc),
-    FUNC_UNARY("upper_inc", M, BOOL, upper_inc),
-    FUNC_UNARY("lower_inf", M, BOOL, lower_inf),
-    FUNC_UNARY("upper_inf", M, BOOL, upper_inf),
+    FUNC_UNARY("lower", M, E, extent_lower),
+    FUNC_UNARY("upper", M, E, extent_upper),
+    FUNC_UNARY("isempty", M, BOOL, extent_is_empty),
+    FUNC_UNARY("lower_inc", M, BOOL, extent_lower_inc),
+    FUNC_UNARY("upper_inc", M, BOOL, extent_upper_inc),
+    FUNC_UNARY("lower_inf", M, BOOL, extent_lower_inf),
+    FUNC_UNARY("upper_inf", M, BOOL, extent_upper_inf),
     {.name = "unnest",
      .n_args = 1,
      .args = {TYPE_M},
@@ -230,11 +189,11 @@ static const struct func operators[] = {
     OPERATOR("@>", contains),
     OPERATOR("<@", contained),
     OPERATOR("&&", overlaps),
-    OPERATOR("<<", before),
-    OPERATOR(">>", after),
-    OPERATOR("-|-", adjacent),
-    OPERATOR("&<", ends_no_later),
-    OPERATOR("&>", starts_no_earlier),
+    OPERATOR("<<", extent_before),
+    OPERATOR(">>", extent_after),
+    OPERATOR("-|-", extent_adjacent),
+    OPERATOR("&<", extent_ends_no_later),
+    OPERATOR("&>", extent_starts_no_earlier),
     FUNC_BINARY("@>", M, E, BOOL, contains),
     FUNC_BINARY("<@", E, M, BOOL, contained),
     FUNC_BINARY("+", M, M, M, unite),

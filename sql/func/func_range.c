@@ -1,7 +1,8 @@
 /* Functions and operators of the range types. Each type has overloads of its own. */
-#include "sql/func/func_int.h"
+#include "sql/func/func_range.h"
+
 #include "sql/func/func_poly.h"
-#include "sql/types/range.h"
+#include "sql/types/multirange.h"
 
 /* Constructors: (lower, upper [, brackets]), where NULL stands for no bound. */
 
@@ -35,58 +36,67 @@ TYPES_OF_RANGES(CONSTRUCTOR)
 
 /* Parts of a range. */
 
-#define PART(fn, value)                           \
-    static enum status fn(FUNC_ARGS)              \
-    {                                             \
-        struct range r = range_of(&args[0], mem); \
-                                                  \
-        FUNC_UNUSED;                              \
-        *out = value;                             \
-        return ST_OK;                             \
-    }
-PART(lower, r.lower.value)
-PART(upper, r.upper.value)
-PART(is_empty, datum_bool(r.empty))
-PART(lower_inc, datum_bool(r.lower.inclusive))
-PART(upper_inc, datum_bool(r.upper.inclusive))
-PART(lower_inf, datum_bool(!r.empty && r.lower.value.null))
-PART(upper_inf, datum_bool(!r.empty && r.upper.value.null))
-
-/* Positions of two ranges. */
-
-/* An element stands for the range that holds only it. */
-static struct range operand(const struct datum *d, struct arena *mem)
+struct range range_extent(const struct datum *d, struct arena *mem)
 {
+    struct multirange m;
+    struct range none;
+
     if (type_is_range(d->type))
         return range_of(d, mem);
-    return (struct range){.lower = {*d, true, false}, .upper = {*d, true, true}};
+    if (!type_is_multirange(d->type))
+        return (struct range){.lower = {*d, true, false}, .upper = {*d, true, true}};
+    m = multirange_of(d, mem);
+    if (m.n > 0)
+        return (struct range){.lower = m.items[0].lower, .upper = m.items[m.n - 1].upper};
+    none = range_unbounded(multirange_range_type(d->type));
+    none.empty = true;
+    return none;
 }
+
+#define PART(fn, value)                               \
+    enum status fn(FUNC_ARGS)                         \
+    {                                                 \
+        struct range r = range_extent(&args[0], mem); \
+                                                      \
+        FUNC_UNUSED;                                  \
+        *out = value;                                 \
+        return ST_OK;                                 \
+    }
+PART(extent_lower, r.lower.value)
+PART(extent_upper, r.upper.value)
+PART(extent_is_empty, datum_bool(r.empty))
+PART(extent_lower_inc, datum_bool(r.lower.inclusive))
+PART(extent_upper_inc, datum_bool(r.upper.inclusive))
+PART(extent_lower_inf, datum_bool(!r.empty && r.lower.value.null))
+PART(extent_upper_inf, datum_bool(!r.empty && r.upper.value.null))
+
+/* Positions of two ranges. */
 
 static bool neither_empty(const struct range *a, const struct range *b)
 {
     return !a->empty && !b->empty;
 }
 
-#define PREDICATE(fn, condition)                                             \
-    static enum status fn(FUNC_ARGS)                                         \
-    {                                                                        \
-        struct range a = operand(&args[0], mem), b = operand(&args[1], mem); \
-                                                                             \
-        FUNC_UNUSED;                                                         \
-        return func_put_truth(condition, out);                               \
+#define PREDICATE(fn, condition)                                                       \
+    enum status fn(FUNC_ARGS)                                                          \
+    {                                                                                  \
+        struct range a = range_extent(&args[0], mem), b = range_extent(&args[1], mem); \
+                                                                                       \
+        FUNC_UNUSED;                                                                   \
+        return func_put_truth(condition, out);                                         \
     }
-PREDICATE(contains, range_includes(&a, &b))
-PREDICATE(contained, range_includes(&b, &a))
-PREDICATE(overlaps, range_overlaps(&a, &b))
-PREDICATE(before, range_precedes(&a, &b))
-PREDICATE(after, range_precedes(&b, &a))
-PREDICATE(adjacent, range_touches(&a, &b))
-PREDICATE(ends_no_later, neither_empty(&a, &b) && range_bound_cmp(&a.upper, &b.upper) <= 0)
-PREDICATE(starts_no_earlier, neither_empty(&a, &b) && range_bound_cmp(&a.lower, &b.lower) >= 0)
+static PREDICATE(contains, range_includes(&a, &b)) static PREDICATE(
+    contained, range_includes(&b, &a)) static PREDICATE(overlaps, range_overlaps(&a, &b))
+    PREDICATE(extent_before, range_precedes(&a, &b)) PREDICATE(extent_after, range_precedes(&b, &a))
+        PREDICATE(extent_adjacent, neither_empty(&a, &b) && range_touches(&a, &b))
+            PREDICATE(extent_ends_no_later,
+                      neither_empty(&a, &b) && range_bound_cmp(&a.upper, &b.upper) <= 0)
+                PREDICATE(extent_starts_no_earlier,
+                          neither_empty(&a, &b) && range_bound_cmp(&a.lower, &b.lower) >= 0)
 
-/* Set operations. */
+    /* Set operations. */
 
-static enum status not_contiguous(const char *operation, struct err *err)
+    static enum status not_contiguous(const char *operation, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_DATA_EXCEPTION,
                    "result of range %s would not be contiguous", operation);
@@ -154,18 +164,20 @@ static enum status difference(FUNC_ARGS)
         .result = TYPE_##R, .lax = true, .call = make_##R                        \
     }
 #define FUNCTIONS(fname, R, E)                                                                    \
-    MAKE(fname, 2, R, E), MAKE(fname, 3, R, E), FUNC_UNARY("lower", R, E, lower),                 \
-        FUNC_UNARY("upper", R, E, upper), FUNC_UNARY("isempty", R, BOOL, is_empty),               \
-        FUNC_UNARY("lower_inc", R, BOOL, lower_inc), FUNC_UNARY("upper_inc", R, BOOL, upper_inc), \
-        FUNC_UNARY("lower_inf", R, BOOL, lower_inf), FUNC_UNARY("upper_inf", R, BOOL, upper_inf), \
+    MAKE(fname, 2, R, E), MAKE(fname, 3, R, E), FUNC_UNARY("lower", R, E, extent_lower),          \
+        FUNC_UNARY("upper", R, E, extent_upper), FUNC_UNARY("isempty", R, BOOL, extent_is_empty), \
+        FUNC_UNARY("lower_inc", R, BOOL, extent_lower_inc),                                       \
+        FUNC_UNARY("upper_inc", R, BOOL, extent_upper_inc),                                       \
+        FUNC_UNARY("lower_inf", R, BOOL, extent_lower_inf),                                       \
+        FUNC_UNARY("upper_inf", R, BOOL, extent_upper_inf),                                       \
         FUNC_BINARY("range_merge", R, R, R, merge),
-#define OPERATORS(fname, R, E)                                                              \
-    FUNC_BINARY("@>", R, R, BOOL, contains), FUNC_BINARY("@>", R, E, BOOL, contains),       \
-        FUNC_BINARY("<@", R, R, BOOL, contained), FUNC_BINARY("<@", E, R, BOOL, contained), \
-        FUNC_BINARY("&&", R, R, BOOL, overlaps), FUNC_BINARY("-|-", R, R, BOOL, adjacent),  \
-        FUNC_BINARY("<<", R, R, BOOL, before), FUNC_BINARY(">>", R, R, BOOL, after),        \
-        FUNC_BINARY("&<", R, R, BOOL, ends_no_later),                                       \
-        FUNC_BINARY("&>", R, R, BOOL, starts_no_earlier), FUNC_BINARY("+", R, R, R, unite), \
+#define OPERATORS(fname, R, E)                                                                     \
+    FUNC_BINARY("@>", R, R, BOOL, contains), FUNC_BINARY("@>", R, E, BOOL, contains),              \
+        FUNC_BINARY("<@", R, R, BOOL, contained), FUNC_BINARY("<@", E, R, BOOL, contained),        \
+        FUNC_BINARY("&&", R, R, BOOL, overlaps), FUNC_BINARY("-|-", R, R, BOOL, extent_adjacent),  \
+        FUNC_BINARY("<<", R, R, BOOL, extent_before), FUNC_BINARY(">>", R, R, BOOL, extent_after), \
+        FUNC_BINARY("&<", R, R, BOOL, extent_ends_no_later),                                       \
+        FUNC_BINARY("&>", R, R, BOOL, extent_starts_no_earlier), FUNC_BINARY("+", R, R, R, unite), \
         FUNC_BINARY("*", R, R, R, intersection), FUNC_BINARY("-", R, R, R, difference),
 #define EACH_RANGE(X)                      \
     X("int4range", INT4RANGE, INT4)        \
@@ -185,9 +197,9 @@ static const struct func functions[] = {
     FUNC_BINARY("range_contained_by", R, R, BOOL, contained),
     FUNC_BINARY("elem_contained_by_range", E, R, BOOL, contained),
     FUNC_BINARY("range_overlaps", R, R, BOOL, overlaps),
-    FUNC_BINARY("range_adjacent", R, R, BOOL, adjacent),
-    FUNC_BINARY("range_before", R, R, BOOL, before),
-    FUNC_BINARY("range_after", R, R, BOOL, after),
+    FUNC_BINARY("range_adjacent", R, R, BOOL, extent_adjacent),
+    FUNC_BINARY("range_before", R, R, BOOL, extent_before),
+    FUNC_BINARY("range_after", R, R, BOOL, extent_after),
     FUNC_BINARY("range_union", R, R, R, unite),
     FUNC_BINARY("range_intersect", R, R, R, intersection),
     FUNC_BINARY("range_minus", R, R, R, difference),
