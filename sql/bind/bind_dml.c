@@ -1,6 +1,7 @@
 /* INSERT, UPDATE, DELETE. */
 #include "base/arena_array.h"
 #include "base/check.h"
+#include "sql/bind/bind_assign.h"
 #include "sql/bind/bind_dml_int.h"
 #include "sql/bind/bind_insert_parts.h"
 #include "sql/bind/bind_int.h"
@@ -502,9 +503,7 @@ static enum status set_part(struct binder *b, struct block *k, const struct set_
     if (array == NULL) /* not by its name: that would want the right to read it */
         array = bx_var(b, 0, r->slot + (unsigned)(c - d->table->columns), c->type, c->typmod,
                        r->alias, item->column.name);
-    if (item->part->kind == EXPR_FIELD)
-        return bind_set_field(b, item->part, array, value, c, io, err);
-    return bind_set_part(b, k, item->part, array, value, c, io, err);
+    return bind_assign(b, k, (struct assigned_part){c, array, item->part, value}, io, err);
 }
 
 /* `row`: the columns of the subquery that this item and its neighbours share. */

@@ -1,5 +1,6 @@
 #include "sql/bind/bind_insert_parts.h"
 
+#include "sql/bind/bind_assign.h"
 #include "sql/reject.h"
 
 static struct bx *null_of(struct binder *b, const struct column *c, int pos)
@@ -22,8 +23,7 @@ enum status bind_inserted_part(struct binder *b, struct block *k, const struct e
 
     k->scope_lo = k->scope.n;
     k->clause = CLAUSE_VALUES;
-    st = part->kind == EXPR_FIELD ? bind_set_field(b, part, whole, value, c, io, err)
-                                  : bind_set_part(b, k, part, whole, value, c, io, err);
+    st = bind_assign(b, k, (struct assigned_part){c, whole, part, value}, io, err);
     k->scope_lo = scope_lo;
     k->clause = clause;
     return st;

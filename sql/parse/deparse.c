@@ -464,14 +464,9 @@ static void put_func(struct buf *out, const struct expr_func *f)
 }
 
 /* a[1][2] names an item of a, (a[1])[2] one of a[1]. */
-static void put_subscript(struct buf *out, const struct expr *e)
+static void put_brackets(struct buf *out, const struct expr *e)
 {
-    const struct expr *of = e->subscript.arg;
-    bool bare = of->kind == EXPR_COLUMN || (of->kind == EXPR_SUBSCRIPT && !of->in_parens);
-
-    put(out, bare ? "" : "(");
-    put_expr(out, of);
-    put(out, bare ? "[" : ")[");
+    put(out, "[");
     if (e->subscript.low != NULL)
         put_expr(out, e->subscript.low);
     if (e->subscript.slice)
@@ -481,16 +476,30 @@ static void put_subscript(struct buf *out, const struct expr *e)
     put(out, "]");
 }
 
-/* The target of an assignment has no parentheses before a field. */
+static void put_subscript(struct buf *out, const struct expr *e)
+{
+    const struct expr *of = e->subscript.arg;
+    bool bare = of->kind == EXPR_COLUMN || (of->kind == EXPR_SUBSCRIPT && !of->in_parens);
+
+    put(out, bare ? "" : "(");
+    put_expr(out, of);
+    put(out, bare ? "" : ")");
+    put_brackets(out, e);
+}
+
+/* The target of an assignment has no parentheses. */
 static void put_part(struct buf *out, const struct expr *e)
 {
-    if (e->kind != EXPR_FIELD) {
+    if (e->kind == EXPR_FIELD) {
+        put_part(out, e->field.arg);
+        put(out, ".");
+        deparse_ident(out, e->field.name);
+    } else if (e->kind == EXPR_SUBSCRIPT) {
+        put_part(out, e->subscript.arg);
+        put_brackets(out, e);
+    } else {
         put_expr(out, e);
-        return;
     }
-    put_part(out, e->field.arg);
-    put(out, ".");
-    deparse_ident(out, e->field.name);
 }
 
 static void put_number(struct buf *out, const char *fmt, int n)

@@ -1,4 +1,4 @@
-/* CREATE TYPE ... AS (...), ALTER TYPE ... ATTRIBUTE, and assignments to fields. */
+/* CREATE TYPE ... AS (...), and ALTER TYPE ... ATTRIBUTE. */
 #include <string.h>
 
 #include "sql/parse/parse_int.h"
@@ -24,19 +24,4 @@ void attribute_word(struct parser *p, struct token word)
 {
     if (strcmp(word.str, "attribute") != 0)
         parser_fail(p, SQLSTATE_SYNTAX_ERROR, word.pos, "syntax error at or near \"%s\"", word.str);
-}
-
-struct expr *part_check(struct parser *p, struct expr *part)
-{
-    const struct expr *inner = part;
-
-    while (inner->kind == part->kind)
-        inner = inner->kind == EXPR_FIELD ? inner->field.arg : inner->subscript.arg;
-    if (inner->kind == EXPR_COLUMN || p->st != ST_OK)
-        return part;
-    parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, part->pos,
-                "an assignment through both subscripts and fields is not supported");
-    if (p->err != NULL)
-        (void)err_hint(p->err, "Assign the whole element or field.");
-    return part;
 }

@@ -225,8 +225,6 @@ struct type_stmt *attribute_add(struct parser *p, struct type_stmt *s,
 struct stmt *attributes_stmt(struct parser *p, enum stmt_kind kind, struct qual_name name,
                              struct type_stmt *s);
 void attribute_word(struct parser *p, struct token word);
-/* Fails unless the target of a SET has only subscripts or only fields. */
-struct expr *part_check(struct parser *p, struct expr *part);
 
 struct expr *expr_field(struct parser *p, struct expr *arg, const char *name, int pos);
 struct expr *expr_collate(struct parser *p, struct expr *arg, struct qual_name collation, int pos);

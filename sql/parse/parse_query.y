@@ -451,10 +451,10 @@ insert_rest(A) ::= LP insert_columns(L) RP OVERRIDING overriding(O) VALUE select
 }
 %type insert_columns {struct insert_stmt *}
 insert_columns(A) ::= colid(N). { A = insert_add_column(p, NULL, N, NULL); }
-insert_columns(A) ::= part(P). { A = insert_add_column(p, NULL, part_column(P), part_check(p, P)); }
+insert_columns(A) ::= part(P). { A = insert_add_column(p, NULL, part_column(P), P); }
 insert_columns(A) ::= insert_columns(L) COMMA colid(N). { A = insert_add_column(p, L, N, NULL); }
 insert_columns(A) ::= insert_columns(L) COMMA part(P). {
-    A = insert_add_column(p, L, part_column(P), part_check(p, P));
+    A = insert_add_column(p, L, part_column(P), P);
 }
 overriding(A) ::= USER. { A = OVERRIDING_USER; }
 overriding(A) ::= SYSTEM. { A = OVERRIDING_SYSTEM; }
@@ -530,7 +530,7 @@ set_item(A) ::= colid(N) EQ expr(E). {
     A = set_add(p, (struct set_list){NULL, 0}, (struct set_item){N, E, 0, 1, NULL});
 }
 set_item(A) ::= part(P) EQ expr(E). {
-    A = set_add(p, (struct set_list){NULL, 0}, (struct set_item){part_column(P), E, 0, 1, part_check(p, P)});
+    A = set_add(p, (struct set_list){NULL, 0}, (struct set_item){part_column(P), E, 0, 1, P});
 }
 %type part {struct expr *}
 part(A) ::= parted(X) LB(T) expr(I) RB. { A = expr_subscript(p, X, I, NULL, T.pos); }
