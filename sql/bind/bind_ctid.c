@@ -1,6 +1,7 @@
 /* The system columns that are computed from the row: ctid (sql/func/func_ctid.h), and the key of
  * the row's changes. Also those of its stored version: xmin and the commit timestamp. */
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/partition_image.h"
 #include "sql/func/change_json.h"
 #include "sql/func/func_ctid.h"
 #include "sql/func/func_row_mark.h"
@@ -105,6 +106,32 @@ static enum status bind_version(struct binder *b, const struct block *k, const s
     return ST_OK;
 }
 
+static bool is_version(const struct expr *e)
+{
+    return strcmp(name_of(e), "xmin") == 0 || strcmp(name_of(e), COMMIT_TS_COLUMN) == 0;
+}
+
+/* The stamp of an own write is promised for its partition, which the row's tableoid tells. *out
+ * stays NULL behind a view. */
+static enum status bind_partition_version(struct binder *b, struct block *k, struct block *home,
+                                          struct rte *r, const struct expr *e, struct bx **out,
+                                          struct err *err)
+{
+    size_t at = home->scope.n;
+    struct bx *unused;
+    enum status st;
+
+    for (size_t c = r->n_columns; c > 0 && at == home->scope.n; c--)
+        at = find_column(home, r, (uint16_t)(c - 1));
+    if (at == home->scope.n)
+        return ST_OK;
+    TRY(scope_value(b, k, home, at, e->pos, &unused, err)); /* it notes an outer reference */
+    r->want[image_tableoid(r->table)] = true;
+    st = bind_version(b, k, home, r, e, out, err);
+out:
+    return st;
+}
+
 bool bind_commit_time(struct binder *b, const struct expr_func *f, struct bx **args,
                       struct bx **out)
 {
@@ -160,6 +187,8 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
         return bind_unsupported(
             err, e->pos,
             arena_printf(b->mem, "%s in a view or another stored expression", name_of(e)));
+    if (r->table->partitioning != NULL && is_version(e))
+        return bind_partition_version(b, k, home, r, e, out, err);
     if (r->table->partitioning != NULL) {
         (void)bind_unsupported(err, e->pos,
                                arena_printf(b->mem, "%s of a partitioned table", name_of(e)));
@@ -179,7 +208,7 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
         *out = call(b, &func_change_key, args, key->n_parts + 1, e->pos);
         return ST_OK;
     }
-    if (strcmp(name_of(e), "ctid") != 0)
+    if (is_version(e))
         return bind_version(b, k, home, r, e, out, err);
     args[key->n_parts + 1] = NULL;
     TRY(bind_checksum(b, k, home, r, e->pos, &args[key->n_parts + 1], err));

@@ -1,5 +1,6 @@
 #include "sql/exec/exec_checksum.h"
 
+#include "sql/catalog/partition_image.h"
 #include "sql/catalog/row.h"
 #include "sql/exec/exec_row_version.h"
 
@@ -26,12 +27,20 @@ static uint64_t checksum_of(const struct node *n, const struct rte *r, struct by
     return sum ^ sum >> 32; /* a ctid may hold only the low bits */
 }
 
+/* Scans have a relation for each partition, but the target of a write has only one. */
+static uint32_t table_of_row(const struct node *n, const struct rte *r)
+{
+    return r->table->partitioning == NULL
+               ? r->table->id
+               : image_partition_of_row(r->table, n->frame->slots + r->slot);
+}
+
 void checksum_stored_row(struct node *n, const struct rte *r, const struct mvcc_item *version)
 {
     struct row_mark mark = {.checksum = r->needs_checksum ? checksum_of(n, r, version->value) : 0};
 
     if (r->needs_version)
-        row_version_describe(&n->run->o, r->table, version, &mark);
+        row_version_describe(&n->run->o, table_of_row(n, r), version, &mark);
     n->frame->slots[rte_mark_slot(r)] = row_mark_datum(&mark, n->row_mem);
 }
 

@@ -106,6 +106,11 @@ static enum status append_next(struct node *n, struct err *err)
 
 /* Merging. All members write the same slots, so each head keeps what its member has shown (Q1). */
 
+static size_t width_of(const struct rte *r)
+{
+    return r->n_columns + r->marks_rows;
+}
+
 static enum status advance(struct node *n, size_t chosen, struct err *err)
 {
     const struct plan *p = n->plan;
@@ -120,9 +125,9 @@ static enum status advance(struct node *n, size_t chosen, struct err *err)
     if (x->key_mem == NULL)
         x->key_mem = run_take(n->run);
     arena_reset(ev.mem = x->key_mem);
-    x->head = arena_alloc(ev.mem, (p->partitions.n_keys + r->n_columns) * sizeof *x->head);
+    x->head = arena_alloc(ev.mem, (p->partitions.n_keys + width_of(r)) * sizeof *x->head);
     memcpy(x->head + p->partitions.n_keys, n->frame->slots + r->slot,
-           r->n_columns * sizeof *x->head);
+           width_of(r) * sizeof *x->head);
     for (size_t i = 0; st == ST_OK && i < p->partitions.n_keys; i++)
         st = bx_eval(p->partitions.keys[i].key, &ev, &x->head[i], err);
     return st;
@@ -165,7 +170,7 @@ static enum status merge_next(struct node *n, struct err *err)
     if (n->done)
         return ST_NOTFOUND;
     memcpy(n->frame->slots + r->slot, first + n->plan->partitions.n_keys,
-           r->n_columns * sizeof *first);
+           width_of(r) * sizeof *first);
 out:
     return st;
 }

@@ -35,8 +35,8 @@ static uint32_t promise_stamp(struct row_stamps *s, const struct txn *t, uint32_
     return s->xmin;
 }
 
-void row_version_describe(const struct run_options *o, const struct table *t,
-                          const struct mvcc_item *row, struct row_mark *io)
+void row_version_describe(const struct run_options *o, uint32_t table, const struct mvcc_item *row,
+                          struct row_mark *io)
 {
     /* The rows of a bulk load have timestamps before their transaction commits. */
     if (row->ts != 0 && !txn_is_private(o->txn, row->key)) {
@@ -45,7 +45,7 @@ void row_version_describe(const struct run_options *o, const struct table *t,
         io->commit_ns = row->ts;
         io->xmin = stamp != 0 ? stamp : xid_of((uint64_t)row->ts);
     } else if (version_allows(txn_cluster_version(o->space), FEATURE_ROW_STAMPS)) {
-        io->xmin = promise_stamp(&o->pool->stamps, o->txn, t->id);
+        io->xmin = promise_stamp(&o->pool->stamps, o->txn, table);
     }
 }
 

@@ -12,9 +12,9 @@
 #include "sql/exec/exec.h"
 #include "sql/func/func_row_mark.h"
 
-/* Sets the commit timestamp and xmin of a row of `t`. row->ts is 0 for an own write. */
-void row_version_describe(const struct run_options *o, const struct table *t,
-                          const struct mvcc_item *row, struct row_mark *io);
+/* Sets the commit timestamp and xmin of a row of that table. row->ts is 0 for an own write. */
+void row_version_describe(const struct run_options *o, uint32_t table, const struct mvcc_item *row,
+                          struct row_mark *io);
 
 /* Stamps the transaction's rows, after its last write and before its commit. */
 enum status row_versions_stamp(const struct row_stamps *s, struct txn *t, const struct catalog *c,

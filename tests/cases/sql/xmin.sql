@@ -60,3 +60,30 @@ RESET ROLE;
 DEALLOCATE save;
 DROP TABLE xm, xm_seen, xm_new;
 DROP ROLE xm_reader;
+-- A partitioned table, in which one partition has its columns in another order.
+CREATE TABLE xp (id int PRIMARY KEY, v int) PARTITION BY HASH (id);
+CREATE TABLE xp0 PARTITION OF xp FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+CREATE TABLE xp1 (v int, id int PRIMARY KEY);
+ALTER TABLE xp ATTACH PARTITION xp1 FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+INSERT INTO xp VALUES (1, 1);
+INSERT INTO xp VALUES (2, 2);
+INSERT INTO xp VALUES (3, 3);
+INSERT INTO xp VALUES (4, 4) RETURNING xmin AS inserted \gset
+SELECT id FROM xp WHERE xmin = :'inserted';
+CREATE TABLE xp_seen AS SELECT id, xmin AS x FROM xp0 UNION ALL SELECT id, xmin FROM xp1;
+SELECT id, xmin = (SELECT x FROM xp_seen s WHERE s.id = xp.id) FROM xp ORDER BY id LIMIT 4;
+SELECT id, xp.xmin = x FROM xp JOIN xp_seen USING (id) ORDER BY id FOR UPDATE OF xp;
+SELECT id, (SELECT xp.xmin = :'inserted') FROM xp ORDER BY v DESC;
+UPDATE xp SET v = 5 WHERE id = 4 AND xmin = :'inserted' RETURNING xmin AS updated \gset
+UPDATE xp SET v = 6 WHERE id = 4 AND xmin = :'inserted';
+SELECT id, v FROM xp WHERE xmin = :'updated';
+INSERT INTO xp VALUES (4, 7) ON CONFLICT (id) DO UPDATE SET v = 7 WHERE xp.xmin = :'updated' RETURNING xmin AS upserted \gset
+SELECT id, v FROM xp WHERE xmin = :'upserted';
+UPDATE xp SET v = 0 FROM xp_seen s WHERE s.id = xp.id AND s.x = xp.xmin;
+DELETE FROM xp WHERE xmin = :'upserted' RETURNING id;
+BEGIN;
+INSERT INTO xp SELECT g, g FROM generate_series(20, 29) g;
+SELECT DISTINCT xmin::text AS own FROM xp WHERE id >= 20 \gset
+COMMIT;
+SELECT count(*) FROM xp WHERE xmin = :'own';
+DROP TABLE xp, xp_seen;
