@@ -1,7 +1,25 @@
 /* The limits that look into values. They are apart from limits.c, which the types call. */
 #include "sql/limits.h"
+#include "sql/limits_change.h"
 #include "sql/types/numeric.h"
 #include "sql/types/type_ops.h"
+
+static size_t *change_allowance(void)
+{
+    static _Thread_local size_t bytes;
+
+    return &bytes;
+}
+
+void limit_allow_change(size_t bytes)
+{
+    *change_allowance() = bytes;
+}
+
+size_t limit_change_allowance(void)
+{
+    return *change_allowance();
+}
 
 static size_t bytes_behind(const struct datum *d)
 {
@@ -16,7 +34,7 @@ static enum status limit_copy(size_t bytes, struct err *err)
 {
     if (bytes <= MEMORY_POOL_EXEMPT)
         return ST_OK;
-    if (bytes > memory_statement_limit())
+    if (bytes > memory_statement_limit() + limit_change_allowance())
         return arena_refuse_budget(memory_statement_limit(), err);
     return memory_pool_admits(0, bytes) ? ST_OK : memory_pool_refuse(err);
 }

@@ -1,15 +1,20 @@
 /* Functions that give rows: in FROM, and among the targets. Several go on side by side, with NULLs for those that have ended. */
+#include "base/check.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_trigger.h"
+#include "sql/func/func_changes.h"
 #include "sql/func/func_record.h"
 #include "sql/func/func_rows.h"
 #include "sql/limits.h"
+#include "sql/limits_change.h"
 
 struct call_run {
     const struct bx *call;
     struct rows_state state; /* of a built-in function that gives rows */
     struct row_buffer rows;  /* of all others: they are there at once */
     size_t at;
+    /* If the rows are changes: holds the last one, outside the statement's budget. Else NULL. */
+    struct arena *change_mem;
 };
 
 /* The node has so many calls; they are made when it first runs. */
@@ -27,6 +32,12 @@ static void call_end(struct call_run *c)
     if (c->state.release != NULL)
         c->state.release(c->state.held);
     c->state = (struct rows_state){0};
+    if (c->change_mem == NULL)
+        return;
+    limit_allow_change(0);
+    arena_fini(c->change_mem);
+    free(c->change_mem);
+    c->change_mem = NULL;
 }
 
 void calls_close(struct node *n)
@@ -97,7 +108,21 @@ static enum status call_start(struct node *n, const struct bx *call, struct call
                                      .args = args,
                                      .n_args = call->func.n,
                                      .keep = node_keep(n)};
+    if (func_gives_changes(call->func.func)) {
+        out->change_mem = xmalloc(sizeof *out->change_mem);
+        arena_init(out->change_mem, LIMIT_CHANGE_COPIES * LIMIT_CHANGE_BYTES);
+    }
 out:
+    return st;
+}
+
+static enum status next_change(struct call_run *c, struct datum *out, struct err *err)
+{
+    enum status st;
+
+    arena_reset(c->change_mem);
+    st = rows_next(&c->state, c->change_mem, out, err);
+    limit_allow_change(st == ST_OK ? out->s.len : 0);
     return st;
 }
 
@@ -108,7 +133,8 @@ static enum status call_next(struct node *n, struct call_run *c, struct datum *o
     enum status st = ST_NOTFOUND;
 
     if (c->state.func != NULL) {
-        st = rows_next(&c->state, n->row_mem, out, err);
+        st = c->change_mem == NULL ? rows_next(&c->state, n->row_mem, out, err)
+                                   : next_change(c, out, err);
         c->state.n_rows++;
     } else if (c->at < c->rows.n) {
         const struct datum *row;

@@ -1,15 +1,13 @@
 /* The signatures of the functions of logical replication. The session implements them. */
 #include "sql/func/func_replication.h"
 
+#include "sql/func/func_changes.h"
 #include "sql/func/func_int.h"
-#include "sql/func/func_rows.h"
 
 static const struct func_columns created = {2, {"slot_name", "lsn"}, {TYPE_NAME, TYPE_LSN}};
 static const struct func_columns advanced = {2, {"slot_name", "end_lsn"}, {TYPE_NAME, TYPE_LSN}};
 static const struct func_columns published = {
     3, {"relid", "attrs", "qual"}, {TYPE_OID, TYPE_INT2VECTOR, TYPE_TEXT}};
-static const struct func_columns messages = {
-    3, {"lsn", "xid", "data"}, {TYPE_LSN, TYPE_OID, TYPE_BYTEA}};
 
 static enum status need_session(const struct func_env *env, const char *name, struct err *err)
 {
@@ -47,7 +45,7 @@ static enum status put_result(const struct func_columns *columns, const struct d
                                                                                                \
         if (st == ST_OK)                                                                       \
             st = func_replication_of(s->env)->name(s->env->catalog->arg, s, mem, values, err); \
-        return st == ST_OK ? put_result(s->func->columns, values, s->env, mem, out, err) : st; \
+        return st == ST_OK ? func_put_change(s, values, mem, out, err) : st;                   \
     }
 
 FORWARD(pg_current_wal_lsn, NULL)
@@ -86,11 +84,11 @@ static enum status no_lsn(FUNC_ARGS)
 #define CREATE(n)                                                                          \
     OF_SLOT(pg_create_logical_replication_slot, n, RECORD, &created, TYPE_NAME, TYPE_NAME, \
             TYPE_BOOL, TYPE_BOOL)
-#define MESSAGES(fn)                                                                   \
-    {                                                                                  \
-        .name = #fn, .n_args = 4, .args = {TYPE_NAME, TYPE_LSN, TYPE_INT4, TYPE_TEXT}, \
-        .result = TYPE_RECORD, .columns = &messages, .gives_rows = true, .lax = true,  \
-        .variadic = true, .volatility = FUNC_VOLATILE, .next = (fn)                    \
+#define MESSAGES(fn)                                                                      \
+    {                                                                                     \
+        .name = #fn, .n_args = 4, .args = {TYPE_NAME, TYPE_LSN, TYPE_INT4, TYPE_TEXT},    \
+        .result = TYPE_RECORD, .columns = &func_slot_message_columns, .gives_rows = true, \
+        .lax = true, .variadic = true, .volatility = FUNC_VOLATILE, .next = (fn)          \
     }
 
 static const struct func table[] = {

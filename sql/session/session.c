@@ -486,6 +486,23 @@ out:
     return st;
 }
 
+/* Many drivers send parameters as literals, in which the largest bytea takes half of the default
+ * budget. A parameter does not count against it, so neither does such a text once it is parsed. */
+static enum status parse_text(struct session *s, struct bytes text, struct stmt_list *out,
+                              struct err *err)
+{
+    enum { LONG_TEXT_BYTES = 64 * 1024 * 1024 };
+    enum status st = sql_parse(text, &s->text_mem, out, err);
+
+    if (text.len >= LONG_TEXT_BYTES) {
+        const size_t exempt = text.len < s->text_mem.used ? text.len : s->text_mem.used;
+
+        s->text_mem.used -= exempt;
+        s->pool.held -= exempt;
+    }
+    return st;
+}
+
 enum status session_run(struct session *s, const char *text, const struct sql_sink *sink,
                         struct err *err)
 {
@@ -501,7 +518,7 @@ enum status session_run(struct session *s, const char *text, const struct sql_si
         st = s->db->hooks->run_replication(s, text, err);
         goto out;
     }
-    TRY(sql_parse(bytes_str(text), &s->text_mem, &list, err));
+    TRY(parse_text(s, bytes_str(text), &list, err));
     begin_text(s, &list);
     TRY(run_all(s, &list, sink, err));
 out:

@@ -4,6 +4,7 @@
 #include "sql/catalog/row.h"
 #include "sql/func/change_json.h"
 #include "sql/func/func_json.h"
+#include "sql/limits_change.h"
 #include "sql/types/json.h"
 #include "sql/types/type_name.h"
 
@@ -62,6 +63,7 @@ static enum status encode_row(const struct encoder *x, struct bytes value, struc
     struct datum *row = arena_zalloc(x->mem, t->n_columns * sizeof *row);
     bool *want = arena_alloc(x->mem, t->n_columns);
     struct buf text = {0};
+    struct arena_mark before_texts;
     enum status st;
 
     for (uint16_t i = 0; i < t->n_columns; i++)
@@ -69,6 +71,7 @@ static enum status encode_row(const struct encoder *x, struct bytes value, struc
     TRY(row_decode(t, &t->indexes[0], x->event->key, value, want, row, x->mem, err));
     if (io_key->null)
         TRY(encode_key(x, row, io_key, err));
+    before_texts = arena_mark(x->mem);
     buf_put_u8(&text, '{');
     for (size_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].hidden)
@@ -77,6 +80,7 @@ static enum status encode_row(const struct encoder *x, struct bytes value, struc
         change_json_put(&x->values, &row[i], 1, &text);
     }
     buf_put_u8(&text, '}');
+    arena_cut(x->mem, &before_texts);
     st = json_put_made(TYPE_JSONB, &x->env, &text, x->mem, out, err);
 out:
     return st;
@@ -150,6 +154,7 @@ enum status stream_event_json(const struct stream_event *e, const struct func_en
     enum status st;
 
     x.env.enums = &e->catalog->enums;
+    x.env.result_max = LIMIT_CHANGE_BYTES;
     x.values = (struct change_json){.env = &x.env, .mem = mem};
     st = encode_event(&x, out, err);
     return change_json_retries(&x.values, st, err) ? encode_event(&x, out, err) : st;

@@ -4,12 +4,12 @@
 #include "base/clock.h"
 #include "sql/changes/stream/stream_privileges.h"
 #include "sql/changes/watch/watch_int.h"
+#include "sql/limits_change.h"
 #include "txn/changes/change_reader.h"
 
 enum {
     BEAT_MS = 1000,
-    REWIND_MAX_MS = 500, /* a shared feed goes back so far for a watcher that joins it */
-    EVENT_MEMORY = 256 * 1024 * 1024
+    REWIND_MAX_MS = 500 /* a shared feed goes back so far for a watcher that joins it */
 };
 
 static void make_metrics(struct watch_hub *h, struct metrics *m)
@@ -55,7 +55,7 @@ struct watch_hub *watch_hub_new(struct txn_space *space, struct catalog_cache *c
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_cond_init(&h->synced, &monotonic);
     pthread_condattr_destroy(&monotonic);
-    arena_init(&h->event_mem, EVENT_MEMORY);
+    arena_init(&h->event_mem, LIMIT_CHANGE_COPIES * LIMIT_CHANGE_BYTES);
     return h;
 }
 

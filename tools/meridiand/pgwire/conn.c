@@ -11,13 +11,13 @@
 #include "base/clock.h"
 #include "base/err_text.h"
 #include "base/long_lived.h"
-#include "base/memory_guard.h"
 #include "sql/changes/stream/outbox.h"
 #include "sql/func/func.h"
 #include "sql/session/route_protocol.h"
 #include "tools/meridiand/pgwire/database_alias.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
 #include "tools/meridiand/pgwire/listen.h"
+#include "tools/meridiand/pgwire/result_row.h"
 #include "tools/meridiand/pgwire/transcode.h"
 
 enum {
@@ -25,9 +25,8 @@ enum {
     REQUEST_CANCEL = 80877102,
     REQUEST_SSL = 80877103,
     REQUEST_GSS = 80877104,
-    STARTUP_PACKETS = 3,      /* SSL, GSS, start-up */
-    STARTUP_OPTIONS_MAX = 64, /* settings in one start-up packet */
-    ROW_MEM_KEEP = 64 * 1024
+    STARTUP_PACKETS = 3,     /* SSL, GSS, start-up */
+    STARTUP_OPTIONS_MAX = 64 /* settings in one start-up packet */
 };
 
 static const char stopping[] = "terminating connection due to administrator command";
@@ -316,46 +315,6 @@ static void sink_columns(void *arg, const struct column_desc *cols, size_t n)
     encode_row_description(&c->w, cols, n, c->row_formats);
 }
 
-struct outgoing_row {
-    struct conn *c;
-    const struct datum *values;
-    size_t n;
-};
-
-static enum status put_row(void *arg)
-{
-    const struct outgoing_row *row = arg;
-    struct conn *c = row->c;
-
-    encode_row(&c->w, row->values, row->n, c->row_formats, c->f->opts.backend->env(c->s),
-               &c->row_mem);
-    return ST_OK;
-}
-
-static bool sink_row(void *arg, const struct datum *values, size_t n)
-{
-    struct conn *c = arg;
-    struct outgoing_row row = {c, values, n};
-    size_t start = c->w.out.len;
-
-    (void)buf_reserve(&c->w.out, 1); /* it outlives the guard */
-    if (c->rests)
-        (void)put_row(&row); /* these rows are few, and the statement can no longer fail */
-    else
-        c->row_refused = memory_guard_run(&c->row_mem, put_row, &row, &c->row_error) != ST_OK;
-    if (c->row_mem.used > ROW_MEM_KEEP)
-        arena_trim(&c->row_mem);
-    if (c->row_refused) {
-        c->w.out.len = start;
-        return false;
-    }
-    if (c->rests)
-        return true; /* the commit is on its way: there is no way back, nor may anything leave yet */
-    if (c->w.out.len >= WIRE_OUT_SOFT)
-        return conn_flush(c);
-    return !c->w.broken;
-}
-
 static void sink_complete(void *arg, const char *tag)
 {
     struct conn *c = arg;
@@ -400,7 +359,7 @@ struct sql_sink conn_sink(struct conn *c)
 {
     return (struct sql_sink){.arg = c,
                              .columns = sink_columns,
-                             .row = sink_row,
+                             .row = conn_sink_row,
                              .complete = sink_complete,
                              .empty = sink_empty,
                              .notice = sink_notice,
