@@ -31,7 +31,13 @@ enum mvcc_kind {
 };
 
 /* The rows that storage/mvcc keeps for itself begin with 0x00, 0xfc and one of these. */
-enum mvcc_region { MVCC_REGION_LAYOUT, MVCC_REGION_CHORES, MVCC_REGION_PAST, MVCC_REGION_SETTLED };
+enum mvcc_region {
+    MVCC_REGION_LAYOUT,
+    MVCC_REGION_CHORES,
+    MVCC_REGION_PAST,
+    MVCC_REGION_SETTLED,
+    MVCC_REGION_STUBS
+};
 
 enum {
     MVCC_KEY_MAX = ENGINE_KEY_MAX - MVCC_SUFFIX,

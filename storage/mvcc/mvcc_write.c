@@ -4,6 +4,7 @@
 #include "storage/mvcc/mvcc_import.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/mvcc/mvcc_past.h"
+#include "storage/mvcc/mvcc_stubs.h"
 
 struct write {
     struct engine_editor *ed;
@@ -74,6 +75,17 @@ static enum status put_first_head(struct write *w, bool has_old_form, struct err
     return st != ST_OK ? st : add_chore(w, has_old_form, err);
 }
 
+/* T48. `stored` is a version of the write's key that is not its newest. */
+static __attribute__((noinline)) enum status list_if_stub(struct write *w, struct bytes stored,
+                                                          struct err *err)
+{
+    struct mvcc_version v;
+
+    if (!mvcc_decode_value(stored, &v) || v.tombstone || large_kind_of(v.value) != LARGE_STUB)
+        return ST_OK;
+    return mvcc_list_stub(w->ed, w->key, large_get_stub(v.value), err);
+}
+
 /* H1. The cursor is on the head, which is not above the write. */
 static enum status replace_head(struct write *w, const struct mvcc_version *head, struct err *err)
 {
@@ -85,6 +97,8 @@ static enum status replace_head(struct write *w, const struct mvcc_version *head
     TRY(engine_edit_replace(w->c, head_form(w, linked), err));
     if (is_newer)
         TRY(put_in_region(w, MVCC_REGION_PAST, w->ts, buf_bytes(&w->ed->old_value), err));
+    if (head->value.len == LARGE_STUB_BYTES && is_newer)
+        TRY(list_if_stub(w, buf_bytes(&w->ed->old_value), err));
     st = add_chore(w, false, err);
 out:
     return st;
@@ -212,7 +226,8 @@ enum status mvcc_supersede(struct engine_editor *ed, struct bytes key, struct by
                                                                      : put_old_form(&w, err);
     if (w.ts >= newest.ts || MUTATED(late_write_replaces_head))
         return replace_head(&w, &newest, err);
-    return put_late(&w, newest, err);
+    st = put_late(&w, newest, err);
+    return st != ST_OK ? st : list_if_stub(&w, value, err);
 }
 
 enum status mvcc_add_edit(struct engine_txn *x, struct engine_edit edit, struct bytes key,

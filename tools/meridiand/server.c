@@ -30,6 +30,7 @@
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
+#include "sql/services/piece_sweep.h"
 #include "storage/engine/cache_goal.h"
 #include "storage/group/members.h"
 #include "storage/protected_history.h"
@@ -443,6 +444,8 @@ static int64_t history_round(void *arg)
     backups_round(sv->backups, &(struct txn_patience){mono_now() + pause, &sv->ending});
     scrub_round(sv->scrub, &(struct txn_patience){mono_now() + pause, &sv->ending});
     sql_database_slot_round(sv->db, &(struct txn_patience){mono_now() + pause, &sv->ending});
+    piece_sweep_round(sv->db, store_engine(sv->store),
+                      &(struct txn_patience){mono_now() + pause, &sv->ending});
     /* Garbage collection follows these reads, so a short history needs them more often. */
     return history > 0 && history < pause ? pause / 5 : pause;
 }

@@ -2,7 +2,7 @@
 
 #include "base/admission.h"
 #include "base/clock.h"
-#include "txn/core/large_format.h"
+#include "storage/mvcc/large_format.h"
 #include "txn/gateway/row_count.h"
 
 enum { ROWS_PER_YIELD = 32 };

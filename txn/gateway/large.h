@@ -8,7 +8,7 @@
 #ifndef MRD_TXN_GATEWAY_LARGE_H
 #define MRD_TXN_GATEWAY_LARGE_H
 
-#include "txn/core/large_format.h"
+#include "storage/mvcc/large_format.h"
 #include "txn/txn.h"
 
 struct large_keys;

@@ -4,7 +4,7 @@
 #include <xxhash.h>
 
 #include "base/check.h"
-#include "txn/core/large_format.h"
+#include "storage/mvcc/large_format.h"
 
 struct reducer {
     struct row_counter counter;

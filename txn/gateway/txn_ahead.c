@@ -2,7 +2,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "storage/cluster/store_version.h"
-#include "txn/core/large_format.h"
+#include "storage/mvcc/large_format.h"
 #include "txn/gateway/staging.h"
 #include "txn/space_int.h"
 

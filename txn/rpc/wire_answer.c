@@ -1,8 +1,8 @@
 /* The encoding of answers to requests. */
 #include "base/check.h"
 #include "base/err_wire.h"
+#include "storage/mvcc/large_format.h"
 #include "txn/admin/admin.h"
-#include "txn/core/large_format.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/rpc/wire_int.h"
 

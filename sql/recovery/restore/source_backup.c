@@ -6,7 +6,7 @@
 #include "sql/catalog/sequence.h"
 #include "sql/recovery/restore/backup_catalog.h"
 #include "sql/recovery/restore/source.h"
-#include "txn/core/large_format.h"
+#include "storage/mvcc/large_format.h"
 
 struct backups_source {
     struct restore_source source;

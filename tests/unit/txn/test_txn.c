@@ -1,5 +1,5 @@
+#include "storage/mvcc/large_format.h"
 #include "txn/admin/admin.h"
-#include "txn/core/large_format.h"
 #include "txn/key_slack.h"
 #include "txn_fixture.h"
 

@@ -1,12 +1,12 @@
 /*
- * large_format.h - how a value above TXN_VALUE_MAX_BYTES is stored (T47).
+ * large_format.h - how a value above 8 MiB is stored (T47).
  *
  * Its key holds a stub: the magic, LARGE_STUB, the value's id and its length. The bytes are in
  * pieces, which are ordinary rows right behind that key: the magic, LARGE_PIECE, the id and up to
  * LARGE_PIECE_BYTES. No row of a table begins with the magic. Pure functions.
  */
-#ifndef MRD_TXN_CORE_LARGE_FORMAT_H
-#define MRD_TXN_CORE_LARGE_FORMAT_H
+#ifndef MRD_STORAGE_MVCC_LARGE_FORMAT_H
+#define MRD_STORAGE_MVCC_LARGE_FORMAT_H
 
 #include "base/bytes.h"
 
@@ -14,7 +14,8 @@ enum {
     LARGE_VALUE_MAX_BYTES = 72 * 1024 * 1024, /* a column of 64 MiB, and the rest of its row */
     LARGE_PIECE_BYTES = 512 * 1024,
     LARGE_PIECES_MAX = 148, /* for that limit with its slack */
-    LARGE_KEY_SUFFIX = 3    /* bytes that the key of a piece adds */
+    LARGE_STUB_BYTES = 24,
+    LARGE_KEY_SUFFIX = 3 /* bytes that the key of a piece adds */
 };
 
 enum large_kind { LARGE_NONE = 0, LARGE_STUB = 1, LARGE_PIECE = 2 };
@@ -44,6 +45,7 @@ void large_put_piece(struct buf *out, struct large_stub s, struct bytes value, s
 
 /* The value must be of the kind LARGE_STUB. */
 struct large_stub large_get_stub(struct bytes value);
+bool large_is_piece_of(struct large_stub s, struct bytes value);
 /* Copies piece i to its place among the s.len bytes at `to`. Returns false for another piece. */
 bool large_take_piece(struct large_stub s, size_t i, struct bytes piece, uint8_t *to);
 /* Returns the key whose piece this key would be, or nothing if it has another form. */

@@ -1,12 +1,10 @@
-#include "txn/core/large_format.h"
+#include "storage/mvcc/large_format.h"
 
 #include "base/check.h"
 
 static const uint8_t magic[] = {LARGE_FIRST_BYTE, 'l', 'a', 'r', 'g', 'e', 0x00};
-enum {
-    HEAD_BYTES = sizeof magic + 1 + sizeof(uint64_t),
-    STUB_BYTES = HEAD_BYTES + sizeof(uint64_t)
-};
+enum { HEAD_BYTES = sizeof magic + 1 + sizeof(uint64_t) };
+_Static_assert(LARGE_STUB_BYTES == HEAD_BYTES + sizeof(uint64_t), "a stub ends with the length");
 
 /* No part of a key and no id begins with 0xff, so pieces follow all rows that are interleaved. */
 static const uint8_t key_tag[LARGE_KEY_SUFFIX - 1] = {0xff, 'L'};
@@ -23,7 +21,7 @@ enum large_kind large_kind_by_magic(struct bytes value)
         return LARGE_NONE;
     if (value.ptr[sizeof magic] == LARGE_PIECE)
         return LARGE_PIECE;
-    return value.ptr[sizeof magic] == LARGE_STUB && value.len == STUB_BYTES &&
+    return value.ptr[sizeof magic] == LARGE_STUB && value.len == LARGE_STUB_BYTES &&
                    large_get_stub(value).len <= (size_t)LARGE_PIECES_MAX * LARGE_PIECE_BYTES
                ? LARGE_STUB
                : LARGE_NONE;
@@ -72,10 +70,14 @@ void large_put_piece(struct buf *out, struct large_stub s, struct bytes value, s
     buf_put(out, value.ptr + i * LARGE_PIECE_BYTES, piece_len(s, i));
 }
 
+bool large_is_piece_of(struct large_stub s, struct bytes value)
+{
+    return large_kind_of(value) == LARGE_PIECE && be64_get(value.ptr + sizeof magic + 1) == s.id;
+}
+
 bool large_take_piece(struct large_stub s, size_t i, struct bytes piece, uint8_t *to)
 {
-    if (large_kind_of(piece) != LARGE_PIECE || piece.len != HEAD_BYTES + piece_len(s, i) ||
-        be64_get(piece.ptr + sizeof magic + 1) != s.id)
+    if (!large_is_piece_of(s, piece) || piece.len != HEAD_BYTES + piece_len(s, i))
         return false;
     memcpy(to + i * LARGE_PIECE_BYTES, piece.ptr + HEAD_BYTES, piece_len(s, i));
     return true;
