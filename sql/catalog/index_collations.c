@@ -35,8 +35,11 @@ enum status index_refuse_stale(const struct table *t, const struct index *ix, st
         return ST_REJECT;
     (void)err_detail(err, "The index has version %s of ICU locale \"%s\", and this node has %s.",
                      l->version, l->locale, collator_version(collator));
-    return err_hint(err, "Give all nodes the same version of ICU, and then reindex table \"%s\".",
-                    t->name);
+    return err_hint(
+        err,
+        "A job rebuilds the indexes of table \"%s\" once all nodes are up with the same "
+        "version of ICU. Use SHOW JOBS to follow it, or REINDEX to start it now.",
+        t->name);
 }
 
 uint32_t index_part_collation(const struct table *t, const struct index *ix, size_t part)

@@ -19,6 +19,7 @@
 #include "sql/services/activity/usage_cluster.h"
 #include "sql/services/expiry.h"
 #include "sql/services/locks/advisory.h"
+#include "sql/services/outdated_indexes.h"
 #include "sql/services/sequence_peers.h"
 #include "sql/services/session_analyze.h"
 #include "sql/session/eviction.h"
@@ -90,6 +91,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
                                     "Statements bound and planned.");
         db->latency = metrics_hist(opts->metrics, "meridian_sql_statement_ns",
                                    "Duration of statements, including their commit.");
+        metric_set(outdated_indexes_gauge(opts->metrics), 0);
         replication_metrics_init(&db->replication, opts->metrics);
     }
     *out = db;
@@ -137,7 +139,7 @@ void sql_database_answer(struct sql_database *db, struct bytes question, struct 
 {
     if (!sequence_peers_serve(db, question, out) && !quotas_serve(db->quotas, question, out) &&
         !statement_cluster_serve(db->statement_stats, question, out) &&
-        !usage_cluster_serve(db->usage, question, out))
+        !usage_cluster_serve(db->usage, question, out) && !outdated_indexes_serve(question, out))
         activities_answer(db->activities, question, out);
 }
 

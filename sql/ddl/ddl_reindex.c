@@ -2,9 +2,13 @@
  * REINDEX: a second index like the first is made from the rows, as any new one is, and takes its place. The primary index is the rows
  * themselves, so there is nothing to do for it.
  */
+#include "sql/ddl/ddl_reindex.h"
+
+#include "sql/catalog/index_collations.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_int.h"
 
@@ -62,7 +66,12 @@ out:
     return st;
 }
 
-static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_id, struct err *err)
+/* Gives the twin its collations and their versions. */
+typedef enum status collate_fn(struct change *c, const struct table *t, struct index *io,
+                               struct err *err);
+
+static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_id,
+                            collate_fn *collate, struct err *err)
 {
     const struct table *t = ddl_latest(c, catalog_table_by_id(c->catalog, table_id));
     const struct index *old = table_index_by_id(t, index_id);
@@ -85,7 +94,7 @@ static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_
     twin->declared_primary = false;
     twin->replica_identity = false;
     twin->parent_link = 0;
-    TRY(ddl_collate_index(c, copy, twin, err));
+    TRY(collate(c, copy, twin, err));
     TRY(ddl_cut_new(c, t, copy, err));
     TRY(ddl_fill_now(c, copy, twin, TABLE_EXCLUSIVE, &filled, err));
     if (filled)
@@ -103,7 +112,7 @@ static enum status add_twins(struct change *c, const void *arg, struct err *err)
     enum status st = ST_OK;
 
     for (size_t i = r->first; st == ST_OK && i < r->end; i++)
-        st = add_twin(c, r->table_id, r->ids[i], err);
+        st = add_twin(c, r->table_id, r->ids[i], ddl_collate_index, err);
     return st;
 }
 
@@ -135,6 +144,66 @@ static enum status reindex_relation(const struct ddl_env *env, const struct alte
     } while (ddl_has_lost_table(env, r.table_id, st, err));
 out:
     return st;
+}
+
+/* After an upgrade of ICU */
+
+/* The locales stay, because without a session those in the bodies of functions cannot be found. */
+static enum status renew_versions(struct change *c, const struct table *t, struct index *io,
+                                  struct err *err)
+{
+    struct index_collations *all = arena_alloc(c->mem, sizeof *all);
+    struct index_locale *locales = arena_alloc(c->mem, io->collations->n_locales * sizeof *locales);
+    unsigned collator;
+    enum status st = ST_OK;
+
+    (void)t;
+    *all = *io->collations;
+    for (size_t i = 0; i < all->n_locales; i++) {
+        locales[i] = all->locales[i];
+        TRY(collator_open(locales[i].locale, locales[i].deterministic, COLLATOR_UNCHARGED,
+                          &collator, err));
+        locales[i].version = collator_version(collator);
+    }
+    all->locales = locales;
+    index_collations_open(all);
+    io->collations = all;
+out:
+    return st;
+}
+
+static enum status add_renewed_twins(struct change *c, const void *arg, struct err *err)
+{
+    const struct outdated_indexes *which = arg;
+    const struct table *t = catalog_table_by_id(c->catalog, which->table->id);
+    enum status st = ST_OK;
+
+    if (t == NULL || t->version != which->table->version)
+        return ST_OK;
+    for (size_t i = 0; i < which->n && (i == 0 || t->n_indexes + i < CATALOG_INDEXES_MAX); i++)
+        TRY(add_twin(c, t->id, which->ids[i], renew_versions, err));
+out:
+    return st;
+}
+
+enum status ddl_rebuild_outdated(const struct ddl_env *env, const struct outdated_indexes *which,
+                                 struct err *err)
+{
+    tstamp ts;
+    enum status st = ddl_change(env, add_renewed_twins, which, NULL, &ts, err);
+
+    jobs_kick(env->jobs);
+    return st;
+}
+
+bool ddl_job_replaces(const struct job *job, const struct table *t, const struct index *ix)
+{
+    struct rd args = rd_of(job->args);
+
+    if (strcmp(job->kind, TABLE_JOB_BUILD) != 0 || rd_varint(&args) != t->id)
+        return false;
+    (void)rd_varint(&args); /* the id of the copy */
+    return rd_varint(&args) == ix->id && !args.bad;
 }
 
 /* REINDEX SCHEMA and REINDEX DATABASE */

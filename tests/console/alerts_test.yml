@@ -256,3 +256,16 @@ tests:
             exp_annotations:
               summary: "SQL memory on bad is nearly used up"
               runbook: docs/operations/alerts.md#meridiansqlmemoryhigh
+
+  - interval: 15s
+    input_series:
+      - {series: 'meridian_indexes_outdated{instance="good"}', values: 0+0x40}
+      - {series: 'meridian_indexes_outdated{instance="bad"}', values: 2+0x40}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: MeridianIndexOutdated
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: bad}
+            exp_annotations:
+              summary: "bad cannot write indexes of another version of ICU"
+              runbook: docs/operations/alerts.md#meridianindexoutdated

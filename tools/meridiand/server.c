@@ -30,6 +30,7 @@
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
+#include "sql/services/outdated_indexes.h"
 #include "sql/services/piece_sweep.h"
 #include "storage/engine/cache_goal.h"
 #include "storage/group/members.h"
@@ -444,6 +445,7 @@ static int64_t history_round(void *arg)
     backups_round(sv->backups, &(struct txn_patience){mono_now() + pause, &sv->ending});
     scrub_round(sv->scrub, &(struct txn_patience){mono_now() + pause, &sv->ending});
     sql_database_slot_round(sv->db, &(struct txn_patience){mono_now() + pause, &sv->ending});
+    outdated_indexes_round(sv->db, &(struct txn_patience){mono_now() + pause, &sv->ending});
     piece_sweep_round(sv->db, store_engine(sv->store),
                       &(struct txn_patience){mono_now() + pause, &sv->ending});
     /* Garbage collection follows these reads, so a short history needs them more often. */

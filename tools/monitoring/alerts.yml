@@ -151,3 +151,11 @@ groups:
         annotations:
           summary: "SQL memory on {{ $labels.instance }} is nearly used up"
           runbook: docs/operations/alerts.md#meridiansqlmemoryhigh
+
+      - alert: MeridianIndexOutdated
+        expr: meridian_indexes_outdated > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write indexes of another version of ICU"
+          runbook: docs/operations/alerts.md#meridianindexoutdated

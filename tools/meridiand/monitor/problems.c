@@ -221,6 +221,17 @@ static const char *sql_memory_high(const struct evidence *e)
                         used >> 20, limit >> 20);
 }
 
+static const char *index_outdated(const struct evidence *e)
+{
+    int64_t n = gauge(e, "meridian_indexes_outdated");
+
+    if (n == 0)
+        return NULL;
+    return arena_printf(
+        e->mem, "Writes fail here for %" PRId64 " index%s built with another version of ICU.", n,
+        n == 1 ? "" : "es");
+}
+
 static const struct rule {
     const char *alert, *severity;
     const char *(*find)(const struct evidence *e);
@@ -236,6 +247,8 @@ static const struct rule {
      "Compare the clocks with \"meridian time --peers\", and check the node's time servers."},
     {"MeridianClockUnbounded", "critical", clock_unbounded,
      "Run \"chronyc tracking\" on its host, and restore its time source."},
+    {"MeridianIndexOutdated", "critical", index_outdated,
+     "Run all nodes with one version of ICU, and follow the rebuilds in SHOW JOBS."},
     {"MeridianUnderReplicated", "warning", under_replicated,
      "Bring the missing node back or replace it. Do not stop another node meanwhile."},
     {"MeridianDiskLow", "warning", disk_low, "Enlarge the file system, or add a node."},
