@@ -95,8 +95,9 @@ const char *index_collate_text(const struct catalog *c, const struct search_path
                                struct arena *mem)
 {
     uint32_t id = index_part_collation(t, ix, part);
+    uint32_t own = t->columns[ix->parts[part].column].collation;
 
-    return id == t->columns[ix->parts[part].column].collation
+    return id == own || (collation_is_default(id) && collation_is_default(own))
                ? ""
                : arena_printf(mem, " COLLATE %s", collation_show(c, path, id, mem));
 }

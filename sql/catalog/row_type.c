@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
+#include "sql/types/type_decl.h"
 
 struct record_field *row_type_fields(const struct object *o, struct arena *mem, size_t *out_n)
 {
@@ -50,6 +51,15 @@ size_t row_type_count_fields(const struct object *o)
     return n_visible;
 }
 
+static bool same_field(const struct column *a, const struct column *b)
+{
+    /* The basic collations all compare by bytes. */
+    return a->type == b->type && a->typmod == b->typmod && a->domain == b->domain &&
+           strcmp(a->name, b->name) == 0 &&
+           (a->collation == b->collation ||
+            (collation_is_basic(a->collation) && collation_is_basic(b->collation)));
+}
+
 size_t row_type_common_fields(const struct object *a, const struct object *b)
 {
     size_t n_a, n_b, i = 0, k = 0, n_same = 0;
@@ -60,8 +70,7 @@ size_t row_type_common_fields(const struct object *a, const struct object *b)
             i++;
         while (k < n_b && y[k].hidden)
             k++;
-        if (i == n_a || k == n_b || x[i].type != y[k].type || x[i].typmod != y[k].typmod ||
-            x[i].domain != y[k].domain || strcmp(x[i].name, y[k].name) != 0)
+        if (i == n_a || k == n_b || !same_field(&x[i], &y[k]))
             return n_same;
     }
 }

@@ -160,10 +160,11 @@ enum status alter_drop_constraint(struct alter *a, const struct alter_action *x,
         d.what = arena_printf(a->b.c->mem, "constraint %s on table %s", ix->name, t->name);
         d.needs = arena_printf(a->b.c->mem, "index %s", ix->name);
         TRY(drop_dependents(a,
-                            (struct dropped_part){.column = ix->primary ? VIEW_NEEDS_KEY : 0,
-                                                  .index = x->name.name,
-                                                  .what = d.what,
-                                                  .cascade = x->cascade},
+                            (struct dropped_part){
+                                .column = ix->primary || ix->declared_primary ? VIEW_NEEDS_KEY : 0,
+                                .index = x->name.name,
+                                .what = d.what,
+                                .cascade = x->cascade},
                             err));
         TRY(alter_drop_part(a, PART_INDEX, x->name.name, err));
         return ddl_drop_unfounded(a->b.c, &d, t, err);

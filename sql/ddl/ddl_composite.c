@@ -251,7 +251,8 @@ static bool may_select_field(const struct function_def *f, const struct object *
         for (size_t k = 0; k < now->composite->n_columns; k++) {
             const struct column *c = &now->composite->columns[k];
 
-            stays |= c->id == old->id && c->type == old->type && strcmp(c->name, old->name) == 0;
+            stays |= c->id == old->id && c->type == old->type && c->collation == old->collation &&
+                     strcmp(c->name, old->name) == 0;
         }
         if (!stays &&
             (sql_text_has_word(f->body.sql, old->name, NULL) || strstr(f->body.sql, ".*") != NULL))

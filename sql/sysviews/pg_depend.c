@@ -105,8 +105,10 @@ static struct pg_place target_address(const struct catalog *c, const struct obje
         return address(0, 0);
     if (ix != NULL)
         return address(PG_OID_CLASS, pg_part_oid(c, o->table, ix->id));
-    if (r->column == VIEW_NEEDS_KEY)
-        return index_owner(c, o->table, &o->table->indexes[0]);
+    if (r->column == VIEW_NEEDS_KEY) {
+        ix = table_primary_key(o->table);
+        return index_owner(c, o->table, ix != NULL ? ix : &o->table->indexes[0]);
+    }
     if (r->column != 0)
         return column_of_id(o, r->column);
     type = o->extension != NULL ? o->extension->of->type : object_type(o);
