@@ -471,8 +471,9 @@ static int check_table(struct drill *d, struct mrd_conn *c, const char *table)
     if (mrd_query(c, arena_printf(&d->mem, "CHECK TABLE %s", table), &rows) == MRD_OK) {
         print_faults(d, c, table, rows);
     } else {
-        (void)printf("not checked: table %s in database %s: %s\n", table, mrd_database(c),
-                     mrd_error(c)->message);
+        /* The message may hold a row's values. */
+        (void)printf("not checked: table %s in database %s: CHECK TABLE fails with %s\n", table,
+                     mrd_database(c), mrd_error(c)->sqlstate);
         if (!is_owners_failure(mrd_error(c)))
             return complain(d, mrd_error(c));
     }
