@@ -5,7 +5,9 @@
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/recovery/dump/dump_own_rows.h"
 #include "sql/recovery/restore/captures.h"
+#include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/load.h"
 #include "sql/recovery/restore/missing_roles.h"
@@ -199,10 +201,23 @@ bool script_is_omitted(const void *arg, const struct dump_statement *statement)
     return g->run->omitted[at] || (g->omitted_indexes[at] & index_bit(statement)) != 0;
 }
 
+static bool passes_own_rows(const struct catalog *c, const struct dump_statement *statement)
+{
+    const struct refs some = refs_of_part(refs_of(c, statement->of), PART_INDEX,
+                                          (size_t)(statement->index - statement->table->indexes));
+
+    for (size_t i = 0; i < some.n; i++) {
+        if (dump_taker_of_own_rows(c, statement->of, &some.items[i]) != NULL)
+            return true;
+    }
+    return false;
+}
+
 /* An index cannot be built if the table's owner may not execute its function, or if that runs
  * statements which fail today. That must not keep the rows from coming back. Nor can one be built
- * yet whose function's body names the schema that is being restored. Returns false for any other
- * error, such as one of the node's resources (classes 5x and XX). */
+ * yet whose function's body names the schema that is being restored, nor one that passes a copy's
+ * rows to the original's function. Returns false for any other error, such as one of the
+ * node's resources (classes 5x and XX). */
 bool script_omit_index(const struct staged *g, const struct dump_statement *statement,
                        const struct err *why)
 {
@@ -217,7 +232,8 @@ bool script_omit_index(const struct staged *g, const struct dump_statement *stat
         (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
          strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
          strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) != 0 && !statements_fail &&
-         !(lacks_name && g->run->request.n_schemas > 0)))
+         !(lacks_name &&
+           (g->run->request.n_schemas > 0 || passes_own_rows(g->run->named, statement)))))
         return false;
     g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
     if (!is_retried)
@@ -295,6 +311,17 @@ static bool has_captured_column(struct restore_run *run, const struct object *o)
         .is_column;
 }
 
+static void omit_if_types_differ(struct restore_run *run, const struct object *matview)
+{
+    const struct dump_options then = {.catalog = run->then, .mem = &run->mem};
+    const struct restore_check c = {
+        .request = &run->request, .then = &then, .now = run->session->catalog};
+    struct err why;
+
+    if (restore_check_needs(&c, catalog_object_by_id(run->then, matview->id), &why) != ST_OK)
+        omit(run, matview, why.msg);
+}
+
 /* With another column, a policy or view might show what it hid. */
 enum status script_close_captured(const struct staged *g, struct err *err)
 {
@@ -310,14 +337,19 @@ enum status script_close_captured(const struct staged *g, struct err *err)
         else if (s->of != NULL && is_optional(s->of) && !script_is_omitted(g, s) &&
                  has_captured_column(run, s->of))
             omit(run, s->of, why);
+        else if (s->of != NULL && object_is_matview(s->of) && !script_is_omitted(g, s))
+            omit_if_types_differ(run, s->of);
     }
     return st;
 }
 
-/* Replacing the definitions that it uses can also make one too deep or too large. */
+/* Replacing the definitions that it uses can also make one too deep, too large or unsupported, or
+ * one of its literals invalid. */
 bool script_does_not_bind(const struct err *why)
 {
     return strncmp(why->sqlstate, "42", 2) == 0 || strncmp(why->sqlstate, "54", 2) == 0 ||
+           strncmp(why->sqlstate, "22", 2) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0 ||
            strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
 }
 

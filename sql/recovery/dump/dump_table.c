@@ -17,6 +17,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/index_options.h"
 #include "sql/recovery/dump/dump_int.h"
+#include "sql/recovery/dump/dump_own_rows.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/types/interval.h"
@@ -97,12 +98,17 @@ static void put_identity(const struct dumper *d, struct buf *out, const struct t
 }
 
 /* Before release 0.3.0, DROP COLUMN ... CASCADE could drop a function, and only report that it had
- * dropped the defaults and checks that call it. */
+ * dropped the defaults and checks that call it. For a restored copy, see dump_own_rows.h. */
 static bool is_lost(const struct dumper *d, const struct object *o, enum ref_part part, size_t at)
 {
     const struct refs some = refs_of_part(refs_of(d->catalog, o), part, at);
 
     for (const struct ref *r = some.items; some.n > 0 && r < some.items + some.n; r++) {
+        const struct object *taker =
+            d->o->detach_partitions ? dump_taker_of_own_rows(d->catalog, o, r) : NULL;
+
+        if (taker != NULL && !dump_is_printed(d, taker->id))
+            return true;
         if (r->form == REF_CALL && r->id >= CATALOG_FIRST_ID &&
             ref_target(d->catalog, o, r) == NULL)
             return true;

@@ -151,8 +151,8 @@ static enum status check_base_type(const struct restore_check *c, const struct o
 }
 
 /* Rows are converted through their text, which has the fields by position, at every depth. */
-static bool same_attributes(const struct restore_check *c, const struct object *then,
-                            const struct object *now)
+bool check_same_attributes(const struct restore_check *c, const struct object *then,
+                           const struct object *now)
 {
     size_t n, n_now;
     const struct record_field *was = row_type_fields(then, c->then->mem, &n);
@@ -172,7 +172,8 @@ static bool same_row_types(const struct restore_check *c, enum sql_type was, enu
     const struct object *then = catalog_object_by_id(c->then->catalog, type_user_id(was));
     const struct object *now = catalog_object_by_id(c->now, type_user_id(is));
 
-    return !type_is_record(was) || (then != NULL && now != NULL && same_attributes(c, then, now));
+    return !type_is_record(was) ||
+           (then != NULL && now != NULL && check_same_attributes(c, then, now));
 }
 
 /* Do the values of `o` consist of values of this row type? */
@@ -201,7 +202,7 @@ static void require_object(void *arg, const struct object *needed)
     if (found != NULL) {
         if (needed->labels != NULL)
             s->st = check_labels(c, needed, found, s->err);
-        else if (holds_rows_of(s->object, needed) && !same_attributes(c, needed, found))
+        else if (holds_rows_of(s->object, needed) && !check_same_attributes(c, needed, found))
             s->st = refuse_attributes(c, needed, s->err);
         else if (needed->domain != NULL && found->domain != NULL)
             s->st = check_base_type(c, needed, found, s->err);
@@ -216,6 +217,15 @@ static void require_object(void *arg, const struct object *needed)
     (void)err_hint(s->err, "%s, or restore the whole database under another name.",
                    c->request->n_schemas > 0 ? "Create it first, list its schema too"
                                              : "Create it first");
+}
+
+enum status restore_check_needs(const struct restore_check *c, const struct object *o,
+                                struct err *err)
+{
+    struct subject s = {c, o, ST_OK, err};
+
+    dump_each_need(c->then, o, require_object, &s);
+    return s.st;
 }
 
 static bool has_referenced_key(const struct table *now, const struct table *then,
@@ -430,7 +440,6 @@ static enum status check_table(const struct restore_check *c, size_t i, struct e
 {
     const struct catalog *then = c->then->catalog;
     const struct object *o = catalog_object_by_id(then, c->request->tables[i].source);
-    struct subject s = {c, o, ST_OK, err};
     enum status st;
 
     TRY(check_name(c, o, err));
@@ -439,8 +448,9 @@ static enum status check_table(const struct restore_check *c, size_t i, struct e
         if (q->sequence != NULL && q->sequence->owner == o->id)
             TRY(check_roles(c, q, err));
     }
-    dump_each_need(c->then, o, require_object, &s);
-    TRY(s.st);
+    /* A materialized view must not keep other objects from coming back. The job leaves it out. */
+    if (!object_is_matview(o) || (!c->request->dependents && c->request->n_schemas == 0))
+        TRY(restore_check_needs(c, o, err));
     TRY(check_trust(c, o, err));
     TRY(check_parents(c, o, err));
 out:
@@ -451,14 +461,12 @@ out:
 static enum status check_object(const struct restore_check *c, const struct object *o,
                                 struct err *err)
 {
-    struct subject s = {c, o, ST_OK, err};
     enum status st;
 
     TRY(check_name(c, o, err));
     TRY(check_roles(c, o, err));
     if (o->view == NULL && o->function == NULL)
-        dump_each_need(c->then, o, require_object, &s);
-    TRY(s.st);
+        TRY(restore_check_needs(c, o, err));
     TRY(check_trust(c, o, err));
 out:
     return st;

@@ -37,6 +37,11 @@ enum status restore_check(const struct restore_check *c, struct err *err) MRD_CH
 enum status restore_check_types(const struct restore_check *c, size_t table,
                                 struct err *err) MRD_CHECKED;
 
+/* The part of that for what one object needs: today's types must hold its values. It uses only
+ * `request`, `then` and `now`. */
+enum status restore_check_needs(const struct restore_check *c, const struct object *o,
+                                struct err *err) MRD_CHECKED;
+
 /* As TRUNCATE does, refuses to replace the rows of `t` unless those of all tables that reference it
  * are replaced too. */
 enum status restore_check_references(const struct restore_spec *r, const struct catalog *now,

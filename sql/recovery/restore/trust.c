@@ -250,21 +250,28 @@ out:
     return st;
 }
 
+struct refs check_refs_of_dependent(const struct catalog *then, const struct dependent *d,
+                                    const struct object **out_part)
+{
+    *out_part = d->kind == DEPENDENT_RULE ? d->item : d->object;
+    if (d->kind == DEPENDENT_MEMBERSHIP || d->kind == DEPENDENT_ATTACHMENT)
+        return (struct refs){0};
+    if (d->kind == DEPENDENT_RULE)
+        return refs_of(then, d->item);
+    return refs_of_part(refs_of(then, d->object),
+                        d->kind == DEPENDENT_DEFAULT ? PART_DEFAULT
+                        : d->kind == DEPENDENT_INDEX ? PART_INDEX
+                                                     : PART_CONSTRAINT,
+                        d->at);
+}
+
 enum status restore_check_trust_of_part(const struct restore_check *c, const struct dependent *d,
                                         struct err *err)
 {
-    const struct object *part = d->kind == DEPENDENT_RULE ? d->item : d->object;
+    const struct object *part;
+    const struct refs all = check_refs_of_dependent(c->then->catalog, d, &part);
     struct restore_check of_part = *c;
-    struct refs all = refs_of(c->then->catalog, part);
 
-    if (d->kind == DEPENDENT_MEMBERSHIP || d->kind == DEPENDENT_ATTACHMENT)
-        return ST_OK;
-    if (d->kind != DEPENDENT_RULE)
-        all = refs_of_part(all,
-                           d->kind == DEPENDENT_DEFAULT ? PART_DEFAULT
-                           : d->kind == DEPENDENT_INDEX ? PART_INDEX
-                                                        : PART_CONSTRAINT,
-                           d->at);
     of_part.only_keys_remain = false;
     return check_references(&of_part, d->object, part, all, err);
 }

@@ -1,22 +1,20 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
 #include <strings.h>
 
-#include "base/text.h"
 #include "sql/bind/bind.h"
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/cluster_mode.h"
-#include "sql/catalog/collations.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
-#include "sql/catalog/oids.h"
 #include "sql/catalog/partition.h"
 #include "sql/ddl/ddl_cycles.h"
 #include "sql/parse/find_word.h"
+#include "sql/recovery/dump/dump_own_rows.h"
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
@@ -150,6 +148,30 @@ static void warn_of_mending(const struct restore_check *c, const struct object *
                     arena_printf(c->then->mem,
                                  "constraint %s of table %s is renamed, because a key has its name",
                                  t->constraints[i].name, check_shown(c, o)));
+    }
+}
+
+/* The script leaves them out. */
+static void warn_of_own_rows(const struct restore_check *c, const struct object *o)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct refs all = refs_of(then, o);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+        const struct object *taker = dump_taker_of_own_rows(then, o, r);
+        const bool is_default = r->part == PART_DEFAULT;
+
+        if (taker != NULL && (is_default || r->part == PART_CONSTRAINT) &&
+            !restore_creates(c->request, then, taker))
+            c->warn(c->arg,
+                    arena_printf(c->then->mem,
+                                 "%s %s of table %s is not restored, because %s %s takes only rows "
+                                 "of today's table",
+                                 is_default ? "the default of column" : "constraint",
+                                 is_default ? o->table->columns[r->at].name
+                                            : o->table->constraints[r->at].name,
+                                 check_shown(c, o), object_noun(taker), check_shown(c, taker)));
     }
 }
 
@@ -331,35 +353,6 @@ static bool has_changed(const struct restore_check *c, const struct object *then
            has_other_order(then->labels, now->labels);
 }
 
-static bool same_collation(const struct restore_check *c, uint32_t was, uint32_t is)
-{
-    struct named_collation then, now;
-
-    if (!collation_by_id(c->then->catalog, was, &then) || !collation_by_id(c->now, is, &now) ||
-        (then.object == NULL && now.object == NULL))
-        return was == is;
-    return then.def.by_icu == now.def.by_icu && then.def.deterministic == now.def.deterministic &&
-           same_text(then.def.locale, now.def.locale);
-}
-
-/* Does today's collation, domain or row type compare text in another way? */
-static bool has_other_collation(const struct restore_check *c, const struct object *then,
-                                const struct object *now)
-{
-    size_t n, n_now;
-    const struct column *was = object_columns(then, &n), *is = object_columns(now, &n_now);
-
-    if (then->collation != NULL)
-        return !same_collation(c, pg_oid(then->id), pg_oid(now->id));
-    if (then->domain != NULL)
-        return !same_collation(c, then->domain->collation, now->domain->collation);
-    for (size_t i = 0; then->composite != NULL && i < n && i < n_now; i++) {
-        if (!same_collation(c, was[i].collation, is[i].collation))
-            return true;
-    }
-    return false;
-}
-
 /* Only advice: a position that cannot be read gives no warning. */
 static void warn_of_sequence(const struct restore_check *c, const struct object *then,
                              const struct object *now)
@@ -396,11 +389,6 @@ static void warn_of_need(void *arg, const struct object *needed)
         c->warn(c->arg, arena_printf(c->then->mem,
                                      "%s %s has changed; restored rows keep their generated values "
                                      "until their inputs are updated",
-                                     object_kind_name(needed->kind), check_shown(c, needed)));
-    else if (c->request->kind == RESTORE_TABLES && has_other_collation(c, needed, now))
-        c->warn(c->arg, arena_printf(c->then->mem,
-                                     "%s %s compares text differently today, which changes the "
-                                     "order of restored values and which of them are equal",
                                      object_kind_name(needed->kind), check_shown(c, needed)));
     else if (needed->domain != NULL || needed->composite != NULL)
         dump_each_need(c->then, needed, warn_of_need, arg);
@@ -554,8 +542,10 @@ void check_warn(const struct restore_check *c)
         warn_of_builtin_names(c);
     else if (r->same_cluster && r->n_schemas == 0)
         warn_of_matching_by_name(c);
-    if (r->kind == RESTORE_TABLES)
+    if (r->kind == RESTORE_TABLES) {
         warn_of_captures(c);
+        check_warn_of_meanings(c);
+    }
     if (r->n_schemas > 0 && !r->inert)
         warn_of_shared_extensions(c);
     if (r->n_schemas > 0 && !r->inert && r->new_schema[0] != '\0')
@@ -567,6 +557,7 @@ void check_warn(const struct restore_check *c)
         if (r->kind != RESTORE_REPLACE) {
             warn_of_indexes(c, o);
             warn_of_mending(c, o);
+            warn_of_own_rows(c, o);
         }
         if (c->warns_of_foreign_keys)
             warn_of_foreign_keys(c, o);

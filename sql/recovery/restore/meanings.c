@@ -1,0 +1,118 @@
+/* Warns of collations and row types that a restored definition finds by name, and that differ. */
+#include "base/text.h"
+#include "sql/catalog/collations.h"
+#include "sql/catalog/names.h"
+#include "sql/catalog/object_kinds.h"
+#include "sql/catalog/oids.h"
+#include "sql/recovery/restore/check_int.h"
+#include "sql/recovery/restore/dependents.h"
+
+/* Each array has a flag for each object of the source's catalog. */
+struct search {
+    const struct restore_check *c;
+    bool *is_seen, *is_seen_in_cast;
+};
+
+static bool same_collation(const struct restore_check *c, uint32_t was, uint32_t is)
+{
+    struct named_collation then, now;
+
+    if (!collation_by_id(c->then->catalog, was, &then) || !collation_by_id(c->now, is, &now) ||
+        (then.object == NULL && now.object == NULL))
+        return was == is;
+    return then.def.by_icu == now.def.by_icu && then.def.deterministic == now.def.deterministic &&
+           same_text(then.def.locale, now.def.locale);
+}
+
+/* Does today's collation, domain or row type compare text in another way? */
+static bool has_other_collation(const struct restore_check *c, const struct object *then,
+                                const struct object *now)
+{
+    size_t n, n_now;
+    const struct column *was = object_columns(then, &n), *is = object_columns(now, &n_now);
+
+    if (then->collation != NULL)
+        return !same_collation(c, pg_oid(then->id), pg_oid(now->id));
+    if (then->domain != NULL)
+        return !same_collation(c, then->domain->collation, now->domain->collation);
+    for (size_t i = 0; then->composite != NULL && i < n && i < n_now; i++) {
+        if (!same_collation(c, was[i].collation, is[i].collation))
+            return true;
+    }
+    return false;
+}
+
+/* A cast assigns the fields by position. A column of such a type is refused instead. */
+static void compare_cast(const struct search *s, const struct object *was, const struct object *is)
+{
+    const struct restore_check *c = s->c;
+    bool *is_seen = &s->is_seen_in_cast[was - c->then->catalog->objects];
+
+    if (!*is_seen && was->domain == NULL && type_is_record(object_type(was)) &&
+        !check_same_attributes(c, was, is))
+        c->warn(c->arg, arena_printf(c->then->mem,
+                                     "type %s had other attributes at the source, so the restored "
+                                     "expressions that cast to it may give other values",
+                                     check_shown(c, was)));
+    *is_seen = true;
+}
+
+static void compare_targets(const struct search *s, const struct object *of, struct refs all)
+{
+    const struct restore_check *c = s->c;
+    const struct catalog *then = c->then->catalog;
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *was = ref_target(then, of, &all.items[i]), *is;
+
+        if (was == NULL || !object_has(was, OBJECT_IN_SCHEMA) ||
+            restore_creates(c->request, then, was) || (is = check_counterpart(c, was)) == NULL)
+            continue;
+        if (all.items[i].form == REF_CAST)
+            compare_cast(s, was, is);
+        if (s->is_seen[was - then->objects])
+            continue;
+        s->is_seen[was - then->objects] = true;
+        if (has_other_collation(c, was, is))
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "%s %s compares text differently today, which changes the "
+                                         "order of values and which of them are equal",
+                                         object_kind_name(was->kind), check_shown(c, was)));
+    }
+}
+
+void check_warn_of_meanings(const struct restore_check *c)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct search s = {c, arena_zalloc(c->then->mem, then->n_objects + 1),
+                             arena_zalloc(c->then->mem, then->n_objects + 1)};
+    const struct dependents all =
+        c->request->dependents ? restore_find_dependents(c->request, then, c->now, c->then->mem)
+                               : (struct dependents){0};
+    bool *is_searched = arena_zalloc(c->then->mem, then->n_objects + 1);
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (restore_spec_has(c->request, object_has(o, OBJECT_IS_TABLE_RULE) ? o->schema : o->id))
+            compare_targets(&s, o, refs_of(then, o));
+    }
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *part;
+        struct refs some;
+
+        if (all.items[i].kind == DEPENDENT_LOST || all.items[i].kind == DEPENDENT_OBJECT)
+            continue;
+        some = check_refs_of_dependent(then, &all.items[i], &part);
+        compare_targets(&s, part, some);
+    }
+    for (bool has_found = true; has_found;) { /* what the types that were found consist of */
+        has_found = false;
+        for (size_t i = then->n_objects; i-- > 0;) {
+            const struct object *o = &then->objects[i];
+
+            if (!s.is_seen[i] || is_searched[i] || (o->domain == NULL && o->composite == NULL))
+                continue;
+            has_found = is_searched[i] = true;
+            compare_targets(&s, o, refs_of(then, o));
+        }
+    }
+}
