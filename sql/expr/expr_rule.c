@@ -495,6 +495,13 @@ static void print_in(struct printer *p, const struct bx *e)
     }
     open(p);
     print_inside(p, arg, e, true);
+    if (type_is_array(arg->type)) { /* ANY would compare it with the items of the arrays */
+        put(p, e->in.negated ? " NOT IN (" : " IN (");
+        print_list(p, e->in.items, e->in.n);
+        put(p, ")");
+        close(p);
+        return;
+    }
     put(p, " ");
     put_sign(p, arg->type, e->in.negated ? "<>" : "=");
     put(p, e->in.negated ? " ALL (" : " ANY (");
