@@ -24,6 +24,7 @@ struct printer {
     struct arena *mem;
     int depth; /* of CASE */
     bool in_nested_between;
+    bool in_comparison; /* the parent of the node compares it */
 };
 
 static void print(struct printer *p, const struct bx *e, bool implicit);
@@ -93,6 +94,8 @@ static void print_const(struct printer *p, const struct bx *e, bool bare)
     struct bytes text;
     bool named;
 
+    /* An array of a row type takes a literal as record[], but has no operator for that type. */
+    bare |= p->in_comparison && e->type == type_array_of(TYPE_RECORD);
     if (e->konst.null) {
         put(p, "NULL");
         if (e->type == TYPE_RECORD && e->typmod >= 0) /* a shape does not say whose it is */
@@ -488,6 +491,7 @@ static void print_in(struct printer *p, const struct bx *e)
     const struct bx *arg = e->in.arg, *first = e->in.items[0];
     bool cast = arg->kind == BX_CAST && first->kind == BX_CAST &&
                 arg->cast.arg->type == first->cast.arg->type;
+    bool casts_array = cast && arg->type != TYPE_RECORD;
 
     if (e->in.n == 1) {
         print_binary(p, e, arg, e->in.negated ? "<>" : "=", first);
@@ -505,7 +509,7 @@ static void print_in(struct printer *p, const struct bx *e)
     put(p, " ");
     put_sign(p, arg->type, e->in.negated ? "<>" : "=");
     put(p, e->in.negated ? " ALL (" : " ANY (");
-    put(p, cast && !p->text.pretty ? "(" : "");
+    put(p, casts_array && !p->text.pretty ? "(" : "");
     put(p, "ARRAY[");
     for (size_t i = 0; i < e->in.n; i++) {
         const struct bx *item = e->in.items[i];
@@ -514,7 +518,7 @@ static void print_in(struct printer *p, const struct bx *e)
         print(p, cast && item->kind == BX_CAST ? item->cast.arg : item, true);
     }
     put(p, "]");
-    if (cast) {
+    if (casts_array) {
         put(p, p->text.pretty ? "" : ")");
         put_type(p, type_array_of(arg->type), -1);
     }
@@ -740,17 +744,21 @@ static void print_node(struct printer *p, const struct bx *e, bool implicit)
 static void print(struct printer *p, const struct bx *e, bool implicit)
 {
     bool bare = !p->text.pretty || bx_shape(e) == SHAPE_CLOSED || bx_shape(e) == SHAPE_CAST;
+    const bool in_comparison = p->in_comparison;
 
     if (p->text.failed != NULL && p->text.buf->len > RULE_TEXT_MAX) {
         *p->text.failed = true;
         return;
     }
-    if (!e->decl.is_written) {
-        print_node(p, e, implicit);
-        return;
-    }
-    put(p, bare ? "(" : "((");
+    if (e->kind != BX_CONST)
+        p->in_comparison = e->kind == BX_FUNC ? e->func.func->cmp != CMP_NONE
+                                              : e->kind == BX_DISTINCT || e->kind == BX_NULLIF ||
+                                                    e->kind == BX_CASE;
+    put(p, !e->decl.is_written ? "" : bare ? "(" : "((");
     print_node(p, e, implicit);
+    p->in_comparison = in_comparison;
+    if (!e->decl.is_written)
+        return;
     put(p, bare ? " COLLATE " : ") COLLATE ");
     collation_put_name(p->text.buf, e->decl.collation);
     put(p, ")");
