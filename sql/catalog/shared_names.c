@@ -16,7 +16,8 @@ const struct object *shared_name_as_shown(const struct catalog *c, enum object_k
     for (size_t i = 0; shown.len < strlen(name) && found == NULL && i < c->n_objects; i++) {
         const struct object *o = &c->objects[i];
 
-        if (o->kind == kind && bytes_eq(charset_bytes_of_text(bytes_str(o->name), &mem), shown))
+        if (o->kind == kind && (bytes_eq(bytes_str(o->name), shown) ||
+                                bytes_eq(charset_bytes_of_text(bytes_str(o->name), &mem), shown)))
             found = o;
     }
     arena_fini(&mem);

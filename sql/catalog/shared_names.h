@@ -10,8 +10,8 @@
 
 #include "sql/catalog/catalog.h"
 
-/* Returns the role or database that the catalog's database shows under this name. NULL if there is
- * none, or if the database is not in SQL_ASCII. */
+/* Returns the role or database that the catalog's database shows under this name, or whose name has
+ * these bytes in UTF-8. NULL if there is none, or if the database is not in SQL_ASCII. */
 const struct object *shared_name_as_shown(const struct catalog *c, enum object_kind kind,
                                           const char *name);
 

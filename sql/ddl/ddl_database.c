@@ -72,6 +72,16 @@ enum status ddl_check_database_name(const struct catalog *c, const char *name, s
                   : ST_OK;
 }
 
+/* Such a database shows U+00E9 as the byte E9, so its dump could neither create it nor connect. */
+enum status ddl_check_byte_database_name(const char *name, struct err *err)
+{
+    if (strpbrk(name, "\xc2\xc3") == NULL) /* the first bytes of U+0080 to U+00FF */
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "a database in SQL_ASCII cannot have the name \"%s\"", name);
+    return err_hint(err, "Choose a name in ASCII.");
+}
+
 static enum status check_new(const struct change *c, const char *name, struct err *err)
 {
     bool is_jobs = c->env->sequences == NULL;
@@ -116,6 +126,8 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
         return ST_OK;
     }
     TRY(check_new(c, s->name.name, err));
+    if (s->stores_bytes)
+        TRY(ddl_check_byte_database_name(o.name, err));
     if (s->owner != NULL) {
         TRY(ddl_find_role(c, s->owner, &owner, err));
         TRY(ddl_check_member(c, owner, err));
@@ -286,6 +298,8 @@ static enum status alter(struct change *c, const struct database_stmt *s, struct
                        o.name);
     TRY(check_creator(c, err));
     TRY(check_new(c, s->to.name, err));
+    if (o.stores_bytes)
+        TRY(ddl_check_byte_database_name(s->to.name, err));
     o.name = s->to.name;
     o.version++;
     c->changed = true;

@@ -503,6 +503,8 @@ static enum status check_database(const struct restore_check *c, struct err *err
 
     if (ddl_check_database_name(c->now, name, err) != ST_OK)
         return err_hint(err, "Restore the database AS another name.");
+    if (then->stores_bytes)
+        TRY(ddl_check_byte_database_name(name, err));
     TRY(check_roles(c, &database, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         if (restore_skips(c->request, o->id))
