@@ -208,6 +208,8 @@ static void restore_below(struct disk *d, const char *dir)
         join(path, dir, entry->d_name);
         if (entry->d_name[0] == '.' || lstat(path, &sb) != 0)
             continue;
+        if (dir == d->journal && entry->d_name[0] != 'v')
+            continue; /* a file of records may have the number of one that is gone */
         snprintf(name, sizeof name, "f%lu.undo", (unsigned long)sb.st_ino);
         join(undo, d->journal, name);
         if (S_ISDIR(sb.st_mode))
