@@ -430,6 +430,20 @@ static enum status check_shaped(struct binder *b, uint32_t domain, bool has_colu
                                                                  : ST_OK;
 }
 
+/* An xid is a hash here, so it tells neither an age nor a time. */
+static enum status refuse_xid_call(struct binder *b, const struct expr *e, struct bx **args,
+                                   struct err *err)
+{
+    const char *name = e->func.name;
+
+    if (e->func.args.n != 1 || args[0]->type != TYPE_XID ||
+        (strcmp(name, "age") != 0 && strcmp(name, "pg_xact_commit_timestamp") != 0 &&
+         strcmp(name, "pg_xact_commit_timestamp_origin") != 0))
+        return ST_OK;
+    (void)bind_unsupported(err, e->pos, arena_printf(b->mem, "%s() of an xid", name));
+    return err != NULL ? err_hint(err, "Use the column meridian_commit_ts.") : ST_REJECT;
+}
+
 static enum status bind_builtin(struct binder *b, struct block *k, const struct expr *e,
                                 struct bx **out, struct err *err)
 {
@@ -474,6 +488,7 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
     TRY(bind_args(b, k, f, &args, err));
     if (bind_commit_time(b, f, args, out))
         return ST_OK;
+    TRY(refuse_xid_call(b, e, args, err));
     types = arena_alloc(b->mem, (f->args.n + 1) * sizeof *types);
     for (size_t i = 0; i < f->args.n; i++)
         types[i] = args[i]->type;

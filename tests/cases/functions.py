@@ -72,7 +72,7 @@ CHAPTERS = {
         pg_control_checkpoint pg_control_system pg_control_init pg_control_recovery""",
 }
 # As docs/sql/compatibility.md lists them.
-LEFT_OUT = re.compile(r"text @@")
+LEFT_OUT = re.compile(r"text @@|\(NULL::xid\)$")
 # Released with the result types of docs/reference/functions.md: text and bigint.
 OWN_RESULTS = {'pg_catalog."inet_client_addr"()': 25, 'pg_catalog."inet_server_addr"()': 25,
                'pg_catalog."pg_current_xact_id"()': 20, 'pg_catalog."pg_current_xact_id_if_assigned"()': 20}
