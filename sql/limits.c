@@ -14,6 +14,15 @@ enum status limit_memory(const struct arena *mem, struct err *err)
     return arena_over_budget(mem) ? arena_refuse(mem, 0, err) : ST_OK;
 }
 
+enum status limit_binding(const struct arena *mem, struct err *err)
+{
+    static const size_t unbudgeted_max = (size_t)512 << 20;
+
+    if (mem->budget == 0 && mem->used > unbudgeted_max && mem->used > memory_statement_limit())
+        return arena_refuse_budget(memory_statement_limit(), err);
+    return limit_memory(mem, err);
+}
+
 enum status limit_room(const struct arena *mem, size_t bytes, struct err *err)
 {
     return arena_has_room(mem, bytes) ? ST_OK : arena_refuse(mem, bytes, err);

@@ -17,6 +17,9 @@ enum {
 
 /* 53200 if the arena is over its budget. */
 enum status limit_memory(const struct arena *mem, struct err *err) MRD_CHECKED;
+/* The same for the binder. Jobs bind an owner's definitions in arenas without a budget, and domains
+ * whose checks use each other take exponential memory. */
+enum status limit_binding(const struct arena *mem, struct err *err) MRD_CHECKED;
 /* 53200 if the budget has no room for so many bytes more. */
 enum status limit_room(const struct arena *mem, size_t bytes, struct err *err) MRD_CHECKED;
 /* 53200 if a copy of this row would exceed a whole budget by itself. All columns of a row can point

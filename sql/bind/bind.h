@@ -541,8 +541,9 @@ struct bind_options {
     const struct bind_past_source *past_source; /* NULL: AS OF is refused in an INSERT */
     /* Set when the statement is such a source: outputs without a type take these. */
     const struct bind_targets *inserted_into;
-    struct known_views *known_views; /* within view_declared_columns(); else NULL */
-    enum bind_place place;           /* bind_value's */
+    struct known_views *known_views;  /* within view_declared_columns(); else NULL */
+    struct field_rules **field_rules; /* within bind_field_domains(); else NULL */
+    enum bind_place place;            /* bind_value's */
     const char *staging; /* in the body of a function that is being restored: its schema; or NULL */
     bool by_names;       /* the body of a function that is kept as a string */
     bool stored;     /* the body of a function whose result an index or a generated column holds */
@@ -601,9 +602,10 @@ enum bind_reach { REACH_NONE, REACH_BY_ID, REACH_BY_NAME };
 /* f counts as it is given, whether or how the catalog has it. It may be an enum instead: is one of its labels written in a body? */
 enum bind_reach bind_column_reaches(const struct bind_options *opts, const struct table *t,
                                     const struct column *c, const struct object *f);
-/* Counts the functions of the schema that such a column reaches; -1 if it cannot be computed. */
-int bind_count_calls_into(const struct bind_options *opts, const struct table *t,
-                          const struct column *c, uint32_t schema);
+/* Sums up the functions, types and collations that such a column reaches. Returns 0 if it cannot
+ * be computed. */
+uint64_t bind_column_meaning(const struct bind_options *opts, const struct table *t,
+                             const struct column *c);
 /* ALTER COLUMN ... TYPE: what the column `to` gets from a row of t, where it still is `from`. using: may be NULL. 42804. */
 enum status bind_conversion(const struct bind_options *opts, const struct table *t,
                             const struct column *from, const struct column *to,

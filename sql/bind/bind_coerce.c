@@ -90,6 +90,8 @@ static const struct object *object_meant(const struct catalog *c, const struct d
         return object_has(o, OBJECT_IS_RELATION) || o->composite != NULL ? o : NULL;
     if (v->type == TYPE_REGNAMESPACE)
         return o->kind == OBJECT_SCHEMA ? o : NULL;
+    if (v->type == TYPE_REGCOLLATION)
+        return o->collation != NULL ? o : NULL;
     return o->function != NULL ? o : NULL;
 }
 

@@ -1,4 +1,5 @@
 /* COLLATE in an expression, and the expressions that follow a collation. */
+#include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/collated.h"
 #include "sql/bind/routine.h"
@@ -16,6 +17,7 @@ static enum status find_written(struct binder *b, const struct qual_name *name, 
 
     if (collation_find(o->catalog, o->env != NULL ? o->env->path : NULL, name, out, err) != ST_OK)
         return ST_REJECT;
+    binder_shared(b)->named = hash_add(binder_shared(b)->named, *out);
     if (o->uses == NULL || collation_object_id(*out) == 0)
         return ST_OK;
     use = arena_alloc(b->mem, sizeof *use);

@@ -82,6 +82,7 @@ static enum status add_rules_of(const struct bind_options *opts, const struct ob
     struct author_scope *scope;
     enum status st;
 
+    own.field_rules = NULL; /* those are bound for the caller, not for the author */
     own.of_bytes |= catalog_stores_bytes(opts->catalog, o->schema);
     if (author.role == 0)
         return add_rules(&own, o->domain, author, out, err);

@@ -753,7 +753,7 @@ enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, s
     size_t beside = b->n_nodes;
     enum status st = ST_OK;
 
-    TRY(limit_memory(b->mem, err));
+    TRY(limit_binding(b->mem, err));
     TRY(limit_stack(err));
     TRY(limit_time(b->opts->env,
                    err)); /* each time: callers compare it with all that came before */

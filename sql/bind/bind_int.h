@@ -144,6 +144,7 @@ struct bind_shared {
     uint32_t watched;             /* an enum: see bind_column_reaches() */
     size_t n_labels;              /* literals of it that have been read */
     uint64_t called;              /* sums up the calls in the body that is being bound */
+    uint64_t named;               /* sums up the types and collations that have been named */
     const struct object *created; /* a function that is not in the catalog yet; or NULL */
 };
 

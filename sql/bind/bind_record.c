@@ -114,7 +114,7 @@ out:
     return st;
 }
 
-static struct bx *field_at(struct binder *b, struct bx *record, size_t i, int pos)
+struct bx *bind_field_at(struct binder *b, struct bx *record, size_t i, int pos)
 {
     const struct record_field *f = &shape_of(b, record)->fields[i];
     struct bx *e = call_of(b, &func_field, f->value.type, 5, pos);
@@ -164,7 +164,7 @@ enum status coerce_record(struct binder *b, struct bx *e, int32_t number, enum c
     }
     values = arena_alloc(b->mem, (to->n + 1) * sizeof *values);
     for (size_t i = 0; i < to->n; i++)
-        values[i] = written ? e->func.args[ROW_FIRST_VALUE + i] : field_at(b, e, i, e->pos);
+        values[i] = written ? e->func.args[ROW_FIRST_VALUE + i] : bind_field_at(b, e, i, e->pos);
     TRY(bx_row_as(b, values, TYPE_RECORD, number, context, out, err));
     if (!written)
         (*out)->func.func = &func_row_or_null;
@@ -290,7 +290,7 @@ enum status bind_row_items(struct binder *b, struct block *k, const struct expr 
                 bx_append(b, &values, &n,
                           item->kind == EXPR_STAR && x->kind == BX_FUNC
                               ? x->func.args[ROW_FIRST_VALUE + f]
-                              : field_at(b, x, f, item->pos));
+                              : bind_field_at(b, x, f, item->pos));
         }
     }
     if (n > RECORD_FIELDS_MAX)
@@ -310,124 +310,6 @@ enum status bind_row_value(struct binder *b, struct block *k, const struct expr 
     enum status st = bind_row_items(b, k, e, &values, &n, err);
 
     return st == ST_OK ? bx_row(b, values, NULL, n, e->pos, out, err) : st;
-}
-
-/* Domains of fields */
-
-static struct bx *is_null(struct binder *b, struct bx *arg)
-{
-    struct bx *e = bx_new(b, BX_TEST, TYPE_BOOL, arg->pos);
-
-    e->test.arg = arg;
-    e->test.test = TEST_NULL;
-    return e;
-}
-
-/* Makes `VALUE IS NULL OR (VALUE).field::domain IS NULL OR true`, in which only the cast can fail. */
-static enum status field_check(struct binder *b, const struct bx *record, size_t i,
-                               const struct named_type *type, struct bx **out, struct err *err)
-{
-    struct bx *value = bx_var(b, 0, 0, record->type, record->typmod, NULL, NULL), *field = NULL;
-    struct bx *cond = bx_new(b, BX_OR, TYPE_BOOL, record->pos);
-    enum status st;
-
-    field = field_at(b, value, i, record->pos);
-    TRY(type->domain != 0 ? bind_to_domain(b, field, type, &field, err)
-                          : bind_inner_domains(b, &field, err));
-    bx_append(b, &cond->list.items, &cond->list.n, is_null(b, value));
-    bx_append(b, &cond->list.items, &cond->list.n, is_null(b, field));
-    bx_append(b, &cond->list.items, &cond->list.n,
-              bx_const(b, (struct datum){.type = TYPE_BOOL, .b = true}, record->pos));
-    *out = cond;
-out:
-    return st;
-}
-
-/* The record gets a domain of its own, with a check for each field that has a domain. */
-enum status bind_field_domains(struct binder *b, const struct named_type *types, struct bx **io,
-                               struct err *err)
-{
-    struct bx *record = *io;
-    const struct shape *shape = shape_of(b, record);
-    struct domain_rules *rules;
-    enum status st = ST_OK;
-
-    if (b->opts->as_written || shape == NULL)
-        return ST_OK;
-    rules = arena_alloc(b->mem, sizeof *rules);
-    *rules = (struct domain_rules){.schema = "pg_catalog", .name = "record"};
-    rules->items = arena_zalloc(b->mem, (shape->n + 1) * sizeof *rules->items);
-    for (size_t i = 0; i < shape->n; i++) {
-        if (types[i].domain == 0 && !row_type_has_domain(b->opts->catalog, types[i].type))
-            continue;
-        rules->items[rules->n].name = "field";
-        TRY(field_check(b, record, i, &types[i], &rules->items[rules->n++].cond, err));
-    }
-    if (rules->n == 0)
-        return ST_OK;
-    *io = bx_new(b, BX_TYPMOD, record->type, record->pos);
-    (*io)->typmod = record->typmod;
-    (*io)->typmodded.arg = record;
-    (*io)->typmodded.domain = rules;
-out:
-    return st;
-}
-
-enum status bind_row_domains(struct binder *b, const struct object *relation, struct bx **io,
-                             struct err *err)
-{
-    const struct column *c;
-    struct named_type *types;
-    size_t n_columns, n = 0;
-
-    if (relation == NULL)
-        return ST_OK;
-    c = declared_columns(b->opts, relation, &n_columns);
-    types = arena_zalloc(b->mem, (n_columns + 1) * sizeof *types);
-    for (size_t i = 0; i < n_columns; i++, c++) {
-        if (!c->hidden)
-            types[n++] =
-                (struct named_type){c->type, c->typmod, c->domain, c->domain_items, c->collation};
-    }
-    return bind_field_domains(b, types, io, err);
-}
-
-enum status bind_shape_domains(struct binder *b, struct bx **io, struct err *err)
-{
-    const struct shape *shape = shape_of(b, *io);
-    struct named_type *types;
-
-    if (shape == NULL)
-        return ST_OK;
-    types = arena_alloc(b->mem, (shape->n + 1) * sizeof *types);
-    for (size_t i = 0; i < shape->n; i++) {
-        const struct record_field *f = &shape->fields[i];
-
-        types[i] = (struct named_type){f->value.type, f->typmod, f->decl.domain,
-                                       f->decl.domain_items, f->decl.collation};
-    }
-    return bind_field_domains(b, types, io, err);
-}
-
-enum status bind_inner_domains(struct binder *b, struct bx **io, struct err *err)
-{
-    struct bx *value = *io, *row;
-    enum sql_type type = type_is_array(value->type) ? type_item_of(value->type) : value->type;
-    struct domain_rules *rules;
-    enum status st;
-
-    row = bx_var(b, 0, 0, type, -1, NULL, NULL);
-    st = bind_row_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(type)), &row, err);
-    if (st != ST_OK || row->kind != BX_TYPMOD)
-        return st;
-    rules = arena_alloc(b->mem, sizeof *rules);
-    *rules = *row->typmodded.domain;
-    rules->of_items = type != value->type;
-    row->type = value->type;
-    row->typmodded.arg = value;
-    row->typmodded.domain = rules;
-    *io = row;
-    return ST_OK;
 }
 
 /* A relation's whole row */
@@ -619,7 +501,7 @@ enum status bx_field(struct binder *b, struct bx *record, const char *name, int 
         return no_field(record->type, name, pos, err);
     if (own_field_called(b, record, name) == shape->n)
         bind_note_field(b, record->type, i, NULL);
-    *out = field_at(b, record, i, pos);
+    *out = bind_field_at(b, record, i, pos);
     return ST_OK;
 }
 

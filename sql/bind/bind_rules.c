@@ -4,6 +4,7 @@
 
 #include "base/arena_array.h"
 #include "base/check.h"
+#include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
 #include "sql/bind/partition_key.h"
@@ -325,20 +326,20 @@ enum bind_reach bind_column_reaches(const struct bind_options *opts, const struc
     return shared.n_labels > 0 ? REACH_BY_NAME : reach;
 }
 
-int bind_count_calls_into(const struct bind_options *opts, const struct table *t,
-                          const struct column *c, uint32_t schema)
+uint64_t bind_column_meaning(const struct bind_options *opts, const struct table *t,
+                             const struct column *c)
 {
     struct bind_shared shared = {0};
-    int n = 0;
+    uint64_t sum = 0;
 
     if (!bind_routines(opts, t, c, &shared))
-        return -1;
+        return 0;
     for (const struct routine *called = shared.routines; called != NULL; called = called->next) {
         if (called->failure != NULL)
-            return -1;
-        n += called->object->schema == schema;
+            return 0;
+        sum = hash_add(sum, called->object->id);
     }
-    return n;
+    return hash_add(sum, shared.named) | 1;
 }
 
 enum status rte_compute(struct binder *b, struct rte *r, struct err *err)

@@ -5,6 +5,7 @@
  * call can have two meanings, which func.resolution tells apart.
  */
 #include "base/arena_array.h"
+#include "base/array.h"
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/partition_key.h"
@@ -41,6 +42,9 @@ struct called {
     const struct routine *items[ROUTINES_MAX];
     size_t n;
     bool enters_domains; /* a cast to one runs its checks */
+    struct {
+        ARRAY_OF(const struct domain_rules *)
+    } entered; /* nested row types share their rules */
 };
 
 static void add_calls_of_domain(struct called *all, const struct domain_rules *d);
@@ -88,23 +92,30 @@ static void add_calls_of(struct called *all, struct bx *e)
 static void add_calls_of_domain(struct called *all, const struct domain_rules *d)
 {
     for (; d != NULL; d = d->inner) {
+        for (size_t i = 0; i < all->entered.n; i++) {
+            if (all->entered.items[i] == d)
+                return;
+        }
+        *ARRAY_PUSH(&all->entered) = d;
         for (size_t k = 0; k < d->n; k++)
             add_calls_of(all, d->items[k].cond);
     }
 }
 
-/* An IMMUTABLE function may read settings or the catalog all the same. */
+/* Ends the search. An IMMUTABLE function may read settings or the catalog all the same. */
 static bool any_needs_session(struct called *all, bool or_statements)
 {
-    for (size_t i = 0; i < all->n; i++) {
+    bool needs = false;
+
+    for (size_t i = 0; i < all->n && !needs; i++) {
         struct bx *value = all->items[i]->value;
 
-        if (value == NULL ? or_statements : bind_needs_session(value))
-            return true;
+        needs = value == NULL ? or_statements : bind_needs_session(value);
         if (value != NULL)
             add_calls_of(all, value);
     }
-    return false;
+    ARRAY_FINI(&all->entered);
+    return needs;
 }
 
 bool calls_need_session(struct bx *e)
@@ -123,6 +134,7 @@ static uint64_t resolution_of_calls(struct bx *e)
     add_calls_of(&all, e);
     for (size_t i = 0; i < all.n; i++)
         sum = hash_add(sum, all.items[i]->func.resolution);
+    ARRAY_FINI(&all.entered);
     return sum;
 }
 

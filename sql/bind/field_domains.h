@@ -9,6 +9,8 @@
 
 #include "sql/bind/bind_int.h"
 
+/* bind_record.c: returns the record's field at position i. */
+struct bx *bind_field_at(struct binder *b, struct bx *record, size_t i, int pos);
 /* `types` has an entry for each field of the record's shape. */
 enum status bind_field_domains(struct binder *b, const struct named_type *types, struct bx **io,
                                struct err *err) MRD_CHECKED;

@@ -104,6 +104,8 @@ static void add_literal(struct walker *w, enum sql_type reg, struct bytes text,
         r.form = REF_TYPE_OID;
         r.id = type_mark_id(type_by_oid(oid));
         r.array = type_is_array(type_by_oid(oid));
+    } else if (reg == TYPE_REGCOLLATION) {
+        r.id = collation_object_id(oid);
     } else if (reg == TYPE_REGCLASS || reg == TYPE_REGPROC || reg == TYPE_REGPROCEDURE ||
                reg == TYPE_REGNAMESPACE) {
         r.id = oid >= PG_OID_FIRST_OBJECT || oid == PG_OID_PUBLIC ? pg_id(oid) : 0;

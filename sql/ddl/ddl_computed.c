@@ -6,6 +6,7 @@
 #include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/stored_settings.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
@@ -246,31 +247,54 @@ out:
     return st;
 }
 
-enum status ddl_check_schema_shadows(const struct change *c, uint32_t schema, struct err *err)
+/* The bodies of functions are texts, in which a name means whatever has that name today. With
+ * `if_valid`, only a body that works before and after the change counts. */
+static enum status check_meanings(const struct change *c, const struct object *changed,
+                                  bool if_valid, struct err *err)
 {
     struct bind_options was = {.catalog = c->named, .env = c->env->env, .mem = c->mem}, is = was;
     struct uses *watching = ddl_begin_search(c);
     struct catalog *after = NULL;
-    enum status st;
+    enum status st = ST_OK;
 
-    TRY(ddl_catalog_so_far(c, &after, err));
-    is.catalog = after;
     for (size_t i = 0; i < c->named->n_tables; i++) {
         const struct table *t = c->named->tables[i];
 
-        for (size_t k = 0; k < t->n_columns; k++) {
-            int n_before = bind_count_calls_into(&was, t, &t->columns[k], schema);
+        for (const struct column *k = t->columns; k < t->columns + t->n_columns; k++) {
+            const char *sql = k->computed_sql != NULL ? k->computed_sql : k->generated_sql;
+            uint64_t before, now;
 
-            /* A body that did not work, as before a restore has named its schema, had no meaning. */
-            if (n_before >= 0 && bind_count_calls_into(&is, t, &t->columns[k], schema) > n_before)
+            if (sql == NULL || strstr(sql, NAMES_FUNCTION) == NULL)
+                continue;
+            if (after == NULL)
+                TRY(ddl_catalog_so_far(c, &after, err));
+            is.catalog = after;
+            before = bind_column_meaning(&was, t, k);
+            now = bind_column_meaning(&is, t, k);
+            if (before != now && (!if_valid || (before != 0 && now != 0)))
                 TRY(err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-                            "a function of the schema would take the place of one that an index or "
-                            "a generated column of table %s calls",
-                            t->name));
+                            "the change of %s %s would alter a function that an index or a "
+                            "generated column of table %s calls",
+                            object_kind_name(changed->kind), changed->name, t->name));
         }
     }
 out:
     catalog_unref(after);
     ddl_end_search(c, watching);
     return st;
+}
+
+/* A body that did not work, as before a restore has named its schema, had no meaning. */
+enum status ddl_check_schema_shadows(const struct change *c, const struct object *schema,
+                                     struct err *err)
+{
+    return check_meanings(c, schema, true, err);
+}
+
+enum status ddl_check_name_unused(const struct change *c, const struct object *o, struct err *err)
+{
+    /* A restore moves its objects into place one by one, and then compares the results. */
+    if (c->env->temp_id != NULL || is_staging_name(catalog_schema_name(c->catalog, o->schema)))
+        return ST_OK;
+    return check_meanings(c, o, false, err);
 }

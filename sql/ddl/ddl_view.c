@@ -56,7 +56,7 @@ static enum status check_columns(struct change *c, const struct view_def *old,
 }
 
 /* The readers of a view were bound with its domains and collations. Release 0.2.0 kept no COLLATE,
- * so a column may gain one. The placeholder views of a dump may lack their domains. */
+ * so a column may gain a basic one. The placeholder views of a dump may lack their domains. */
 static enum status check_declarations(struct change *c, const struct object *old,
                                       const struct view_def *fresh, struct err *err)
 {
@@ -72,8 +72,8 @@ static enum status check_declarations(struct change *c, const struct object *old
                            "cannot change data type of view column \"%s\" from %s to %s", was->name,
                            type_called(column_declared_type(was)).s,
                            type_called(column_declared_type(is)).s);
-        if (was->collation != COLLATION_NONE && is->collation != was->collation &&
-            is->type != TYPE_NAME)
+        if (is->collation != was->collation && is->type != TYPE_NAME &&
+            (was->collation != COLLATION_NONE || !collation_is_basic(is->collation)))
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                            "cannot change collation of view column \"%s\"", was->name);
     }

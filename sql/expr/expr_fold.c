@@ -40,30 +40,41 @@ static bool foldable_kind(const struct bx *e)
     return false;
 }
 
-static bool is_inert(const struct bx *e, unsigned refused);
+/* Nested row types share their rules, so a search could meet each of them countless times. */
+enum { CHECKS_SEARCHED_MAX = 10000 };
 
-static bool has_inert_checks(const struct bx *e)
+struct inert_search {
+    unsigned refused; /* traits */
+    unsigned *n_checks;
+};
+
+static bool is_inert(const struct bx *e, struct inert_search s);
+
+static bool has_inert_checks(const struct bx *e, unsigned *n_checks)
 {
     const struct domain_rules *d = e->kind == BX_TYPMOD ? e->typmodded.domain : NULL;
 
     for (; d != NULL; d = d->inner) {
         for (size_t i = 0; i < d->n; i++) {
-            if (!is_inert(d->items[i].cond, BX_EFFECTS | BX_MUTABLE))
+            if (++*n_checks > CHECKS_SEARCHED_MAX ||
+                !is_inert(d->items[i].cond,
+                          (struct inert_search){BX_EFFECTS | BX_MUTABLE, n_checks}))
                 return false;
         }
     }
     return true;
 }
 
-static bool child_is_inert(void *refused, struct bx **child)
+static bool child_is_inert(void *search, struct bx **child)
 {
-    return is_inert(*child, *(unsigned *)refused);
+    return is_inert(*child, *(struct inert_search *)search);
 }
 
-/* Returns whether the tree consists of built-in operations that lack these traits. */
-static bool is_inert(const struct bx *e, unsigned refused)
+/* Returns whether the tree consists of built-in operations that lack the refused traits. */
+static bool is_inert(const struct bx *e, struct inert_search s)
 {
-    return !bx_has(e, refused) && has_inert_checks(e) && bx_each(e, child_is_inert, &refused);
+    return !bx_has(e, s.refused) && has_inert_checks(e, s.n_checks) &&
+           bx_each(e, child_is_inert, &s);
 }
 
 /* Whoever prints, restores or alters a definition binds it, so folding must not run what its owner
@@ -73,11 +84,12 @@ static bool is_inert(const struct bx *e, unsigned refused)
 static bool runs_user_code(const struct bx *e, const struct func_env *env)
 {
     const struct routine *r = e->kind == BX_FUNC ? e->func.func->routine : NULL;
+    unsigned n_checks = 0;
 
     if (r != NULL)
         return r->value == NULL || (env != NULL && env->defers_calls) ||
-               !is_inert(r->value, BX_EFFECTS);
-    return bx_has(e, BX_ROUTINE) || !has_inert_checks(e);
+               !is_inert(r->value, (struct inert_search){BX_EFFECTS, &n_checks});
+    return bx_has(e, BX_ROUTINE) || !has_inert_checks(e, &n_checks);
 }
 
 struct bx *bx_folded(const struct bx *e, const struct func_env *env, struct arena *mem)

@@ -160,7 +160,10 @@ static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
     const struct bx *arg = e->typmodded.arg;
     const struct domain_rules *domain = e->typmodded.domain;
 
-    if (domain != NULL) {
+    if (domain != NULL && arg->kind == BX_TYPMOD && arg->typmodded.domain != NULL &&
+        arg->typmodded.domain->id == domain->id) {
+        print(p, arg, false); /* or the text would gain a cast each time that it is loaded */
+    } else if (domain != NULL) {
         enum sql_type type = type_user(TYPE_ENUM, domain->id);
 
         open(p);

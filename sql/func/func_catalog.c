@@ -436,6 +436,9 @@ static enum status format_type(FUNC_ARGS)
     struct bytes name;
 
     FUNC_UNUSED;
+    if (type_user_id(t) != 0 && env->catalog != NULL &&
+        env->catalog->name_of(env->catalog->arg, TYPE_REGTYPE, args[0].i, mem, &name) != ST_OK)
+        t = TYPE_UNKNOWN; /* it is dropped, or in another database */
     if (args[0].null)
         *out = datum_null(TYPE_TEXT);
     else if (func_result_only_name(args[0].i) != NULL)

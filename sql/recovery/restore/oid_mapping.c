@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "sql/bind/refs.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/oids.h"
@@ -157,13 +158,14 @@ static uint32_t map_role(const struct oid_mapping *m, uint32_t id)
     return o != NULL ? pg_role_oid(o->id) : 0;
 }
 
-/* Built-in objects have the same OID everywhere, and so have all operators and collations. */
+/* Built-in objects have the same OID everywhere, and so have all operators. */
 static bool is_users(enum sql_type reg, int64_t oid)
 {
     if (reg == TYPE_REGTYPE)
         return type_user_id(type_by_oid((uint32_t)oid)) != 0;
-    return oid >= PG_OID_FIRST_OBJECT && reg != TYPE_REGOPER && reg != TYPE_REGOPERATOR &&
-           reg != TYPE_REGCOLLATION;
+    if (reg == TYPE_REGCOLLATION)
+        return collation_object_id((uint32_t)oid) != 0;
+    return oid >= PG_OID_FIRST_OBJECT && reg != TYPE_REGOPER && reg != TYPE_REGOPERATOR;
 }
 
 int64_t oid_mapping_apply(struct oid_mapping *m, enum sql_type reg, int64_t oid, struct arena *mem)
@@ -179,8 +181,8 @@ int64_t oid_mapping_apply(struct oid_mapping *m, enum sql_type reg, int64_t oid,
         mapped = map_role(m, pg_id(oid));
     } else if (reg == TYPE_REGCLASS && oid >= PG_OID_FIRST_PART) {
         mapped = map_index(m, oid, mem);
-    } else if (reg == TYPE_REGCLASS || reg == TYPE_REGPROC || reg == TYPE_REGPROCEDURE) {
-        o = oid >= PG_OID_FIRST_OBJECT ? counterpart(m, pg_id(oid), mem) : NULL;
+    } else if (reg != TYPE_REGOPER && reg != TYPE_REGOPERATOR) {
+        o = is_users(reg, oid) ? counterpart(m, pg_id(oid), mem) : NULL;
         mapped = o != NULL ? pg_oid(o->id) : 0;
     }
     m->has_missed |= mapped == 0 && is_users(reg, oid);
