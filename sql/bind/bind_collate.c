@@ -15,8 +15,11 @@ static enum status find_written(struct binder *b, const struct qual_name *name, 
     const struct bind_options *o = b->opts;
     struct bind_type_use *use;
 
-    if (collation_find(o->catalog, o->env != NULL ? o->env->path : NULL, name, out, err) != ST_OK)
+    if (collation_find(o->catalog, o->env != NULL ? o->env->path : NULL, name, out, err) != ST_OK) {
+        if (o->lenient && name->schema != NULL && strcmp(name->schema, TYPE_BY_ID_SCHEMA) == 0)
+            bind_note_missing(b, name->name);
         return ST_REJECT;
+    }
     binder_shared(b)->named = hash_add(binder_shared(b)->named, *out);
     if (o->uses == NULL || collation_object_id(*out) == 0)
         return ST_OK;

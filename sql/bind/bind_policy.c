@@ -36,6 +36,38 @@ static bool name_columns(struct rte *r, const struct from_item *item)
     return n == item->alias.columns.n;
 }
 
+static bool has_other_collation(const struct table *then, const struct table *now, uint32_t column)
+{
+    for (const struct column *a = then->columns; a < then->columns + then->n_columns; a++) {
+        for (size_t i = 0; a->id == column && i < now->n_columns; i++) {
+            if (now->columns[i].id == column)
+                return now->columns[i].collation != a->collation;
+        }
+    }
+    return false;
+}
+
+/* Under a former collation, today's condition could let other rows through. */
+static enum status check_collations(const struct securing *s, const struct view_def *stored)
+{
+    const struct catalog *past = s->b->opts->catalog, *today = s->use->whose->catalog;
+
+    for (size_t i = 0; past != today && i < stored->n_needs; i++) {
+        const struct view_need *need = &stored->needs[i];
+        const struct table *then = catalog_table_by_id(past, need->object);
+        const struct table *now = catalog_table_by_id(today, need->object);
+
+        for (size_t k = 0; then != NULL && now != NULL && k < need->n_columns; k++) {
+            if (has_other_collation(then, now, need->columns[k]))
+                return err_set(s->err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                               "a policy of table \"%s\" uses a column that had another "
+                               "collation at that time",
+                               s->use->table->name);
+        }
+    }
+    return ST_OK;
+}
+
 /* The row stands from `slot` on. A relation of its own takes the notes of the columns that are
  * used, since a policy needs no privilege on them. */
 static enum status bind_stored(const struct securing *s, const struct view_def *stored,
@@ -47,6 +79,7 @@ static enum status bind_stored(const struct securing *s, const struct view_def *
     struct rte *r;
     enum status st;
 
+    TRY(check_collations(s, stored));
     TRY(kept_query_parse(stored, b->mem, &select, s->err));
     if (select->from.n != 1 || select->from.items[0]->kind != FROM_TABLE || select->where == NULL)
         return err_set(s->err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "a policy is damaged");

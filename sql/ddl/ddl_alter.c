@@ -429,7 +429,7 @@ static enum status use_index(struct alter *a, const struct alter_action *x, stru
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "index \"%s\" %s", ix->name,
                        why);
     if (strcmp(x->name.name, ix->name) != 0) {
-        if (name_taken(a->b.c, a->b.t, x->name.name) ||
+        if (index_name_taken(a->b.c, a->b.t, x->name.name) ||
             table_constraint(a->b.t, x->name.name) != NULL)
             return reject_relation_exists(x->name.name, 0, err);
         ddl_notice(a->b.c->env, SQLSTATE_OK, "NOTICE",

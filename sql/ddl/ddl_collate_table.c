@@ -89,19 +89,27 @@ static void gather_in_column(struct change *c, const struct table *t, uint16_t c
 /* Returns whether a field of the type, at any depth, takes different texts as equal. */
 static bool has_nondeterministic_field(const struct catalog *c, enum sql_type type)
 {
-    const struct object *o =
-        type_is_record(type) ? catalog_object_by_id(c, type_user_id(type)) : NULL;
-    size_t n = 0;
-    const struct column *fields = o != NULL ? object_columns(o, &n) : NULL;
+    struct uses types = {.lists = true}; /* each once: the paths to it can be countless */
     struct named_collation k;
+    bool found = false;
 
-    for (size_t i = 0; i < n; i++) {
-        if (!fields[i].hidden &&
-            ((collation_by_id(c, fields[i].collation, &k) && !k.def.deterministic) ||
-             has_nondeterministic_field(c, fields[i].type)))
-            return true;
+    if (type_is_record(type) && type_user_id(type) != 0)
+        uses_add(&types, type_user_id(type));
+    for (size_t at = 0; at < types.n && !found; at++) {
+        const struct object *o = catalog_object_by_id(c, (uint32_t)types.rows[at]);
+        size_t n = 0;
+        const struct column *fields = o != NULL ? object_columns(o, &n) : NULL;
+
+        for (size_t i = 0; i < n; i++) {
+            if (fields[i].hidden)
+                continue;
+            found |= collation_by_id(c, fields[i].collation, &k) && !k.def.deterministic;
+            if (type_is_record(fields[i].type) && type_user_id(fields[i].type) != 0)
+                uses_add(&types, type_user_id(fields[i].type));
+        }
     }
-    return false;
+    uses_fini(&types);
+    return found;
 }
 
 static enum status collator_of_part(const struct change *c, const struct table *t,

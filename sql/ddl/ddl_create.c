@@ -83,7 +83,7 @@ static enum status name_key(const struct building *b, const struct key_def *def,
         *out =
             free_index_name(b->c, b->t, b->t->name, def->primary ? NULL : joined_names(mem, &all),
                             def->primary ? "pkey" : "key");
-    else if (name_taken(b->c, b->t, def->name))
+    else if (index_name_taken(b->c, b->t, def->name))
         return reject_relation_exists(def->name, 0, err);
     else
         *out = def->name;

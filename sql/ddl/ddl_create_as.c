@@ -1,5 +1,6 @@
 /* CREATE TABLE AS: the table and its rows in one transaction, so that nobody sees a part of them. */
 #include "sql/bind/declared.h"
+#include "sql/catalog/collations.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
@@ -99,6 +100,7 @@ enum status ddl_check_query_types(const struct change *c, struct err *err)
 
     for (size_t i = 0; i < r->n_columns; i++) {
         const struct column_desc *column = &r->columns[i];
+        struct named_collation collation;
 
         if (r->catalog != NULL &&
             !values_are_compatible(r->catalog, c->catalog, column->type, column->decl.domain))
@@ -110,6 +112,12 @@ enum status ddl_check_query_types(const struct change *c, struct err *err)
         if (!has_type(c->catalog, column->type))
             return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                            "the type of column \"%s\" has been dropped", column->name);
+        if (collation_object_id(column->decl.collation) != 0 &&
+            !collation_by_id(c->catalog, column->decl.collation, &collation)) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                          "the collation of column \"%s\" has been dropped", column->name);
+            return err_hint(err, "Give it another with COLLATE in the query.");
+        }
     }
     return ST_OK;
 }

@@ -151,7 +151,7 @@ enum status ddl_add_exclusion(struct building *b, const struct table_constraint 
     TRY(ddl_define_index(b->c, k->exclusion, b->t, &ix, err));
     if (k->name == NULL)
         ix.name = ddl_exclusion_name(b->c, b->t, b->t, &ix);
-    else if (name_taken(b->c, b->t, k->name))
+    else if (index_name_taken(b->c, b->t, k->name))
         return reject_relation_exists(k->name, 0, err);
     else
         TRY(ddl_constraint_name_free(b->t, k->name, err));

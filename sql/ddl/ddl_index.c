@@ -208,7 +208,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
     TRY(ddl_check_no_events(c, t, "CREATE INDEX", err));
     c->schema = t->schema;
     TRY(with_index(c, q, t, &copy, err));
-    if (s->name != NULL && name_taken(c, NULL, s->name)) {
+    if (s->name != NULL && index_name_taken(c, NULL, s->name)) {
         if (!s->if_not_exists)
             return reject_relation_exists(s->name, 0, err);
         TRY(ddl_check_index_built(c, s->name, err));

@@ -148,6 +148,7 @@ enum status ddl_find_existing(const struct change *c, const struct qual_name *na
 /* ddl_name.c: names that nobody gave, by PostgreSQL's rules. */
 /* In the change's schema. self: a table as the change has left it so far, or NULL. */
 bool name_taken(const struct change *c, const struct table *self, const char *name);
+bool index_name_taken(const struct change *c, const struct table *self, const char *name);
 /* Names of columns as they stand in that of their index or constraint: "a_b". */
 const char *joined_names(struct arena *mem, const struct ident_list *names);
 /* table_columns_label, with a number if it is taken; columns may be NULL. `self` (may be NULL) is the table as it is being

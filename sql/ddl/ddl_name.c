@@ -5,10 +5,20 @@
 
 bool name_taken(const struct change *c, const struct table *self, const char *name)
 {
+    return catalog_object(c->catalog, c->schema, name) != NULL || index_name_taken(c, self, name);
+}
+
+/* A type may take the name of an index, and a dump creates it first. */
+bool index_name_taken(const struct change *c, const struct table *self, const char *name)
+{
+    const struct object *o = catalog_object(c->catalog, c->schema, name);
     const struct index *ix;
     const struct table *t = catalog_index(c->catalog, c->schema, name, &ix);
 
-    if (catalog_object(c->catalog, c->schema, name) != NULL || ddl_made_sequence(c, name))
+    if (o != NULL &&
+        (object_has(o, OBJECT_IS_RELATION) || (o->composite != NULL && ddl_checks_bodies(c))))
+        return true;
+    if (ddl_made_sequence(c, name))
         return true;
     if (self != NULL && table_index(self, name) != NULL)
         return true;

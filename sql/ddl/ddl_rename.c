@@ -26,7 +26,7 @@ static enum status rename_index(struct change *c, const struct table *t, const s
     const struct index_move move = {t->schema, t->id, ix->name, .to_name = name};
     enum status st;
 
-    if (name_taken(c, NULL, name))
+    if (index_name_taken(c, NULL, name))
         return duplicate(name, err);
     if (ix->constraint && ddl_constraint_name_free(t, name, err) != ST_OK)
         return ST_REJECT;

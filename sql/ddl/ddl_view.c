@@ -176,7 +176,7 @@ static enum status move_indexes(struct change *c, struct table *t, struct err *e
     for (size_t i = 0; i < t->n_indexes; i++) {
         struct index *ix = (struct index *)(uintptr_t)&t->indexes[i]; /* of our own copy */
 
-        if (ix->name[0] == '\0' || !name_taken(c, NULL, ix->name))
+        if (ix->name[0] == '\0' || !index_name_taken(c, NULL, ix->name))
             continue;
         if (i > 0 || table_row_id(t) < 0)
             return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,

@@ -43,8 +43,8 @@ out:
     return st;
 }
 
-/* The input of bytea converts by the charset of its environment, and a job has none. */
-static enum status decode(ON_BYTES)
+/* Some functions go by the charset of their environment, and a job has none. */
+static enum status with_charset(ON_BYTES)
 {
     const struct text_style style = {.charset = charset_of_bytes()};
     struct func_env of_bytes = env != NULL ? *env : (struct func_env){0};
@@ -103,7 +103,8 @@ static const struct variant {
                 {"uuid_generate_v5", with_raw_arguments},
                 {"convert_to", convert},
                 {"convert_from", convert},
-                {"decode", decode},
+                {"decode", with_charset},
+                {"getdatabaseencoding", with_charset},
                 {"chr", chr},
                 {"unistr", unistr},
                 {"normalize", refuse_normal_form},

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <unicode/uchar.h>
 #include <unicode/ucol.h>
 #include <unicode/uloc.h>
 #include <unicode/ustring.h>
@@ -13,6 +14,9 @@
 
 enum {
     REPLACEMENT_CHARACTER = 0xfffd,
+    GRAPHEME_JOINER = 0x034f, /* collations ignore it, but no mark is moved across it */
+    FIRST_MARK = 0x0300,
+    MARKS_MAX = 64, /* in a row */
     BUCKETS = 4096,
     SHORT_TEXT = 256, /* bytes of a text that is converted on the stack */
     KEY_GUESS = 2,    /* bytes of a sort key for each byte of its text */
@@ -209,6 +213,40 @@ struct bytes collator_in_case(unsigned collator, struct bytes text, enum text_ca
 
 /* Order */
 
+static bool continues_marks(UChar32 c)
+{
+    return c >= FIRST_MARK && (c == GRAPHEME_JOINER ||
+                               u_getIntPropertyValue(c, UCHAR_LEAD_CANONICAL_COMBINING_CLASS) != 0);
+}
+
+/* ICU sorts a run of combining marks in quadratic time, and cannot be stopped. So a joiner is put
+ * into long runs, as in Unicode's stream-safe text format. The text's own joiners count as marks,
+ * which keeps different texts different. */
+static struct bytes with_short_runs(struct bytes s, struct arena *mem)
+{
+    static const uint8_t joiner[] = {0xcd, 0x8f};
+    int32_t at = 0, copied = 0, n_marks = 0, len = (int32_t)s.len;
+    struct buf out = {0};
+    UChar32 c;
+
+    while (len >= 2 * MARKS_MAX && at < len) {
+        U8_NEXT(s.ptr, at, len, c);
+        n_marks = continues_marks(c) ? n_marks + 1 : 0;
+        if (n_marks < MARKS_MAX)
+            continue;
+        buf_put(&out, s.ptr + copied, (size_t)(at - copied));
+        buf_put(&out, joiner, sizeof joiner);
+        copied = at;
+        n_marks = 0;
+    }
+    if (copied == 0)
+        return s;
+    buf_put(&out, s.ptr + copied, (size_t)(len - copied));
+    s = arena_copy(mem, buf_bytes(&out));
+    buf_fini(&out);
+    return s;
+}
+
 /* Returns what counts of the value: char(n) has no padding, and citext no case. */
 static struct bytes comparable(const struct datum *d, struct arena *mem)
 {
@@ -216,7 +254,7 @@ static struct bytes comparable(const struct datum *d, struct arena *mem)
 
     while (type_kind(d->type) == TYPE_BPCHAR && s.len > 0 && s.ptr[s.len - 1] == ' ')
         s.len--;
-    return type_kind(d->type) == TYPE_CITEXT ? utf8_lower(s, mem) : s;
+    return with_short_runs(type_kind(d->type) == TYPE_CITEXT ? utf8_lower(s, mem) : s, mem);
 }
 
 static int compare(const struct collator *c, struct bytes a, struct bytes b)
