@@ -271,6 +271,10 @@ static enum status check_meanings(const struct change *c, const struct object *c
             is.catalog = after;
             before = bind_column_meaning(&was, t, k);
             now = bind_column_meaning(&is, t, k);
+            /* Another role's table refuses to run the new object, and must not block its name. */
+            if (before == 0 && !ddl_is_free(c) &&
+                ddl_check_owner(c, catalog_object_by_id(c->named, t->id), NULL) != ST_OK)
+                continue;
             if (before != now && (!if_valid || (before != 0 && now != 0)))
                 TRY(err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                             "the change of %s %s would alter a function that an index or a "
