@@ -457,7 +457,8 @@ static int check_table(struct drill *d, struct mrd_conn *c, const char *table)
     struct mrd_rows *rows;
     int64_t n_rows = 0, timeout_ms;
 
-    if (mrd_query(c, arena_printf(&d->mem, "SELECT count(*) FROM %s", table), &rows) != MRD_OK)
+    if (mrd_query(c, arena_printf(&d->mem, "SELECT pg_catalog.count(*) FROM %s", table), &rows) !=
+        MRD_OK)
         return complain(d, mrd_error(c));
     if (mrd_next(rows) == MRD_OK)
         n_rows = mrd_get_int64(rows, 0);

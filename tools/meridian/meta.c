@@ -322,11 +322,12 @@ static void do_roles(struct shell *sh, const char *arg)
 {
     describe_matching(
         sh, "Roles",
-        "SELECT rolname AS name, concat_ws(', ', CASE WHEN rolsuper THEN 'superuser' END, "
+        "SELECT rolname AS name, pg_catalog.concat_ws(', ', CASE WHEN rolsuper THEN 'superuser' "
+        "END, "
         "CASE WHEN rolcreaterole THEN 'create role' END, "
         "CASE WHEN rolcreatedb THEN 'create database' END, "
         "CASE WHEN NOT rolcanlogin THEN 'cannot log in' END) AS attributes, "
-        "(SELECT string_agg(g.rolname, ', ' ORDER BY g.rolname) "
+        "(SELECT pg_catalog.string_agg(g.rolname, ', ' ORDER BY g.rolname) "
         "FROM pg_catalog.pg_auth_members m JOIN pg_catalog.pg_roles g ON g.oid = m.roleid "
         "WHERE m.member = r.oid) AS member_of FROM pg_catalog.pg_roles r WHERE rolname ~",
         arg, "ORDER BY 1");
@@ -347,8 +348,9 @@ static void do_privileges(struct shell *sh, const char *arg)
         "SELECT nspname AS schema, relname AS name, "
         "CASE relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' "
         "WHEN 'm' THEN 'materialized view' ELSE 'sequence' END AS type, "
-        "array_to_string(relacl, chr(10)) AS privileges, "
-        "(SELECT string_agg(attname || ': ' || array_to_string(attacl, ', '), chr(10) "
+        "pg_catalog.array_to_string(relacl, pg_catalog.chr(10)) AS privileges, "
+        "(SELECT pg_catalog.string_agg(attname || ': ' || pg_catalog.array_to_string(attacl, ', "
+        "'), pg_catalog.chr(10) "
         "ORDER BY attnum) FROM pg_catalog.pg_attribute WHERE attrelid = c.oid "
         "AND attacl IS NOT NULL) AS column_privileges "
         "FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace "
@@ -359,13 +361,14 @@ static void do_privileges(struct shell *sh, const char *arg)
 
 static void do_functions(struct shell *sh, const char *arg)
 {
-    describe_matching(sh, "Functions",
-                      "SELECT nspname AS schema, proname AS name, "
-                      "pg_get_function_arguments(p.oid) AS arguments, "
-                      "pg_get_function_result(p.oid) AS result FROM pg_catalog.pg_proc p "
-                      "JOIN pg_catalog.pg_namespace n ON n.oid = pronamespace "
-                      "WHERE nspname <> 'pg_catalog' AND proname ~",
-                      arg, "ORDER BY 1, 2, 3");
+    describe_matching(
+        sh, "Functions",
+        "SELECT nspname AS schema, proname AS name, "
+        "pg_catalog.pg_get_function_arguments(p.oid) AS arguments, "
+        "pg_catalog.pg_get_function_result(p.oid) AS result FROM pg_catalog.pg_proc p "
+        "JOIN pg_catalog.pg_namespace n ON n.oid = pronamespace "
+        "WHERE nspname <> 'pg_catalog' AND proname ~",
+        arg, "ORDER BY 1, 2, 3");
 }
 
 static void do_definition(struct shell *sh, const char *arg)
@@ -374,9 +377,10 @@ static void do_definition(struct shell *sh, const char *arg)
     char *name = mrd_quote(sh->conn, arg);
     struct buf sql = {0};
 
-    buf_printf(&sql, "SELECT rtrim(pg_get_functiondef(%s::%s), chr(10))%c",
-               name != NULL ? name : "NULL", strchr(arg, '(') != NULL ? "regprocedure" : "regproc",
-               '\0');
+    buf_printf(
+        &sql,
+        "SELECT pg_catalog.rtrim(pg_catalog.pg_get_functiondef(%s::%s), pg_catalog.chr(10))%c",
+        name != NULL ? name : "NULL", strchr(arg, '(') != NULL ? "regprocedure" : "regproc", '\0');
     sh->table = (struct table_options){.format = TABLE_UNALIGNED, .tuples_only = true};
     (void)shell_run(sh, (char *)sql.ptr); /* sh->failed knows */
     sh->table = before;
@@ -553,7 +557,7 @@ static const struct meta metas[] = {
     {"du", "[PATTERN]", "List roles.", .run = do_roles},
     {"dp", "[PATTERN]", "List privileges on tables, views and sequences.", .run = do_privileges},
     {"l", "", "List databases.", .title = "Databases",
-     .query = "SELECT datname AS name, pg_get_userbyid(datdba) AS owner "
+     .query = "SELECT datname AS name, pg_catalog.pg_get_userbyid(datdba) AS owner "
               "FROM pg_catalog.pg_database ORDER BY 1"},
     {"c", "[DB [USER [HOST [PORT]]]]", "Connect; also takes a URL or host=... port=...",
      .run = do_connect, .flags = META_OWN_QUOTES},

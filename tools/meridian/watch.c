@@ -173,7 +173,7 @@ static void put_key(FILE *out, struct mrd_conn *c, const struct watch_table *t)
                  strcmp(mrd_error(c)->sqlstate, "42703") != 0;
     mrd_rows_close(rows);
     free(probe);
-    (void)fputs(has_column ? column : "jsonb_build_array(", out);
+    (void)fputs(has_column ? column : "pg_catalog.jsonb_build_array(", out);
     for (size_t i = 0; !has_column && i < t->n_key; i++)
         (void)fprintf(out, "%smeridian.to_watch_json(%s)", i > 0 ? ", " : "", t->key[i]);
     (void)fputs(has_column ? "" : ")", out);
@@ -188,8 +188,10 @@ static char *snapshot_query(struct mrd_conn *c, const struct flags *f, const str
     FILE *out = open_memstream(&sql, &size);
 
     ASSERT(out != NULL && literals != NULL && name != NULL); /* memory is not short */
-    (void)fprintf(
-        out, "SELECT (pg_identify_object('pg_class'::regclass, %s::regclass, 0)).identity, ", name);
+    (void)fprintf(out,
+                  "SELECT (pg_catalog.pg_identify_object('pg_catalog.pg_class'::regclass, "
+                  "%s::regclass, 0)).identity, ",
+                  name);
     put_key(out, c, t);
     (void)fprintf(out,
                   ", meridian.to_watch_json(watched.*) FROM %s watched AS OF SYSTEM TIME %" PRId64,
