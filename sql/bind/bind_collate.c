@@ -116,38 +116,12 @@ unsigned bx_collator(const struct bx *e)
     return type_collator(e->type);
 }
 
-enum status bind_check_fields(struct binder *b, enum comparison use, const struct bx *e,
-                              struct err *err)
-{
-    struct bx item = {.kind = BX_VAR, .typmod = e->typmod};
-    const struct bx *row = type_is_array(e->type) ? &item : e;
-    const struct shape *shape;
-    enum status st = ST_OK;
-
-    if (!type_is_record(e->type) || b->opts->as_written)
-        return ST_OK;
-    item.type = type_is_array(e->type) ? type_item_of(e->type) : e->type;
-    shape = shape_of(b, row);
-    for (size_t i = 0; shape != NULL && i < shape->n; i++) {
-        const struct bx field = {.kind = BX_VAR,
-                                 .type = shape->fields[i].value.type,
-                                 .typmod = shape->fields[i].typmod,
-                                 .pos = e->pos,
-                                 .decl = decl_of_record_field(b, row, i)};
-
-        TRY(bind_refuse_collator(b, use, &field, "comparing whole rows with a field", err));
-    }
-out:
-    return st;
-}
-
-enum status bind_refuse_collator(struct binder *b, enum comparison use, const struct bx *e,
-                                 const char *what, struct err *err)
+static enum status refuse_own_collator(struct binder *b, enum comparison use, const struct bx *e,
+                                       const char *what, struct err *err)
 {
     unsigned collator;
     enum status st;
 
-    TRY(bind_check_fields(b, use, e, err));
     TRY(collator_for(b, use, e->decl, e->pos, &collator, err));
     if (collator == 0)
         return ST_OK;
@@ -157,6 +131,58 @@ enum status bind_refuse_collator(struct binder *b, enum comparison use, const st
     st = err != NULL ? err_hint(err, "Use the text by itself, or with COLLATE \"C\".") : ST_REJECT;
 out:
     return st;
+}
+
+/* Each named type is checked once, because the paths to it can be countless. */
+static enum status check_fields(struct binder *b, enum comparison use, const struct bx *e,
+                                struct uses *checked, struct err *err)
+{
+    struct bx item = {.kind = BX_VAR, .typmod = e->typmod};
+    const struct bx *row = type_is_array(e->type) ? &item : e;
+    const struct shape *shape;
+    enum status st = ST_OK;
+
+    item.type = type_is_array(e->type) ? type_item_of(e->type) : e->type;
+    shape = shape_of(b, row);
+    for (size_t i = 0; shape != NULL && i < shape->n; i++) {
+        const struct bx field = {.kind = BX_VAR,
+                                 .type = shape->fields[i].value.type,
+                                 .typmod = shape->fields[i].typmod,
+                                 .pos = e->pos,
+                                 .decl = decl_of_record_field(b, row, i)};
+        uint32_t id = type_user_id(field.type);
+
+        if (type_is_record(field.type) && !uses_has(checked, id)) {
+            if (id != 0)
+                uses_add(checked, id);
+            TRY(check_fields(b, use, &field, checked, err));
+        }
+        TRY(refuse_own_collator(b, use, &field, "comparing whole rows with a field", err));
+    }
+out:
+    return st;
+}
+
+enum status bind_check_fields(struct binder *b, enum comparison use, const struct bx *e,
+                              struct err *err)
+{
+    struct uses checked;
+    enum status st;
+
+    if (!type_is_record(e->type) || b->opts->as_written)
+        return ST_OK;
+    checked = (struct uses){.lists = true};
+    st = check_fields(b, use, e, &checked, err);
+    uses_fini(&checked);
+    return st;
+}
+
+enum status bind_refuse_collator(struct binder *b, enum comparison use, const struct bx *e,
+                                 const char *what, struct err *err)
+{
+    enum status st = bind_check_fields(b, use, e, err);
+
+    return st == ST_OK ? refuse_own_collator(b, use, e, what, err) : st;
 }
 
 enum status bind_collate_key(struct binder *b, enum comparison use, struct bx **io, struct err *err)

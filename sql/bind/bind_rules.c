@@ -326,6 +326,17 @@ enum bind_reach bind_column_reaches(const struct bind_options *opts, const struc
     return shared.n_labels > 0 ? REACH_BY_NAME : reach;
 }
 
+/* The number of a field is a constant, and a comparison has its collation. */
+static void add_meaning(void *arg, const struct bx *e, unsigned level)
+{
+    uint64_t *sum = arg;
+
+    (void)level;
+    *sum = hash_add(hash_add(*sum, e->type), e->decl.collation);
+    if (e->kind == BX_CONST && e->type == TYPE_INT4 && !e->konst.null)
+        *sum = hash_add(*sum, (uint64_t)e->konst.i);
+}
+
 uint64_t bind_column_meaning(const struct bind_options *opts, const struct table *t,
                              const struct column *c)
 {
@@ -338,6 +349,8 @@ uint64_t bind_column_meaning(const struct bind_options *opts, const struct table
         if (called->failure != NULL)
             return 0;
         sum = hash_add(sum, called->object->id);
+        if (called->value != NULL)
+            bx_walk(called->value, add_meaning, &sum);
     }
     return hash_add(sum, shared.named) | 1;
 }

@@ -165,8 +165,16 @@ bool table_may_hold_type(const struct catalog *c, const struct table *t, uint32_
     return false;
 }
 
-static bool fields_are_compatible(const struct catalog *was, const struct catalog *is,
-                                  const struct object *old, const struct object *now)
+/* Each type is compared once, because the paths to it can be countless. */
+struct type_comparison {
+    const struct catalog *was, *is;
+    struct uses seen;
+};
+
+static bool type_is_compatible(struct type_comparison *c, enum sql_type type, uint32_t domain);
+
+static bool fields_are_compatible(struct type_comparison *c, const struct object *old,
+                                  const struct object *now)
 {
     size_t n, n_now;
     const struct column *a = object_columns(old, &n), *b = object_columns(now, &n_now);
@@ -181,14 +189,14 @@ static bool fields_are_compatible(const struct catalog *was, const struct catalo
             return i == n && k == n_now;
         if (a[i].id != b[k].id || strcmp(a[i].name, b[k].name) != 0 || a[i].type != b[k].type ||
             a[i].typmod != b[k].typmod || a[i].domain != b[k].domain ||
-            !values_are_compatible(was, is, a[i].type, a[i].domain))
+            !type_is_compatible(c, a[i].type, a[i].domain))
             return false;
     }
 }
 
-bool values_are_compatible(const struct catalog *was, const struct catalog *is, enum sql_type type,
-                           uint32_t domain)
+static bool type_is_compatible(struct type_comparison *c, enum sql_type type, uint32_t domain)
 {
+    const struct catalog *was = c->was, *is = c->is;
     const uint32_t id = domain != 0 ? domain : type_user_id(type);
     const struct extension *e = extension_by_id(type_mark_id(type));
     const struct object *old =
@@ -199,11 +207,24 @@ bool values_are_compatible(const struct catalog *was, const struct catalog *is, 
         return extension_installed(was, e) == NULL || extension_installed(is, e) != NULL;
     if (now == NULL)
         return false;
+    if (uses_has(&c->seen, id))
+        return true;
+    uses_add(&c->seen, id);
     if (old->domain != NULL)
         return old->version == now->version &&
-               values_are_compatible(was, is, old->domain->base, old->domain->over);
+               type_is_compatible(c, old->domain->base, old->domain->over);
     return old->labels != NULL ? enum_is_compatible(old->labels, now->labels)
-                               : fields_are_compatible(was, is, old, now);
+                               : fields_are_compatible(c, old, now);
+}
+
+bool values_are_compatible(const struct catalog *was, const struct catalog *is, enum sql_type type,
+                           uint32_t domain)
+{
+    struct type_comparison c = {was, is, {.lists = true}};
+    bool are_compatible = type_is_compatible(&c, type, domain);
+
+    uses_fini(&c.seen);
+    return are_compatible;
 }
 
 bool partition_has_left(const struct table *was, const struct table *is)

@@ -637,6 +637,17 @@ static enum status check_identity(const struct drop_set *d, struct err *err)
     return ST_OK;
 }
 
+/* Such objects have no references from the functions that name them in a string. */
+static bool are_named_in_bodies(const struct object *const *objects, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (!object_is_type(objects[i]) && objects[i]->collation == NULL &&
+            objects[i]->kind != OBJECT_EXTENSION)
+            return false;
+    }
+    return n > 0;
+}
+
 enum status ddl_drop_objects(struct change *c, const struct object *const *objects, size_t n,
                              bool cascade, struct err *err)
 {
@@ -650,6 +661,8 @@ enum status ddl_drop_objects(struct change *c, const struct object *const *objec
     for (size_t i = 0, n_added = d.objects.n; i < n_added; i++)
         add_dependents(&d, (struct drop_target){.object = d.objects.items[i]});
     TRY(finish(&d, err));
+    if (!cascade && are_named_in_bodies(objects, n))
+        TRY(ddl_check_meanings(c, objects[0], err));
 out:
     drop_set_fini(&d);
     return st;

@@ -160,7 +160,7 @@ static enum status create(struct change *c, const struct collation_stmt *s, stru
     TRY(ddl_take_id(c, &o.id, err));
     c->changed = true;
     TRY(ddl_put_object(c, &o, err));
-    TRY(ddl_check_name_unused(c, &o, err));
+    TRY(ddl_check_meanings(c, &o, err));
 out:
     return st;
 }
@@ -197,9 +197,7 @@ static enum status drop(struct change *c, const struct collation_stmt *s, struct
             TRY(find_own(c, name, &found[n++], err));
     }
     if (n > 0)
-        TRY(ddl_drop_objects(c, found, n, s->cascade, err));
-    if (n > 0 && !s->cascade)
-        TRY(ddl_check_name_unused(c, found[0], err));
+        st = ddl_drop_objects(c, found, n, s->cascade, err);
 out:
     return st;
 }
@@ -238,7 +236,7 @@ static enum status move(struct change *c, const struct collation_stmt *s, const 
         return reject_no_schema(s->text, 0, err);
     TRY(check_place(c, &o, err));
     TRY(ddl_put_type(c, old, &o, err));
-    TRY(ddl_check_name_unused(c, old, err));
+    TRY(ddl_check_meanings(c, old, err));
 out:
     return st;
 }

@@ -174,6 +174,7 @@ enum status ddl_alter_composite(struct change *c, const struct type_stmt *s, str
     for (size_t i = 0; i < s->n_attributes; i++)
         TRY(apply(&all, &s->attributes[i], err));
     TRY(put_attributes(&all, old, err));
+    TRY(ddl_check_meanings(c, old, err));
 out:
     return st;
 }

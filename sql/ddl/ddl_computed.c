@@ -247,16 +247,29 @@ out:
     return st;
 }
 
-/* The bodies of functions are texts, in which a name means whatever has that name today. With
- * `if_valid`, only a body that works before and after the change counts. */
-static enum status check_meanings(const struct change *c, const struct object *changed,
-                                  bool if_valid, struct err *err)
+/* A body that fails is no reason to refuse a restore, which moves its objects into place one by
+ * one. Nor may it block another role's objects, which the table then refuses to use. */
+static bool may_fail(const struct change *c, const struct object *changed, const struct table *t)
+{
+    return is_staging_name(changed->name) ||
+           (!ddl_is_free(c) &&
+            ddl_check_owner(c, catalog_object_by_id(c->named, t->id), NULL) != ST_OK);
+}
+
+/* The bodies of functions are texts, in which a name means whatever has that name today. */
+enum status ddl_check_meanings(const struct change *c, const struct object *changed,
+                               struct err *err)
 {
     struct bind_options was = {.catalog = c->named, .env = c->env->env, .mem = c->mem}, is = was;
-    struct uses *watching = ddl_begin_search(c);
+    struct func_env env = *c->env->env;
     struct catalog *after = NULL;
+    struct uses *watching;
     enum status st = ST_OK;
 
+    if (c->env->temp_id != NULL ||
+        (object_has(changed, OBJECT_IN_SCHEMA) && schema_is_staged(c->catalog, changed->schema)))
+        return ST_OK;
+    watching = ddl_begin_search(c);
     for (size_t i = 0; i < c->named->n_tables; i++) {
         const struct table *t = c->named->tables[i];
 
@@ -264,18 +277,17 @@ static enum status check_meanings(const struct change *c, const struct object *c
             const char *sql = k->computed_sql != NULL ? k->computed_sql : k->generated_sql;
             uint64_t before, now;
 
-            if (sql == NULL || strstr(sql, NAMES_FUNCTION) == NULL)
+            if (sql == NULL || strstr(sql, NAMES_FUNCTION) == NULL ||
+                (t->schema == changed->id && is_staging_name(changed->name)))
                 continue;
             if (after == NULL)
                 TRY(ddl_catalog_so_far(c, &after, err));
             is.catalog = after;
+            is.env = &env;
+            env.enums = &after->enums;
             before = bind_column_meaning(&was, t, k);
             now = bind_column_meaning(&is, t, k);
-            /* Another role's table refuses to run the new object, and must not block its name. */
-            if (before == 0 && !ddl_is_free(c) &&
-                ddl_check_owner(c, catalog_object_by_id(c->named, t->id), NULL) != ST_OK)
-                continue;
-            if (before != now && (!if_valid || (before != 0 && now != 0)))
+            if (before != now && ((before != 0 && now != 0) || !may_fail(c, changed, t)))
                 TRY(err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                             "the change of %s %s would alter a function that an index or a "
                             "generated column of table %s calls",
@@ -286,19 +298,4 @@ out:
     catalog_unref(after);
     ddl_end_search(c, watching);
     return st;
-}
-
-/* A body that did not work, as before a restore has named its schema, had no meaning. */
-enum status ddl_check_schema_shadows(const struct change *c, const struct object *schema,
-                                     struct err *err)
-{
-    return check_meanings(c, schema, true, err);
-}
-
-enum status ddl_check_name_unused(const struct change *c, const struct object *o, struct err *err)
-{
-    /* A restore moves its objects into place one by one, and then compares the results. */
-    if (c->env->temp_id != NULL || is_staging_name(catalog_schema_name(c->catalog, o->schema)))
-        return ST_OK;
-    return check_meanings(c, o, false, err);
 }

@@ -456,12 +456,10 @@ enum status ddl_retype_computed(struct change *c, struct table *t, size_t column
 /* Entries of indexes and generated columns hold what functions gave. 2BP01 if one of them reaches o, at least in this way. */
 enum status ddl_check_not_stored(const struct change *c, const struct object *o,
                                  enum bind_reach how, struct err *err) MRD_CHECKED;
-/* The change has renamed the schema. 2BP01 if one of its objects now shadows what they name. */
-enum status ddl_check_schema_shadows(const struct change *c, const struct object *schema,
-                                     struct err *err) MRD_CHECKED;
-/* The change has made, renamed or dropped a type or collation. 2BP01 if they name it in a body. */
-enum status ddl_check_name_unused(const struct change *c, const struct object *o,
-                                  struct err *err) MRD_CHECKED;
+/* The change has made, altered or dropped a schema, type, collation or extension. 2BP01 if the body
+ * of a function that they call now means something else. */
+enum status ddl_check_meanings(const struct change *c, const struct object *changed,
+                               struct err *err) MRD_CHECKED;
 
 /* ddl_database.c: may the session's role give a database to this owner? It needs CREATEDB. */
 enum status ddl_check_database_owner(const struct change *c, uint32_t owner,

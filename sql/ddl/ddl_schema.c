@@ -77,8 +77,7 @@ enum status ddl_rename_schema(struct change *c, const struct rename_stmt *s, str
     o.version++;
     c->changed = true;
     TRY(ddl_put_object(c, &o, err));
-    if (strcmp(s->to, "public") == 0) /* which the bodies of stored calls search */
-        TRY(ddl_check_schema_shadows(c, &o, err));
+    TRY(ddl_check_meanings(c, old != NULL ? old : &o, err));
     TRY(ddl_follow_index_names(c, (struct index_move){id, .to_schema = s->to}, err));
 out:
     return st;

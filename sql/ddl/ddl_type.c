@@ -73,7 +73,7 @@ enum status ddl_make_type(struct change *c, struct object *o, struct err *err)
                        "cannot create a type after %d schema changes", TYPE_USER_ID_MAX);
     c->changed = true;
     TRY(ddl_put_object(c, o, err));
-    TRY(ddl_check_name_unused(c, o, err));
+    TRY(ddl_check_meanings(c, o, err));
 out:
     return st;
 }
@@ -306,7 +306,7 @@ enum status ddl_rename_type(struct change *c, const struct rename_stmt *s, struc
                                       "type \"%s\" already exists in schema \"%s\"", o.name, s->to)
                             : taken(o.name, err);
     TRY(ddl_put_type(c, old, &o, err));
-    TRY(ddl_check_name_unused(c, old, err));
+    TRY(ddl_check_meanings(c, old, err));
 out:
     return st;
 }

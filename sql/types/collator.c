@@ -225,23 +225,22 @@ static bool continues_marks(UChar32 c)
 static struct bytes with_short_runs(struct bytes s, struct arena *mem)
 {
     static const uint8_t joiner[] = {0xcd, 0x8f};
-    int32_t at = 0, copied = 0, n_marks = 0, len = (int32_t)s.len;
+    size_t at = 0, copied = 0, n_marks = 0;
     struct buf out = {0};
-    UChar32 c;
 
-    while (len >= 2 * MARKS_MAX && at < len) {
-        U8_NEXT(s.ptr, at, len, c);
-        n_marks = continues_marks(c) ? n_marks + 1 : 0;
+    while (s.len >= 2 * (size_t)MARKS_MAX && at < s.len) {
+        n_marks = continues_marks((UChar32)utf8_get(s, at)) ? n_marks + 1 : 0;
+        at += utf8_step(s, at);
         if (n_marks < MARKS_MAX)
             continue;
-        buf_put(&out, s.ptr + copied, (size_t)(at - copied));
+        buf_put(&out, s.ptr + copied, at - copied);
         buf_put(&out, joiner, sizeof joiner);
         copied = at;
         n_marks = 0;
     }
     if (copied == 0)
         return s;
-    buf_put(&out, s.ptr + copied, (size_t)(len - copied));
+    buf_put(&out, s.ptr + copied, s.len - copied);
     s = arena_copy(mem, buf_bytes(&out));
     buf_fini(&out);
     return s;
