@@ -85,18 +85,21 @@ static bool neither_empty(const struct range *a, const struct range *b)
         FUNC_UNUSED;                                                                   \
         return func_put_truth(condition, out);                                         \
     }
-static PREDICATE(contains, range_includes(&a, &b)) static PREDICATE(
-    contained, range_includes(&b, &a)) static PREDICATE(overlaps, range_overlaps(&a, &b))
-    PREDICATE(extent_before, range_precedes(&a, &b)) PREDICATE(extent_after, range_precedes(&b, &a))
-        PREDICATE(extent_adjacent, neither_empty(&a, &b) && range_touches(&a, &b))
-            PREDICATE(extent_ends_no_later,
-                      neither_empty(&a, &b) && range_bound_cmp(&a.upper, &b.upper) <= 0)
-                PREDICATE(extent_starts_no_earlier,
-                          neither_empty(&a, &b) && range_bound_cmp(&a.lower, &b.lower) >= 0)
+static enum status contains(FUNC_ARGS), contained(FUNC_ARGS), overlaps(FUNC_ARGS);
 
-    /* Set operations. */
+PREDICATE(contains, range_includes(&a, &b))
+PREDICATE(contained, range_includes(&b, &a))
+PREDICATE(overlaps, range_overlaps(&a, &b))
+PREDICATE(extent_before, range_precedes(&a, &b))
+PREDICATE(extent_after, range_precedes(&b, &a))
+PREDICATE(extent_adjacent, neither_empty(&a, &b) && range_touches(&a, &b))
+PREDICATE(extent_ends_no_later, neither_empty(&a, &b) && range_bound_cmp(&a.upper, &b.upper) <= 0)
+PREDICATE(extent_starts_no_earlier,
+          neither_empty(&a, &b) && range_bound_cmp(&a.lower, &b.lower) >= 0)
 
-    static enum status not_contiguous(const char *operation, struct err *err)
+/* Set operations. */
+
+static enum status not_contiguous(const char *operation, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_DATA_EXCEPTION,
                    "result of range %s would not be contiguous", operation);
