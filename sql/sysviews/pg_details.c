@@ -6,6 +6,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/table_job.h"
 #include "sql/parse/parse.h"
+#include "sql/sysviews/builtin_oids.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_partition.h"
 
@@ -40,6 +41,32 @@ static void put_inherited(struct datum *row, uint32_t parent)
     row[pg_constraint_coninhcount].i = 1;
 }
 
+/* Returns the row of pg_operator that compares two values of the type, or 0 if there is none. */
+static uint32_t operator_oid(const char *sign, enum sql_type type)
+{
+    const struct func *f = oper_same_type(CMP_EQ, type);
+    const enum sql_type listed = type_is_array(type) ? FUNC_ARRAY : f != NULL ? f->args[0] : type;
+
+    for (size_t i = 0; (f = oper_at(i)) != NULL; i++)
+        if (f->args[0] == listed && f->args[1] == listed && strcmp(f->name, sign) == 0)
+            return builtin_oid(f, true);
+    return 0;
+}
+
+static void put_exclusion_operators(struct datum *cell, const struct table *t,
+                                    const struct index *ix, struct arena *mem)
+{
+    int64_t oids[CATALOG_KEY_PARTS_MAX];
+
+    for (size_t i = 0; i < ix->n_parts; i++) {
+        const size_t part = ix->exclusion->declared[i];
+
+        oids[i] = operator_oid(exclusion_operator(ix->exclusion, part),
+                               t->columns[ix->parts[part].column].type);
+    }
+    pg_put_numbers(cell, oids, ix->n_parts, mem);
+}
+
 static void put_key(struct virtual_rows *out, const struct catalog *c, const struct table *t,
                     const struct index *ix)
 {
@@ -58,6 +85,8 @@ static void put_key(struct virtual_rows *out, const struct catalog *c, const str
     if (ix->parent_link != 0)
         put_inherited(row, pg_parent_index_oid(c, t, ix));
     pg_put_numbers(&row[pg_constraint_conkey], columns, ix->n_parts, out->mem);
+    if (ix->exclusion != NULL)
+        put_exclusion_operators(&row[pg_constraint_conexclop], t, ix, out->mem);
 }
 
 static void put_ids(struct datum *cell, const struct table *t, const uint32_t *ids, size_t n,

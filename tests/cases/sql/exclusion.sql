@@ -98,6 +98,18 @@ INSERT INTO ex_boxes VALUES ('[50,51)', '[1,9)'), ('[50,51)', '[8,10)') ON CONFL
 CREATE TABLE ex_zoo (cage int, animal text, EXCLUDE USING gist (cage WITH =, animal WITH <>));
 INSERT INTO ex_zoo VALUES (1, 'zebra'), (1, 'zebra'), (2, 'lion');
 INSERT INTO ex_zoo VALUES (1, 'lion');
+-- conexclop has the operators in the order of the declaration.
+CREATE TYPE ex_kind AS ENUM ('file');
+CREATE TYPE ex_pair AS (a int, b int);
+CREATE DOMAIN ex_size AS bigint;
+CREATE TABLE ex_types (v varchar(9), k ex_kind, p ex_pair, s ex_size, a int[], c cidr, m int4multirange,
+    UNIQUE (v), EXCLUDE (v WITH =, k WITH =, p WITH =, s WITH =, a WITH =, c WITH =));
+ALTER TABLE ex_types ADD EXCLUDE (m WITH =);
+SELECT conname, (SELECT array_agg(oprname ORDER BY n) FROM unnest(conexclop) WITH ORDINALITY u (op, n) LEFT JOIN pg_operator o ON o.oid = op)
+    FROM pg_constraint WHERE conrelid::regclass::text IN ('ex', 'ex_leases', 'ex_zoo', 'ex_types') ORDER BY 1;
+SELECT conexclop::regoperator[] FROM pg_constraint WHERE conname IN ('ex_equal_a_lower_excl', 'ex_types_v_k_p_s_a_c_excl') ORDER BY conname;
+DROP TABLE ex_types;
+DROP TYPE ex_kind, ex_pair, ex_size;
 -- Deferred checks
 CREATE TABLE ex_late (id int PRIMARY KEY, r int4range, CONSTRAINT late EXCLUDE USING gist (r WITH &&) DEFERRABLE);
 INSERT INTO ex_late VALUES (1, '[0,10)'), (2, '[10,20)');
