@@ -20,7 +20,8 @@ enum status json_array_step(AGG_STEP)
 
     if (s->any)
         buf_put(&text, ", ", 2);
-    if (s->any && !args[0].null && (type_is_array(args[0].type) || type_is_row(args[0].type)))
+    if (s->any && !args[0].null &&
+        (type_is_array(type_array_behind(args[0].type)) || type_is_row(args[0].type)))
         buf_put(&text, "\n ", 2);
     json_put_datum(env, &args[0], mem, &text);
     return append_buf(s, &text, mem, env, err);

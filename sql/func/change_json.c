@@ -80,6 +80,8 @@ static bool is_ambiguous(const struct datum *v, bool is_inner, bool is_item, str
     if (v->type == TYPE_JSONB)
         return is_inner &&
                (json_kind(v->s) == JSON_NULL || (is_item && json_kind(v->s) == JSON_ARRAY));
+    if (type_array_behind(v->type) != v->type) /* a vector's lower bound is 0 */
+        return true;
     if (type_is_array(v->type)) {
         array_open(v, &items);
         for (int i = 0; i < items.shape.n_dims; i++)

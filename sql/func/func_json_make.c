@@ -50,9 +50,10 @@ static void put_array(const struct func_env *env, const struct datum *d, const c
                       struct arena *mem, struct buf *out)
 {
     struct array_iter it;
-    struct datum item;
+    struct datum array = *d, item;
 
-    array_open(d, &it);
+    array.type = type_array_behind(d->type);
+    array_open(&array, &it);
     for (size_t i = 0; array_next(&it, mem, &item); i++) {
         int begun = array_dims_begun(&it.shape, i);
 
@@ -106,7 +107,7 @@ void json_put_datum(const struct func_env *env, const struct datum *d, struct ar
         buf_put(out, d->b ? "true" : "false", d->b ? 4 : 5);
         return;
     }
-    if (type_is_array(d->type)) {
+    if (type_is_array(type_array_behind(d->type))) {
         put_array(env, d, "", mem, out);
         return;
     }
@@ -215,8 +216,8 @@ static enum status make_object(enum sql_type t, FUNC_ARGS)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "argument %zu cannot be null", i + 1);
         }
-        if (type_is_array(args[i].type) || type_is_row(args[i].type) || args[i].type == TYPE_JSON ||
-            args[i].type == TYPE_JSONB) {
+        if (type_is_array(type_array_behind(args[i].type)) || type_is_row(args[i].type) ||
+            args[i].type == TYPE_JSON || args[i].type == TYPE_JSONB) {
             buf_fini(&made);
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "key value must be scalar, not array, composite, or json");

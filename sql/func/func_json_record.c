@@ -77,6 +77,28 @@ out:
     return st;
 }
 
+/* Reads an int2vector or oidvector through its text, which refuses nulls and nested arrays. */
+static enum status fill_vector(const struct func_env *env, struct bytes json, struct arena *mem,
+                               struct datum *io, struct err *err)
+{
+    struct json_iter it = json_items(json);
+    struct buf text = {0};
+    enum status st = ST_OK;
+
+    while (json_next(&it)) {
+        struct bytes item = it.value;
+
+        if (json_kind(item) == JSON_STRING)
+            TRY(json_unquote(item, mem, &item, err));
+        buf_put(&text, item.ptr, item.len);
+        buf_put_u8(&text, ' ');
+    }
+    TRY(datum_input(io->type, arena_copy(mem, buf_bytes(&text)), env, mem, io, err));
+out:
+    buf_fini(&text);
+    return st;
+}
+
 /* *io has the type that is wanted. A string is read as that type's text, unless the type is json itself. */
 static enum status fill_value(const struct func_env *env, struct bytes json, int32_t typmod,
                               struct arena *mem, struct datum *io, struct err *err)
@@ -92,6 +114,8 @@ static enum status fill_value(const struct func_env *env, struct bytes json, int
         return ST_OK;
     if (type_is_array(type) && kind != JSON_STRING)
         return fill_array(env, json, typmod, mem, io, err);
+    if (type_array_behind(type) != type && kind == JSON_ARRAY)
+        return fill_vector(env, json, mem, io, err);
     if (kind == JSON_STRING && type != TYPE_JSON && type != TYPE_JSONB)
         TRY(json_unquote(json, mem, &json, err));
     TRY(datum_input_typmod(type, typmod, json, env, mem, io, err));

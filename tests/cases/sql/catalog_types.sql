@@ -22,6 +22,12 @@ SELECT 'a'::"char", 'abc'::"char", ''::"char" = '', 97::"char", 'a'::"char"::int
 SELECT length(repeat('x', 100)::name);
 SELECT '1 2 3'::int2vector, ('1 2 3'::int2vector)[0], array_lower('1 2 3'::int2vector, 1), 2 = ANY ('1 2 3'::int2vector), '1 2'::oidvector, '1 2'::int2vector::int2[];
 SELECT * FROM unnest('4 5'::int2vector) WITH ORDINALITY AS a(n, i);
+-- In JSON the vectors are arrays. PostGraphile reads indkey in this way.
+SELECT row_to_json(i) FROM (SELECT indkey, '7 8'::oidvector AS oids, ''::int2vector AS none FROM pg_index WHERE indrelid = 'item'::regclass) i;
+SELECT to_jsonb(v), array_to_json(v), json_build_array(v) FROM (VALUES ('4 5'::int2vector)) t (v);
+SELECT json_agg(v) FROM (VALUES ('4 5'::int2vector), ('6')) t (v);
+SELECT json_build_object('4 5'::int2vector, 1);
+SELECT v, o, s, cardinality(e) FROM json_to_record('{"v": [1, 2], "o": ["7", 8], "s": "3 4", "e": []}') AS t (v int2vector, o oidvector, s int2vector, e int2vector);
 SELECT indkey, indkey[0], indnatts FROM pg_index WHERE indrelid = 'item'::regclass;
 SELECT conname, contype, conkey, conrelid::regclass FROM pg_constraint WHERE conrelid = 'item'::regclass;
 SELECT attname, atttypid::regtype, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 'item'::regclass AND attnum > 0 ORDER BY attnum;
