@@ -20,6 +20,9 @@ static const struct left_out groups[] = {
      " txid_visible_in_snapshot pg_current_snapshot pg_snapshot_xip pg_snapshot_xmax"
      " pg_snapshot_xmin pg_visible_in_snapshot ",
      "A snapshot is a timestamp, not a list of transactions: see AS OF SYSTEM TIME."},
+    {" lo_close lo_creat lo_create lo_export lo_from_bytea lo_get lo_import lo_lseek lo_lseek64"
+     " lo_open lo_put lo_tell lo_tell64 lo_truncate lo_truncate64 lo_unlink loread lowrite ",
+     "Large objects are not supported. Store the contents in a bytea column."},
 };
 
 bool func_is_among(const char *name, const char *names)

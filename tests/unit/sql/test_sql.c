@@ -375,6 +375,7 @@ static void schema_changes_and_their_errors(void **state)
            "ERROR 0A000 cannot rename a column of a row type that view field uses");
     expect(t, "DROP VIEW field; DROP TABLE typed", "DROP VIEW\nDROP TABLE");
     expect(t, "SELECT ts_debug('a')", "ERROR 0A000 function ts_debug is not supported [8]");
+    expect(t, "SELECT lo_creat(-1)", "ERROR 0A000 function lo_creat is not supported [8]");
     expect(t, "ALTER TABLE s SPLIT AT VALUES ((SELECT 'x'))",
            "ERROR 0A000 cannot use subquery in SPLIT AT [33]");
     expect(t, "PREPARE one(int) AS SELECT $1; EXECUTE one(sum(1))",
