@@ -52,6 +52,20 @@ bool cascade_is_needed(const struct shard *s, const struct followed_table *t, co
     return false;
 }
 
+bool cascade_awaits_parent(const struct table_set *set, const struct followed_table *t,
+                           bool counts_itself)
+{
+    for (size_t k = 0; k < t->definition->keys.n; k++) {
+        const struct source_key *key = &t->definition->keys.items[k];
+        const struct followed_table *parent =
+            key_cascades(key) ? table_set_find(set, key->parent) : NULL;
+
+        if (parent != NULL && parent->phase != PHASE_COPIED && (counts_itself || parent != t))
+            return true;
+    }
+    return false;
+}
+
 bool cascade_may_miss_rows(const struct table_set *set, const struct followed_table *t)
 {
     for (size_t k = 0; k < t->definition->keys.n; k++) {

@@ -44,6 +44,10 @@ enum status changes_visit(struct changes *c, changes_visitor visit, void *arg, s
  * NULL for a delete. InnoDB does not log the actions of foreign keys. */
 bool cascade_is_needed(const struct shard *s, const struct followed_table *t, const char **old,
                        const char **new);
+/* Returns whether a table that cascades to `t` is not copied yet. A cascade can only be repeated
+ * from a table that is complete. */
+bool cascade_awaits_parent(const struct table_set *set, const struct followed_table *t,
+                           bool counts_itself);
 /* Returns whether a cascade reaches the table through a text key. The source matches those by its
  * collation, which can also ignore accents and trailing blanks. */
 bool cascade_may_miss_rows(const struct table_set *set, const struct followed_table *t);

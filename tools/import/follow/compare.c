@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "tools/import/error.h"
-#include "tools/import/follow/replay.h"
+#include "tools/import/follow/adapter.h"
 #include "tools/import/follow/steps.h"
 #include "tools/import/text.h"
 
@@ -14,8 +14,6 @@ struct comparison {
     struct shard *shard;
     struct arena mem; /* the records of one chunk */
     struct records source, destination;
-    struct row row;
-    struct convert_scratch scratch;
     int64_t start_ns, n_rows, n_matched, n_differences;
 };
 
@@ -98,12 +96,14 @@ out:
 static enum status read_source_row(struct comparison *c, const struct followed_table *t,
                                    struct err *err)
 {
-    enum status st = source_mysql_next(c->shard->server.client, t->definition->name, &c->row, err);
+    const char **record;
+    enum status st = c->shard->adapter->next(c->shard, t, &c->mem, &record, err);
 
     if (st != ST_OK)
         return st;
     c->n_rows++;
-    return record_from_source(t, &c->row, &c->scratch, &c->mem, ARRAY_PUSH(&c->source), err);
+    *ARRAY_PUSH(&c->source) = record;
+    return ST_OK;
 }
 
 static enum status look_up_in_source(struct comparison *c, const struct followed_table *t,
@@ -112,9 +112,8 @@ static enum status look_up_in_source(struct comparison *c, const struct followed
     struct buf condition = {0};
     enum status st;
 
-    record_put_source_keys(&condition, t, keys, n);
-    st = source_mysql_select(c->shard->server.client, t->definition->name, t->definition,
-                             text_of(&condition), err);
+    c->shard->adapter->put_keys(&condition, t, keys, n);
+    st = c->shard->adapter->select(c->shard, t, text_of(&condition), err);
     while (st == ST_OK)
         st = read_source_row(c, t, err);
     buf_fini(&condition);
@@ -177,7 +176,7 @@ static enum status compare_table(struct comparison *c, const struct followed_tab
     int64_t n_stored;
 
     c->n_matched = 0;
-    TRY(source_mysql_select(s->server.client, t->definition->name, t->definition, NULL, err));
+    TRY(s->adapter->select(s, t, NULL, err));
     while (next == ST_OK) {
         while (next == ST_OK && c->source.n < CHUNK_ROWS_MAX && c->mem.used < CHUNK_BYTES_MAX)
             next = read_source_row(c, t, err);
@@ -196,7 +195,7 @@ out:
     return st;
 }
 
-enum status compare_rows(struct shard *s, int64_t as_of_ns, struct gtid_set *io_since,
+enum status compare_rows(struct shard *s, int64_t as_of_ns, struct position *io_since,
                          int64_t *out_n_differences, struct err *err)
 {
     struct comparison c = {.shard = s, .start_ns = mono_now()};
@@ -205,12 +204,12 @@ enum status compare_rows(struct shard *s, int64_t as_of_ns, struct gtid_set *io_
     arena_init(&c.mem, 0);
     TRY(destination_run(s->destination, err, "BEGIN AS OF SYSTEM TIME %" PRId64, as_of_ns));
     if (io_since != NULL)
-        TRY(replay_visit(s, io_since, &s->position, compare_keys, &c, err));
+        TRY(s->adapter->visit(s, io_since, compare_keys, &c, err));
     for (size_t i = 0; i < s->tables->n; i++)
         if (io_since == NULL || cascade_may_miss_rows(s->tables, &s->tables->items[i]))
             TRY(compare_table(&c, &s->tables->items[i], err));
     TRY(destination_run(s->destination, err, "COMMIT"));
-    TRY(mysql_client_run(s->server.client, "ROLLBACK", err));
+    TRY(s->adapter->run(s, "ROLLBACK", NULL, err));
     TRY(destination_run(s->destination, err,
                         "UPDATE %s." SHARD_STATUS " SET differences = %" PRId64
                         ", compared_at = now() WHERE source = %d",
@@ -222,8 +221,6 @@ enum status compare_rows(struct shard *s, int64_t as_of_ns, struct gtid_set *io_
 out:
     ARRAY_FINI(&c.source);
     ARRAY_FINI(&c.destination);
-    row_fini(&c.row);
-    convert_scratch_fini(&c.scratch);
     arena_fini(&c.mem);
     return st;
 }
@@ -240,24 +237,24 @@ static enum status require_following(const struct shard *s, struct err *err)
  * place from before the snapshot until the snapshot's position is applied. */
 enum status compare_align(struct shard *s, int64_t *out_ns, struct err *err)
 {
-    struct gtid_set snapshot = {0};
+    struct position snapshot = {0};
     enum status st;
 
     TRY(shard_load(s, err));
     TRY(require_following(s, err));
-    TRY(server_connect(&s->server, err));
+    TRY(s->adapter->connect(s, err));
     TRY(shard_hold(s, err));
     TRY(shard_describe(s, err));
     if (s->state == SHARD_FOLLOWING) {
-        TRY(server_begin_snapshot(&s->server, &snapshot, err));
-        TRY(replay_apply(s, &snapshot, err));
+        TRY(s->adapter->begin_snapshot(s, &snapshot, err));
+        TRY(s->adapter->replay(s, &snapshot, err));
     }
     s->holds = false;
     TRY(shard_commit(s, err));
     TRY(require_following(s, err));
     TRY(destination_status(s->destination, mrd_commit_timestamp(s->destination, out_ns), err));
 out:
-    ARRAY_FINI(&snapshot);
+    position_fini(&snapshot);
     return st;
 }
 

@@ -15,7 +15,7 @@ enum status compare_align(struct shard *s, int64_t *out_ns, struct err *err);
 /* Compares the source's open snapshot with the destination at `as_of_ns`, and stores the number of
  * differing rows. If `io_since` is not NULL, only the rows that changed between that position and
  * the shard's are compared, and it is advanced. */
-enum status compare_rows(struct shard *s, int64_t as_of_ns, struct gtid_set *io_since,
+enum status compare_rows(struct shard *s, int64_t as_of_ns, struct position *io_since,
                          int64_t *out_n_differences, struct err *err);
 
 #endif

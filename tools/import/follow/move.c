@@ -4,12 +4,12 @@
 
 #include "base/check.h"
 #include "tools/import/error.h"
+#include "tools/import/follow/adapter.h"
 #include "tools/import/follow/guard.h"
 #include "tools/import/follow/steps.h"
 #include "tools/import/report.h"
 #include "tools/import/tables.h"
 #include "tools/import/text.h"
-#include "tools/import/translate.h"
 
 struct runner {
     struct shard shard;
@@ -18,59 +18,6 @@ struct runner {
     pthread_t thread;
     bool has_failed;
 };
-
-static enum status name_source(const struct source *source, struct err *err)
-{
-    char inner[sizeof err->context];
-
-    memcpy(inner, err->context, sizeof inner);
-    return err_context(err, "source %d%s%s", source->shard, inner[0] != '\0' ? ": " : "", inner);
-}
-
-/* Reading the first event proves the privilege, and that the log is not purged. */
-static enum status check_log(struct server *server, struct err *err)
-{
-    struct mysql_client *log = NULL;
-    struct gtid_set position = {0};
-    struct bytes event;
-    enum status st;
-
-    TRY(server_position(server, &position, NULL, err));
-    TRY(server_open_log(server, &position, &log, err));
-    TRY(mysql_client_event(log, &event, err));
-out:
-    mysql_client_close(log);
-    ARRAY_FINI(&position);
-    return st;
-}
-
-static enum status check_source(const struct source *source, struct err *err)
-{
-    struct server server = {.source = source};
-    struct stored_tables list = {0};
-    struct table_set *tables = NULL;
-    struct schema schema;
-    enum status st;
-
-    schema_init(&schema);
-    TRY(server_connect(&server, err));
-    TRY(check_log(&server, err));
-    TRY(source_mysql_describe(server.client, &schema, err));
-    for (size_t i = 0; i < schema.tables.n; i++) {
-        const struct source_table *t = schema.tables.items[i];
-
-        if (import_plan_selects(source->options, t->name))
-            *ARRAY_PUSH(&list) = (struct stored_table){.name = t->name, .sql = t->sql};
-    }
-    TRY(table_set_new(source, &list, &tables, err));
-    TRY(table_set_check(tables, err));
-out:
-    table_set_free(tables);
-    ARRAY_FINI(&list);
-    schema_fini(&schema);
-    server_disconnect(&server);
-    return st == ST_OK ? ST_OK : name_source(source, err);
-}
 
 static enum status create_guard(struct mrd_conn *c, void *plan, struct err *err)
 {
@@ -83,17 +30,14 @@ static enum status create_state(struct mrd_conn *c, void *plan, struct err *err)
 }
 
 /* The stored state comes last, so that an interrupted start is repeated. */
-static enum status begin_move(struct mrd_conn *c, const struct import_options *options,
-                              struct err *err)
+static enum status begin_move(struct mrd_conn *c, const struct adapter *adapter,
+                              const struct import_options *options, struct err *err)
 {
     size_t n_notes_printed = 0, n_failed_keys = 0;
     struct import_plan plan;
     enum status st;
 
-    TRY(import_plan_init(&plan, options, err));
-    TRY(translate_plan(&plan, err));
-    for (size_t i = 0; i < options->sources.n; i++)
-        TRY(check_source(&plan.sources[i], err));
+    TRY(adapter->plan(&plan, options, err));
     if (c == NULL) {
         report_schema(&plan);
         goto out;
@@ -203,7 +147,7 @@ static void *run_step(void *arg)
 
     r->has_failed = st != ST_OK && st != ST_NOTFOUND;
     if (r->has_failed) {
-        (void)name_source(r->shard.source, &err);
+        (void)shard_name_source(r->shard.source, &err);
         report_error(&err);
         if (r->step == step_follow || r->step == step_reverse)
             shard_record_error(&r->shard, &err);
@@ -246,6 +190,7 @@ enum status move_run(struct mrd_conn *c, const struct import_options *options, b
     size_t n = options->sources.n, n_open = 0;
     struct source *sources = xcalloc(n, sizeof *sources);
     struct runner *runners = xcalloc(n, sizeof *runners);
+    const struct adapter *adapter = &adapter_mysql;
     enum status st = ST_OK;
     struct arena mem;
 
@@ -255,14 +200,14 @@ enum status move_run(struct mrd_conn *c, const struct import_options *options, b
         if (sources[i].type != &source_type_mysql)
             TRY(import_error(err, "source %zu is a file, which cannot be followed", i + 1));
         if (c != NULL && (options->shard == 0 || options->shard == sources[i].shard))
-            TRY(shard_open(&runners[n_open++].shard, &sources[i], err));
+            TRY(shard_open(&runners[n_open++].shard, adapter, &sources[i], err));
     }
     st = c != NULL ? destination_retry(c, check_state, sources, err) : ST_NOTFOUND;
     if (st == ST_NOTFOUND && options->action != ACTION_FOLLOW) {
         (void)import_error(err, "no move is in progress in schema %s", options->schema);
         TRY(err_hint(err, "Begin one with --follow."));
     }
-    TRY(st == ST_NOTFOUND ? begin_move(c, options, err) : st);
+    TRY(st == ST_NOTFOUND ? begin_move(c, adapter, options, err) : st);
     if (options->action == ACTION_FINISH)
         TRY(finish_move(runners, n_open, io_complete, err));
     else

@@ -350,7 +350,7 @@ static enum status run(struct replay *r, struct err *err)
 
 enum status replay_apply(struct shard *s, const struct gtid_set *until, struct err *err)
 {
-    return run(&(struct replay){.shard = s, .position = &s->position, .until = until}, err);
+    return run(&(struct replay){.shard = s, .position = &s->position.gtids, .until = until}, err);
 }
 
 enum status replay_visit(struct shard *s, struct gtid_set *io_position,

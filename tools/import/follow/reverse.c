@@ -10,8 +10,10 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "tools/import/error.h"
+#include "tools/import/follow/adapter.h"
 #include "tools/import/follow/compare.h"
 #include "tools/import/follow/guard.h"
 #include "tools/import/text.h"
@@ -23,10 +25,12 @@ static const int64_t closed = -1;
 
 struct reversal {
     struct shard *shard;
-    int64_t cutover_ns; /* identifies the source's row; 0 until it is read */
-    int64_t stored_ns;  /* in that row */
-    int64_t applied_ns; /* later than that if nothing has changed since */
-    int64_t until_ns;   /* of the current round */
+    const struct reverse_dialect *dialect;
+    char *position_table; /* at the source; owned */
+    int64_t cutover_ns;   /* identifies the source's row; 0 until it is read */
+    int64_t stored_ns;    /* in that row */
+    int64_t applied_ns;   /* later than that if nothing has changed since */
+    int64_t until_ns;     /* of the current round */
     bool in_transaction;
     struct arena mem;
     struct records rows;
@@ -36,60 +40,41 @@ struct reversal {
 typedef enum status (*chunk_writer)(struct reversal *r, const struct followed_table *t,
                                     const char ***keys, size_t n, struct err *err);
 
-static enum status run_sql(struct reversal *r, struct err *err)
+/* Runs the statement in r->sql. `out` may be NULL. */
+static enum status query_integer(struct reversal *r, int64_t *out, struct err *err)
 {
-    enum status st = mysql_client_run(r->shard->server.client, text_of(&r->sql), err);
+    enum status st = r->shard->adapter->run(r->shard, text_of(&r->sql), out, err);
 
     buf_reset(&r->sql);
     return st;
 }
 
-static enum status query_integer(struct reversal *r, int64_t *out, struct err *err)
+static enum status run_sql(struct reversal *r, struct err *err)
 {
-    struct bytes value;
-    enum status st =
-        mysql_client_values(r->shard->server.client, text_of(&r->sql), &r->mem, &value, 1, err);
-
-    buf_reset(&r->sql);
-    *out = st == ST_OK && value.ptr != NULL ? strtoll((const char *)value.ptr, NULL, 10) : 0;
-    return st;
+    return query_integer(r, NULL, err);
 }
 
 static enum status read_position(struct reversal *r, int64_t *out_ns, struct err *err)
 {
-    buf_printf(&r->sql,
-               "SELECT applied FROM " REVERSE_POSITION_TABLE " WHERE cutover = %" PRId64
-               " FOR UPDATE",
-               r->cutover_ns);
+    buf_printf(&r->sql, "SELECT applied FROM %s WHERE cutover = %" PRId64 " FOR UPDATE",
+               r->position_table, r->cutover_ns);
     return query_integer(r, out_ns, err);
 }
 
 static enum status open_source(struct reversal *r, struct err *err)
 {
     struct shard *s = r->shard;
-    int64_t found;
+    const char *table;
     enum status st;
 
-    TRY(server_connect(&s->server, err));
+    TRY(s->adapter->connect(s, err));
     TRY(shard_describe(s, err));
-    buf_put_str(&r->sql, "SELECT count(*) FROM information_schema.triggers"
-                         " WHERE trigger_schema = DATABASE()");
-    TRY(query_integer(r, &found, err));
-    if (found > 0) {
-        (void)import_error(err, "the source has triggers, which would change the rows again");
-        return err_hint(err, "Drop them until the source is reverted.");
-    }
-    /* Meridian has run the actions of foreign keys, and their results are among the changes. */
-    buf_put_str(&r->sql, "SET foreign_key_checks = 0,"
-                         " sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO'");
-    TRY(run_sql(r, err));
-    buf_put_str(&r->sql, "CREATE TABLE IF NOT EXISTS " REVERSE_POSITION_TABLE
-                         " (cutover bigint PRIMARY KEY, applied bigint NOT NULL) ENGINE = InnoDB");
-    TRY(run_sql(r, err));
+    TRY(r->dialect->open(s, &r->mem, &table, err));
+    free(r->position_table);
+    r->position_table = xstrdup(table);
     r->cutover_ns = s->cutover_ns;
-    buf_printf(&r->sql,
-               "INSERT IGNORE INTO " REVERSE_POSITION_TABLE " VALUES (%" PRId64 ", %" PRId64 ")",
-               r->cutover_ns, r->cutover_ns);
+    buf_printf(&r->sql, "INSERT INTO %s VALUES (%" PRId64 ", %" PRId64 ") %s", table, r->cutover_ns,
+               r->cutover_ns, r->dialect->keep_first_row);
     TRY(run_sql(r, err));
     TRY(read_position(r, &r->stored_ns, err));
     r->applied_ns = r->stored_ns;
@@ -104,7 +89,7 @@ static enum status begin(struct reversal *r, struct err *err)
 
     if (r->in_transaction)
         return ST_OK;
-    TRY(mysql_client_run(r->shard->server.client, "BEGIN", err));
+    TRY(r->shard->adapter->run(r->shard, r->dialect->begin, NULL, err));
     TRY(read_position(r, &stored_ns, err));
     if (stored_ns != r->stored_ns)
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
@@ -119,12 +104,10 @@ static enum status commit(struct reversal *r, int64_t applied_ns, struct err *er
     enum status st;
 
     TRY(begin(r, err));
-    buf_printf(&r->sql,
-               "UPDATE " REVERSE_POSITION_TABLE " SET applied = %" PRId64
-               " WHERE cutover = %" PRId64,
-               applied_ns, r->cutover_ns);
+    buf_printf(&r->sql, "UPDATE %s SET applied = %" PRId64 " WHERE cutover = %" PRId64,
+               r->position_table, applied_ns, r->cutover_ns);
     TRY(run_sql(r, err));
-    TRY(mysql_client_run(r->shard->server.client, "COMMIT", err));
+    TRY(r->shard->adapter->run(r->shard, "COMMIT", NULL, err));
     r->in_transaction = false;
     r->stored_ns = applied_ns;
 out:
@@ -136,14 +119,17 @@ static enum status delete_chunk(struct reversal *r, const struct followed_table 
 {
     if (begin(r, err) != ST_OK)
         return err->st;
-    buf_printf(&r->sql, "DELETE FROM %s WHERE ", text_quoted(&r->mem, '`', t->definition->name));
-    record_put_source_keys(&r->sql, t, keys, n);
+    buf_put_str(&r->sql, "DELETE FROM ");
+    r->dialect->put_table(&r->sql, t);
+    buf_put_str(&r->sql, " WHERE ");
+    r->shard->adapter->put_keys(&r->sql, t, keys, n);
     return run_sql(r, err);
 }
 
 /* Appends the names of the columns that the source stores, or their values in a record. */
-static void put_tuple(struct buf *sql, const struct followed_table *t, const char **record)
+static void put_tuple(struct reversal *r, const struct followed_table *t, const char **record)
 {
+    struct buf *sql = &r->sql;
     const char *separator = "(";
 
     for (size_t i = t->shard != NULL; i < t->target->n_columns; i++) {
@@ -153,9 +139,9 @@ static void put_tuple(struct buf *sql, const struct followed_table *t, const cha
             continue;
         buf_put_str(sql, separator);
         if (record != NULL)
-            record_put_source_value(sql, c, record[i]);
+            r->dialect->put_value(sql, c, record[i]);
         else
-            text_put_quoted(sql, '`', c->source->name);
+            text_put_quoted(sql, r->dialect->quote, c->source->name);
         separator = ", ";
     }
     buf_put_u8(sql, ')');
@@ -165,15 +151,16 @@ static void put_tuple(struct buf *sql, const struct followed_table *t, const cha
 static enum status insert_rows(struct reversal *r, const struct followed_table *t, size_t *io_at,
                                size_t max_bytes, struct err *err)
 {
-    const char *separator = " VALUES ";
+    const char *separator = r->dialect->insert_values;
     size_t at = *io_at;
     enum status st;
 
-    buf_printf(&r->sql, "INSERT INTO %s ", text_quoted(&r->mem, '`', t->definition->name));
-    put_tuple(&r->sql, t, NULL);
+    buf_printf(&r->sql, "%sINSERT INTO ", r->dialect->insert_prefix);
+    r->dialect->put_table(&r->sql, t);
+    put_tuple(r, t, NULL);
     do {
         buf_put_str(&r->sql, separator);
-        put_tuple(&r->sql, t, r->rows.items[at++]);
+        put_tuple(r, t, r->rows.items[at++]);
         separator = ",";
     } while (at < r->rows.n && r->sql.len < max_bytes);
     st = run_sql(r, err);
@@ -201,7 +188,7 @@ static enum status insert_chunk(struct reversal *r, const struct followed_table 
     if (st != ST_REJECT)
         return st;
     /* Single rows show which one is refused. The transaction is never committed. */
-    TRY(mysql_client_run(r->shard->server.client, "SET autocommit = 0", err));
+    TRY(r->shard->adapter->run(r->shard, r->dialect->after_refusal, NULL, err));
     st = ST_REJECT;
     for (struct err single; at + 1 < r->rows.n && insert_rows(r, t, &at, 0, &single) == ST_OK;)
         continue;
@@ -310,11 +297,12 @@ static void reversal_fini(struct reversal *r)
     arena_fini(&r->mem);
     ARRAY_FINI(&r->rows);
     buf_fini(&r->sql);
+    free(r->position_table);
 }
 
 enum status step_reverse(struct shard *s, void *arg, struct err *err)
 {
-    struct reversal r = {.shard = s};
+    struct reversal r = {.shard = s, .dialect = &s->adapter->reverse};
     enum status st;
 
     (void)arg;
@@ -373,7 +361,7 @@ out:
 enum status step_revert(struct shard *s, void *arg, struct err *err)
 {
     struct step_result *result = arg;
-    struct reversal r = {.shard = s};
+    struct reversal r = {.shard = s, .dialect = &s->adapter->reverse};
     int64_t now_ns = 0, n_differences = 0;
     enum status st;
 
@@ -389,7 +377,7 @@ enum status step_revert(struct shard *s, void *arg, struct err *err)
         TRY(destination_status(s->destination, mrd_commit_timestamp(s->destination, &now_ns), err));
         while (r.stored_ns != closed && r.applied_ns < now_ns && s->tables->n > 0)
             TRY(run_round(&r, err));
-        TRY(server_begin_snapshot(&s->server, &s->position, err));
+        TRY(s->adapter->begin_snapshot(s, &s->position, err));
         TRY(compare_rows(s, now_ns, NULL, &n_differences, err));
     }
     if (s->state == SHARD_REVERTING && n_differences == 0) {

@@ -108,6 +108,8 @@ void server_disconnect(struct server *s)
 {
     mysql_client_close(s->client);
     s->client = NULL;
+    row_fini(&s->row);
+    convert_scratch_fini(&s->scratch);
 }
 
 bool server_same_name(const struct server *s, const char *a, const char *b)

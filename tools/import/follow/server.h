@@ -5,6 +5,7 @@
 #ifndef MRD_TOOLS_IMPORT_FOLLOW_SERVER_H
 #define MRD_TOOLS_IMPORT_FOLLOW_SERVER_H
 
+#include "tools/import/convert.h"
 #include "tools/import/follow/gtid.h"
 #include "tools/import/source_mysql.h"
 
@@ -13,6 +14,8 @@ struct server {
     struct mysql_client *client; /* NULL while there is no connection */
     bool is_mariadb, folds_names;
     bool may_lose_commits; /* it does not sync its log before a commit is visible */
+    struct row row;        /* the last one that a query has returned */
+    struct convert_scratch scratch;
 };
 
 /* Connects unless it is connected, and refuses settings under which the log lacks changes. */

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "tools/import/error.h"
+#include "tools/import/follow/adapter.h"
 #include "tools/import/report.h"
 #include "tools/import/text.h"
 
@@ -72,8 +73,8 @@ enum status shards_create(struct mrd_conn *c, struct import_plan *p, struct err 
 
 static bool same_database(const char *url, const char *other)
 {
-    const char *a = strchr(url + strlen("mysql://"), '/');
-    const char *b = strchr(other + strlen("mysql://"), '/');
+    const char *a = strchr(strstr(url, "://") + 3, '/');
+    const char *b = strchr(strstr(other, "://") + 3, '/');
 
     return a != NULL && b != NULL &&
            bytes_eq(bytes_of(a, strcspn(a, "?")), bytes_of(b, strcspn(b, "?")));
@@ -118,12 +119,14 @@ enum status shards_check(struct mrd_conn *c, const struct source *sources, struc
     return st;
 }
 
-enum status shard_open(struct shard *s, const struct source *source, struct err *err)
+enum status shard_open(struct shard *s, const struct adapter *adapter, const struct source *source,
+                       struct err *err)
 {
     struct buf schema = {0};
     ssize_t n;
 
-    *s = (struct shard){.source = source,
+    *s = (struct shard){.adapter = adapter,
+                        .source = source,
                         .options = source->options,
                         .server.source = source,
                         .progress_count = -1};
@@ -144,12 +147,21 @@ enum status shard_open(struct shard *s, const struct source *source, struct err 
 
 void shard_close(struct shard *s)
 {
-    server_disconnect(&s->server);
+    s->adapter->disconnect(s);
     mrd_close(s->destination);
     table_set_free(s->tables);
-    ARRAY_FINI(&s->position);
+    position_fini(&s->position);
+    ARRAY_FINI(&s->advanced_to);
     arena_fini(&s->mem);
     free(s->sql_schema);
+}
+
+enum status shard_name_source(const struct source *source, struct err *err)
+{
+    char inner[sizeof err->context];
+
+    memcpy(inner, err->context, sizeof inner);
+    return err_context(err, "source %d%s%s", source->shard, inner[0] != '\0' ? ": " : "", inner);
 }
 
 void shard_report(const struct shard *s, const char *fmt, ...)
@@ -165,7 +177,7 @@ void shard_report(const struct shard *s, const char *fmt, ...)
 
 static void abandon_work(struct shard *s)
 {
-    server_disconnect(&s->server);
+    s->adapter->disconnect(s);
     s->holds = false;
     if (!mrd_connected(s->destination) || (mrd_txn_state(s->destination) != MRD_IDLE &&
                                            mrd_run(s->destination, "ROLLBACK", NULL) != MRD_OK))
@@ -228,7 +240,7 @@ static enum status load_tables(struct shard *s, struct err *err)
     if (hash != s->tables_hash) {
         table_set_free(s->tables);
         s->tables_hash = 0;
-        TRY(table_set_new(s->source, &stored, &s->tables, err));
+        TRY(s->adapter->load_tables(s->source, &stored, &s->tables, err));
         s->tables_hash = hash;
     }
 out:
@@ -257,7 +269,7 @@ enum status shard_load(struct shard *s, struct err *err)
     s->n_transactions = mrd_get_int64(rows, 4);
     s->cutover_ns = mrd_get_int64(rows, 5);
     s->is_held = mrd_get_bool(rows, 6);
-    TRY(gtid_set_parse(&s->position, mrd_get_text(rows, 1), err));
+    TRY(position_parse(&s->position, mrd_get_text(rows, 1), err));
 out:
     mrd_rows_close(rows);
     if (st == ST_OK)
@@ -330,7 +342,7 @@ enum status shard_commit(struct shard *s, struct err *err)
         " error = NULL, holder = %" PRId64 ", held_until = %s"
         " WHERE source = %d AND version = %" PRId64 " RETURNING 1",
         s->sql_schema, text_quoted(&s->mem, '\'', s->source->name), state_names[s->state],
-        gtid_set_text(&s->position, &s->mem), s->n_rows_copied, s->n_transactions, s->lag_s,
+        position_text(&s->position, &s->mem), s->n_rows_copied, s->n_transactions, s->lag_s,
         s->cutover_ns, s->id, s->holds ? HOLD_END : "NULL", s->source->shard, s->version));
     TRY(updated ? ST_OK : overtaken(err));
     if (mrd_txn_state(s->destination) != MRD_IDLE)
@@ -369,8 +381,7 @@ enum status shard_define(struct shard *s, struct table_set *tables, struct err *
 {
     enum status st;
 
-    TRY(table_set_check(tables, err));
-    TRY(table_set_create(tables, s->tables, s->destination, err));
+    TRY(s->adapter->create_tables(s, tables, err));
     TRY(shard_begin(s, err));
     TRY(destination_run(s->destination, err, "DELETE FROM %s." SHARD_TABLES " WHERE source = %d",
                         s->sql_schema, s->source->shard));

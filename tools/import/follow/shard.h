@@ -8,6 +8,7 @@
 #ifndef MRD_TOOLS_IMPORT_FOLLOW_SHARD_H
 #define MRD_TOOLS_IMPORT_FOLLOW_SHARD_H
 
+#include "tools/import/follow/position.h"
 #include "tools/import/follow/server.h"
 #include "tools/import/follow/table_set.h"
 
@@ -16,24 +17,32 @@
 
 enum shard_state { SHARD_COPYING, SHARD_FOLLOWING, SHARD_CUT_OVER, SHARD_REVERTING };
 
+struct adapter;
+
 struct shard {
+    const struct adapter *adapter;
     const struct source *source;
     const struct import_options *options;
     char *sql_schema; /* quoted */
     int64_t id;       /* of this process, as the holder of the shard */
     struct mrd_conn *destination;
-    struct server server;
-    struct arena mem; /* reset by each commit and load */
+    struct server server; /* of a MySQL source */
+    struct arena mem;     /* reset by each commit and load */
 
     /* The stored state. shard_commit() writes what has changed in memory. */
     enum shard_state state;
-    struct gtid_set position;
+    struct position position;
     int64_t version, n_rows_copied, n_transactions, lag_s;
     int64_t cutover_ns; /* a timestamp after the last applied change and before the cutover */
     bool is_held;       /* another process is applying the log */
     bool holds;         /* this process is, and each commit renews that */
     struct table_set *tables;
     uint64_t tables_hash; /* of the rows that `tables` was made from */
+
+    /* By table, during a cutover: no lower value will come from its sequence. */
+    struct {
+        ARRAY_OF(int64_t)
+    } advanced_to;
 
     /* What was printed last. */
     int64_t progress_due_ns, progress_count;
@@ -48,7 +57,8 @@ enum status shards_create(struct mrd_conn *c, struct import_plan *p, struct err 
 enum status shards_check(struct mrd_conn *c, const struct source *sources, struct err *err);
 
 /* Needs shard_close() even if it fails. */
-enum status shard_open(struct shard *s, const struct source *source, struct err *err);
+enum status shard_open(struct shard *s, const struct adapter *adapter, const struct source *source,
+                       struct err *err);
 void shard_close(struct shard *s);
 const char *shard_state_name(enum shard_state state);
 
@@ -74,6 +84,8 @@ enum status shard_save_table(struct shard *s, const struct followed_table *t, st
 enum status shard_define(struct shard *s, struct table_set *tables, struct err *err);
 /* Records why the shard has stopped, if the destination can be reached. */
 void shard_record_error(struct shard *s, const struct err *cause);
+/* Adds the source's number to the context of an error. */
+enum status shard_name_source(const struct source *source, struct err *err);
 /* Prints a line that begins with the source's number. */
 void shard_report(const struct shard *s, const char *fmt, ...) MRD_PRINTF(2, 3);
 

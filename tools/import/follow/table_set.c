@@ -123,6 +123,14 @@ struct followed_table *table_set_find(const struct table_set *set, const char *n
     return NULL;
 }
 
+bool table_set_has_begun(const struct table_set *set)
+{
+    for (size_t i = 0; i < set->n; i++)
+        if (set->items[i].phase != PHASE_WAITING)
+            return true;
+    return false;
+}
+
 void table_set_list(const struct table_set *set, struct stored_tables *out)
 {
     for (size_t i = 0; i < set->n; i++) {

@@ -40,6 +40,8 @@ enum status table_set_describe(struct table_set *set, enum table_phase from, str
                                struct err *err);
 /* Returns NULL if there is no such table. */
 struct followed_table *table_set_find(const struct table_set *set, const char *name);
+/* Returns whether the copy of any table has begun. */
+bool table_set_has_begun(const struct table_set *set);
 /* Appends the stored form of all tables, which points into the set. */
 void table_set_list(const struct table_set *set, struct stored_tables *out);
 
