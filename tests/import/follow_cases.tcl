@@ -319,6 +319,36 @@ test follow-3.6 {--finish reports a unique index that only some sources have} se
     list [cut_over 1] [cut_over 2] [string match {3 {note: only some*t_n_key*}} [step --finish]]
 } {0 0 1}
 
+test follow-3.7 {a superuser does not move into what an ordinary role controls} server {
+    new_move owned 1 {CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY); INSERT INTO t VALUES (1)}
+    sql "CREATE ROLE app; CREATE SCHEMA owned AUTHORIZATION app"
+    set result [lines [step --follow] *role*superuser*]
+    sql "ALTER SCHEMA owned OWNER TO test; CREATE TABLE owned.t (id bigint PRIMARY KEY);
+        ALTER TABLE owned.t OWNER TO app"
+    lappend result {*}[lines [step --follow] *role*superuser*]
+    sql "DROP TABLE owned.t"
+    follow 1
+    lappend result [sql "SELECT has_function_privilege('app', 'owned.meridian_import_guard()',
+        'EXECUTE')"]
+    foreach object {"TABLE owned.t" "TABLE owned.meridian_import_open"} {
+        sql "ALTER $object OWNER TO app"
+        lappend result {*}[lines [step --compare] *role*superuser*]
+        sql "ALTER $object OWNER TO test"
+    }
+    lmap line $result {regsub {.*role app (.*), so .*} $line {\1}}
+} {{controls schema owned} {owns t} f {owns t} {owns meridian_import_open}}
+
+test follow-3.8 {an ordinary role can run a whole move} server {
+    new_move tenant 1 {CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY); INSERT INTO t VALUES (1)}
+    lappend move --to [string map {test@ mover@} [destination]]
+    sql "CREATE SCHEMA tenant AUTHORIZATION app; CREATE ROLE mover LOGIN IN ROLE app"
+    set result [llength [lines [step --follow] *ALTER*ROLE*]]
+    sql "ALTER ROLE mover SET session_replication_role = replica"
+    lappend result [follow 1] [string match *55000* [sqlstate "INSERT INTO tenant.t VALUES (2)"]] \
+        [cut_over 1] [sqlstate "INSERT INTO tenant.t VALUES (2)"] [lindex [step --revert 1] 0] \
+        [at 1 "SELECT count(*) FROM t"] [cut_over 1] [step --finish]
+} {1 ok 1 0 ok 0 2 0 {0 {the move is finished}}}
+
 test follow-4.1 {following continues from a promoted replica} server {
     kill_step follow
     foreach i {1 2} {

@@ -12,8 +12,10 @@
 
 enum { RETRY_S = 120, PAUSE_MIN_MS = 2, PAUSE_MAX_MS = 500 };
 
-/* Conversion and verification rely on these, whatever defaults the role has. */
+/* Conversion and verification rely on these, whatever defaults the role has. With an empty search
+ * path, no other role's function or operator can take the place of a built-in one. */
 static const char session_settings[] =
+    "SET search_path = '';"
     "SET client_encoding = 'UTF8'; SET standard_conforming_strings = on; SET TimeZone = 'UTC';"
     "SET DateStyle = 'ISO'; SET IntervalStyle = 'postgres'; SET bytea_output = 'hex';"
     "SET extra_float_digits = 3; SET statement_timeout = 0;"

@@ -5,6 +5,7 @@
 #include "tools/import/error.h"
 #include "tools/import/journal.h"
 #include "tools/import/text.h"
+#include "tools/import/trust.h"
 
 struct step {
     struct import_plan *plan;
@@ -21,14 +22,15 @@ static const char *literal(struct import_plan *p, const char *text)
 static enum status create_schema(struct mrd_conn *c, void *arg, struct err *err)
 {
     struct import_plan *p = arg;
-    int64_t exists;
-    enum status st;
+    enum status st = trust_check_schema(c, p->options, err);
 
-    /* IF NOT EXISTS alone would require the privilege to create one. */
-    TRY(destination_integer(c, &exists, err, "SELECT 1 FROM pg_namespace WHERE nspname = %s",
-                            literal(p, p->options->schema)));
-    if (!exists)
+    /* IF NOT EXISTS alone would require the privilege to create one. Default privileges can open
+     * the new schema to other roles. */
+    if (st == ST_NOTFOUND) {
         TRY(destination_run(c, err, "CREATE SCHEMA IF NOT EXISTS %s", p->sql_schema));
+        st = trust_check_schema(c, p->options, err);
+    }
+    TRY(st);
     if (p->options->action == ACTION_IMPORT)
         TRY(journal_create(c, p, err));
 out:
@@ -43,7 +45,9 @@ static enum status create_table(struct mrd_conn *c, void *arg, struct err *err)
         destination_integer(c, &exists, err, "SELECT (to_regclass(%s) IS NOT NULL)::int",
                             literal(s->plan, s->table->sql_name));
 
-    return st != ST_OK || exists ? st : destination_run(c, err, "%s", s->table->create_sql);
+    if (st == ST_OK && !exists)
+        st = destination_run(c, err, "%s", s->table->create_sql);
+    return st == ST_OK ? trust_check_table(c, s->plan->options, s->table->sql_name, err) : st;
 }
 
 static enum status describe_column(struct import_plan *p, const struct target_table *t,

@@ -47,8 +47,9 @@ enum status guard_create(struct mrd_conn *c, struct import_plan *p, struct err *
         c, err,
         "CREATE TABLE IF NOT EXISTS %s." GUARD_OPEN_SOURCES " (source integer PRIMARY KEY);"
         "CREATE OR REPLACE FUNCTION %s." GUARD "() RETURNS trigger LANGUAGE plpgsql"
-        " SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS %s",
-        p->sql_schema, p->sql_schema, text_quoted(&p->mem, '\'', body));
+        " SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS %s;"
+        "REVOKE ALL ON FUNCTION %s." GUARD " FROM PUBLIC",
+        p->sql_schema, p->sql_schema, text_quoted(&p->mem, '\'', body), p->sql_schema);
 }
 
 static enum status add_triggers(struct mrd_conn *c, void *arg, struct err *err)

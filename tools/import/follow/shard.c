@@ -10,6 +10,7 @@
 #include "tools/import/follow/adapter.h"
 #include "tools/import/report.h"
 #include "tools/import/text.h"
+#include "tools/import/trust.h"
 
 #define HOLD_END "now() + interval '10 seconds'"
 
@@ -107,6 +108,9 @@ enum status shards_check(struct mrd_conn *c, const struct source *sources, struc
     struct arena mem;
     enum status st;
 
+    st = trust_check_schema(c, sources->options, err);
+    if (st != ST_OK)
+        return st;
     arena_init(&mem, 0);
     st = destination_query(c, &rows, err, "SELECT source, url, settings FROM %s." SHARD_STATUS,
                            text_quoted(&mem, '"', sources->options->schema));
@@ -123,6 +127,7 @@ enum status shard_open(struct shard *s, const struct adapter *adapter, const str
                        struct err *err)
 {
     struct buf schema = {0};
+    int64_t is_replica;
     ssize_t n;
 
     *s = (struct shard){.adapter = adapter,
@@ -139,9 +144,17 @@ enum status shard_open(struct shard *s, const struct adapter *adapter, const str
     s->id &= INT64_MAX;
     if (destination_connect(s->options->to, &s->destination, err) != ST_OK)
         return err->st;
-    /* The source has run its own triggers and foreign keys already. */
-    if (destination_run(s->destination, err, "SET session_replication_role = replica") != ST_OK)
-        return err_hint(err, "Following requires a superuser in the destination.");
+    /* The source has run its own triggers and foreign keys already. A policy must cause an error,
+     * and not hide rows. */
+    if (destination_run(s->destination, err, "SET row_security = off") != ST_OK ||
+        destination_integer(
+            s->destination, &is_replica, err,
+            "SELECT 1 WHERE current_setting('session_replication_role') = 'replica'") != ST_OK)
+        return err->st;
+    if (!is_replica &&
+        destination_run(s->destination, err, "SET session_replication_role = replica") != ST_OK)
+        return err_hint(err, "Let a superuser run ALTER ROLE ... SET session_replication_role = "
+                             "replica for the user.");
     return ST_OK;
 }
 
@@ -192,8 +205,11 @@ enum status shard_retry(struct shard *s, shard_work work, void *arg, struct err 
 
     for (;;) {
         int64_t start_ns = mono_now();
-        enum status st = work(s, arg, err);
+        /* A new connection can lead to another database of the same name. */
+        enum status st = trust_check_schema(s->destination, s->options, err);
 
+        if (st == ST_OK)
+            st = work(s, arg, err);
         if (st == ST_OK || st == ST_NOTFOUND)
             return st;
         abandon_work(s);
@@ -399,8 +415,9 @@ void shard_record_error(struct shard *s, const struct err *cause)
     struct err ignored;
 
     text_put_printable(&text, cause->msg);
-    (void)destination_run(
-        s->destination, &ignored, "UPDATE %s." SHARD_STATUS " SET error = %s WHERE source = %d",
-        s->sql_schema, text_quoted(&s->mem, '\'', text_of(&text)), s->source->shard);
+    if (trust_check_schema(s->destination, s->options, &ignored) == ST_OK)
+        (void)destination_run(
+            s->destination, &ignored, "UPDATE %s." SHARD_STATUS " SET error = %s WHERE source = %d",
+            s->sql_schema, text_quoted(&s->mem, '\'', text_of(&text)), s->source->shard);
     buf_fini(&text);
 }

@@ -9,6 +9,7 @@
 #include "tools/import/tables.h"
 #include "tools/import/text.h"
 #include "tools/import/translate.h"
+#include "tools/import/trust.h"
 
 static enum status parse_definitions(void *arg, struct schema *schema, struct err *err)
 {
@@ -91,7 +92,8 @@ void table_set_free(struct table_set *set)
 static enum status describe_table(struct table_set *set, struct followed_table *t,
                                   struct mrd_conn *c, struct err *err)
 {
-    if (tables_describe(c, &set->plan, t->target, err) != ST_OK)
+    if (trust_check_table(c, set->plan.options, t->target->sql_name, err) != ST_OK ||
+        tables_describe(c, &set->plan, t->target, err) != ST_OK)
         return err_context(err, "table %s", t->target->name);
     for (size_t i = 0; i < t->target->n_columns; i++) {
         const struct target_column *column = &t->target->columns[i];

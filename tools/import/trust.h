@@ -1,0 +1,22 @@
+/*
+ * trust.h - keeps a superuser's import from running the code of an ordinary role.
+ *
+ * Checks, triggers and views run with the privileges of the session that uses them, and SET ROLE
+ * does not confine them. The import finds its objects by name. So a superuser only uses objects
+ * that no ordinary role can change or replace (invariant I9). The checks pass for every other user.
+ * Thread: the connection's.
+ */
+#ifndef MRD_TOOLS_IMPORT_TRUST_H
+#define MRD_TOOLS_IMPORT_TRUST_H
+
+#include "tools/import/destination.h"
+#include "tools/import/options.h"
+
+/* Refuses the schema of --schema if an ordinary role owns it, can create in it, or owns one of the
+ * import's own objects in it. Returns ST_NOTFOUND if it does not exist. */
+enum status trust_check_schema(struct mrd_conn *c, const struct import_options *o, struct err *err);
+/* Refuses a table if an ordinary role owns it, one of its partitions, or a trigger's function. */
+enum status trust_check_table(struct mrd_conn *c, const struct import_options *o,
+                              const char *sql_name, struct err *err);
+
+#endif
