@@ -97,7 +97,8 @@ static enum status run_sql(struct restore_run *run, const char *sql, const struc
     if (st != ST_REJECT)
         return st;
     err->position = 0;
-    if (err->detail[0] == '\0') /* a job stores no context */
+    /* A job stores no context. The detail of a limit says less than the statement does. */
+    if (err->detail[0] == '\0' || strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) == 0)
         (void)err_detail(err, "The restore was running: %.*s", (int)strcspn(sql, "\n"), sql);
     return st;
 }

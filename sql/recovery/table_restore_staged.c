@@ -210,8 +210,8 @@ static enum status load_table(const struct staged *g, const struct object *from,
     TRY(await_residency(g, from->id, &o.to, err));
     o.known = run->session->catalog;
     st = restore_load(&o, &loaded, err);
-    if (st == ST_REJECT && err->hint[0] == '\0' && err->sqlstate[0] == '2' &&
-        table_has_computed(from->table))
+    if (st == ST_REJECT && table_has_computed(from->table) &&
+        (err->sqlstate[0] == '2' ? err->hint[0] == '\0' : strncmp(err->sqlstate, "42", 2) == 0))
         (void)err_hint(
             err, "If an index of table %s fails on its rows, WITH (skip_check) leaves it out.",
             from->name);

@@ -31,7 +31,8 @@ static size_t add_named(const struct restore_check *c, struct restore_spec *r, c
         const char *name;
         size_t len;
 
-        if ((o->table == NULL && o->view == NULL && o->function == NULL) || !is_restored(c, o))
+        if ((o->table == NULL && o->view == NULL && o->function == NULL && o->domain == NULL) ||
+            !is_restored(c, o))
             continue;
         name = check_shown(c, o);
         len = strlen(name);
@@ -49,9 +50,10 @@ static void add_dependents(const struct restore_check *c, struct restore_spec *r
 
     for (const struct ref_link *l = refs_to(then, id); l != NULL; l = l->next) {
         const struct object *o = l->from;
+        bool follows = object_query(o) != NULL || o->function != NULL ||
+                       (o->domain != NULL && catalog_object_by_id(then, id)->domain != NULL);
 
-        if ((object_query(o) == NULL && o->function == NULL) || restore_skips(r, o->id) ||
-            !is_restored(c, o))
+        if (!follows || restore_skips(r, o->id) || !is_restored(c, o))
             continue;
         add(then, r, o);
         c->warn(c->arg, arena_printf(c->then->mem, "%s %s is skipped too", object_noun(o),
@@ -125,7 +127,7 @@ enum status restore_choose_skipped(const struct restore_check *c, const char *na
 
         if (len == 0) {
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                          "the restore has no table, view or function %.*s to skip",
+                          "the restore has no table, view, function or domain %.*s to skip",
                           (int)strcspn(names, ","), names);
             return err_hint(err, "Write its schema and name as SHOW CREATE prints them.");
         }
