@@ -9,6 +9,8 @@
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/types/charset.h"
+#include "sql/types/utf8.h"
 
 static enum status check_creator(const struct change *c, struct err *err)
 {
@@ -82,6 +84,18 @@ enum status ddl_check_byte_database_name(const char *name, struct err *err)
     return err_hint(err, "Choose a name in ASCII.");
 }
 
+/* pg_dumpall creates each database from within the previous one, which may be in SQL_ASCII. Clients
+ * will connect with the same bytes, as UTF-8. */
+static const char *name_to_store(const struct change *c, const char *name)
+{
+    const struct bytes raw = charset_bytes_of_text(bytes_str(name), c->mem);
+    struct err why;
+
+    return c->catalog->stores_bytes && utf8_check(raw, &why) == ST_OK
+               ? arena_strndup(c->mem, (const char *)raw.ptr, raw.len)
+               : name;
+}
+
 static enum status check_new(const struct change *c, const char *name, struct err *err)
 {
     bool is_jobs = c->env->sequences == NULL;
@@ -112,7 +126,7 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
                        .version = 1,
                        .schema = CATALOG_THE_DATABASE,
                        .owner = c->owner,
-                       .name = s->name.name,
+                       .name = name_to_store(c, s->name.name),
                        .stores_bytes = s->stores_bytes};
     const struct object *owner;
     enum status st = ST_OK;
@@ -125,7 +139,7 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
                    "database \"%s\" already exists, skipping", o.name);
         return ST_OK;
     }
-    TRY(check_new(c, s->name.name, err));
+    TRY(check_new(c, o.name, err));
     if (s->stores_bytes)
         TRY(ddl_check_byte_database_name(o.name, err));
     if (s->owner != NULL) {
@@ -297,10 +311,10 @@ static enum status alter(struct change *c, const struct database_stmt *s, struct
                                                     : "current database cannot be renamed",
                        o.name);
     TRY(check_creator(c, err));
-    TRY(check_new(c, s->to.name, err));
+    o.name = name_to_store(c, s->to.name);
+    TRY(check_new(c, o.name, err));
     if (o.stores_bytes)
-        TRY(ddl_check_byte_database_name(s->to.name, err));
-    o.name = s->to.name;
+        TRY(ddl_check_byte_database_name(o.name, err));
     o.version++;
     c->changed = true;
     TRY(catalog_put_object(c->txn, &o, err));

@@ -9,6 +9,7 @@
 #include "sql/catalog/wanted.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/recovery/restore/backup_catalog.h"
+#include "sql/recovery/schema_script.h"
 #include "sql/recovery/session_backup.h"
 #include "sql/recovery/session_dump.h"
 
@@ -50,7 +51,7 @@ static const char *schema_as_sql(struct sql_database *db, struct catalog *c, str
         log_err(db->opts.log, LOG_WARN, "backup.schema_omitted", &err);
         buf_reset(&sql);
     }
-    return buf_finish(&sql, mem);
+    return schema_script_to_text(buf_finish(&sql, mem), mem);
 }
 
 static void list_spans(const struct catalog *c, struct arena *mem, struct backup_catalog *out)

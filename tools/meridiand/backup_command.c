@@ -11,6 +11,7 @@
 #include "base/standard_streams.h"
 #include "recovery/format/fence.h"
 #include "recovery/format/verify.h"
+#include "sql/recovery/schema_script.h"
 #include "tools/meridiand/config_file.h"
 
 enum { EXIT_DAMAGED = 1, EXIT_USAGE = 64, EXIT_FAILED = 70 };
@@ -163,7 +164,7 @@ static enum status schema(struct request *rq, struct err *err)
                      backup_time_text(full.to, text));
     else
         (void)printf("-- The schema as of %s\n%s\n", backup_time_text(full.to, text),
-                     full.schema_sql);
+                     schema_script_from_text(full.schema_sql, &rq->mem));
 out:
     return st;
 }
