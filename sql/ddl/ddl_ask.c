@@ -141,6 +141,11 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
                                   .only_foreign = true,
                                   .arg = o->arg});
     owner_env_init(&a->as_owner, o->catalog, t, o->env);
+    if (a->as_owner.owner.superuser && o->env->user->superuser &&
+        o->env->user->stored_author == 0) {
+        a->as_owner.owner.is_job = true; /* other roles' code runs as they do in a job */
+        a->as_owner.env.user = &a->as_owner.owner;
+    }
     st = bind_with_guest(a, err);
     for (size_t i = 0; st == ST_OK && i < a->rules.n_domains; i++)
         leave_out_not_valid((struct domain_rules *)(uintptr_t)a->rules.domains[i].domain);

@@ -81,6 +81,20 @@ out:
 
 /* CASCADE, SET NULL, SET DEFAULT */
 
+/* Switches to the owner of the child table, whose record is stored in `owner`. Returns false if
+ * that is the current user. Otherwise the caller switches back. */
+static bool act_as_owner(struct foreign *f, const struct table *child, struct func_user *owner)
+{
+    const struct func_env *env = f->e.env;
+
+    *owner = roles_owner_of(f->e.catalog, child, env->user);
+    if (env->user == NULL || env->catalog == NULL || env->user->role == owner->role)
+        return false;
+    owner->is_job = true; /* a superuser lends its rights to no other role's code (expr/author.h) */
+    env->catalog->act_as(env->catalog->arg, owner);
+    return true;
+}
+
 static enum status rules_of(struct foreign *f, const struct table *t,
                             const struct table_rules **out, struct err *err)
 {
@@ -91,10 +105,17 @@ static enum status rules_of(struct foreign *f, const struct table *t,
     while (r != NULL && r->table != t)
         r = r->next;
     if (r == NULL) {
+        const struct func_user *caller = f->e.env->user;
+        struct func_user owner;
+        bool acts = act_as_owner(f, t, &owner);
+
         r = arena_alloc(f->e.mem, sizeof *r);
         r->table = t;
         r->next = f->rules;
-        TRY(bind_rules(&opts, t, &r->rules, err));
+        st = bind_rules(&opts, t, &r->rules, err);
+        if (acts)
+            f->e.env->catalog->act_as(f->e.env->catalog->arg, caller);
+        TRY(st);
         f->rules = r;
     }
     *out = &r->rules;
@@ -240,26 +261,13 @@ struct action_triggers {
     bool skipped;  /* a trigger has kept a child as it was */
 };
 
-/* Switches to the owner of the child table, whose record is stored in `owner`. Returns false if
- * that is the current user. Otherwise the caller switches back. */
-static bool act_as_owner(struct foreign *f, const struct event *e, struct func_user *owner)
-{
-    const struct func_env *env = f->e.env;
-
-    *owner = roles_owner_of(f->e.catalog, e->link->child, env->user);
-    if (env->user == NULL || env->catalog == NULL || env->user->role == owner->role)
-        return false;
-    env->catalog->act_as(env->catalog->arg, owner);
-    return true;
-}
-
 static enum status fire_before_statement(struct foreign *f, const struct event *e,
                                          struct action_triggers *a, struct err *err)
 {
     const struct func_env *env = f->e.env;
     const struct func_user *caller = env->user;
     struct func_user owner;
-    bool acts = act_as_owner(f, e, &owner);
+    bool acts = act_as_owner(f, e->link->child, &owner);
     enum status st = triggers_begin_statement(&a->statement, a->event, err);
 
     if (acts)
@@ -324,8 +332,16 @@ static enum status begin_triggers(struct foreign *f, const struct event *e,
 
     if (f->e.run == NULL)
         return ST_OK;
-    if (l->triggers == NULL)
-        TRY(bind_link_triggers(f, l, err));
+    if (l->triggers == NULL) {
+        const struct func_user *caller = f->e.env->user;
+        struct func_user owner;
+        bool acts = act_as_owner(f, e->link->child, &owner);
+
+        st = bind_link_triggers(f, l, err);
+        if (acts)
+            f->e.env->catalog->act_as(f->e.env->catalog->arg, caller);
+        TRY(st);
+    }
     if (l->triggers->row == NULL && l->triggers->statement == NULL)
         return ST_OK;
     f->fired = true;
@@ -530,7 +546,7 @@ static enum status change_children(struct foreign *f, const struct event *e,
     const struct func_env *env = f->e.env;
     const struct func_user *caller = env->user;
     struct func_user owner;
-    bool acts = act_as_owner(f, e, &owner);
+    bool acts = act_as_owner(f, e->link->child, &owner);
     enum status st = ST_OK;
 
     for (size_t i = 0; i < children->n; i++) {

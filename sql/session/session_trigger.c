@@ -43,14 +43,15 @@ static uint32_t role_for(const struct session *s, const struct trigger_call *cal
     return role;
 }
 
-/* Another role can have put its function on a superuser's table, whose rows a job deletes. */
+/* Another role can have put its function on a superuser's table, whose rows a job or a foreign key
+ * action changes. */
 static uint32_t role_of_call(const struct session *s, const struct trigger_call *call,
                              const struct object *function)
 {
     uint32_t role = role_for(s, call);
 
-    return s->who.job_owner != 0 && function->owner != 0 &&
-                   roles_is_superuser(call->catalog, role) &&
+    return (s->who.job_owner != 0 || s->env.user->is_job || role != s->env.user->role) &&
+                   function->owner != 0 && roles_is_superuser(call->catalog, role) &&
                    !roles_is_superuser(call->catalog, function->owner)
                ? function->owner
                : role;
@@ -71,7 +72,7 @@ static enum status fire(struct session *s, const struct trigger_call *call, stru
     if (mem != NULL)
         err = arena_alloc(mem, sizeof *err);
     uses_add_all(&s->uses);
-    if ((call->role != 0 || s->who.job_owner != 0) &&
+    if ((call->role != 0 || s->who.job_owner != 0 || s->env.user->is_job) &&
         role_of_call(s, call, function) != s->env.user->role)
         routine_assume_role(s, &as_role, role_of_call(s, call, function));
     s->env.trigger_depth++;
