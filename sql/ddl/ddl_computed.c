@@ -287,7 +287,14 @@ enum status ddl_check_meanings(const struct change *c, const struct object *chan
             env.enums = &after->enums;
             before = bind_column_meaning(&was, t, k);
             now = bind_column_meaning(&is, t, k);
-            if (before != now && ((before != 0 && now != 0) || !may_fail(c, changed, t)))
+            if (before == now || ((before == 0 || now == 0) && may_fail(c, changed, t)))
+                continue;
+            if (before == 0) /* after a DROP with CASCADE, this is the only repair */
+                ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+                           "table %s has values that were computed with an earlier %s of this "
+                           "name; run CHECK TABLE",
+                           t->name, object_kind_name(changed->kind));
+            else
                 TRY(err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                             "the change of %s %s would alter a function that an index or a "
                             "generated column of table %s calls",
