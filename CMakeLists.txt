@@ -38,6 +38,7 @@ find_library(ZSTD_LIB zstd REQUIRED)
 find_library(LZ4_LIB lz4 REQUIRED)
 find_library(JANSSON_LIB jansson REQUIRED)
 find_package(CURL REQUIRED) # only its header: recovery/destination/http.c loads it on demand
+find_path(LDAP_INCLUDE openldap.h REQUIRED) # likewise, by tools/meridiand/login/directory.c
 
 # The floors, lowest first. A floor links only what stands below it.
 mrd_floor(base USES Threads::Threads nng::nng ${XXHASH_LIB} OpenSSL::Crypto OpenSSL::SSL)

@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "base/check.h"
+#include "base/tls_x509.h"
 
 /* libpq makes room for only so much before a read. The rest of a longer record would stay in its
  * TLS library, where a client that waits with poll() does not see it. PostgreSQL sends no more. */
@@ -24,15 +25,19 @@ struct binding {
 };
 
 struct tls_context {
-    pthread_mutex_t mu; /* a leaf; guards both fields once the context is shared */
+    pthread_mutex_t mu; /* a leaf; guards the fields once the context is shared */
     SSL_CTX *ctx;
     struct binding binding;
+    struct tls_revocations *revocations; /* NULL without a list */
+    _Atomic uint32_t generation;         /* counts the replacements; read without the lock */
 };
 
 struct tls {
     SSL *ssl;
     BIO *in, *out; /* the SSL's own */
     struct binding binding;
+    struct tls_context *context;
+    uint32_t generation; /* of the context, when the peer was last found not to be revoked */
 };
 
 /* The oldest complaint is the cause; the queue is the thread's, and empty afterwards. */
@@ -93,6 +98,28 @@ static void find_binding(struct tls_context *x)
         x->binding.len = len;
 }
 
+static bool is_revoked(struct tls_context *x, STACK_OF(X509) * chain)
+{
+    bool revoked;
+
+    pthread_mutex_lock(&x->mu);
+    revoked = tls_revocations_cover(x->revocations, chain);
+    pthread_mutex_unlock(&x->mu);
+    return revoked;
+}
+
+/* OpenSSL calls this for each certificate of a peer's chain, last for the peer's own. */
+static int verify_peer(int is_valid, X509_STORE_CTX *check)
+{
+    const SSL *ssl = X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx());
+
+    if (!is_valid || X509_STORE_CTX_get_error_depth(check) > 0 ||
+        !is_revoked(SSL_get_app_data(ssl), X509_STORE_CTX_get0_chain(check)))
+        return is_valid;
+    X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+    return 0;
+}
+
 enum status tls_context_open(const char *cert, const char *key, const char *ca,
                              struct tls_context **out, struct err *err)
 {
@@ -119,7 +146,7 @@ enum status tls_context_open(const char *cert, const char *key, const char *ca,
     if (ca != NULL && SSL_CTX_load_verify_locations(x->ctx, ca, NULL) != 1)
         TRY(refuse("certificate authority", ca, err));
     if (ca != NULL)
-        SSL_CTX_set_verify(x->ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+        SSL_CTX_set_verify(x->ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, verify_peer);
     find_binding(x);
 out:
     if (st == ST_OK)
@@ -144,6 +171,18 @@ enum status tls_context_open_peers(const char *cert, const char *key, const char
     return ST_OK;
 }
 
+enum status tls_context_read_revocations(struct tls_context *x, const char *path, struct err *err)
+{
+    if (path == NULL)
+        return ST_OK;
+    return tls_revocations_read(path, SSL_CTX_get_cert_store(x->ctx), &x->revocations, err);
+}
+
+void tls_context_make_certificate_optional(struct tls_context *x)
+{
+    SSL_CTX_set_verify(x->ctx, SSL_VERIFY_PEER, verify_peer);
+}
+
 const char *tls_context_verify_own(const struct tls_context *x)
 {
     X509_STORE_CTX *check = X509_STORE_CTX_new();
@@ -158,6 +197,8 @@ const char *tls_context_verify_own(const struct tls_context *x)
         X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
         if (X509_verify_cert(check) != 1)
             problem = X509_verify_cert_error_string(X509_STORE_CTX_get_error(check));
+        else if (tls_revocations_cover(x->revocations, X509_STORE_CTX_get0_chain(check)))
+            problem = X509_verify_cert_error_string(X509_V_ERR_CERT_REVOKED);
     }
     X509_STORE_CTX_free(check);
     ERR_clear_error();
@@ -198,19 +239,25 @@ void tls_context_close(struct tls_context *x)
     if (x == NULL)
         return;
     SSL_CTX_free(x->ctx);
+    tls_revocations_free(x->revocations);
     pthread_mutex_destroy(&x->mu);
     free(x);
 }
 
 void tls_context_replace(struct tls_context *x, struct tls_context *fresh_take)
 {
+    struct tls_revocations *old_revocations;
     SSL_CTX *old;
 
     pthread_mutex_lock(&x->mu);
     old = x->ctx;
     x->ctx = fresh_take->ctx;
     x->binding = fresh_take->binding;
+    old_revocations = x->revocations;
+    x->revocations = fresh_take->revocations;
+    x->generation++;
     pthread_mutex_unlock(&x->mu);
+    fresh_take->revocations = old_revocations;
     fresh_take->ctx = old; /* each of its connections holds a reference */
     tls_context_close(fresh_take);
 }
@@ -218,6 +265,43 @@ void tls_context_replace(struct tls_context *x, struct tls_context *fresh_take)
 struct bytes tls_binding(const struct tls *t)
 {
     return bytes_of(t->binding.hash, t->binding.len);
+}
+
+bool tls_peer_identity(const struct tls *t, struct tls_identity *out)
+{
+    const X509 *cert = SSL_get0_peer_certificate(t->ssl);
+
+    if (cert == NULL || SSL_get_verify_result(t->ssl) != X509_V_OK)
+        return false;
+    tls_identity_of(cert, out);
+    return true;
+}
+
+bool tls_context_identify(struct tls_context *x, const struct bytes *chain, size_t n,
+                          struct tls_identity *out)
+{
+    STACK_OF(X509) *certs = tls_chain_parse(chain, n);
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    SSL_CTX *ctx;
+    bool is_valid;
+
+    pthread_mutex_lock(&x->mu);
+    ctx = x->ctx;
+    is_valid = SSL_CTX_up_ref(ctx) == 1;
+    pthread_mutex_unlock(&x->mu);
+    ASSERT(is_valid && check != NULL); /* they fail only for lack of memory */
+    is_valid = certs != NULL &&
+               X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(ctx), sk_X509_value(certs, 0),
+                                   certs) == 1 &&
+               X509_STORE_CTX_set_purpose(check, X509_PURPOSE_SSL_CLIENT) == 1 &&
+               X509_verify_cert(check) == 1 && !is_revoked(x, X509_STORE_CTX_get0_chain(check));
+    if (is_valid)
+        tls_identity_of(sk_X509_value(certs, 0), out);
+    X509_STORE_CTX_free(check);
+    sk_X509_pop_free(certs, X509_free);
+    SSL_CTX_free(ctx);
+    ERR_clear_error();
+    return is_valid;
 }
 
 void tls_leave_thread(void)
@@ -232,10 +316,13 @@ struct tls *tls_new(struct tls_context *x)
     pthread_mutex_lock(&x->mu);
     t->ssl = SSL_new(x->ctx);
     t->binding = x->binding;
+    t->generation = x->generation;
     pthread_mutex_unlock(&x->mu);
     t->in = BIO_new(BIO_s_mem());
     t->out = BIO_new(BIO_s_mem());
     ASSERT(t->ssl != NULL && t->in != NULL && t->out != NULL); /* memory */
+    t->context = x;
+    ASSERT(SSL_set_app_data(t->ssl, x) == 1); /* memory */
     SSL_set_bio(t->ssl, t->in, t->out);
     SSL_set_accept_state(t->ssl);
     return t;
@@ -304,6 +391,19 @@ enum tls_result tls_greet(struct tls *t, struct buf *out, char *why, size_t size
     return r;
 }
 
+/* A connection may live for months, so a new revocation list also applies to the open ones. */
+static bool has_been_revoked(struct tls *t)
+{
+    uint32_t generation = t->context->generation;
+
+    if (generation == t->generation)
+        return false;
+    if (is_revoked(t->context, SSL_get0_verified_chain(t->ssl)))
+        return true;
+    t->generation = generation;
+    return false;
+}
+
 enum tls_result tls_read(struct tls *t, uint8_t *to, size_t *io_len)
 {
     enum tls_result r;
@@ -311,6 +411,8 @@ enum tls_result tls_read(struct tls *t, uint8_t *to, size_t *io_len)
 
     if (*io_len == 0)
         return TLS_WANTS_MORE;
+    if (has_been_revoked(t))
+        return TLS_OVER;
     ERR_clear_error();
     n = SSL_read(t->ssl, to, *io_len > INT_MAX ? INT_MAX : (int)*io_len);
     if (n > 0) {

@@ -27,13 +27,21 @@ enum status tls_context_open(const char *cert, const char *key, const char *ca,
  */
 enum status tls_context_open_peers(const char *cert, const char *key, const char *ca,
                                    struct tls_context **out, struct err *err) MRD_CHECKED;
+/* The next two must precede the first connection. This one reads certificate revocation lists, in
+ * PEM or DER form, which CAs of the context must have signed; `path` may be NULL. The dates of a
+ * list are ignored, so that a late renewal does not lock out every peer. F0000 */
+enum status tls_context_read_revocations(struct tls_context *x, const char *path,
+                                         struct err *err) MRD_CHECKED;
+/* Accepts clients without a certificate. One that is presented must still be valid. */
+void tls_context_make_certificate_optional(struct tls_context *x);
 /* Why a node with the same CAs would refuse this context's certificate, or NULL. Dates are not
  * checked. */
 const char *tls_context_verify_own(const struct tls_context *x);
 void tls_context_close(struct tls_context *x); /* NULL is fine */
 /* Gives back what OpenSSL keeps for the calling thread, which it does by itself when a thread is gone. */
 void tls_leave_thread(void);
-/* Makes new connections of `x` use the certificates of `fresh_take`. Open ones keep theirs. */
+/* Makes new connections of `x` use the certificates of `fresh_take`. Open ones keep theirs,
+ * but end at their next read if the peer's certificate is now revoked. */
 void tls_context_replace(struct tls_context *x, struct tls_context *fresh_take);
 
 /* A chain needs all of its certificates; of a list of CAs any one is enough. */
@@ -52,6 +60,18 @@ void tls_free(struct tls *t);                       /* NULL is fine */
 
 /* The channel binding tls-server-end-point of this connection. Empty: its certificate has none. */
 struct bytes tls_binding(const struct tls *t);
+
+/* The subject of a verified certificate. A name that is missing or too long is empty. */
+struct tls_identity {
+    char common_name[256];
+    char distinguished_name[1024]; /* as in RFC 2253 */
+};
+/* Returns false if the peer has presented no certificate. */
+bool tls_peer_identity(const struct tls *t, struct tls_identity *out);
+/* The same for a client of another TLS library, which has proved that it has the key. `chain` is in
+ * DER form and begins with the client's certificate. Returns false unless `x` would accept it. */
+bool tls_context_identify(struct tls_context *x, const struct bytes *chain, size_t n,
+                          struct tls_identity *out);
 
 /* What came from the peer. */
 void tls_put(struct tls *t, struct bytes received);

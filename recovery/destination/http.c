@@ -79,7 +79,7 @@ enum status http_client_new(struct http_client **out, struct err *err)
         const char *reason = dlerror();
 
         (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
-                      "S3 destinations require libcurl, which cannot be loaded: %s",
+                      "S3 and JWKS addresses require libcurl, which cannot be loaded: %s",
                       reason != NULL ? reason : "its initialization failed");
         return err_hint(err, "Install the package libcurl4.");
     }
@@ -174,6 +174,8 @@ static struct curl_slist *make_headers(const struct libcurl *curl, const struct 
     uint8_t hash[SHA2_256];
     struct curl_slist *headers;
 
+    if (rq->credentials == NULL)
+        return NULL;
     /* S3 checks the body against this header, which libcurl 7.88 does not add. */
     sha2(SHA2_256, rq->body.len > 0 ? rq->body : bytes_str(""), hash);
     headers = add_header(curl, NULL, "x-amz-content-sha256",
@@ -192,15 +194,18 @@ static bool set_route(const struct libcurl *curl, CURL *h, const struct http_req
 {
     char provider[128];
 
-    (void)snprintf(provider, sizeof provider, "aws:amz:%s:s3", rq->signing_region);
     if (rq->ca_file != NULL && (curl->set(h, CURLOPT_CAINFO, rq->ca_file) != CURLE_OK ||
                                 curl->set(h, CURLOPT_CAPATH, NULL) != CURLE_OK))
         return false;
-    return curl->set(h, CURLOPT_URL, rq->url) == CURLE_OK &&
-           curl->set(h, CURLOPT_PROXY, "") == CURLE_OK &&
-           curl->set(h, CURLOPT_FOLLOWLOCATION, 0L) == CURLE_OK &&
-           curl->set(h, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED) == CURLE_OK &&
-           curl->set(h, CURLOPT_AWS_SIGV4, provider) == CURLE_OK &&
+    if (curl->set(h, CURLOPT_URL, rq->url) != CURLE_OK ||
+        curl->set(h, CURLOPT_PROXY, "") != CURLE_OK ||
+        curl->set(h, CURLOPT_FOLLOWLOCATION, 0L) != CURLE_OK ||
+        curl->set(h, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED) != CURLE_OK)
+        return false;
+    if (rq->credentials == NULL)
+        return true;
+    (void)snprintf(provider, sizeof provider, "aws:amz:%s:s3", rq->signing_region);
+    return curl->set(h, CURLOPT_AWS_SIGV4, provider) == CURLE_OK &&
            curl->set(h, CURLOPT_USERNAME, rq->credentials->access_key) == CURLE_OK &&
            curl->set(h, CURLOPT_PASSWORD, rq->credentials->secret_key) == CURLE_OK;
 }
@@ -219,6 +224,7 @@ static void set_transfer(const struct libcurl *curl, CURL *h, struct transfer *t
     (void)curl->set(h, CURLOPT_XFERINFOFUNCTION, on_progress);
     (void)curl->set(h, CURLOPT_XFERINFODATA, t);
     (void)curl->set(h, CURLOPT_NOPROGRESS, 0L);
+    (void)curl->set(h, CURLOPT_TIMEOUT_MS, rq->total_ms);
     (void)curl->set(h, CURLOPT_RANGE, rq->range);
     if (strcmp(rq->method, "PUT") == 0) {
         (void)curl->set(h, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)rq->body.len);

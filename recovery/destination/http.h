@@ -1,9 +1,9 @@
 /*
- * http.h - one signed HTTP request at a time (AWS Signature Version 4), through libcurl.
+ * http.h - one HTTP request at a time, through libcurl. It can sign (AWS Signature Version 4).
  *
  * A request goes to its URL and nowhere else: proxies of the environment, redirects and .netrc are
  * ignored. libcurl is loaded when the first client is made, because it brings some thirty other
- * libraries that a node without an S3 destination should neither need nor load.
+ * libraries that a node should neither need nor load without an S3 destination or a JWKS address.
  *
  * Thread: any thread may send; each request uses its own connection, which is kept for the next.
  */
@@ -29,10 +29,11 @@ struct http_request {
     struct bytes body;    /* of a PUT */
     const char *body_md5; /* for Content-MD5, or NULL */
     size_t response_max;
-    const struct s3_credentials *credentials;
+    const struct s3_credentials *credentials; /* NULL: the request is not signed */
     const char *signing_region;
     const char *ca_file; /* NULL: the system's CAs */
     int64_t timeout_ns;  /* without a byte sent or received */
+    long total_ms;       /* for the whole request; 0: no limit */
     const bool *cancel;  /* may be NULL */
 };
 

@@ -1,4 +1,6 @@
 /* Who wants to connect: what the catalog says of a name before there is a session. */
+#include "sql/session/login.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -129,9 +131,29 @@ bool sql_login_cached(struct sql_database *db, const char *user, struct sql_logi
     return true;
 }
 
+bool sql_login_is_member(struct sql_database *db, const char *user, const char *role)
+{
+    struct catalog *c = catalog_cache_last(db->cache);
+    const struct object *member = c != NULL ? roles_find(c, NULL, user) : NULL;
+    const struct object *group = c != NULL ? roles_find(c, NULL, role) : NULL;
+    bool is_member = member != NULL && group != NULL && roles_is_member(c, member->id, group->id);
+
+    catalog_unref(c);
+    return is_member;
+}
+
+bool sql_login_has_database(struct sql_database *db, const char *name)
+{
+    struct catalog *c = catalog_cache_last(db->cache);
+    bool exists = c != NULL && catalog_database(c, name) != 0;
+
+    catalog_unref(c);
+    return exists;
+}
+
 static bool is_same_login(const struct sql_login *then, const struct sql_login *now)
 {
-    return now->role == then->role && now->may_login && now->may_connect &&
+    return now->role == then->role && then->may_login && now->may_login && now->may_connect &&
            now->valid_until_us >= then->valid_until_us && now->guarded == then->guarded &&
            now->has_password == then->has_password &&
            (!now->has_password ||

@@ -16,6 +16,7 @@
 #include "sql/reject.h"
 #include "sql/session/currvals.h"
 #include "sql/session/guest_session.h"
+#include "sql/session/password_policy.h"
 #include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_explain.h"
@@ -555,6 +556,8 @@ static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag,
         return session_restore_ddl(s, stmt, err);
     if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL)
         st = session_check_setting(s, stmt->role->setting, err);
+    else if (stmt->kind == STMT_ROLE)
+        st = password_policy_check(s, stmt->role, err);
     if (st != ST_OK)
         return st;
     if (stmt->kind == STMT_TRUNCATE)

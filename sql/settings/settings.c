@@ -362,7 +362,8 @@ const char *settings_get(struct settings *s, const char *name, const char **out_
 bool settings_is_restricted(const char *name)
 {
     static const char *const names[] = {"lc_messages", "log_min_duration_statement",
-                                        "log_statement", "session_replication_role"};
+                                        "log_statement", "session_replication_role",
+                                        "passwordcheck.min_password_length"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (strcasecmp(names[i], name) == 0)

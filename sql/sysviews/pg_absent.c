@@ -104,14 +104,6 @@ EMPTY(file_settings,
     C(sourcefile, TEXT) C(sourceline, INT4) C(seqno, INT4) C(name, TEXT) C(setting, TEXT)
     C(applied, BOOL) C(error, TEXT));
 
-EMPTY(hba_file_rules,
-    C(line_number, INT4) C(type, TEXT) C(database, ARRAY_OF(TEXT)) C(user_name, ARRAY_OF(TEXT))
-    C(address, TEXT) C(netmask, TEXT) C(auth_method, TEXT) C(options, ARRAY_OF(TEXT))
-    C(error, TEXT));
-
-EMPTY(ident_file_mappings,
-    C(line_number, INT4) C(map_name, TEXT) C(sys_name, TEXT) C(pg_username, TEXT) C(error, TEXT));
-
 EMPTY(backend_memory_contexts,
     C(name, TEXT) C(ident, TEXT) C(parent, TEXT) C(level, INT4) C(total_bytes, INT8)
     C(total_nblocks, INT8) C(free_bytes, INT8) C(free_chunks, INT8) C(used_bytes, INT8));
@@ -200,8 +192,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(12934, 'v', stat_progress_vacuum, pg_fill_nothing),
     PG_ENTRY(12935, 'v', config, pg_fill_nothing),
     PG_ENTRY(12936, 'v', file_settings, pg_fill_nothing),
-    PG_ENTRY(12937, 'v', hba_file_rules, pg_fill_nothing),
-    PG_ENTRY(12938, 'v', ident_file_mappings, pg_fill_nothing),
     PG_ENTRY(12939, 'v', backend_memory_contexts, pg_fill_nothing),
     PG_ENTRY(12940, 'v', shmem_allocations, pg_fill_nothing),
     INFO_ENTRY(13060, 'v', column_options),

@@ -41,6 +41,7 @@ extern const struct pg_tables pg_replication;   /* pg_replication.c */
 extern const struct pg_tables pg_statements;    /* virtual_statements.c */
 extern const struct pg_tables pg_setting_views; /* pg_settings.c */
 extern const struct pg_tables pg_derived;       /* pg_derived.c */
+extern const struct pg_tables pg_login_files;   /* pg_login.c */
 extern const struct pg_tables pg_absent;        /* pg_absent.c */
 extern const struct pg_tables info_derived;     /* info_derived.c */
 

@@ -17,11 +17,12 @@
 #include "sql/types/type_ops.h"
 
 static const struct pg_tables *const groups[] = {
-    &pg_relations, &pg_details,       &pg_dependencies, &pg_fixed,       &pg_procs,
-    &pg_types,     &info_schema,      &pg_shown,        &pg_who,         &pg_stats,
-    &pg_activity,  &pg_statements,    &pg_monitoring,   &pg_replication, &pg_opclasses,
-    &pg_usage,     &pg_triggers,      &pg_row_policies, &pg_extensions,  &pg_partitioning,
-    &info_usage,   &pg_setting_views, &pg_derived,      &pg_absent,      &info_derived};
+    &pg_relations,  &pg_details,       &pg_dependencies, &pg_fixed,       &pg_procs,
+    &pg_types,      &info_schema,      &pg_shown,        &pg_who,         &pg_stats,
+    &pg_activity,   &pg_statements,    &pg_monitoring,   &pg_replication, &pg_opclasses,
+    &pg_usage,      &pg_triggers,      &pg_row_policies, &pg_extensions,  &pg_partitioning,
+    &info_usage,    &pg_setting_views, &pg_derived,      &pg_absent,      &info_derived,
+    &pg_login_files};
 
 static const struct pg_table *find(const char *schema, const char *name, int64_t oid)
 {

@@ -2,7 +2,7 @@
 find_library(PQ_LIB pq REQUIRED)
 find_path(PQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 
-foreach(module frontend reply park copy auth options sql_memory cache_size)
+foreach(module frontend reply park copy auth login options sql_memory cache_size)
   add_executable(unit_tools_${module} test_${module}.c)
   target_compile_options(unit_tools_${module} PRIVATE ${MRD_WARNINGS} -Wno-cast-qual -Wno-missing-prototypes)
   target_include_directories(unit_tools_${module} SYSTEM PRIVATE ${PQ_INCLUDE})

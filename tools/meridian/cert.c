@@ -21,6 +21,7 @@ enum { PATH_SIZE = 4096, NAMES_SIZE = 4096, DAYS = 825, CA_DAYS = 3650, DAY_S = 
 static const char usage[] =
     "usage: meridian cert [flags] HOST...\n"
     "       meridian cert [flags] --client USER\n"
+    "       meridian cert [flags] --revoke FILE\n"
     "\n"
     "Creates DIR/server.crt and DIR/server.key for a node with the given host names and\n"
     "addresses, or DIR/USER.crt and DIR/USER.key for a SQL client. The first run also creates the\n"
@@ -32,12 +33,14 @@ static const char usage[] =
     "  --client USER              Create a client certificate, as meridiand --tls-ca requires.\n"
     "  --force                    Replace an existing certificate and its key. The CA is never\n"
     "                             replaced.\n"
+    "  --revoke FILE              Add the certificate in FILE to the revocation list DIR/ca.crl,\n"
+    "                             for meridiand --tls-crl and --rpc-crl.\n"
     "\n"
     "Give ca.crt to clients (sslmode=verify-full sslrootcert=ca.crt) and keep ca.key secret.\n"
     "Between nodes, use server.crt, server.key and ca.crt as --rpc-cert, --rpc-key and --rpc-ca.\n";
 
 struct cert_flags {
-    const char *dir, *client;
+    const char *dir, *client, *revoke;
     int days;
     bool force;             /* an existing key and certificate may be replaced */
     char names[NAMES_SIZE]; /* "DNS:db1,IP:10.0.0.1" */
@@ -74,8 +77,9 @@ static const char *path_of(char room[PATH_SIZE], const char *dir, const char *na
     return room;
 }
 
-/* A new file takes the old one's place whole; nobody else ever reads a key. */
-static bool write_pem(const char *path, const struct pair *p, bool key)
+/* A new file takes the old one's place whole; nobody else ever reads a key. It gets the one
+ * object that is not NULL. */
+static bool write_pem(const char *path, EVP_PKEY *key, X509 *cert, X509_CRL *list)
 {
     char next[PATH_SIZE + 8];
     FILE *f = NULL;
@@ -84,12 +88,13 @@ static bool write_pem(const char *path, const struct pair *p, bool key)
 
     (void)snprintf(next, sizeof next, "%s.new", path);
     (void)unlink(next); /* what a run left behind that was cut off */
-    fd = open(next, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, key ? 0600 : 0644);
+    fd = open(next, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, key != NULL ? 0600 : 0644);
     f = fd < 0 ? NULL : fdopen(fd, "w");
     if (f == NULL)
         return complain("cannot write", next);
-    good = (key ? PEM_write_PrivateKey(f, p->key, NULL, NULL, 0, NULL, NULL)
-                : PEM_write_X509(f, p->cert)) == 1;
+    good = (key != NULL    ? PEM_write_PrivateKey(f, key, NULL, NULL, 0, NULL, NULL)
+            : cert != NULL ? PEM_write_X509(f, cert)
+                           : PEM_write_X509_CRL(f, list)) == 1;
     good &= fclose(f) == 0;
     return (good && rename(next, path) == 0) || complain("cannot write", path);
 }
@@ -98,8 +103,8 @@ static bool save(const struct cert_flags *f, const char *name, const struct pair
 {
     char crt[PATH_SIZE], key[PATH_SIZE];
 
-    if (!write_pem(path_of(key, f->dir, name, ".key"), p, true) ||
-        !write_pem(path_of(crt, f->dir, name, ".crt"), p, false))
+    if (!write_pem(path_of(key, f->dir, name, ".key"), p->key, NULL, NULL) ||
+        !write_pem(path_of(crt, f->dir, name, ".crt"), NULL, p->cert, NULL))
         return false;
     (void)printf("%s\n%s\n", crt, key);
     return true;
@@ -266,6 +271,87 @@ static bool run(const struct cert_flags *f, const char *name)
     return good;
 }
 
+/* Revocation */
+
+static X509_CRL *new_list(const struct pair *ca)
+{
+    X509_CRL *list = X509_CRL_new();
+
+    if (list != NULL && X509_CRL_set_version(list, X509_CRL_VERSION_2) == 1 &&
+        X509_CRL_set_issuer_name(list, X509_get_subject_name(ca->cert)) == 1)
+        return list;
+    X509_CRL_free(list);
+    return NULL;
+}
+
+/* A list that cannot be read is not replaced, because that would reinstate its certificates. */
+static bool take_list(const char *path, const struct pair *ca, X509_CRL **out)
+{
+    FILE *f = fopen(path, "re");
+
+    if (f == NULL)
+        return (errno == ENOENT && (*out = new_list(ca)) != NULL) || complain("cannot read", path);
+    *out = PEM_read_X509_CRL(f, NULL, NULL, NULL);
+    (void)fclose(f);
+    return (*out != NULL && X509_CRL_verify(*out, ca->key) == 1) || complain("cannot use", path);
+}
+
+/* The list is valid as long as its CA, since nothing would renew it. */
+static bool add_to_list(X509_CRL *list, X509 *cert, const struct pair *ca)
+{
+    ASN1_TIME *now = X509_gmtime_adj(NULL, 0);
+    X509_REVOKED *entry = X509_REVOKED_new();
+    bool good = now != NULL && entry != NULL;
+
+    if (good && X509_CRL_get0_by_cert(list, NULL, cert) != 1) {
+        good = X509_REVOKED_set_serialNumber(entry, X509_get_serialNumber(cert)) == 1 &&
+               X509_REVOKED_set_revocationDate(entry, now) == 1 &&
+               X509_CRL_add0_revoked(list, entry) == 1;
+        entry = good ? NULL : entry; /* the list has taken it */
+    }
+    good = good && X509_CRL_set1_lastUpdate(list, now) == 1 &&
+           X509_CRL_set1_nextUpdate(list, X509_get0_notAfter(ca->cert)) == 1 &&
+           X509_CRL_sort(list) == 1 && X509_CRL_sign(list, ca->key, EVP_sha256()) > 0;
+    X509_REVOKED_free(entry);
+    ASN1_TIME_free(now);
+    return good;
+}
+
+static bool load_issued(const char *path, const struct pair *ca, X509 **out)
+{
+    FILE *f = fopen(path, "re");
+
+    if (f != NULL) {
+        *out = PEM_read_X509(f, NULL, NULL, NULL);
+        (void)fclose(f);
+    }
+    if (*out == NULL)
+        return complain("cannot read", path);
+    if (X509_verify(*out, ca->key) == 1 && X509_cmp(*out, ca->cert) != 0)
+        return true;
+    (void)fprintf(stderr, "meridian: %s is not a certificate that this CA has issued\n", path);
+    return false;
+}
+
+static bool revoke_certificate(const struct cert_flags *f)
+{
+    char path[PATH_SIZE];
+    struct pair ca = {0};
+    X509_CRL *list = NULL;
+    X509 *cert = NULL;
+    bool good = load_ca(f, &ca) && load_issued(f->revoke, &ca, &cert) &&
+                take_list(path_of(path, f->dir, "ca", ".crl"), &ca, &list) &&
+                (add_to_list(list, cert, &ca) || complain("cannot revoke", f->revoke)) &&
+                write_pem(path, NULL, NULL, list);
+
+    if (good)
+        (void)printf("%s\n", path);
+    X509_CRL_free(list);
+    X509_free(cert);
+    pair_free(&ca);
+    return good;
+}
+
 static bool add_name(struct cert_flags *f, const char *host)
 {
     size_t at = strlen(f->names);
@@ -285,11 +371,10 @@ static bool add_name(struct cert_flags *f, const char *host)
 
 static bool parse(struct cert_flags *f, int argc, char **argv)
 {
-    static const struct option longopts[] = {{"dir", required_argument, NULL, 'd'},
-                                             {"days", required_argument, NULL, 'n'},
-                                             {"client", required_argument, NULL, 'c'},
-                                             {"force", no_argument, NULL, 'f'},
-                                             {NULL, 0, NULL, 0}};
+    static const struct option longopts[] = {
+        {"dir", required_argument, NULL, 'd'},    {"days", required_argument, NULL, 'n'},
+        {"client", required_argument, NULL, 'c'}, {"force", no_argument, NULL, 'f'},
+        {"revoke", required_argument, NULL, 'r'}, {NULL, 0, NULL, 0}};
     int ch;
 
     while ((ch = getopt_long(argc, argv, "", longopts, NULL)) != -1) {
@@ -301,12 +386,16 @@ static bool parse(struct cert_flags *f, int argc, char **argv)
             f->client = optarg;
         else if (ch == 'f')
             f->force = true;
+        else if (ch == 'r' && f->revoke == NULL)
+            f->revoke = optarg;
         else
             return false;
     }
     for (int i = optind; i < argc; i++)
         if (!add_name(f, argv[i]))
             return false;
+    if (f->revoke != NULL)
+        return f->client == NULL && f->names[0] == '\0';
     return f->days > 0 &&
            (f->client != NULL
                 ? *f->client != '\0' && strchr(f->client, '/') == NULL && f->names[0] == '\0'
@@ -325,6 +414,8 @@ int cmd_cert(int argc, char **argv)
         (void)fputs(usage, stderr);
         return EXIT_FAILURE;
     }
+    if (f.revoke != NULL)
+        return revoke_certificate(&f) ? EXIT_SUCCESS : EXIT_FAILURE;
     if (f.client != NULL && strcmp(f.client, "ca") == 0) {
         (void)fputs("meridian: a client named \"ca\" would overwrite the CA's files\n", stderr);
         return EXIT_FAILURE;

@@ -1,11 +1,11 @@
 # The server. The frontend is a library of its own: its tests give it a backend without a house behind it.
-file(GLOB pgwire CONFIGURE_DEPENDS pgwire/*.c)
+file(GLOB pgwire CONFIGURE_DEPENDS pgwire/*.c login/*.c)
 add_library(mrd_frontend STATIC ${pgwire})
 target_compile_options(mrd_frontend PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_frontend PUBLIC mrd_sql)
 
 file(GLOB_RECURSE node CONFIGURE_DEPENDS *.c)
-list(FILTER node EXCLUDE REGEX "/meridiand/(pgwire/[^/]*|main\\.c|memory\\.c)$")
+list(FILTER node EXCLUDE REGEX "/meridiand/((pgwire|login)/[^/]*|main\\.c|memory\\.c)$")
 
 # The console is compiled in, with its chart library and the runbooks.
 find_file(DYGRAPHS_JS dygraph.min.js PATHS /usr/share/javascript/dygraphs REQUIRED)

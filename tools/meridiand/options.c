@@ -350,7 +350,8 @@ static const struct option_def defs[] = {
      "Directory of this node's store (required). It is created if its parent exists.", TEXT(data)},
     {"config", "FILE",
      "Read settings from FILE, one \"name = value\" per line. The names are those of the flags, "
-     "and flags override the file. SIGHUP reloads certificates, store keys and the log level.",
+     "and flags override the file. SIGHUP reloads certificates, host rules, store keys and the "
+     "log level.",
      .set = options_read_file},
     {"drain", "TIME", "Time that open transactions get to finish after SIGTERM (default 5s).",
      DURATION(drain_ns)},
@@ -435,6 +436,17 @@ static const struct option_def defs[] = {
      "remote clients need TLS and a password. Local clients need one once a superuser has one, "
      "unless --listen-pg is on loopback.",
      .set = set_auth},
+    {"hba-file", "FILE",
+     "Host rules in the syntax of pg_hba.conf. In place of --auth, they decide who may log in to "
+     "the SQL and HTTP ports, and how (default: none).",
+     TEXT(hba_file)},
+    {"ident-file", "FILE",
+     "Maps from external names and groups to roles for --hba-file, in the syntax of pg_ident.conf.",
+     TEXT(ident_file)},
+    {"login-delay", "TIME",
+     "Time for which a failed login delays its answer, and further logins of that user from that "
+     "address; at most 5s (default 0).",
+     DURATION(login_delay_ns)},
     {"tls-cert", "FILE",
      "Certificate of the SQL port in PEM format, followed by any intermediate certificates "
      "(default: no TLS).",
@@ -444,6 +456,11 @@ static const struct option_def defs[] = {
      "Require SQL clients that use TLS to present a certificate signed by one of these CAs "
      "(default: not required).",
      TEXT(tls_ca)},
+    {"tls-ca-optional", NULL,
+     "With --tls-ca, require a client certificate only where a rule of --hba-file does.",
+     SWITCH(tls_ca_optional)},
+    {"tls-crl", "FILE", "Lists of revoked client certificates, signed by CAs of --tls-ca.",
+     TEXT(tls_crl)},
     {"rpc-cert", "FILE",
      "Certificate that this node presents to other nodes. With it, all traffic between nodes "
      "uses TLS (default: no TLS).",
@@ -453,13 +470,15 @@ static const struct option_def defs[] = {
      "Certificate of the cluster's own CA. Any holder of a server certificate signed by it is "
      "accepted as a node.",
      TEXT(rpc_ca)},
+    {"rpc-crl", "FILE", "Lists of revoked node certificates, signed by CAs of --rpc-ca.",
+     TEXT(rpc_crl)},
     {"rpc-insecure", NULL,
      "Allow --listen-rpc on any address without TLS. Whoever reaches that port can read and write "
      "all data.",
      SWITCH(rpc_insecure)},
     {"audit", "ROLE",
-     "Log schema changes, and every statement that needs a table privilege that ROLE holds "
-     "(default: no audit log).",
+     "Log logins, schema changes, and every statement that needs a table privilege that ROLE "
+     "holds (default: no audit log).",
      TEXT(audit)},
 
     {.help = "Clock"},

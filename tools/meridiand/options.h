@@ -41,6 +41,10 @@ struct options {
     char *socket_dir;  /* NULL: none */
     enum frontend_auth auth;
     char *tls_cert, *tls_key, *tls_ca; /* NULL: none */
+    char *tls_crl, *rpc_crl;           /* revocation lists; NULL: none */
+    char *hba_file, *ident_file;       /* NULL: none */
+    int64_t login_delay_ns;
+    bool tls_ca_optional;
     char *rpc_cert, *rpc_key, *rpc_ca; /* between nodes: all three, or none */
     char *audit;                       /* role; NULL: none */
     char *listen_rpc;

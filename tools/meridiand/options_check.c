@@ -1,5 +1,7 @@
 /* Refuses flags that are missing, contradict each other, or would expose data. */
+#include "base/clock.h"
 #include "base/version.h"
+#include "tools/meridiand/login/login_delay.h"
 #include "tools/meridiand/options_int.h"
 #include "tools/meridiand/pgwire/frontend.h"
 #include "tools/meridiand/pgwire/listen.h"
@@ -35,6 +37,25 @@ static enum status check_store_key(const struct options *o, struct err *err)
             err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
             "an encrypted store requires cluster version %u, but --cluster-version is %u", needed,
             o->cluster_version);
+    return ST_OK;
+}
+
+static enum status check_login(const struct options *o, struct err *err)
+{
+    const char *problem =
+        o->hba_file != NULL && o->auth != AUTH_AUTO    ? "--hba-file and --auth exclude each other"
+        : o->ident_file != NULL && o->hba_file == NULL ? "--ident-file requires --hba-file"
+        : o->tls_ca_optional && (o->hba_file == NULL || o->tls_ca == NULL)
+            ? "--tls-ca-optional requires --tls-ca and --hba-file"
+        : o->tls_crl != NULL && o->tls_ca == NULL ? "--tls-crl requires --tls-ca"
+        : o->rpc_crl != NULL && o->rpc_ca == NULL ? "--rpc-crl requires --rpc-ca"
+                                                  : NULL;
+
+    if (problem != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "%s", problem);
+    if (o->login_delay_ns > LOGIN_DELAY_MAX_S * (int64_t)NS_PER_S)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "--login-delay must be at most %ds", LOGIN_DELAY_MAX_S);
     return ST_OK;
 }
 
@@ -83,7 +104,7 @@ enum options_result options_check(const struct options *o, struct err *err)
     }
     if (is_open(o, "listen-pg", o->listen_pg, err) ||
         is_open(o, "listen-http", o->listen_http, err) || is_open_to_nodes(o, err) ||
-        check_store_key(o, err) != ST_OK)
+        check_store_key(o, err) != ST_OK || check_login(o, err) != ST_OK)
         return OPTIONS_BAD;
     return OPTIONS_RUN;
 }

@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/descriptors.h"
 #include "base/tls.h"
+#include "tools/meridiand/login_setup.h"
 
 static enum status check_directory(const char *what, const char *path, struct err *err)
 {
@@ -66,10 +67,15 @@ enum status preflight_certificates(const struct options *o, struct logger *log,
     const char *problem = NULL;
     enum status st = ST_OK;
 
-    if (o->tls_cert != NULL)
+    if (o->tls_cert != NULL) {
         TRY(tls_context_open(o->tls_cert, o->tls_key, o->tls_ca, &clients, err));
+        TRY(tls_context_read_revocations(clients, o->tls_crl, err));
+        if (o->tls_ca_optional)
+            tls_context_make_certificate_optional(clients);
+    }
     if (o->rpc_cert != NULL) {
         TRY(tls_context_open_peers(o->rpc_cert, o->rpc_key, o->rpc_ca, &peers, err));
+        TRY(tls_context_read_revocations(peers, o->rpc_crl, err));
         problem = tls_context_verify_own(peers);
     }
     /* No error, because other nodes may trust other CAs than this one does. */
@@ -141,6 +147,16 @@ static void warn_of_few_descriptors(const struct options *o, struct logger *log)
                   limit, wanted);
 }
 
+static enum status check_host_rules(const struct options *o, struct err *err)
+{
+    const struct login_options opts = login_options_of(o, NULL, NULL);
+    struct logins *logins = NULL;
+    enum status st = logins_open(&opts, &logins, err);
+
+    logins_close(logins);
+    return st;
+}
+
 enum status preflight_check(const struct options *o, struct logger *log, struct err *err)
 {
     struct tls_context *clients = NULL, *peers = NULL;
@@ -153,6 +169,7 @@ enum status preflight_check(const struct options *o, struct logger *log, struct 
     TRY(preflight_certificates(o, log, &clients, &peers, err));
     tls_context_close(clients);
     tls_context_close(peers);
+    TRY(check_host_rules(o, err));
     TRY(destinations_check(o->destinations, err));
     warn_of_few_descriptors(o, log);
     if (o->join && o->n_peers == 0 && !has_files(o->data))

@@ -3,14 +3,15 @@
 #include <string.h>
 
 #include "base/log_level.h"
+#include "tools/meridiand/login_setup.h"
 #include "tools/meridiand/node_store.h"
 #include "tools/meridiand/options_int.h"
 
 static bool is_reloadable(const char *name)
 {
-    static const char *const names[] = {"log-level", "tls-cert",  "tls-key",
-                                        "tls-ca",    "rpc-cert",  "rpc-key",
-                                        "rpc-ca",    "store-key", "store-key-command"};
+    static const char *const names[] = {
+        "log-level", "tls-cert",          "tls-key", "tls-ca",  "rpc-cert", "rpc-key",   "rpc-ca",
+        "store-key", "store-key-command", "tls-crl", "rpc-crl", "hba-file", "ident-file"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (strcmp(name, names[i]) == 0)
@@ -57,19 +58,31 @@ static void warn_of_other_changes(const struct options *running, const struct op
                       defs[i].name);
 }
 
-/* A reload replaces files, but does not change which connections need a certificate. */
+/* A reload replaces files, but does not change which connections need a certificate or a rule. */
 static enum status check_same_use_of_tls(const struct options *running, const struct options *fresh,
                                          struct err *err)
 {
     const char *name = (running->tls_cert == NULL) != (fresh->tls_cert == NULL)   ? "tls-cert"
                        : (running->tls_ca == NULL) != (fresh->tls_ca == NULL)     ? "tls-ca"
                        : (running->rpc_cert == NULL) != (fresh->rpc_cert == NULL) ? "rpc-cert"
+                       : running->tls_ca_optional != fresh->tls_ca_optional ? "tls-ca-optional"
+                       : (running->hba_file == NULL) != (fresh->hba_file == NULL) ? "hba-file"
                                                                                   : NULL;
 
     if (name == NULL)
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
                    "adding or removing %s requires a restart", name);
+}
+
+static void reload_host_rules(struct server *sv, const struct options *fresh, struct logger *log)
+{
+    const struct login_files files = login_files_of(fresh);
+    struct logins *logins = server_logins(sv);
+    struct err err;
+
+    if (files.hba != NULL && logins_reload(logins, &files, &err) != ST_OK)
+        log_err(log, LOG_ERROR, "config.rules_refused", &err);
 }
 
 void reload_configuration(struct server *sv, const struct options *running, int argc, char **argv,
@@ -84,8 +97,10 @@ void reload_configuration(struct server *sv, const struct options *running, int 
     /* A key service that is down must not keep a certificate from being renewed, or the reverse. */
     if (is_valid && node_store_reload_key(server_store(sv), &fresh, &err) != ST_OK)
         log_err(log, LOG_ERROR, "store.key_not_rotated", &err);
-    if (is_valid && check_same_use_of_tls(running, &fresh, &err) == ST_OK &&
-        server_reload_certificates(sv, &fresh, &err) == ST_OK) {
+    is_valid = is_valid && check_same_use_of_tls(running, &fresh, &err) == ST_OK;
+    if (is_valid) /* nor must an expired certificate keep a client from being shut out */
+        reload_host_rules(sv, &fresh, log);
+    if (is_valid && server_reload_certificates(sv, &fresh, &err) == ST_OK) {
         log_set_level(log, fresh.log_level);
         warn_of_other_changes(running, &fresh, log);
         log_event(log, LOG_INFO, "config.reloaded", "certificates=%d",

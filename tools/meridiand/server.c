@@ -45,6 +45,7 @@
 #include "tools/meridiand/drill/drill.h"
 #include "tools/meridiand/embedded.h"
 #include "tools/meridiand/http/http_server.h"
+#include "tools/meridiand/login_setup.h"
 #include "tools/meridiand/monitor/monitor.h"
 #include "tools/meridiand/net_fault.h"
 #include "tools/meridiand/node_store.h"
@@ -247,7 +248,8 @@ static enum status open_rpc(struct server *sv, const struct options *o, struct l
                                .admission = &admission};
 
     if (o->rpc_cert != NULL &&
-        tls_context_open_peers(o->rpc_cert, o->rpc_key, o->rpc_ca, &sv->rpc_tls, err) != ST_OK)
+        (tls_context_open_peers(o->rpc_cert, o->rpc_key, o->rpc_ca, &sv->rpc_tls, err) != ST_OK ||
+         tls_context_read_revocations(sv->rpc_tls, o->rpc_crl, err) != ST_OK))
         return ST_REJECT;
     opts.tls = sv->rpc_tls;
     return rpc_open(&opts, &sv->rpc, err);
@@ -710,6 +712,7 @@ static void answer_peer(void *arg, struct bytes question, struct buf *out)
 static enum status open_frontend(struct server *sv, const struct options *o, struct logger *log,
                                  struct err *err)
 {
+    const struct login_options login = login_options_of(o, sv->db, log);
     struct frontend_options opts = {.listen =
                                         o->embedded && !o->listen_pg_given ? NULL : o->listen_pg,
                                     .socket_port = o->embedded ? EMBEDDED_PORT : NULL,
@@ -718,6 +721,9 @@ static enum status open_frontend(struct server *sv, const struct options *o, str
                                     .tls_cert = o->tls_cert,
                                     .tls_key = o->tls_key,
                                     .tls_ca = o->tls_ca,
+                                    .tls_crl = o->tls_crl,
+                                    .tls_ca_optional = o->tls_ca_optional,
+                                    .login = &login,
                                     .socket_dir = o->socket_dir,
                                     .aliases = &o->database_aliases,
                                     .backend = &sql_backend,
@@ -794,6 +800,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     open_monitor(sv);
     TRY(peers_start(sv->peers, answer_peer, sv, err));
     TRY(open_frontend(sv, opts, log, err));
+    sv->info.logins = frontend_logins(sv->frontend);
     TRY(open_http(sv, opts, err));
     TRY(net_fault_start(opts->net_fault, sv->rpc, log, &sv->net_fault, err));
     open_drills(sv, opts, log);
@@ -817,6 +824,11 @@ out:
 struct store *server_store(const struct server *s)
 {
     return s->store;
+}
+
+struct logins *server_logins(const struct server *sv)
+{
+    return sv->info.logins;
 }
 
 const char *server_pg_addr(const struct server *sv)

@@ -21,6 +21,7 @@ enum status server_open(const struct options *opts, struct logger *log,
 enum status server_reload_certificates(struct server *sv, const struct options *fresh,
                                        struct err *err) MRD_CHECKED;
 struct store *server_store(const struct server *s);
+struct logins *server_logins(const struct server *sv);
 const char *server_pg_addr(const struct server *s);
 const char *server_http_addr(const struct server *s); /* NULL without --listen-http */
 /* Before server_close, for a planned stop: lets another node lead, and clients go between their transactions. Takes as long as

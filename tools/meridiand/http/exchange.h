@@ -5,6 +5,9 @@
 #ifndef MRD_TOOLS_MERIDIAND_HTTP_EXCHANGE_H
 #define MRD_TOOLS_MERIDIAND_HTTP_EXCHANGE_H
 
+#include <sys/socket.h>
+
+#include "base/tls.h"
 #include "tools/meridiand/monitor/monitor.h"
 
 struct http_node { /* all borrowed */
@@ -20,9 +23,10 @@ struct http_request {
     const char *host;            /* the Host header, or NULL */
     const char *since;           /* the query parameter, or NULL */
     const char *user, *password; /* of basic authentication, or NULL */
+    const char *token;           /* of bearer authentication, or NULL */
     const char *client;          /* address, for the log */
-    bool from_loopback;
-    bool certified; /* the client has a certificate of --tls-ca */
+    const struct sockaddr_storage *address;
+    const struct tls_identity *certificate; /* a valid one of --tls-ca, or NULL */
 };
 
 enum http_status {
@@ -32,6 +36,7 @@ enum http_status {
     HTTP_FORBIDDEN = 403,
     HTTP_NOT_FOUND = 404,
     HTTP_METHOD_NOT_ALLOWED = 405,
+    HTTP_TOO_MANY_REQUESTS = 429,
     HTTP_UNAVAILABLE = 503
 };
 

@@ -11,25 +11,30 @@
 #include "base/sha2.h"
 #include "sql/catalog/roles.h"
 #include "sql/services/monitoring.h"
+#include "tools/meridiand/login/login.h"
 #include "tools/meridiand/pgwire/listen.h"
 
-enum { CACHED_PASSWORDS = 32, CACHE_S = 60 };
+enum { RECENT_DIGESTS = 32, RECENT_S = 60 };
 
-/* A password that has matched a verifier. A new verifier gives another digest. */
-struct cached_password {
-    uint8_t digest[SHA2_256];
-    int64_t expires_mono;
+struct recent_digests {
+    struct {
+        uint8_t digest[SHA2_256];
+        int64_t expires_mono;
+    } items[RECENT_DIGESTS];
+    size_t n; /* that were ever added */
 };
 
 struct http_auth {
     const struct http_node *node;
+    struct logins *logins;
     enum http_reach reach;
     bool sql_is_local; /* the SQL port listens on loopback only */
     struct metric *refusals;
     pthread_mutex_t verify_mu; /* a leaf; limits the hashing of passwords to one CPU */
     pthread_mutex_t mu;        /* a leaf; guards what follows */
-    struct cached_password cache[CACHED_PASSWORDS];
-    size_t n_cached;
+    /* Passwords that have matched a verifier. A new verifier gives another digest. */
+    struct recent_digests passwords;
+    struct recent_digests logged; /* logins that the audit log has */
 };
 
 struct http_auth *http_auth_new(const struct http_node *node, enum http_reach reach)
@@ -38,6 +43,7 @@ struct http_auth *http_auth_new(const struct http_node *node, enum http_reach re
     struct err why;
 
     a->node = node;
+    a->logins = frontend_logins(node->frontend);
     a->reach = reach;
     a->sql_is_local = listen_check_local(frontend_addr(node->frontend), &why) == ST_OK;
     a->refusals = metrics_counter(node->info->metrics, "meridian_http_login_failures_total",
@@ -87,117 +93,244 @@ static bool needs_no_password(const struct http_auth *a, const struct http_reque
     case AUTH_AUTO:
         break;
     }
-    if (!request->from_loopback || !is_address_or_localhost(request->host))
+    if (!listen_is_local(request->address) || !is_address_or_localhost(request->host))
         return false;
     return (a->reach == HTTP_LOOPBACK && a->sql_is_local) ||
            (superuser != NULL && !superuser->guarded);
 }
 
-static bool is_cached(struct http_auth *a, const struct cached_password *p)
+static bool is_remembered(struct http_auth *a, const struct recent_digests *recent,
+                          const uint8_t digest[static SHA2_256])
 {
     int64_t now = mono_now();
     bool found = false;
 
     pthread_mutex_lock(&a->mu);
-    for (size_t i = 0; i < CACHED_PASSWORDS; i++)
-        found |= a->cache[i].expires_mono > now &&
-                 memcmp(a->cache[i].digest, p->digest, sizeof p->digest) == 0;
+    for (size_t i = 0; i < RECENT_DIGESTS; i++)
+        found |= recent->items[i].expires_mono > now &&
+                 memcmp(recent->items[i].digest, digest, SHA2_256) == 0;
     pthread_mutex_unlock(&a->mu);
     return found;
 }
 
-static bool password_matches(struct http_auth *a, const struct scram_verifier *verifier,
-                             const char *password)
+static void remember(struct http_auth *a, struct recent_digests *recent,
+                     const uint8_t digest[static SHA2_256])
 {
-    struct cached_password p = {.expires_mono = mono_now() + CACHE_S * (int64_t)NS_PER_S};
-    uint8_t salted[SCRAM_KEY + SHA2_256];
+    size_t i;
+
+    pthread_mutex_lock(&a->mu);
+    i = recent->n++ % RECENT_DIGESTS;
+    memcpy(recent->items[i].digest, digest, SHA2_256);
+    recent->items[i].expires_mono = mono_now() + RECENT_S * (int64_t)NS_PER_S;
+    pthread_mutex_unlock(&a->mu);
+}
+
+/* The argument of the port's exchanges. */
+struct dialogue {
+    struct http_auth *auth;
+    const char *secret; /* NULL if the request has none */
+};
+
+static bool password_matches(void *arg, const struct scram_verifier *verifier, const char *password)
+{
+    struct http_auth *a = ((struct dialogue *)arg)->auth;
+    uint8_t salted[SCRAM_KEY + SHA2_256], digest[SHA2_256];
     bool matches;
 
     memcpy(salted, verifier->stored_key, SCRAM_KEY);
     sha2(SHA2_256, bytes_str(password), salted + SCRAM_KEY);
-    sha2(SHA2_256, bytes_of(salted, sizeof salted), p.digest);
+    sha2(SHA2_256, bytes_of(salted, sizeof salted), digest);
     explicit_bzero(salted, sizeof salted);
-    if (is_cached(a, &p))
+    if (is_remembered(a, &a->passwords, digest))
         return true;
     pthread_mutex_lock(&a->verify_mu);
     matches = scram_password_matches(verifier, bytes_str(password));
     pthread_mutex_unlock(&a->verify_mu);
-    if (matches) {
-        pthread_mutex_lock(&a->mu);
-        a->cache[a->n_cached++ % CACHED_PASSWORDS] = p;
-        pthread_mutex_unlock(&a->mu);
-    }
+    if (matches)
+        remember(a, &a->passwords, digest);
     return matches;
 }
 
-/* Returns the reason for the log, or NULL. An unknown role has a mock verifier, so its refusal
- * takes as long as that of a wrong password. */
-static const char *login_fault(struct http_auth *a, const struct sql_login *login,
-                               const char *password)
+static enum status get_secret(void *arg, const char **out, struct err *err)
 {
-    bool matches = password_matches(a, &login->verifier, password);
-
-    if (login->verifier.iterations > SCRAM_PASSWORD_ITERATIONS_MAX)
-        return "too_many_iterations";
-    return login->role == 0                           ? "unknown_role"
-           : !login->has_password                     ? "no_password"
-           : !matches                                 ? "wrong_password"
-           : login->valid_until_us <= wall_clock_us() ? "expired_password"
-           : !login->may_login                        ? "no_login"
-                                                      : NULL;
+    (void)err;
+    *out = ((struct dialogue *)arg)->secret;
+    return *out != NULL ? ST_OK : ST_NOTFOUND;
 }
 
-static void log_refusal(struct http_auth *a, const struct http_request *request, const char *reason)
+static enum status find_role(void *arg, const char *name, int64_t deadline_mono_ns,
+                             struct sql_login *out, struct err *err)
 {
-    metric_add(a->refusals, 1);
-    log_event(a->node->log, LOG_WARN, "http.login", "client=%s user=\"%.63s\" refused=%s",
-              request->client, request->user, reason);
-}
-
-static bool check_login(struct http_auth *a, const struct http_request *request,
-                        struct http_caller *out, struct http_response *refusal)
-{
-    const char *fault;
     bool may_monitor;
 
-    out->user = request->user;
-    if (!sql_login_cached(a->node->db, request->user, &out->login, &may_monitor)) {
-        http_reply_text(refusal, HTTP_UNAVAILABLE,
-                        "cannot check the login: this node has not reached the catalog's leader "
-                        "since it started");
+    (void)deadline_mono_ns;
+    if (sql_login_cached(((struct dialogue *)arg)->auth->node->db, name, out, &may_monitor))
+        return ST_OK;
+    return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                   "cannot check the login: this node has not reached the catalog's leader since "
+                   "it started");
+}
+
+static const struct login_port http_port = {.name = "http",
+                                            .event = "http.login",
+                                            .find_role = find_role,
+                                            .get_secret = get_secret,
+                                            .password_matches = password_matches};
+
+static enum status check_without_rules(struct http_auth *a, const struct http_request *request,
+                                       struct login_attempt *attempt, struct err *err)
+{
+    bool has_catalog =
+        find_role(attempt->port_arg, ROLES_SUPERUSER, 0, &attempt->login, err) == ST_OK;
+    enum status st;
+
+    if (needs_no_password(a, request, has_catalog ? &attempt->login : NULL)) {
+        attempt->user = attempt->role = ROLES_SUPERUSER;
+        attempt->method = "trust";
+        return ST_OK;
+    }
+    if (request->user == NULL || request->password == NULL)
+        return ST_NOTFOUND;
+    attempt->user = attempt->role = request->user;
+    TRY(find_role(attempt->port_arg, attempt->user, 0, &attempt->login, err));
+    TRY(login_check_password(a->logins, attempt, err));
+    st = login_check_role(a->logins, attempt, err);
+out:
+    return st;
+}
+
+/* A request without a user name is from the subject of its token or certificate, or else from the
+ * first superuser, whom a rule may trust. */
+static enum status check_by_rules(struct http_auth *a, const struct http_request *request,
+                                  struct login_attempt *attempt, struct err *err)
+{
+    if (request->user != NULL) {
+        attempt->user = request->user;
+    } else if (request->token != NULL) {
+        attempt->user = login_name_in_token(a->logins, request->token, attempt->mem);
+    } else if (request->certificate != NULL) {
+        attempt->user = request->certificate->common_name;
+    } else {
+        attempt->user = ROLES_SUPERUSER;
+        attempt->is_anonymous = true;
+    }
+    if (attempt->user != NULL)
+        return login_by_rules(a->logins, attempt, err);
+    attempt->user = "";
+    login_log_refused(a->logins, attempt, "foreign_token", NULL);
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_AUTHORIZATION_SPECIFICATION,
+                   "the token is not valid");
+}
+
+/* A refusal is 401 whatever its reason, so that a browser asks for other credentials. */
+static void answer_refusal(struct http_auth *a, const struct login_attempt *attempt, enum status st,
+                           const struct err *err, struct http_response *out)
+{
+    if (st == ST_NOTFOUND || (st == ST_REJECT && attempt->is_anonymous)) {
+        http_reply_text(out, HTTP_UNAUTHORIZED, "log in as a role that is a member of pg_monitor");
+    } else if (strcmp(err->sqlstate, SQLSTATE_CANNOT_CONNECT_NOW) == 0) {
+        http_reply_text(out, HTTP_UNAVAILABLE, err->msg);
+    } else {
+        metric_add(a->refusals, 1);
+        if (strcmp(err->sqlstate, SQLSTATE_TOO_MANY_CONNECTIONS) == 0)
+            http_reply_text(out, HTTP_TOO_MANY_REQUESTS, "too many failed logins; try again later");
+        else
+            http_reply_text(out, HTTP_UNAUTHORIZED,
+                            logins_have_rules(a->logins) ? "authentication failed"
+                                                         : "password authentication failed");
+    }
+}
+
+/* A client that is trusted before the node has a catalog has no role yet. */
+static bool may_monitor(const struct http_auth *a, const struct login_attempt *attempt)
+{
+    struct sql_login now;
+    bool is_monitor = false;
+
+    return attempt->login.role == 0 ||
+           (sql_login_cached(a->node->db, attempt->role, &now, &is_monitor) &&
+            now.role == attempt->login.role && is_monitor && now.may_connect);
+}
+
+/* Every request logs in, and the console sends several a second. So one line a minute stands for
+ * all that are alike. */
+static void log_accepted(struct http_auth *a, const struct login_attempt *attempt)
+{
+    const char *port = strrchr(attempt->client, ':');
+    uint8_t digest[SHA2_256];
+    struct buf key = {0};
+
+    if (!logins_are_audited(a->logins))
+        return;
+    buf_put_bytes(&key,
+                  bytes_of(attempt->client, port != NULL ? (size_t)(port - attempt->client) : 0));
+    buf_put_bytes(&key, bytes_str(attempt->role));
+    buf_put_bytes(&key, bytes_str(attempt->method));
+    buf_put_bytes(&key, bytes_str(attempt->identity != NULL ? attempt->identity : ""));
+    sha2(SHA2_256, buf_bytes(&key), digest);
+    buf_fini(&key);
+    if (is_remembered(a, &a->logged, digest))
+        return;
+    remember(a, &a->logged, digest);
+    login_log_accepted(a->logins, attempt);
+}
+
+static bool admit(struct http_auth *a, const struct http_request *request,
+                  struct login_attempt *attempt, struct http_response *refusal)
+{
+    const struct options *o = a->node->info->options;
+    struct err err;
+    enum status st;
+
+    if (o->tls_ca != NULL && !o->tls_ca_optional && request->certificate == NULL) {
+        login_log_refused(a->logins, attempt, "no_certificate", NULL);
+        http_reply_text(refusal, HTTP_FORBIDDEN, "a client certificate of --tls-ca is required");
         return false;
     }
-    fault = login_fault(a, &out->login, request->password);
-    if (fault != NULL) {
-        log_refusal(a, request, fault);
-        http_reply_text(refusal, HTTP_UNAUTHORIZED, "password authentication failed");
+    st = logins_have_rules(a->logins) ? check_by_rules(a, request, attempt, &err)
+                                      : check_without_rules(a, request, attempt, &err);
+    if (st != ST_OK) {
+        answer_refusal(a, attempt, st, &err, refusal);
         return false;
     }
-    if (!may_monitor || !out->login.may_connect) {
-        log_refusal(a, request, "no_privilege");
+    if (!may_monitor(a, attempt)) {
+        metric_add(a->refusals, 1);
+        login_log_refused(a->logins, attempt, "no_privilege", NULL);
         http_reply_text(
             refusal, HTTP_FORBIDDEN,
             "permission denied: the role needs pg_monitor, and CONNECT on the database");
         return false;
     }
+    log_accepted(a, attempt);
     return true;
 }
 
 bool http_authenticate(struct http_auth *a, const struct http_request *request,
                        struct http_caller *out, struct http_response *refusal)
 {
-    bool may_monitor, has_catalog;
+    struct dialogue dialogue = {a, request->token != NULL ? request->token : request->password};
+    struct arena mem;
+    struct login_attempt attempt = {.port = &http_port,
+                                    .port_arg = &dialogue,
+                                    .client = request->client,
+                                    .address = *request->address,
+                                    .fd = -1,
+                                    .uses_tls = a->node->info->options->tls_cert != NULL,
+                                    .certificate = request->certificate,
+                                    .may_be_web_page = !is_address_or_localhost(request->host),
+                                    .user = request->user != NULL ? request->user : "",
+                                    .database = CATALOG_DATABASE_NAME,
+                                    .wait.deadline_mono_ns =
+                                        mono_now() + FRONTEND_STARTUP_MS * (int64_t)NS_PER_MS,
+                                    .mem = &mem};
+    bool is_admitted;
 
-    if (a->node->info->options->tls_ca != NULL && !request->certified) {
-        http_reply_text(refusal, HTTP_FORBIDDEN, "a client certificate of --tls-ca is required");
-        return false;
+    arena_init(&mem, 0);
+    is_admitted = admit(a, request, &attempt, refusal);
+    if (is_admitted) {
+        (void)snprintf(out->user, sizeof out->user, "%s", attempt.role); /* a role's name fits */
+        out->login = attempt.login;
     }
-    *out = (struct http_caller){.user = ROLES_SUPERUSER};
-    has_catalog = sql_login_cached(a->node->db, out->user, &out->login, &may_monitor);
-    if (needs_no_password(a, request, has_catalog ? &out->login : NULL))
-        return true;
-    if (request->user != NULL && request->password != NULL)
-        return check_login(a, request, out, refusal);
-    http_reply_text(refusal, HTTP_UNAUTHORIZED, "log in as a role that is a member of pg_monitor");
-    return false;
+    arena_fini(&mem);
+    return is_admitted;
 }

@@ -1,12 +1,13 @@
 /*
  * http_auth.h - decides who may use the HTTP port.
  *
- * The SQL port's --auth rules say which clients need a password. A password is checked against the
- * last catalog that the node has seen, so that it works without a majority. Thread: any.
+ * The host rules decide as for the SQL port, or else --auth. A role is looked up in the last
+ * catalog that the node has seen, so that logins work without a majority. Thread: any.
  */
 #ifndef MRD_TOOLS_MERIDIAND_HTTP_HTTP_AUTH_H
 #define MRD_TOOLS_MERIDIAND_HTTP_HTTP_AUTH_H
 
+#include "sql/catalog/catalog.h"
 #include "tools/meridiand/http/exchange.h"
 
 /* From where the port can be reached. */
@@ -15,7 +16,7 @@ enum http_reach { HTTP_LOOPBACK, HTTP_NETWORK };
 struct http_auth;
 
 struct http_caller {
-    const char *user;
+    char user[CATALOG_NAME_MAX + 1];
     struct sql_login login; /* login.role is 0 if a trusted client came before the catalog */
 };
 

@@ -3,9 +3,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <gnutls/gnutls.h>
-#include <gnutls/x509.h>
 #include <microhttpd.h>
 #include <netinet/in.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -15,7 +15,7 @@
 #include "tools/meridiand/http/routes.h"
 #include "tools/meridiand/pgwire/listen.h"
 
-enum { PEM_BYTES_MAX = 1 << 20, ADDRESS_SIZE = 96, DAEMON_OPTIONS_MAX = 10 };
+enum { PEM_BYTES_MAX = 1 << 20, ADDRESS_SIZE = 96, DAEMON_OPTIONS_MAX = 10, CHAIN_LENGTH_MAX = 16 };
 
 /* One instance of the library's server. A reload replaces it. */
 struct daemon {
@@ -25,7 +25,8 @@ struct daemon {
 
 struct http_server {
     const struct options *options;
-    int listen_fd; /* each daemon gets a duplicate */
+    struct tls_context *client_tls; /* the SQL port's; borrowed; NULL without TLS */
+    int listen_fd;                  /* each daemon gets a duplicate */
     char addr[ADDRESS_SIZE];
     struct routes *routes;
     struct http_clients *clients;
@@ -33,17 +34,35 @@ struct http_server {
     struct metric *requests;
 };
 
-static bool has_valid_certificate(struct MHD_Connection *c)
+/* The SQL port's context verifies it, so that both ports apply the same CAs and revocations. */
+static bool identify_client(const struct http_server *s, struct MHD_Connection *c,
+                            struct tls_identity *out)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION);
-    unsigned char purpose[] = GNUTLS_KP_TLS_WWW_CLIENT;
-    gnutls_typed_vdata_st check = {.type = GNUTLS_DT_KEY_PURPOSE_OID, .data = purpose};
-    unsigned faults = 0;
+    struct bytes chain[CHAIN_LENGTH_MAX];
+    const gnutls_datum_t *certs;
+    unsigned n = 0;
 
-    return info != NULL &&
-           gnutls_certificate_verify_peers(info->tls_session, &check, 1, &faults) == 0 &&
-           faults == 0;
+    if (s->options->tls_ca == NULL || info == NULL)
+        return false;
+    certs = gnutls_certificate_get_peers(info->tls_session, &n);
+    if (certs == NULL || n > CHAIN_LENGTH_MAX)
+        return false;
+    for (unsigned i = 0; i < n; i++)
+        chain[i] = bytes_of(certs[i].data, certs[i].size);
+    return tls_context_identify(s->client_tls, chain, n, out);
+}
+
+static const char *bearer_token(struct MHD_Connection *c)
+{
+    static const char scheme[] = "Bearer ";
+    const char *value = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Authorization");
+
+    if (value == NULL || strncasecmp(value, scheme, strlen(scheme)) != 0)
+        return NULL;
+    value += strlen(scheme);
+    return value + strspn(value, " ");
 }
 
 static void answer(struct http_server *s, struct MHD_Connection *c, const char *path,
@@ -54,6 +73,7 @@ static void answer(struct http_server *s, struct MHD_Connection *c, const char *
     socklen_t from_len =
         from->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
     struct sockaddr_storage peer = {0};
+    struct tls_identity certificate;
     char client[ADDRESS_SIZE], *password = NULL;
     char *user = MHD_basic_auth_get_username_password(c, &password);
 
@@ -67,8 +87,9 @@ static void answer(struct http_server *s, struct MHD_Connection *c, const char *
                       .user = user,
                       .password = password,
                       .client = client,
-                      .from_loopback = listen_is_local(&peer),
-                      .certified = s->options->tls_ca != NULL && has_valid_certificate(c)},
+                      .token = bearer_token(c),
+                      .address = &peer,
+                      .certificate = identify_client(s, c, &certificate) ? &certificate : NULL},
                   out);
     if (password != NULL)
         explicit_bzero(password, strlen(password));
@@ -266,6 +287,7 @@ enum status http_server_open(const struct http_node *node, struct http_server **
     TRY(listen_tcp(node->info->options->listen_http, &fd, err));
     s = xcalloc(1, sizeof *s);
     s->options = node->info->options;
+    s->client_tls = frontend_tls(node->frontend);
     s->listen_fd = fd;
     s->clients = http_clients_new(HTTP_CONNECTIONS_KEPT, node->info->metrics);
     listen_addr(fd, s->addr, sizeof s->addr);

@@ -1,16 +1,16 @@
-/* Who comes in: whom the server trusts, and SCRAM-SHA-256 for all others. */
-#include <stdio.h>
-#include <time.h>
-
+/* The SQL port's side of a login: the protocol's exchanges, and --auth where there are no rules. */
 #include "base/clock.h"
+#include "base/scram_password.h"
+#include "sql/func/func.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
 
-enum {
-    AUTH_SASL = 10,
-    AUTH_SASL_CONTINUE = 11,
-    AUTH_SASL_FINAL = 12,
-    TRUSTED_MS =
-        200 /* whom the server trusts does not wait longer for the catalog: an operator may come because there is none */
+enum { AUTH_CLEAR_TEXT = 3, AUTH_SASL = 10, AUTH_SASL_CONTINUE = 11, AUTH_SASL_FINAL = 12 };
+
+/* The argument of the port's exchanges. */
+struct dialogue {
+    struct conn *c;
+    struct buf signature; /* SCRAM's last message, which would reveal that the password is right */
+    struct bytes secret;  /* in the read buffer, until it is erased */
 };
 
 static void ask(struct conn *c, uint32_t what, struct bytes data)
@@ -30,6 +30,10 @@ static enum status take(struct conn *c, struct bytes *out, struct err *err)
 
     if (r == WIRE_EOF)
         return ST_NOTFOUND;
+    /* A reset, for the unread rest of a token, could keep the client from seeing the error. */
+    if (r == WIRE_TOO_BIG && c->w.message_max > WIRE_STARTUP_MAX && wire_drop(&c->w) == WIRE_OK)
+        return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
+                       "the password or token is too long");
     if (r == WIRE_OK && msg.type == 'p') {
         *out = msg.body;
         return ST_OK;
@@ -69,7 +73,7 @@ out:
 }
 
 static enum status exchange(struct conn *c, struct scram *s, enum scram_result *out,
-                            struct err *err)
+                            struct buf *out_signature, struct err *err)
 {
     /* Lists: an empty name ends them. */
     static const char plain[] = SCRAM_MECHANISM "\0";
@@ -86,95 +90,143 @@ static enum status exchange(struct conn *c, struct scram *s, enum scram_result *
         goto out;
     }
     ask(c, AUTH_SASL_CONTINUE, buf_bytes(&reply));
-    buf_reset(&reply);
     TRY(take(c, &message, err));
-    *out = scram_finish(s, message, &reply);
+    *out = scram_finish(s, message, out_signature);
     if (*out == SCRAM_MALFORMED)
         st = malformed(err);
-    else if (*out == SCRAM_PROVEN)
-        ask(c, AUTH_SASL_FINAL, buf_bytes(&reply));
 out:
     buf_fini(&reply);
     return st;
 }
 
-static bool is_expired(const struct sql_login *l)
+static enum status exchange_scram(void *arg, const struct scram_verifier *verifier,
+                                  bool *out_matches, struct err *err)
 {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_REALTIME, &now); /* cannot fail for this clock */
-    return l->valid_until_us != INT64_MAX &&
-           l->valid_until_us <= now.tv_sec * INT64_C(1000000) + now.tv_nsec / 1000;
-}
-
-static void log_refused(struct conn *c, const char *user, const char *why)
-{
-    log_event(c->f->opts.log, LOG_WARN, "pg.login", "client=%s user=\"%.63s\" refused=%s", c->peer,
-              user, why);
-}
-
-/* One answer for all that is wrong, after the same work; the log says which it was. */
-static enum status check_password(struct conn *c, const char *user, const struct sql_login *l,
-                                  struct err *err)
-{
-    struct scram s = {.verifier = l->verifier};
+    struct dialogue *d = arg;
+    struct scram s = {.verifier = *verifier};
     enum scram_result result = SCRAM_WRONG;
-    const char *why;
-    enum status st = ST_OK;
+    enum status st;
 
-    if (c->w.tls != NULL)
-        s.binding = tls_binding(c->w.tls);
-    TRY(exchange(c, &s, &result, err));
-    why = l->role == 0             ? "unknown_role"
-          : !l->has_password       ? "no_password"
-          : result != SCRAM_PROVEN ? "wrong_password"
-          : is_expired(l)          ? "expired_password"
-                                   : NULL;
-    if (why == NULL)
-        return ST_OK;
-    log_refused(c, user, why);
-    return err_set(err, ST_REJECT, SQLSTATE_INVALID_PASSWORD,
-                   "password authentication failed for user \"%s\"", user);
+    if (d->c->w.tls != NULL)
+        s.binding = tls_binding(d->c->w.tls);
+    st = exchange(d->c, &s, &result, &d->signature, err);
+    *out_matches = result == SCRAM_PROVEN;
+    return st;
+}
+
+static enum status get_secret(void *arg, const char **out, struct err *err)
+{
+    struct dialogue *d = arg;
+    struct wire_rd r;
+    enum status st;
+
+    d->c->w.message_max = LOGIN_SECRET_BYTES_MAX + sizeof(uint32_t) + 1;
+    ask(d->c, AUTH_CLEAR_TEXT, bytes_str(""));
+    TRY(take(d->c, &d->secret, err));
+    r = wire_rd_of(d->secret);
+    *out = wire_get_str(&r);
+    if (!wire_rd_done(&r))
+        st = err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "invalid password packet size");
 out:
     return st;
 }
 
-/* From another machine in plain text: refused before anything is said that others could read. */
-static enum status check_sealed(struct conn *c, const char *user, struct err *err)
+static bool password_matches(void *arg, const struct scram_verifier *verifier, const char *password)
 {
-    if (c->local || c->w.tls != NULL || c->f->opts.auth == AUTH_TRUST)
-        return ST_OK;
-    log_refused(c, user, "not_encrypted");
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_AUTHORIZATION_SPECIFICATION,
-                  "connections from other machines must be encrypted");
-    return err_hint(err, "Connect with sslmode=verify-full (recommended) or sslmode=require.");
+    (void)arg;
+    return scram_password_matches(verifier, bytes_str(password));
 }
 
-enum status auth_check(struct conn *c, const char *user, struct sql_login *out, bool *out_known,
-                       struct err *err)
+static enum status find_role(void *arg, const char *name, int64_t deadline_mono_ns,
+                             struct sql_login *out, struct err *err)
+{
+    const struct frontend_options *o = &((struct dialogue *)arg)->c->f->opts;
+
+    return o->backend->login(o->db, name, &(struct txn_patience){deadline_mono_ns, NULL}, out, err);
+}
+
+static const struct login_port sql_port = {.name = "pg",
+                                           .event = "pg.login",
+                                           .find_role = find_role,
+                                           .exchange_scram = exchange_scram,
+                                           .get_secret = get_secret,
+                                           .password_matches = password_matches};
+
+static enum status check_without_rules(struct conn *c, struct login_attempt *a, struct err *err)
 {
     enum frontend_auth auth = c->f->opts.auth;
     bool trusted = auth == AUTH_TRUST || (auth == AUTH_AUTO && c->f->shut_in);
-    int64_t soon = mono_now() + TRUSTED_MS * (int64_t)NS_PER_MS;
-    struct txn_patience how = {.deadline_mono_ns = trusted ? soon : c->w.deadline_mono_ns};
+    struct login_wait wait = trusted ? login_wait_within(a->wait, LOGIN_TRUSTED_WAIT_MS) : a->wait;
     enum status st = ST_OK;
 
-    *out_known = false;
-    TRY(check_sealed(c, user, err));
-    st = c->f->opts.backend->login(c->f->opts.db, user, &how, out, err);
-    if (trusted && st != ST_OK)
-        return ST_OK; /* the session learns later who it is */
-    TRY(st);
-    *out_known = out->role != 0;
-    out->stale &= !trusted; /* a trusted client may be any role anyway */
-    trusted |= auth == AUTH_AUTO && c->local && !out->guarded;
-    if (!trusted)
-        TRY(check_password(c, user, out, err));
-    if (*out_known && !out->may_login) {
-        log_refused(c, user, "no_login");
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_AUTHORIZATION_SPECIFICATION,
-                       "role \"%s\" is not permitted to log in", user);
+    if (auth != AUTH_TRUST)
+        TRY(login_require_tls(c->f->logins, a, err));
+    st = find_role(a->port_arg, a->user, wait.deadline_mono_ns, &a->login, err);
+    if (st != ST_OK && !trusted) {
+        login_log_refused(c->f->logins, a, "no_catalog", NULL);
+        return st;
     }
+    if (st != ST_OK)
+        a->login = (struct sql_login){0}; /* the session learns later who it is */
+    a->login.stale &= !trusted;           /* a trusted client may be any role anyway */
+    a->method = "trust";
+    if (!trusted && !(auth == AUTH_AUTO && c->local && !a->login.guarded))
+        TRY(login_check_password(c->f->logins, a, err));
+    st = login_check_role(c->f->logins, a, err);
 out:
     return st;
+}
+
+enum status auth_check(struct conn *c, const char *user, const char *database,
+                       struct login_attempt *out, struct err *err)
+{
+    struct login_attempt a = {.port = &sql_port,
+                              .client = c->peer,
+                              .address = c->address,
+                              .fd = c->w.fd,
+                              .uses_tls = c->w.tls != NULL,
+                              .user = user,
+                              .database = database,
+                              .wait = {c->w.deadline_mono_ns, &c->gone},
+                              .mem = &c->msg_mem,
+                              .role = user};
+    struct tls_identity certificate;
+    struct dialogue d = {.c = c};
+    enum status st;
+
+    a.port_arg = &d;
+    if (a.uses_tls && tls_peer_identity(c->w.tls, &certificate))
+        a.certificate = &certificate;
+    st = logins_have_rules(c->f->logins) ? login_by_rules(c->f->logins, &a, err)
+                                         : check_without_rules(c, &a, err);
+    if (st == ST_OK && d.signature.len > 0)
+        ask(c, AUTH_SASL_FINAL, buf_bytes(&d.signature));
+    buf_fini(&d.signature);
+    if (d.secret.len > 0)
+        explicit_bzero(c->w.in + (d.secret.ptr - c->w.in), d.secret.len);
+    a.port_arg = NULL;
+    a.certificate = NULL;
+    *out = a;
+    return st;
+}
+
+/* F16: a database that is named like its user may have been created or dropped meanwhile. */
+enum status auth_check_session(struct conn *c, const struct login_attempt *a,
+                               const struct session *s, struct err *err)
+{
+    if (a->ruled_database == NULL ||
+        strcmp(c->f->opts.backend->env(s)->database, a->ruled_database) == 0)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
+                   "database \"%s\" has been created or dropped during the login", a->database);
+}
+
+void auth_log_outcome(struct conn *c, const struct login_attempt *a, const struct err *failure)
+{
+    if (failure == NULL) {
+        login_log_accepted(c->f->logins, a);
+        log_event(c->f->opts.log, LOG_DEBUG, "pg.start", "pid=%u client=%s", c->pid, c->peer);
+    } else if (logins_are_audited(c->f->logins)) {
+        login_log_refused(c->f->logins, a, "no_session", failure->sqlstate);
+    }
 }

@@ -724,16 +724,16 @@ static void greet(struct conn *c)
 }
 
 static enum status open_session(struct conn *c, const struct startup *su,
-                                const struct sql_login *login, struct err *err)
+                                const struct login_attempt *a, struct err *err)
 {
     const struct frontend_backend *be = c->f->opts.backend;
-    const char *database = database_aliases_resolve(c->f->opts.aliases, su->database);
+    const char *database = database_aliases_resolve(c->f->opts.aliases, a->database);
     char own[sizeof c->peer];
-    struct session_options opts = {.user = su->user,
+    struct session_options opts = {.user = a->role,
                                    .database = database,
-                                   .alias = database != su->database ? su->database : NULL,
+                                   .alias = database != a->database ? a->database : NULL,
                                    .application_name = su->application_name,
-                                   .login = login,
+                                   .login = a->login.role != 0 ? &a->login : NULL,
                                    .client_name = c->peer,
                                    .server_name = own,
                                    .offers_tls = c->f->tls != NULL,
@@ -749,8 +749,9 @@ static enum status open_session(struct conn *c, const struct startup *su,
     enum status st;
 
     listen_addr(c->w.fd, own, sizeof own);
-    TRY(frontend_admit(c, su->user, login, err));
+    TRY(frontend_admit(c, a->role, opts.login, err));
     TRY(be->open(c->f->opts.db, &opts, &s, err));
+    TRY(auth_check_session(c, a, s, err));
     TRY(apply_options(c, s, su->options, err));
     for (size_t i = 0; i < su->n_settings; i++)
         TRY(be->set(s, su->name[i], su->value[i], err));
@@ -760,6 +761,7 @@ static enum status open_session(struct conn *c, const struct startup *su,
 out:
     if (st != ST_OK && s != NULL)
         be->close(s);
+    auth_log_outcome(c, a, st != ST_OK ? err : NULL);
     return st;
 }
 
@@ -769,22 +771,20 @@ static bool start_session(struct conn *c, struct wire_rd *packet, uint32_t versi
     struct wire_rd r = wire_rd_of(
         arena_copy(&c->msg_mem, bytes_of(packet->ptr, (size_t)(packet->end - packet->ptr))));
     struct startup su;
-    struct sql_login login;
+    struct login_attempt login;
     struct err err;
-    bool known;
     enum status st;
 
     if (parse_startup(&r, &su, &err) != ST_OK)
         return fatal_err(c, &err);
     if (su.n_unknown != 0 || (version & 0xffff) != 0)
         negotiate(c, &su);
-    st = auth_check(c, su.user, &login, &known, &err);
+    st = auth_check(c, su.user, su.database, &login, &err);
     if (st == ST_NOTFOUND)
         return false;
-    if (st != ST_OK || open_session(c, &su, known ? &login : NULL, &err) != ST_OK)
+    if (st != ST_OK || open_session(c, &su, &login, &err) != ST_OK)
         return fatal_err(c, &err);
     c->w.message_max = WIRE_MESSAGE_MAX;
-    log_event(c->f->opts.log, LOG_DEBUG, "pg.start", "pid=%u client=%s", c->pid, c->peer);
     greet(c);
     c->w.deadline_mono_ns = 0;
     conn_set_receive_timeout(c, 0);

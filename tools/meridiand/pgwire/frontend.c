@@ -90,8 +90,15 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
         f->shut_in &= listen_is_local_fd(f->listen_fds[i]);
     if (opts->socket_dir != NULL)
         TRY(listen_local(f, err));
-    if (opts->tls_cert != NULL)
+    if (opts->tls_cert != NULL) {
         TRY(tls_context_open(opts->tls_cert, opts->tls_key, opts->tls_ca, &f->tls, err));
+        TRY(tls_context_read_revocations(f->tls, opts->tls_crl, err));
+        if (opts->tls_ca_optional)
+            tls_context_make_certificate_optional(f->tls);
+    }
+    f->opts.login = NULL;
+    TRY(logins_open(opts->login != NULL ? opts->login : &(struct login_options){.log = opts->log},
+                    &f->logins, err));
     f->wake_fd = eventfd(0, EFD_CLOEXEC);
     if (f->wake_fd < 0)
         st = err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR,
@@ -112,6 +119,11 @@ const char *frontend_addr(const struct frontend *f)
 struct tls_context *frontend_tls(const struct frontend *f)
 {
     return f->tls;
+}
+
+struct logins *frontend_logins(const struct frontend *f)
+{
+    return f->logins;
 }
 
 enum status frontend_start(struct frontend *f, struct err *err)
@@ -271,6 +283,7 @@ void frontend_close(struct frontend *f)
     if (f->wake_fd >= 0)
         (void)close(f->wake_fd);
     tls_context_close(f->tls);
+    logins_close(f->logins);
     pthread_cond_destroy(&f->gone);
     pthread_mutex_destroy(&f->mu);
     free(f);
@@ -391,6 +404,7 @@ static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage
     c->accepted_mono = mono_now();
     wire_init(&c->w, fd);
     listen_print(from, from_len, c->peer, sizeof c->peer);
+    c->address = *from;
     c->local = listen_is_local(from);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* slower without, no more */
     silent_keep_alive(f, fd);

@@ -80,6 +80,8 @@ enum frontend_auth {
 };
 
 struct database_aliases;
+struct login_options;
+struct logins;
 struct tls_context;
 
 struct frontend_options {
@@ -95,8 +97,11 @@ struct frontend_options {
     enum frontend_auth auth;
     const char *tls_cert, *tls_key; /* files; NULL: no TLS */
     const char *tls_ca;             /* clients need a certificate of these; NULL: they need none */
-    unsigned max_connections;       /* 0: FRONTEND_CONNECTIONS; one more is 53300 */
-    int64_t startup_ms;             /* 0: FRONTEND_STARTUP_MS */
+    const char *tls_crl;            /* revocation lists; NULL: none */
+    bool tls_ca_optional;           /* only host rules demand a certificate */
+    const struct login_options *login; /* read by frontend_open; NULL: no rules, delay or audit */
+    unsigned max_connections;          /* 0: FRONTEND_CONNECTIONS; one more is 53300 */
+    int64_t startup_ms;                /* 0: FRONTEND_STARTUP_MS */
     int64_t park_ms;      /* until an idle connection gives up its thread; 0: FRONTEND_PARK_MS */
     int64_t keepalive_ns; /* until a vanished client is noticed; 0: FRONTEND_KEEPALIVE_S */
     struct logger *log;   /* borrowed, may be NULL */
@@ -111,6 +116,8 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
 const char *frontend_addr(const struct frontend *f);
 /* The TLS context of new connections; NULL without TLS. Borrowed. */
 struct tls_context *frontend_tls(const struct frontend *f);
+/* The node's checks of logins, which the HTTP port shares. Borrowed. */
+struct logins *frontend_logins(const struct frontend *f);
 enum status frontend_start(struct frontend *f, struct err *err) MRD_CHECKED;
 /* Returns false while the node shuts down or a drill shuts clients out. Any thread. */
 bool frontend_accepts_clients(struct frontend *f);

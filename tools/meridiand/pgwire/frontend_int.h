@@ -9,6 +9,7 @@
 #include <pthread.h>
 
 #include "base/arena.h"
+#include "tools/meridiand/login/login.h"
 #include "tools/meridiand/pgwire/encode.h"
 #include "tools/meridiand/pgwire/frontend.h"
 #include "tools/meridiand/pgwire/listen.h"
@@ -53,6 +54,7 @@ struct conn {
     /* The rest belongs to the connection's thread. */
     struct wire w;
     char peer[CONN_PEER_MAX];
+    struct sockaddr_storage address;
     bool local;           /* the client is on this machine */
     struct arena msg_mem; /* one message: parameters */
     struct arena row_mem; /* text of values on their way out */
@@ -85,7 +87,8 @@ struct parking {
 struct frontend {
     struct frontend_options opts;
     struct tls_context *tls; /* NULL: plain connections alone */
-    bool shut_in;            /* it listens for clients of this machine alone */
+    struct logins *logins;
+    bool shut_in; /* it listens for clients of this machine alone */
     char addr[96], local_path[108];
     int listen_fds[LISTEN_ADDRESSES_MAX]; /* `addr` is that of the first */
     size_t n_listen_fds;
@@ -179,10 +182,15 @@ extern const struct sql_copy_both conn_copy_both;
 bool conn_ready(struct conn *c); /* ReadyForQuery. False, as below: the connection is over */
 bool conn_turn(struct conn *c);  /* sends what there is: it is the client's turn */
 
-/* auth.c: the client may come in as this user. 28P01, 28000, 08P01; ST_NOTFOUND: it has left. *out_known: there is such a role; whom the
- * server trusts need not be one. */
-enum status auth_check(struct conn *c, const char *user, struct sql_login *out, bool *out_known,
-                       struct err *err) MRD_CHECKED;
+/* auth.c. Decides whether the client may log in, and sets the results in *out. Besides the errors
+ * of login.h there is 08P01, and ST_NOTFOUND if the client has left. */
+enum status auth_check(struct conn *c, const char *user, const char *database,
+                       struct login_attempt *out, struct err *err) MRD_CHECKED;
+/* Refuses a new session that is not in the database for which its rule was chosen. */
+enum status auth_check_session(struct conn *c, const struct login_attempt *a,
+                               const struct session *s, struct err *err) MRD_CHECKED;
+/* Logs whether an authenticated client got its session. `failure` is NULL if it did. */
+void auth_log_outcome(struct conn *c, const struct login_attempt *a, const struct err *failure);
 
 /* reply.c. sql_sink.leave: */
 bool reply_may_leave(void *arg, struct txn_told *out);

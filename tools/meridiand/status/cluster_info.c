@@ -11,6 +11,7 @@
 #include "sql/limits.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/drill/drill.h"
+#include "tools/meridiand/login/login.h"
 #include "tools/meridiand/monitor/monitor.h"
 #include "tools/meridiand/status/group_info.h"
 #include "tools/meridiand/status/replica_digest.h"
@@ -283,6 +284,10 @@ enum status cluster_info_rows(void *arg, const char *topic, const struct txn_pat
     }
     if (monitor_rows(info, topic, &rows))
         return ST_OK;
+    if (strcmp(topic, "pg_hba_file_rules") == 0)
+        return logins_view(info->logins, LOGIN_VIEW_RULES, row, row_arg, err);
+    if (strcmp(topic, "pg_ident_file_mappings") == 0)
+        return logins_view(info->logins, LOGIN_VIEW_MAPS, row, row_arg, err);
     if (strcasecmp(topic, "placement") == 0)
         return placement(info, how, &rows, err);
     if (strcasecmp(topic, "mode") == 0)

@@ -30,6 +30,7 @@ struct cluster_info { /* all borrowed */
     struct cluster_restore *restore;
     struct cert_watch *certs;
     struct monitor *monitor;
+    struct logins *logins;
 };
 
 /* For struct status_server. sql/sysviews/status_tables.c has the topics and their columns. */
